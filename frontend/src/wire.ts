@@ -8,9 +8,10 @@ export const PROPERTIES: readonly (readonly [string, string])[] = [
   ["replicas", "Every key has its newest version at exactly its replica set."],
   ["durability", "No acknowledged write is ever lost."],
   ["consistency", "Operations on a key end as if executed one by one on a single copy."],
-  ["completeness", "Each live member lists all other live members and no other peer."],
+  ["completeness", "Running peers form one group, in which each lists all others and no other peer."],
   ["accuracy", "No live member is ever removed from a list."],
   ["agreement", "All live members have the same ring."],
+  ["progress", "An operation whose quorum can be reached gets an answer in time."],
 ];
 
 export type OperationKind = "create" | "read" | "update" | "delete";
@@ -1212,6 +1213,7 @@ export interface StartHuntBody {
   faults?: readonly string[];
   promise?: readonly string[];
   seconds?: number;
+  rules?: number | null;
 }
 
 /** Find the errors in a .conf. */

@@ -29,6 +29,11 @@ def test_nothing_found_is_said_with_what_was_tried(invoke: Invoke) -> None:
     assert not Path("findings").exists()
 
 
+def test_it_hunts_under_the_given_rules(invoke: Invoke) -> None:
+    words = "--faults", "stranded", "--schedules", "16", "--jobs", "1", "--json"
+    assert "RULES: 6\n" in json.loads(invoke("hunt", "--rules", "6", *words).stdout)["conf"]
+
+
 def test_every_crash_of_a_scenario(invoke: Invoke, small: Path) -> None:
     result = invoke("hunt", str(small), "--every", "FAIL", "--ticks", "50-51", "--jobs", "1")
     assert result.exit_code == PASSED
@@ -45,6 +50,7 @@ def test_every_crash_of_a_scenario(invoke: Invoke, small: Path) -> None:
         (["--every", "FAIL", "--ticks", "500-600"], "ends at tick 199"),
         (["--ticks", "1-9"], "add --every FAIL"),
         (["--promise", "luck"], "no property 'luck'; there are replicas"),
+        (["--rules", "5"], "no rules 5; there are 6"),
         (["nowhere.conf"], "does not exist"),
     ],
 )

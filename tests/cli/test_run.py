@@ -118,7 +118,7 @@ def test_verify_reports_a_difference_with_exit_code_1(
 def test_run_says_which_properties_hold(invoke: Invoke, small: Path) -> None:
     result = invoke("run", str(small), "--properties")
     assert result.exit_code == 0
-    assert result.output.count("holds") == 6
+    assert result.output.count("holds") == 7
     assert result.output.count("never") == 6
 
 
@@ -141,7 +141,7 @@ def test_many_seeds_say_how_many_runs_kept_each_property(
 ) -> None:
     result = invoke("run", str(small), "--properties", "--seeds", "1-3")
     assert result.exit_code == 0
-    assert result.output.count("3/3 = 100.0%") == 6
+    assert result.output.count("3/3 = 100.0%") == 7
     assert "Worst seed" not in result.output
     assert not (tmp_path / "runs").exists()
 

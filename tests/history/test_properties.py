@@ -80,6 +80,9 @@ class MonitoredCluster:
 
     def complete(self) -> bool:
         members = self.cluster.live_members()
+        states = [self.cluster.state_of(peer + 1) for peer in range(self.cluster.size)]
+        if "joining" in states and states.count("joining") + len(members) > 1:
+            return False
         return all(set(self.listed(peer)) | {peer} == set(members) for peer in members)
 
     def agreed(self) -> bool:
@@ -291,6 +294,46 @@ def test_a_replica_that_is_paused_for_too_long_violates_replicas() -> None:
     assert replicas.standing == "violated"
     assert replicas.text.startswith("Key k belongs to peers ")
     assert not replicas.kept
+
+
+def test_a_slow_network_gives_recovery_more_time() -> None:
+    text = "MAX_NNB: 6\nTICKS: 300\nT_FAIL: 20\nT_CLEANUP: 40\n"
+    found = judged(f"{text}AT 50 DELAY 15 UNTIL 299\nAT 150 FAIL 6\n")["completeness"]
+    assert (found.standing, found.violated_at) == ("holds", None)
+
+
+@pytest.mark.parametrize(
+    ("fault", "ticks"),
+    [
+        ("DUPLICATE 0.5", 52),
+        ("CUT FROM 1 TO 2", 52),
+        ("DELAY 1-2", 52 + 20 * 2),
+        ("SLOW 2 EVERY 3", 52 + 20 * 2),
+        ("DELAY 5 UNTIL 98", 3 + 52),
+        ("DROP 0.5", 52 * 4),
+        ("DROP 0.5 UNTIL 98", 52),
+    ],
+)
+def test_deadlines_know_the_faults_in_force(fault: str, ticks: int) -> None:
+    found = judged(f"MAX_NNB: 10\nTICKS: 102\nAT 90 {fault}\nAT 100 FAIL 4\n")
+    assert found["completeness"].text.endswith(f"until tick {100 + ticks}.")
+
+
+@pytest.mark.parametrize(
+    ("restarted", "said"),
+    [
+        (range(1, 21), "20 peers are running, but they have formed no group."),
+        ([7], "Peer 7 is running, but has not joined the group."),
+    ],
+)
+def test_running_peers_outside_the_group_violate_completeness(
+    restarted: list[int], said: str
+) -> None:
+    text = "MAX_NNB: 20\nTICKS: 130\nRULES: 6\nAT 30 CUT BETWEEN 7 AND OTHERS\n"
+    text += "".join(f"AT 30 FAIL {peer}\nAT 60 RESTART {peer}\n" for peer in restarted)
+    found = judged(text)["completeness"]
+    assert found.standing == "violated"
+    assert found.text.startswith(said)
 
 
 def test_the_first_violation_is_a_mark_and_only_the_first() -> None:

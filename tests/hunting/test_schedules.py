@@ -7,6 +7,7 @@ from ringscope.actions.param_types import Until
 from ringscope.faults.fault import SpeedFault
 from ringscope.faults.registry import VERBS, register
 from ringscope.hunting import ExhaustiveSchedules, RandomSchedules, quiet_scenario
+from ringscope.hunting.aimed import AIMED
 from ringscope.hunting.schedules import CLASSES, DEFAULT_CLASSES, MIXED, examples
 from ringscope.scenario import ScenarioError, load_scenario, parse_scenario, shipped
 
@@ -63,10 +64,28 @@ def test_new_peers_join_and_old_ones_come_back() -> None:
 
 
 def test_every_class_can_be_chosen_and_so_can_a_verb() -> None:
-    assert all(examples(name) for name in DEFAULT_CLASSES if name != "none")
+    assert all(examples(name) for name in (*CLASSES, MIXED) if name != "none")
     assert {one.verb() for one in examples("flap")} == {"FLAP"}
     with pytest.raises(ScenarioError, match="no class of faults 'storm'; choose among none, pause"):
         examples("storm")
+
+
+@pytest.mark.parametrize(
+    ("text", "peers", "replicas"),
+    [
+        ("MAX_NNB: 6\nTICKS: 200\n", {2, 3, 4, 5, 6}, {1, 2, 3, 4, 5}),
+        ("MAX_NNB: 4\nTICKS: 200\nREPLICAS: 3\n", {2, 3, 4}, {3}),
+        ("MAX_NNB: 1\nTICKS: 12\nREAD_QUORUM: 3\n", {1}, {3}),
+        (BASE, {6}, {3}),
+    ],
+)
+def test_aimed_classes_vary_what_the_scenario_leaves_open(
+    text: str, peers: set[int], replicas: set[int]
+) -> None:
+    plan = RandomSchedules(parse_scenario(text, "base"), faults=[*AIMED], operations=5)
+    made = [plan.schedule(number).scenario for number in range(70)]
+    assert ({one.peers for one in made}, {one.replicas for one in made}) == (peers, replicas)
+    assert all(parse_scenario(one.text, one.name) == one for one in made)
 
 
 def test_a_strangers_fault_takes_part(monkeypatch: pytest.MonkeyPatch) -> None:

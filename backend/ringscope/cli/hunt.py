@@ -38,6 +38,7 @@ SERVER = "http://127.0.0.1:5000"
 @click.option("--promise", metavar="A,B,...", help="Properties that must hold in any case.")
 @click.option("--seed", type=click.IntRange(0, MAX_SEED), default=1, show_default=True,
               help="Seed of the schedules.")  # fmt: skip
+@click.option("--rules", type=int, help="Play by these rules instead of the scenario's.")
 @click.option("--first", type=click.IntRange(0), default=0, help="Number of the first schedule.")
 @click.option("--schedules", type=click.IntRange(1), default=2000, show_default=True,
               help="Stop after this many.")  # fmt: skip
@@ -59,6 +60,7 @@ def hunt(
     operations: int,
     promise: str | None,
     seed: int,
+    rules: int | None,
     first: int,
     schedules: int,
     seconds: float | None,
@@ -70,8 +72,8 @@ def hunt(
 ) -> None:
     """Search for a run that violates a guarantee, and shrink it.
 
-    Random faults and contending clients are added to CONF, or to a quiet cluster of 10 peers.  Each
-    finding is saved as the smallest .conf that shows it.
+    Random faults and contending clients are added to CONF, or to a quiet cluster of up to 10 peers.
+    Each finding is saved as the smallest .conf that shows it.
 
     \b
     ringscope hunt --faults loss,crash         # only these classes of faults
@@ -83,7 +85,7 @@ def hunt(
     from ringscope.hunting import SearchProgress, search
     from ringscope.hunting.guarantees import check_property_names
 
-    plan = _plan(conf, faults, every, ticks, operations, seed)
+    plan = _plan(conf, faults, every, ticks, operations, seed, rules)
     chosen = promise.lower().split(",") if promise else []
     check_property_names(chosen)
     tried, told = SearchProgress(), 0
@@ -110,18 +112,18 @@ def _plan(
     ticks: str | None,
     operations: int,
     seed: int,
+    rules: int | None,
 ) -> "SchedulePlan":
     from ringscope.hunting import ExhaustiveSchedules, RandomSchedules, quiet_scenario
-    from ringscope.hunting.schedules import DEFAULT_CLASSES, examples
+    from ringscope.hunting.schedules import DEFAULT_CLASSES, check_class_names, with_rules
 
-    scenario = load([conf])[0] if conf else quiet_scenario()
+    scenario = with_rules(load([conf])[0] if conf else quiet_scenario(), rules)
     announce([scenario])
     if every is None:
         if ticks is not None:
             raise BadInput("--ticks says at which ticks to try a fault; add --every FAIL")
         classes = faults.lower().split(",") if faults else DEFAULT_CLASSES
-        for name in classes:
-            examples(name)
+        check_class_names(classes)
         return RandomSchedules(scenario, seed, classes, operations)
     if faults is not None:
         raise BadInput("give either --faults or --every, not both")

@@ -1,9 +1,10 @@
 """The guarantees of the store, and which violations of properties break them.
 
-A write reported as failed has not happened.  While all live peers are one group and the newest copy
-does not vanish with the last replica that has it, all operations are linearizable.  After the
-faults are over, member lists and copies recover in time.  A run may violate a property without
-breaking a guarantee; then the violation has an *excuse*.
+A write reported as failed has not happened.  If quorums overlap, no live member is taken for dead
+and the newest copy does not vanish with the last replica that has it, all operations are
+linearizable.  An operation whose quorum can be reached gets an answer.  After the faults are over,
+member lists and copies recover in time.  A run may violate a property without breaking a guarantee;
+then the violation has an *excuse*.
 """
 
 from collections.abc import Callable, Collection
@@ -15,15 +16,19 @@ from ringscope.events import (
     AnyEvent,
     CopyDropped,
     CopyStored,
+    MembersJoined,
+    MembersRemoved,
     OperationEnded,
     OperationStarted,
     PeerFailed,
     PeerLeaving,
+    PeerLeft,
     PeerStarted,
 )
 from ringscope.history.incidents import IncidentTracker
-from ringscope.history.properties import PROPERTIES, PropertySummary, judge_run
+from ringscope.history.properties import PROPERTIES, judge_run
 from ringscope.history.properties.property import LivenessProperty
+from ringscope.history.properties.store import describe_quorum_gap
 from ringscope.protocol.messages import Version
 from ringscope.scenario import Scenario, ScenarioError
 
@@ -61,60 +66,122 @@ def first_violation(
 
     chosen: properties whose violation counts even with an excuse.
     """
-    incidents = IncidentTracker()
-    told = _Circumstances(incidents)
-    found = {one.name: one for one in judge_run(scenario, seed, observers=[incidents, told])}
+    incidents, group, copies = IncidentTracker(), _GroupTracker(scenario), _VersionTracker()
+
+    def excuse(name: str, tick: int) -> str:
+        if name == "progress":  # the property knows its own conditions
+            return ""
+        if name in RECOVERING_PROPERTIES:
+            if any(fault.ended is None for fault in incidents.faults):
+                return "Faults were active to the end."
+            return "No member was left, and not all peers came back." if group.is_gone else ""
+        if name not in STORE_PROPERTIES:
+            return "No store can guarantee this."
+        for since, text in (
+            (group.split, "Live peers had removed each other since"),
+            (copies.vanished, "All replicas that had a key had crashed by"),
+            (group.deserted, "Every member had crashed or was leaving at"),
+        ):
+            if since is not None and since <= tick:
+                return f"{text} tick {since}."
+        is_weak = name == "consistency" and describe_quorum_gap(scenario)
+        return "The quorums do not overlap." if is_weak else ""
+
     broken = [
-        Violation(one.name, one.violated_at, one.text, told.excuse(one, found))
-        for one in found.values()
+        Violation(one.name, one.violated_at, one.text, excuse(one.name, one.violated_at))
+        for one in judge_run(scenario, seed, observers=[incidents, group, copies])
         if one.violated_at is not None and not one.kept
     ]
-    if told.unsaid is not None:
-        broken.append(told.unsaid)
+    if copies.dirty_read is not None:
+        broken.append(copies.dirty_read)
     counts = [one for one in broken if one.property in chosen or not (chosen or one.excuse)]
     return min(counts, key=lambda one: one.tick, default=None)
 
 
-class _Circumstances:
-    """Collects what excuses a violation.
+class _GroupTracker:
+    """Tracks the group that the first peer founded; a second one beside it excuses nothing.
 
-    unsaid: the first read of a write that had been reported as failed.
+    split: first tick in which one of its peers removed a live member.
+    deserted: first tick in which no member was left to stay.
     """
 
-    def __init__(self, incidents: IncidentTracker) -> None:
+    def __init__(self, scenario: Scenario) -> None:
+        kinds = PeerStarted, PeerLeaving, PeerFailed, MembersJoined, MembersRemoved
+        self.handlers = dict.fromkeys(kinds, self.on_event)
+        self.split: int | None = None
+        self.deserted: int | None = None
+        self._t_cleanup = scenario.t_cleanup
+        self._members: dict[int, int] = {}  # with the tick of their start
+        self._outsiders: dict[int, int] = {}  # running peers that list no member, likewise
+        self._absent: set[int] = set()
+
+    @property
+    def is_gone(self) -> bool:
+        """Whether it has no member, which outsiders cannot know while other peers are down."""
+        return not self._members and bool(self._absent)
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Record `event`."""
+        members, outsiders, now = self._members, self._outsiders, event.tick
+        match event:
+            case PeerStarted():
+                self._absent.discard(event.peer)
+                (members if event.starts_group and not members else outsiders)[event.peer] = now
+            case PeerLeaving() | PeerFailed():
+                self._absent.add(event.peer)
+                members.pop(event.peer, None)
+                outsiders.pop(event.peer, None)
+                if not members and self.deserted is None:
+                    self.deserted = now
+            case MembersJoined() if outsiders:
+                for observer, peer in zip(event.observers, event.members, strict=True):
+                    if observer in outsiders and (peer in members or not members):
+                        members[observer] = outsiders.pop(observer)
+            case MembersRemoved() if self.split is None:
+                # Soon after a restart, a removal concerns the peer before it.
+                if any(
+                    observer not in outsiders and now - members.get(peer, now) > self._t_cleanup
+                    for observer, peer in zip(event.observers, event.members, strict=True)
+                ):
+                    self.split = now
+            case _:
+                pass
+
+
+class _VersionTracker:
+    """Tracks the versions that peers hold and that clients were told of.
+
+    vanished: first tick in which one that a client was told of was gone because of a crash.
+    dirty_read: the first read of a write that had been reported as failed.
+    """
+
+    def __init__(self) -> None:
         self.handlers: dict[type[Any], Callable[[Any], None]] = {
-            PeerStarted: lambda event: self._staying.add(event.peer),
-            PeerLeaving: self._gone,
-            PeerFailed: self._failed,
+            PeerFailed: self._stopped,
+            PeerLeft: self._stopped,
             CopyStored: self._stored,
             CopyDropped: self._dropped,
             OperationStarted: self._started,
             OperationEnded: self._ended,
         }
-        self.unsaid: Violation | None = None
-        self._incidents = incidents
-        self._staying: set[int] = set()
-        self._deserted: int | None = None  # tick in which no peer was left to stay
+        self.vanished: int | None = None
+        self.dirty_read: Violation | None = None
         self._written: dict[tuple[str, str | None], int] = {}  # how many writes may have done so
         self._held: dict[str, dict[int, Version]] = {}  # by key and peer
         self._versions: dict[str, dict[str | None, Version]] = {}  # of the values of each key
         self._seen: dict[str, Version] = {}  # the newest that a client has noticed
-        self._vanished: int | None = None  # when the last who held what was read crashed
+        self._crashed: dict[str, Version] = {}  # the newest that a peer held when it crashed
 
     def on_event(self, event: AnyEvent) -> None:
         """Record `event`."""
         if handler := self.handlers.get(type(event)):
             handler(event)
 
-    def _gone(self, event: PeerLeaving | PeerFailed) -> None:
-        self._staying.discard(event.peer)
-        if not self._staying and self._deserted is None:
-            self._deserted = event.tick
-
-    def _failed(self, event: PeerFailed) -> None:
-        self._gone(event)
+    def _stopped(self, event: PeerFailed | PeerLeft) -> None:
         for key, copies in self._held.items():
-            if copies.pop(event.peer, None):
+            if version := copies.pop(event.peer, None):
+                if isinstance(event, PeerFailed):
+                    self._crashed[key] = max(version, self._crashed.get(key, version))
                 self._look(event.tick, key)
 
     def _dropped(self, event: CopyDropped) -> None:
@@ -123,7 +190,8 @@ class _Circumstances:
 
     def _stored(self, event: CopyStored) -> None:
         self._held.setdefault(event.key, {})[event.peer] = event.version
-        self._versions.setdefault(event.key, {})[event.value] = event.version
+        versions = self._versions.setdefault(event.key, {})
+        versions[event.value] = max(event.version, versions.get(event.value, OLDEST_VERSION))
 
     def _started(self, event: OperationStarted) -> None:
         if event.kind in ("create", "update"):
@@ -132,47 +200,26 @@ class _Circumstances:
 
     def _ended(self, event: OperationEnded) -> None:
         key, value, versions = event.key, event.value, self._versions.get(event.key, {})
-        match event.kind, event.outcome:
-            case "create" | "update", "failure":
+        if event.outcome == "success":
+            noticed = versions.get(value, OLDEST_VERSION)
+            if event.kind == "read" and self._written.get((key, value)) == 0:
+                text = f"Key {key}: Peer {event.coordinator} read '{value}' at {event.tick}, "
+                text += "although its write had been reported as failed."
+                self.dirty_read = self.dirty_read or Violation("consistency", event.tick, text)
+        elif event.outcome == "failure":
+            if event.kind in ("create", "update"):
                 self._written[key, value] -= 1
-                if event.kind == "create":  # it found the key there
-                    self._notice(event.tick, key, max(versions.values(), default=OLDEST_VERSION))
-            case "read", "success":
-                self._notice(event.tick, key, versions.get(value, OLDEST_VERSION))
-                if self.unsaid is None and self._written.get((key, value)) == 0:
-                    text = f"Key {key}: Peer {event.coordinator} read '{value}' at {event.tick}, "
-                    text += "although its write had been reported as failed."
-                    self.unsaid = Violation("consistency", event.tick, text)
-            case _:
-                pass
-
-    def _notice(self, now: int, key: str, version: Version) -> None:
-        """Record that a client was told of this version of `key`."""
-        self._seen[key] = max(version, self._seen.get(key, OLDEST_VERSION))
-        self._look(now, key)
+            noticed = versions.get(None, OLDEST_VERSION)
+            if event.kind == "create":  # it found the key there
+                noticed = max(versions.values(), default=OLDEST_VERSION)
+        else:
+            return
+        self._seen[key] = max(noticed, self._seen.get(key, OLDEST_VERSION))
+        self._look(event.tick, key)
 
     def _look(self, now: int, key: str) -> None:
         """Record when a version that a client was told of, perhaps unconfirmed, has vanished."""
-        newest = max(self._held.get(key, {}).values(), default=OLDEST_VERSION)
-        if newest < self._seen.get(key, OLDEST_VERSION) and self._vanished is None:
-            self._vanished = now
-
-    def excuse(self, violated: PropertySummary, found: dict[str, PropertySummary]) -> str:
-        """Return why no guarantee covers the violation; empty if one does."""
-        if violated.name in RECOVERING_PROPERTIES:
-            active = any(fault.ended is None for fault in self._incidents.faults)
-            return "Faults were active to the end." if active else ""
-        if violated.name not in STORE_PROPERTIES:
-            return "No store can guarantee this."
-        accuracy, durability = found["accuracy"].violated_at, found["durability"].violated_at
-        now = violated.violated_at or 0
-        crashes = {one.began for one in self._incidents.all if one.kind == "crashed"}
-        if accuracy is not None and accuracy <= now:
-            return f"Live peers had removed each other since tick {accuracy}."
-        if durability is not None and durability <= now and durability in crashes:
-            return f"All replicas that had a key had crashed by tick {durability}."
-        if self._vanished is not None and self._vanished <= now:
-            return f"All replicas that had a key had crashed by tick {self._vanished}."
-        if self._deserted is not None and self._deserted <= now:
-            return f"Everybody had crashed or was leaving at tick {self._deserted}."
-        return ""
+        if self.vanished is None and key in self._crashed:
+            newest = max(self._held[key].values(), default=OLDEST_VERSION)
+            if newest < self._seen.get(key, OLDEST_VERSION) <= self._crashed[key]:
+                self.vanished = now

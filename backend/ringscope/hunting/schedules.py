@@ -2,7 +2,7 @@
 
 A schedule depends only on its plan and its number, so every process on every machine generates the
 same.  Faults are random variants of an *example*, a line as in the manual, so every registered
-fault takes part.
+fault takes part.  The classes of `aimed` choose their peers and ticks instead.
 """
 
 from collections.abc import Iterator, Sequence
@@ -18,11 +18,14 @@ from ringscope.faults.fault import Fault
 from ringscope.faults.registry import VERBS, all_faults, parse_action, validate
 from ringscope.faults.validation import TimelineValidator
 from ringscope.history.properties.property import recovery_limits
+from ringscope.hunting.aimed import AIMED, aimed_actions
 from ringscope.hunting.values import GenerationContext, RandBelow, random_value
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.randomness import RandomStream
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries
 from ringscope.scenario.course_driver import course_timeline
+from ringscope.scenario.rules import RULES
 
 #: Classes of faults that are tried one at a time; every verb is a class of its own, too.
 CLASSES: dict[str, Sequence[str]] = {
@@ -43,7 +46,7 @@ CLASSES: dict[str, Sequence[str]] = {
 #: The class of all faults there are, several at a time.
 MIXED = "mixed"
 #: Classes of faults that are tried by default.
-DEFAULT_CLASSES = (*CLASSES, MIXED)
+DEFAULT_CLASSES = (*CLASSES, MIXED, *AIMED)
 
 #: Where a search starts by default.
 QUIET_CONF = "MAX_NNB: 10\nTICKS: 200\n"
@@ -71,6 +74,13 @@ class SchedulePlan(Protocol):
 
 
 # --- examples -------------------------------------------------------------------------------------
+
+
+def check_class_names(classes: Sequence[str]) -> None:
+    """Raise `ScenarioError` if one of these is no class of faults."""
+    for name in classes:
+        if name not in AIMED:
+            examples(name)
 
 
 def examples(faults: str) -> Sequence[Fault]:
@@ -131,7 +141,7 @@ class RandomSchedules(msgspec.Struct, frozen=True):
     """Random faults of one class after the other, with `operations` of contending clients.
 
     They are added to `scenario`.  Faults and writes end early enough for everything to recover
-    before the run ends; reads continue.
+    before the run ends; reads continue.  The aimed classes also vary the group, see `_vary_group`.
     """
 
     scenario: Scenario
@@ -144,18 +154,34 @@ class RandomSchedules(msgspec.Struct, frozen=True):
         """Return schedule `number`, which is also the seed of its run."""
         randbelow = RandomStream(self.seed, f"schedule {number}").randbelow
         faults = self.faults[number % len(self.faults)]
-        scenario = self.scenario
+        scenario = _vary_group(self.scenario, randbelow) if faults in AIMED else self.scenario
         first = min(settle_tick(scenario), scenario.ticks // 2)
         calm = max(
             scenario.ticks - recovery_limits(scenario).write - 5, (first + scenario.ticks) // 2
         )
         keys = _keys(scenario, number, randbelow)
         at = GenerationContext(first, calm, scenario.peers, keys)
-        disturbances = [*_disturbances(faults, randbelow, at)]
-        clients = _clients(self.operations, randbelow, at, scenario, disturbances)
-        actions = [*disturbances, *clients]
+        if faults in AIMED:
+            actions = aimed_actions(faults, self.operations, scenario, randbelow, at)
+        else:
+            actions = [*_disturbances(faults, randbelow, at)]
+            actions += [*_clients(self.operations, randbelow, at, scenario, actions)]
         actions.sort(key=lambda action: action.tick)
         return Schedule(scenario.with_actions(actions), number, faults)
+
+
+def _vary_group(scenario: Scenario, randbelow: RandBelow) -> Scenario:
+    """Return `scenario` with fewer peers and, unless it sets them or quorums, 1 to 5 replicas.
+
+    A scenario with actions stays as it is: they were written for its group.
+    """
+    if scenario.timeline or scenario.has_course_schedule:
+        return scenario
+    named = {entry.key for entry in parse_entries(scenario.text, ErrorCollector(scenario.name))}
+    if named.isdisjoint(("REPLICAS", "READ_QUORUM", "WRITE_QUORUM")):
+        scenario = scenario.with_(replicas=(1, 1, 2, 3, 3, 3, 3, 3, 4, 5)[randbelow(10)])
+    peers = scenario.replicas + (-1, 0, 1, 1, 1, 2, 2, 3, 4, 7)[randbelow(10)]
+    return scenario.with_(peers=min(max(peers, 2), scenario.peers))
 
 
 def _keys(scenario: Scenario, seed: int, randbelow: RandBelow) -> Sequence[str]:
@@ -290,6 +316,15 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
         return Schedule(
             self.scenario.with_actions(within), self.scenario.seed, fault.verb().lower()
         )
+
+
+def with_rules(scenario: Scenario, rules: int | None) -> Scenario:
+    """Return `scenario` under these rules, None: its own; raises `ScenarioError` if unknown."""
+    if rules is None:
+        return scenario
+    if rules not in RULES:
+        raise ScenarioError(f"there are no rules {rules}; there are {', '.join(map(str, RULES))}")
+    return scenario.with_(rules=rules)
 
 
 def quiet_scenario() -> Scenario:

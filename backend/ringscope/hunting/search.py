@@ -16,7 +16,7 @@ from ringscope.hunting.finding import Finding, make_finding
 from ringscope.hunting.guarantees import Violation, first_violation
 from ringscope.hunting.schedules import RandomSchedules, SchedulePlan, quiet_scenario
 from ringscope.hunting.shrink import shrink
-from ringscope.scenario import parse_scenario
+from ringscope.scenario import Scenario, parse_scenario
 from ringscope.simulation.run import deferred_gc
 
 #: Returns a context manager around each run; see `hunt`.
@@ -165,6 +165,14 @@ def _in_order(
             future.cancel()
 
 
+def _find_violation(scenario: Scenario, seed: int, promise: Collection[str]) -> Violation | None:
+    """Return the first violation of a run; that of a buggy store only if its bug is the cause."""
+    broken = first_violation(scenario, seed, promise)
+    if broken is None or promise or scenario.store == Scenario.store:
+        return broken
+    return None if first_violation(scenario.with_(store=None), seed) else broken
+
+
 def _try(
     plan: SchedulePlan, promise: Collection[str], within: RunContext, numbers: range
 ) -> _Batch:
@@ -174,7 +182,7 @@ def _try(
         for number in numbers:
             schedule = plan.schedule(number)
             faults.append(schedule.faults)
-            broken = first_violation(schedule.scenario, schedule.seed, promise)
+            broken = _find_violation(schedule.scenario, schedule.seed, promise)
             if broken is not None:
                 found.append(_Broke(number, schedule.faults, broken))
     return _Batch(faults, found)
@@ -185,7 +193,7 @@ def _look_into(
 ) -> tuple[Finding, object]:
     """Return the violation of schedule `number`, shrunk, and its kind."""
     scenario, seed, faults = plan.schedule(number)
-    judge = partial(first_violation, chosen=promise)
+    judge = partial(_find_violation, promise=promise)
     with within():
         small = shrink(scenario, seed, broken, judge)
         finding = make_finding(small.scenario, small.seed, small.broken, number, faults)

@@ -30,6 +30,7 @@ from ringscope.hunting.guarantees import Violation
 from ringscope.hunting.schedules import settle_tick
 from ringscope.hunting.values import GenerationContext, smaller_values
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.scenario.scenario import find_errors
 from ringscope.scenario.settings import SETTINGS, ScenarioSettings
 from ringscope.simulation.run import run
 
@@ -87,6 +88,8 @@ class ShrinkState:
         broken = self._judge(scenario, seed)
         if broken is None or broken.property != self.broken.property:
             return False
+        if find_errors(scenario.text, scenario.name):  # a line names a peer whose JOIN is gone
+            return False
         self.scenario, self.seed, self.broken = scenario, seed, broken
         return True
 
@@ -134,7 +137,7 @@ def shrink(scenario: Scenario, seed: int, broken: Violation, judge: FindViolatio
 def _as_it_happened(scenario: Scenario, seed: int) -> list[Action]:
     """Return a timeline that names the peers which were drawn at random."""
     happened: list[Action] = []
-    left: set[int] = set()
+    crashed: set[int] = set()
 
     def on_event(event: AnyEvent) -> None:
         tick = event.tick
@@ -145,13 +148,15 @@ def _as_it_happened(scenario: Scenario, seed: int) -> list[Action]:
                 happened.append(kind(tick, event.key, value, event.coordinator))
             case PeerFailed():
                 happened.append(Fail(tick, event.peer))
+                crashed.add(event.peer)
             case PeerLeaving():
                 happened.append(Leave(tick, event.peer))
-                left.add(event.peer)
-            case PeerStarted(peer=peer) if peer > scenario.peers or peer in left:
-                happened.append(Join(tick, peer))
-            case PeerStarted(peer=peer) if tick != scenario.start_tick(peer):
+            case PeerStarted(peer=peer) if peer in crashed:
                 happened.append(Restart(tick, peer, event.keeps_store))
+                crashed.remove(peer)
+            case PeerStarted(peer=peer):
+                if peer > scenario.peers or tick != scenario.start_tick(peer):
+                    happened.append(Join(tick, peer))
             case FaultBegan(fault=fault):
                 if isinstance(fault, NetworkFault) or getattr(fault, "does", "") != "crashes":
                     happened.append(fault)
@@ -273,10 +278,15 @@ def _replace(small: ShrinkState, place: int, actions: Iterable[Action]) -> bool:
 
 def _drop_settings(small: ShrinkState) -> None:
     """Remove settings that do not matter, and use the default seed if the violation remains."""
+    quorums = "read_quorum", "write_quorum"
     for rule in fields(ScenarioSettings):
+        default = small.scenario.replicas // 2 + 1 if rule.name in quorums else rule.default
         matters = rule.name in ("peers", "ticks", "seed", "rules")
-        if not matters and getattr(small.scenario, rule.name) != rule.default:
-            small.try_change(rules={rule.name: rule.default})
+        if not matters and getattr(small.scenario, rule.name) != default:
+            # Quorums go with the number of replicas, or they might no longer overlap.
+            along = quorums if rule.name == "replicas" else ()
+            defaults = {name: getattr(ScenarioSettings, name) for name in along}
+            small.try_change(rules={rule.name: default, **defaults})
     usual = ScenarioSettings.seed
     if small.seed != usual:
         small.try_change(seed=usual)

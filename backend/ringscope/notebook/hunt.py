@@ -7,7 +7,7 @@ from os import PathLike
 
 from ringscope import hunting
 from ringscope.hunting import Finding, RandomSchedules, SchedulePlan, quiet_scenario
-from ringscope.hunting.schedules import DEFAULT_CLASSES
+from ringscope.hunting.schedules import DEFAULT_CLASSES, with_rules
 from ringscope.hunting.search import RunContext
 from ringscope.notebook.run import load
 from ringscope.scenario import Scenario
@@ -19,6 +19,7 @@ def hunt(
     faults: Sequence[str] = DEFAULT_CLASSES,
     operations: int = 50,
     seed: int = 1,
+    rules: int | None = None,
     findings: int = 1,
     schedules: int | None = 2000,
     seconds: float | None = None,
@@ -32,11 +33,14 @@ def hunt(
     plan: a scenario as for `load`, by default a quiet one; random `faults` of these classes and
     `operations` of contending clients are added to it, drawn by `seed`.  Or a plan of
     `ringscope.hunting`, which defines its own.
+    rules: number of the rules to play by instead of the scenario's.
     The other parameters are those of `ringscope.hunting.hunt`.
     """
     if plan is None or isinstance(plan, Scenario | PathLike | str):
         scenario = quiet_scenario() if plan is None else load(plan)
-        plan = RandomSchedules(scenario, seed, faults, operations)
+        plan = RandomSchedules(with_rules(scenario, rules), seed, faults, operations)
+    elif rules is not None:
+        raise ValueError("a plan has the rules of its scenario; set them there, or give a scenario")
     return hunting.hunt(
         plan, findings=findings, schedules=schedules, seconds=seconds, first=first,
         promise=promise, executor=executor, within=within,

@@ -126,7 +126,7 @@ def test_scenarios_without_a_course_test_are_graded_by_the_properties(client: Fl
     answer = client.post("/api/grade/junit.xml?seed=7", data={"file": files})
     assert (answer.status_code, answer.mimetype) == (200, "text/xml"), answer.text
     root = ElementTree.fromstring(answer.text)
-    assert (root.get("tests"), root.get("failures")) == ("7", "1")
+    assert (root.get("tests"), root.get("failures")) == ("8", "1")
     [[failed]] = [[*case] for case in root.iter("testcase") if case.find("failure") is not None]
     assert "milk" in str(failed.get("message"))
     names = [str(case.get("name")) for case in root.iter("testcase")]

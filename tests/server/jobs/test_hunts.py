@@ -64,6 +64,14 @@ def test_a_search_reports_its_progress_and_can_be_cancelled(client: FlaskClient)
 
 
 @pytest.mark.slow
+def test_it_searches_under_the_given_rules(client: FlaskClient) -> None:
+    job = start(client, rules=6, faults=["growth"]).job
+    found = wait_until(lambda hunt: bool(hunt.findings), client, job).findings[0]
+    client.delete(f"/api/hunts/{job}")
+    assert "RULES: 6\n" in found.conf
+
+
+@pytest.mark.slow
 def test_it_ends_when_its_time_is_over(client: FlaskClient) -> None:
     job = start(client, seconds=0.1).job
     assert wait_until(has_ended, client, job).state == "done"
@@ -86,6 +94,7 @@ def test_it_is_cancelled_when_no_client_requests_its_state(hurried: FlaskClient)
         ({"text": "MAX_NNB: 51\n"}, "at most 50 peers, not 51"),
         ({"text": QUIET, "faults": ["storm"]}, "no class of faults 'storm'"),
         ({"text": QUIET, "promise": ["luck"]}, "no property 'luck'"),
+        ({"text": QUIET, "rules": 5}, "no rules 5"),
         ({"text": QUIET, "seconds": 0}, "Seconds: expected"),
     ],
 )

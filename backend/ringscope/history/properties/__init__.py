@@ -17,6 +17,7 @@ from ringscope.history.copies import CopyTracker
 from ringscope.history.marks import Mark
 from ringscope.history.membership_matrix import MembershipMatrix
 from ringscope.history.properties.membership import Accuracy, Agreement, Completeness
+from ringscope.history.properties.progress import Progress
 from ringscope.history.properties.property import (
     DISTURBANCES,
     Property,
@@ -40,6 +41,7 @@ PROPERTIES: tuple[type[Property], ...] = (
     Completeness,
     Accuracy,
     Agreement,
+    Progress,
 )
 
 
@@ -160,8 +162,8 @@ class PropertySummary(msgspec.Struct, frozen=True):
     """A property at the end of a run.
 
     violated_at: tick of its first violation.
-    kept: whether it is not violated at the end.  Durability, consistency and accuracy stay violated
-    once they are; the others may recover.
+    kept: whether it is not violated at the end.  Durability, consistency, accuracy and progress
+    stay violated once they are; the others may recover.
     """
 
     name: str

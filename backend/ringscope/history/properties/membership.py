@@ -40,7 +40,7 @@ class _ListProperty(LivenessProperty):
 
 
 class Completeness(_ListProperty):
-    """Each live member lists all other live members and no other peer."""
+    """Running peers form one group, in which each lists all others and no other peer."""
 
     def describe_ok(self) -> str:
         count = len(self.context.membership.rings().members)
@@ -52,7 +52,7 @@ class Completeness(_ListProperty):
         pairs = zip(rings.members, rings.numbers, strict=True)
         wrong = [member for member, number in pairs if number != rings.expected]
         if not wrong:
-            return None
+            return self._find_outsider(rings)
         membership = self.context.membership
         live, listed = membership.live_members(), membership.listed[wrong[0]].copy()
         listed[wrong[0]] = True
@@ -66,6 +66,17 @@ class Completeness(_ListProperty):
             text = f"lists peer {member + 1}, which {state}"
         others = f" ({len(wrong)} lists are wrong)" if len(wrong) > 1 else ""
         return f"Peer {wrong[0] + 1} {text}{others}."
+
+    def _find_outsider(self, rings: RingViews) -> str | None:
+        membership = self.context.membership
+        running = membership.up & ~membership.leaving
+        count = int(np.count_nonzero(running))
+        if count < 2 or count == len(rings.members):
+            return None
+        if not rings.members:
+            return f"{count} peers are running, but they have formed no group."
+        outsider = int(np.argmax(running & ~membership.live_members()))
+        return f"Peer {outsider + 1} is running, but has not joined the group."
 
 
 class Agreement(_ListProperty):

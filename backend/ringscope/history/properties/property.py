@@ -1,6 +1,7 @@
 """Base classes of properties, their verdicts, and what they can read."""
 
 from collections.abc import Collection
+from math import ceil
 from typing import Any, ClassVar, Literal, NamedTuple, TypeAlias
 
 from ringscope.compat import link_method_names
@@ -17,6 +18,7 @@ from ringscope.events import (
 from ringscope.history.copies import CopyTracker
 from ringscope.history.incidents import IncidentTracker
 from ringscope.history.membership_matrix import MembershipMatrix
+from ringscope.history.properties.obstacles import Obstacle, find_obstacle
 from ringscope.protocol.membership.lists import JOIN_RETRY_TICKS, RECONNECT_TICKS
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.protocol.stabilisation import OFFER_RETRY_TICKS, SWEEP_TICKS, UNDECIDED_TICKS
@@ -48,11 +50,15 @@ class RecoveryLimits(NamedTuple):
     members: from the last disturbance until all member lists are right.
     copies: from the last disturbance until all copies are in their places.
     write: from a write until its copies are in their places.
+    handover: from the last change of a member list until the new replica sets answer.
+    hops: most messages, one after the other, that a recovery needs.
     """
 
     members: int
     copies: int
     write: int
+    handover: int
+    hops: int
 
 
 def recovery_limits(scenario: Scenario) -> RecoveryLimits:
@@ -68,17 +74,22 @@ def recovery_limits(scenario: Scenario) -> RecoveryLimits:
     youngest copies follow a little later.
     Writes: a lost copy is found when replicas compare digests, one and three sweeps after the
     write; then it is offered.
+    Hand-over: the offers, after waiting up to `T_CLEANUP` for a silent peer.
+    Hops: news spread, and joining, digests, offer and transfer take a round trip each.
     """
     spread = PROTOCOLS[scenario.membership].spread(scenario.peers)
     members = scenario.t_cleanup + spread + max(4 * JOIN_RETRY_TICKS, 2 * RECONNECT_TICKS)
     offers = UNDECIDED_TICKS + 4 * OFFER_RETRY_TICKS
-    return RecoveryLimits(members, members + offers, 3 * SWEEP_TICKS + offers)
+    return RecoveryLimits(
+        members, members + offers, 3 * SWEEP_TICKS + offers, scenario.t_cleanup + offers, spread + 8
+    )
 
 
 class PropertyContext:
     """The state of a run that all properties can read. It has processed an event before they do.
 
     membership: who is up, and the member list of each peer.
+    obstacles: all so far, in the order in which they began.
     last_disturbance: tick of the last event in `DISTURBANCES`.
     changed_keys: keys whose copies or replica sets may have changed in this tick.
     """
@@ -89,6 +100,7 @@ class PropertyContext:
         self.scenario, self.membership, self.copies = scenario, membership, copies
         self.limits = recovery_limits(scenario)
         self.incidents = IncidentTracker()
+        self.obstacles: list[Obstacle] = []
         self.last_disturbance = 0
         self.changed_keys: Collection[str] = ()
 
@@ -96,6 +108,20 @@ class PropertyContext:
         """Process an event in `DISTURBANCES`."""
         self.last_disturbance = event.tick
         self.incidents.on_event(event)
+        if isinstance(event, FaultBegan) and (found := find_obstacle(self.incidents.faults[-1])):
+            self.obstacles.append(found)
+
+    def deadline(self, start: int, ticks: int) -> int:
+        """Return the last tick of a recovery from `start` that has `ticks` on a sound network.
+
+        It begins when the late messages of past faults have arrived.  Active faults add their delay
+        to each hop, and their loss makes round trips need more attempts.
+        """
+        active = [one for one in self.obstacles if one.incident.ended is None]
+        late = [int(one.cleared) for one in self.obstacles if one.delay and one not in active]
+        ticks += self.limits.hops * sum(one.delay for one in active)
+        arriving = 1 - max((one.loss for one in active), default=0.0)
+        return max([start, *late]) + ceil(ticks / arriving**2)
 
 
 class Property:
@@ -148,7 +174,8 @@ class LivenessProperty(Property):
 
     def deadline(self, since: int) -> int:
         """Return the last tick in which a problem that began in `since` counts as open."""
-        return max(self.context.last_disturbance, since) + self.context.limits.members
+        context = self.context
+        return context.deadline(max(context.last_disturbance, since), context.limits.members)
 
     def judge(self, now: int) -> Verdict:
         problem = self.find_problem(now)

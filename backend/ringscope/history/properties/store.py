@@ -23,6 +23,7 @@ from ringscope.history.properties.property import (
     Verdict,
 )
 from ringscope.protocol.messages import Version
+from ringscope.scenario import Scenario
 
 #: Sentences name at most this many peers or faults.
 _NAMED = 6
@@ -45,9 +46,9 @@ class Replicas(LivenessProperty):
             misplaced[event.key] = event.tick
 
     def deadline(self, since: int) -> int:
-        limits = self.context.limits
-        oldest = min(self._misplaced.values())
-        return max(self.context.last_disturbance + limits.copies, oldest + limits.write, since)
+        context, limits = self.context, self.context.limits
+        moved = context.deadline(context.last_disturbance, limits.copies)
+        return max(moved, context.deadline(min(self._misplaced.values()), limits.write), since)
 
     def describe_ok(self) -> str:
         if not self.context.copies.held:
@@ -157,11 +158,23 @@ class Durability(Property):
             self._losses[key] = _Loss(acknowledged[0], tick, now)
 
 
+def describe_quorum_gap(scenario: Scenario) -> str:
+    """Return why two quorums may have no replica in common; empty if they always have one."""
+    read, write, replicas = scenario.read_quorum, scenario.write_quorum, scenario.replicas
+    if read + write > replicas and 2 * write > replicas:
+        return ""
+    return (
+        "Quorums overlap only if R + W > N and 2 W > N, "
+        f"but R = {read}, W = {write} and N = {replicas}."
+    )
+
+
 class Consistency(Property):
     """Operations on a key end as if executed one by one on a single copy.
 
     Judged by the results that clients got, not by copies; see `linearizability`.  No store can
-    guarantee it while the cluster is partitioned and both sides accept writes.
+    guarantee it while the cluster is partitioned and both sides accept writes, or if quorums do not
+    overlap.
     """
 
     events = (OperationStarted, OperationEnded)
@@ -202,7 +215,8 @@ class Consistency(Property):
                 continue
             if found is not None:
                 text = f"Key {key}: {found.text}{self._active_faults(found.calls)}"
-                self._verdict = Verdict("violated", text, key)
+                gap = describe_quorum_gap(self.context.scenario)
+                self._verdict = Verdict("violated", f"{text} {gap}".rstrip(), key)
                 break
         self._answered = {}
         return self._verdict

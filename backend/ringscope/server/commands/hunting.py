@@ -25,9 +25,12 @@ def start_hunt(
         Meta(description="properties that must hold; none: what the store guarantees"),
     ] = (),
     seconds: Annotated[float, Meta(gt=0, description="how long to search at most")] = 120.0,
+    rules: Annotated[
+        int | None, Meta(description="to play by instead of those of the text")
+    ] = None,
 ) -> Hunt:
     """Search for runs that violate a guarantee, by adding random faults and operations."""
-    return server.hunts.start(name, text, seed, faults, promise, seconds)
+    return server.hunts.start(name, text, seed, faults, promise, seconds, rules)
 
 
 @rest("GET /api/hunts/<job>")

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from ringscope.hunting import RandomSchedules, search
 from ringscope.hunting.guarantees import check_property_names
-from ringscope.hunting.schedules import DEFAULT_CLASSES, examples
+from ringscope.hunting.schedules import DEFAULT_CLASSES, check_class_names, with_rules
 from ringscope.scenario import ScenarioError, parse_scenario
 from ringscope.server.ids import new_id
 from ringscope.server.jobs.task import Task, TaskContext, task
@@ -67,6 +67,7 @@ class HuntJobs:
         faults: Sequence[str],
         promise: Sequence[str],
         seconds: float,
+        rules: int | None = None,
     ) -> Hunt:
         """Start a search around the scenario `text`; raises `ProblemError`.
 
@@ -81,8 +82,8 @@ class HuntJobs:
                 "too-large",
             )
         try:
-            for one in faults:
-                examples(one)
+            text = with_rules(scenario, rules).text
+            check_class_names(faults)
             check_property_names(promise)
         except ScenarioError as error:
             raise invalid(error.reason) from None

@@ -1,0 +1,149 @@
+"""What breaks a guarantee and what has an excuse, for the search and for the second judge."""
+
+from math import inf
+
+import pytest
+
+import ringscope as rs
+from models.judge import Judge, Operation, is_linearizable, main
+from ringscope.hunting import RandomSchedules, hunt, quiet_scenario, search
+from ringscope.hunting.aimed import AIMED
+from ringscope.hunting.finding import make_finding
+from ringscope.hunting.guarantees import first_violation
+from ringscope.scenario import Scenario, parse_scenario
+
+RULES_6 = quiet_scenario().with_(rules=6)
+
+
+def scenario_of(lines: str) -> Scenario:
+    return parse_scenario("TICKS: 130\nRULES: 6\n" + lines.replace("; ", "\n"), "made up")
+
+
+@pytest.mark.parametrize(
+    ("lines", "excuse"),
+    [
+        (  # peers 1 and 2 found a group of their own, and are then removed by peer 3
+            "MAX_NNB: 3; AT 10 CREATE k v; AT 30 DELAY 4 FROM 1,2 TO 3 UNTIL 40; "
+            "AT 40 FAIL 1; AT 40 FAIL 2; "
+            "AT 40 CUT BETWEEN 3 AND OTHERS; AT 41 RESTART 1; AT 41 RESTART 2; AT 90 READ k VIA 1",
+            "",
+        ),
+        (
+            "MAX_NNB: 4; AT 20 PARTITION 1,2; AT 70 CREATE k v VIA 1; AT 90 READ k VIA 3",
+            "Live peers had removed each other",
+        ),
+        (  # the only replica crashes while its confirmation is on its way
+            "MAX_NNB: 2; REPLICAS: 1; AT 20 CREATE tea v VIA 1; AT 24 FAIL 2; AT 90 READ tea",
+            "All replicas that had a key had crashed",
+        ),
+        (
+            "MAX_NNB: 3; READ_QUORUM: 1; AT 20 CUT FROM 2 TO 1 UNTIL 26; AT 20 CREATE k v VIA 2; "
+            "AT 25 READ k VIA 1",
+            "The quorums do not overlap",
+        ),
+        (
+            "MAX_NNB: 3; READ_QUORUM: 3; WRITE_QUORUM: 1; AT 20 PARTITION 1 UNTIL 26; "
+            "AT 20 CREATE k v VIA 1; AT 20 CREATE k w VIA 2",
+            "The quorums do not overlap",
+        ),
+    ],
+)
+def test_a_wrong_answer_breaks_a_guarantee_unless_it_has_an_excuse(lines: str, excuse: str) -> None:
+    scenario = scenario_of(lines)
+    wrong = first_violation(scenario, scenario.seed, ["consistency"])
+    assert wrong is not None
+    assert wrong.excuse.startswith(excuse)
+    assert first_violation(scenario, scenario.seed) == (None if excuse else wrong)
+    assert Judge(scenario).broken() == (set() if excuse else {"consistency"})
+    remark = make_finding(scenario, scenario.seed, wrong, 0, "").conf.replace("\n# ", " ")
+    assert ("R + W > N and 2 W > N" in remark) == ("QUORUM" in lines)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("faults", "said"),
+    [
+        ("rejoin", "read 'v"),
+        ("crowd", "timed out"),
+        ("exodus", "did not find the key"),
+        ("growth", "did not find the key"),
+        ("stranded", "did not find the key"),
+    ],
+)
+def test_the_default_search_finds_each_flaw_of_rules_6(faults: str, said: str) -> None:
+    plan = RandomSchedules(RULES_6)
+    for number in range(plan.faults.index(faults), 2000, len(plan.faults)):
+        scenario, seed, _ = plan.schedule(number)
+        if (broken := first_violation(scenario, seed)) and said in broken.text:
+            assert broken.property in Judge(scenario, seed).broken()
+            return
+    pytest.fail("not found")
+
+
+@pytest.mark.slow
+def test_a_finding_with_many_newcomers_shrinks_to_a_few() -> None:
+    [found] = hunt(RandomSchedules(RULES_6), first=206, schedules=1)
+    verbs = [action.verb() for action in parse_scenario(found.conf, "found").timeline]
+    assert verbs == ["CREATE", "JOIN", "JOIN", "JOIN", "READ"]
+
+
+def test_python_hunts_under_the_given_rules() -> None:
+    [found] = rs.hunt(rules=6, first=17, schedules=1)
+    assert "RULES: 6\n" in found.conf
+    with pytest.raises(ValueError, match="a plan has the rules of its scenario"):
+        rs.hunt(RandomSchedules(RULES_6), rules=6)
+
+
+def test_a_buggy_store_is_not_blamed_for_what_the_sound_one_does_too() -> None:
+    plan = RandomSchedules(RULES_6.with_(store="CASE-1"))
+    assert first_violation(*plan.schedule(206)[:2]) is not None
+    *_, tried = search(plan, first=206, schedules=1)
+    assert tried.broken == {}
+
+
+# --- the second judge -----------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("history", "expected"),
+    [
+        ("update b 5 9 success, read a 9 11 success", True),
+        ("update b 5 9 success, read a 10 12 success", False),
+        ("update b 5 9 failure", False),
+        ("create b 5 9 success", False),
+        ("create b 5 9 failure, read b 10 12 success", False),
+        ("update b 5 - timeout, read a 20 22 success, read b 30 32 success", True),
+        ("update b 5 - timeout, read b 20 22 success, read a 30 32 success", False),
+        ("delete - 5 - timeout, read - 20 22 failure, create b 30 34 success", True),
+        ("read - 5 7 failure, delete - 8 - timeout", False),
+    ],
+)
+def test_the_second_judge_knows_what_one_copy_can_answer(history: str, expected: bool) -> None:
+    calls = map(str.split, f"create a 0 4 success, {history}".split(", "))
+    operations = [
+        Operation(kind, value.strip("-") or None, int(start), float(end.strip("-") or inf), outcome)
+        for kind, value, start, end, outcome in calls
+    ]
+    assert is_linearizable(operations) == expected
+
+
+def test_the_second_judge_sees_a_leaver_take_a_write_with_it() -> None:
+    scenario = scenario_of(
+        "MAX_NNB: 2; REPLICAS: 1; AT 8 CREATE tea old; AT 11 LEAVE 2; AT 11 JOIN 3; "
+        "AT 11 DELAY 2 BETWEEN 2 AND OTHERS UNTIL 14; AT 27 DELETE tea VIA 3"
+    )
+    assert Judge(scenario).broken() == {"durability"}
+
+
+@pytest.mark.slow
+def test_the_second_judge_fails_rules_6(capsys: pytest.CaptureFixture[str]) -> None:
+    assert main(["28", "--rules", "6"]) == 1
+    _, *rows = map(str.split, capsys.readouterr().out.splitlines())
+    assert [row[0] for row in rows] == [*AIMED, "all"]
+    scenarios, operations, successes, covered, broken = map(int, rows[-1][1:])
+    assert operations > successes > covered > scenarios == 28 > broken > 0
+
+
+@pytest.mark.slow
+def test_the_second_judge_passes_the_newest_rules() -> None:
+    assert main(["70", "--rules", str(quiet_scenario().rules)]) == 0

@@ -1,0 +1,260 @@
+"""A second judge of the store's guarantees, which reads nothing but raw events.
+
+It shares no code with the properties or with `hunting.guarantees`; only the scenarios are those of
+the search.  `cd tests && python -m models.judge 5000` compares the oldest rules with the newest.
+"""
+
+import argparse
+from collections import Counter, defaultdict
+from collections.abc import Sequence
+from dataclasses import dataclass
+from math import inf
+
+from ringscope import events
+from ringscope.hunting.aimed import AIMED
+from ringscope.hunting.schedules import RandomSchedules, quiet_scenario
+from ringscope.scenario import Scenario
+from ringscope.scenario.rules import NEWEST_RULES, OLDEST_RULES
+from ringscope.simulation.run import run
+
+#: Ticks without a fault or a change of members after which a group counts as healthy.
+HEALTHY_TICKS = 50
+#: Older than any version.
+NO_VERSION = (-1, 0, 0)
+
+
+@dataclass
+class Operation:
+    """What a client saw.  `answered`: the tick of its success or failure."""
+
+    kind: str
+    value: str | None
+    started: int
+    answered: float = inf
+    outcome: str = "pending"
+
+    def fits(self, value: str | None) -> bool:
+        """Return whether it can take its turn when the single copy has this value."""
+        is_allowed = (value is None) == (self.kind == "create")
+        if self.outcome == "failure":
+            return not is_allowed
+        return is_allowed and (self.kind != "read" or value == self.value)
+
+    @property
+    def writes(self) -> bool:
+        return self.kind != "read" and self.outcome != "failure"
+
+
+def is_linearizable(operations: Sequence[Operation]) -> bool:
+    """Search all orders for one in which a single copy gives every answer.
+
+    A write without an answer takes effect at any time after its start, or never.
+    """
+    read = {one.value for one in operations if one.kind == "read" and one.answered < inf}
+    # An unanswered update that no client read explains nothing: the key exists before and after.
+    calls = [
+        one
+        for one in operations
+        if one.answered < inf or (one.writes and (one.kind != "update" or one.value in read))
+    ]
+    stack: list[tuple[frozenset[int], str | None]] = [(frozenset(range(len(calls))), None)]
+    seen = set(stack)
+    while stack:
+        rest, value = stack.pop()
+        due = min((calls[i].answered for i in rest), default=inf)
+        if due == inf:
+            return True
+        ready = [i for i in rest if calls[i].started <= due and calls[i].fits(value)]
+        looks = {i for i in ready if not calls[i].writes}  # taking these at once loses no order
+        steps = {(rest - looks, value)} if looks else {(rest - {i}, calls[i].value) for i in ready}
+        stack += steps - seen
+        seen |= steps
+    return False
+
+
+class Key:
+    """One key.  `vanished`: the tick in which a crash took its newest copy."""
+
+    def __init__(self) -> None:
+        self.operations: dict[int, Operation] = {}
+        self.held: dict[int, tuple[int, int, int]] = {}
+        self.confirmed = self.crashed = NO_VERSION
+        self.vanished = self.lost = inf
+        self.tombstones: set[tuple[int, int, int]] = set()
+
+    def look(self, now: int) -> None:
+        newest = max(self.held.values(), default=NO_VERSION)
+        if newest < self.crashed:
+            self.vanished = min(self.vanished, now)
+        if newest < self.confirmed and (self.held or self.confirmed not in self.tombstones):
+            self.lost = min(self.lost, now)
+
+    def before(self, tick: float) -> list[Operation]:
+        """Return the operations as clients knew them before `tick`."""
+        return [
+            one if one.answered < tick else Operation(one.kind, one.value, one.started)
+            for one in self.operations.values()
+            if one.started < tick
+        ]
+
+
+class Judge:
+    """Runs a scenario.  `void`: the tick from which the group is split or gone."""
+
+    def __init__(self, scenario: Scenario, seed: int | None = None) -> None:
+        self.scenario, self.void = scenario, inf
+        self.keys: dict[str, Key] = defaultdict(Key)
+        self._running: dict[int, int] = {}  # since when; without leavers
+        self._admitted: set[int] = set()  # by the founder, or by a peer that was
+        self._versions: dict[int, tuple[int, int, int]] = {}  # by transaction
+        self._size = self._faults = self._healthy_from = 0
+        self._starved: list[tuple[Key, int, int]] = []  # timeouts in a healthy group: from, to
+        run(scenario, seed, [self], trace=False)
+
+    def on_event(self, event: events.AnyEvent) -> None:
+        if isinstance(event, events.TickEnded):
+            return
+        self._on_store(event)
+        if self._on_group(event):
+            self._healthy_from = event.tick + HEALTHY_TICKS
+
+    def _on_group(self, event: events.AnyEvent) -> bool:
+        """Follow who belongs to the group; return whether `event` disturbs it."""
+        now, running, admitted = event.tick, self._running, self._admitted
+        match event:
+            case events.PeerStarted(peer=peer):
+                running[peer], self._size = now, max(self._size, peer)
+                (admitted.add if event.starts_group and not now else admitted.discard)(peer)
+                return bool(self.keys)
+            case events.MembersJoined():
+                pairs = zip(event.observers, event.members, strict=True)
+                admitted.update([one for one, other in pairs if other in admitted])
+                return bool(self.keys)
+            case events.MembersRemoved():
+                for one, other in zip(event.observers, event.members, strict=True):
+                    is_alive = running.get(other, inf) + self.scenario.t_cleanup < now
+                    if is_alive and {one, other} <= admitted:
+                        self.void = min(self.void, now)
+            case events.PeerFailed() | events.PeerLeaving() | events.PeerLeft():
+                running.pop(event.peer, None)
+                if admitted.isdisjoint(running):
+                    self.void = min(self.void, now)
+            case events.FaultBegan() | events.FaultEnded():
+                self._faults += 1 if isinstance(event, events.FaultBegan) else -1
+            case _:
+                return False
+        return True
+
+    def _on_store(self, event: events.AnyEvent) -> None:
+        match event:
+            case events.OperationStarted():
+                value = None if event.kind == "delete" else event.value
+                operation = Operation(event.kind, value, event.tick)
+                self.keys[event.key].operations[event.transaction] = operation
+            case events.OperationEnded():
+                self._on_end(event, self.keys[event.key])
+            case events.CopyStored():
+                self.keys[event.key].held[event.peer] = event.version
+                self._versions[event.version[1]] = event.version
+                if event.value is None:
+                    self.keys[event.key].tombstones.add(event.version)
+            case events.CopyDropped():
+                self.keys[event.key].held.pop(event.peer)
+                self.keys[event.key].look(event.tick)
+            case events.PeerFailed() | events.PeerLeft():
+                for key in self.keys.values():
+                    version = key.held.pop(event.peer, NO_VERSION)
+                    if isinstance(event, events.PeerFailed):
+                        key.crashed = max(key.crashed, version)
+                    key.look(event.tick)
+
+    def _on_end(self, event: events.OperationEnded, key: Key) -> None:
+        operation, scenario = key.operations[event.transaction], self.scenario
+        operation.outcome = event.outcome
+        if event.outcome in ("success", "failure"):
+            operation.answered = event.tick
+            if event.kind == "read":
+                operation.value = event.value
+            elif event.outcome == "success":
+                key.confirmed = max(key.confirmed, self._versions[event.transaction])
+                key.look(event.tick)
+        elif event.outcome == "timeout" and not self._faults:
+            quorum = max(scenario.read_quorum, scenario.write_quorum)
+            # A group that was split or gone may wait for all of its peers.
+            needed = quorum if self.void == inf else max(quorum, self._size)
+            if operation.started >= self._healthy_from and len(self._running) >= needed:
+                self._starved.append((key, operation.started, event.tick))
+
+    def broken(self) -> set[str]:
+        """Return the names of the promises that the run broke."""
+        scenario, found = self.scenario, set()
+        smaller = min(scenario.read_quorum, scenario.write_quorum)
+        overlap = smaller + scenario.write_quorum > scenario.replicas
+        for key in self.keys.values():
+            operations, end = key.operations.values(), min(self.void, key.vanished)
+            read = {o.value for o in operations if (o.kind, o.outcome) == ("read", "success")}
+            if read - {one.value for one in operations if one.writes}:
+                found.add("dirty read")
+            if overlap and not is_linearizable(key.before(end)):
+                found.add("consistency")
+            if key.lost < end:
+                found.add("durability")
+        for key, first, last in self._starved:
+            writers = (one for one in key.operations.values() if one.kind != "read")
+            if not any(first <= one.answered <= last for one in writers):
+                found.add("progress")
+        return found
+
+    def counts(self) -> Counter[str]:
+        """Count the operations, the successes, and those of them that the promise covers."""
+        counts = Counter[str]()
+        for key in self.keys.values():
+            ticks = [one.answered for one in key.operations.values() if one.outcome == "success"]
+            covered = sum(tick < min(self.void, key.vanished) for tick in ticks)
+            counts.update(operations=len(key.operations), successes=len(ticks), covered=covered)
+        return counts
+
+
+def report(plan: RandomSchedules, scenarios: int) -> Counter[str]:
+    """Print a line for each class of faults, with its first broken schedules; return the sums."""
+    counts: dict[str, Counter[str]] = defaultdict(Counter)
+    broken: dict[str, list[str]] = defaultdict(list)
+    for number in range(scenarios):
+        scenario, seed, faults = plan.schedule(number)
+        judge = Judge(scenario, seed)
+        promises = sorted(judge.broken())
+        counts[faults].update(judge.counts(), scenarios=1, broken=int(bool(promises)))
+        broken[faults] += [f"{number} {name}" for name in promises]
+    counts["all"] = sum(counts.values(), Counter())
+    columns = "scenarios", "operations", "successes", "covered", "broken"
+    print(f"rules {plan.scenario.rules:<4}", *(f"{name:>10}" for name in columns))
+    for faults, row in counts.items():
+        print(f"{faults:10}", *(f"{row[n]:10}" for n in columns), "", ", ".join(broken[faults][:4]))
+    return counts["all"]
+
+
+def main(words: Sequence[str] | None = None) -> int:
+    """Return 1 if the last of the rules broke a promise."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("scenarios", type=int)
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--faults", default=",".join(AIMED), help="classes, as for the search")
+    parser.add_argument("--rules", type=int, nargs="+", default=[OLDEST_RULES, NEWEST_RULES])
+    parser.add_argument("--show", action="store_true", help="print the scenario of this number")
+    given = parser.parse_args(words)
+    plans = [
+        RandomSchedules(quiet_scenario().with_(rules=rules), given.seed, given.faults.split(","))
+        for rules in dict.fromkeys(given.rules)
+    ]
+    if given.show:
+        scenario, seed, _ = plans[-1].schedule(given.scenarios)
+        print(scenario.with_(seed=seed).text)
+        return 0
+    sums = [report(plan, given.scenarios) for plan in plans]
+    if len(sums) > 1 and sums[0]["successes"]:
+        print(f"successes: {sums[-1]['successes'] / sums[0]['successes'] - 1:+.1%}")
+    return int(sums[-1]["broken"] > 0)
+
+
+if __name__ == "__main__":
+    raise SystemExit(main())
