@@ -201,7 +201,10 @@ class MessagesCounted(Event, frozen=True, gc=False, tag=True):
 
 
 class TickEnded(Event, frozen=True, gc=False, tag=True):
-    """The last event of every tick: message counts over all peers and both layers."""
+    """The last event of every tick: message counts over all peers and both layers.
+
+    sent: without the `lost` ones, as the course's program counts.
+    """
 
     sent: int
     received: int

@@ -611,7 +611,11 @@ export interface MessagesCounted {
   received: readonly number[];
 }
 
-/** The last event of every tick: message counts over all peers and both layers. */
+/**
+ * The last event of every tick: message counts over all peers and both layers.
+ *
+ * sent: without the `lost` ones, as the course's program counts.
+ */
 export interface TickEnded {
   event: "TickEnded";
   tick: number;
@@ -878,7 +882,7 @@ export interface OperationView {
 /**
  * Counts per tick, as columns of equal length; the first is for tick `start`.
  *
- * sent, received, lost: messages.
+ * sent, received, lost: messages; the sent ones include the lost ones.
  * live: members that are up.
  * listed: entries about other members in the lists of all live members.
  * suspected: how many of these entries are suspected.

@@ -100,7 +100,7 @@ describe("bands of loss", () => {
       [101, 105],
       [125, 127],
     ]);
-    expect(bands[1]!.share).toBe(0.5);
+    expect(bands.map((band) => band.share)).toEqual([2 / 40, 10 / 20]);
   });
 
   it("are none when nothing is lost", () => {

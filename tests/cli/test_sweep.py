@@ -51,3 +51,11 @@ def test_it_refuses_what_it_does_not_know(invoke: Invoke) -> None:
     assert "FANOUT must be" in invoke(*words, "--vary", "FANOUT=0").stderr
     known = {measure for measure in vars(rs.measures).values() if isinstance(measure, type)}
     assert {*MEASURES} == {m.__name__ for m in known if issubclass(m, rs.Measure)} - {"Measure"}
+
+
+@pytest.mark.slow
+def test_all_values_of_a_key_are_tried_also_of_the_seed(invoke: Invoke, small: Path) -> None:
+    varied = ["--vary=FANOUT=1", "--vary=FANOUT=2,1", "--vary=SEED=7,8"]
+    found = invoke("sweep", str(small), "--measure=messages", "--jobs=1", *varied)
+    rows = [",".join(row[:2]) for row in csv.reader(StringIO(found.stdout))]
+    assert rows == ["fanout,seed", "1,7", "1,8", "2,7", "2,8"]

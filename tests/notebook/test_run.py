@@ -154,3 +154,15 @@ def test_settings_and_options_have_no_name_in_common() -> None:
     settings = {setting.field for setting in SETTINGS.values()}
     for function in (rs.load, rs.run, rs.sweep):
         assert not settings & signature(function).parameters.keys()
+
+
+def test_the_table_of_keys_has_every_key() -> None:
+    keys = [f"k{number:03}" for number in range(600)]
+    run = rs.run("MAX_NNB: 4\nTICKS: 50\n", "".join(f"AT 40 CREATE {key} v\n" for key in keys))
+    assert [*run.at(50).keys.key] == keys
+
+
+def test_numbers_from_its_tables_are_numbers() -> None:
+    run = rs.run("MAX_NNB: 4\nTICKS: 50\nAT 40 CREATE tea hot\n")
+    assert run.why(run.operations.transaction[0]) == run.why(1)
+    assert run.at(run.operations.started[0]).snapshot == run.at(40).snapshot

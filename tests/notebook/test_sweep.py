@@ -1,13 +1,19 @@
 """Many runs: every combination with the same seeds, on any executor, and never twice."""
 
+import importlib
+import os
+import subprocess
+import sys
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
+import numpy as np
 import pytest
 
 import ringscope as rs
+from ringscope.compat import ReleaseError
 from ringscope.events import AnyEvent, PeerFailed
 
 SMALL = "MAX_NNB: 6\nTICKS: 60\nSTARTS_PER_TICK: 6\nAT 20 CREATE tea hot\nAT 25 FAIL 3\n"
@@ -74,6 +80,7 @@ def test_bytes_are_counted_as_in_the_gossip_paper() -> None:
 
 def test_an_interrupted_sweep_goes_on_where_it_stopped(tmp_path: Path) -> None:
     kept = tmp_path / "kept.jsonl"
+    crashes.measured = 0
     whole = rs.sweep(SMALL, crashes, seeds=range(4), resume=kept)
     lines = kept.read_bytes().splitlines(keepends=True)
     kept.write_bytes(b"".join(lines[:3]) + lines[3][:9])  # killed while it wrote
@@ -106,3 +113,105 @@ def test_the_course_is_graded_over_seeds() -> None:
     assert found.groupby("seed").points.sum().to_dict() == {1: 43, 2: 43}
     with pytest.raises(rs.ScenarioError, match="rules do not cover"):
         rs.grade(SMALL)
+
+
+@pytest.mark.parametrize(
+    ("given", "seeds"),
+    [
+        ({"seed": 7}, [7]),
+        ({"seed": [1, 2, 3]}, [1, 2, 3]),
+        ({"seeds": [4, 2, 4]}, [4, 2]),
+        ({"seeds": np.arange(2)}, [0, 1]),
+        ({"seed": np.int64(5), "fanout": np.array([1, 2, 1])}, [5, 5]),
+        ({"seed": 5, "fanout": iter([1, 2])}, [5, 5]),
+    ],
+)
+def test_the_given_seeds_and_values_are_tried_once(given: dict[str, Any], seeds: list[int]) -> None:
+    assert [*rs.sweep(SMALL, crashes, **given).seed] == seeds
+
+
+def test_nothing_is_dropped_silently() -> None:
+    class other(crashes):  # noqa: N801
+        def result(self) -> dict[str, int]:
+            return {"crashes": 9}
+
+    with pytest.raises(rs.ScenarioError, match="either seed or seeds"):
+        rs.sweep(SMALL, crashes, seed=1, seeds=[2])
+    with pytest.raises(ValueError, match="two columns are called crashes"):
+        rs.sweep(SMALL, crashes, other, seed=1)
+
+
+#: A measure whose result is the product of numbers in all kinds of places.
+PRODUCT = """
+import functools, numpy, ringscope as rs
+CONSTANT, ARRAY, WORDS = {0}, numpy.array([{1}]), set("abcdef")
+@functools.cache
+def helper(default={2}):
+    return default * {3}
+def enclosing(cell):
+    return lambda: cell
+closure = enclosing({4})
+class base(rs.Measure):
+    attribute = {5}
+    own = property(lambda self: {6})
+    def on_event(self, event): pass
+class product(base):
+    def result(self):
+        print("measured", len(WORDS))
+        some = sum(CONSTANT * one for one in ARRAY) * helper() * closure()
+        return dict(product=some * self.attribute * self.own * {7}, never=float("inf"))
+"""
+ONES = [1] * 8
+
+
+@pytest.mark.parametrize("place", range(8))
+def test_a_resumed_sweep_has_the_numbers_of_the_measure_as_it_is_now(
+    tmp_path: Path, place: int, capsys: pytest.CaptureFixture[str]
+) -> None:
+    def resumed(text: str) -> tuple[int, bool]:
+        cell: dict[str, Any] = {"__name__": "notebook_cell"}
+        exec(text, cell)
+        found = rs.sweep(SMALL, cell["product"], seed=1, resume=tmp_path / "kept.jsonl")
+        assert found.never[0] == float("inf")
+        return found["product"][0], "measured" in capsys.readouterr().out
+
+    assert resumed(PRODUCT.format(*ONES)) == (1, True)
+    assert resumed("attribute = 'unrelated'\n" + PRODUCT.format(*ONES)) == (1, False)
+    assert resumed(PRODUCT.format(*ONES[:place], 100, *ONES)) == (100, True)
+
+
+@pytest.mark.slow
+def test_another_process_resumes_an_unchanged_measure(tmp_path: Path) -> None:
+    program = PRODUCT.format(*ONES) + f"rs.sweep({SMALL!r}, product, seed=1, resume='kept')"
+    printed = [
+        subprocess.check_output(
+            [sys.executable, "-c", program], cwd=tmp_path, env=os.environ | {"PYTHONHASHSEED": seed}
+        )
+        for seed in "12"
+    ]
+    assert printed == [b"measured 6\n", b""]
+
+
+@pytest.mark.slow
+def test_processes_do_not_keep_a_module_that_was_edited(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.syspath_prepend(tmp_path)
+    monkeypatch.setenv("LOKY_MAX_CPU_COUNT", "1")
+    for weight in (1, 100):
+        (tmp_path / "edited.py").write_text(PRODUCT.format(weight, *ONES))
+        module = importlib.reload(importlib.import_module("edited"))
+        assert {*rs.sweep(SMALL, module.product, seeds=range(21))["product"]} == {weight}
+
+
+def test_stored_numbers_of_a_measure_that_was_corrected_are_not_used(tmp_path: Path) -> None:
+    run, kept = rs.run(SMALL, seed=1), tmp_path / "kept.jsonl"
+    kept.write_text(f'[["messages"],"{run.id}",{{"messages":1,"lost":0}}]\ndamaged\n')
+    found = rs.sweep(SMALL, rs.measures.messages, seed=1, resume=kept)
+    assert found.messages[0] == len(run.messages)
+
+
+def test_a_worker_with_another_release_refuses(monkeypatch: pytest.MonkeyPatch) -> None:
+    other = ThreadPoolExecutor(1, "", monkeypatch.setattr, (rs, "__version__", "9.9"))
+    with other, pytest.raises(ReleaseError, match=r"a worker has Ringscope 9\.9 and its client"):
+        rs.sweep(SMALL, crashes, seed=1, executor=other)

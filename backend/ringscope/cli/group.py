@@ -93,9 +93,10 @@ class LazyGroup(click.Group):
                 "the group is too large for this machine's memory; lower MAX_NNB"
             ) from None
         except Exception as error:
+            from ringscope.compat import ReleaseError
             from ringscope.scenario import ScenarioError
 
-            if isinstance(error, ScenarioError):
+            if isinstance(error, ScenarioError | ReleaseError):
                 raise BadInput(str(error)) from None
             if os.environ.get("RINGSCOPE_TRACEBACK"):
                 raise

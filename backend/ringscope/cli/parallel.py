@@ -14,6 +14,7 @@ from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeRemainingColumn
 
 from ringscope.cli.group import BadInput
+from ringscope.compat import same_release
 
 Item = TypeVar("Item")
 Result = TypeVar("Result")
@@ -42,7 +43,7 @@ def map_parallel(
         yield from map(work, items)
         return
     with open_executor(processes, dask) as executor:
-        yield from executor.map(work, items, chunksize=chunk)
+        yield from executor.map(same_release(work), items, chunksize=chunk)
 
 
 def open_executor(processes: int, dask: str | None) -> AbstractContextManager[Executor]:

@@ -38,9 +38,7 @@ MEASURES = (
     multiple=True,
     help="Values of a setting, such as FANOUT=1,2,3; repeatable, for all combinations.",
 )
-@click.option(
-    "--seeds", metavar="A-B", default="1-100", show_default=True, help="Seeds of each combination."
-)
+@click.option("--seeds", metavar="A-B", help="Seeds of each combination; default: 1-100.")
 @click.option(
     "--out",
     type=click.File("w", lazy=True),
@@ -59,7 +57,7 @@ def sweep(
     conf: str,
     measures: tuple[str, ...],
     varied: tuple[str, ...],
-    seeds: str,
+    seeds: str | None,
     out: Any,
     resume: Path | None,
     jobs: int,
@@ -73,16 +71,19 @@ def sweep(
     ringscope sweep singlefailure --measure detection --vary FANOUT=1,2,3 --vary T_FAIL=5,10
     """
     from ringscope.history import measures as known
-    from ringscope.notebook.sweep import sweep_rows
+    from ringscope.notebook.sweep import DEFAULT_SEEDS, sweep_rows
 
     if out.name != "-":
         check_output(out.name, "csv")
     [scenario] = load([conf])
     announce([scenario], jobs)
     chosen: list[type[Measure]] = [getattr(known, name) for name in measures]
-    values = dict(map(_values, varied))
+    values: dict[str, list[str]] = {}
+    for name, some in map(_values, varied):
+        values.setdefault(name, []).extend(some)
+    tried = DEFAULT_SEEDS if seeds is None else number_range(seeds)
     with open_executor(jobs, dask) as executor:
-        columns, found = sweep_rows(scenario, chosen, number_range(seeds), values, executor, resume)
+        columns, found = sweep_rows(scenario, chosen, tried, values, executor, resume)
     table = csv.writer(out, lineterminator="\n")
     table.writerow(columns)
     table.writerows(found)

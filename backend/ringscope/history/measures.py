@@ -19,6 +19,7 @@ from ringscope.events import (
     OperationEnded,
     OperationStarted,
     PeerFailed,
+    PeerLeft,
     PeerStarted,
     TickEnded,
 )
@@ -70,6 +71,7 @@ class detection(Measure):
         self._membership = MembershipMatrix()
         self._crashed: dict[int, int] = {}  # tick of the crash by peer, while others list it
         self._suspected: dict[tuple[int, int], int] = {}  # after how many ticks, by peer and crash
+        self._last_removal: dict[int, int] = {}  # after how many ticks, by peer in `_crashed`
         self._removed: list[int] = []
         self._missed = 0
 
@@ -81,22 +83,28 @@ class detection(Measure):
                 self._missed += 1  # it is back before all others had removed it
             case PeerFailed(peer=peer):
                 self._crashed[peer] = event.tick
-                # The crashed peer may have been the last one that listed others.
-                self._close(event.tick, [*self._crashed])
+                self._last_removal.pop(peer, None)
+                self._close()  # it may have been the last one that listed others
+            case PeerLeft():
+                self._close()
             case MembersSuspected():
                 for peer in map(int, event.members):
                     if (since := self._crashed.get(peer)) is not None:
                         self._suspected.setdefault((peer, since), event.tick - since)
             case MembersRemoved():
-                self._close(event.tick, [*dict.fromkeys(map(int, event.members))])
+                for peer in dict.fromkeys(map(int, event.members)):
+                    if peer in self._crashed:
+                        self._last_removal[peer] = event.tick - self._crashed[peer]
+                self._close()
             case _:
                 pass
 
-    def _close(self, tick: int, peers: Iterable[int]) -> None:
+    def _close(self) -> None:
         unlisted = self._membership.unlisted_members()
-        for peer in peers:
-            if peer in self._crashed and unlisted[peer - 1]:
-                self._removed.append(tick - self._crashed.pop(peer))
+        for peer in [peer for peer in self._crashed if unlisted[peer - 1]]:
+            del self._crashed[peer]
+            if peer in self._last_removal:  # otherwise no peer was left to detect the crash
+                self._removed.append(self._last_removal.pop(peer))
 
     def result(self) -> Numbers:
         """Return the averages."""
@@ -110,20 +118,27 @@ class detection(Measure):
 class false_alarms(Measure):
     """Live peers that others suspect or remove.
 
-    false_suspicions, false_removals: how often.
+    false_suspicions, false_removals: how often; not those that concern a peer before its restart.
     """
 
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario)
         self._membership = MembershipMatrix()
         self._counts = Counter[type]()
+        self._started: dict[int, int] = {}  # last start of each peer
 
     def on_event(self, event: AnyEvent) -> None:
         """Count suspicions and removals of live members."""
         self._membership.on_event(event)
-        if isinstance(event, MembersSuspected | MembersRemoved):
-            live = self._membership.live_members()
-            self._counts[type(event)] += sum(bool(live[peer - 1]) for peer in event.members)
+        if isinstance(event, PeerStarted):
+            self._started[event.peer] = event.tick
+        elif isinstance(event, MembersSuspected | MembersRemoved):
+            live, scenario = self._membership.live_members(), self.scenario
+            silence = scenario.t_cleanup if isinstance(event, MembersRemoved) else scenario.t_fail
+            self._counts[type(event)] += sum(
+                bool(live[peer - 1]) and event.tick - self._started[peer] > silence
+                for peer in map(int, event.members)
+            )
 
     def result(self) -> Numbers:
         """Return both counts."""
@@ -136,7 +151,7 @@ class false_alarms(Measure):
 class messages(Measure):
     """Messages sent.
 
-    messages: all; lost: those lost by chance or cut off.
+    messages: all; lost: those of them lost by chance or cut off.
     """
 
     def __init__(self, scenario: Scenario) -> None:
@@ -146,7 +161,7 @@ class messages(Measure):
     def on_event(self, event: AnyEvent) -> None:
         """Add up the counts of every tick."""
         if isinstance(event, TickEnded):
-            self._sent += event.sent
+            self._sent += event.sent + event.lost
             self._lost += event.lost
 
     def result(self) -> Numbers:
@@ -190,7 +205,7 @@ class traffic(Measure):
 
 
 class balance(Measure):
-    """Distribution of the copies of keys at the end.
+    """Distribution of the copies of keys at the end, without deleted keys.
 
     most, least: copies of the live members with the most and the fewest, as multiples of the mean.
     """
@@ -208,7 +223,13 @@ class balance(Measure):
     def result(self) -> Numbers:
         """Return the extremes."""
         peers = self._membership.live_members().nonzero()[0] + 1
-        held = Counter(peer for holders in self._copies.held.values() for peer in holders)
+        held = Counter(
+            peer
+            for copies in self._copies.held.values()
+            if max(copies.values())[1]
+            for peer, (_, has_value) in copies.items()
+            if has_value
+        )
         counts = [held[peer] for peer in peers.tolist()]
         mean = _mean(counts)
         if not mean:
@@ -292,5 +313,7 @@ def _mean(values: Iterable[int]) -> float | None:
     return sum(found) / len(found) if found else None
 
 
+#: Raise the revision of a measure when its numbers change, or resumed sweeps keep the old ones.
+REVISIONS: dict[type, int] = {balance: 2, detection: 2, false_alarms: 2, messages: 2}
 #: Measured where two runs are compared.
 COMPARED = (detection, false_alarms, messages, outcomes)

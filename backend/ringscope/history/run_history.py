@@ -23,7 +23,7 @@ from ringscope.protocol.ring import DEFAULT_PLACEMENT, Placement
 class Series(msgspec.Struct, frozen=True, gc=False):
     """Counts per tick, as columns of equal length; the first is for tick `start`.
 
-    sent, received, lost: messages.
+    sent, received, lost: messages; the sent ones include the lost ones.
     live: members that are up.
     listed: entries about other members in the lists of all live members.
     suspected: how many of these entries are suspected.
@@ -129,8 +129,7 @@ class HistoryBuilder:
             self._start = event.tick
         live, listed, suspected = self._membership.counts()
         copies, missing = self._copies.counts()
-        counts = (
-            event.sent, event.received, event.lost, live, listed, suspected, copies, missing
-        )  # fmt: skip
+        sent = event.sent + event.lost
+        counts = (sent, event.received, event.lost, live, listed, suspected, copies, missing)
         for name, count in zip(_COLUMNS, counts, strict=True):
             self._columns[name].append(count)

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
 from html import escape
+from operator import index
 from os import PathLike
 from pathlib import Path
 from typing import Any
@@ -57,7 +58,7 @@ from ringscope.scenario.run_id import run_id, run_to_conf
 from ringscope.simulation.checkpoints import Checkpoints, state_hash
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.run import run as play
-from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
+from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot, key_views
 from ringscope.testcases import find_conf
 
 #: Distinguishes the text of a `.conf` from a name: it begins with a setting, or has several lines.
@@ -224,7 +225,7 @@ class Run:
         """Return the state after `tick` ticks."""
         if not 0 <= tick <= self.scenario.ticks:
             raise ValueError(f"the run has {self.scenario.ticks} ticks, so none is {tick}")
-        with self._rerun.cluster_at(tick) as world:
+        with self._rerun.cluster_at(index(tick)) as world:
             return RunSnapshot(self, world.snapshot())
 
     def why(
@@ -244,10 +245,10 @@ class Run:
         """
         if [what, suspect, removed].count(None) != 2 or (what is None) != (by is not None):
             raise TypeError("ask one thing, such as why(103), why('100m5') or why(suspect=3, by=5)")
-        if isinstance(what, int):
-            return WhyOperation(what).answer(self._rerun)
-        if what is not None:
+        if isinstance(what, str):
             return WhyMessage(what).answer(self._rerun)
+        if what is not None:  # a number from a table is numpy's, and no `int`
+            return WhyOperation(index(what)).answer(self._rerun)
         assert by is not None
         if suspect is not None:
             return WhyDetection("suspect", by, suspect, before).answer(self._rerun)
@@ -319,7 +320,7 @@ class Run:
 
 
 class RunSnapshot:
-    """The state of `run` after some ticks; `snapshot` has all of it."""
+    """The state of `run` after some ticks; `snapshot` is what the dashboard draws of it."""
 
     def __init__(self, run: Run, snapshot: Snapshot) -> None:
         self.run, self.snapshot = run, snapshot
@@ -343,7 +344,9 @@ class RunSnapshot:
     @property
     def keys(self) -> Any:
         """Replica set and copies of each key; see `KeyView`."""
-        return table_of(KeyView, self.snapshot.keys or ())
+        # The snapshot is for drawing, and lists only the first keys.
+        with self.run._rerun.cluster_at(self.snapshot.tick) as cluster:
+            return table_of(KeyView, key_views(cluster.nodes, cluster.group))
 
     def ring(self) -> SvgPicture:
         """Draw the peers and keys on their ring."""

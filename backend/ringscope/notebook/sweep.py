@@ -1,18 +1,21 @@
 """Many runs over parameters and seeds, on all cores of this machine or on a cluster."""
 
+import json
 import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor
 from functools import partial
 from itertools import product
+from operator import index
 from os import PathLike
 from typing import Any, TypeAlias, TypeVar
 
-import msgspec
-
+from ringscope.compat import same_release
 from ringscope.course.campaign import grade_seed
 from ringscope.course.official import course_test, grading_note
+from ringscope.events import to_json_value
 from ringscope.history.measures import Measure, Numbers
+from ringscope.notebook.fingerprint import fingerprint
 from ringscope.notebook.run import CHECKS, check_row, load
 from ringscope.notebook.tables import table
 from ringscope.output import check_output
@@ -27,25 +30,28 @@ Job: TypeAlias = tuple[Scenario, int]
 
 #: Runs given to a process at a time; fewer are computed by this process.
 BATCH = 20
+DEFAULT_SEEDS = range(1, 101)
 
 
 def sweep(
     scenario: Scenario | PathLike[str] | str,
     *measures: type[Measure],
-    seeds: Iterable[int] = range(1, 101),
+    seeds: Iterable[int] = DEFAULT_SEEDS,
     executor: Executor | None = None,
     resume: PathLike[str] | str | None = None,
     **values: object,
 ) -> Any:
     """Measure runs of a scenario with every combination of `values` and every seed.
 
-    scenario, values: as for `load`.  Each value of a list is tried and becomes a column of the
-    result, before `seed` and the numbers of the `measures`.  All combinations use the same seeds,
-    so they can be compared in pairs; `run` with the values and the seed of a row repeats its run.
+    scenario, values: as for `load`.  Each value of a list or array is tried and becomes a column of
+    the result, before `seed` and the numbers of the `measures`.  All combinations use the same
+    seeds, so they can be compared in pairs; `run` with the values and seed of a row repeats it.
+    seeds: or `seed`, one or several, like any other value.
     executor: any of `concurrent.futures`, such as `client.get_executor()` of a Dask cluster; None:
     all cores of this machine.
-    resume: file that stores each finished run, so that an interrupted sweep continues. Raises
-    `ScenarioError`, before anything runs, if a combination is impossible.
+    resume: file that stores each finished run, so that an interrupted sweep continues; after a
+    measure has changed, all runs are measured again.
+    Raises `ScenarioError`, before anything runs, if a combination is impossible.
     """
     if not measures:
         raise TypeError("name what to measure, such as rs.measures.detection")
@@ -61,25 +67,53 @@ def sweep_rows(
     resume: PathLike[str] | str | None,
 ) -> tuple[list[str], list[list[object]]]:
     """Like `sweep`, but return the names of the columns, and a row for each run."""
-    lists = {name: [*v] for name, v in values.items() if isinstance(v, list | tuple | range)}
-    chosen, jobs, given = [*seeds], list[Job](), list[tuple[object, ...]]()
+    values, measures = dict(values), [*dict.fromkeys(measures)]
+    given_seed: Any = values.pop("seed", None)
+    if given_seed is not None:
+        if seeds is not DEFAULT_SEEDS:
+            raise ScenarioError("give either seed or seeds, not both")
+        several = _distinct(given_seed) if _is_several(given_seed) else [given_seed]
+        base = load(scenario)
+        seeds = [base.with_(seed=one).seed for one in several]
+    lists = {name: _distinct(value) for name, value in values.items() if _is_several(value)}
+    chosen, jobs, given = _distinct(map(index, seeds)), list[Job](), list[dict[str, object]]()
     for combination in product(*lists.values()):
-        combined: dict[str, Any] = {**values, **dict(zip(lists, combination, strict=True))}
+        tried = dict(zip(lists, combination, strict=True))
+        combined: dict[str, Any] = values | tried
         varied = load(scenario, **combined)
         jobs += [(varied, seed) for seed in chosen]
-        given += [(*combination, seed) for seed in chosen]
+        given += [tried | {"seed": seed} for seed in chosen]
     ids = [run_id(*job) for job in jobs]
     with SweepResults(measures, resume) as results:
         missing = {run: job for run, job in zip(ids, jobs, strict=True) if run not in results}
         work = partial(_measured, measures)
-        for run, numbers in zip(
-            missing, map_batches(work, [*missing.values()], executor), strict=True
-        ):
+        own = [fingerprint(one) for one in measures if one.__module__ != Measure.__module__]
+        measured = map_batches(work, [*missing.values()], executor, code=" ".join(own))
+        for run, numbers in zip(missing, measured, strict=True):
             results.add(run, numbers)
-    names = [*dict.fromkeys(name for run in ids for name in results[run])]
-    return [*lists, "seed", *names], [
-        [*about, *map(results[run].get, names)] for about, run in zip(given, ids, strict=True)
-    ]
+    rows = [_merged([about, results[run]]) for about, run in zip(given, ids, strict=True)]
+    names = _distinct([*lists, "seed", *(name for row in rows for name in row)])
+    return names, [[*map(row.get, names)] for row in rows]
+
+
+def _is_several(value: object) -> bool:
+    return isinstance(value, Iterable) and not isinstance(value, str | bytes)
+
+
+def _distinct(values: Any) -> list[Any]:
+    """Return each value once; those of numpy and pandas as Python's."""
+    return [*dict.fromkeys(values.tolist() if hasattr(values, "tolist") else values)]
+
+
+def _merged(parts: Iterable[Mapping[str, Item]]) -> dict[str, Item]:
+    """Return the parts of a row as one; raises `ValueError` if one would hide another."""
+    row: dict[str, Item] = {}
+    for part in parts:
+        for name, value in part.items():
+            if name in row and row[name] != value:
+                raise ValueError(f"two columns are called {name}; rename that of your measure")
+            row[name] = value
+    return row
 
 
 def grade(
@@ -96,7 +130,7 @@ def grade(
     for scenario in loaded:
         if course_test(scenario) is None:
             raise ScenarioError(f"{scenario.name}: {grading_note(scenario)}")
-    chosen = None if seeds is None else [*seeds]
+    chosen = None if seeds is None else _distinct(map(index, seeds))
     jobs = [(one, seed) for one in loaded for seed in ([one.seed] if chosen is None else chosen)]
     graded = zip(jobs, map_batches(_graded, jobs, executor), strict=True)
     rows = ((job[0].name, job[1], *check) for job, checks in graded for check in checks)
@@ -109,7 +143,7 @@ def _measured(measures: Sequence[type[Measure]], job: Job) -> Numbers:
     watching = [measure(scenario) for measure in measures]
     with deferred_gc():
         run(scenario, seed, watching, trace=any(one.needs_messages for one in watching))
-    return {name: value for one in watching for name, value in one.result().items()}
+    return _merged(one.result() for one in watching)
 
 
 def _graded(job: Job) -> list[tuple[object, ...]]:
@@ -122,21 +156,26 @@ def _graded(job: Job) -> list[tuple[object, ...]]:
 
 
 def map_batches(
-    work: Callable[[Item], Result], items: Sequence[Item], executor: Executor | None = None
+    work: Callable[[Item], Result],
+    items: Sequence[Item],
+    executor: Executor | None = None,
+    code: str = "",
 ) -> Iterator[Result]:
     """Yield `work` of every item, in order, and show the progress.
 
     Uses `executor`, or else a process on each core if that is worth it.  These processes are
     loky's: they accept functions and classes defined in a notebook, and are reused by the next
-    call.
+    call with the same `code`: a fingerprint of the user's code, which they import only once.
     """
     batches = [items[first : first + BATCH] for first in range(0, len(items), BATCH)]
     if executor is None and len(batches) > 1:
         from loky import get_reusable_executor
 
-        executor = get_reusable_executor(timeout=60)  # seconds until they end if idle
+        # They end after `timeout` idle seconds, or when their environment is to be another.
+        executor = get_reusable_executor(timeout=60, env={"RINGSCOPE_CODE": code})
     tell, done = _progress() if len(batches) > 1 else str, 0
-    for results in (map if executor is None else executor.map)(partial(_each, work), batches):
+    each = same_release(partial(_each, work))
+    for results in (map if executor is None else executor.map)(each, batches):
         yield from results
         done += len(results)
         tell(f"{done:,} of {len(items):,} runs" if done < len(items) else "")
@@ -163,14 +202,14 @@ def _each(work: Callable[[Item], Result], items: Sequence[Item]) -> list[Result]
 class SweepResults(dict[str, Numbers]):
     """Numbers of `measures` by run id; `path`: file that stores them, one run a line.
 
-    An incomplete last line, of a run that was interrupted while it was written, is ignored.
+    Lines of other measures are ignored, and so are damaged ones, as after an interruption.
     """
 
     def __init__(
         self, measures: Sequence[type[Measure]], path: PathLike[str] | str | None = None
     ) -> None:
         super().__init__()
-        self._names = [measure.__name__ for measure in measures]
+        self._names = [*map(fingerprint, measures)]
         if path is not None:
             check_output(path, "sweep")
         self._file = None if path is None else open(path, "a+b")  # noqa: SIM115  see __exit__
@@ -180,7 +219,10 @@ class SweepResults(dict[str, Numbers]):
             whole = text[: text.rfind(b"\n") + 1]
             self._file.truncate(len(whole))
             for line in whole.splitlines():
-                names, run, numbers = msgspec.json.decode(line, type=tuple[list[str], str, Numbers])
+                try:
+                    names, run, numbers = json.loads(line)
+                except (TypeError, ValueError):
+                    continue
                 if names == self._names:
                     self[run] = numbers
 
@@ -195,5 +237,8 @@ class SweepResults(dict[str, Numbers]):
         """Store the numbers of `run`."""
         self[run] = numbers
         if self._file is not None:
-            self._file.write(msgspec.json.encode((self._names, run, numbers)) + b"\n")
+            # Not msgspec, which writes null for infinity.
+            row = (self._names, run, dict(numbers))
+            line = json.dumps(row, separators=(",", ":"), default=to_json_value)
+            self._file.write(f"{line}\n".encode())
             self._file.flush()

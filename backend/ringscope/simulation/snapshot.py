@@ -128,7 +128,7 @@ def take_snapshot(
 
     peers: state of each, and since when.
     """
-    keys = _keys(nodes, group)
+    keys = key_views(nodes, group)
     now = tick - 1
     block = _block(group.size)
     views = [
@@ -257,7 +257,8 @@ def _messages(network: EmulNet) -> MessageView:
     )
 
 
-def _keys(nodes: Sequence[KeyValueNode], group: MemberLists) -> list[KeyView]:
+def key_views(nodes: Sequence[KeyValueNode], group: MemberLists) -> list[KeyView]:
+    """Return all keys that exist, in byte order."""
     newest: dict[str, Copy] = {}
     holders: dict[str, list[tuple[int, Copy]]] = {}
     for index, node in enumerate(nodes):

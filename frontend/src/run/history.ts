@@ -75,30 +75,17 @@ export function lossBands(
   lost: readonly number[],
   gap = 12,
 ): LossBand[] {
-  const bands: LossBand[] = [];
-  let from = -1;
-  let last = -1;
-  let sumLost = 0;
-  let sumSent = 0;
-  const close = () => {
-    if (from >= 0)
-      bands.push({ from: start + from, to: start + last + 1, share: sumLost / Math.max(1, sumSent) });
-    from = -1;
-    sumLost = sumSent = 0;
-  };
-  lost.forEach((n, i) => {
-    if (from >= 0 && i - last > gap) close();
-    if (n > 0) {
-      if (from < 0) from = i;
-      last = i;
-    }
-    if (from >= 0) {
-      sumLost += n;
-      sumSent += sent[i] ?? 0;
-    }
+  const spans: { from: number; to: number }[] = [];
+  lost.forEach((count, i) => {
+    if (!count) return;
+    const last = spans.at(-1);
+    if (last && i - last.to < gap) last.to = i + 1;
+    else spans.push({ from: i, to: i + 1 });
   });
-  close();
-  return bands;
+  return spans.map(({ from, to }) => {
+    const sum = (counts: readonly number[]) => counts.slice(from, to).reduce((a, b) => a + b, 0);
+    return { from: start + from, to: start + to, share: sum(lost) / sum(sent) };
+  });
 }
 
 // --- operations ---

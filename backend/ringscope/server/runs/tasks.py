@@ -20,7 +20,7 @@ from ringscope.events import (
 )
 from ringscope.history.debug_log import DebugLog
 from ringscope.history.exports import FORMATS
-from ringscope.history.measures import detection, false_alarms, messages, outcomes
+from ringscope.history.measures import COMPARED
 from ringscope.history.rerun import QueryError, Rerun, RerunCache
 from ringscope.history.traces import ExportTooLargeError
 from ringscope.history.why.queries import Query
@@ -70,7 +70,7 @@ def measure(
     context: TaskContext, inputs: RunInputs, until: int
 ) -> Iterator[dict[str, float | None]]:
     """Return the measures that comparisons show, of the ticks before `until`."""
-    measures = [kind(inputs.scenario) for kind in (detection, false_alarms, messages, outcomes)]
+    measures = [kind(inputs.scenario) for kind in COMPARED]
     for events in inputs.events(until, context.yield_now, trace=False):
         for event in events:
             for one in measures:

@@ -1,0 +1,63 @@
+"""Measures, against values that follow from the scenario or from other tables of the run."""
+
+import subprocess
+import sys
+from typing import Any
+
+import pytest
+
+import ringscope as rs
+
+PAIR = "MAX_NNB: 2\nTICKS: 200\nSTARTS_PER_TICK: 2\nT_FAIL: 900\nT_CLEANUP: 1000\n"
+SIX = "MAX_NNB: 6\nTICKS: 200\n"
+
+
+def measured(run: rs.Run, measure: type[rs.Measure]) -> Any:
+    return rs.sweep(run.scenario, measure, seed=run.scenario.seed).iloc[0]
+
+
+@pytest.mark.slow
+def test_a_fresh_python_explains_them() -> None:
+    program = "import ringscope as rs; help(rs.measures)"
+    assert b"false_removals" in subprocess.check_output([sys.executable, "-c", program])
+
+
+@pytest.mark.parametrize("faults", ["AT 20 DROP 0.9", "AT 20 DROP 0.9\nAT 30 DELAY 3"])
+def test_lost_messages_were_sent(faults: str) -> None:
+    """Two peers gossip to each other in every tick, whatever becomes of it."""
+    run = rs.run(PAIR, faults)
+    row = measured(run, rs.measures.messages)
+    assert row.messages == len(run.messages)
+    assert row.lost == sum(run.messages.fate == "lost") == pytest.approx(0.9 * 2 * 180, abs=20)
+    assert {*run.series.sent[20:]} == {2}
+    assert {*rs.plots.traffic(run.history)["data"][0]["y"][20:]} == {2}
+
+
+def test_deleted_keys_weigh_nothing() -> None:
+    one_each = rs.run(PAIR, "AT 40 CREATE coffee 1\nAT 40 CREATE tea 1", replicas=1)
+    assert [*measured(one_each, rs.measures.balance)[["most", "least"]]] == [1, 1]
+    deleted = one_each.branch(60, "DELETE tea")
+    assert [*measured(deleted, rs.measures.balance)[["most", "least"]]] == [2, 0]
+
+
+@pytest.mark.parametrize(("back", "change"), [(109, "suspected"), (119, "removed")])
+def test_an_alarm_about_a_peer_before_its_restart_is_not_false(back: int, change: str) -> None:
+    late = 0
+    for seed in range(1, 6):
+        run = rs.run(SIX, f"AT 100 FAIL 3\nAT {back} RESTART 3", seed=seed)
+        late += len(run.members.query(f"change == '{change}' and tick >= {back + 2}"))
+        row = measured(run, rs.measures.false_alarms)
+        assert (row.false_suspicions, row.false_removals) == (0, 0)
+        assert run.properties.set_index("name").standing["accuracy"] == "holds"
+    assert late, "some came when the peer was a member again"
+
+
+def test_every_alarm_in_a_silent_network_is_false() -> None:
+    row = measured(rs.run(SIX, "AT 100 DROP 1"), rs.measures.false_alarms)
+    assert (row.false_suspicions, row.false_removals) == (6 * 5, 6 * 5)
+
+
+def test_a_crash_that_no_peer_is_left_to_detect_has_no_time() -> None:
+    run = rs.run("MAX_NNB: 3\nTICKS: 200\nAT 50 FAIL 3\nAT 150 FAIL 1\nAT 150 FAIL 2\n")
+    last = run.members.query("change == 'removed'").tick.max()
+    assert [*measured(run, rs.measures.detection)[["removed", "missed"]]] == [last - 50, 0]
