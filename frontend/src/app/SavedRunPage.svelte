@@ -28,6 +28,8 @@
   };
   const run = untrack(() => new Run(saved.info.id, tickOf(location.hash), (tell) => new SavedSource(saved, tell)));
 
+  const partial = $derived(saved.info.tick < saved.info.ticks ? `, the first ${saved.info.tick} of its ${saved.info.ticks} ticks` : "");
+
   run.focus.story = storyOf(location.hash);
 
   /** Use the event's URL: the address bar may have changed with the cursor since. */
@@ -52,7 +54,7 @@
 <Layout {run}>
   {#snippet top()}
     <p class="banner small" data-banner="saved">
-      <span><strong>A saved run.</strong> It is read-only. To change it, run its scenario in Ringscope.</span>
+      <span><strong>A saved run{partial}.</strong> It is read-only. To change it, run its scenario in Ringscope.</span>
     </p>
   {/snippet}
   {#snippet tools()}

@@ -16,14 +16,14 @@
   /** Ticks exported for ShiViz, which needs minutes for the ten thousands of lines of a whole run. */
   const SHIVIZ_TICKS = 20;
   const FILES = [
-    ["run.conf", "the whole run as a scenario, with its seed and injected actions"],
+    ["run.conf", "the scenario, with its seed and injected actions"],
     ["run.html", "a page that works without a server or a network"],
     ["lesson.toml", "the story as a lesson: edit captions and questions, then drop the file on this page"],
     ["dbg.log", "the log in the course's format"],
     ["events.jsonl", "all events, one per line"],
     ["messages.csv", "all messages as a table"],
     ["operations.csv", "all operations as a table"],
-    ["shiviz.log", `for ShiViz: the causal order of the last ${SHIVIZ_TICKS} ticks`],
+    ["shiviz.log", `for ShiViz: the causal order of only the last ${SHIVIZ_TICKS} ticks`],
     ["trace.json", "for Perfetto and Chrome: one track per peer"],
   ] as const;
   const files = $derived(run.isReplay ? FILES.filter(([name]) => name === "dbg.log") : FILES);
@@ -70,7 +70,7 @@
     {#if run.info.run_id}
       <CopyField label="Run id: identical runs have the same one on every machine" what="run id" text={run.info.run_id} />
     {/if}
-    <h3>Files</h3>
+    <h3>Files of the whole run</h3>
     <ul>
       {#each files as [name, meaning] (name)}
         <li>

@@ -5,6 +5,8 @@ import json
 import pytest
 from flask.testing import FlaskClient
 
+from ringscope.history.exports import FORMATS
+
 TEXT = (
     "MAX_NNB: 6\nTICKS: 80\nSTARTS_PER_TICK: 6\nAT 20 CREATE tea hot\nAT 25 FAIL 3\n"
     "AT 30 READ milk\n"
@@ -132,3 +134,14 @@ def test_an_injected_action_can_be_a_root_cause(client: FlaskClient) -> None:
     explanation = client.get(f"{run}/why?suspect=5&by=1").json
     assert explanation is not None
     assert "Peer 5 crashed at tick 60 (AT 60 FAIL 5)" in explanation["answer"]
+
+
+@pytest.mark.parametrize("file", ["dbg.log", *(one.file for one in FORMATS.values())])
+def test_a_run_that_is_not_over_is_exported_whole(shared_client: FlaskClient, file: str) -> None:
+    def exported(tick: int, query: str = "") -> str:
+        run = shared_client.post("/api/runs", json={"text": TEXT, "paused": True, "tick": tick})
+        text = shared_client.get(f"{run.location}/{file}{query}").text
+        assert shared_client.get(run.location).json["tick"] == tick, "the run stays where it is"
+        return text
+
+    assert exported(6) == exported(80) != exported(6, "?to=80") == exported(6, "?to=6")

@@ -138,7 +138,7 @@ def test_many_events_are_listed_in_pages(tmp_path: Path) -> None:
             where = page["next"]
             pages += 1
         assert pages > 2
-        recording = client.get(f"/api/runs/{run.id}/events.jsonl").text
+        recording = client.get(f"/api/runs/{run.id}/events.jsonl?from=0").text
         assert [json.loads(line) for line in recording.splitlines()] == whole
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from flask.testing import FlaskClient
 
-from ringscope.saved_run import saved_page
+from ringscope.saved_run import SavedRun, saved_page
 from ringscope.server.runs import tasks
 
 
@@ -44,3 +44,21 @@ def test_without_a_built_page_there_is_a_hint(
     answer = client.get(start(client, "MAX_NNB: 3\nTICKS: 30\n"))
     assert answer.status_code == 409
     assert "build it with `make setup`" in answer.json["detail"]  # type: ignore[index]
+
+
+@pytest.mark.parametrize(
+    ("text", "query", "saved"),
+    [
+        ("MAX_NNB: 3\nTICKS: 50\n", "", "50 finished 1"),
+        ("MAX_NNB: 3\nTICKS: 50\n", "?to=20", "20 paused 0"),
+        ("MAX_NNB: 20\nTICKS: 5001\n", "", "25 paused 0"),
+    ],
+)
+def test_it_has_the_whole_run_if_that_fits(
+    client: FlaskClient, monkeypatch: pytest.MonkeyPatch, text: str, query: str, saved: str
+) -> None:
+    def summary(run: SavedRun) -> str:
+        return f"{len(run.pictures) - 1} {run.info.state} {len(run.history.operations)}"
+
+    monkeypatch.setattr(tasks, "saved_page", summary)
+    assert client.get(start(client, f"{text}AT 40 CREATE tea hot\n") + query).text == saved

@@ -4,14 +4,18 @@ from collections.abc import Iterator
 from typing import Annotated, Any
 
 from msgspec import Meta
+from msgspec.structs import replace
 
 from ringscope.events import Layer
 from ringscope.history.exports import FORMATS
 from ringscope.history.key_histories import KeyHistories
 from ringscope.history.message_tracker import MessageQuery, MessageWindow
 from ringscope.history.plots import PLOTS
+from ringscope.history.traces import ExportTooLargeError
 from ringscope.history.why.explanation import Explanation
 from ringscope.history.why.queries import Query, WhyDetection, WhyMessage, WhyOperation
+from ringscope.run_inputs import RunState
+from ringscope.saved_run import check_size
 from ringscope.server.commands.runs import RunId, TickNumber
 from ringscope.server.commands.table import rest
 from ringscope.server.jobs.task import Task
@@ -33,6 +37,7 @@ TicksPassed = (
     Annotated[TickNumber, Meta(description="number of ticks that have passed, the same as `tick`")]
     | None
 )
+FileEnd = Annotated[TickNumber, Meta(description="the whole run without a range of ticks")] | None
 KindFilter = Annotated[str, Meta(max_length=20, description="gossip, create, reply, ...")] | None
 MessageId = Annotated[str, Meta(max_length=40, description="id of a message, as 100m5")] | None
 KeyFilter = Annotated[str, Meta(max_length=1000, description="one of the keys it carries")] | None
@@ -219,25 +224,35 @@ def _computed(server: Services, run: str) -> Session:
 # --- files ---------------------------------------------------------------------------------------
 
 
+def _file_end(session: Session, to: int | None) -> int:
+    """Return the tick at which a file ends. Ticks after the live one are computed for the file."""
+    if to is not None:
+        return min(to, session.tick)
+    return session.tick if session.state == "broken" else session.inputs.ticks
+
+
 @rest("GET /api/runs/<run>/dbg.log", media="text/plain")
-def read_log(server: Services, run: RunId) -> Iterator[bytes]:
+def read_log(server: Services, run: RunId, to: FileEnd = None) -> Iterator[bytes]:
     """Read the log in the course's format."""
     if is_replay(run):
         return server.log_gradings.text(run)
     session = server.runs.find(run)
-    return session.run_query(tasks.write_log(session.inputs, session.tick))
+    return session.run_query(tasks.write_log(session.inputs, _file_end(session, to)))
 
 
 def export(
     server: Services,
     run: RunId,
     form: str,
-    from_: TickNumber = 0,
-    to: LastTick = None,
+    from_: TickNumber | None = None,
+    to: FileEnd = None,
 ) -> Iterator[bytes]:
     """Export the run in the format of another tool."""
     session = server.runs.find(run)
-    ticks = _ticks(session, from_, to)
+    if from_ is None and to is None:
+        end = _file_end(session, None)
+        return session.run_query(tasks.export(session.inputs, form, 0, end, end))
+    ticks = _ticks(session, from_ or 0, to)
     return session.run_query(tasks.export(session.inputs, form, *ticks, session.tick))
 
 
@@ -266,8 +281,15 @@ def read_lesson_file(server: Services, run: RunId) -> Iterator[bytes]:
 
 
 @rest("GET /api/runs/<run>/run.html", media="text/html")
-def save_run(server: Services, run: RunId) -> bytes:
+def save_run(server: Services, run: RunId, to: FileEnd = None) -> bytes:
     """Save the run as one HTML file."""
-    task = tasks.save_page(server.runs.find(run).stored)
+    session = server.runs.find(run)
+    end = _file_end(session, to)
+    try:
+        check_size(session.inputs.peers, end)
+    except ExportTooLargeError:
+        end = min(end, session.tick)  # this much may fit; the page says where it ends
+    state: RunState = "finished" if end == session.inputs.ticks else "paused"
+    task = tasks.save_page(replace(session.stored, tick=end, state=state))
     [page] = server.workers.results(task, small=True, wanted=server.caller.is_connected)
     return page

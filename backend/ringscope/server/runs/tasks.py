@@ -1,4 +1,4 @@
-"""Tasks that answer queries about what a run has computed so far, by computing it again."""
+"""Tasks that answer queries about a run, by computing it again."""
 
 from collections.abc import Iterator, Sequence
 from io import StringIO
@@ -137,7 +137,7 @@ def export(
 ) -> Iterator[bytes]:
     """Yield ticks `first` to `until - 1` in the format `form`, one of `FORMATS`.
 
-    live: the live tick of the run.
+    live: the tick up to which messages are followed.
     """
     rerun = Rerun(lambda: inputs.cluster(trace=False), live, context.yield_now)
     try:
