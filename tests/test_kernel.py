@@ -27,7 +27,12 @@ STEP = {step}
 def twice(x):
     return {times} * x
 """
-
+AT_A_TERMINAL = "import sys; sys.stderr = sys.stdout; sys.stdout.isatty = lambda: True\n"
+#: Permissions would not stop root.
+READ_ONLY = (
+    "import os; os.access = lambda *_, **__: False; os.makedirs = lambda *_, **__: open('/')\n"
+)
+NO_HOME = "import os, pwd; os.environ.pop('HOME', 0); pwd.getpwuid = {}.__getitem__\n"
 
 pytestmark = pytest.mark.skipif(not COMPILED, reason="nothing is compiled")
 Result = Callable[..., str]
@@ -87,7 +92,20 @@ def test_what_cannot_be_kept_is_compiled_all_the_same(result: Result, trouble: s
 
 
 def test_who_waits_at_a_terminal_for_the_first_run_is_told_why(result: Result) -> None:
-    terminal = "import sys; sys.stderr = sys.stdout; sys.stdout.isatty = lambda: True"
-    assert result(terminal, step=1, times=2).startswith("Compiling")
-    assert result(terminal, step=1, times=2) == "21"
+    assert result(AT_A_TERMINAL, step=1, times=2).startswith("Compiling")
+    assert result(AT_A_TERMINAL, step=1, times=2) == "21"
     assert result(step=2, times=2) == "22", "a program reads no more than it asked for"
+
+
+def test_a_read_only_package_without_a_home_uses_what_was_compiled(result: Result) -> None:
+    result(step=1, times=2)
+    assert result(AT_A_TERMINAL + READ_ONLY + NO_HOME, step=1, times=2) == "21"
+
+
+def test_numbas_setting_chooses_the_folder(
+    result: Result, copy: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("NUMBA_CACHE_DIR", str(tmp_path / "chosen"))
+    result(step=1, times=2)
+    assert [*(tmp_path / "chosen").rglob("*.nbc")]
+    assert not [*copy.rglob("*.nbc")]

@@ -12,6 +12,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from functools import cache
 from hashlib import blake2b
+from itertools import chain
 from pathlib import Path
 from shutil import rmtree
 from types import FunctionType
@@ -23,7 +24,7 @@ A = TypeVar("A")
 
 try:
     from numba import config, njit
-    from numba.core.caching import FunctionCache
+    from numba.core.caching import CompileResultCacheImpl, FunctionCache, UserProvidedCacheLocator
     from numba.core.cgutils import get_null_value
     from numba.extending import intrinsic, overload
     from numba.np.arrayobj import make_array
@@ -73,7 +74,7 @@ def _compiled(function: Callable[P, R], *modules: str) -> Callable[P, R]:
     try:
         # inlined: passing rows from kernel to kernel would take longer than the work on them
         compiled: Any = njit(nogil=True, forceinline=True)(function)
-        with suppress(RuntimeError):  # no folder is writable
+        with suppress(RuntimeError):  # it has no source file
             compiled._cache = _Cache(function)  # type: ignore[no-untyped-call]
     finally:
         config.CACHE_DIR = before  # type: ignore[attr-defined]
@@ -91,14 +92,28 @@ def cache_folder(*modules: str) -> str:
     for module in modules:
         _read(module, sources)
     digest = blake2b(repr(sorted(sources.items())).encode(), digest_size=8).hexdigest()
-    package = Path(__file__).parent
-    home = package if os.access(package, os.W_OK) else Path.home() / ".cache" / "ringscope"
     name = "+".join(modules)
-    folder = home / "__pycache__" / "kernels" / f"{name}-{digest}"
-    if not folder.exists():
+    folders = [home / "__pycache__" / "kernels" / f"{name}-{digest}" for home in _cache_homes()]
+    folder = next(chain(filter(_is_writable, folders), filter(os.path.isdir, folders), folders))
+    if _is_writable(folder) and not folder.exists():
         for old in folder.parent.glob(f"{name}-*"):
             rmtree(old, ignore_errors=True)
     return str(folder)
+
+
+def _cache_homes() -> list[Path]:
+    """Return where machine code may be kept, the best place first."""
+    if chosen := os.environ.get("NUMBA_CACHE_DIR"):
+        return [Path(chosen).absolute() / "ringscope"]
+    homes = [Path(__file__).parent]
+    with suppress(RuntimeError):  # a user without a home
+        homes.append(Path.home() / ".cache" / "ringscope")
+    return homes
+
+
+def _is_writable(folder: Path) -> bool:
+    """Return whether `folder` can be written, or be made."""
+    return os.access(next(filter(os.path.exists, (folder, *folder.parents))), os.W_OK | os.X_OK)
 
 
 def _read(module: str, sources: dict[str, str]) -> None:
@@ -130,11 +145,23 @@ def _print_compiling_notice() -> None:
 
 if COMPILED:
 
+    class _Folder(UserProvidedCacheLocator):
+        def ensure_cache_path(self) -> None:
+            with suppress(OSError):  # numba would not even read a folder that it cannot write
+                super().ensure_cache_path()  # type: ignore[no-untyped-call]
+
+    class _Files(CompileResultCacheImpl):
+        _locator_classes = [_Folder]  # noqa: RUF012  numba's other folders may have stale code
+
     class _Cache(FunctionCache):
         """Keeps machine code while the disk has room for it."""
 
+        _impl_class = _Files
+
         def load_overload(self, *what: Any) -> Any:
-            found = super().load_overload(*what)  # type: ignore[no-untyped-call]
+            found = None
+            with suppress(OSError):  # the folder of another user
+                found = super().load_overload(*what)  # type: ignore[no-untyped-call]
             if found is None:
                 _print_compiling_notice()
             return found

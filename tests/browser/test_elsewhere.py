@@ -1,15 +1,16 @@
-"""The page below a path, in a frame of another site, and with a token."""
+"""The page below a path, in a frame of another site, with a token, and without WebSockets."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from threading import Thread
 
 import pytest
-from playwright.sync_api import Browser, expect
+from playwright.sync_api import Browser, Page, expect
 
+import ringscope as rs
 from ringscope.benchmarks.browser import serving
 
 
@@ -59,3 +60,25 @@ def test_it_asks_for_the_token_and_removes_it_from_the_address(
         expect(page.get_by_text("FAIL 2").first).to_be_visible()
         expect(crash).to_be_focused()
         page.context.close()
+
+
+def test_it_polls_where_websockets_are_blocked(
+    open_page: Callable[..., Page], run_at: Callable[..., str], address: str
+) -> None:
+    page = open_page()
+    page.add_init_script(
+        "WebSocket = class extends WebSocket {"
+        " constructor(url) { super(url.replace('socket.io', 'blocked')) } }"
+    )
+    with page.expect_response(re.compile("transport=polling.*sid=")):
+        page.goto(address + run_at(50))
+    expect(page.locator("[data-peer]")).to_have_count(10)
+
+
+def test_a_notebook_that_removes_the_frame_says_what_to_do(browser: Browser) -> None:
+    html = rs.run("MAX_NNB: 2\nTICKS: 9\n")._repr_html_()
+    with browser.new_page() as page:
+        page.set_content(html)
+        expect(page.get_by_text("Trust this notebook")).to_be_hidden()
+        page.set_content(re.sub("<iframe.*</iframe>", "", html))
+        expect(page.get_by_text("Trust this notebook")).to_be_visible()

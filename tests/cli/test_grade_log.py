@@ -9,9 +9,10 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
+from click.testing import CliRunner
 from tests.cli.conftest import Invoke
 
-from ringscope.cli import grade_submissions
+from ringscope.cli import grade_submissions, main
 from ringscope.cli.formats import FORMATS
 from ringscope.course.rules import RULES
 from ringscope.grader.log_sets import TESTS
@@ -304,3 +305,19 @@ def test_a_report_never_takes_the_place_of_the_log(
     assert result.exit_code == 2
     assert log.read_text() == perfect["create"]
     assert list(tmp_path.iterdir()) == [log]
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "cp437"])
+def test_names_in_a_zip_that_does_not_name_its_encoding(invoke: Invoke, encoding: str) -> None:
+    name, packed = "Müller".encode(encoding), io.BytesIO()
+    with zipfile.ZipFile(packed, "w") as archive:
+        archive.writestr("X" * len(name) + "/create.log", "131\n")
+    Path("class.zip").write_bytes(packed.getvalue().replace(b"X" * len(name), name))
+    assert "Müller" in invoke("grade-log", "class.zip", "--format", "csv").stdout
+
+
+def test_redirected_output_is_utf_8_whatever_the_code_page(tmp_path: Path) -> None:
+    (tmp_path / "Łukasz").mkdir()
+    (tmp_path / "Łukasz/create.log").write_text("131\n")
+    done = CliRunner("cp1252").invoke(main, ["grade-log", str(tmp_path), "--format", "junit"])
+    assert "Łukasz" in ElementTree.fromstring(done.stdout_bytes)[0].attrib["name"]

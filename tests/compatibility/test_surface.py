@@ -7,6 +7,8 @@ from tests.compatibility.surface import surface
 
 #: Made by ``surface.py`` of each release.
 RELEASES = sorted(Path(__file__).parent.glob("surface-*.txt"))
+#: OpenAPI forbids that two routes share an id; `read_health` remains that of `/api/health`.
+CORRECTED = {"rest GET /healthz is read_health of scenarios"}
 
 
 @pytest.mark.parametrize("release", RELEASES, ids=lambda path: path.stem)
@@ -14,7 +16,10 @@ def test_nothing_is_taken_away(release: Path) -> None:
     missing = {*release.read_text(encoding="utf-8").splitlines()} - {*surface()}
     # what needed a value may do without one now
     found = {line for line in surface() if not line.endswith(" needed")}
-    assert sorted(line for line in missing if line.removesuffix(" needed") not in found) == []
+    assert (
+        sorted(line for line in missing - CORRECTED if line.removesuffix(" needed") not in found)
+        == []
+    )
 
 
 @pytest.mark.parametrize("release", RELEASES, ids=lambda path: path.stem)

@@ -142,3 +142,12 @@ def test_numbers(text: str) -> None:
 def test_words(text: str) -> None:
     words = bash('set -f; for word in $1; do printf "%s\\n" "$word"; done', text)
     assert join_lines(split_words(text)) == words
+
+
+@pytest.mark.parametrize("form", ["[[:{}:]]", "[^_[:{}:]]", "[[:{}:]-]", "[:{}:]"])
+def test_classes_of_characters(form: str) -> None:
+    lines = [chr(code) for code in range(1, 128) if code != ord("\n")]
+    names = "alnum alpha blank cntrl digit graph lower print punct space upper xdigit unknown"
+    for pattern in map(form.format, names.split()):
+        expected = bash('grep "$1"', pattern, text=join_lines(lines))
+        assert join_lines([*filter(grep(pattern), lines)]) == expected, pattern

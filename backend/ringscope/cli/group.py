@@ -3,6 +3,7 @@
 import os
 import sys
 from importlib import import_module
+from io import TextIOWrapper
 from typing import Any
 
 import click
@@ -28,13 +29,20 @@ COMMANDS = {
 PASSED, FAILED = 0, 1
 MAX_SEED = 2**63 - 1
 
+
+def _usable_cores() -> int:
+    from loky import cpu_count  # unlike `os`, it knows the share of a container or a batch job
+
+    return int(cpu_count())
+
+
 seed_option = click.option(
     "--seed", type=click.IntRange(0, MAX_SEED), help="Seed, instead of the scenario's own."
 )
 jobs_option = click.option(
     "--jobs",
     type=click.IntRange(1, 256),
-    default=lambda: os.cpu_count() or 1,
+    default=_usable_cores,
     show_default="one per core",
     help="Number of parallel processes.",
 )
@@ -74,6 +82,12 @@ class LazyGroup(click.Group):
         """Run the command."""
         if sys.stdout is None:  # closed by the parent process
             sys.stdout = open(os.devnull, "w", encoding="utf-8")  # noqa: SIM115  to the very end
+        if isinstance(sys.stdout, TextIOWrapper):
+            # On Windows, redirected output has a code page; JSON and XML must be UTF-8.
+            if sys.stdout.isatty():
+                sys.stdout.reconfigure(errors="replace")
+            else:
+                sys.stdout.reconfigure(encoding="utf-8", errors=sys.stdout.errors)
         try:
             return super().invoke(ctx)
         except (click.ClickException, click.exceptions.Exit, click.Abort):

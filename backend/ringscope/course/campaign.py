@@ -19,7 +19,12 @@ def grade_seed(scenarios: Sequence[Scenario], seed: int) -> Report:
     """
     tested = [scenario for scenario in scenarios if has_test(scenario)]
     others = [scenario for scenario in scenarios if not has_test(scenario)]
-    report = combine(seed, [_run_and_grade(scenario, seed) for scenario in tested])
+    grades = [_run_and_grade(scenario, seed) for scenario in tested]
+    ids = [check.id for grade in grades for section in grade for check in section.checks]
+    if len({*ids}) < len(ids):
+        pairs = zip(grades, tested, strict=True)
+        grades = [(_named(mp1, one), _named(mp2, one)) for (mp1, mp2), one in pairs]
+    report = combine(seed, grades)
     judged = [check for scenario in others for check in _run_and_check(scenario, seed)]
     return replace(report, properties=judged)
 
@@ -34,6 +39,13 @@ def _run_and_grade(scenario: Scenario, seed: int) -> tuple[Section, Section]:
         log = DebugLog(store=scenario.crud_test is not None)
         run(scenario, seed, [log], trace=False)
         return grade_run(scenario, log.lines)
+
+
+def _named(section: Section, scenario: Scenario) -> Section:
+    """Return `section` with titles that tell its checks from the same ones of other scenarios."""
+    return Section.of(
+        [replace(check, title=f"{check.title} in {scenario.name}") for check in section.checks]
+    )
 
 
 def _run_and_check(scenario: Scenario, seed: int) -> Iterator[Check]:

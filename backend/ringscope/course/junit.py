@@ -3,7 +3,8 @@
 Lost points and violated properties are failures.  A grade that could not be computed is an error.
 """
 
-from collections.abc import Iterable, Sequence
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 from xml.etree import ElementTree
 
@@ -45,8 +46,8 @@ def _element(suite: Suite) -> ElementTree.Element:
     if suite.error:
         case = ElementTree.SubElement(element, "testcase", classname=name, name="grading")
         ElementTree.SubElement(case, "error", message=escape_unprintable(suite.error))
-    for check in suite.checks:
-        case = ElementTree.SubElement(element, "testcase", classname=name, name=check.id)
+    for check, case_name in zip(suite.checks, _case_names(suite.checks), strict=True):
+        case = ElementTree.SubElement(element, "testcase", classname=name, name=case_name)
         if _has_failed(check):
             points = f"{check.points}/{check.max}: " if check.max else ""
             message = escape_unprintable(points + check.reason)
@@ -58,6 +59,15 @@ def _element(suite: Suite) -> ElementTree.Element:
         notes = ElementTree.SubElement(element, "system-out")
         notes.text = "\n".join(map(escape_unprintable, suite.notes))
     return element
+
+
+def _case_names(checks: Sequence[Check]) -> Iterator[str]:
+    """Yield a different name for each check: GitLab ignores a case whose name it has seen."""
+    counts, seen = Counter(check.id for check in checks), Counter[str]()
+    for check in checks:
+        seen[check.id] += 1
+        ending = f" #{seen[check.id]}: {check.title}" if counts[check.id] > 1 else ""
+        yield escape_unprintable(check.id + ending)
 
 
 def _has_failed(check: Check) -> bool:

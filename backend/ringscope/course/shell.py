@@ -200,7 +200,13 @@ _GNU_ESCAPES = {"w": r"\w", "W": r"\W", "b": r"\b", "B": r"\B", "s": r"\s", "S":
 _GNU_ESCAPES |= {"<": r"\b(?=\w)", ">": r"\b(?<=\w)"}
 _REPEATS = ("*", "+", "?")
 #: Ordinary characters in a bracket expression of grep, but special in Python's, now or in future.
-_SPECIAL_IN_SETS = re.compile(r"[\\\[&~|]|-(?=-)")
+_SPECIAL_IN_SETS = re.compile(r"\[:(\w+):\]|[\\\[&~|]|-(?=-)")
+#: Classes such as `[:digit:]`, for ASCII; beyond it they depend on the grader's locale.
+_CLASSES = {
+    "alnum": "0-9A-Za-z", "alpha": "A-Za-z", "blank": r" \t", "cntrl": r"\0-\x1f\x7f",
+    "digit": "0-9", "graph": "!-~", "lower": "a-z", "print": " -~", "punct": r"!-/:-@\[-`{-~",
+    "space": r" \t-\r", "upper": "A-Z", "xdigit": "0-9A-Fa-f",
+}  # fmt: skip
 
 
 @lru_cache(maxsize=4096)
@@ -231,7 +237,9 @@ def _translate_element(pattern: str, position: int, before: Sequence[str]) -> tu
         inside = re.match(r"\^?\]?(?:\[:\w+:\]|[^\]])*\]", rest)
         if inside is None:
             raise re.error("unmatched [")
-        return 1 + inside.end(), "[" + _SPECIAL_IN_SETS.sub(r"\\\g<0>", inside[0])
+        if re.fullmatch(r"\^?:\w+:\]", inside[0]):
+            raise re.error("a class needs two pairs of brackets")
+        return 1 + inside.end(), "[" + _SPECIAL_IN_SETS.sub(_translate_in_set, inside[0])
     if character == "." or (character == "*" and repeatable):
         return 1, character
     if character == "^" and opening:
@@ -239,6 +247,14 @@ def _translate_element(pattern: str, position: int, before: Sequence[str]) -> tu
     if character == "$" and (not rest or rest.startswith((r"\)", r"\|"))):
         return 1, r"\Z"
     return 1, re.escape(character)
+
+
+def _translate_in_set(special: re.Match[str]) -> str:
+    if special[1] is None:
+        return "\\" + special[0]
+    if special[1] not in _CLASSES:
+        raise re.error("invalid character class")
+    return _CLASSES[special[1]]
 
 
 def _translate_escape(rest: str, repeatable: bool) -> tuple[int, str]:

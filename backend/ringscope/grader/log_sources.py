@@ -211,7 +211,15 @@ def _open_zip(archive: Path) -> zipfile.ZipFile:
 @lru_cache(maxsize=2)
 def _cached_zip(archive: Path, modified: int, size: int) -> zipfile.ZipFile:
     # Reading the directory of a zip takes long for a large class.
-    return zipfile.ZipFile(archive)
+    return read_zip(archive)
+
+
+def read_zip(archive: Path) -> zipfile.ZipFile:
+    """Open a zip.  macOS and Linux write its names in UTF-8 without the flag that says so."""
+    try:
+        return zipfile.ZipFile(archive, metadata_encoding="utf-8")
+    except UnicodeDecodeError:
+        return zipfile.ZipFile(archive)
 
 
 def _check_size(members: list[zipfile.ZipInfo], limits: ZipLimits) -> None:

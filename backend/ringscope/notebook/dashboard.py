@@ -15,6 +15,7 @@ from tempfile import TemporaryDirectory, TemporaryFile
 from typing import TYPE_CHECKING
 
 from ringscope.notebook.iframe import iframe_html
+from ringscope.server.web import app
 
 if TYPE_CHECKING:
     from ringscope.scenario import Scenario
@@ -38,6 +39,8 @@ def serve(
     `ScenarioError` for values that no `.conf` could have.
     """
     global _server
+    if sys.platform == "win32":
+        raise RuntimeError(app.NEEDS_UNIX)
     prefix = os.environ.get("JUPYTERHUB_SERVICE_PREFIX")
     if prefix and not hub:
         raise ValueError(
@@ -104,7 +107,9 @@ class _Server:
         run = {"text": scenario.text, "name": scenario.name, "seed": scenario.seed}
         kind = {"Content-Type": "application/json"}
         request = urllib.request.Request(f"{self._local}/api/runs", json.dumps(run).encode(), kind)
-        with urllib.request.urlopen(request) as answer:
+        # urllib would send it to the proxy in `http_proxy`, even for 127.0.0.1.
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with direct.open(request) as answer:
             return f"/runs/{json.load(answer)['id']}"
 
 
@@ -112,8 +117,6 @@ _server: _Server | None = None
 
 
 if __name__ == "__main__":
-    from ringscope.server.web import app
-
     with TemporaryDirectory(prefix="ringscope-") as folder:
         app.serve(
             port=int(sys.argv[1]), instance=Path(folder), public_url="".join(sys.argv[2:]) or None,

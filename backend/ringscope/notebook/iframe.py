@@ -4,6 +4,8 @@ from html import escape
 
 #: Pixels that a dashboard is high in a notebook.
 _HEIGHT = 720
+#: Jupyter removes frames from notebooks of other people; then this remains.
+_UNTRUSTED = "Trust this notebook, or run this cell again, to see the dashboard."
 #: Tells the page in the frame whether the notebook is dark, that is, has light text.
 _THEME = (
     "const [, green] = getComputedStyle(this).color.match(/\\d+/g); "
@@ -19,7 +21,8 @@ def iframe_html(**attributes: str) -> str:
     """
     given = "".join(f' {name}="{_in_line(value)}"' for name, value in attributes.items())
     style = f"display: block; width: 100%; height: {_HEIGHT}px; border: 0"
-    return f'<iframe{given} onload="{escape(_THEME)}" style="{style}"></iframe>'
+    onload = escape(f"this.nextSibling.style.display = 'none'; {_THEME}")
+    return f'<iframe{given} onload="{onload}" style="{style}"></iframe><p>{_UNTRUSTED}</p>'
 
 
 def _in_line(value: str) -> str:

@@ -31,7 +31,7 @@ export class SocketSource implements RunSource {
     private readonly update: (message: ModelUpdate) => void,
   ) {
     const auth = (greet: (with_: object) => void) => greet({ token: (this.sentToken = token()) });
-    this.socket = io({ path: `${ROOT}/socket.io`, transports: ["websocket", "polling"], auth });
+    this.socket = io({ path: `${ROOT}/socket.io`, transports: ["websocket", "polling"], tryAllTransports: true, auth });
     this.socket.on("connect", () => void this.watch());
     this.socket.on("disconnect", () => update({ type: "linked", link: "lost" }));
     this.socket.on("connect_error", () => update({ type: "linked", link: "lost" }));

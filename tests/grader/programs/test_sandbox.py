@@ -263,3 +263,10 @@ def test_empty_files_count_and_links_are_not_followed(tmp_path: Path) -> None:
     (tmp_path / "round").symlink_to(tmp_path)
     assert 40_000 <= disk_usage(tmp_path, 1 << 30) < 80_000
     assert disk_usage(tmp_path / "missing", 1) == 0
+
+
+def test_a_bubblewrap_that_fails_is_quoted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    refusing = ["/bin/sh", "-c", "echo 'bwrap: Permission denied'; exit 1"]
+    monkeypatch.setattr("ringscope.grader.programs.sandbox._bubblewrap", lambda _: refusing)
+    monkeypatch.setattr(shutil, "which", lambda name: name == "bwrap")
+    assert "failed (bwrap: Permission denied)" in Sandboxes(tmp_path).protections()["network"]

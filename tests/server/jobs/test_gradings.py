@@ -180,3 +180,10 @@ def test_a_grading_fails_when_its_worker_dies(
     grading = ended(one_job, job["job"])
     assert (grading.state, grading.reports) == ("failed", [])
     assert "/nowhere/python" in str(grading.error)
+
+
+def test_two_scenarios_of_one_test_have_cases_with_different_names(one_job: FlaskClient) -> None:
+    answer = one_job.post("/api/grade/junit.xml", json={"scenarios": [conf("ann"), conf("bob")]})
+    names = [case.attrib["name"] for case in ElementTree.fromstring(answer.text).iter("testcase")]
+    assert len({*names}) == len(names)
+    assert {name.split()[-1] for name in names} == {"ann", "bob"}

@@ -3,7 +3,14 @@ import socket
 import pytest
 from tests.server.conftest import VirtualTime
 
-from ringscope.server.web.auth import AuthMiddleware, Site, address_of, is_loopback, parse_site
+from ringscope.server.web.auth import (
+    AuthMiddleware,
+    Site,
+    address_of,
+    is_loopback,
+    machine_names,
+    parse_site,
+)
 
 
 def request(method: str = "GET", path: str = "/api/runs", **headers: str) -> dict[str, str]:
@@ -184,3 +191,11 @@ def test_a_proxy_may_pass_the_path_on_or_not(asked: str, path: str) -> None:
     )
     app(request(path=asked, host="host"), lambda *_: None)
     assert [(one["SCRIPT_NAME"], one["PATH_INFO"]) for one in seen] == [("/ann%40x", path)]
+
+
+def test_the_name_of_the_machine_is_looked_up_once(monkeypatch: pytest.MonkeyPatch) -> None:
+    machine_names.cache_clear()
+    monkeypatch.setattr(socket, "getfqdn", ["ring.example"].pop)
+    auth = AuthMiddleware("0.0.0.0", "secret")
+    assert [status(auth, request(host="ring.example")) for _ in range(2)] == [None, None]
+    machine_names.cache_clear()

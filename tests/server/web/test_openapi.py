@@ -19,6 +19,7 @@ from tests.server.conftest import PATIENCE, SMALL, Server, application
 
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
+from ringscope.server.web.openapi import openapi
 
 #: Generated requests, half of them invalid.
 CASES = int(os.environ.get("RINGSCOPE_CASES", "200"))
@@ -97,3 +98,8 @@ def ask(operation: schemathesis.APIOperation, known: dict[str, str], cases: int)
     accepted()
     if [*operation.query, *operation.body]:
         refused()
+
+
+def test_each_operation_has_its_own_id() -> None:
+    ids = [one["operationId"] for path in openapi()["paths"].values() for one in path.values()]
+    assert sorted(ids) == sorted({*ids})

@@ -73,3 +73,11 @@ def test_plotly_comes_from_the_python_package(client: FlaskClient) -> None:
         headers={"Accept-Encoding": "gzip", "If-None-Match": gzipped.headers["ETag"]},
     )
     assert (again.status_code, again.data) == (304, b"")
+
+
+@pytest.mark.parametrize("path", ["/api/scenarios", "/vendor/plotly.min.js"])
+@pytest.mark.parametrize(("accepted", "used"), [("gzip;q=0", None), ("br, GZIP;q=0.5", "gzip")])
+def test_gzip_is_for_clients_that_accept_it(
+    shared_client: FlaskClient, path: str, accepted: str, used: str | None
+) -> None:
+    assert shared_client.get(path, headers={"Accept-Encoding": accepted}).content_encoding == used

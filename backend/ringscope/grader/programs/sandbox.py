@@ -82,6 +82,7 @@ class Sandboxes:
         self._running: set[subprocess.Popen[bytes]] = set()
         self._lock = Lock()
         self.stopped = False
+        self._refusal = ""  # of a bubblewrap that is installed and does not work
         base.chmod(0o711)
         self.bubblewrap = self._test_bubblewrap() if bubblewrap is None else bubblewrap
 
@@ -97,7 +98,7 @@ class Sandboxes:
                 "user": user,
             }
         return {
-            "network": "not blocked on this machine",
+            "network": f"not blocked on this machine{self._refusal}",
             "files": "whatever its user may read and write on this machine",
             "processes": "sees those of this machine",
             "user": user,
@@ -185,6 +186,8 @@ class Sandboxes:
                 outcome = self.run(command, sandbox, limits, printed)
                 if outcome.code == 0 and (work / "made").is_file():
                     return self.bubblewrap
+                said = printed.read_text("utf-8", "replace").strip().rpartition("\n")[2]
+                self._refusal = f", since bubblewrap failed ({said or outcome.code})"
             finally:
                 remove(sandbox)
         raise CannotGradeError("make does not run here; install make and a C++ compiler")

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ringscope.course.official import TESTS, Assignment
-from ringscope.grader.log_sources import CannotGradeError, ZipLimits, zip_tree
+from ringscope.grader.log_sources import CannotGradeError, ZipLimits, read_zip, zip_tree
 from ringscope.phrasing import blank_unprintable
 from ringscope.scenario import COURSE_SCENARIOS, shipped
 
@@ -233,7 +233,7 @@ def unpack(archive: Path, folder: Path, skeleton: Path | None) -> Path:
     limits = ZipLimits(members=MAX_FILES, unpacked=MAX_BYTES)
     try:
         zip_tree(archive, archive.name, limits)  # checks the name and size of every member
-        with zipfile.ZipFile(archive) as opened:
+        with read_zip(archive) as opened:
             opened.extractall(folder)
     except (zipfile.BadZipFile, RuntimeError, ValueError, EOFError) as error:
         raise CannotGradeError(f"cannot be unpacked: {error}") from None

@@ -28,11 +28,16 @@ class Health(msgspec.Struct, frozen=True):
     version: str
 
 
-@rest("GET /healthz")
 @rest("GET /api/health")
 def read_health(server: Services) -> Health:
     """Check the health of the server."""
     return Health(server.storage.write_error or "ok", __version__)
+
+
+@rest("GET /healthz")
+def probe_health(server: Services) -> Health:
+    """Check the health of the server, at the usual address of probes."""
+    return read_health(server)
 
 
 @rest("GET /api/scenarios")

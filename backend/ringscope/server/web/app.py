@@ -9,11 +9,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING, NoReturn
 
 from ringscope.server.web.auth import is_loopback, is_valid_token, parse_site
-from ringscope.server.web.eventlet_server import EventletServer
 
 if TYPE_CHECKING:
     from ringscope.server.log_format import LogFormat, LogLevel
     from ringscope.server.services import Services
+
+NEEDS_UNIX = "the server needs Linux, macOS or WSL; a run saved as HTML needs no server"
 
 
 def serve(
@@ -40,6 +41,10 @@ def serve(
     exit_with_parent: standard input is a socket that the parent process holds; stop when it closes.
     log_level: `info` to log each request, too.
     """
+    if sys.platform == "win32":
+        _exit(NEEDS_UNIX)
+    from ringscope.server.web.eventlet_server import EventletServer
+
     if not is_loopback(host) and not token:
         _exit(
             f"{host} can be reached from other machines, so changes need a token; "
@@ -89,6 +94,8 @@ def serve(
         if exit_with_parent:
             server.exit_with_parent()
         _wait_for_signal()
+        if server.failure is not None:
+            _exit(f"the server accepts no connections any more: {server.failure}")
         server.stop()
         print("Stopped.", flush=True)
     finally:

@@ -21,6 +21,7 @@ import time
 from collections import OrderedDict
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
+from functools import cache
 from typing import Any, NamedTuple
 from urllib.parse import unquote, urlsplit
 
@@ -39,6 +40,12 @@ _SUSPICION_SECONDS = 10.0
 _DELAY_SECONDS = 1.0
 #: Addresses that sent a wrong token and are remembered.
 _MAX_SUSPECTS = 1000
+
+
+@cache
+def machine_names() -> set[str]:
+    """Return the names of this machine; cached, since the look-up blocks all other requests."""
+    return {socket.gethostname().lower(), socket.getfqdn().lower()}
 
 
 def is_loopback(host: str) -> bool:
@@ -122,7 +129,7 @@ class AuthMiddleware:
             if self.public:
                 own_names.add(urlsplit(self.public.origin).hostname or "")
             if not is_loopback(self.host):
-                own_names |= {socket.gethostname().lower(), socket.getfqdn().lower()}
+                own_names |= machine_names()
             return name in own_names
 
     def is_cross_origin(self, environ: Environ) -> bool:

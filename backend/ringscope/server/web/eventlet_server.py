@@ -1,5 +1,6 @@
 """Serves a WSGI application with eventlet; the only module that imports it."""
 
+import errno
 import logging
 import os
 import resource
@@ -8,6 +9,7 @@ import socket
 import warnings
 from collections.abc import Callable, Iterable
 from contextlib import suppress
+from functools import partial
 from itertools import count
 from typing import TYPE_CHECKING, Any
 
@@ -30,6 +32,10 @@ _BACKLOG = 1024
 _ACCEPTED_TOGETHER = 20
 #: Open files that are no connections: pipes to processes, databases, uploads.
 _OTHER_FILES = 300
+#: Seconds until a connection that could not be accepted is tried again.
+_RETRY_SECONDS = 0.2
+#: Errors of `accept` that do not pass.
+_NOT_LISTENING = (errno.EBADF, errno.EINVAL, errno.ENOTSOCK)
 
 
 class EventletServer:
@@ -48,6 +54,8 @@ class EventletServer:
         self._eventlet: Any = eventlet
         self._listener: Any = None
         self._serving: Any = None
+        #: Why it stopped serving by itself.
+        self.failure: str | None = None
 
     def listen(self, host: str, port: int) -> int:
         """Listen on a port that no other process uses, any if 0; return it. Raises OSError."""
@@ -56,7 +64,19 @@ class EventletServer:
             (host.strip("[]"), port), family=family, reuse_port=False, backlog=_BACKLOG
         )
         self._listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self._listener.accept = partial(self._accept, self._listener.accept)
         return int(self._listener.getsockname()[1])
+
+    def _accept(self, accept: Callable[[], object]) -> object:
+        """Return the next connection. eventlet stops serving at any error, even a lack of files."""
+        while True:
+            try:
+                return accept()
+            except OSError as error:
+                if error.errno in _NOT_LISTENING:
+                    raise
+                _log.warning("a connection could not be accepted: %s", error.strerror)
+                self._eventlet.sleep(_RETRY_SECONDS)
 
     def start(self, app: Wsgi, max_connections: int) -> None:
         """Serve `app` in the background, with fewer connections if the system allows no more."""
@@ -65,15 +85,24 @@ class EventletServer:
         max_connections = _allowed_connections(max_connections)
         connections = ConnectionLimiter(max_connections, _disconnect)
         self._serving = self._eventlet.spawn(
-            self._eventlet.wsgi.server,
-            self._listener,
+            self._serve,
             self._track(with_connection_info(app), connections),
             custom_pool=_pool(self._eventlet, connections, max_connections),
             keepalive=_IDLE_SECONDS,
             socket_timeout=_IDLE_SECONDS,
             log_output=False,
             debug=False,
+            minimum_chunk_size=1,  # or a story's first draft waits until there are 4,096 bytes
         )
+
+    def _serve(self, app: Wsgi, **options: object) -> None:
+        """Serve until `stop`. Otherwise end the process, so that its supervisor notices."""
+        try:
+            self._eventlet.wsgi.server(self._listener, app, **options)
+            self.failure = "its socket was closed"
+        except Exception as error:
+            self.failure = str(error)
+        os.kill(os.getpid(), signal.SIGTERM)
 
     def exit_with_parent(self) -> None:
         """Stop this process when the socket on its standard input closes."""

@@ -67,7 +67,7 @@ vendor = Blueprint("vendor", __name__)
 @vendor.get("/vendor/plotly.min.js")
 def plotly() -> Response:
     """Return plotly.js."""
-    packed = "gzip" in request.headers.get("Accept-Encoding", "")
+    packed = request.accept_encodings["gzip"] > 0
     content = _gzipped_plotly() if packed else _plotly_file().read_bytes()
     response = Response(content, content_type="text/javascript; charset=utf-8")
     if packed:

@@ -131,7 +131,7 @@ def _plain(route: Route, answer: Any) -> Response:
 def _gzipped(answer: GzippedGrading) -> Response:
     """Return the grading compressed, or not if the client does not accept gzip."""
     response = Response(answer.content, content_type="application/json")
-    if "gzip" in request.headers.get("Accept-Encoding", ""):
+    if request.accept_encodings["gzip"] > 0:
         response.headers["Content-Encoding"] = "gzip"
     else:
         response.set_data(gzip.decompress(answer.content))
@@ -202,7 +202,7 @@ def _compress(response: Response) -> Response:
     ):
         return response
     response.headers.add("Vary", "Accept-Encoding")
-    if "gzip" in request.headers.get("Accept-Encoding", ""):
+    if request.accept_encodings["gzip"] > 0:
         compressed = BytesIO()
         with gzip.GzipFile(fileobj=compressed, mode="wb", compresslevel=1, mtime=0) as file:
             file.write(response.get_data())

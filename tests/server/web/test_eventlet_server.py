@@ -1,0 +1,58 @@
+"""Where eventlet by itself would stop serving, or hold an answer back."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from tests.server.conftest import PATIENCE
+
+pytestmark = pytest.mark.slow
+
+#: The first `accept` fails with the error that the argument names.
+FAILING = """
+import errno, os, sys
+from ringscope.server.web.eventlet_server import EventletServer
+server = EventletServer()
+from eventlet.greenio import GreenSocket
+accept, errors = GreenSocket.accept, [getattr(errno, sys.argv[1])]
+
+def failing(listener):
+    if errors:
+        raise OSError(errors[0], os.strerror(errors.pop()))
+    return accept(listener)
+
+GreenSocket.accept = failing
+"""
+#: Prints the first line of an answer that never ends.
+STREAM = """
+import http.client, threading
+
+def app(environ, start_response):
+    start_response("200 OK", [])
+    yield b"draft\\n"
+    threading.Event().wait()
+
+client = http.client.HTTPConnection("127.0.0.1", server.listen("127.0.0.1", 0))
+server.start(app, 10)
+client.request("GET", "/")
+print(client.getresponse().readline().decode(), end="")
+"""
+
+
+def play(program: str, error: str, folder: Path) -> subprocess.CompletedProcess[str]:
+    command = [sys.executable, "-c", FAILING + program, error]
+    return subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=PATIENCE)
+
+
+def test_it_outlasts_a_lack_of_files_and_sends_short_lines_at_once(tmp_path: Path) -> None:
+    done = play(STREAM, "EMFILE", tmp_path)
+    assert done.stdout == "draft\n"
+    assert "could not be accepted: Too many open files" in done.stderr
+
+
+@pytest.mark.parametrize("error", ["EBADF", "EINVAL"])
+def test_the_process_ends_when_serving_does(tmp_path: Path, error: str) -> None:
+    done = play("from ringscope.server.web.app import serve; serve(port=0)", error, tmp_path)
+    assert done.returncode == 2
+    assert "ringscope: the server accepts no connections any more" in done.stderr
