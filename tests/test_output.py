@@ -7,13 +7,17 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
+from tests.server.conftest import application
 
 import ringscope as rs
 from ringscope.cli import main
+from ringscope.cli.sweep import MEASURES
+from ringscope.output import check_output
+from ringscope.server.web.factory import Config
 
 #: Files of users that resemble an output, by the format that is to be written over them.
 ALIKE = {
-    "csv": "name,points\nann,12\n",
+    "csv": "name,seed,points\nann,7,12\n",
     "html": "<!doctype html><title>CS 425</title><p>We use Ringscope.</p>\n",
     "json": '{"name": "package", "version": 1}\n',
     "markdown": "# 2 log sets\n\nare still missing\n",
@@ -144,3 +148,25 @@ def test_an_interrupted_sweep_goes_on(shell: Shell) -> None:
     assert shell(*command.split()) == 0
     Path("half").write_bytes(Path("half").read_bytes()[:22])
     assert shell(*command.split()) == 0
+
+
+@pytest.mark.parametrize("measure", MEASURES)
+def test_the_table_of_any_sweep_may_be_replaced(tmp_path: Path, measure: str) -> None:
+    found = rs.sweep(SMALL, getattr(rs.measures, measure), seed=1, fanout=[1])
+    found.to_csv(tmp_path / "found", index=False)
+    check_output(tmp_path / "found", "csv")
+
+
+def test_logs_of_programs_do_not_replace_notes(shell: Shell) -> None:
+    Path("ann").mkdir()
+    for name in ("Makefile", "MP2Node.cpp", "read.log"):
+        Path("ann", name).write_text(NOTES)
+    done = CliRunner().invoke(main, ["grade-program", "ann", "--keep", "."])
+    assert (done.exit_code, "read.log: exists already" in done.output) == (2, True)
+
+
+def test_a_server_leaves_other_things_in_its_folder_alone(tmp_path: Path) -> None:
+    (tmp_path / "uploads").mkdir()
+    (tmp_path / "uploads/notes").write_text(NOTES)
+    with application(Config(tmp_path)):
+        assert (tmp_path / "uploads/notes").read_text() == NOTES

@@ -11,7 +11,8 @@ _SIGNS: dict[str, bytes] = {
     "counts": rb"\Anode +\d+ ",
     "csv": (
         rb"\A(id,tick,layer,kind|transaction,kind,key,value|tick,sent,received,lost"
-        rb"|path,kind,total,max|(\w+,)*seed),"
+        rb"|path,kind,total,max|(\w+,)*seed,"
+        rb"(most|suspected|false_suspicions|messages|success|reads|membership_bytes)),"
     ),
     "gradescope": rb'(?s)"extra_data": \{\s*"path": \[.*?\],\s*"max_score": \d+\s*\}\s*\}\s*\Z',
     "html": rb"<title>[^<]* \xc2\xb7 Ringscope</title>|>\d+ log sets?, graded by Ringscope<",

@@ -8,6 +8,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import closing, contextmanager
 from functools import partial
+from itertools import product
 from pathlib import Path
 from typing import IO, TYPE_CHECKING
 
@@ -254,6 +255,7 @@ def grade_program(
     if shutil.which("make") is None:
         raise click.UsageError("there is no make on this machine; install make and a C++ compiler")
     from ringscope.grader import Batch, BatchOptions, CannotGradeError, find_submissions
+    from ringscope.scenario import COURSE_SCENARIOS
 
     kinds: dict[str, Assignment] = {"mp1": "mp1", "mp2": "mp2"}
     plan = BatchOptions.of(
@@ -265,6 +267,8 @@ def grade_program(
         submissions = find_submissions(folders, skeleton)
         if keep is not None:
             keep.mkdir(parents=True, exist_ok=True)
+            for submission, scenario in product(submissions, COURSE_SCENARIOS):
+                check_output(keep / submission.name / f"{scenario}.log", "log")
         batch = Batch(submissions, plan, jobs)
     except CannotGradeError as error:
         raise BadInput(str(error)) from None

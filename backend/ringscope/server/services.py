@@ -103,7 +103,8 @@ def create_services(
         workers,
         runs,
         GradingJobs(storage, library, workers, limits, runtime),
-        LogGradingJobs(storage.logs, library, workers, limits, folder / "uploads"),
+        # This folder is emptied, so it has a name that no folder of the user has.
+        LogGradingJobs(storage.logs, library, workers, limits, folder / "ringscope.uploads"),
         HuntJobs(library, workers, limits, runtime),
         Comparer(workers),
         broadcast,

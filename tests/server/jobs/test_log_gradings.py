@@ -393,7 +393,7 @@ def test_an_upload_beyond_the_limits_is_rejected_or_stored_in_part(tmp_path: Pat
         assert log.replay
         assert log.why
         assert client.get(f"/api/runs/{log.replay}/dbg.log").status_code == 404
-    assert not any((tmp_path / "sets" / "uploads").iterdir()), "nothing is left behind"
+    assert not any((tmp_path / "sets/ringscope.uploads").iterdir()), "nothing is left behind"
 
 
 def test_a_grading_that_takes_too_long_ends_with_a_reason(tmp_path: Path) -> None:
