@@ -124,7 +124,7 @@ def test_a_saved_run_opens_without_a_network(browser: Browser, saved: str, tmp_p
     page.on("pageerror", lambda error: errors.append(str(error)))
     page.on("request", lambda request: errors.append(request.url) if request.url != saved else 0)
     page.goto(saved)
-    expect_tick(page, 199)
+    expect_tick(page, 299)
     expect(page.get_by_text("A saved run.")).to_be_visible()
     page.locator("body").press("1")
     page.locator("body").press("p")
