@@ -8,7 +8,7 @@ from collections.abc import Callable
 
 import msgspec
 
-from ringscope.course.official import EMPTY, grade_run, grading_note
+from ringscope.course.official import EMPTY, course_test, grade_run, grading_note
 from ringscope.course.report import Section
 from ringscope.faults.registry import parse_line
 from ringscope.history.debug_log import DebugLog
@@ -49,7 +49,7 @@ class RunEngine:
         self._log = DebugLog(store=inputs.scenario.crud_test is not None)
         self._graded = inputs.scenario.peers <= GRADED_PEERS
         observers: list[EventObserver] = [self.history_builder, self._keys]
-        if self._graded:
+        if self._graded and course_test(inputs.scenario):
             observers.append(self._log)
         self._handlers = EventDispatcher(observers)
 

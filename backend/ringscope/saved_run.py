@@ -43,7 +43,7 @@ MAX_CELLS = 2_000_000
 MAX_SAVED_KEYS = 1_000
 #: The messages of a run that has more are left out.
 MAX_SAVED_MESSAGES = 50_000
-#: Operations that are explained, those without success first.
+#: Operations that are explained, those with a wrong answer or without success first.
 MAX_EXPLAINED = 300
 #: Fields of a `Snapshot` that are lists with few changes per tick.
 _LISTS = ("peers", "keys")
@@ -102,14 +102,17 @@ def save_run(
     *_, story = build_story(rerun)
     messages = MessageQuery(0, info.tick, limit=MAX_SAVED_MESSAGES).answer(rerun)
     history = engine.history()
-    worst_first = sorted(history.operations, key=lambda one: one.outcome in (None, "success"))
-    transactions = [one.transaction for one in worst_first[:MAX_EXPLAINED]]
-    explanations = zip(transactions, explain(rerun, transactions), strict=True)
+    wrong = {key.misplaced[-1] for key in keys.keys if key.misplaced}
+    worst_first = sorted(
+        history.operations,
+        key=lambda one: (one.transaction not in wrong, one.outcome in (None, "success")),
+    )
+    explanations = explain(rerun, [one.transaction for one in worst_first[:MAX_EXPLAINED]])
     return SavedRun(
         info, history, snapshots, grades, keys, story,
         messages if messages.every == 1 else None,
         {name: draw(history) for name, draw in PLOTS.items()},
-        {f"operation={transaction}": answer for transaction, answer in explanations},
+        {f"operation={transaction}": answer for transaction, answer in explanations.items()},
     )  # fmt: skip
 
 

@@ -6,6 +6,7 @@ from collections.abc import Callable
 import pytest
 from playwright.sync_api import Page, expect
 from tests.browser.test_access import serious
+from tests.history.runs import STALE_READ
 
 OpenPage = Callable[..., Page]
 RunAt = Callable[..., str]
@@ -70,4 +71,15 @@ def test_axe_finds_nothing_serious_in_a_story(
     page.keyboard.press("PageDown")
     expect(page.get_by_role("radio")).to_have_count(3)
     expect(page.get_by_role("button", name="Next")).to_be_disabled()
+    assert serious(page) == []
+
+
+def test_a_wrong_answer_has_the_colour_of_failure(open_page: OpenPage, run_at: RunAt) -> None:
+    page = open_page(f"{run_at(0, STALE_READ, 'stale')}?story=1", **STILL)
+    expect(page.get_by_text("The end", exact=True)).to_have_count(1)
+    page.keyboard.press("End")
+    expect(page.get_by_text("One answer was wrong.")).to_be_visible()
+    page.keyboard.press("PageUp")
+    expect(page.locator("h1 .wrong")).to_contain_text("It gets old. That is wrong")
+    expect(page.locator(".result.bad")).to_have_text("= old")
     assert serious(page) == []

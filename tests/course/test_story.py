@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 from hypothesis import given, settings
 from tests.history.runs import events_of, run_of, scenarios
+from tests.history.why.judge import Result, fits_one_copy
 
 from ringscope.course.lessons.lesson_file import Lesson, LessonStep, read_lesson
 from ringscope.course.lessons.resolve import resolve_lesson
@@ -234,7 +235,6 @@ def sentence(*sentences: str) -> Callable[[Check], Check]:
     r"To them, silence looks just like a crash\.",
     r"Their heartbeats came too late, or not at all\.",
     r"No answer in time is not a no: the client cannot know whether its request was carried out\.",
-    r"A value carries the time of a peer's clock, and a clock can be wrong\.",
 )
 def explains(case: Case) -> bool:
     return True
@@ -548,7 +548,7 @@ def wins(case: Case, new: str, old: str) -> bool:
     return set(case.now.copies[case.key].values()) == {new} != {old} and is_newest == texts
 
 
-@sentence(r"The client that wrote V had been found that it was saved\.")
+@sentence(r"The client that wrote V had been told that it was saved\.")
 def had_been_told(case: Case, value: str) -> bool:
     return any(
         e.key == case.key and e.outcome == "success" and case.started[e.transaction].value == value
@@ -746,7 +746,7 @@ def all_get(case: Case, *some: str) -> bool:
 
 @sentence(
     r"Only (N) (?:gets? an answer|succeeds?)\.", r"(Neither|None) (?:gets? an answer|succeeds?)\.",
-    r"(Both|All N) are found that it is (?:saved|done)\.",
+    r"(Both|All N) are told that it is (?:saved|done)\.",
 )  # fmt: skip
 def outcomes(case: Case, word: str, n: str | None = None) -> bool:
     good = sum(case.end(one).outcome == "success" for one in case.operations)
@@ -783,13 +783,52 @@ def unheard(case: Case, n: str = "one", of: str = "one") -> bool:
 
 @sentence(r"(?:Both|All N) requests got an answer\.")
 def heard(case: Case, n: str | None) -> bool:
-    return unheard(case, "no", n or "two")
+    return unheard(case, "no", n or "two") and not contradicted_keys(case)
 
 
 @sentence(r"No live peer was ever removed from a list\.")
 def never_removed(case: Case) -> bool:
     removed = [(e.tick, {*e.members}) for e in case.events if isinstance(e, MembersRemoved)]
     return not any(members & case.states[tick + 1].live for tick, members in removed)
+
+
+@sentence(r"Nobody is left in the group\.", r"At the end nobody is left in the group\.")
+def nobody_left(case: Case) -> bool:
+    return not case.now.live
+
+
+@sentence(r"A value carries the time of a peer's clock, and the clock of peer N is .*")
+def clock_is_wrong(case: Case, peer: str) -> bool:
+    return any(f"SKEW {peer} " in str(e.fault) for e in case.events if isinstance(e, FaultBegan))
+
+
+@sentence(r"It is told that (this is done|the key exists|the key does not exist)\.")
+def is_told(case: Case, what: str) -> bool:
+    end = case.end(case.operations[0])
+    refusal = "the key exists" if end.kind == "create" else "the key does not exist"
+    return what == {"success": "this is done", "failure": refusal}[end.outcome]
+
+
+def contradicted_keys(case: Case) -> set[str]:
+    results = defaultdict(list)
+    for one in case.started.values():
+        result = Result(one.transaction, one.kind, one.value, one.tick)
+        if end := case.ended.get(one.transaction):
+            result = result._replace(value=end.value, ended=end.tick, outcome=end.outcome)
+        results[one.key].append(result)
+    return {key for key, some in results.items() if not fits_one_copy(some)}
+
+
+@sentence(r"That is wrong: (.*)\.")
+def is_wrong(case: Case, why: str) -> bool:
+    confirmed = {(e.value, str(e.tick)) for e in case.ended.values() if e.outcome == "success"}
+    named = {*re.findall(r"`(\w)` (?:had been confirmed )?at tick (\d+)", why)}
+    return case.step.wrong and case.key in contradicted_keys(case) and named <= confirmed
+
+
+@sentence(r"N answers? (?:was|were) wrong\.")
+def were_wrong(case: Case, n: str) -> bool:
+    return 0 < len(contradicted_keys(case)) <= number(n)
 
 
 @sentence(r".*")
@@ -829,6 +868,35 @@ def test_a_chapter_can_continue_after_another_one() -> None:
     assert chapters == ["The group", "Crash of 5", "A key", "Crash of 5, continued", "The end"]
     continued = next(step for step in story.steps if step.chapter == chapters[3])
     assert "after the crash, all five others suspect peer 5" in continued.text
+
+
+def told(text: str) -> list[str]:
+    *_, story = build_story(run_of(text))
+    return [step.text.replace("\n\n", " ") for step in story.steps]
+
+
+@pytest.mark.parametrize("last", ["30 FAIL", "35 FAIL", "35 LEAVE"])
+def test_a_group_that_is_gone_does_not_continue(last: str) -> None:
+    *_, gone, end = texts = told(f"MAX_NNB: 2\nTICKS: 60\nAT 30 FAIL 1\nAT {last} 2\n")
+    assert gone.endswith("Nobody is left in the group.")
+    assert end == "At the end nobody is left in the group."
+    assert not any("no peer lists" in text for text in texts)
+
+
+@pytest.mark.parametrize(
+    ("line", "caption"),
+    [
+        ("AT 125 CREATE tea early VIA 1", "The newest value wins: `late` replaces `early`."),
+        ("AT 50 SKEW 1 BY 3", "The newest value wins: `late` replaces `early`."),
+        ("AT 50 SKEW 1 BY 50", "and the clock of peer 1 is 50 ticks ahead."),
+        ("AT 50 SKEW 6 BY -50", "and the clock of peer 6 is 50 ticks behind."),
+    ],
+)
+def test_the_winner_after_a_split_has_its_true_reason(line: str, caption: str) -> None:
+    split = "MAX_NNB: 6\nTICKS: 200\nAT 20 CREATE tea old\nAT 30 PARTITION 1-3 | 4-6 UNTIL 140\n"
+    writes = "AT 105 UPDATE tea early VIA 1\nAT 115 UPDATE tea late VIA 6\n"
+    [winner] = [text for text in told(f"{split}{writes}{line}\n") if " win" in text]
+    assert caption in winner
 
 
 @pytest.mark.slow

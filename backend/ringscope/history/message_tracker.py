@@ -42,6 +42,7 @@ class TracedMessage:
     arrival: tick in which it reaches its target; None: never, or not known yet.
     keys: empty for a reply, since its operation has the key.
     original: number of the message that it is a duplicate of, else its own.
+    waits_since: tick in which it reached a target that took no turn; None: it did not wait there.
     """
 
     id: str
@@ -56,6 +57,7 @@ class TracedMessage:
     keys: Sequence[str]
     transaction: int
     original: int
+    waits_since: int | None = None
 
     @property
     def is_copy(self) -> bool:
@@ -71,7 +73,7 @@ class TracedMessage:
     def fate_text(self) -> str:
         """Its fate in words, if it did not arrive in time."""
         if self.is_lost:
-            return "lost by chance" if self.fate == LOST else "cut off"
+            return "lost" if self.fate == LOST else "cut off"
         return "sent too late" if self.arrival == self.tick + 1 else "held back"
 
     @property
@@ -188,8 +190,8 @@ class MessageTracker:
             if isinstance(event, MessagesHeld):
                 for position in _positions(event):
                     due.pop(position, None)
-                    if position in self.in_flight:
-                        self.in_flight[position].arrival = None
+                    if held := self.in_flight.get(position):
+                        held.arrival, held.waits_since = None, held.waits_since or tick.number
             elif isinstance(event, MessagesReleased):
                 due |= dict.fromkeys(_positions(event))
         for position in due:

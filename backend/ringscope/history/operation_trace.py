@@ -1,6 +1,6 @@
 """The messages and replies of one operation, to be drawn."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 import msgspec
 
@@ -41,19 +41,34 @@ class OperationTrace(msgspec.Struct, frozen=True, gc=False):
     messages: Sequence[OperationMessage] = ()
 
 
-def trace_operation(rerun: Rerun, started: OperationStarted) -> OperationTrace:
-    """Return the trace of an operation, for which the run is computed again from its start."""
-    tracker, no_replies = RoundTracker(started), NoReplyTracker(rerun.cache.operations)
-    end = started.tick
-    for tick in rerun.ticks(traced=range(started.tick, rerun.until), since=started.tick):
-        if tick.number >= started.tick:
-            end = tick.number + 1
-            no_replies.on_tick(tick)
+def trace_operations(
+    rerun: Rerun, operations: Iterable[OperationStarted]
+) -> dict[int, OperationTrace]:
+    """Return the traces of operations by transaction; the run is computed once more for all."""
+    wanted = {one.transaction: one for one in operations}
+    traces: dict[int, OperationTrace] = {}
+    running: dict[int, RoundTracker] = {}
+    no_replies = NoReplyTracker(rerun.cache.operations)
+    traced = {one.tick for one in wanted.values()}  # grows: events about messages are expensive
+    for tick in rerun.ticks(traced=traced, since=min(traced)) if wanted else ():
+        no_replies.on_tick(tick)
+        for event in tick.events:
+            if isinstance(event, OperationStarted) and event.transaction in wanted:
+                running[event.transaction] = RoundTracker(event)
+        ended = {event.transaction for event in tick.events if isinstance(event, OperationEnded)}
+        for transaction, tracker in [*running.items()]:
             tracker.on_tick(tick, no_replies)
-        ended = (event for event in tick.events if isinstance(event, OperationEnded))
-        if any(event.transaction == started.transaction for event in ended):
+            if transaction in ended or tick.number + 1 == rerun.until:
+                traces[transaction] = _trace(wanted[transaction], tracker.rounds, tick.number + 1)
+                del running[transaction]
+        if running:
+            traced.add(tick.number + 1)
+        elif len(traces) == len(wanted):
             break
-    rounds = tracker.rounds
+    return traces
+
+
+def _trace(started: OperationStarted, rounds: Sequence[Round], end: int) -> OperationTrace:
     last = rounds[-1]
     if len(rounds) > 1 and last.until - last.since < ROUND_TICKS:
         last = rounds[-2]  # the last one was too short for replies

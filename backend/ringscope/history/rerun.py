@@ -1,6 +1,6 @@
 """Runs that can be computed again, to inspect some of their ticks in detail."""
 
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Container, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import NamedTuple
@@ -98,7 +98,7 @@ class Rerun:
             self.cache.keep_cluster(cluster)
 
     def ticks(
-        self, until: int | None = None, traced: range = range(0), since: int = 0
+        self, until: int | None = None, traced: Container[int] = range(0), since: int = 0
     ) -> Iterator[ComputedTick]:
         """Yield the ticks from `since` to `until` - 1; None: to the end.
 

@@ -145,6 +145,10 @@ class StoryFacts:
         """The client operations, in order."""
         return [*self._operations.operations.values()]
 
+    def operation(self, transaction: int) -> OperationView:
+        """Return the operation with this number."""
+        return self._operations.operations[transaction]
+
     def members(self, snapshot: int) -> Sequence[int]:
         """Return the live members in a snapshot."""
         members: list[int] = _at(self._members, snapshot)[1].tolist()

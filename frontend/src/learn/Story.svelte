@@ -37,7 +37,7 @@
     ["w", "open the workbench here"],
   ];
   /** Shown until the story is loaded. */
-  const NOTHING: LessonStep = { tick: 0, text: "", highlights: [], question: null, chapter: "", since: null, asked: [], hunt: null };
+  const NOTHING: LessonStep = { tick: 0, text: "", highlights: [], question: null, chapter: "", since: null, asked: [], hunt: null, wrong: false };
   const player = untrack(() => new StoryPlayer(run, () => lesson ?? run.story.lesson, lesson !== null));
   const { quizMode, autoplay, moving, step, index } = $derived(player);
   let presenting = $state(false);
@@ -162,7 +162,7 @@
         {#if player.asking && step?.question}
           <Quiz question={step.question} answer={player.answers[index] ?? null} onanswer={answer} />
         {:else if step}
-          <h1><Prose plain text={moving ? done : `${done} ${outcome}`} /></h1>
+          <h1><Prose plain text={done} /> {#if !moving}<span class:wrong={step.wrong}><Prose plain text={outcome} /></span>{/if}</h1>
           {#if !moving}<p><Prose plain text={note} /></p>{/if}
         {:else if run.story.problem}
           <ErrorPanel problem={run.story.problem} home={false} />
@@ -277,6 +277,13 @@
     background: none;
     color: var(--accent);
     font: inherit;
+  }
+  .wrong {
+    color: var(--failed);
+  }
+  .wrong :global(code) {
+    color: inherit;
+    font-style: italic;
   }
   .caption p {
     margin-top: 0.8em;

@@ -16,11 +16,13 @@
   import type { OperationTrace, FaultView, KeyView, OperationView } from "../wire";
   import { connectorPath } from "./connectors";
 
-  let { places, operation, trace, time, key, holders, figure, alive, fault, bare }: {
+  let { places, operation, trace, wrong, time, key, holders, figure, alive, fault, bare }: {
     places: RingPositions;
     operation: OperationView | null;
-/** Messages and answers of `operation`. */
+    /** Messages and answers of `operation`. */
     trace: OperationTrace | null;
+    /** Whether the answer to `operation` is wrong. */
+    wrong: boolean;
     /** In ticks, with fractions while playing. */
     time: number;
     key: KeyView | null;
@@ -28,7 +30,7 @@
     holders: readonly number[];
     /** Shown when there is no operation. */
     figure: SceneFigure | null;
-/** Live peers; shown when there is nothing else. */
+    /** Live peers; shown when there is nothing else. */
     alive: SceneFigure;
     /** A fault that the ring does not show on links. */
     fault: FaultView | null;
@@ -45,6 +47,7 @@
   const answers = $derived((trace?.answers ?? []).filter(({ tick }) => tick <= snapshot));
   const yes = $derived(answers.filter(({ ok }) => ok));
   const over = $derived(operation !== null && operation.outcome !== null);
+  const good = $derived(operation?.outcome === "success" && !wrong);
 
   const connectors = $derived.by(() => {
     const from = operation && places.placeOf(operation.coordinator);
@@ -118,7 +121,7 @@
         <circle class="seat" class:yes={answer?.ok} class:no={answer && !answer.ok} cx={x} cy={y} r={seat} />
         {#if answer}<text class="voter" class:yes={answer.ok} {x} {y} dy="0.36em" font-size={fits(String(answer.peer), 1.6 * seat, Math.max(MIN_TEXT, seat))}>{answer.ok ? answer.peer : "✕"}</text>{/if}
       {/each}
-      <text class="result" class:good={operation.outcome === "success"} class:bad={over && operation.outcome !== "success"} y={hub * 0.66} font-size={Math.max(MIN_TEXT, fits(words, 1.5 * hub, Math.min(1.15 * em, 0.38 * hub)))}>{words}</text>
+      <text class="result" class:good class:bad={over && !good} y={hub * 0.66} font-size={Math.max(MIN_TEXT, fits(words, 1.5 * hub, Math.min(1.15 * em, 0.38 * hub)))}>{words}</text>
     {:else if figure}
       {@render count(figure)}
     {:else if key}

@@ -152,6 +152,6 @@
   plain
 >
   {#snippet over(places)}
-    <StoryCenter {places} {operation} trace={trace} {time} {key} {holders} {figure} {alive} fault={onLinks.length || isAboutCrash ? null : (faults.at(-1) ?? null)} bare={onLinks.length > 0} />
+    <StoryCenter {places} {operation} {trace} wrong={step.wrong} {time} {key} {holders} {figure} {alive} fault={onLinks.length || isAboutCrash ? null : (faults.at(-1) ?? null)} bare={onLinks.length > 0} />
   {/snippet}
 </Ring>

@@ -1,12 +1,13 @@
 """Lessons from their TOML files, and the error messages for their authors."""
 
+import re
 from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 
 from ringscope.course.lessons.conditions import LessonError
-from ringscope.course.lessons.lesson_file import Highlight, Lesson, read_lesson
+from ringscope.course.lessons.lesson_file import VIEWS, Highlight, Lesson, read_lesson
 from ringscope.course.lessons.resolve import resolve_lesson
 from ringscope.scenario import parse_scenario
 
@@ -160,3 +161,8 @@ def test_the_example_in_the_manual_is_valid(tmp_path: Path) -> None:
     resolved = resolve_lesson(read_lesson(path))
     assert resolved.steps[0].tick == 41
     assert "ticks after the crash" in resolved.steps[-1].text
+
+
+def test_every_view_of_the_page_can_be_highlighted() -> None:
+    views = Path(__file__).parents[3] / "frontend" / "src" / "views" / "index.ts"
+    assert {*re.findall(r'{ name: "(\w+)"', views.read_text(encoding="utf-8"))} == {*VIEWS}

@@ -95,7 +95,9 @@ def test_a_partition_explains_missing_heartbeats() -> None:
     line = "AT 40 PARTITION 1,2 | 3-6 UNTIL 90"
     assert roots(explanation) == [root_text(line)]
     [missing] = [step for step in explanation.steps if step.part == "missing"]
-    assert missing.text.endswith(f"all {len(missing.messages)} messages were cut off.")
+    assert missing.text.endswith(
+        f"all {len(missing.messages)} messages were cut off (AT 40 PARTITION 1,2 | 3-6 UNTIL 90)."
+    )
     assert "was wrong: peer" in explanation.answer
 
 

@@ -36,7 +36,6 @@ def check(explanation: Explanation, events: list[AnyEvent], text: str) -> None:
         for number in range(len(event.kinds))
     }
     assert explanation.answer.endswith(".")
-    assert any(step.part == "root" for step in explanation.steps), explanation
     assert explanation.steps[-1].part in ("effect", "missing")
     assert [step.tick for step in explanation.steps] == sorted(
         step.tick for step in explanation.steps
@@ -89,7 +88,11 @@ def test_every_operation_can_be_explained(text: str, seed: int) -> None:
         if end := ended.get(event.transaction):
             assert explanation.steps[-1].tick == end.tick
             wrote = event.transaction in written
-            if end.outcome == "failure" and event.kind != "read":
+            if (
+                end.outcome == "failure"
+                and event.kind != "read"
+                and "wrong" not in explanation.question
+            ):
                 assert "nothing was written" in explanation.answer
             if re.search("nothing was written|no peer had stored it", explanation.answer):
                 assert not wrote, text

@@ -63,10 +63,12 @@ def test_a_message_that_did_not_arrive_changed_nothing() -> None:
     faults = "AT 40 DROP 1 UNTIL 42\nAT 42 CUT FROM 2 TO OTHERS UNTIL 44\nAT 50 FAIL 3\n"
     rerun = run_of(SIX + faults)
     lost = WhyMessage(ids(rerun, first=40, until=41, source=2)[0]).answer(rerun)
-    assert lost.answer.endswith("It was lost by chance.")
+    assert lost.answer.endswith(
+        "lost, because from tick 40 on 100 % of the messages are lost (AT 40 DROP 1 UNTIL 42)."
+    )
     assert lost.steps[-1].part == "missing"
     cut = WhyMessage(ids(rerun, first=42, until=43, source=2)[0]).answer(rerun)
-    assert cut.answer.endswith("It was cut off.")
+    assert "It was cut off, because from tick 42 on no message gets through" in cut.answer
     unheard = WhyMessage(ids(rerun, first=51, until=56, target=3)[0]).answer(rerun)
     assert "Its target was down: peer 3 crashed at tick 50" in unheard.answer
 
@@ -81,3 +83,24 @@ def test_a_message_may_still_be_in_flight() -> None:
 def test_an_unknown_message_is_an_error(message: str) -> None:
     with pytest.raises(QueryError, match=r"is not the id of a message|there is no message"):
         WhyMessage(message).answer(run_of(SIX))
+
+
+def test_of_two_lossy_faults_only_the_one_that_hit_the_message_is_named() -> None:
+    rerun = run_of(f"{SIX}AT 40 DROP 0.001\nAT 40 DROP 1 FROM 2 TO OTHERS\n")
+    answer = WhyMessage(ids(rerun, first=41, source=2)[0]).answer(rerun).answer
+    assert "(AT 40 DROP 1 FROM 2 TO OTHERS)" in answer
+    assert "DROP 0.001" not in answer
+
+
+@pytest.mark.parametrize("line", ["AT 40 DELAY 3", "AT 40 PAUSE 2 UNTIL 50"])
+def test_a_late_message_names_the_fault_that_held_it(line: str) -> None:
+    rerun = run_of(f"{SIX}{line}\n")
+    held = WhyMessage(ids(rerun, first=41, target=2)[0]).answer(rerun).steps[1].text
+    assert held.startswith("It was held back, because")
+    assert held.endswith(f"({line}).")
+
+
+def test_a_message_that_waited_for_a_peer_ends_with_its_crash() -> None:
+    rerun = run_of(f"{SIX}AT 40 PAUSE 2\nAT 50 FAIL 2\n")
+    answer = WhyMessage(ids(rerun, first=41, target=2)[0]).answer(rerun).answer
+    assert answer.endswith("It never arrived: peer 2 crashed at tick 50 (AT 50 FAIL 2).")

@@ -1,10 +1,14 @@
 """Why operations ended as they did."""
 
+from dataclasses import replace
+from itertools import count
+
 import pytest
 from tests.history.runs import root_text, run_of
 
 from ringscope.history.message_tracker import parse_id
 from ringscope.history.rerun import QueryError
+from ringscope.history.why import operation
 from ringscope.history.why.explanation import Explanation
 from ringscope.history.why.operation import WhyOperation
 from ringscope.protocol.ring import Ring
@@ -87,16 +91,6 @@ def test_an_operation_times_out_if_too_many_listed_replicas_are_down() -> None:
     assert [parse_id(message.id)[0] for message in missing.messages] == 2 * [52, 55, 58, 61]
 
 
-def test_a_result_that_is_not_linearizable_is_called_so() -> None:
-    """Each side of a partition has its own newest value."""
-    lines = "AT 30 CREATE tea hot VIA 1\nAT 40 PARTITION 1-3 | 4-6\nAT 90 UPDATE tea cold VIA 1\n"
-    explanation = [explain(f"{lines}AT 100 READ tea VIA {peer}\n", 3).answer for peer in (1, 6)]
-    contradicted = [
-        answer for answer in explanation if "This result is not linearizable." in answer
-    ]
-    assert len(contradicted) == 1
-
-
 def test_a_key_that_was_never_written_cannot_be_read() -> None:
     explanation = explain("AT 30 READ tea\n", 1)
     assert explanation.answer == "No client had ever written key tea. So it failed at tick 32."
@@ -111,7 +105,7 @@ def test_a_deleted_key_names_the_operation_that_deleted_it() -> None:
 def test_an_existing_key_cannot_be_created() -> None:
     explanation = explain("AT 30 CREATE tea hot\nAT 35 UPDATE tea warm\nAT 40 CREATE tea cold\n", 3)
     assert explanation.answer == (
-        "The key existed already: operation 2 had updated it at tick 38. So it failed at tick 42, "
+        "The key existed already: operation 1 had created it at tick 33. So it failed at tick 42, "
         "and nothing was written."
     )
 
@@ -231,7 +225,7 @@ def test_a_lost_reply_is_not_called_a_lost_request() -> None:
     explanation = explain(f"AT 30 CREATE tea hot\n{line}AT 41 READ tea VIA {via}\n", 2)
     [missing] = [step.text for step in explanation.steps if step.part == "missing"]
     assert missing.startswith(f"Peer {via} got no reply from peers")
-    assert missing.endswith("messages were lost by chance.")
+    assert missing.endswith(f"messages were lost ({line.strip()}).")
 
 
 def test_an_operation_is_lost_with_its_coordinator() -> None:
@@ -247,7 +241,7 @@ def test_a_slow_success_names_the_fault_that_delayed_it() -> None:
     explanation = explain(lines, 1)
     assert explanation.answer.endswith(
         "It took 7 ticks rather than 4, because from tick 30 on 100 % of the messages are lost "
-        "(AT 30 DROP 1 UNTIL 32)."
+        "(AT 30 DROP 1 UNTIL 32). Without this it would have taken 4 ticks."
     )
 
 
@@ -292,10 +286,7 @@ def test_only_the_last_crash_before_a_restart_is_a_root_cause() -> None:
     assert sorted(roots(explanation)) == [
         f"Peer {peer} crashed at tick 90 (AT 90 FAIL {peer})." for peer in sorted(TEA)
     ]
-    assert (
-        f"Peers {TEA[0]}, {TEA[1]} and {TEA[2]} had no copy: memory was empty" in explanation.answer
-    )
-    assert "no live peer had the key any more" in explanation.answer
+    assert "Peers 2, 4 and 5 lost 'hot' by crashing at tick 90." in explanation.answer
 
 
 def test_a_partition_explains_replicas_without_a_copy() -> None:
@@ -303,7 +294,7 @@ def test_a_partition_explains_replicas_without_a_copy() -> None:
     others = ",".join(str(peer) for peer in sorted([*TEA, REST[2]]))
     lines = f"AT 30 CREATE tea hot\nAT 40 PARTITION {two} | {others} UNTIL 120\n"
     explanation = explain(f"{lines}AT 90 READ tea VIA {REST[0]}\n", 2)
-    assert "had not copied the key there yet" in explanation.answer
+    assert "Peers 1 and 3 missed 'hot': for peer" in explanation.answer
     assert roots(explanation) == [root_text(f"AT 40 PARTITION {two} | {others} UNTIL 120")]
 
 
@@ -342,13 +333,12 @@ def test_a_concurrent_delete_is_named() -> None:
     assert roots(explanation) == ["The key did not exist: operation 2 had deleted it at tick 43."]
 
 
-def test_a_crash_that_two_lines_cause_is_named_once() -> None:
+def test_a_crash_that_two_lines_cause_is_no_root_cause() -> None:
     one, two = TEA[1], TEA[2]
     both = f"AT 50 FAIL REPLICAS 2 tea\nAT 50 FAIL {one}\nAT 50 FAIL {two}\n"
     explanation = explain(f"AT 30 CREATE tea hot\n{both}AT 52 READ tea VIA {REST[0]}\n", 2)
-    assert roots(explanation) == [
-        f"Peers {min(one, two)} and {max(one, two)} crashed at tick 50 (AT 50 FAIL REPLICAS 2 tea)."
-    ]
+    assert roots(explanation) == []
+    assert any("they were down" in step.text for step in explanation.steps)
 
 
 def test_only_the_crash_of_a_slow_coordinator_explains_a_lost_operation() -> None:
@@ -357,3 +347,59 @@ def test_only_the_crash_of_a_slow_coordinator_explains_a_lost_operation() -> Non
     lines = f"AT 30 CREATE tea hot\nAT 40 SLOW {via} EVERY 30 UNTIL 120\nAT 41 READ tea VIA {via}\n"
     explanation = explain(f"{lines}AT 45 FAIL {via}\n", 2)
     assert roots(explanation) == [f"Peer {via} crashed at tick 45 (AT 45 FAIL {via})."]
+
+
+# --- proven or silent -----------------------------------------------------------------------------
+
+
+def test_a_bystander_is_not_blamed_for_a_crowd_of_writers() -> None:
+    text = "MAX_NNB: 4\nTICKS: 60\nRULES: 6\nAT 20 CREATE tea a VIA 1\nAT 29 FAIL 3\n"
+    crowd = "".join(f"AT 30 UPDATE tea {value} VIA 1\n" for value in "bcdefgh")
+    explanation = WhyOperation(7).answer(run_of(text + crowd))
+    assert roots(explanation) == []
+    assert explanation.answer.startswith("Peers 4 and 2 did not reply: operations 2, 3, 5 and 6")
+    assert explanation.answer.endswith("it timed out at tick 40, and nothing was written.")
+
+
+def test_a_delete_is_named_when_all_its_tombstones_are_gone() -> None:
+    text = "MAX_NNB: 10\nTICKS: 300\nAT 60 CREATE k a VIA 1\nAT 80 DELETE k VIA 1\n"
+    rerun = run_of(f"{text}AT 120 FAIL REPLICAS 3 k\nAT 200 READ k VIA 1\n")
+    assert WhyOperation(3).answer(rerun).answer == (
+        "The key did not exist: operation 2 had deleted it at tick 83. So it failed at tick 202."
+    )
+    decided = operation.outcome_causes(rerun, [3])[3].decided
+    assert decided == ["The key did not exist, because a client had deleted it."]
+
+
+def test_a_slow_success_does_not_blame_a_fault_without_which_it_fails() -> None:
+    no_delete = "AT 40 DELETE tea VIA 1\nAT 41 FAIL 1\n"
+    lines = f"AT 30 CREATE tea hot\n{no_delete}AT 50 DELAY 1\nAT 50 READ tea VIA 3\n"
+    explanation = explain(lines, 3)
+    assert roots(explanation) == [root_text("AT 50 DELAY 1")]
+    assert explanation.answer.endswith("Without this it would have taken 2 ticks.")
+    crowd = "AT 90 UPDATE tea a VIA 3\nAT 90 UPDATE tea b VIA 6\n"
+    explanation = explain(f"AT 30 CREATE tea hot\n{no_delete}{crowd}", 4)
+    assert "ticks rather than 4." in explanation.answer
+    assert roots(explanation) == []
+
+
+# --- many operations ------------------------------------------------------------------------------
+
+MANY = f"{SIX}AT 20 CREATE tea hot\nAT 30 DELAY 6\n" + "".join(
+    f"AT {tick} READ tea VIA 1\n" for tick in range(31, 111)
+)
+
+
+def test_many_operations_share_the_runs_that_prove_their_causes() -> None:
+    ticks = count()
+    rerun = replace(run_of(MANY), yield_now=lambda: next(ticks))
+    answers = operation.explain(rerun, range(2, 82))
+    assert next(ticks) < 5 * rerun.until
+    assert [roots(one) for one in answers.values()] == 80 * [[root_text("AT 30 DELAY 6")]]
+    assert answers[40] == WhyOperation(40).answer(rerun)
+
+
+def test_an_answer_whose_proof_takes_too_long_is_left_out(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(operation, "_SHARED_WORK", 1)
+    monkeypatch.setattr(operation, "_SHARED_RUNS", 0)
+    assert [*operation.explain(run_of(MANY), [2, 70, 1])] == [2, 1]

@@ -59,6 +59,7 @@ class LessonStep(msgspec.Struct, frozen=True):
     since: a story plays the run from this number of ticks to `tick`; None: it only shows `tick`.
     asked: messages and answers of the highlighted operations.
     hunt: scenario in which the learner has to find a failure before the question; else None.
+    wrong: whether it shows a wrong answer or a mistake, in the colour of failure.
     """
 
     tick: int
@@ -69,6 +70,7 @@ class LessonStep(msgspec.Struct, frozen=True):
     since: int | None = None
     asked: Sequence[OperationTrace] = ()
     hunt: str | None = None
+    wrong: bool = False
 
 
 class LessonInfo(msgspec.Struct, frozen=True):
@@ -120,6 +122,7 @@ class StepSource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     chapter: title of the chapter that begins here.
     span: in a story, number of ticks that are played before the step.
     hunt: name of a store in which the learner has to find a failure.
+    wrong: in a story, the step has the colour of failure.
     """
 
     text: str
@@ -130,6 +133,7 @@ class StepSource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     highlight: Sequence[str] = ()
     question: QuestionSource | None = None
     hunt: str = ""
+    wrong: bool = False
 
 
 class LessonSource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -235,7 +239,7 @@ def _field_mistake(text: str, error: str) -> str:
 #: The largest lesson, in bytes.
 MAX_FILE = 200_000
 #: What a step can highlight on the page.
-VIEWS = ("ring", "members", "messages", "counts")
+VIEWS = ("ring", "members", "messages", "history", "counts")
 PANELS = ("selected", "faults", "grade", "properties", "operations", "timeline")
 
 

@@ -30,7 +30,7 @@ from ringscope.course.lessons.lesson_file import (
     read_lesson,
 )
 from ringscope.events import AnyEvent, TickEnded
-from ringscope.history.operation_trace import OperationTrace, trace_operation
+from ringscope.history.operation_trace import OperationTrace, trace_operations
 from ringscope.history.rerun import Rerun, RerunCache
 from ringscope.phrasing import join_words
 from ringscope.protocol.buggy_stores import BUGGY_STORES, BuggyStore
@@ -215,7 +215,9 @@ def _steps(
         hunt = None
         if source.hunt:
             hunt = lesson.scenario.with_(store=source.hunt, rules=lesson.scenario.rules).text
-        yield LessonStep(tick, text, step.highlights, question, source.chapter, since, traces, hunt)
+        yield LessonStep(
+            tick, text, step.highlights, question, source.chapter, since, traces, hunt, source.wrong
+        )
 
 
 def _trace(rerun: Rerun, operation: int) -> OperationTrace:
@@ -224,7 +226,7 @@ def _trace(rerun: Rerun, operation: int) -> OperationTrace:
         pass
     if operation not in operations:
         raise LessonError(f"there is no operation {operation} in this run")
-    return trace_operation(rerun, operations[operation])
+    return trace_operations(rerun, [operations[operation]])[operation]
 
 
 def _question(

@@ -4,11 +4,11 @@ Captions follow from the events of the run (`StoryFacts`), and reasons from expl
 engine (`ringscope.history.why`), so that they cannot contain what did not happen.  No text depends
 on the name of a scenario.
 
-`group_scenes` and `ClientScenes` make the scenes, and follow one key (`StoryContext`).
+`group_scenes`, `ClientScenes` and `wrong_scenes` make the scenes, and follow one key
+(`StoryContext`).
 """
 
-from collections.abc import Iterable, Iterator, Sequence
-from functools import cache
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from ringscope.course.lessons.lesson_file import (
     Choice,
@@ -22,20 +22,21 @@ from ringscope.course.lessons.lesson_file import (
     StepSource,
     format_source,
 )
+from ringscope.course.report import Check
 from ringscope.course.story.client_scenes import ClientScenes, TraceOperation, describe_request
 from ringscope.course.story.group_scenes import closing_scene, group_scenes, opening_scene
 from ringscope.course.story.scene import Scene, StoryContext
+from ringscope.course.story.wrong_scenes import find_mistakes, find_wrong_answers, with_wrong_scenes
 from ringscope.events import AnyEvent, CopyDropped, CopyStored, TickEnded
-from ringscope.history.incidents import STARTS
 from ringscope.history.operation_trace import (
     OperationTrace,
     trace_logged_operation,
-    trace_operation,
+    trace_operations,
 )
 from ringscope.history.operations import OperationView
 from ringscope.history.rerun import Rerun
 from ringscope.history.story_facts import GroupChange, StoryFacts
-from ringscope.history.why.operation import OutcomeCauses, WhyOperation
+from ringscope.history.why.operation import OutcomeCauses, outcome_causes
 from ringscope.phrasing import join_words, name_peers, quote_names, verb
 from ringscope.protocol.ring import Placement
 
@@ -52,10 +53,10 @@ def build_story(rerun: Rerun) -> Iterator[Lesson]:
     cluster = rerun.new_cluster()
     scenario = cluster.scenario
     run = StoryFacts(scenario.placement)
+    traces: dict[int, OperationTrace] = {}
 
-    @cache
     def trace(operation: OperationView) -> OperationTrace:
-        return trace_operation(rerun, rerun.cache.operations[operation.transaction])
+        return traces[operation.transaction]
 
     def lesson(scenes: Sequence[Scene]) -> Lesson:
         return _lesson(scenario.name, scenario.text, scenes, trace)
@@ -66,14 +67,24 @@ def build_story(rerun: Rerun) -> Iterator[Lesson]:
             run.on_event(event)
         if first is None and (first := opening_scene(run)):
             yield lesson([first])
-    scenes = _scenes(StoryContext(run, scenario.t_fail), first, trace)
+    story = StoryContext(run, scenario.t_fail, find_wrong_answers(run.operations))
+    shown = [o for o in story.operations if story.is_followed(o) or o.transaction in story.wrong]
+    traces |= trace_operations(rerun, (rerun.cache.operations[one.transaction] for one in shown))
+    scenes = _scenes(story, first, trace)
     yield lesson(scenes)
-    if cluster.size <= _MAX_EXPLAINED_PEERS and any(map(_ends_badly, scenes)):
-        yield lesson([_with_reason(scene, rerun) for scene in scenes])
+    bad = [scene.operations[0].transaction for scene in scenes if _ends_badly(scene)]
+    if cluster.size <= _MAX_EXPLAINED_PEERS and bad:
+        causes = outcome_causes(rerun, bad)
+        yield lesson([_with_reason(scene, causes) for scene in scenes])
 
 
-def build_log_story(events: Iterable[AnyEvent], replicas: int, name: str) -> Lesson:
-    """Return the story of a log, in which messages, suspicions and reasons are unknown."""
+def build_log_story(
+    events: Iterable[AnyEvent], replicas: int, name: str, checks: Sequence[Check] = ()
+) -> Lesson:
+    """Return the story of a log, in which messages, suspicions and reasons are unknown.
+
+    checks: its grade.
+    """
     run, first = StoryFacts(Placement(replicas)), None
     for event in events:
         if isinstance(event, CopyStored | CopyDropped):
@@ -81,7 +92,8 @@ def build_log_story(events: Iterable[AnyEvent], replicas: int, name: str) -> Les
         run.on_event(event)
         if first is None and isinstance(event, TickEnded):
             first = opening_scene(run)
-    scenes = _scenes(StoryContext(run, t_fail=0), first, trace_logged_operation, "It fails.")
+    story = StoryContext(run, t_fail=0, wrong=find_mistakes(run.operations))
+    scenes = _scenes(story, first, trace_logged_operation, "It fails.", checks)
     return _lesson(name, "", scenes, trace_logged_operation)
 
 
@@ -90,9 +102,14 @@ def _scenes(
     first: Scene | None,
     trace: TraceOperation,
     failure: str = "The answer is no.",
+    checks: Sequence[Check] = (),
 ) -> list[Scene]:
     clients = ClientScenes(story, trace, failure)
-    scenes = [*group_scenes(story), *clients.scenes(), closing_scene(story)]
+    scenes = [
+        *group_scenes(story),
+        *with_wrong_scenes(story, clients.scenes(), checks),
+        closing_scene(story, checks),
+    ]
     return _select(scenes if first is None else [first, *scenes])
 
 
@@ -101,8 +118,9 @@ def _select(scenes: Iterable[Scene]) -> list[Scene]:
     found = sorted(scenes, key=lambda scene: scene.order)
     kept = [scene for scene in found if scene.weight]
     for weight, most in _MAX_SCENES.items():
-        while len(kept) > most and any(scene.weight == weight for scene in kept):
-            kept.remove(next(scene for scene in reversed(kept) if scene.weight == weight))
+        light = [i for i, scene in enumerate(kept) if scene.weight == weight]
+        dropped = {*light[::-1][: max(0, len(kept) - most)]}
+        kept = [scene for i, scene in enumerate(kept) if i not in dropped]
     mentioned: dict[int, list[GroupChange]] = {}  # by index of the scene that mentions them
     for scene in found:
         if scene.change and scene not in kept:
@@ -148,31 +166,34 @@ def _mention(changes: Iterable[GroupChange]) -> str:
 
 def _ends_badly(scene: Scene) -> bool:
     ends = [one.outcome for one in scene.operations]
-    return scene.reveals_outcome and len(ends) == 1 and ends[0] in ("timeout", "failure", "lost")
+    return scene.reveals_outcome and len(ends) == 1 and (ends[0] != "success" or scene.is_wrong)
 
 
-def _with_reason(scene: Scene, rerun: Rerun) -> Scene:
+def _with_reason(scene: Scene, causes: Mapping[int, OutcomeCauses]) -> Scene:
     """Return the scene, with the causes if its operation ends badly."""
-    if not _ends_badly(scene):
+    if not _ends_badly(scene) or not (found := causes.get(scene.operations[0].transaction)):
         return scene
-    causes = WhyOperation(scene.operations[0].transaction).outcome_causes(rerun)
-    return scene._replace(note=" ".join(filter(None, [scene.note, *_describe_causes(causes)])))
+    return scene._replace(
+        note=" ".join([scene.note, *_describe_causes(found, scene.is_wrong)]).strip()
+    )
 
 
-def _describe_causes(outcome: OutcomeCauses) -> Iterator[str]:
+def _describe_causes(outcome: OutcomeCauses, is_wrong: bool) -> Iterator[str]:
     """Yield the sentences about the causes of an outcome."""
     causes, peers = [], dict[str, list[int]]()
     for cause in outcome.faults:
         if fault := cause.fault:
             causes.append(fault.format_sentence(fault.says))
         elif cause.peer is not None:
-            did = "started" if cause.kind in STARTS else cause.kind.replace("leaving", "left")
+            did = {"leaving": "left", "returned": "came back"}.get(cause.kind, cause.kind)
             peers.setdefault(did, []).append(cause.peer)
-    causes = [f"{name_peers(some)} {did}" for did, some in peers.items()] + causes
+    causes = [f"{name_peers(sorted({*some}))} {did}" for did, some in peers.items()] + causes
     if causes:
         yield f"The reason: {join_words(causes)}."
     yield from outcome.decided
-    if outcome.otherwise is not None and outcome.otherwise.outcome == "success":
+    if causes and is_wrong:
+        yield "Without that the answer would have been right."
+    elif outcome.otherwise is not None and outcome.otherwise.outcome == "success":
         yield "Without that it would have succeeded."
 
 
@@ -190,6 +211,7 @@ def _lesson(name: str, conf: str, scenes: Sequence[Scene], trace: TraceOperation
                 scene.chapter,
                 min(scene.since, scene.tick),
                 [trace(one) for one in scene.operations],
+                wrong=scene.is_wrong,
             )
         )
     return Lesson(name, name, "", max(1, len(steps) // 4), conf, steps, "story")
@@ -212,7 +234,9 @@ def story_to_toml(lesson: Lesson) -> str:
         # Braces would be placeholders.
         text = step.text.translate({ord("{"): "(", ord("}"): ")"})
         wait = f"tick {step.tick}"
-        steps.append(StepSource(text, wait, "", step.chapter, span, highlights, question))
+        steps.append(
+            StepSource(text, wait, "", step.chapter, span, highlights, question, wrong=step.wrong)
+        )
     summary = "Made from a run. Change what you like."
     return format_source(
         LessonSource(lesson.title, summary, lesson.minutes, lesson.conf, steps, form="story")
@@ -226,11 +250,12 @@ _ENDS = {"success": "succeeds", "failure": "fails", "timeout": "times out"}
 def _question(scene: Scene, following: Scene | None) -> QuizQuestion | None:
     """Return a question about the following scene, if that is the end of one open operation.
 
-    There is none before a new chapter, which explains something that the learner cannot know yet.
+    There is none before a new chapter, which explains something that the learner cannot know yet,
+    nor before a wrong answer, which is none of the choices.
     """
     if following is None or not following.reveals_outcome or len(following.operations) != 1:
         return None
-    if following.chapter:
+    if following.chapter or following.is_wrong:
         return None
     [one] = following.operations
     if scene.tick > (one.ended or 0) or one.outcome == "lost":

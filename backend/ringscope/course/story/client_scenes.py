@@ -1,5 +1,6 @@
 """Scenes of client operations: requests, answers, and what the client cannot know."""
 
+from bisect import bisect_right
 from collections.abc import Callable, Iterator, Sequence
 
 from ringscope.course.story.scene import (
@@ -24,6 +25,8 @@ from ringscope.phrasing import (
 
 #: Operations that start within this number of ticks count as simultaneous.
 _SIMULTANEOUS_TICKS = 3
+#: A story tells this many timeouts; its end counts all.
+_MAX_TIMEOUTS = 8
 
 #: Returns the messages and answers of an operation.
 TraceOperation = Callable[[OperationView], OperationTrace]
@@ -59,23 +62,27 @@ class ClientScenes:
     def scenes(self) -> Iterator[Scene]:
         """Yield the scenes in the order of the operations, those with many clients around them."""
         yield from self._crowds()
-        waiting = [one for one in self._story.operations if self._is_shown(one)]
+        followed = [*filter(self._story.is_followed, self._story.operations)]
+        told: set[int] = set()  # together with an earlier operation
+        timeouts = 0
         values: dict[str, str | None] = {}  # by key: last known value
         unanswered: dict[str, OperationView] = {}  # by key: last operation without an answer
-        while waiting:
-            one, *waiting = waiting
+        for i, one in enumerate(followed):
+            if one.transaction in told:
+                continue
+            last = one.started + _SIMULTANEOUS_TICKS
+            end = bisect_right(followed, last, key=lambda other: other.started)
             simultaneous = [
-                other for other in waiting
-                if other.started - one.started <= _SIMULTANEOUS_TICKS
-                and (other.key, other.kind) == (one.key, one.kind)
+                other for other in followed[i + 1 : end]
+                if other.transaction not in told and (other.key, other.kind) == (one.key, one.kind)
             ]  # fmt: skip
             if scene := self._on_all_sides([one, *simultaneous]):
-                waiting = [other for other in waiting if other not in simultaneous]
+                told.update(other.transaction for other in simultaneous)
                 yield scene
                 values.pop(one.key, None)
                 continue
             same = [o for o in simultaneous if (o.outcome, o.value) == (one.outcome, one.value)]
-            waiting = [other for other in waiting if other not in same]
+            told.update(other.transaction for other in same)
             before = unanswered.get(one.key)
             is_repeated = (
                 before is not None and before.kind == one.kind and (before.ended or 0) < one.started
@@ -89,18 +96,14 @@ class ClientScenes:
                 unanswered.pop(one.key, None)
                 values[one.key] = value
             elif one.outcome is not None:
-                yield from self._unsuccessful(one, is_repeated)
+                timeouts += one.outcome == "timeout" and not is_repeated
+                if one.outcome != "timeout" or timeouts <= _MAX_TIMEOUTS:
+                    yield from self._unsuccessful(one, is_repeated)
                 if one.outcome != "failure":
                     unanswered[one.key] = one
         yield from self._crowd_results()
 
     # --- many clients ----------------------------------------------------------------------------
-
-    def _is_shown(self, operation: OperationView) -> bool:
-        """Return whether an operation can have a scene; in a crowd only writes of the key do."""
-        return operation.started not in self._story.crowds or (
-            operation.key == self._story.key and operation.kind != "read"
-        )
 
     def _crowds(self) -> Iterator[Scene]:
         """Yield a scene for each tick in which many operations start, if some time out."""

@@ -6,7 +6,9 @@ from collections.abc import Iterator
 from ringscope.course.story.reactions import Reactions, chapter_title, ticks_after
 from ringscope.course.story.scene import AFTERMATH_TICKS, Scene, StoryContext
 from ringscope.faults.fault import LastingFault, NetworkFault
-from ringscope.history.story_facts import GroupChange, StoryFacts
+from ringscope.faults.peers import Skew
+from ringscope.history.operations import OperationView
+from ringscope.history.story_facts import GroupChange, StoredCopy, StoryFacts
 from ringscope.phrasing import (
     NAMED,
     capitalize,
@@ -192,27 +194,55 @@ class FaultScenes:
         title = "The network is whole again."
         yield Scene(since, time, title, note, 3, "Together again", story.highlights())
         if len(values) > 1 and settled:
-            yield self._newest_wins(settled, values)
+            yield from self._winner(time, settled)
 
-    def _newest_wins(self, time: int, before: list[str]) -> Scene:
-        """Return the scene in which one of the values `before` has replaced the others."""
+    def _winner(self, before: int, time: int) -> Iterator[Scene]:
+        """Yield the scene in which one value has replaced the others of the time `before`."""
         story = self._story
-        [winner] = {*story.values(time).values()}
-        replaced = [value for value in before if value != winner]
-        writes = [o for o in story.operations if o.key == story.key and o.kind != "read"]
-        started = {one.value: one.started for one in writes}
-        later = [one for one in replaced if started.get(one, 0) > started.get(winner, 0)]
-        saved = [o.value for o in writes if o.outcome == "success" and o.value in replaced]
-        title = f"The newest value wins: {quote_names(winner)} replaces {quote_names(*replaced)}."
-        note = ""
-        if later:
-            title = f"The winner is {quote_names(winner)}, "
-            title += f"although {quote_names(later[0])} was written later."
-            note = "A value carries the time of a peer's clock, and a clock can be wrong."
-        elif saved:
+        winner = max(story.stored(time).values(), key=lambda copy: copy.version)
+        if winner.value is None:
+            return  # the key is being deleted
+        copies = sorted(story.stored(before).values(), key=lambda copy: copy.version)
+        losers = [copy for copy in copies if copy.value not in (None, winner.value)]
+        writers = [*map(self._writer, losers)]
+        last = max(writers, key=lambda one: one.started)
+        won, lost = quote_names(winner.value), quote_names(*dict.fromkeys(o.value for o in losers))
+        title, note = f"The newest value wins: {won} replaces {lost}.", ""
+        if losers[-1].version > winner.version:
+            title = f"Only {won} is left: all copies of {quote_names(losers[-1].value)} are gone."
+        elif last.started > self._writer(winner).started:
+            title = f"The winner is {won}, although {quote_names(last.value)} was written later."
+            note = self._explain_version(winner, last)
+        elif saved := [one.value for one in writers if one.outcome == "success"]:
             client = f"The client that wrote {quote_names(saved[-1])}"
             note = f"{client} had been told that it was saved."
-        return Scene(time - 2, time, title, note, 3, "", story.highlights())
+        yield Scene(time - 2, time, title, note, 3, "", story.highlights())
+
+    def _writer(self, copy: StoredCopy) -> OperationView:
+        """Return the operation that wrote the value of `copy`; a repair may have renewed it."""
+        versions = [
+            one.version
+            for _, copies in self._story.key_history
+            for one in copies.values()
+            if one.cause == "write" and one.value == copy.value and one.version <= copy.version
+        ]
+        return self._run.operation(max(versions, default=copy.version)[1])
+
+    def _explain_version(self, winner: StoredCopy, loser: OperationView) -> str:
+        """Return why `winner` has a higher version than the later write `loser`."""
+        source = self._run.operation(winner.version[1])
+        if source.started >= loser.started:
+            return f"Peer {source.coordinator} has repaired its copies since, with a new version."
+        clocks = [
+            fault
+            for one, sign in ((source, 1), (loser, -1))
+            for fault in active_faults(self._run, one.started)
+            if isinstance(fault, Skew) and fault.peer == one.coordinator and sign * fault.by > 0
+        ]
+        if sum(abs(clock.by) for clock in clocks) > loser.started - source.started:
+            wrong = join_words(clock.format_sentence(clock.says) for clock in clocks)
+            return f"A value carries the time of a peer's clock, and {wrong}."
+        return "Its version is higher, because it had to exceed that of another write."
 
     def _settled_since(self, tick: int) -> int | None:
         """Return from when on all copies of the key have the same value, None if never."""

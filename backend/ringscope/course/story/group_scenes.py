@@ -1,11 +1,13 @@
 """Scenes of the whole group: the first and last one, and all changes of peers and faults."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
+from ringscope.course.report import Check
 from ringscope.course.story.fault_scenes import FaultScenes, active_faults
 from ringscope.course.story.peer_scenes import PeerScenes
 from ringscope.course.story.scene import Scene, StoryContext
 from ringscope.history.story_facts import StoryFacts
+from ringscope.history.wrong_answers import MAX_WRONG_ANSWERS
 from ringscope.phrasing import capitalize, count, number_word, verb
 
 
@@ -47,14 +49,16 @@ def group_scenes(story: StoryContext) -> Iterator[Scene]:
         yield from makers[change.what](change)
 
 
-def closing_scene(story: StoryContext) -> Scene:
-    """Return the last scene: the state of group and keys, and the outcomes of operations."""
+def closing_scene(story: StoryContext, checks: Sequence[Check]) -> Scene:
+    """Return the last scene: the state of group and keys, outcomes, and the points of a log."""
     run = story.run
     time = run.tick
     members = len(run.members(time))
     is_complete, complete = run.complete_since[-1][1], run.complete or 0
     title = f"At the end {count(members, 'peer')} {verb(members, 'is', 'are')} in the group"
     title += ", and each lists all others." if is_complete and members > 1 else "."
+    if not members:
+        title = "At the end nobody is left in the group."
     copies, missing, lost = run.counts
     notes = []
     if lost:
@@ -68,9 +72,14 @@ def closing_scene(story: StoryContext) -> Scene:
         some = f"{number_word(unanswered)} of {number_word(len(ended))} requests"
         some = capitalize(some) if len(ended) > 1 else "The only request"
         notes.append(f"{some} got no answer.")
-    elif len(ended) > 1 and not lost:
+    elif len(ended) > 1 and not lost and not story.wrong:
         all_ = "Both" if len(ended) == 2 else f"All {number_word(len(ended))}"
         notes.append(f"{all_} requests got an answer.")
+    if wrong := sum(one.transaction in story.wrong for one in ended):
+        some = count(wrong, "answer was", "answers were")
+        notes.append(
+            f"{capitalize(some) if wrong < MAX_WRONG_ANSWERS else f'At least {some}'} wrong."
+        )
     if (open_ := len(story.operations) - len(ended)) and not story.t_fail:
         notes.append(f"The log does not show how {count(open_, 'request')} ended.")
     # A peer that leaves has a list of its own until the end.
@@ -81,4 +90,8 @@ def closing_scene(story: StoryContext) -> Scene:
         notes.append(f"Until the end {active[-1].format_sentence(active[-1].says)}.")
     if not story.operations and not run.changes:
         notes = ["Nothing has happened to them. In the workbench you can change that."]
+    if checks:
+        notes.append(
+            f"The log gets {sum(c.points for c in checks)} of {sum(c.max for c in checks)} points."
+        )
     return Scene(time, time, title, " ".join(notes), 3, "The end")

@@ -15,6 +15,8 @@ from ringscope.phrasing import (
     verb,
 )
 
+_NOBODY = "Nobody is left in the group."
+
 
 class PeerScenes:
     """Makes the scenes of changes of peers."""
@@ -60,7 +62,9 @@ class PeerScenes:
         if keys := 0 if lost else self._run.lost_at(tick + 1) - self._run.lost_at(tick):
             are = capitalize(count(keys, "key is", "keys are"))
             note = f"{are} lost: no other peer had a copy."
-        weight = 3 if is_main else 2 if lost and story.is_new("crash") else 1
+        if is_last := self._ends_group(change):
+            note = _NOBODY
+        weight = 3 if is_main or is_last else 2 if lost and story.is_new("crash") else 1
         chapter = chapter_title(change)
         yield Scene(tick, tick + 1, title, note, weight, chapter, highlights, change=change)
         suspected, removed = self._reactions.times(change)
@@ -87,6 +91,8 @@ class PeerScenes:
             note = f"{ticks_after(tick, removed)} later no peer lists {pronoun(peers)} any more."
         was_holder = bool({*peers} & self._story.values(tick).keys())
         weight = 2 if was_holder or self._story.is_new("left") else 0
+        if self._ends_group(change):
+            note, weight = _NOBODY, 3
         chapter, highlights = f"Leave of {short_list(peers)}", self._story.highlights(peers)
         end = removed or tick + 1
         yield Scene(tick, end, title, note, weight, chapter, highlights, change=change)
@@ -123,6 +129,9 @@ class PeerScenes:
         end = known or tick + 1
         yield Scene(tick, end, title, note, weight, chapter, highlights, change=change)
         yield from copied
+
+    def _ends_group(self, change: GroupChange) -> bool:
+        return not self._run.members(change.tick + 1)
 
     def _known_since(self, change: GroupChange) -> int | None:
         """Return from when on all others list the new peers, None if that never happens."""

@@ -34,7 +34,8 @@ class Reactions:
         """Return from when on all other peers suspected those of `change`, and none listed them.
 
         With many peers, the first ones may have removed some crashed peers before the last ones
-        suspect them.  Then the first time is that when most of them were suspected.  None: never.
+        suspect them.  Then the first time is that when most of them were suspected.  None: never,
+        or no other peer is left by then.
         """
         suspected = removed = mostly = None
         greatest = 0.5
@@ -46,7 +47,7 @@ class Reactions:
         }
         for time in sorted(times):
             now = self.counts(change, time)
-            if time > until or removed:
+            if time > until or removed or not {*self._run.members(time)} - {*change.peers}:
                 break
             if all(counts.listed == 0 for counts in now):
                 removed = time

@@ -31,6 +31,7 @@ class Scene(NamedTuple):
     chapter: title of the chapter that begins with it; part_of: of the one to which it belongs.
     operations: those that it is about; reveals_outcome: whether the caption has that of the first.
     change: what happened to peers; a later scene mentions it if this one is left out.
+    is_wrong: whether it shows a wrong answer or a mistake.
     """
 
     since: int
@@ -44,6 +45,7 @@ class Scene(NamedTuple):
     reveals_outcome: bool = False
     change: GroupChange | None = None
     part_of: str = ""
+    is_wrong: bool = False
 
     @property
     def order(self) -> tuple[int, int]:
@@ -66,9 +68,11 @@ class StoryContext:
     key_history: times from which on the key had other copies, and these by peer.
     crowds: ticks in which many operations started.
     t_fail: ticks of silence after which a peer is suspected; 0: unknown.
+    wrong: by transaction, a sentence about what is wrong with its answer.
     """
 
-    def __init__(self, run: StoryFacts, t_fail: int) -> None:
+    def __init__(self, run: StoryFacts, t_fail: int, wrong: Mapping[int, str]) -> None:
+        self.wrong = wrong
         self.run = run
         self.t_fail = t_fail
         self.operations = run.operations
@@ -79,11 +83,13 @@ class StoryContext:
         self._topics: set[str] = set()
 
     def _choose_key(self) -> str:
-        """Return the key with most operations; those without an answer count four times.
+        """Return the key of the first wrong answer, else the key with most operations.
 
-        If there are only crowds: a key with a timeout, else one with a crashed replica, else one
-        that was changed.
+        Those without an answer count four times.  If there are only crowds: a key with a timeout,
+        else one with a crashed replica, else one that was changed.
         """
+        if self.wrong:
+            return next(one.key for one in self.operations if one.transaction in self.wrong)
         score: Counter[str] = Counter()
         for operation in self.operations:
             if operation.started not in self.crowds:
@@ -99,6 +105,12 @@ class StoryContext:
             *self.operations,
         ]
         return candidates[0].key if candidates else ""
+
+    def is_followed(self, operation: OperationView) -> bool:
+        """Return whether an operation can have a scene; in a crowd only writes of the key do."""
+        return operation.started not in self.crowds or (
+            operation.key == self.key and operation.kind != "read"
+        )
 
     def stored(self, time: int) -> Mapping[int, StoredCopy]:
         """Return the copies of the key by peer, tombstones included."""

@@ -6,19 +6,18 @@ import msgspec
 
 from ringscope import phrasing
 from ringscope.events import MembersRemoved, MembersSuspected
-from ringscope.history.incidents import STARTS, Incident, IncidentTracker
+from ringscope.history.incidents import STARTS, Incident
 from ringscope.history.message_tracker import MessageTracker, TracedMessage, on_layer
 from ringscope.history.rerun import ComputedTick, QueryError, Rerun
 from ringscope.history.why.causes import (
+    CauseTracker,
     blocks_turns,
     describe_incident,
-    faults_blocking,
-    root_steps,
+    incident_steps,
 )
 from ringscope.history.why.explanation import (
     Explanation,
     ExplanationStep,
-    fate_summary,
     message_refs,
 )
 from ringscope.history.why.heartbeats import HeartbeatHistory
@@ -67,7 +66,7 @@ class _Detection:
         self._protocol = PROTOCOLS[self._scenario.membership]
         self._heartbeats = HeartbeatHistory(self._member, self._protocol)
         self._observers_heartbeats = HeartbeatHistory(self._observer, self._protocol)
-        self._incidents = IncidentTracker()
+        self._incidents = CauseTracker()
         self._tick = self._find(query.before, cluster.size)
         self._last_news = self._heartbeats.known_since(self._observer, self._tick - 1)
         self._newest = self._heartbeats.known(self._observer, self._tick - 1)
@@ -90,8 +89,7 @@ class _Detection:
         for tick in self._rerun.ticks(until):
             self._heartbeats.on_tick(tick)
             self._observers_heartbeats.on_tick(tick)
-            for event in tick.events:
-                self._incidents.on_event(event)
+            self._incidents.on_tick(tick)
             size = tick.cluster.size
             if self._happens_in(tick):
                 found = tick.number
@@ -134,7 +132,8 @@ class _Detection:
         leaving = self._incidents.last(self._member, self._tick, "leaving")
         if self._verb != "remove" or not goodbyes or leaving is None:
             return None
-        [root] = root_steps([leaving])
+        is_proven = minimal_causes(self._happens_without, [leaving])
+        [root] = incident_steps([leaving], "root" if is_proven else "cause")
         text = f"Peer {self._observer} removed it at tick {self._tick}, when its goodbye arrived."
         refs = message_refs(goodbyes)
         effect = ExplanationStep(self._tick, (self._observer,), "effect", text, refs)
@@ -145,11 +144,14 @@ class _Detection:
     def explain_silence(self) -> tuple[str, list[ExplanationStep]]:
         """Return answer and steps: the last heartbeat that arrived, and why no newer one did."""
         causes = self._causes()
-        roots = list(root_steps(causes))
+        roots = list(incident_steps(causes))
+        if not causes and (down := self._incidents.absence(self._member, self._tick)):
+            # No root: without its line another one has the same effect.
+            causes, roots = [down], [*incident_steps([down], "cause")]
         reasons = [root.text for root in roots]
         steps = [*roots, self._last_heartbeat()]
         if self._missing or not roots or not self._incidents.absence(self._member, self._tick):
-            step = self._no_heartbeat("missing" if roots else "root")
+            step = self._no_heartbeat("missing" if roots or self._newer else "root")
             steps.append(step)
             if not roots or (self._knows_newer(self._member) and not self._missing):
                 reasons.append(step.text)
@@ -190,12 +192,8 @@ class _Detection:
             if blocks_turns(fault, self._member) or blocks_turns(fault, self._observer)
         ]
         own = [message for message in self._late if message.source == self._observer]
-        near += faults_blocking(incidents, [*self._newer, *own], tick)
-        others = incidents.until(tick)
-        found = minimal_causes(self._happens_without, dict.fromkeys(near), others)
-        # Without its line the member may still be down, because another one has the same effect.
-        absence = incidents.absence(self._member, tick)
-        return found or ([absence] if absence is not None else [])
+        near += incidents.faults_blocking([*self._newer, *own], tick)
+        return minimal_causes(self._happens_without, dict.fromkeys(near), incidents.until(tick))
 
     def _happens_without(self, actions: Actions) -> bool:
         """Return whether the observer has the same view of the member without these actions."""
@@ -222,7 +220,7 @@ class _Detection:
         observer, member = self._observer, self._member
         newer = f"newer heartbeat of peer {member}"
         if self._missing:
-            text = f"No {newer} reached peer {observer}: {fate_summary(self._missing)}."
+            text = f"No {newer} reached peer {observer}: {self._fates(self._missing)}."
             first = max(self._missing[0].tick, self._last_news)
             return ExplanationStep(first, (observer,), part, text, message_refs(self._missing))
         tick = min(self._last_news + 1, self._tick)
@@ -233,9 +231,12 @@ class _Detection:
             text = f"Peer {member} did not list peer {observer}, and so sent it no heartbeat."
             return ExplanationStep(tick, (observer,), part, text)
         if stuck := [one for one in self._newer if not self._knows_newer(one.target)]:
-            text = f"No {newer} came near peer {observer}: {fate_summary(stuck)}."
+            text = f"No {newer} came near peer {observer}: {self._fates(stuck)}."
             return ExplanationStep(stuck[0].tick, (observer,), part, text, message_refs(stuck))
         return ExplanationStep(tick, (observer,), part, self._no_gossip(newer))
+
+    def _fates(self, messages: list[TracedMessage]) -> str:
+        return self._incidents.describe_fates(messages, self._tick)
 
     def _no_gossip(self, newer: str) -> str:
         """Return why peers that knew a newer heartbeat did not gossip to the observer."""

@@ -1,6 +1,5 @@
 """Explanations: the steps that led to an effect, from its root causes on."""
 
-from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import Literal
 
@@ -64,17 +63,3 @@ def message_refs(messages: Iterable[TracedMessage]) -> tuple[MessageRef, ...]:
     return tuple(
         MessageRef(one.id, one.source, one.target) for one in [*messages][:MESSAGES_LISTED]
     )
-
-
-def fate_summary(messages: Sequence[TracedMessage]) -> str:
-    """Return a clause about the fates of messages that did not arrive in time.
-
-    For example `of 4 messages 3 were cut off and 1 was lost by chance`.
-    """
-    fates = Counter(message.fate_text for message in messages)
-    if len(fates) > 1:
-        counts = [f"{n} {phrasing.verb(n, 'was', 'were')} {fate}" for fate, n in fates.items()]
-        return f"of {len(messages)} messages {phrasing.join_words(counts)}"
-    were = {1: "the message was", 2: "both messages were"}
-    text = were.get(len(messages), f"all {len(messages)} messages were")
-    return f"{text} {messages[0].fate_text}"

@@ -13,13 +13,15 @@ from ringscope.protocol.messages import Copy, WriteRequest
 class FailureReason(NamedTuple):
     """One reason why an operation failed.
 
-    root: what a client had done, or had never done; sentence: the same without operation and tick.
-    If there is no `root`, `replica` had no copy of the key, because of what `clause` says;
+    step: what a client had done, or had never done; writer: its transaction, 0 if there is none.
+    sentence: the same without operation and tick.
+    If there is no `step`, `replica` had no copy of the key, because of what `clause` says;
     incident: what had emptied its memory, if it was empty.
     """
 
-    root: ExplanationStep | None = None
+    step: ExplanationStep | None = None
     sentence: str = ""
+    writer: int = 0
     replica: int = 0
     clause: str = ""
     incident: Incident | None = None
@@ -42,6 +44,9 @@ def failure_reasons(traced: TracedOperation) -> list[FailureReason]:
     if not any(event.value is not None for event in traced.stored):
         text = f"No client had ever written key {started.key}."
         return [FailureReason(ExplanationStep(started.tick, (), "root", text), text)]
+    newest = max(traced.stored, key=lambda event: event.version)
+    if newest.value is None:  # even if all tombstones are gone
+        return [_written_before(traced, Copy(newest.version, None))]
     return [_no_copy(traced, replica, replies[replica].message.tick) for replica in preventing]
 
 
@@ -50,14 +55,24 @@ def _exists(copy: Copy | None) -> bool:
 
 
 def _written_before(traced: TracedOperation, copy: Copy) -> FailureReason:
-    """Return which operation had written `copy`, or deleted the key."""
+    """Return which operation had created the key that `copy` is of, or deleted it."""
+    creates = [
+        Copy(one.version, one.value)
+        for one in traced.stored
+        if one.cause == "write" and one.version <= copy.version
+        if traced.run.operations[one.version[1]].kind == "create"
+    ]
+    if copy.value is not None:
+        copy = max(creates, key=lambda one: one.version, default=copy)
     writer = traced.writer(copy)
     text = "The key did not exist" if copy.value is None else "The key existed already"
     if writer is None:
-        step = ExplanationStep(traced.started.tick, (), "root", f"{text}.")
+        step = ExplanationStep(traced.started.tick, (), "cause", f"{text}.")
         return FailureReason(step, f"{text}.")
     did = f"operation {writer.transaction} had {writer.kind}d it at tick {writer.tick}."
-    return FailureReason(ExplanationStep(writer.tick, (), "root", f"{text}: {did}"), f"{text}.")
+    step = ExplanationStep(writer.tick, (), "cause", f"{text}: {did}")
+    because = ", because a client had deleted it" if copy.value is None else ""
+    return FailureReason(step, f"{text}{because}.", writer.transaction)
 
 
 def _no_copy(traced: TracedOperation, replica: int, tick: int) -> FailureReason:

@@ -17,7 +17,7 @@ from ringscope.events import (
     MessagesSent,
     OperationEnded,
 )
-from ringscope.history.incidents import IncidentTracker
+from ringscope.history.incidents import ABSENCES
 from ringscope.history.message_tracker import (
     KEYS_LISTED,
     MessageTracker,
@@ -26,7 +26,7 @@ from ringscope.history.message_tracker import (
     parse_id,
 )
 from ringscope.history.rerun import ComputedTick, QueryError, Rerun
-from ringscope.history.why.causes import describe_incident
+from ringscope.history.why.causes import CauseTracker, describe_incident
 from ringscope.history.why.explanation import Explanation, ExplanationStep, message_refs
 from ringscope.history.why.rounds import NoReplyTracker, copy_text, describe_no_replies
 from ringscope.protocol.membership.lists import UNLISTED, Row
@@ -67,7 +67,8 @@ class _Delivery:
         except ValueError as error:
             raise QueryError(str(error)) from None
         scenario = rerun.new_cluster().scenario
-        self._incidents = IncidentTracker()
+        self._incidents = CauseTracker()
+        self._until = rerun.until
         self._kinds = {kind.name: kind for kind in PROTOCOLS[scenario.membership].kinds}
         self._operations = rerun.cache.operations
         self._sent: Row = np.empty(0, np.int64)
@@ -82,8 +83,7 @@ class _Delivery:
         tracker, no_replies = MessageTracker(self._candidates), NoReplyTracker(self._operations)
         message = None
         for tick in rerun.ticks(traced=range(self._tick, rerun.until)):
-            for event in tick.events:
-                self._incidents.on_event(event)
+            self._incidents.on_tick(tick)
             if tick.number > self._tick - 2 * LEASE_TICKS:
                 no_replies.on_tick(tick)
             sent = tracker.on_tick(tick).sent
@@ -185,14 +185,22 @@ class _Delivery:
     def _effects(self) -> list[str]:
         """Return a sentence for each change, or one about why there was none."""
         message = self._message
+        faults = self._incidents.faults_blocking([message], self._until)
+        why = phrasing.join_words(map(describe_incident, faults))
+        fate = [f"It was {message.fate_text}, because {why}."] if faults else []
+        if message.is_lost:
+            return fate
         if message.arrival is None or not self._at_arrival:
-            in_flight = message.fate == 0 or message.arrival is not None
-            return ["It is still in flight." if in_flight else f"It was {message.fate_text}."]
+            down = self._incidents.last(message.target, self._until, *ABSENCES)
+            if down and message.waits_since is not None and down.began > message.waits_since:
+                return [*fate, f"It never arrived: {describe_incident(down)}."]
+            return [*fate, "It is still in flight."]
         down = self._incidents.absence(message.target, message.arrival)
         if down is not None:
-            return [f"Its target was down: {describe_incident(down)}."]
+            return [*fate, f"Its target was down: {describe_incident(down)}."]
         changes = self._list_changes() if message.layer == "membership" else self._store_changes()
-        return [*changes] or [f"It changed nothing when it arrived at tick {message.arrival}."]
+        nothing = f"It changed nothing when it arrived at tick {message.arrival}."
+        return fate + ([*changes] or [nothing])
 
     def _list_changes(self) -> Iterator[str]:
         """Yield what changed in the member list of its target."""

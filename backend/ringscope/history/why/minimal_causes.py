@@ -9,7 +9,7 @@ from ringscope.history.incidents import Incident
 
 Actions: TypeAlias = frozenset[Action]
 
-#: Up to this many actions are tried one by one.
+#: Up to this many actions are tried in the place of a cause that was found.
 _FEW = 6
 
 
@@ -19,6 +19,9 @@ def minimal_causes(
     others: Iterable[Incident] = (),
 ) -> list[Incident]:
     """Return the causes without which an effect does not happen; empty if it always happens.
+
+    It does not happen without all of them, and each makes the difference: alone, or when some of
+    the others are missing, too.
 
     happens_without: runs the scenario without some actions, and returns whether the effect happens.
     near: causes that the trace of the effect shows.  If it happens without them all, there is
@@ -31,12 +34,15 @@ def minimal_causes(
 
     near = [cause for cause in near if cause.action is not None]
     actions = actions_of(near)
-    if not happens(Actions(actions)):
-        decisive = (_fewest if len(actions) > _FEW else _decisive)(happens, actions)
-        return [cause for cause in near if cause.action in decisive]
     everything = list(dict.fromkeys([*others, *near]))
-    fewest = _fewest(happens, actions_of(everything))
-    return [cause for cause in everything if cause.action in fewest]
+    found = _fewest(happens, actions) or _fewest(happens, actions_of(everything))
+    if found and len(actions) <= _FEW:
+        found = _with_substitutes(happens, found, actions, actions_of(everything))
+    return [
+        cause
+        for cause in everything
+        if cause.action in found and (cause in near or cause.action not in actions)
+    ]
 
 
 def actions_of(causes: Iterable[Incident]) -> list[Action]:
@@ -44,18 +50,16 @@ def actions_of(causes: Iterable[Incident]) -> list[Action]:
     return list(dict.fromkeys(cause.action for cause in causes if cause.action is not None))
 
 
-def _decisive(happens: Callable[[Actions], bool], actions: list[Action]) -> Actions:
-    """Return the actions that are necessary for the effect, or sufficient.
+def _with_substitutes(
+    happens: Callable[[Actions], bool], found: Actions, near: list[Action], every: list[Action]
+) -> Actions:
+    """Return `found` and the `near` actions that can take the place of one of them.
 
-    If there are none, the effect needs any several of them, so all count.
+    Of two crashes that break a quorum, neither is more of a cause than the other.
     """
-    every = Actions(actions)
-    found = Actions(
-        action for action in actions if not happens(Actions([action])) or happens(every - {action})
-    )
-    if not found:
-        return every
-    return _fewest(happens, actions) if happens(found) else found
+    rests = [found - {action} for action in every if action in found]
+    more = found.union(one for one in near if not all(happens(rest | {one}) for rest in rests))
+    return found if happens(more) else more
 
 
 def _fewest(happens: Callable[[Actions], bool], actions: list[Action]) -> Actions:
@@ -65,13 +69,15 @@ def _fewest(happens: Callable[[Actions], bool], actions: list[Action]) -> Action
     """
     if happens(Actions(actions)):
         return Actions()
-    size = len(actions)
-    while size := size // 2:
-        start = 0
+    size = max(1, len(actions) // 2)
+    while size:
+        start, before = 0, len(actions)
         while start < len(actions):
             rest = actions[:start] + actions[start + size :]
             if happens(Actions(rest)):
                 start += size
             else:
                 actions = rest
+        # An action may have been needed only because of one that has been dropped since.
+        size = size // 2 or int(len(actions) < before)
     return Actions(actions)

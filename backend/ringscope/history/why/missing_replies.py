@@ -7,8 +7,8 @@ from typing import NamedTuple
 from ringscope import phrasing
 from ringscope.history.incidents import Incident
 from ringscope.history.message_tracker import TracedMessage
-from ringscope.history.why.causes import faults_blocking, last_memory_loss
-from ringscope.history.why.explanation import ExplanationStep, fate_summary, message_refs
+from ringscope.history.why.causes import last_memory_loss
+from ringscope.history.why.explanation import ExplanationStep, message_refs
 from ringscope.history.why.rounds import (
     ROUND_TICKS,
     ReplicaExchange,
@@ -74,7 +74,7 @@ def possible_causes(traced: TracedOperation, missing: Iterable[MissingReply]) ->
         peers = {peer for reason in one.exchange.no_replies for peer in reason.peers}
         changes = [last_memory_loss(incidents, peer, last) for peer in sorted(peers)]
         found += filter(None, [one.absence, *changes])
-        found += faults_blocking(incidents, [*one.requests, *one.replies], last)
+        found += incidents.faults_blocking([*one.requests, *one.replies], last)
     return list(dict.fromkeys(found))
 
 
@@ -104,7 +104,8 @@ def network_steps(traced: TracedOperation, round_: Round) -> Iterator[Explanatio
         concerned = [one for one in some if getattr(one, kind)]
         if concerned:
             messages = [message for one in concerned for message in getattr(one, kind)]
-            text = f"{text.format(_replicas(concerned))}: {fate_summary(messages)}."
+            fates = traced.incidents.describe_fates(messages, traced.last_tick)
+            text = f"{text.format(_replicas(concerned))}: {fates}."
             first = min(message.tick for message in messages)
             yield ExplanationStep(first, (peer,), "missing", text, message_refs(messages))
 
@@ -121,7 +122,7 @@ def _while_down(traced: TracedOperation, missing: Sequence[MissingReply]) -> str
     was = phrasing.verb(len(missing), "was", "were")
     return (
         f"{it} {was} down, but still on its member list, which drops a peer only after more than "
-        f"T_cleanup = {traced.t_cleanup} ticks of silence"
+        f"T_cleanup = {traced.run.t_cleanup} ticks of silence"
     )
 
 

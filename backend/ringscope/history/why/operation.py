@@ -1,29 +1,38 @@
 """Why an operation ended as it did."""
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from functools import cache, cached_property
-from typing import NamedTuple
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from functools import cached_property
+from typing import NamedTuple, TypeVar
 
 import msgspec
+from msgspec.structs import replace
 
 from ringscope import phrasing
-from ringscope.events import OperationEnded, OperationKind
-from ringscope.history.incidents import Incident
+from ringscope.events import OperationKind
+from ringscope.history.incidents import ABSENCES, Incident
+from ringscope.history.linearization import Call
 from ringscope.history.rerun import Rerun
-from ringscope.history.why.causes import root_steps
+from ringscope.history.why.alternatives import WorkLimitError
+from ringscope.history.why.causes import incident_steps
 from ringscope.history.why.explanation import Explanation, ExplanationStep
 from ringscope.history.why.failure import failure_reasons
 from ringscope.history.why.minimal_causes import Actions, actions_of, minimal_causes
+from ringscope.history.why.missed_write import find_missed_write
 from ringscope.history.why.missing_replies import missing_replies, possible_causes, replica_steps
 from ringscope.history.why.round_steps import describe_share, describe_tally, round_steps
 from ringscope.history.why.rounds import ROUND_TICKS
-from ringscope.history.why.traced_operation import TracedOperation, follow_operations
+from ringscope.history.why.traced_operation import TracedOperation, TracedRun
 from ringscope.protocol.messages import QueryRequest
 
 #: Rounds of an undisturbed success.
 ROUNDS: Mapping[OperationKind, int] = {"create": 2, "read": 1, "update": 2, "delete": 2}
+#: Answers about many operations share this many ticks and operations of further runs (some
+#: seconds), and those of `_SHARED_RUNS` whole runs.
+_SHARED_WORK, _SHARED_RUNS = 30_000, 8
 
+_Answer = TypeVar("_Answer")
 _DO = {"success": "succeed", "failure": "fail", "timeout": "time out"}
 _DONE = {"success": "succeeded", "failure": "failed", "timeout": "timed out", "lost": "been lost"}
 
@@ -32,12 +41,12 @@ class OutcomeCauses(NamedTuple):
     """Root causes of the outcome of an operation.
 
     decided: sentences about what clients had done before.
-    otherwise: how it would have ended without the faults; None if there are none, or no end.
+    otherwise: how it would have ended without the faults; None if there are none.
     """
 
     faults: Sequence[Incident]
     decided: Sequence[str]
-    otherwise: OperationEnded | None
+    otherwise: Call | None
 
 
 class WhyOperation(msgspec.Struct, frozen=True, tag=True):
@@ -50,19 +59,29 @@ class WhyOperation(msgspec.Struct, frozen=True, tag=True):
 
         Raises `QueryError` if there is no such operation.
         """
-        [answer] = explain(rerun, [self.transaction])
-        return answer
-
-    def outcome_causes(self, rerun: Rerun) -> OutcomeCauses:
-        """Return the root causes of its outcome, for other texts about it; it must have ended."""
-        [traced] = follow_operations(rerun, [self.transaction])
-        assert traced.ended is not None
-        return _Outcome(traced, traced.ended).causes
+        [traced] = TracedRun(rerun, [self.transaction]).traced
+        return _explanation(traced)
 
 
-def explain(rerun: Rerun, transactions: Iterable[int]) -> Iterator[Explanation]:
-    """Yield the answer to `WhyOperation` for each operation; the run is computed only once."""
-    yield from map(_explanation, follow_operations(rerun, transactions))
+def explain(rerun: Rerun, transactions: Iterable[int]) -> dict[int, Explanation]:
+    """Return answers to `WhyOperation` by transaction, without those that take too many runs."""
+    return _answer_all(rerun, transactions, _explanation)
+
+
+def outcome_causes(rerun: Rerun, transactions: Iterable[int]) -> dict[int, OutcomeCauses]:
+    """Return, like `explain`, the root causes of operations that have ended, for other texts."""
+    return _answer_all(rerun, transactions, lambda traced: _Outcome(traced).causes)
+
+
+def _answer_all(
+    rerun: Rerun, transactions: Iterable[int], answer: Callable[[TracedOperation], _Answer]
+) -> dict[int, _Answer]:
+    max_work = _SHARED_WORK + _SHARED_RUNS * (rerun.until + len(rerun.cache.operations))
+    answers = {}
+    for traced in TracedRun(rerun, transactions, max_work).traced:
+        with suppress(WorkLimitError):
+            answers[traced.started.transaction] = answer(traced)
+    return answers
 
 
 def _explanation(traced: TracedOperation) -> Explanation:
@@ -77,63 +96,101 @@ def _explanation(traced: TracedOperation) -> Explanation:
     question = f"Why did {operation} {_DO.get(ended.outcome)}?"
     if ended.outcome == "lost":
         question = f"Why was {operation} lost?"
-    outcome = _Outcome(traced, ended)
-    return Explanation(question, outcome.answer() + traced.contradiction(), outcome.steps())
+    outcome = _Outcome(traced)
+    if outcome.wrong:
+        question = f"Why did {operation} get a wrong answer?"
+    return Explanation(question, outcome.answer(), outcome.steps())
 
 
 class _Outcome:
-    """The outcome of an operation with its root causes, as an answer and as steps."""
+    """The outcome of an operation with its root causes, as an answer and as steps.
 
-    def __init__(self, traced: TracedOperation, ended: OperationEnded) -> None:
-        self._traced, self._ended = traced, ended
-        self._end_without = cache(traced.end_without)
+    wrong: what its answer contradicts; None if nothing.
+    """
+
+    def __init__(self, traced: TracedOperation) -> None:
+        ended = traced.ended
+        assert ended is not None
+        self._traced, self._ended, self._run = traced, ended, traced.run
+        self._id = self._run.calls.ids[ended.transaction]
+        self.wrong = self._run.calls.answers(ended.key).wrong.get(ended.transaction)
+        self._missed = find_missed_write(traced, self.wrong) if self.wrong else None
+        self._ticks = ended.tick - traced.started.tick
         self._usual_ticks = ROUND_TICKS * ROUNDS[ended.kind]
-        self._slow = self._is_slow(ended)
-        self._reasons = failure_reasons(traced) if ended.outcome == "failure" else []
-        self._faults = self._proven_faults() if ended.outcome != "success" or self._slow else []
-        self._fault_steps = [*root_steps(self._faults)]
-        client_steps = dict.fromkeys(reason.root for reason in self._reasons)
-        self._client_steps = [*filter(None, client_steps)]
+        self._is_plain = (
+            ended.outcome == "success" and self._ticks <= self._usual_ticks and not self.wrong
+        )
+        is_refused = ended.outcome == "failure" and not self.wrong
+        self._reasons = failure_reasons(traced) if is_refused else []
+        self._faults: list[Incident] = []
+        if not self._is_plain:
+            others = traced.incidents.until(ended.tick)
+            self._faults = minimal_causes(self._is_as_bad_without, self._suspects(), others)
 
-    def _proven_faults(self) -> list[Incident]:
-        """Return the incidents without which it would have ended in another way."""
+    def _suspects(self) -> list[Incident]:
+        """Return the incidents that its trace shows."""
         traced, ended = self._traced, self._ended
-        near = [one.incident for one in self._reasons if one.incident is not None]
+        if self._missed:
+            return self._missed.incidents
+        if ended.outcome == "lost":
+            return [
+                *filter(None, [traced.incidents.last(ended.coordinator, ended.tick, *ABSENCES)])
+            ]
         long = (round_ for round_ in traced.rounds if round_.is_long)
-        near += possible_causes(traced, [o for one in long for o in missing_replies(traced, one)])
-        down = traced.incidents.last(ended.coordinator, ended.tick, "crashed", "left")
-        if ended.outcome == "lost" and down is not None:
-            near = [down]
-        others = traced.incidents.until(ended.tick)
-        proven = minimal_causes(self._is_same_without, near, others)
-        if ended.outcome in ("timeout", "lost") and not proven:
-            return near  # another line has the same effect
-        return proven
+        missing = [one for round_ in long for one in missing_replies(traced, round_)]
+        emptied = [one.incident for one in self._reasons if one.incident is not None]
+        return emptied + possible_causes(traced, missing)
 
-    def _is_same_without(self, actions: Actions) -> bool:
-        """Return whether it has the same outcome in the run without these actions."""
-        other = self._end_without(actions)
+    def _is_as_bad_without(self, actions: Actions) -> bool:
+        """Return whether it ends no better without these actions, or does not start at all."""
+        calls, ended = self._run.alternatives.without(actions, self._id), self._ended
+        other = calls.find(self._id)
         if other is None:
-            return False
-        return (other.outcome, self._is_slow(other)) == (self._ended.outcome, self._slow)
-
-    def _is_slow(self, ended: OperationEnded) -> bool:
-        ticks = ended.tick - self._traced.started.tick
-        return ended.outcome == "success" and ticks > self._usual_ticks
+            return True
+        if self.wrong:
+            return not calls.answers(ended.key).is_right(other)
+        if ended.outcome == "lost":
+            return other.outcome == "lost"
+        if ended.outcome == "timeout":
+            return not other.answered
+        is_as_slow = ended.outcome == "success" and (other.ended or 0) >= ended.tick
+        return other.outcome != "success" or is_as_slow
 
     @cached_property
     def causes(self) -> OutcomeCauses:
         """Its root causes."""
-        actions = actions_of(self._faults)
-        other = self._end_without(Actions(actions)) if actions else None
+        other = None
+        if actions := Actions(actions_of(self._faults)):
+            other = self._run.alternatives.without(actions, self._id).find(self._id)
         decided = [*dict.fromkeys(one.sentence for one in self._reasons if one.sentence)]
         return OutcomeCauses(self._faults, decided, other)
+
+    @cached_property
+    def _fault_steps(self) -> list[ExplanationStep]:
+        if self._ended.outcome == "lost" and not self._faults:
+            return [*incident_steps(self._suspects(), "cause")]
+        return [*incident_steps(self._faults)]
+
+    @cached_property
+    def _client_steps(self) -> list[ExplanationStep]:
+        """What other clients had done; a root only if it succeeds without their operation."""
+        if self._missed:
+            return [*self._missed.steps()]
+        steps = []
+        for step, _, writer, *_ in self._reasons:
+            line = self._run.calls.actions_of(writer) if writer and not self._faults else None
+            if step and line and not self._is_as_bad_without(line):
+                step = replace(step, part="root")
+            steps += [step] if step else []
+        return steps
 
     # --- the answer ------------------------------------------------------------------------------
 
     def answer(self) -> str:
         """Return the root causes, their effect on the rounds, and the outcome without them."""
         ended = self._ended
+        if self.wrong:
+            return " ".join(self._wrong_answer())
         replicas = [step.text for step in replica_steps(self._traced)]
         if ended.outcome == "success":
             return " ".join([self._success(), *self._delay(), *replicas])
@@ -147,12 +204,26 @@ class _Outcome:
         end = f"So {end}" if causes else phrasing.capitalize(end)
         return " ".join([*causes, f"{end}{self._write_state()}", *self._without_faults()])
 
+    def _wrong_answer(self) -> Iterator[str]:
+        """Yield what is wrong, the chain that led to it, and its root causes."""
+        yield self._effect().text
+        yield from (step.text for step in self._client_steps)
+        if self._faults:
+            causes = phrasing.verb(len(self._fault_steps), "cause", "causes")
+            yield f"The root {causes}: {self._fault_clauses()}."
+            yield from self._without_faults()
+
+    def _fault_clauses(self) -> str:
+        return phrasing.join_words(
+            one.text[0].lower() + one.text[1:-1] for one in self._fault_steps
+        )
+
     def _success(self) -> str:
         last, quorum = self._traced.rounds[-1], self._traced.started.quorum
-        before = "The query round allowed it."
+        before = "The query round allowed it." if len(self._traced.rounds) > 1 else ""
         if last.is_repair:
             before = "The replicas had different copies."
-        text = f"{before} {phrasing.capitalize(describe_tally(self._traced, last))}"
+        text = f"{before} {phrasing.capitalize(describe_tally(self._traced, last))}".lstrip()
         if last.is_query:
             copies = Counter(reply.copy for _, reply in last.counted_replies().values())
             [(_, same)] = copies.most_common(1)
@@ -162,11 +233,10 @@ class _Outcome:
 
     def _delay(self) -> Iterator[str]:
         """Yield what delayed a success."""
-        if self._slow:
-            ticks = self._ended.tick - self._traced.started.tick
-            causes = [step.text[0].lower() + step.text[1:-1] for step in self._fault_steps]
-            why = f", because {phrasing.join_words(causes)}" if causes else ""
-            yield f"It took {ticks} ticks rather than {self._usual_ticks}{why}."
+        if not self._is_plain:
+            why = f", because {self._fault_clauses()}" if self._faults else ""
+            yield f"It took {self._ticks} ticks rather than {self._usual_ticks}{why}."
+            yield from self._without_faults()
 
     def _shortage(self) -> str:
         """Return which round had too few replies, or left the next one no time."""
@@ -208,17 +278,24 @@ class _Outcome:
     def _without_faults(self) -> Iterator[str]:
         """Yield how it would have ended without the faults."""
         other = self.causes.otherwise
-        if other is not None:
-            this = phrasing.verb(len(actions_of(self._faults)), "this", "these")
-            yield f"Without {this} it would have {_DONE[other.outcome]} at tick {other.tick}."
+        if other is None or other.outcome is None or other.ended is None:
+            return
+        end = f"{_DONE[other.outcome]} at tick {other.ended}"
+        if self.wrong:
+            end = f"read '{other.value}' at tick {other.ended}" if other.returns else end
+            end += ", and rightly so"
+        elif self._ended.outcome == "success":
+            end = f"taken {other.ended - other.started} ticks"
+        this = phrasing.verb(len(actions_of(self._faults)), "this", "these")
+        yield f"Without {this} it would have {end}."
 
     # --- the steps -------------------------------------------------------------------------------
 
     def steps(self) -> list[ExplanationStep]:
         """Return the steps in order of time."""
-        roots = [*self._fault_steps, *self._client_steps]
-        rounds = round_steps(self._traced, "cause" if roots else "root")
-        return [*sorted([*roots, *rounds], key=lambda step: step.tick), self._effect()]
+        causes = [*self._fault_steps, *self._client_steps]
+        rounds = round_steps(self._traced, "root" if self._is_plain else "cause")
+        return [*sorted([*causes, *rounds], key=lambda step: step.tick), self._effect()]
 
     def _effect(self) -> ExplanationStep:
         texts = {
@@ -228,4 +305,12 @@ class _Outcome:
             "lost": "The client would never get an answer.",
         }
         ended = self._ended
-        return ExplanationStep(ended.tick, (ended.coordinator,), "effect", texts[ended.outcome])
+        text = texts[ended.outcome]
+        if self.wrong:
+            if self.wrong.call.returns:
+                text = f"The client got '{ended.value}'."
+            elif ended.outcome == "failure":
+                exists = "exists" if ended.kind == "create" else "does not exist"
+                text = f"The client was told that the key {exists}."
+            text += " " + self.wrong.describe("'")
+        return ExplanationStep(ended.tick, (ended.coordinator,), "effect", text)

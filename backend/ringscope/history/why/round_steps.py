@@ -37,11 +37,12 @@ def _received(round_: Round) -> tuple[MessageRef, ...]:
 
 def _first_round(traced: TracedOperation, part: Literal["root", "cause"]) -> ExplanationStep:
     started = traced.started
-    text = (
-        f"A client asked peer {started.coordinator} to {started.kind} key {started.key}. Query "
-        f"round: it asked the replicas, {phrasing.peer_list(started.replicas)}, for their copies; "
-        f"a quorum is {started.quorum}."
-    )
+    replicas = f"the replicas, {phrasing.peer_list(started.replicas)}"
+    did = f"Query round: it asked {replicas}, for their copies"
+    if not traced.rounds[0].is_query:  # a buggy store
+        did = f"Write round: it sent the new copy to {replicas}"
+    asked = f"A client asked peer {started.coordinator} to {started.kind} key {started.key}."
+    text = f"{asked} {did}; a quorum is {started.quorum}."
     received = _received(traced.rounds[0])
     return ExplanationStep(started.tick, (started.coordinator,), part, text, received)
 

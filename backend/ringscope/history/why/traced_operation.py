@@ -1,17 +1,23 @@
 """What is known of one operation: its rounds, the copies of its key, and the incidents before."""
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import cached_property
+from math import inf
 from typing import NamedTuple
 
-from ringscope.events import AnyEvent, CopyStored, OperationEnded, OperationKind, OperationStarted
-from ringscope.history.incidents import IncidentTracker
-from ringscope.history.linearizability import check_history
-from ringscope.history.linearization import Call
+from ringscope.events import (
+    CopyDropped,
+    CopyStored,
+    OperationEnded,
+    OperationKind,
+    OperationStarted,
+)
 from ringscope.history.rerun import ComputedTick, QueryError, Rerun
-from ringscope.history.why.minimal_causes import Actions
+from ringscope.history.why.alternatives import Alternatives, CallTracker
+from ringscope.history.why.causes import CauseTracker
 from ringscope.history.why.rounds import NoReplyTracker, Round, RoundTracker
 from ringscope.protocol.messages import Copy
-from ringscope.protocol.replica import LEASE_TICKS
 from ringscope.simulation.cluster import Cluster
 
 
@@ -23,25 +29,60 @@ class Writer(NamedTuple):
     tick: int
 
 
-class TracedOperation:
-    """One operation up to its end; receives every tick of the run until then.
+class TracedRun:
+    """A run, computed once to follow some operations to their ends, or to its own.
 
-    stored: all copies of its key that replicas stored.
+    traced: these operations; raises `QueryError` if one does not exist.
+    stored, dropped: by key, the copies that peers stored and removed.
+    max_work: as for `Alternatives`.
+    """
+
+    def __init__(self, rerun: Rerun, transactions: Iterable[int], max_work: float = inf) -> None:
+        self.rerun, self.operations = rerun, rerun.cache.operations
+        self.t_cleanup = rerun.new_cluster().scenario.t_cleanup
+        self.incidents, self.calls = CauseTracker(), CallTracker()
+        self.stored: dict[str, list[CopyStored]] = defaultdict(list)
+        self.dropped: dict[str, list[CopyDropped]] = defaultdict(list)
+        self.traced = [TracedOperation(self, one) for one in _find(rerun, [*transactions])]
+        self._follow()
+        keys = {one.started.key for one in self.traced}
+        since = min((one.tick for one in self.operations.values() if one.key in keys), default=0)
+        wanted = [self.calls.ids[one.started.transaction] for one in self.traced]
+        self.alternatives = Alternatives(rerun, wanted, since, max_work)
+
+    def _follow(self) -> None:
+        no_replies, pending, calls = NoReplyTracker(self.operations), self.traced, self.calls
+        first = min((one.started.tick for one in pending), default=0)
+        for tick in self.rerun.ticks(traced=range(first, self.rerun.until)):
+            for tracker in (self.incidents, calls, no_replies):
+                tracker.on_tick(tick)
+            for event in tick.events:
+                if isinstance(event, CopyStored):
+                    self.stored[event.key].append(event)
+                elif isinstance(event, CopyDropped):
+                    self.dropped[event.key].append(event)
+            for operation in pending:
+                operation.on_tick(tick, no_replies)
+            pending = [
+                one
+                for one in pending
+                if one.ended is None or not calls.is_settled(calls.ids[one.ended.transaction])
+            ]
+            if not pending:
+                break
+
+
+class TracedOperation:
+    """One operation of `run` up to its end.
+
     copies: by tick, the copies of its key after that tick by peer, from the tick before its start.
     """
 
-    def __init__(self, rerun: Rerun, transaction: int, t_cleanup: int) -> None:
-        self.started = _find(rerun, transaction)
+    def __init__(self, run: TracedRun, started: OperationStarted) -> None:
+        self.run, self.incidents, self.started = run, run.incidents, started
         self.ended: OperationEnded | None = None
-        self.t_cleanup = t_cleanup
-        self.operations = rerun.cache.operations
-        self.incidents = IncidentTracker()
-        self.stored: list[CopyStored] = []
         self.copies: dict[int, Mapping[int, Copy]] = {}
-        self._rerun = rerun
-        self._calls: dict[int, Call] = {}  # on its key, by transaction
-        self._rounds = RoundTracker(self.started)
-        self._no_replies = NoReplyTracker(self.operations)
+        self._rounds = RoundTracker(started)
 
     @property
     def last_tick(self) -> int:
@@ -53,29 +94,10 @@ class TracedOperation:
         """Its rounds in order."""
         return self._rounds.rounds
 
-    def contradiction(self) -> str:
-        """Return sentences about why its result is not linearizable; empty if it is."""
-        result = check_history(self.started.key, list(self._calls.values()))
-        if self.started.transaction not in result.misplaced:
-            return ""
-        return f" This result is not linearizable. {result.text}"
-
-    def end_without(self, actions: Actions) -> OperationEnded | None:
-        """Return its end in the run without these actions; None if it does not end.
-
-        If no client issues the same operation there, return its actual end.
-        """
-        started = self.started
-        transaction = None
-        for tick in self._rerun.ticks_without(actions, since=started.tick):
-            if tick.number == started.tick:
-                transaction = _same_operation(started, tick.events)
-                if transaction is None:
-                    return self.ended
-            for event in tick.events:
-                if isinstance(event, OperationEnded) and event.transaction == transaction:
-                    return event
-        return None
+    @cached_property
+    def stored(self) -> list[CopyStored]:
+        """All copies of its key that peers had stored by its end."""
+        return [one for one in self.run.stored[self.started.key] if one.tick <= self.last_tick]
 
     def writer(self, copy: Copy) -> Writer | None:
         """Return the operation that wrote `copy`; None if it is not known.
@@ -89,73 +111,34 @@ class TracedOperation:
             return None
         newest = max(event.version for event in same)
         tick = min(event.tick for event in same if event.version == newest)
-        return Writer(newest[1], self.operations[newest[1]].kind, tick)
+        return Writer(newest[1], self.run.operations[newest[1]].kind, tick)
 
-    def on_tick(self, tick: ComputedTick) -> None:
-        """Process the next tick."""
+    def on_tick(self, tick: ComputedTick, no_replies: NoReplyTracker) -> None:
+        """Process the next tick, which `no_replies` has processed."""
         started = self.started
-        for event in tick.events:
-            self.incidents.on_event(event)
-            match event:
-                case CopyStored(key=started.key):
-                    self.stored.append(event)
-                case OperationStarted(transaction=transaction, key=started.key):
-                    self._calls[transaction] = Call.from_event(event)
-                case OperationEnded(transaction=transaction, key=started.key):
-                    self._calls[transaction] = self._calls[transaction].completed(event)
-                    if transaction == started.transaction:
-                        self.ended = event
-                case _:
-                    pass
-        if tick.number > started.tick - 2 * LEASE_TICKS:
-            self._no_replies.on_tick(tick)
+        if self.ended or tick.number < started.tick - 1:
+            return
+        self.copies[tick.number] = dict(_copies(tick.cluster, started.key))
         if tick.number >= started.tick:
-            self._rounds.on_tick(tick, self._no_replies)
-        if tick.number >= started.tick - 1:
-            self.copies[tick.number] = dict(_copies(tick.cluster, started.key))
+            self._rounds.on_tick(tick, no_replies)
+        for event in tick.events:
+            if type(event) is OperationEnded and event.transaction == started.transaction:
+                self.ended = event
 
 
-def follow_operations(rerun: Rerun, transactions: Iterable[int]) -> list[TracedOperation]:
-    """Return each operation at its end, or at that of the run, which runs once.
-
-    Raises `QueryError` if there is no such operation.
-    """
-    t_cleanup = rerun.new_cluster().scenario.t_cleanup
-    operations = [TracedOperation(rerun, transaction, t_cleanup) for transaction in transactions]
-    first = min((operation.started.tick for operation in operations), default=rerun.until)
-    pending = operations
-    for tick in rerun.ticks(traced=range(first, rerun.until)):
-        for operation in pending:
-            operation.on_tick(tick)
-        pending = [operation for operation in pending if operation.ended is None]
-        if not pending:
+def _find(rerun: Rerun, transactions: Sequence[int]) -> Iterator[OperationStarted]:
+    known, wanted = rerun.cache.operations, {*transactions}
+    for _ in () if wanted <= known.keys() else rerun.ticks():
+        if wanted <= known.keys():
             break
-    return operations
-
-
-def _find(rerun: Rerun, transaction: int) -> OperationStarted:
-    known = rerun.cache.operations
-    for _ in rerun.ticks() if transaction not in known else ():
-        if transaction in known:
-            break
-    if transaction in known:
-        return known[transaction]
-    others = f"they are numbered from 1 to {max(known)}" if known else "there are none"
-    raise QueryError(
-        f"there is no operation {transaction} in the first {rerun.until} ticks; {others}"
-    )
-
-
-def _same_operation(wanted: OperationStarted, events: Iterable[AnyEvent]) -> int | None:
-    """Return the transaction of an operation like `wanted`, at the same coordinator if possible."""
-    wants = (wanted.kind, wanted.key, wanted.value)
-    same = [
-        event
-        for event in events
-        if isinstance(event, OperationStarted) and (event.kind, event.key, event.value) == wants
-    ]
-    same.sort(key=lambda event: event.coordinator != wanted.coordinator)
-    return same[0].transaction if same else None
+    last = sum(one.tick < rerun.until for one in known.values())
+    for transaction in transactions:
+        if not 1 <= transaction <= last:
+            others = f"they are numbered from 1 to {last}" if last else "there are none"
+            raise QueryError(
+                f"there is no operation {transaction} in the first {rerun.until} ticks; {others}"
+            )
+        yield known[transaction]
 
 
 def _copies(cluster: Cluster, key: str) -> Iterator[tuple[int, Copy]]:

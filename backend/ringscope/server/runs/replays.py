@@ -65,8 +65,9 @@ class ReplayedLog:
 
     def story(self) -> Iterator[bytes]:
         """Yield the story of the log as one line of JSON."""
-        run = self._stored.run
-        yield _json(build_log_story(run.events, run.replicas, run.name)) + b"\n"
+        run, grade = self._stored.run, self._stored.grade
+        checks = [*grade.mp1.checks, *grade.mp2.checks]
+        yield _json(build_log_story(run.events, run.replicas, run.name, checks)) + b"\n"
 
     def grade(self, tick: int | None = None) -> RunGrade:
         """Return the grade of the whole log, at any tick."""
