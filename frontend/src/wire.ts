@@ -1011,6 +1011,7 @@ export interface FaultField {
  * since: a story plays the run from this number of ticks to `tick`; None: it only shows `tick`.
  * asked: messages and answers of the highlighted operations.
  * hunt: scenario in which the learner has to find a failure before the question; else None.
+ * wrong: whether it shows a wrong answer or a mistake, in the colour of failure.
  */
 export interface LessonStep {
   tick: number;
@@ -1021,6 +1022,7 @@ export interface LessonStep {
   since: number | null;
   asked: readonly OperationTrace[];
   hunt: string | null;
+  wrong: boolean;
 }
 
 /**

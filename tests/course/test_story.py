@@ -38,6 +38,7 @@ from ringscope.events import (
     TickEnded,
 )
 from ringscope.faults.fault import LastingFault
+from ringscope.history.properties import judge_run
 from ringscope.history.rerun import Rerun
 from ringscope.protocol.ring import Ring
 
@@ -109,6 +110,7 @@ class Case:
 
     def __init__(self, rerun: Rerun) -> None:
         self.events = list(events_of(rerun))
+        self.scenario = rerun.new_cluster().scenario
         self.states = [GroupState()]
         now = GroupState()
         for event in self.events:
@@ -231,6 +233,8 @@ def sentence(*sentences: str) -> Callable[[Check], Check]:
     r"(?:one side to the other|part to part)\.",
     r"To them, a broken network looks just like a crash\.",
     r"It stands for .*",
+    r"Something has gone wrong\.",
+    r"It requires that .*",
     r"",
     r"To them, silence looks just like a crash\.",
     r"Their heartbeats came too late, or not at all\.",
@@ -829,6 +833,11 @@ def is_wrong(case: Case, why: str) -> bool:
 @sentence(r"N answers? (?:was|were) wrong\.")
 def were_wrong(case: Case, n: str) -> bool:
     return 0 < len(contradicted_keys(case)) <= number(n)
+
+
+@sentence(r"The property N is violated(?: for K)?\.")
+def is_violated(case: Case, name: str, key: str | None) -> bool:
+    return any(one.name == name and not one.kept for one in judge_run(case.scenario))
 
 
 @sentence(r".*")

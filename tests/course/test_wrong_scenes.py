@@ -24,9 +24,18 @@ def test_a_found_failure_is_told_as_one(tmp_path: Path) -> None:
     assert "It gets `old`. That is wrong: `new` had been confirmed at tick 26." in wrong.text
     assert "no message gets through from peer 3 to peer 1" in wrong.text
     assert story.steps[-1].text.endswith("No copy is missing. One answer was wrong.")
+    assert [answer.peer for answer in wrong.asked[0].answers] == [1, 2, 4], "1 and 2 had `old`"
     file = tmp_path / "stale.toml"
     file.write_text(story_to_toml(story))
-    assert [step for step in resolve_lesson(read_lesson(file)).steps if step.wrong] == [wrong]
+    assert [step.tick for step in resolve_lesson(read_lesson(file)).steps if step.wrong] == [30]
+
+
+def test_a_failure_that_no_client_sees_is_told_too() -> None:
+    text = "MAX_NNB: 6\nTICKS: 60\nAT 20 CREATE tea hot\nAT 30 FAIL REPLICAS 3 tea\n"
+    *_, story = build_story(run_of(text))
+    [wrong] = [step for step in story.steps if step.wrong]
+    assert wrong.tick == 31
+    assert "The property durability is violated for `tea`." in wrong.text
 
 
 def log_story(test: str, pattern: str = "^$", replacement: str = "") -> Sequence[LessonStep]:

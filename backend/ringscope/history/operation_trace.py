@@ -72,11 +72,13 @@ def _trace(started: OperationStarted, rounds: Sequence[Round], end: int) -> Oper
     last = rounds[-1]
     if len(rounds) > 1 and last.until - last.since < ROUND_TICKS:
         last = rounds[-2]  # the last one was too short for replies
+    # The page draws the first answers as the quorum, so the order within a tick counts.
+    replies = sorted(last.counted_replies().items(), key=lambda one: one[1].message.position)
     answers = [
         ReplicaAnswer(
             (message.arrival or 0) + 1, replica, _allows(last, reply, started.kind == "create")
         )
-        for replica, (message, reply) in last.counted_replies().items()
+        for replica, (message, reply) in replies
     ]
     answers.sort(key=lambda answer: answer.tick)
     return OperationTrace(

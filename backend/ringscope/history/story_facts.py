@@ -35,7 +35,9 @@ from ringscope.history.copies import CopyTracker
 from ringscope.history.incidents import IncidentTracker
 from ringscope.history.membership_matrix import MembershipMatrix
 from ringscope.history.operations import OperationTracker, OperationView
+from ringscope.history.properties import PropertyMonitor
 from ringscope.protocol.ring import Placement, Ring
+from ringscope.scenario import Scenario
 
 #: Changes of peers and faults.
 GroupChangeKind = Literal["crashed", "left", "joined", "returned", "began", "ended"]
@@ -90,9 +92,10 @@ class StoryFacts:
     counts: copies there are, copies that keys lack, and keys without any.
     first: number of peers that start with the run; complete: first snapshot in which they all list
     each other, or None.
+    properties: of the run of the scenario `judged`; None without one.
     """
 
-    def __init__(self, placement: Placement) -> None:
+    def __init__(self, placement: Placement, judged: Scenario | None = None) -> None:
         self._placement = placement
         self.tick = 0
         self.changes: list[GroupChange] = []
@@ -103,6 +106,9 @@ class StoryFacts:
         self._lost = [(0, 0)]
         self._membership = MembershipMatrix()
         self._copies = CopyTracker(self._membership, placement)
+        self.properties = (
+            PropertyMonitor(self._membership, self._copies, [], judged) if judged else None
+        )
         self.incidents = IncidentTracker()
         self._operations = OperationTracker()
         self.first = 0
@@ -135,6 +141,8 @@ class StoryFacts:
         self._membership.on_event(event)
         self._copies.on_event(event)
         self.incidents.on_event(event)
+        if self.properties:
+            self.properties.on_event(event)
         if handler := self._handlers.get(type(event)):
             handler(event)
 

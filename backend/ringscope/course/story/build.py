@@ -8,6 +8,7 @@ on the name of a scenario.
 (`StoryContext`).
 """
 
+import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from ringscope.course.lessons.lesson_file import (
@@ -42,7 +43,7 @@ from ringscope.protocol.ring import Placement
 
 #: The most scenes of a story.  By weight, in this order: scenes are left out above this number.
 _MAX_SCENES = {1: 12, 2: 16}
-#: With more peers, stories have no reasons for outcomes: these need further runs, and much time.
+#: With more peers, stories have neither properties nor reasons for outcomes: these take much time.
 _MAX_EXPLAINED_PEERS = 250
 #: The participle for each change of peers.
 _DONE = {"crashed": "crashed", "left": "left", "joined": "joined", "returned": "come back"}
@@ -52,7 +53,8 @@ def build_story(rerun: Rerun) -> Iterator[Lesson]:
     """Yield the story of a run in stages: its first scene, all scenes, and these with reasons."""
     cluster = rerun.new_cluster()
     scenario = cluster.scenario
-    run = StoryFacts(scenario.placement)
+    is_explained = cluster.size <= _MAX_EXPLAINED_PEERS
+    run = StoryFacts(scenario.placement, scenario if is_explained else None)
     traces: dict[int, OperationTrace] = {}
 
     def trace(operation: OperationView) -> OperationTrace:
@@ -73,7 +75,7 @@ def build_story(rerun: Rerun) -> Iterator[Lesson]:
     scenes = _scenes(story, first, trace)
     yield lesson(scenes)
     bad = [scene.operations[0].transaction for scene in scenes if _ends_badly(scene)]
-    if cluster.size <= _MAX_EXPLAINED_PEERS and bad:
+    if is_explained and bad:
         causes = outcome_causes(rerun, bad)
         yield lesson([_with_reason(scene, causes) for scene in scenes])
 
@@ -231,8 +233,8 @@ def story_to_toml(lesson: Lesson) -> str:
             question = QuestionSource(step.question.ask, choices)
         highlights = [f"{one.kind} {one.what}" for one in step.highlights]
         span = step.tick - (step.tick if step.since is None else step.since)
-        # Braces would be placeholders.
-        text = step.text.translate({ord("{"): "(", ord("}"): ")"})
+        # Braces would be placeholders, and a lesson names no tick that the run decides.
+        text = re.sub(r" at tick \d+", "", step.text).translate({ord("{"): "(", ord("}"): ")"})
         wait = f"tick {step.tick}"
         steps.append(
             StepSource(text, wait, "", step.chapter, span, highlights, question, wrong=step.wrong)

@@ -1,4 +1,4 @@
-"""Scenes of wrong answers, and of the mistakes that cost a log its points."""
+"""Scenes of wrong answers, violated properties, and the mistakes that cost a log its points."""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
@@ -10,6 +10,7 @@ from ringscope.course.story.client_scenes import describe_request
 from ringscope.course.story.scene import Scene, StoryContext
 from ringscope.history.linearization import Call
 from ringscope.history.operations import OperationView
+from ringscope.history.properties import PROPERTIES, PropertyChange
 from ringscope.history.wrong_answers import check_answers
 from ringscope.phrasing import capitalize, count, escape_undecoded, pluralize, quote_names
 
@@ -67,6 +68,8 @@ def with_wrong_scenes(
         if len(scene.operations) != 1 or scene.operations[0].transaction not in story.wrong:
             yield scene
     wrong = [one for one in story.operations if one.transaction in story.wrong]
+    if not wrong:
+        yield from _violation(story)
     costs: dict[OperationView, list[Check]] = {one: [] for one in wrong[:_MAX_TOLD]}
     for check in (check for check in checks if check.passed is False):
         if operation := next((one for one in wrong if _is_about(check, one)), None):
@@ -78,6 +81,25 @@ def with_wrong_scenes(
         note = f"{_describe_cost(lost)} {escape_undecoded(lost[0].reason)}" if lost else ""
         start, end, key = one.started + 1, (one.ended or 0) + 1, (("key", one.key),)
         yield Scene(start, end, title, note, 3, "", key, (one,), True, is_wrong=True)
+
+
+def _violation(story: StoryContext) -> Iterator[Scene]:
+    """Yield a scene about the first property that stays violated until the end."""
+    lasting: dict[str, PropertyChange] = {}
+    for change in story.run.properties.changes if story.run.properties else ():
+        # The removal of a live peer has scenes of its own.
+        if change.standing == "violated" and change.name != "accuracy":
+            lasting.setdefault(change.name, change)
+        else:
+            lasting.pop(change.name, None)
+    if first := next(iter(lasting.values()), None):
+        doc = next(one.__doc__ or "" for one in PROPERTIES if one.__name__.lower() == first.name)
+        rule = " ".join(doc.partition("\n\n")[0].split())
+        key = f" for {quote_names(first.key)}" if first.key else ""
+        title = f"Something has gone wrong. The property {first.name} is violated{key}."
+        note = f"It requires that {rule[:1].lower()}{rule[1:]}"
+        time, shown = min(first.tick, story.run.tick - 1), (("key", first.key),) if key else ()
+        yield Scene(time, time, title, note, 3, "", shown, is_wrong=True)
 
 
 def _is_about(check: Check, operation: OperationView) -> bool:

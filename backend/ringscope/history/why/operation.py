@@ -208,15 +208,7 @@ class _Outcome:
         """Yield what is wrong, the chain that led to it, and its root causes."""
         yield self._effect().text
         yield from (step.text for step in self._client_steps)
-        if self._faults:
-            causes = phrasing.verb(len(self._fault_steps), "cause", "causes")
-            yield f"The root {causes}: {self._fault_clauses()}."
-            yield from self._without_faults()
-
-    def _fault_clauses(self) -> str:
-        return phrasing.join_words(
-            one.text[0].lower() + one.text[1:-1] for one in self._fault_steps
-        )
+        yield from self._without_faults()
 
     def _success(self) -> str:
         last, quorum = self._traced.rounds[-1], self._traced.started.quorum
@@ -234,7 +226,8 @@ class _Outcome:
     def _delay(self) -> Iterator[str]:
         """Yield what delayed a success."""
         if not self._is_plain:
-            why = f", because {self._fault_clauses()}" if self._faults else ""
+            causes = [step.text[0].lower() + step.text[1:-1] for step in self._fault_steps]
+            why = f", because {phrasing.join_words(causes)}" if causes else ""
             yield f"It took {self._ticks} ticks rather than {self._usual_ticks}{why}."
             yield from self._without_faults()
 
@@ -286,7 +279,9 @@ class _Outcome:
             end += ", and rightly so"
         elif self._ended.outcome == "success":
             end = f"taken {other.ended - other.started} ticks"
-        this = phrasing.verb(len(actions_of(self._faults)), "this", "these")
+        actions = actions_of(self._faults)
+        this = phrasing.verb(len(actions), "this", "these")
+        this = phrasing.join_words(actions) if self.wrong else this
         yield f"Without {this} it would have {end}."
 
     # --- the steps -------------------------------------------------------------------------------
