@@ -119,7 +119,7 @@ def test_run_says_which_properties_hold(invoke: Invoke, small: Path) -> None:
     result = invoke("run", str(small), "--properties")
     assert result.exit_code == 0
     assert result.output.count("holds") == 7
-    assert result.output.count("never") == 6
+    assert result.output.count("never") == 7
 
 
 def test_run_exits_with_1_if_a_property_is_violated(invoke: Invoke, tmp_path: Path) -> None:
