@@ -87,6 +87,16 @@ def test_a_finding_with_many_newcomers_shrinks_to_a_few() -> None:
     assert verbs == ["CREATE", "JOIN", "JOIN", "JOIN", "READ"]
 
 
+def test_a_finding_explains_the_wrong_answer_and_not_another_of_its_tick() -> None:
+    scenario = scenario_of(
+        "MAX_NNB: 4; AT 16 LEAVE 2; AT 16 CREATE coffee old VIA 3; AT 22 CUT FROM 3 TO 1 UNTIL 25; "
+        "AT 22 UPDATE coffee new VIA 3; AT 22 JOIN 2; AT 27 READ coffee VIA 3; AT 27 READ x VIA 4"
+    )
+    broken = first_violation(scenario, scenario.seed)
+    assert broken is not None
+    assert "# Why did operation 3 " in make_finding(scenario, scenario.seed, broken, 0, "").conf
+
+
 def test_python_hunts_under_the_given_rules() -> None:
     [found] = rs.hunt(rules=6, first=17, schedules=1)
     assert "RULES: 6\n" in found.conf

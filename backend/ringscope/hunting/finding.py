@@ -1,13 +1,16 @@
 """The result of a failure search: a small scenario that states the violation and its cause."""
 
+from collections import defaultdict
 from textwrap import wrap
 
 import msgspec
 
 from ringscope.actions.operations import ClientOperation
-from ringscope.events import AnyEvent, OperationEnded
+from ringscope.events import AnyEvent, OperationEnded, OperationStarted
+from ringscope.history.linearization import Call
 from ringscope.history.rerun import QueryError, Rerun
 from ringscope.history.why.queries import WhyOperation
+from ringscope.history.wrong_answers import check_answers
 from ringscope.hunting.guarantees import Violation
 from ringscope.scenario import Scenario
 from ringscope.scenario.conf_syntax import with_value
@@ -55,20 +58,31 @@ def make_finding(
 
 
 def _why(scenario: Scenario, seed: int, broken: Violation) -> str:
-    """Return why the operation that the violation is about failed, if there is one."""
-    ended: list[OperationEnded] = []
+    """Return why a client got the wrong answer that the violation is about, if there is one."""
+    if broken.property != "consistency":
+        return ""
+    calls: dict[str, dict[int, Call]] = defaultdict(dict)  # by key and transaction
 
     class Clients:
         def on_event(self, event: AnyEvent) -> None:
-            if isinstance(event, OperationEnded) and event.tick == broken.tick:
-                ended.append(event)
+            if isinstance(event, OperationStarted):
+                calls[event.key][event.transaction] = Call.from_event(event)
+            elif isinstance(event, OperationEnded):
+                of_key = calls[event.key]
+                of_key[event.transaction] = of_key[event.transaction].completed(event)
 
-    run(scenario, seed, [Clients()], trace=False)
-    if broken.property != "consistency" or ended[-1].outcome == "success":
+    run(scenario, seed, [Clients()], trace=False, until=broken.tick + 1)
+    wrong = [
+        transaction
+        for of_key in calls.values()
+        for transaction in check_answers(of_key.values()).wrong
+        if of_key[transaction].ended == broken.tick
+    ]
+    if not wrong:
         return ""
     rerun = Rerun(lambda: Cluster(scenario, seed=seed, trace=False), scenario.ticks)
     try:
-        answer = WhyOperation(ended[-1].transaction).answer(rerun)
+        answer = WhyOperation(wrong[0]).answer(rerun)
     except QueryError:
         return ""
     return f"{answer.question} {answer.answer}"
