@@ -6,7 +6,9 @@ import subprocess
 import sys
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
+from types import ModuleType
 from typing import Any
 
 import numpy as np
@@ -211,7 +213,19 @@ def test_stored_numbers_of_a_measure_that_was_corrected_are_not_used(tmp_path: P
     assert found.messages[0] == len(run.messages)
 
 
-def test_a_worker_with_another_release_refuses(monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize("work", [partial(rs.sweep, SMALL, crashes), rs.grade, rs.hunt])
+def test_a_worker_with_another_release_refuses(work: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     other = ThreadPoolExecutor(1, "", monkeypatch.setattr, (rs, "__version__", "9.9"))
     with other, pytest.raises(ReleaseError, match=r"a worker has Ringscope 9\.9 and its client"):
-        rs.sweep(SMALL, crashes, seed=1, executor=other)
+        list(work(executor=other))
+
+
+def test_a_value_in_another_module_belongs_to_the_measure(tmp_path: Path) -> None:
+    cell: dict[str, Any] = {"__name__": "notebook_cell", "own": ModuleType("own")}
+    exec(PRODUCT.format(*ONES[:7], "own.WEIGHT"), cell)
+    for weight in (1, 100):
+        cell["own"].WEIGHT = weight
+        assert (
+            rs.sweep(SMALL, cell["product"], seed=1, resume=tmp_path / "kept")["product"][0]
+            == weight
+        )

@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
+from ringscope.compat import same_release
 from ringscope.hunting.finding import Finding, make_finding
 from ringscope.hunting.guarantees import Violation, first_violation
 from ringscope.hunting.schedules import RandomSchedules, SchedulePlan, quiet_scenario
@@ -113,7 +114,9 @@ def search(
                 tried.shrinking, since = True, monotonic()
                 yield tried
                 look = partial(_look_into, plan, promise, within, number, broken)
-                finding, kind = look() if executor is None else executor.submit(look).result()
+                finding, kind = (
+                    look() if executor is None else executor.submit(same_release(look)).result()
+                )
                 tried.shrinking = False
                 shrinking += monotonic() - since
                 if kind not in kinds:
@@ -154,6 +157,7 @@ def _in_order(
     if executor is None:
         yield from map(work, batches)
         return
+    work = same_release(work)
     under_way = deque(executor.submit(work, batch) for batch in islice(batches, AHEAD))
     try:
         while under_way:
