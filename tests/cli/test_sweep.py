@@ -4,6 +4,7 @@ import csv
 from io import StringIO
 from multiprocessing import get_context
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 from distributed import LocalCluster
@@ -30,6 +31,8 @@ def test_a_dask_cluster_gives_the_same_as_this_process(invoke: Invoke, tmp_path:
         assert invoke(*words, *dask).stdout == here.stdout
         graded = ["grade", "create", "--seeds", "1-3", "--json"]
         assert invoke(*graded, *dask).stdout == invoke(*graded).stdout
+        with patch.object(rs, "__version__", "9.9"):
+            assert "install that release" in invoke(*words, *dask).stderr
 
 
 def test_it_ends_no_process_but_its_own() -> None:

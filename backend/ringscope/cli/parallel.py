@@ -13,6 +13,7 @@ import click
 from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeRemainingColumn
 
+from ringscope import __version__
 from ringscope.cli.group import BadInput
 from ringscope.compat import same_release
 
@@ -64,7 +65,14 @@ def _cluster(address: str) -> Iterator[Executor]:
     except (OSError, ValueError) as error:
         raise BadInput(f"no Dask cluster answers at {address} ({error})") from None
     with client:
-        yield client.get_executor()  # type: ignore[no-untyped-call]
+        executor = client.get_executor()  # type: ignore[no-untyped-call]
+        # Release 0.6, and a machine without Ringscope, cannot even unpack this call.
+        if executor.submit(same_release(int)).exception() is not None:
+            raise BadInput(
+                f"the Dask cluster at {address} cannot run Ringscope {__version__}; "
+                "install that release on its scheduler and all its workers"
+            )
+        yield executor
 
 
 @contextmanager
