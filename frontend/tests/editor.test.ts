@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Checker } from "../src/editor/checker.svelte";
 import { conf, wordKindAt } from "../src/editor/codeEditor";
 import { Draft, draftOf, saveEdits, loadEdits } from "../src/editor/draft.svelte";
-import { diffLines, changedLineCount, nextDueLine, findDivergence, tickOf } from "../src/editor/confLines";
+import { diffLines, changedLineCount, nextDueLine, findDivergence, tickOf } from "../src/run/confLines";
 import type { CheckedConf } from "../src/wire";
 import { info } from "./fixtures";
 

@@ -13,7 +13,7 @@
   import type { ScenarioInfo } from "../wire";
   import { Checker } from "./checker.svelte";
   import { type Draft, saveEdits } from "./draft.svelte";
-  import { findDivergence } from "./confLines";
+  import { findDivergence } from "../run/confLines";
   import CodeField from "./CodeField.svelte";
   import ProblemList from "./ProblemList.svelte";
 

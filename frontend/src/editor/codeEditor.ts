@@ -1,6 +1,6 @@
 /** CodeMirror with the `.conf` language. Loaded only when an editor opens. */
 import type { ConfProblem, ConfWord } from "../wire";
-import { nextDueLine, tickOf } from "./confLines";
+import { nextDueLine, tickOf } from "../run/confLines";
 import { autocompletion, type Completion, type CompletionContext, type CompletionResult } from "@codemirror/autocomplete";
 import { defaultKeymap, history, historyField, historyKeymap } from "@codemirror/commands";
 import { bracketMatching, HighlightStyle, StreamLanguage, type StreamParser, type StringStream, syntaxHighlighting, type TagStyle } from "@codemirror/language";

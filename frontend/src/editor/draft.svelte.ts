@@ -1,6 +1,6 @@
 /** The edited text of a scenario. Without edits it follows the text of its run. */
 import type { RunInfo } from "../wire";
-import { diffLines, changedLineCount } from "./confLines";
+import { diffLines, changedLineCount } from "../run/confLines";
 import type { EditorState } from "@codemirror/state";
 
 export class Draft {

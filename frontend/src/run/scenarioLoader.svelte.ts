@@ -1,5 +1,5 @@
 /** Starts runs: from stored scenarios, files, or edited text. */
-import { withSetting } from "../editor/confLines";
+import { withSetting } from "./confLines";
 import { runRoute } from "../routing/routes";
 import { router } from "../routing/router.svelte";
 import type { Problem, RunInfo, StartBody } from "../wire";

@@ -1,6 +1,6 @@
 <script lang="ts">
   /** Shown for a run that is played by older rules than today's, with a comparison of both. */
-  import { withSetting } from "../editor/confLines";
+  import { withSetting } from "../run/confLines";
   import { router } from "../routing/router.svelte";
   import { scenarioLoader } from "../run/scenarioLoader.svelte";
   import type { RunInfo } from "../wire";

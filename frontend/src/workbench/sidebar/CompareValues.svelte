@@ -5,7 +5,7 @@
   import { checkText, readWords, ApiError, startRun } from "../../run/api";
   import type { Run } from "../../run/run.svelte";
   import type { ConfWord } from "../../wire";
-  import { withSetting } from "../../editor/confLines";
+  import { withSetting } from "../../run/confLines";
 
   let { run }: { run: Run } = $props();
 
