@@ -36,8 +36,9 @@ def log_of(scenario: Scenario, seed: int) -> DebugLog:
 
 
 @pytest.mark.parametrize("name", COURSE_SCENARIOS)
-def test_a_log_equals_its_golden_log(name: str) -> None:
-    scenario = parse_scenario(shipped()[name].read_text() + "\nKEYS: 12\n", name)
+@pytest.mark.parametrize("rules", [6, 7])
+def test_a_log_equals_its_golden_log(name: str, rules: int) -> None:
+    scenario = parse_scenario(shipped()[name].read_text() + "\nKEYS: 12\n", name, rules=rules)
     text = log_of(scenario, SEED).text()
     path = GOLDEN / f"{name}.log"
     if os.environ.get("RINGSCOPE_REWRITE"):

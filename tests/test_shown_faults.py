@@ -151,7 +151,6 @@ OUTCOMES = {
     "cut-link": {(80, "read", 1): "timeout", (80, "read", 2): "success"},
     "delay": {(100, "read", 1): "timeout"},
     "duplicates": {(100, "read", 2): "failure", (130, "create", 5): "success"},
-    "jitter": {(70, "update", 1): "timeout"},
     "lossy-link": {(70, "read", 1): "timeout", (90, "read", 1): "timeout"},
     "majority-ring": {(100, "read", 2): "timeout"},
     "one-way-cut": {(65, "read", 3): "timeout"},
@@ -183,11 +182,11 @@ def test_nobody_is_suspected(name: str) -> None:
 # --- peers ---------------------------------------------------------------------------------------
 
 
-def test_a_crash_is_suspected_from_71_and_removed_from_81_on_and_its_key_copied_at_85() -> None:
+def test_a_crash_is_suspected_from_71_and_removed_from_81_on_and_its_key_copied_at_83() -> None:
     told = story("crash")
     assert (len(by_all(told.suspected, 7)), min(by_all(told.suspected, 7))) == (9, 71)
     assert (len(by_all(told.removed, 7)), min(by_all(told.removed, 7))) == (9, 81)
-    assert (85, 10, "green", "stabilisation") in told.copies
+    assert (83, 10, "green", "stabilisation") in told.copies
     assert {peer for tick, peer, _ in told.answers if tick == 111} == {4, 8, 10}
 
 
@@ -205,10 +204,10 @@ def test_a_kept_disk_is_not_trusted_at_first_and_saves_the_key_later() -> None:
     told = story("kept-disk")
     assert (64, 4, "green", "disk") in told.copies
     assert [(peer, value) for tick, peer, value in told.answers if tick == 67] == [
-        (7, "black"), (8, "black"),
+        (4, "black"), (7, "black"), (8, "black"),
     ]  # fmt: skip
     assert told.ended[66, "read", 1] == (68, "success", "black")
-    assert (68, 4, "black", "stabilisation") in told.copies
+    assert (66, 4, "black", "stabilisation") in told.copies
     assert {(peer, cause) for tick, peer, _, cause in told.copies if tick == 114} == {
         (4, "disk"), (7, "disk"), (8, "disk"),
     }  # fmt: skip
@@ -216,12 +215,12 @@ def test_a_kept_disk_is_not_trusted_at_first_and_saves_the_key_later() -> None:
 
 def test_a_leave_is_believed_at_once_and_the_ring_gives_and_takes() -> None:
     told = story("leave-and-join")
-    assert by_all(told.removed, 7) == [61] * 9
-    assert (63, 10, "green", "stabilisation") in told.copies
-    assert (64, 7) in told.drops
-    assert (106, 11, "green", "stabilisation") in told.copies
-    assert (111, 10) in told.drops
-    assert (144, 7, "green", "stabilisation") in told.copies
+    assert by_all(told.removed, 7) == [64] * 9
+    assert (61, 10, "green", "stabilisation") in told.copies
+    assert told.fewest == {"tea": 3}
+    assert (104, 11, "green", "stabilisation") in told.copies
+    assert (106, 10) in told.drops
+    assert (142, 7, "green", "stabilisation") in told.copies
 
 
 def test_a_short_pause_is_forgiven_and_a_long_one_is_not() -> None:
@@ -231,7 +230,7 @@ def test_a_short_pause_is_forgiven_and_a_long_one_is_not() -> None:
     assert (76, 4, "black", "write") in told.copies
     assert told.ended[65, "update", 1][0] == 69
     assert min(by_all(told.removed, 4)) == 121
-    assert (126, 10, "white", "stabilisation") in told.copies
+    assert (124, 10, "white", "stabilisation") in told.copies
     assert (150, 4, "white", "write") in told.copies
     assert {tick for tick, _, member in told.joined if member == 4 and tick > 60} <= {151, 152, 153}
     assert not [member for _, observer, member in told.suspected if observer == 4]
@@ -259,7 +258,7 @@ def test_churn_leaves_every_key_at_least_two_copies() -> None:
     told = story("endless-churn")
     assert [tick for tick, _ in told.crashes] == list(range(60, 260, 25))
     assert told.fewest == {"tea": 2, "oak": 2, "apple": 2}
-    for ticks, left in ((5, 3), (2, 1)):
+    for ticks, left in ((2, 3), (1, 0)):
         text = load_scenario(shipped()["endless-churn"]).text
         faster = parse_scenario(text.replace("EVERY 25", f"EVERY {ticks}"), "faster")
         assert len(run(faster, trace=False).snapshot().keys) == left
@@ -332,9 +331,9 @@ def test_delays_make_operations_late_then_too_late_then_the_living_suspected() -
 def test_under_jitter_a_newer_writer_comes_between_the_rounds_of_an_older_one() -> None:
     told = story("jitter")
     raced = [(tick, peer, value) for tick, peer, value, _ in told.copies if tick > 70]
-    assert raced == [(80, 8, "black"), (87, 4, "white"), (87, 7, "white"), (88, 8, "white")]
-    assert [told.ended[70, "update", 1][0], told.ended[72, "update", 2][0]] == [95, 93]
-    assert [told.ended[t, "read", 3][0] - t for t in (100, 120)] == [8, 9]
+    assert raced[:3] == [(80, 8, "black"), (82, 4, "black"), (82, 7, "black")]
+    assert raced[3:] == [(82, 7, "white"), (85, 4, "white"), (85, 8, "white")]
+    assert [told.ended[70, "update", 1][0], told.ended[72, "update", 2][0]] == [84, 87]
 
 
 def test_duplicates_change_nothing() -> None:
@@ -346,9 +345,9 @@ def test_duplicates_change_nothing() -> None:
 def test_writers_whose_questions_come_in_three_orders_take_the_same_turns() -> None:
     told = story("reordering")
     written = [(tick, peer, value) for tick, peer, value, _ in told.copies if tick > 70]
-    turns = [(73, "black"), (75, "white"), (77, "red")]
-    assert written == [(tick, peer, value) for tick, value in turns for peer in (4, 7, 8)]
-    assert [told.ended[70, "update", peer][0] for peer in (1, 2, 3)] == [74, 76, 78]
+    turns = ["black", "white", "red"]
+    assert written == [(73, peer, value) for peer in (4, 7, 8) for value in turns]
+    assert [told.ended[70, "update", peer][0] for peer in (1, 2, 3)] == [74, 74, 74]
     assert told.cluster.snapshot().keys[0].stale == []
 
 

@@ -89,14 +89,14 @@ place = Path(ringscope.__file__).parent / "scenario/rules.py"
 spec = util.spec_from_file_location("ringscope.scenario.rules", place)
 rules = util.module_from_spec(spec)
 spec.loader.exec_module(rules)
-rules.RULES[7], rules.NEWEST_RULES = "Other keys are drawn.", 7
+rules.RULES[8], rules.NEWEST_RULES = "Other keys are drawn.", 8
 sys.modules[spec.name] = rules
 
 from ringscope.scenario import course_driver
 
 draw = course_driver.test_pairs
-course_driver.test_pairs = lambda scenario, seed: draw(scenario, seed + (scenario.rules >= 7))
-old, new = (ringscope.run(f"MAX_NNB: 9\\nCRUD_TEST: READ\\nRULES: {n}\\n", seed=1) for n in (6, 7))
+course_driver.test_pairs = lambda scenario, seed: draw(scenario, seed + (scenario.rules >= 8))
+old, new = (ringscope.run(f"MAX_NNB: 9\\nCRUD_TEST: READ\\nRULES: {n}\\n", seed=1) for n in (6, 8))
 assert old.id != new.id and old.history.operations[0].key != new.history.operations[0].key
 assert ringscope.run("MAX_NNB: 9\\nCRUD_TEST: READ\\n", seed=1).id == new.id
 

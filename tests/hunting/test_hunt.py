@@ -54,7 +54,8 @@ def test_the_store_promises_nothing_about_a_key_whose_holders_all_crash() -> Non
 def test_nor_about_a_value_that_was_read_but_never_confirmed() -> None:
     """The client of the create heard nothing, as its peer had crashed."""
     lines = ["16 CREATE tea old VIA 1", "19 FAIL 1", "19 READ tea VIA 3", "20 FAIL 2", "22 FAIL 3"]
-    lines += ["22 FAIL 4", "22 RESTART 2", "22 RESTART 3", "50 READ tea VIA 3"]
+    lines += ["22 FAIL 4", "22 RESTART 2", "22 RESTART 3", "22 RESTART 1", "22 RESTART 4"]
+    lines += ["50 READ tea VIA 3"]
     text = "MAX_NNB: 4\nTICKS: 60\n" + "".join(f"AT {line}\n" for line in lines)
     assert first_violation(parse_scenario(text, "all"), 425) is None
     broken = first_violation(parse_scenario(text, "all"), 425, ["consistency"])

@@ -176,7 +176,9 @@ class Judge:
             if event.kind == "read":
                 operation.value = event.value
             elif event.outcome == "success":
-                key.confirmed = max(key.confirmed, self._versions[event.transaction])
+                key.confirmed = max(
+                    key.confirmed, self._versions.get(event.transaction, NO_VERSION)
+                )
                 key.look(event.tick)
         elif event.outcome == "timeout" and not self._faults:
             quorum = max(scenario.read_quorum, scenario.write_quorum)

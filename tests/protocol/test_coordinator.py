@@ -8,6 +8,7 @@ from ringscope.protocol.coordinator import (
     RESEND_TICKS,
     Coordinator,
     OperationResult,
+    StoreConfig,
     effective_quorum,
 )
 from ringscope.protocol.messages import (
@@ -24,9 +25,9 @@ RING = Ring(range(1, 6), 3)
 REPLICAS = A, B, C = RING.replicas("key")
 ASKED = (100, 7, 9)
 READ = QueryRequest("read", 7, "key", None, ASKED, REPLICAS)
-CREATE = QueryRequest("create", 7, "key", "new", ASKED, REPLICAS)
+CREATE = QueryRequest("create", 7, "key", "new", ASKED, REPLICAS, exclusive=True)
 UPDATE = QueryRequest("update", 7, "key", "new", ASKED, REPLICAS)
-DELETE = QueryRequest("delete", 7, "key", None, ASKED, REPLICAS)
+DELETE = QueryRequest("delete", 7, "key", None, ASKED, REPLICAS, exclusive=True)
 V1, V2 = Copy((10, 1, 1), "one"), Copy((20, 1, 2), "two")
 GONE = Copy((30, 1, 3), None)
 NEW = Copy(ASKED, "new")
@@ -38,17 +39,18 @@ class Bench:
     def __init__(self, request: QueryRequest) -> None:
         self.sent: list[tuple[int, StoreMessage]] = []
         self.subject = Coordinator(
-            9, 10, lambda target, message: self.sent.append((target, message))
+            9, StoreConfig(), lambda target, message: self.sent.append((target, message))
         )
         self.subject.start(request, quorum=2, now=100)
 
     def hear(self, peer: int, copy: Copy | None, asked: Version = ASKED) -> OperationResult | None:
         self.sent.clear()
-        return self.subject.on_reply(peer, Reply(7, asked, copy), 102)
+        return self.subject.on_reply(peer, Reply(7, asked, copy, dict.fromkeys(REPLICAS, 0)), 102)
 
 
 def writes(copy: Copy, *targets: int, does: str | None) -> list[tuple[int, WriteRequest]]:
-    return [(target, WriteRequest(7, "key", copy, does)) for target in targets]  # type: ignore[arg-type]
+    voters = {A: 0, B: 0} if copy.version == ASKED else {}
+    return [(target, WriteRequest(7, "key", copy, does, voters)) for target in targets]  # type: ignore[arg-type]
 
 
 def test_first_all_replicas_are_asked() -> None:
@@ -173,7 +175,7 @@ def test_silent_replicas_are_asked_again_the_others_are_not() -> None:
     assert {now for now, sent in asked.items() if sent} == {103, 106, 109}
 
 
-def test_a_request_follows_the_ring_a_write_does_not() -> None:
+def test_both_rounds_follow_the_ring() -> None:
     other = Ring(set(range(1, 6)) - {A}, 3)
     asking, writing = Bench(UPDATE), Bench(UPDATE)
     writing.hear(A, V1)
@@ -182,7 +184,7 @@ def test_a_request_follows_the_ring_a_write_does_not() -> None:
         bench.sent.clear()
         bench.subject.retry(110, other)
     assert [target for target, _ in asking.sent] == list(other.replicas("key"))
-    assert [target for target, _ in writing.sent] == list(REPLICAS)
+    assert [target for target, _ in writing.sent] == list(other.replicas("key"))
 
 
 copies = st.sampled_from([None, V1, V2, GONE, NEW, Copy(ASKED, None), Copy(ASKED, "two")])

@@ -7,26 +7,26 @@ from ringscope.events import (
     OperationStarted,
     ReplicaAnswered,
 )
-from ringscope.protocol.coordinator import RESEND_TICKS
+from ringscope.protocol.coordinator import RESEND_TICKS, StoreConfig
 from ringscope.protocol.messages import (
     Copy,
-    Digest,
     QueryRequest,
     Reply,
     StoreEnvelope,
     StoreMessage,
     WriteRequest,
 )
-from ringscope.protocol.node import KeyValueNode
+from ringscope.protocol.node import KeyValueNode, LateStart
 from ringscope.protocol.ring import Ring
-from ringscope.protocol.stabilisation import NEVER, UNDECIDED_TICKS
+from ringscope.protocol.stabilisation import NEVER
 
 RING = Ring(range(1, 6), 3)
 KEY = "key"
 REPLICAS = RING.replicas(KEY)
-CREATE = QueryRequest("create", 1, KEY, "value", (50, 1, 9), REPLICAS)
+CREATE = QueryRequest("create", 1, KEY, "value", (50, 1, 9), REPLICAS, 60, True)
+KNOWN = dict.fromkeys(REPLICAS, 0)
 COPY = Copy(CREATE.version, "value")
-WRITE = WriteRequest(1, KEY, COPY, "create")
+WRITE = WriteRequest(1, KEY, COPY, "create", dict.fromkeys(REPLICAS[:2], 0))
 
 
 class Bench:
@@ -36,7 +36,10 @@ class Bench:
         self.peer = peer
         self.sent: list[tuple[int, StoreMessage]] = []
         self.events: list[AnyEvent] = []
-        self.node = KeyValueNode(peer, 10, self.post, self.events.append, is_late)
+        late = LateStart(50) if is_late else None
+        self.node = KeyValueNode(peer, StoreConfig(), self.post, self.events.append, late)
+        if not is_late:
+            self.node.hand_over.found(RING, RING)
 
     def post(self, envelope: StoreEnvelope) -> None:
         _, target, message = envelope
@@ -66,16 +69,16 @@ def test_a_replica_answers_what_it_holds_then_stores_what_is_written_and_reports
 ):
     bench = Bench(REPLICAS[0])
     bench.turn(51, (9, CREATE))
-    assert bench.sent == [(9, Reply(1, CREATE.version, None))]
+    assert bench.sent == [(9, Reply(1, CREATE.version, None, KNOWN))]
     assert bench.events == []
     bench.turn(53, (9, WRITE))
-    assert bench.sent[0] == (9, Reply(1, CREATE.version, COPY))
+    assert bench.sent[0] == (9, Reply(1, CREATE.version, COPY, KNOWN))
     assert bench.events == [
         ReplicaAnswered(53, 1, "create", KEY, "value", REPLICAS[0], True),
         CopyStored(53, REPLICAS[0], KEY, "value", CREATE.version, "write"),
     ]
     bench.turn(56, (9, WRITE))
-    assert bench.sent[0] == (9, Reply(1, CREATE.version, COPY))
+    assert bench.sent[0] == (9, Reply(1, CREATE.version, COPY, KNOWN))
     assert bench.events == []
 
 
@@ -85,7 +88,7 @@ def test_a_refusal_is_reported_once_however_often_it_is_asked() -> None:
     bench.turn(61, (9, update))
     assert bench.events == [ReplicaAnswered(61, 2, "update", KEY, "other", REPLICAS[0], False)]
     bench.turn(64, (9, update))
-    assert bench.sent == [(9, Reply(2, update.version, None))]
+    assert bench.sent == [(9, Reply(2, update.version, None, KNOWN, is_superseded=True))]
     assert bench.events == []
 
 
@@ -102,33 +105,67 @@ def test_a_repair_is_stored_and_is_no_write_of_a_client() -> None:
     assert bench.events == [CopyStored(63, REPLICAS[0], KEY, "value", COPY.version, "repair")]
 
 
-def test_who_believes_in_other_replicas_does_not_answer() -> None:
-    bench = Bench(REPLICAS[0])
-    bench.turn(51, (9, QueryRequest("create", 1, KEY, "value", (50, 1, 9), REPLICAS[::-1])))
+def test_a_peer_that_is_no_replica_does_not_answer() -> None:
+    bench = Bench(next(peer for peer in RING.members if peer not in REPLICAS))
+    bench.turn(51, (9, CREATE))
     assert bench.sent == []
 
 
-def test_who_came_late_says_that_a_key_is_absent_when_its_fellow_replicas_have_confirmed_it() -> (
-    None
-):
+def restarted(*others: Bench) -> Bench:
+    """Return the first replica after its restart and the hand-overs of `others`."""
     bench = Bench(REPLICAS[0], is_late=True)
-    bench.turn(51, (9, CREATE))
-    assert not any(isinstance(message, Reply) for _, message in bench.sent)
-    bench.turn(51 + UNDECIDED_TICKS)
-    same = [(peer, message) for peer, message in bench.sent if isinstance(message, Digest)]
-    bench.turn(53 + UNDECIDED_TICKS, (9, CREATE), *same)
-    assert (9, Reply(1, CREATE.version, None)) in bench.sent
+    bench.turn(51)
+    requests = dict(bench.sent)
+    for other in others:
+        other.turn(52, (bench.peer, requests[other.peer]))
+    bench.turn(53, *((other.peer, other.sent[0][1]) for other in others))
+    return bench
+
+
+def test_a_new_replica_answers_once_all_old_ones_have_handed_over() -> None:
+    second, third = Bench(REPLICAS[1]), Bench(REPLICAS[2])
+    third.turn(50, (9, WRITE))
+    assert not restarted(third).node.can_answer(KEY, REPLICAS)
+    node = restarted(second, third).node
+    assert node.can_answer(KEY, REPLICAS)
+    assert node.replica.copies == {KEY: COPY}
+
+
+def test_it_inherits_promises_and_confirms_no_copy_that_they_forbid() -> None:
+    second, third, older = Bench(REPLICAS[1]), Bench(REPLICAS[2]), Copy((49, 2, 8), "older")
+    second.turn(50, (9, CREATE))
+    third.turn(50, (8, WriteRequest(2, KEY, older, "create")))
+    bench = restarted(second, third)
+    bench.turn(54, (8, WriteRequest(2, KEY, older, "create")))
+    assert dict(bench.sent)[8].is_contested
+
+
+def test_a_write_whose_promises_went_down_with_a_replica_is_not_stored() -> None:
+    third = Bench(REPLICAS[2])
+    restarted(third)
+    third.turn(53, (9, WRITE))
+    assert third.node.replica.copies == {}
+
+
+def test_a_reply_from_before_a_restart_does_not_count_with_one_from_after_it() -> None:
+    bench, (first, second, third) = Bench(), REPLICAS
+    bench.begin(CREATE, 50)
+    before, after = (Reply(1, CREATE.version, None, KNOWN | {first: n}) for n in (0, 51))
+    bench.turn(52, (first, before), (second, after))
+    assert bench.sent == []
+    bench.turn(52, (third, before))
+    assert {type(message) for _, message in bench.sent} == {WriteRequest}
 
 
 def test_who_waited_for_another_writer_is_answered_when_that_has_written() -> None:
     bench = Bench(REPLICAS[0])
-    second = QueryRequest("create", 2, KEY, "other", (50, 2, 8), REPLICAS)
+    second = QueryRequest("create", 2, KEY, "other", (50, 2, 8), REPLICAS, 60, True)
     bench.turn(51, (9, CREATE), (8, second))
     assert [target for target, _ in bench.sent] == [9]
     bench.turn(53, (9, WRITE))
     assert bench.sent[:2] == [
-        (9, Reply(1, CREATE.version, COPY)),
-        (8, Reply(2, second.version, COPY)),
+        (9, Reply(1, CREATE.version, COPY, KNOWN)),
+        (8, Reply(2, second.version, COPY, KNOWN)),
     ]
     assert ReplicaAnswered(53, 2, "create", KEY, "other", REPLICAS[0], False) in bench.events
 
@@ -136,16 +173,16 @@ def test_who_waited_for_another_writer_is_answered_when_that_has_written() -> No
 def test_two_answers_and_two_copies_end_a_write_and_a_third_changes_nothing() -> None:
     bench = Bench()
     bench.begin(CREATE, 50)
-    bench.turn(52, *((replica, Reply(1, CREATE.version, None)) for replica in REPLICAS))
+    bench.turn(52, *((replica, Reply(1, CREATE.version, None, KNOWN)) for replica in REPLICAS))
     assert bench.sent == [(replica, WRITE) for replica in REPLICAS]
-    bench.turn(54, *((replica, Reply(1, CREATE.version, COPY)) for replica in REPLICAS))
+    bench.turn(54, *((replica, Reply(1, CREATE.version, COPY, KNOWN)) for replica in REPLICAS))
     assert bench.events == [OperationEnded(54, 1, "create", KEY, "value", 9, "success", 2, 2)]
 
 
 def test_unanswered_requests_are_sent_again_to_those_who_did_not_answer() -> None:
     bench = Bench()
     bench.begin(CREATE, 50)
-    assert bench.turn(52, (REPLICAS[1], Reply(1, CREATE.version, None))) == 53
+    assert bench.turn(52, (REPLICAS[1], Reply(1, CREATE.version, None, KNOWN))) == 53
     bench.turn(50 + RESEND_TICKS)
     assert bench.sent == [(REPLICAS[0], CREATE), (REPLICAS[2], CREATE)]
 

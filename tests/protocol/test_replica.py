@@ -12,7 +12,9 @@ OLD, NEW, NEWER = (10, 1, 1), (20, 2, 1), (30, 3, 1)
 
 
 def request(kind: OperationKind, version: Version = NEW) -> QueryRequest:
-    return QueryRequest(kind, version[1], "key", "value", version)
+    return QueryRequest(
+        kind, version[1], "key", "value", version, (), 100, kind in ("create", "delete")
+    )
 
 
 def replica(held: Copy | None = None) -> Replica:
@@ -28,7 +30,7 @@ def test_a_request_is_answered_with_what_is_held_and_changes_nothing(
     held: Copy | None, kind: OperationKind
 ) -> None:
     subject = replica(held)
-    assert subject.on_request(9, request(kind), 21) == Reply(2, NEW, held)
+    assert subject.on_request(9, request(kind), 21, {}) == Reply(2, NEW, held)
     assert subject.copies.get("key") == held
 
 
@@ -52,54 +54,69 @@ def test_a_create_needs_the_key_to_be_absent_all_else_needs_it_there(
 
 def test_the_next_writer_waits_for_the_write_of_the_one_before() -> None:
     subject = replica(Copy(OLD, "old"))
-    assert subject.on_request(9, request("update"), 21) is not None
-    second = request("update", NEWER)
-    assert subject.on_request(8, second, 21) is None
+    assert subject.on_request(9, request("update"), 21, {}) is not None
+    second = request("delete", NEWER)
+    assert subject.on_request(8, second, 21, {}) is None
     assert subject.store("key", Copy(NEW, "value"))
     assert subject.release_lease("key", 23) == [(8, second)]
-    assert subject.on_request(8, second, 23) == Reply(3, NEWER, Copy(NEW, "value"))
+    assert subject.on_request(8, second, 23, {}) == Reply(3, NEWER, Copy(NEW, "value"))
 
 
 def test_nobody_waits_for_ever() -> None:
     subject = replica(Copy(OLD, "old"))
-    subject.on_request(9, request("update"), 21)
-    assert subject.on_request(8, request("update", NEWER), 21 + LEASE_TICKS - 1) is None
-    assert subject.on_request(8, request("update", NEWER), 21 + LEASE_TICKS) is not None
+    subject.on_request(9, request("update"), 21, {})
+    assert subject.on_request(8, request("delete", NEWER), 21 + LEASE_TICKS - 1, {}) is None
+    assert subject.on_request(8, request("delete", NEWER), 21 + LEASE_TICKS, {}) is not None
 
 
 def test_who_waited_too_long_has_given_up() -> None:
     subject = replica(Copy(OLD, "old"))
-    subject.on_request(9, request("update"), 21)
-    subject.on_request(8, request("update", NEWER), 21)
+    subject.on_request(9, request("update"), 21, {})
+    subject.on_request(8, request("delete", NEWER), 21, {})
     assert subject.release_lease("key", 21 + LEASE_TICKS) == []
 
 
 def test_nobody_waits_for_a_write_that_is_not_allowed_nor_does_a_read() -> None:
     subject = replica(Copy(OLD, "old"))
-    subject.on_request(9, request("create"), 21)
-    assert subject.on_request(8, request("update", NEWER), 21) is not None
-    assert subject.on_request(7, request("read", (31, 4, 1)), 22) is not None
+    subject.on_request(9, request("create"), 21, {})
+    assert subject.on_request(8, request("delete", NEWER), 21, {}) is not None
+    assert subject.on_request(7, request("read", (31, 4, 1)), 22, {}) is not None
 
 
 def test_who_comes_after_a_newer_writer_is_told_its_version() -> None:
     subject = replica()
-    subject.on_request(9, request("create", NEWER), 21)
-    assert subject.on_request(8, request("create"), 21) == Reply(2, NEWER, None)
+    subject.on_request(9, request("create", NEWER), 21, {})
+    assert subject.on_request(8, request("create"), 21, {}) == Reply(
+        2, NEWER, None, is_superseded=True
+    )
 
 
 def test_who_asks_with_a_version_older_than_the_copy_is_told_that_of_the_copy() -> None:
     held = Copy(NEWER, "from a clock that is ahead")
-    assert replica(held).on_request(8, request("update"), 21) == Reply(2, NEWER, held)
+    assert replica(held).on_request(8, request("update"), 21, {}) == Reply(2, NEWER, held)
 
 
-def test_nothing_older_than_the_last_writer_that_was_answered_is_stored() -> None:
+def test_a_promise_outlasts_its_lease() -> None:
+    subject, late = replica(), Copy(OLD, "late")
+    subject.on_request(9, request("create"), 21, {})
+    subject.expire_leases(1000)
+    assert subject.rejects("key", late)
+    assert subject.store("key", late), "stabilisation still brings it"
+    assert subject.is_contested("key")
+
+
+def test_updates_share_a_lease_and_reject_only_older_tombstones() -> None:
+    subject = replica(Copy(OLD, "old"))
+    for version in (NEW, NEWER):
+        assert subject.on_request(9, request("update", version), 21, {}).asked == version
+    assert not subject.rejects("key", Copy(NEW, "value"))
+    assert subject.rejects("key", Copy(NEW, None))
+
+
+def test_a_writer_that_cannot_finish_in_time_keeps_nobody_waiting() -> None:
     subject = replica()
-    subject.on_request(9, request("create"), 21)
-    assert not subject.store("key", Copy(OLD, "late"))
-    subject.expire_leases(21)
-    assert not subject.store("key", Copy(OLD, "late"))
-    subject.expire_leases(22)
-    assert subject.store("key", Copy(OLD, "late")), "that writer has given up long ago"
+    subject.on_request(9, request("create"), 98, {})
+    assert subject.on_request(8, request("create", NEWER), 98, {}) is not None
 
 
 def test_an_answer_is_news_once() -> None:

@@ -5,6 +5,7 @@ from msgspec.structs import replace
 from ringscope.protocol.messages import Copy, Digest, Offer, OfferReply, StoreMessage, Transfer
 from ringscope.protocol.replica import Replica
 from ringscope.protocol.ring import Ring
+from ringscope.protocol.rules6 import Stabiliser6
 from ringscope.protocol.stabilisation import (
     OFFER_RETRY_TICKS,
     SWEEP_TICKS,
@@ -28,9 +29,12 @@ class Bench:
         self.replica = Replica()
         if copy is not None:
             self.replica.store(KEY, copy)
-        self.subject = Stabiliser(peer, self.replica, is_late)
+        self.subject = self.make(peer, is_late)
         self.subject.set_ring(0, ring)
         self.sent: list[tuple[int, StoreMessage]] = []
+
+    def make(self, peer: int, is_late: bool) -> Stabiliser:
+        return Stabiliser(peer, self.replica)
 
     def send(self, target: int, message: StoreMessage) -> None:
         self.sent.append((target, message))
@@ -249,13 +253,20 @@ def test_a_ring_of_the_same_members_is_no_new_ring() -> None:
     assert bench.work(2) != []
 
 
-# --- what is lacking ---
+# --- rules 6: what is lacking ---
 
 
-def newcomer_and_ring() -> tuple[Bench, Ring]:
+class Bench6(Bench):
+    def make(self, peer: int, is_late: bool) -> Stabiliser6:
+        subject = Stabiliser6(peer, self.replica)
+        subject.is_late = is_late
+        return subject
+
+
+def newcomer_and_ring() -> tuple[Bench6, Ring]:
     """Return a peer that is a replica of the key from tick 50 on, and its ring from then on."""
     others = Ring(set(range(1, 8)) - {PRIMARY}, 3)
-    bench = Bench(others.replicas(KEY)[2], None)
+    bench = Bench6(others.replicas(KEY)[2], None)
     bench.subject.set_ring(50, others)
     return bench, others
 
@@ -292,7 +303,7 @@ def test_it_waits_as_long_as_one_does_not_confirm_and_asks_again() -> None:
 
 
 def test_who_was_alone_since_it_came_has_nothing_confirmed() -> None:
-    bench = Bench(TERTIARY, None, Ring([TERTIARY], 3), is_late=True)
+    bench = Bench6(TERTIARY, None, Ring([TERTIARY], 3), is_late=True)
     bench.subject.set_ring(50, RING)
     assert not bench.subject.can_answer(KEY, RING.replicas(KEY))
 
@@ -304,7 +315,7 @@ def test_what_has_come_is_told_at_once() -> None:
 
 
 def test_who_is_to_confirm_says_so_if_nothing_is_missing() -> None:
-    bench = Bench(SECONDARY)
+    bench = Bench6(SECONDARY)
     value = bench.subject._digest(RING, RING.replicas(KEY), 40)
     digest = Digest(RING.replicas(KEY), value, 40)
     bench.subject.on_digest(TERTIARY, digest, bench.send)
@@ -315,7 +326,7 @@ def test_who_is_to_confirm_says_so_if_nothing_is_missing() -> None:
 
 def test_who_was_a_replica_before_lacks_nothing() -> None:
     others = Ring(set(range(1, 8)) - {PRIMARY}, 3)
-    bench = Bench(TERTIARY, None)
+    bench = Bench6(TERTIARY, None)
     bench.subject.set_ring(50, others)
     assert bench.subject.can_answer(KEY, others.replicas(KEY))
 
@@ -323,7 +334,7 @@ def test_who_was_a_replica_before_lacks_nothing() -> None:
 def test_a_ring_that_comes_and_goes_leaves_gaps() -> None:
     others = Ring({*range(1, 8)} - {PRIMARY}, 3)
     newcomer = others.replicas(KEY)[2]
-    bench = Bench(newcomer, None, others)
+    bench = Bench6(newcomer, None, others)
     bench.subject.set_ring(50, RING)
     bench.subject.set_ring(51, others)
     assert not bench.subject.can_answer(KEY, others.replicas(KEY))

@@ -27,7 +27,9 @@ ODD = [
 def test_whatever_the_text_looks_like_it_is_the_same_run(text: str) -> None:
     actions = [Update(40, "a # b", 'say "SEED: 1"', 4), Fail(50, 4)]
     before = parse_scenario(text, "odd")
-    after = parse_scenario(run_to_conf(text, 77, 6, [str(action) for action in actions]), "odd")
+    after = parse_scenario(
+        run_to_conf(text, 77, before.rules, [str(action) for action in actions]), "odd"
+    )
     assert after.seed == 77
     assert run_id(after, after.seed) == run_id(before, 77, actions)
 

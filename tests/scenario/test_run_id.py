@@ -63,10 +63,10 @@ def test_the_order_within_a_tick_does() -> None:
 
 def test_it_depends_on_the_rules_and_not_on_the_version(monkeypatch: pytest.MonkeyPatch) -> None:
     before = run_id(scenario(), 1)
-    assert run_id(parse_scenario(TEXT, "test", rules=7), 1) != before
+    assert run_id(parse_scenario(TEXT, "test", rules=6), 1) != before
     monkeypatch.setattr("ringscope.__version__", "9.9.9")
     assert run_id(scenario(), 1) == before
-    assert run_id(scenario(f"{TEXT}RULES: 6\n"), 1) == before
+    assert run_id(scenario(f"{TEXT}RULES: 7\n"), 1) == before
 
 
 def test_it_is_short_and_the_same_everywhere() -> None:

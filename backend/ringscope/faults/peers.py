@@ -147,9 +147,8 @@ class Restart(Fault):
 
 
 class Leave(Fault):
-    """The peer announces that it leaves, hands over its keys and stops. It stands for a planned
-    shutdown. Watch the others close the ring immediately. If one peer leaves at a time, every key
-    keeps its copies.
+    """The peer passes on its copies, says goodbye and stops. It stands for a planned shutdown.
+    Watch the others close the ring without suspecting it. Any number of peers may leave together.
     """
 
     peer: Peer

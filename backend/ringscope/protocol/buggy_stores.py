@@ -14,8 +14,10 @@ from ringscope.events import CopyDropped
 from ringscope.protocol.coordinator import Coordinator, OperationResult, PendingOperation
 from ringscope.protocol.messages import Copy, QueryRequest, StoreEnvelope
 from ringscope.protocol.node import KeyValueNode
+from ringscope.protocol.ranges import NOWHERE, Ranges
 from ringscope.protocol.replica import Replica
 from ringscope.protocol.ring import ReplicaSet, Ring
+from ringscope.protocol.rules6 import KeyValueNode6
 from ringscope.protocol.stabilisation import Stabiliser
 
 # --- clients --------------------------------------------------------------------------------------
@@ -118,14 +120,23 @@ class CopiesStay(Stabiliser):
     def _receivers(self, replicas: ReplicaSet) -> tuple[int, ...]:
         return ()
 
+    def copies_in(self, ranges: Ranges) -> tuple[tuple[str, Copy], ...]:
+        return ()
 
-class AnswersEarly(Stabiliser):
+
+class AnswersEarly(KeyValueNode):
     """A new replica says that a key is not there, though its copy is still on the way."""
 
     __slots__ = ()
 
     def can_answer(self, key: str, replicas: ReplicaSet) -> bool:
-        return self.ring is not None and self.ring.replicas(key) == replicas
+        ring = self.stabiliser.ring
+        return ring is not None and ring.replicas(key) == replicas
+
+    def _on_request(self, now: int, source: int, request: QueryRequest) -> None:
+        pending, self.hand_over.pending = self.hand_over.pending, NOWHERE
+        super()._on_request(now, source, request)
+        self.hand_over.pending = pending
 
 
 class DiskIsNews(KeyValueNode):
@@ -159,15 +170,18 @@ class BuggyStore(NamedTuple):
         """What the store does without the rule."""
         return " ".join((self.component.__doc__ or "").split())
 
-    def node_class(self) -> type[KeyValueNode]:
-        """Return the class of a node that lacks the rule."""
+    def node_class(self, sound: type[KeyValueNode]) -> type[KeyValueNode]:
+        """Return the class of a node that lacks the rule, and is like the `sound` one otherwise."""
         if issubclass(self.component, KeyValueNode):
-            return self.component
+            return self._derive(self.component, sound)
         maker = f"make_{self.component.__mro__[1].__name__.lower()}"
-        name = f"{self.component.__name__}Node"
-        node = type(name, (KeyValueNode,), {"__slots__": (), maker: self.component})
-        globals()[name] = node  # pickle, which makes the checkpoints, finds classes by name
-        return node
+        return self._derive(sound, **{maker: self._derive(self.component, getattr(sound, maker))})
+
+    def _derive(self, *bases: type, **attributes: type) -> type:
+        name = self.component.__name__ + bases[-1].__name__
+        derived = type(name, bases, {"__slots__": (), **attributes})
+        globals()[name] = derived  # pickle, which makes the checkpoints, finds classes by name
+        return derived
 
 
 #: By the name in a scenario's `STORE`.
@@ -243,7 +257,14 @@ BUGGY_STORES: dict[str, BuggyStore] = {
         "does so under the name of blocking read repair.",
     ),
 }
-#: Every store by its name.
-STORES: dict[str, type[KeyValueNode]] = {"SOUND": KeyValueNode} | {
-    name: case.node_class() for name, case in BUGGY_STORES.items()
+_SOUND: dict[int, type[KeyValueNode]] = {6: KeyValueNode6, 7: KeyValueNode}
+#: Every store by its name, and by the first rules that it is played by.
+STORES = {"SOUND": _SOUND} | {
+    name: {rules: case.node_class(sound) for rules, sound in _SOUND.items()}
+    for name, case in BUGGY_STORES.items()
 }
+
+
+def node_class(store: str, rules: int) -> type[KeyValueNode]:
+    """Return the class of the nodes of the store with this name, under these rules."""
+    return STORES[store][max(since for since in _SOUND if since <= rules)]

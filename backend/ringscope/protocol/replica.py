@@ -2,10 +2,21 @@
 
 from typing import NamedTuple
 
-from ringscope.protocol.messages import Copy, QueryRequest, Reply, Version
+from ringscope.protocol.messages import (
+    NO_VERSION,
+    Copy,
+    Incarnations,
+    Promise,
+    QueryRequest,
+    Reply,
+    Version,
+)
 
 #: Ticks that a replica keeps a key for one writer; its write takes two to arrive.
 LEASE_TICKS = 4
+#: Ticks from the reply to a query until the write is confirmed, if nothing delays it.
+WRITE_TICKS = 3
+_NO_PROMISE = Promise()
 
 
 class Lease(NamedTuple):
@@ -20,57 +31,112 @@ class Lease(NamedTuple):
 class Replica:
     """The copies stored by one peer, by key.  Deleted keys stay as tombstones.
 
-    Replying to a writer's query grants it a lease on the key: queries of other writers wait until
-    its write arrives, at most `LEASE_TICKS`.  Copies older than the version it announced are
-    rejected, because the writer decides by the copy that it was told of.
+    The reply to a writer's query is a promise to reject older copies, because the writer decides by
+    the copy that it was told of.  Promises keep the store correct, and never expire.
+
+    The reply also grants a lease: queries of other writers wait until the write arrives, at most
+    `LEASE_TICKS`.  Leases only keep writers from outbidding each other.  Updates share theirs, and
+    a writer that cannot finish in time gets none.
 
     `changed`: keys changed since the caller last cleared it, with the version before (or None).
     """
 
-    __slots__ = ("_answered", "_answered_earlier", "_leases", "_waiting", "changed", "copies")
+    __slots__ = (
+        "_answered",
+        "_answered_earlier",
+        "_contested",
+        "_leases",
+        "_waiting",
+        "changed",
+        "copies",
+        "promises",
+    )
 
     def __init__(self) -> None:
         self.copies: dict[str, Copy] = {}
         self.changed: dict[str, Version | None] = {}
+        self.promises: dict[str, Promise] = {}
+        #: Keys whose copy came in spite of a promise; see `Reply.is_contested`.
+        self._contested: set[str] = set()
         self._leases: dict[str, Lease] = {}
         #: Delayed queries by key and transaction: tick of arrival, coordinator, request.
         self._waiting: dict[str, dict[int, tuple[int, int, QueryRequest]]] = {}
         self._answered: set[tuple[int, bool]] = set()
         self._answered_earlier: set[tuple[int, bool]] = set()
 
-    def state_for_hash(self) -> object:
+    def state_for_hash(self) -> tuple[object, ...]:
         """Return the state that `state_hash` covers."""
         answered = sorted(self._answered), sorted(self._answered_earlier)
-        return self.copies, self.changed, self._leases, self._waiting, answered
+        promises = self.promises, sorted(self._contested)
+        return self.copies, self.changed, self._leases, self._waiting, answered, promises
 
     @property
     def live_copies(self) -> int:
         """Number of keys stored, without tombstones."""
         return sum(copy.value is not None for copy in self.copies.values())
 
-    def on_request(self, source: int, request: QueryRequest, now: int) -> Reply | None:
+    def on_request(
+        self, source: int, request: QueryRequest, now: int, replicas: Incarnations
+    ) -> Reply | None:
         """Return the reply to a query; None: it waits for the lease of another writer."""
         key, version, held = request.key, request.version, self.copies.get(request.key)
-        if request.kind == "read":
-            return Reply(request.transaction, version, held)
-        lease, newest = self._leases.get(key), self.newest_version(key)
-        if newest is not None and newest > version:
-            return Reply(request.transaction, newest, held)
-        if lease and now < lease.until and lease.version[1] != request.transaction:
-            self._waiting.setdefault(key, {})[request.transaction] = now, source, request
-            return None
-        self._leases[key] = Lease(
-            version, now + LEASE_TICKS if allows_operation(held, request) else now, now
-        )
-        return Reply(request.transaction, version, held)
+        promise, stored = self.promises.get(key, _NO_PROMISE), held.version if held else NO_VERSION
+        if request.kind != "read" or request.exclusive:
+            newest = max(promise.newest, version)
+            if max(stored, newest if request.exclusive else promise.exclusive) > version:
+                version = max(stored, newest)
+            elif self._take_lease(request, now):
+                self.promises[key] = Promise(
+                    newest, version if request.exclusive else promise.exclusive
+                )
+            elif request.repairs:  # the write under way will do that: it has to query anew
+                version = (version[0] + 1, 0, 0)
+            else:
+                self._waiting.setdefault(key, {})[request.transaction] = now, source, request
+                return None
+        is_contested, is_superseded = key in self._contested, promise.newest > stored
+        return Reply(request.transaction, version, held, replicas, is_contested, is_superseded)
 
-    def newest_version(self, key: str) -> Version | None:
-        """Return the newest version stored or announced by a writer; None: neither."""
-        held, lease = self.copies.get(key), self._leases.get(key)
-        if held is None or lease is None:
-            known = held or lease
-            return known.version if known is not None else None
-        return max(held.version, lease.version)
+    def _take_lease(self, request: QueryRequest, now: int) -> bool:
+        """Return whether it is this writer's turn, and keep the key for its write."""
+        key, lease = request.key, self._leases.get(request.key)
+        if lease and now < lease.until and lease.version[1] != request.transaction:
+            is_shared = not request.exclusive and lease.version > self.promises[key].exclusive
+            if is_shared and request.version < lease.version:
+                return True
+            if not is_shared or key in self._waiting:
+                return False
+        writes = allows_operation(self.copies.get(key), request) or request.repairs
+        if now + WRITE_TICKS <= request.deadline and (writes or key in self._contested):
+            self._leases[key] = Lease(request.version, now + LEASE_TICKS, now)
+        return True
+
+    def lease_holder(self, key: str) -> int:
+        """Return the transaction that got the last lease on `key`; 0: none."""
+        return self._leases[key].version[1] if key in self._leases else 0
+
+    def newest_version(self, key: str) -> Version:
+        """Return the newest version stored or announced by a writer."""
+        held = self.copies.get(key)
+        return max(held.version if held else NO_VERSION, self.promises.get(key, _NO_PROMISE).newest)
+
+    def rejects(self, key: str, copy: Copy) -> bool:
+        """Return whether a promise forbids to confirm `copy`."""
+        promise = self.promises.get(key, _NO_PROMISE)
+        return copy.version < (promise.newest if copy.value is None else promise.exclusive)
+
+    def is_contested(self, key: str) -> bool:
+        """Return whether the copy of `key` came in spite of a promise."""
+        return key in self._contested
+
+    def inherit(self, key: str, promise: Promise) -> None:
+        """Take over the promise of a former replica."""
+        own = self.promises.get(key, _NO_PROMISE)
+        self.promises[key] = Promise(
+            max(own.newest, promise.newest), max(own.exclusive, promise.exclusive)
+        )
+        if key in self.copies and self.rejects(key, self.copies[key]):
+            self._contested.add(key)
 
     def is_first_answer(self, transaction: int, ok: bool) -> bool:
         """Return whether this is the first answer `ok` to a transaction, and record it."""
@@ -80,10 +146,14 @@ class Replica:
         return is_first
 
     def store(self, key: str, copy: Copy) -> bool:
-        """Store `copy` unless a newer version is stored or announced; return whether it was."""
-        held, newest = self.copies.get(key), self.newest_version(key)
-        if (newest is not None and newest > copy.version) or held == copy:
+        """Store `copy` if it is newer than the one here; return whether it was."""
+        held = self.copies.get(key)
+        if held is not None and held.version >= copy.version:
             return False
+        if self.rejects(key, copy):
+            self._contested.add(key)
+        else:
+            self._contested.discard(key)
         self.changed.setdefault(key, held.version if held is not None else None)
         self.copies[key] = copy
         return True
@@ -96,15 +166,21 @@ class Replica:
         been dropped by its coordinator.
         """
         if lease := self._leases.get(key):
+            if self._outlasts_write(key, lease):
+                return []
             self._leases[key] = Lease(lease.version, now, lease.since)
         waiting = self._waiting.pop(key, {}).values()
         return [
             (source, request) for since, source, request in waiting if now - since < LEASE_TICKS
         ]
 
+    def _outlasts_write(self, key: str, lease: Lease) -> bool:
+        return lease.version > self.copies[key].version  # a later update shares it
+
     def drop(self, key: str) -> None:
         """Remove the copy of `key`; leaves no tombstone."""
         self.changed.setdefault(key, self.copies.pop(key).version)
+        self._contested.discard(key)
 
     def expire_leases(self, tick: int) -> None:
         """Delete leases granted before `tick`, and answers recorded before the previous call."""

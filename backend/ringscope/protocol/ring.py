@@ -3,17 +3,18 @@
 Positions are 64-bit MurmurHash3 values, wide enough that they do not collide in practice; equal
 ones are ordered by peer.  With several positions per peer (the virtual nodes of Chord and Dynamo)
 keys spread more evenly.  The replica set of a key are the first different peers at or clockwise of
-its
-position: primary, secondary, tertiary.  Rings are immutable; peers with equal member lists share
-one.
+its position: primary, secondary, tertiary.  Rings are immutable; peers with equal member lists
+share one.
 """
 
 from bisect import bisect_left
-from collections.abc import Callable, Iterable
-from functools import lru_cache
+from collections.abc import Callable, Collection, Iterable
+from functools import cached_property, lru_cache
 from typing import NamedTuple, TypeAlias
 
 import mmh3
+
+from ringscope.protocol.ranges import NOWHERE, Ranges
 
 #: Number of positions on the ring.
 FULL_CIRCLE = 1 << 64
@@ -46,6 +47,12 @@ def key_position(key: str) -> int:
     return mmh3.hash64(key, signed=False)[0]
 
 
+def listed_peers(bits: bytes) -> list[int]:
+    """Return the peers whose bits are set; the first bit is that of peer 1."""
+    digits = f"{int.from_bytes(bits):0{8 * len(bits)}b}"
+    return [peer for peer, digit in enumerate(digits, 1) if digit == "1"]
+
+
 class Ring:
     """Members in ring order, and the replica sets that follow.
 
@@ -54,8 +61,6 @@ class Ring:
     sets: by position of the ring, the replica set of the keys from the previous position up to it.
     """
 
-    __slots__ = ("_positions", "_sets_of", "_virtual_nodes", "members", "replicas", "sets")
-
     def __init__(self, members: Iterable[int], replicas: int, virtual_nodes: int = 1) -> None:
         order = sorted(
             (position, peer) for peer in members for position in peer_positions(peer, virtual_nodes)
@@ -63,21 +68,69 @@ class Ring:
         owners = tuple(peer for _, peer in order)
         self.members = tuple(dict.fromkeys(owners))
         self.sets = _replica_sets(owners, min(replicas, len(self.members)))
-        self._virtual_nodes = virtual_nodes
+        self._placement = Placement(replicas, virtual_nodes)
         self._positions = [position for position, _ in order]
         self._sets_of: dict[int, tuple[ReplicaSet, ...]] = {}
+        self._ranges: dict[int, Ranges] = {}
+        self._shared: dict[int, dict[int, Ranges]] = {}
         by_key = _ReplicaSets(self._positions, self.sets or [()])
         self.replicas: Callable[[str], ReplicaSet] = by_key.__getitem__
 
     def __eq__(self, other: object) -> bool:
         return self is other or (isinstance(other, Ring) and self.sets == other.sets)
 
+    def __reduce__(self) -> tuple[object, ...]:
+        return Ring, (self.members, *self._placement)  # checkpoints need none of its caches
+
+    @cached_property
+    def listed(self) -> frozenset[int]:
+        """The members, as a set."""
+        return frozenset(self.members)
+
+    def without(self, peers: Collection[int]) -> "Ring":
+        """Return the ring of the other members."""
+        return Ring((peer for peer in self.members if peer not in peers), *self._placement)
+
+    def ranges(self, peer: int) -> Ranges:
+        """Return the positions of the keys that `peer` replicates."""
+        if peer not in self._ranges:
+            found = NOWHERE
+            positions = peer_positions(peer, self._placement.virtual_nodes)
+            for position, length in zip(positions, self.owned_ranges(peer), strict=True):
+                first, end = position + 1 - length, position + 1
+                if first < 0:
+                    found |= Ranges((first + FULL_CIRCLE, FULL_CIRCLE))
+                if length:
+                    found |= Ranges((max(first, 0), end))
+            self._ranges[peer] = found
+        return self._ranges[peer]
+
+    def shared_ranges(self, peer: int) -> dict[int, Ranges]:
+        """Return the other members of the replica sets of `peer`, with what both replicate."""
+        if peer not in self._shared:
+            own, sets = self.ranges(peer), self.replica_sets(peer)
+            others = sorted({other for replicas in sets for other in replicas} - {peer})
+            self._shared[peer] = {other: own & self.ranges(other) for other in others}
+        return self._shared[peer]
+
+    def differences(self, other: "Ring", peer: int) -> Ranges:
+        """Return the ranges of `peer` for which the `other` ring names other replicas."""
+        if other is self:
+            return NOWHERE
+        found = self.ranges(peer) - other.ranges(peer)
+        here, there = self.shared_ranges(peer), other.shared_ranges(peer)
+        for replica in here | there:
+            mine, theirs = here.get(replica, NOWHERE), there.get(replica, NOWHERE)
+            if mine != theirs:
+                found |= (mine - theirs) | (theirs - mine)
+        return found & self.ranges(peer)
+
     def owned_ranges(self, peer: int) -> tuple[int, ...]:
         """Return, for each position of `peer`, the length of the range whose keys it replicates.
 
         Ranges extend counter-clockwise, up to the next position of `peer`; 0: it is no member.
         """
-        positions = peer_positions(peer, self._virtual_nodes)
+        positions = peer_positions(peer, self._placement.virtual_nodes)
         if peer not in self.members:
             return (0,) * len(positions)
         return tuple(map(self._owned_range, positions))

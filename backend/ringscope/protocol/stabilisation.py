@@ -18,16 +18,12 @@ the copies it lacks, each from the first peer that offered it.  Peers may disagr
 receiver ignores keys outside its own replica sets, and the offer is repeated until the views agree.
 All messages are idempotent, and none belongs to a client operation.
 
-A new replica does not have its copies yet.  It does not reply to queries about keys that it lacks
-until each other replica has confirmed, by a digest, that no copy is missing, however long that
-takes: "not found" would be a guess.  A peer that has joined requests its copies at once, because
-after a short restart the other replicas do not know that it lost them.
+When a new replica may answer clients is decided by `hand_over`.
 """
 
 from collections import defaultdict
 from collections.abc import Iterable
 from functools import lru_cache
-from operator import gt
 
 from ringscope.protocol.coordinator import NEVER
 from ringscope.protocol.messages import (
@@ -39,8 +35,9 @@ from ringscope.protocol.messages import (
     Transfer,
     Version,
 )
+from ringscope.protocol.ranges import Ranges
 from ringscope.protocol.replica import Replica
-from ringscope.protocol.ring import FULL_CIRCLE, ReplicaSet, Ring, key_position, peer_positions
+from ringscope.protocol.ring import ReplicaSet, Ring, key_position
 
 #: Ticks until an unanswered offer is repeated; offer, reply, transfer and reply take four.
 OFFER_RETRY_TICKS = 5
@@ -55,19 +52,12 @@ RAREST_SWEEP_TICKS = 160
 class Stabiliser:
     """Moves the copies of one peer to their replica sets.
 
-    is_late: other peers used the store before this one started, so it lacks all their copies.
     ring: the ring of this peer's member list, None while it is no member; set by `set_ring`.
-    was_down: restarted with copies from disk.  It may have missed writes or lost confirmed ones, so
-    it replies only about keys written since, until the other replicas have confirmed its copies.
     """
 
     __slots__ = (
-        "_complete_range",
-        "_confirm_at",
         "_digested_until",
         "_digests",
-        "_is_late",
-        "_lacking_since",
         "_missing",
         "_offer_at",
         "_offered_ring",
@@ -76,26 +66,11 @@ class Stabiliser:
         "_requested",
         "_sweep_after",
         "_sweep_at",
-        "_unconfirmed",
-        "_written",
         "ring",
-        "was_down",
     )  # fmt: skip
 
-    def __init__(self, peer: int, replica: Replica, is_late: bool = False) -> None:
+    def __init__(self, peer: int, replica: Replica) -> None:
         self.ring: Ring | None = None
-        self._is_late = is_late
-        #: By position of this peer: length of the range, counter-clockwise, in which it lacks
-        #: nothing.
-        self._complete_range: tuple[int, ...] = ()
-        #: Last tick in which its ranges grew.
-        self._lacking_since = 0
-        #: Replicas that have not confirmed yet, by set; when it is empty, no copy is missing.
-        self._unconfirmed: dict[tuple[ReplicaSet, int], None] = {}
-        self._confirm_at = 0
-        self.was_down = False
-        #: Keys written since then: their newest copy is here.
-        self._written: set[str] = set()
         self._peer = peer
         self._replica = replica
         #: By key: peers that have not confirmed a copy at least as new as the one here.
@@ -111,12 +86,9 @@ class Stabiliser:
 
     def state_for_hash(self) -> object:
         """Return the state that `state_hash` covers."""
-        rings = self.ring, self._offered_ring
         digests = list(self._digests.items()), self._digested_until
-        due = self._offer_at, self._sweep_at, self._sweep_after, self._lacking_since
-        lacks = self._complete_range, self._is_late, self.was_down, sorted(self._written)
-        unconfirmed = list(self._unconfirmed), self._confirm_at
-        return rings, self._missing, self._requested, digests, due, lacks, unconfirmed
+        due = self._offer_at, self._sweep_at, self._sweep_after
+        return self.ring, self._offered_ring, self._missing, self._requested, digests, due
 
     @property
     def is_idle(self) -> bool:
@@ -125,8 +97,6 @@ class Stabiliser:
 
     def set_ring(self, now: int, ring: Ring | None) -> None:
         """Replace the ring; None: this peer is no member any more."""
-        if ring != self.ring:
-            self._find_missing(now, ring)
         self.ring = ring
         if ring == self._offered_ring:
             self._offered_ring = ring  # the same object, so that `run_due` need not compare them
@@ -134,16 +104,13 @@ class Stabiliser:
             self._offer_all(now, ring)
 
     def run_due(self, now: int, send: SendMessage) -> int:
-        """Send the offers, digests and requests that are due; return the tick of the next ones."""
+        """Send the offers and digests that are due; return the tick of the next ones."""
         if self.ring is None:
             return NEVER
         if self.ring is not self._offered_ring:
             self._offer_all(now, self.ring)
-        if self._unconfirmed and now >= self._confirm_at:
-            self._request_confirmation(now, self.ring, send)
-        wake = self._confirm_at if self._unconfirmed else NEVER
         if not self._replica.copies:
-            return wake
+            return NEVER
         if self._replica.changed and self._sweep_after > SWEEP_TICKS:
             self._sweep_after = SWEEP_TICKS
             self._sweep_at = min(self._sweep_at, now + SWEEP_TICKS)
@@ -153,29 +120,14 @@ class Stabiliser:
             self._offer_at = now + OFFER_RETRY_TICKS
             for target, versions in self._offers():
                 send(target, Offer(tuple(versions)))
-        wake = min(wake, self._sweep_at)
-        return min(wake, self._offer_at) if self._missing else wake
+        return min(self._sweep_at, self._offer_at) if self._missing else self._sweep_at
 
-    def can_answer(self, key: str, replicas: ReplicaSet) -> bool:
-        """Return whether this peer may reply to a query about `key` sent to `replicas`.
-
-        It may not if its ring names other replicas, or if a copy may still be missing here.
-        """
-        if self.ring is None or self.ring.replicas(key) != replicas:
-            return False
-        known = self._written if self.was_down else self._replica.copies
-        if key in known or not self._unconfirmed:
-            return True
-        positions = peer_positions(self._peer, len(self._complete_range))
-        return any(
-            (position - key_position(key)) % FULL_CIRCLE < reach
-            for position, reach in zip(positions, self._complete_range, strict=True)
-        )
+    def copies_in(self, ranges: Ranges) -> tuple[tuple[str, Copy], ...]:
+        """Return the copies of the keys in `ranges`."""
+        return tuple(one for one in self._replica.copies.items() if key_position(one[0]) in ranges)
 
     def on_write(self, key: str) -> None:
         """Record a write to `key`; if this peer is no replica of it, offer it to those that are."""
-        if self._unconfirmed:
-            self._written.add(key)
         if self.ring is not None and self._peer not in self.ring.replicas(key):
             self._missing[key] = self.ring.replicas(key)
 
@@ -187,15 +139,15 @@ class Stabiliser:
         if not digest.is_reply:
             value = self._digest(self.ring, replicas, digest.until)
             if value == digest.value:
-                if digest.until >= self._lacking_since:
-                    self._unconfirmed.pop((replicas, source), None)
-                if digest.confirm:
-                    send(source, Digest(replicas, value, digest.until))
+                self._on_equal_digest(source, digest, send)
                 return
             send(source, Digest(replicas, value, digest.until, is_reply=True))
         for key in self._replica.copies:
             if self.ring.replicas(key) == replicas:
                 self._offer(key, [source])
+
+    def _on_equal_digest(self, source: int, digest: Digest, send: SendMessage) -> None:
+        """Do nothing: only rules 6 take it as a confirmation."""
 
     def on_offer(self, source: int, offer: Offer, now: int, send: SendMessage) -> None:
         """Reply with the versions at least as new as those offered, and the keys to transfer."""
@@ -249,40 +201,6 @@ class Stabiliser:
         if held:
             send(source, OfferReply(tuple(held), ()))
         return adopted
-
-    # --- missing copies ---------------------------------------------------------------------
-
-    def _find_missing(self, now: int, ring: Ring | None) -> None:
-        """Work out for which new ranges of `ring` copies are missing here."""
-        if ring is None:
-            self._is_late = True
-            return
-        reach = ring.owned_ranges(self._peer)
-        if self.ring is None:
-            self._complete_range = (0,) * len(reach) if self._is_late else reach
-        elif not self._unconfirmed and len(self.ring.members) > 1:  # alone, none can confirm
-            self._complete_range, self.was_down = self.ring.owned_ranges(self._peer), False
-        self._unconfirmed = {}
-        if any(map(gt, reach, self._complete_range)):
-            self._lacking_since = now
-            self._confirm_at = now if self.ring is None else now + UNDECIDED_TICKS
-            for replicas in ring.replica_sets(self._peer):
-                for peer in without(replicas, self._peer):
-                    self._unconfirmed[replicas, peer] = None
-            self._written.clear()
-        self._complete_range = tuple(map(min, reach, self._complete_range))
-
-    def _request_confirmation(self, now: int, ring: Ring, send: SendMessage) -> None:
-        """Ask the replicas that have not confirmed to compare their digest with the one here.
-
-        Digests leave out the writes of the last few ticks.  So right after joining, when they could
-        not confirm anything, they request offers of all copies instead.
-        """
-        self._confirm_at, until = now + OFFER_RETRY_TICKS, now - UNDECIDED_TICKS
-        is_early = until < self._lacking_since
-        for replicas, peer in self._unconfirmed:
-            value = self._digest(ring, replicas, until)
-            send(peer, Digest(replicas, value, until, is_reply=is_early, confirm=True))
 
     # --- offers -----------------------------------------------------------------------------
 

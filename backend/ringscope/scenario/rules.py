@@ -9,6 +9,8 @@ runs differ adds a number to `RULES` and keeps the old behaviour as a small diff
 #: By number: what has changed since the rules before.
 RULES: dict[int, str] = {
     6: "The rules of release 0.6.",
+    7: "Replicas hand over before new ones answer, and updates share their turn (`protocol.rules6` "
+    "has the store before).  A peer that starts late seeks the group and founds none (`Cluster`).",
 }
 OLDEST_RULES, NEWEST_RULES = min(RULES), max(RULES)
 

@@ -26,11 +26,12 @@ from ringscope.events import (
     TickEnded,
 )
 from ringscope.faults.fault import Fault
-from ringscope.protocol.buggy_stores import STORES
+from ringscope.protocol.buggy_stores import node_class
+from ringscope.protocol.coordinator import StoreConfig
 from ringscope.protocol.membership.lists import DOWN, JOINING, LEAVING, MEMBER
 from ringscope.protocol.membership.registry import PROTOCOLS
-from ringscope.protocol.messages import Copy, QueryRequest, StoreEnvelope
-from ringscope.protocol.node import KeyValueNode
+from ringscope.protocol.messages import Copy, QueryRequest, SavedMembers, StoreEnvelope
+from ringscope.protocol.node import KeyValueNode, LateStart
 from ringscope.protocol.ring import Ring
 from ringscope.randomness import RandomStream
 from ringscope.scenario import Scenario, course_driver
@@ -70,12 +71,14 @@ class Cluster:
         self.size = scenario.peers
         self.group = MemberLists(self.size, scenario, self.ticks, self.seed)
         kinds = PROTOCOLS[scenario.membership].kinds
-        self._node = STORES[scenario.store]
+        self._node = node_class(scenario.store, scenario.rules)
+        quorums = scenario.read_quorum, scenario.write_quorum
+        self._config = StoreConfig(scenario.operation_timeout, scenario.replicas, *quorums)
+        self._founds_once = scenario.rules > 6
         self.network = EmulNet(self.size, [kind.name for kind in kinds])
         self.nodes: list[KeyValueNode] = []
-        self.down_states: list[
-            PeerState
-        ] = []  # by peer, while it is down; `since`: the tick of its last change
+        # by peer, while it is down; `since`: the tick of its last change
+        self.down_states: list[PeerState] = []
         self.since: list[int] = []
         # by tick: peers that need a store turn then
         self._alarms: dict[int, set[int]] = defaultdict(set)
@@ -84,6 +87,7 @@ class Cluster:
         self._transactions = 0  # while it is 0, the store is empty and peers need no turns
         self.active_faults = ActiveFaults(self, self.network, self.seed, self.events.append)
         self.disks: dict[int, dict[str, Copy]] = {}  # what crashed peers held
+        self._saved: dict[int, SavedMembers] = {}  # by peer, as of its last stop
         self._chance = RandomStream(self.seed, "faults")
         self._workload = RandomStream(self.seed, "workload")
         self._coordinators: list[int] = []  # peers that can coordinate; empty: to be computed
@@ -161,13 +165,17 @@ class Cluster:
     def state_for_hash(self) -> object:
         """Return the state that `state_hash` covers."""
         alarms = sorted((tick, sorted(peers)) for tick, peers in self._alarms.items() if peers)
-        peers = self.down_states, self.since, self.leaving, self.disks, alarms
+        saved = [self._saved] if self._founds_once else []
+        peers = self.down_states, self.since, self.leaving, self.disks, alarms, *saved
         chance = self._transactions, self._chance, self._workload
         return self.tick, peers, chance, self.group, self.nodes, self.network, self.active_faults
 
     def live_members(self) -> list[int]:
         """Return the numbers of the peers that are running members."""
-        return self.group.members()
+        members = self.group.members()
+        if leaving := set(self.leaving):
+            return [peer for peer in members if peer not in leaving]
+        return members
 
     def unpaused_members(self) -> list[int]:
         """Return the numbers of the live members that are not paused."""
@@ -176,7 +184,7 @@ class Cluster:
 
     def state_of(self, peer: int) -> PeerState:
         """Return the state of a peer."""
-        state = int(self.group.state[peer - 1])
+        state = LEAVING if peer in self.leaving else int(self.group.state[peer - 1])
         return _RUNNING.get(state, self.down_states[peer - 1])
 
     def randbelow(self, bound: int) -> int:
@@ -207,13 +215,17 @@ class Cluster:
 
         founder: it is the first member and need not join; keep: it has the copies from its disk.
         """
-        self.group.start(peer - 1, self.tick, founder)
-        self.nodes[peer - 1] = self._new_node(peer)
+        is_late = peer > self.scenario.peers or self.down_states[peer - 1] != "waiting"
+        seeks, disk = self._founds_once and is_late, self.disks.pop(peer, {})
+        was_alone = seeks and peer in self._saved and self._saved[peer].members in ([], [peer])
+        founder = founder or was_alone
+        self.group.start(peer - 1, self.tick, founder, seeks)
+        self.nodes[peer - 1] = self._new_node(peer, bool(disk))
         self.since[peer - 1] = self.tick
         self.events.append(MembersJoined(self.tick, [peer], [peer]))
         self.events.append(PeerStarted(self.tick, peer, founder, keep))
-        disk = self.disks.pop(peer, {})
-        self.nodes[peer - 1].stabiliser.was_down = bool(disk)
+        if was_alone:
+            self._rings_changed([peer])
         if keep:
             self.nodes[peer - 1].restore_from_disk(self.tick, disk)
 
@@ -226,6 +238,8 @@ class Cluster:
     def stop(self, peer: int, condition: PeerState) -> None:
         """Stop a peer, which loses its memory; `condition`: failed or left."""
         self.nodes[peer - 1].abort_pending(self.tick)
+        if self._founds_once:
+            self._save_members(peer)
         self.group.stop(peer - 1)
         self.network.drop_waiting(self.tick, peer)
         self.active_faults.end_for_peer(peer)
@@ -235,9 +249,18 @@ class Cluster:
         if peer in self.leaving:
             self.leaving.remove(peer)
 
+    def _save_members(self, peer: int) -> None:
+        """Write the member list of a peer to its disk, unless it has not found the group yet."""
+        knows_group = self.nodes[peer - 1].hand_over.knows_group or not self._transactions
+        if knows_group and self.group.state[peer - 1] != JOINING:
+            self._saved[peer] = SavedMembers(self.tick, self.group.listed(peer - 1))
+
     def leave(self, peer: int) -> None:
-        """Make a member leave: it says goodbye, hands over its keys, and stops."""
-        self.group.leave(peer - 1)
+        """Make a member leave: it passes on its copies, says goodbye, and stops."""
+        node = self.nodes[peer - 1]
+        node.leave(self.tick, self.tick + 2 * self.scenario.t_cleanup)
+        if node.may_say_goodbye:
+            self.group.leave(peer - 1)
         self.leaving.append(peer)
         self.since[peer - 1] = self.tick
         self._rings_changed([peer])
@@ -269,9 +292,31 @@ class Cluster:
             self.down_states.append("waiting")
             self.since.append(0)
 
-    def _new_node(self, peer: int) -> KeyValueNode:
-        timeout, is_late = self.scenario.operation_timeout, self._transactions > 0
-        return self._node(peer, timeout, self.network.post, self.events.append, is_late)
+    def _new_node(self, peer: int, had_copies: bool = False) -> KeyValueNode:
+        late = None
+        if self._transactions:
+            saved = self._saved.get(peer, SavedMembers())
+            late = LateStart(self.tick, saved, had_copies)
+        return self._node(peer, self._config, self.network.post, self.events.append, late)
+
+    def _found_store(self) -> None:
+        """Begin the store turns, which nobody needs before the first operation.
+
+        All hand-overs so far would have been empty.  So the ring of the oldest member counts as
+        handed over, among the members that have heard of it.
+        """
+        group, members = self.group, self.live_members()
+        oldest = min(members, key=lambda peer: self.since[peer - 1])
+        founding = group.ring(oldest - 1) if self._founds_once else None
+        has_heard = group.heartbeat[:, oldest - 1] >= self.since[oldest - 1]
+        for peer in members:
+            self.schedule_turn(peer, self.tick)
+            if (
+                founding
+                and (has_heard[peer - 1] or peer == oldest)
+                and (ring := group.ring(peer - 1))
+            ):
+                self.nodes[peer - 1].hand_over.found(ring, founding)
 
     # --- the phases of a tick ---------------------------------------------------------------
 
@@ -323,15 +368,12 @@ class Cluster:
         coordinator = action.via or live[self._workload.randbelow(len(live))]
         ring = self.group.ring(coordinator - 1)
         assert ring is not None, "a member always has a ring"
-        if (
-            not self._transactions
-        ):  # from the first operation on, each member needs store turns when its ring changes
-            for peer in self.live_members():
-                self.schedule_turn(peer, self.tick)
+        if not self._transactions:
+            self._found_store()
         transaction = self._transactions = self._transactions + 1
         written = action.value if action.kind in ("create", "update") else None
         version = (self.active_faults.clock(coordinator), transaction, coordinator)
-        request = QueryRequest(action.kind, transaction, action.key, written, version)
+        request = QueryRequest(action.kind, transaction, action.key, written, version, ())
         rules = self.scenario
         quorum = rules.read_quorum if action.kind == "read" else rules.write_quorum
         node = self.nodes[coordinator - 1]
@@ -430,6 +472,9 @@ class Cluster:
 
     def _see_off_leavers(self, now: int) -> None:
         for peer in list(self.leaving):
+            if self.group.state[peer - 1] == MEMBER and self.nodes[peer - 1].may_say_goodbye:
+                self.group.leave(peer - 1)
+                self.group.invalidate_ring(peer - 1)
             said_goodbye = self.group.last_seen[peer - 1, peer - 1] < 0
             patient = now - self.since[peer - 1] < 2 * self.scenario.t_cleanup
             if said_goodbye and (self.nodes[peer - 1].is_idle or not patient):

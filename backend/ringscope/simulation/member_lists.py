@@ -38,6 +38,7 @@ from ringscope.protocol.membership.lists import (
     LEAVING,
     MEMBER,
     REMOVED,
+    SEEKS,
     SINCE,
     STATE,
     SUSPECT,
@@ -46,10 +47,11 @@ from ringscope.protocol.membership.lists import (
     LocalView,
     Row,
     Rows,
+    seek_group,
     send,
 )
 from ringscope.protocol.membership.registry import PROTOCOLS
-from ringscope.protocol.ring import Placement, Ring
+from ringscope.protocol.ring import Placement, Ring, listed_peers
 from ringscope.randomness import stream_key
 from ringscope.scenario import Scenario
 
@@ -59,7 +61,7 @@ MEMBERSHIP = 0
 HEARTBEAT, LAST_SEEN, REPORT = 0, 1, 2
 #: Columns of a group's peers beyond those of `LocalView.own`: how many messages a peer received in
 #: the last tick, and whether it takes no turns now.
-RECEIVED, RESTS = 3, 4
+RECEIVED, RESTS = 4, 5
 #: Rows are as wide as a multiple of this many cells, so that loops over them leave no remainder.
 LANES = 64
 
@@ -134,7 +136,7 @@ def run_ticks(
             mine = borrowed(messages)[starts[number] : starts[number + 1]]
             own[RECEIVED] = len(mine)
             received += len(mine)
-            outbox = ensure_capacity(outbox, len(mine) + size)
+            outbox = ensure_capacity(outbox, len(mine) + 2 * size)
             facts = ensure_capacity(facts, size)
             was_joining = own[STATE] == JOINING
             me = LocalView(
@@ -147,6 +149,8 @@ def run_ticks(
                 Inbox(mine, carried, senders),
                 borrowed(outbox),
             )
+            if own[SEEKS]:
+                seek_group(me, now, borrowed(outbox))
             starting = own[LAST_TURN] < own[SINCE]
             if starting or reports_differ(report, before):
                 diff_reports(number, starting, report, before, facts)
@@ -312,7 +316,7 @@ class MemberLists:
         self._protocol = scenario.membership
         self.size = 0
         self._rows: Layers = np.zeros((4, 0, 0), _cell(ticks))
-        self._peers: PeerTable = np.zeros((0, 5), np.int64)
+        self._peers: PeerTable = np.zeros((0, RESTS + 1), np.int64)
         self._rings: list[Ring | None] = []
         self._other_lists: dict[int, None] = {}  # peers whose rings are to be computed again
         self._members: list[int] | None = None  # None: to be computed again
@@ -327,7 +331,7 @@ class MemberLists:
         rows[LAST_SEEN] = ABSENT
         rows[:, :old, :old] = self._rows[:, :old, :old]
         self._rows = rows
-        peers = np.zeros((size, 5), np.int64)
+        peers = np.zeros((size, RESTS + 1), np.int64)
         peers[:old] = self._peers
         self._peers = peers
         self.size = size
@@ -357,16 +361,21 @@ class MemberLists:
 
     def state_for_hash(self) -> object:
         """Return the state that `state_hash` covers."""
-        return self._rows, self._peers, self._late.written, self._late.rows
+        seek = self._peers[:, SEEKS].any()  # hashes of rules 6 lack that column
+        peers = self._peers if seek else np.delete(self._peers, SEEKS, axis=1)
+        return self._rows, peers, self._late.written, self._late.rows
 
-    def start(self, peer: int, now: int, founder: bool) -> None:
-        """Start a peer with an empty member list; a `founder` is a member at once, others join."""
+    def start(self, peer: int, now: int, founder: bool, seeks: bool = False) -> None:
+        """Start a peer with an empty member list; a `founder` is a member at once, others join.
+
+        seeks: it joins by `seek_group`.
+        """
         self.heartbeat[peer] = UNLISTED
         self.last_seen[peer] = ABSENT
         self.last_seen[peer, 0] = REMOVED  # all peers know the introducer and contact it again
         self.heartbeat[peer, peer] = now - 1  # its first turn adds one
         self.last_seen[peer, peer] = now
-        self._peers[peer, SINCE] = now
+        self._peers[peer, SINCE], self._peers[peer, SEEKS] = now, seeks
         self.last_turn[peer] = now - 1
         self.state[peer] = MEMBER if founder else JOINING
         self.invalidate_ring(peer)
@@ -466,9 +475,12 @@ class MemberLists:
             del self._other_lists[peer]
             self._rings[peer] = None
             if self.state[peer] in (MEMBER, LEAVING):
-                listed = np.packbits(self.last_seen[peer] >= 0).tobytes()
-                self._rings[peer] = shared_ring(listed, self.placement)
+                self._rings[peer] = shared_ring(self.listed(peer), self.placement)
         return self._rings[peer]
+
+    def listed(self, peer: int) -> bytes:
+        """Return the member list of `peer`, as bits for `listed_peers`."""
+        return np.packbits(self.last_seen[peer] >= 0).tobytes()
 
     def cache_rings(self) -> None:
         """Compute `members` and all rings now, so that they stay as they are until
@@ -494,8 +506,7 @@ def _ticks(protocol: str) -> Callable[..., tuple[int, Codes, Codes]]:
 @lru_cache(maxsize=4096)
 def shared_ring(listed: bytes, placement: Placement) -> Ring:
     """Return the ring of the peers whose bits are set: one object for equal lists."""
-    bits = np.unpackbits(np.frombuffer(listed, np.uint8))
-    return Ring((np.flatnonzero(bits) + 1).tolist(), *placement)
+    return Ring(listed_peers(listed), *placement)
 
 
 def memory_needed(peers: int, ticks: int) -> int:

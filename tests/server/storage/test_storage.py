@@ -5,6 +5,7 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 from tests.server.conftest import stored
 
 from ringscope.benchmarks.abuse import full_disk
@@ -133,6 +134,7 @@ def test_a_file_without_the_columns_of_branches_is_migrated(tmp_path: Path) -> N
     with closing(sqlite3.connect(folder / "ringscope.sqlite")) as old:
         old.executescript(BEFORE_BRANCHES)
     before = stored("MAX_NNB: 4", seed=7, tick=30, actions=("AT 3 FAIL 2",))
+    before = replace(before, inputs=replace(before.inputs, rules=6))
     branch = stored(id="branch", parent="run", forked_at=12, label="what if")
     for _ in range(2):  # the second time there is nothing left to do
         storage = Storage(folder)

@@ -78,10 +78,9 @@ class Progress(Property):
         elif isinstance(event, PeerFailed | PeerLeft):
             self._running.pop(event.peer, None)
             self._down.add(event.peer)
-            # Survivors of a crash count only if they had the time to take over.
+            # The others count only if they had the time to take over.
             oldest = next(iter(self._running.values()), None)
-            are_new = not self._had_time(oldest, event.tick)
-            if not self._running or (are_new and isinstance(event, PeerFailed)):
+            if not self._running or not self._had_time(oldest, event.tick):
                 self._awaited |= self._down
 
     def judge(self, now: int) -> Verdict:

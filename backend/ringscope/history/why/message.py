@@ -151,6 +151,10 @@ class _Delivery:
             "offer": f"the versions that it has of {key}",
             "answer": f"its reply to an offer of {key}",
             "transfer": f"copies of {key}",
+            "hand-over-request": "a request to hand over a range of the ring",
+            "hand-over": "all its copies in a range of the ring",
+            "leave-transfer": f"copies of {key}, before it leaves",
+            "leave-reply": "its reply to the copies of a peer that leaves",
         }
         return contents[message.kind]
 

@@ -200,7 +200,7 @@ class NoReplyTracker:
             return NoReplyReason(clause, sorted({*replicas} ^ {*request.replicas}))
         writer, since = self._leases.get((replica, request.key), (0, -LEASE_TICKS))
         is_leased = tick.number - since < LEASE_TICKS
-        if is_leased and stabiliser.can_answer(request.key, replicas):
+        if is_leased and tick.cluster.nodes[replica - 1].can_answer(request.key, replicas):
             return NoReplyReason("", writer=writer)
         return NoReplyReason("a copy of the key might still have been missing there", [replica])
 

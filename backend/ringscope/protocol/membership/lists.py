@@ -33,7 +33,7 @@ ABSENT, REMOVED = -2, -1
 # in a report, instead of a heartbeat
 UNLISTED, SUSPECT = -1, -2
 # in `own`
-STATE, SINCE, LAST_TURN = 0, 1, 2
+STATE, SINCE, LAST_TURN, SEEKS = range(4)
 # the states of a peer
 DOWN, JOINING, MEMBER, LEAVING = 0, 1, 2, 3
 
@@ -47,7 +47,7 @@ RECONNECT_TICKS = 10
 class LocalView(NamedTuple):
     """What one peer knows and may change: its own rows, a cell for each member.
 
-    own: its state, the tick of its start, and the tick of its last turn.
+    own: its state, the tick of its start, that of its last turn, and whether it is in `seek_group`.
     """
 
     number: int
@@ -159,7 +159,8 @@ def merge(heartbeat: Row, last_seen: Row, report: Row, now: int) -> None:
 def handle_membership(me: LocalView, kind: int, source: int, report: Row, outbox: Codes) -> bool:
     """Process joins and goodbyes; return whether the report in the message is to be merged.
 
-    Any message from a member makes a joining peer a member.
+    Any message from a member makes a joining peer a member.  Peers that seek the group admit each
+    other, since after a power failure there is no member.
     """
     if kind == GOODBYE:
         if report[source] >= me.heartbeat[source]:  # else it has restarted since
@@ -167,6 +168,8 @@ def handle_membership(me: LocalView, kind: int, source: int, report: Row, outbox
             me.last_seen[source] = REMOVED
         return False
     if kind == JOIN_REQUEST:
+        if me.own[STATE] == JOINING and me.own[SEEKS]:
+            me.own[STATE] = MEMBER
         if me.own[STATE] != MEMBER:  # only members can admit others
             return False
         send(outbox, JOIN_REPLY, me.number, source)
@@ -219,7 +222,8 @@ def write_report(
 def join_or_leave(me: LocalView, now: int, outbox: Codes) -> None:
     """Run the turn of a peer that is joining or leaving."""
     if me.own[STATE] == JOINING:
-        send_join_request(me, now, outbox)
+        if not me.own[SEEKS]:
+            send_join_request(me, now, outbox)
     elif me.last_seen[me.number] >= 0:
         send_goodbye(me, outbox)
 
@@ -253,6 +257,32 @@ def send_join_request(me: LocalView, now: int, outbox: Codes) -> None:
         send(outbox, JOIN_REQUEST, me.number, target)
         return
     me.own[STATE] = MEMBER
+    remove_absent(me)
+
+
+@kernel
+def seek_group(me: LocalView, now: int, outbox: Codes) -> None:
+    """Send the join requests of a peer that has restarted or joins late, if they are due.
+
+    It asks the introducer, then the next 4, 16, 64, ... peers unless it lists them.  It goes on as
+    a member until it has asked all: those who admitted it may be cut off from the group, or dead.
+    It never becomes a member by itself.
+    """
+    attempt, waited = divmod(now - me.own[SINCE], JOIN_RETRY_TICKS)
+    if waited >= now - me.own[LAST_TURN] or me.own[STATE] == LEAVING:
+        return
+    reach = 1 << min(2 * attempt, PEER_BITS) if attempt or me.number == 0 else 0
+    for peer in range(me.size):
+        if me.last_seen[peer] < 0 and (peer == 0 or (peer - me.number) % me.size <= reach):
+            send(outbox, JOIN_REQUEST, me.number, peer)
+    if reach >= me.size and me.own[STATE] == MEMBER:
+        me.own[SEEKS] = False
+        remove_absent(me)
+
+
+@kernel
+def remove_absent(me: LocalView) -> None:
+    """Treat the peers that were never heard of as removed, so that they are contacted again."""
     for member in range(me.size):
         if me.last_seen[member] == ABSENT:
             me.last_seen[member] = REMOVED

@@ -1,0 +1,34 @@
+"""Ranges behave like sets of positions, and a ring's ranges are those of its replica sets."""
+
+from operator import and_, or_, sub
+
+from hypothesis import given
+from hypothesis import strategies as st
+
+from ringscope.protocol.ranges import Ranges
+from ringscope.protocol.ring import Ring, key_position
+
+POSITIONS = st.sets(st.integers(0, 12))
+MEMBERS = st.sets(st.integers(1, 8), min_size=1)
+
+
+def ranges(positions):
+    return Ranges(tuple(at for at in range(14) if (at in positions) != (at - 1 in positions)))
+
+
+@given(POSITIONS, POSITIONS, st.sampled_from([and_, or_, sub]))
+def test_they_combine_like_sets(one, other, operator):
+    combined = operator(ranges(one), ranges(other))
+    assert combined == ranges(operator(one, other))
+    assert {at for at in range(14) if at in combined} == operator(one, other)
+
+
+@given(MEMBERS, MEMBERS, st.integers(1, 8), st.integers(1, 5), st.integers(1, 4))
+def test_rings_differ_where_they_name_other_replicas(some, others, peer, replicas, positions):
+    ring, other = Ring(some, replicas, positions), Ring(others, replicas, positions)
+    differences = ring.differences(other, peer)
+    for key in map(str, range(60)):
+        is_replica = peer in ring.replicas(key)
+        assert (key_position(key) in ring.ranges(peer)) == is_replica
+        differs = ring.replicas(key) != other.replicas(key)
+        assert (key_position(key) in differences) == (is_replica and differs)

@@ -1,0 +1,172 @@
+"""The store keeps its guarantees while many peers come and go at once, and writers crowd."""
+
+from pathlib import Path
+
+import pytest
+
+from ringscope.events import OperationEnded
+from ringscope.history.properties import judge_run
+from ringscope.hunting.guarantees import first_violation
+from ringscope.scenario import load_scenario, parse_scenario
+from ringscope.simulation.checkpoints import state_hash
+from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.run import run
+
+
+def load(name, **settings):
+    return load_scenario(Path(__file__).parent / "changes" / f"{name}.conf").with_(**settings)
+
+
+def scenario(peers, *lines, ticks=200, **settings):
+    text = f"MAX_NNB: {peers}\nTICKS: {ticks}\n" + "".join(f"AT {line}\n" for line in lines)
+    return parse_scenario(text, "changes").with_(**settings)
+
+
+def results(played):
+    """Return by transaction the value of each operation, or its outcome unless it succeeded."""
+    cluster, ended = Cluster(played, trace=False), []
+    while not cluster.finished:
+        ended += [one for one in cluster.step() if isinstance(one, OperationEnded)]
+    ended.sort(key=lambda one: one.transaction)
+    return [one.value if one.outcome == "success" else one.outcome for one in ended]
+
+
+def at(played, tick):
+    cluster = Cluster(played, trace=False)
+    while cluster.tick <= tick:
+        cluster.step()
+    return cluster
+
+
+#: The state at the end of each scenario, as release 0.6 computed it.
+BROKE_RULES_6 = {
+    "stale-read-after-rejoin": "bb6620b86d8e86b4",
+    "growth-one-copy": "3278d481dd08d6ed",
+    "growth-slow-network": "44c39fc558efbefe",
+    "leave-together": "ce72b4396cedf507",
+    "lonely-restart": "12f0bed2777b66f8",
+}
+
+
+@pytest.mark.parametrize("name", BROKE_RULES_6)
+def test_what_broke_rules_6_breaks_no_property(name):
+    assert [one.name for one in judge_run(load(name)) if not one.kept] == []
+
+
+@pytest.mark.parametrize("name", BROKE_RULES_6)
+def test_by_rules_6_it_is_played_as_ever(name):
+    old = load(name, rules=6)
+    assert first_violation(old, old.seed).property == "consistency"
+    assert state_hash(run(old, trace=False)) == BROKE_RULES_6[name]
+
+
+@pytest.mark.slow
+def test_a_rejoin_under_loss_is_consistent_with_every_seed():
+    lossy = load("rejoin-under-loss")
+    assert [seed for seed in range(600) if first_violation(lossy, seed)] == []
+
+
+# --- hand-over ---
+
+
+def test_a_group_is_replaced_as_a_whole():
+    joins, leaves = [f"40 JOIN {p}" for p in (4, 5, 6)], [f"42 LEAVE {p}" for p in (1, 2, 3)]
+    lines = ["20 CREATE tea old", *joins, *leaves, "70 READ tea", "70 CREATE oak new"]
+    assert results(scenario(3, *lines)) == ["old", "old", "new"]
+
+
+def test_the_last_member_passes_on_an_empty_store_too():
+    lines = ["20 READ tea", "40 JOIN 2", "40 JOIN 3", "42 LEAVE 1", "70 CREATE tea new"]
+    assert results(scenario(1, *lines)) == ["failure", "new"]
+
+
+def test_a_leaver_stays_while_nobody_has_its_only_copy():
+    holder, successor, _ = at(scenario(10), 30).replicas("tea")
+    lines = [f"30 CUT BETWEEN {holder} AND {successor} UNTIL 150", f"40 LEAVE {holder}"]
+    cut = scenario(10, "20 CREATE tea old", *lines, "180 READ tea", replicas=1)
+    assert at(cut, 149).state_of(holder) == "leaving"
+    assert results(cut) == ["old", "old"]
+
+
+def test_a_new_replica_waits_for_the_old_ones_while_those_serve():
+    lines = ["20 CREATE tea old", "30 FAIL 7", "30 CUT BETWEEN 10 AND 4", "90 READ tea VIA 1"]
+    cut = scenario(10, *lines)
+    assert at(cut, 90).nodes[10 - 1].hand_over.awaited("tea") == [4]
+    assert results(cut) == ["old", "old"]
+
+
+def test_a_join_concerns_only_neighbours_on_the_ring():
+    cluster, asked = at(scenario(100, "50 CREATE tea old", "60 JOIN 101"), 59), set()
+    while cluster.tick < 90:
+        cluster.step()
+        asked |= {
+            to for _, to, one in cluster.network.store_sent if one.kind == "hand-over-request"
+        }
+    assert len(asked) == 5
+    assert not cluster.nodes[-1].hand_over.pending
+
+
+# --- founding ---
+
+
+@pytest.mark.parametrize("cut_off", [(3,), (1, 2), (1, 2, 3)])
+@pytest.mark.parametrize("disk", ["", " KEEP"])
+def test_peers_that_restart_cut_off_give_no_answer(cut_off, disk):
+    lines = ["20 CREATE tea old", f"41 PARTITION {','.join(map(str, cut_off))} UNTIL 150"]
+    lines += [line for p in cut_off for line in (f"40 FAIL {p}", f"45 RESTART {p}{disk}")]
+    via = f"VIA {cut_off[0]}"
+    lines += [f"110 READ tea {via}", f"120 CREATE oak new {via}", f"190 READ tea {via}"]
+    silence = ["timeout"] * 2 if len(cut_off) > 1 else []  # one alone is no member
+    assert results(scenario(5, *lines)) == ["old", *silence, "old"]
+
+
+def test_gossip_of_a_dead_peer_does_not_end_the_search_for_the_group():
+    cluster = at(load("ghost-group"), 79 + 52)
+    rings = {cluster.group.ring(peer - 1).listed for peer in cluster.live_members()}
+    assert rings == {frozenset({2, 3, 5, 6, 9})}
+
+
+def power_failure(peers, last=120):
+    lines = ["60 CREATE k v", *(f"100 FAIL {peer}" for peer in range(1, peers + 1))]
+    lines += [f"120 RESTART {peer} KEEP" for peer in range(1, peers)]
+    lines += [f"{last} RESTART {peers} KEEP", "150 READ k", "220 READ k"]
+    return scenario(peers, *lines, ticks=240)
+
+
+@pytest.mark.parametrize("peers", [1, 2, 60])
+def test_after_a_power_failure_the_group_is_back_as_fast_as_it_first_formed(peers):
+    cluster = at(power_failure(peers), 140)
+    assert {len(cluster.group.ring(peer).members) for peer in range(peers)} == {peers}
+    assert results(power_failure(peers)) == ["v", "v", "v"]
+
+
+def test_after_a_power_failure_the_store_waits_for_all_of_its_last_members():
+    assert results(power_failure(5, last=180)) == ["v", "timeout", "v"]
+
+
+# --- crowds ---
+
+
+@pytest.mark.parametrize("burst", [6, 100])
+def test_all_updates_of_a_burst_and_all_later_ones_succeed_in_their_order(burst):
+    ticks = [30] * burst + [*range(33, 151, 3)]
+    lines = [f"{tick} UPDATE tea v{number}" for number, tick in enumerate(ticks)]
+    values = [f"v{number}" for number in range(len(ticks))]
+    crowded = scenario(3, "20 CREATE tea old", *lines, "160 READ tea")
+    assert results(crowded) == ["old", *values, values[-1]]
+
+
+def test_creates_and_deletes_take_turns_and_a_burst_leaves_no_jam():
+    ticks = [30] * 12 + [*range(42, 151, 3)]
+    lines = [f"{t} {'DELETE tea' if n % 2 else 'CREATE tea v'}" for n, t in enumerate(ticks)]
+    ended = results(scenario(3, *lines))
+    assert ended[:4] == ["v", None, "v", None]
+    assert "timeout" not in ended[12:]
+
+
+def test_reads_of_one_replica_do_not_go_back_in_time():
+    lines = ["20 CREATE tea old", "30 UPDATE tea new VIA 1", "32 CUT FROM 1 TO 3 UNTIL 60"]
+    lines += ["34 READ tea VIA 1", "39 CUT FROM 2 TO 3 UNTIL 60", "40 READ tea VIA 3"]
+    weak = scenario(3, *lines, read_quorum=1, write_quorum=3)
+    assert results(weak.with_(rules=6))[2:] == ["new", "old"]
+    assert "old" not in results(weak)[2:]
