@@ -94,7 +94,7 @@ def test_it_has_every_message_and_an_explanation_of_every_operation(
     saved = save(inputs, 120)
     assert saved.messages is not None
     series = saved.history.series
-    assert saved.messages.total == len(saved.messages.ids) == sum(series.sent) + sum(series.lost)
+    assert saved.messages.total == len(saved.messages.ids) == sum(series.sent)
     assert saved.plots["traffic"]["data"][0]["y"] == list(series.sent)
     rerun = Rerun(inputs.cluster, 120)
     assert saved.why == {

@@ -414,7 +414,7 @@ def by_themselves(case: Case) -> bool:
     return any(e.cause == "stabilisation" and e.tick < case.step.tick for e in made)
 
 
-@sentence(r"WHO announces? that (?:it leaves|they leave)\.")
+@sentence(r"WHO begins? to leave\.")
 def leaves(case: Case, some: str) -> bool:
     return case.last(PeerLeaving, peers_in(some)) < case.step.tick
 
@@ -541,7 +541,8 @@ def values(case: Case, key: str, n: str, some: str) -> bool:
 
 
 @sentence(
-    r"The newest value wins: V replaces V\.", r"The winner is V, although V was written later\."
+    r"The newest value wins: V replaces (?:.* )?V\.",
+    r"The winner is V, although V was written later\.",
 )
 def wins(case: Case, new: str, old: str) -> bool:
     written = {
@@ -691,7 +692,7 @@ def have_answered(case: Case, n: str, *more: str) -> bool:
     ) | {one.coordinator}
 
 
-@sentence(r"Only N of N peers (?:answer|confirm)s?(?: it)?(?:, and N are needed)?\.")
+@sentence(r"Only N of N peers? (?:answer|confirm)s?(?: it)?(?:, and N are needed)?\.")
 def only(case: Case, n: str, of: str, quorum: str | None) -> bool:
     [one] = case.operations
     needed = quorum is None or number(quorum) == one.quorum

@@ -14,6 +14,10 @@ const ROLES: Readonly<Record<string, MessageRole>> = {
   offer: "repair",
   answer: "repair",
   transfer: "repair",
+  "hand-over-request": "repair",
+  "hand-over": "repair",
+  "leave-transfer": "repair",
+  "leave-reply": "repair",
 };
 
 /** Labels of the roles, the most frequent last. */

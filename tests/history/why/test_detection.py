@@ -63,14 +63,14 @@ def test_the_last_detection_before_a_tick_is_explained() -> None:
 
 def test_a_goodbye_explains_a_removal() -> None:
     explanation = explain("AT 40 LEAVE 3\n", "remove")
-    assert roots(explanation) == ["Peer 3 said goodbye at tick 40 (AT 40 LEAVE 3)."]
+    assert roots(explanation) == ["Peer 3 began to leave at tick 40 (AT 40 LEAVE 3)."]
     assert "goodbye" in explanation.answer
     assert explanation.steps[-1].tick == 41
 
 
 def test_an_earlier_crash_does_not_explain_the_removal_of_a_peer_that_left() -> None:
     explanation = explain("AT 30 FAIL 3\nAT 60 RESTART 3\nAT 90 LEAVE 3\n", "remove")
-    assert roots(explanation) == ["Peer 3 said goodbye at tick 90 (AT 90 LEAVE 3)."]
+    assert roots(explanation) == ["Peer 3 began to leave at tick 90 (AT 90 LEAVE 3)."]
 
 
 def test_a_fault_before_the_crash_is_the_root_cause() -> None:

@@ -1,11 +1,16 @@
 """What one message carried and changed."""
 
+import re
+from pathlib import Path
+from typing import get_args
+
 import pytest
 from tests.history.runs import run_of
 
 from ringscope.history.message_tracker import MessageQuery
 from ringscope.history.rerun import QueryError, Rerun
 from ringscope.history.why.message import WhyMessage
+from ringscope.protocol.messages import StoreMessage
 
 SIX = "MAX_NNB: 6\nTICKS: 90\nSTARTS_PER_TICK: 6\nAT 30 CREATE tea hot VIA 1\n"
 
@@ -104,3 +109,23 @@ def test_a_message_that_waited_for_a_peer_ends_with_its_crash() -> None:
     rerun = run_of(f"{SIX}AT 40 PAUSE 2\nAT 50 FAIL 2\n")
     answer = WhyMessage(ids(rerun, first=41, target=2)[0]).answer(rerun).answer
     assert answer.endswith("It never arrived: peer 2 crashed at tick 50 (AT 50 FAIL 2).")
+
+
+@pytest.mark.parametrize(
+    ("kind", "text"),
+    [
+        ("leave-transfer", "copies of key tea, before it leaves."),
+        ("leave-reply", "Peer 4 no longer had to wait with its goodbye."),
+        ("hand-over-request", "handed over what both member lists agree on."),
+        ("hand-over", "no longer waited for a hand-over of that range."),
+    ],
+)
+def test_the_messages_of_a_leave_are_explained(kind: str, text: str) -> None:
+    rerun = run_of(f"{SIX}AT 40 LEAVE 4\n")
+    assert text in WhyMessage(ids(rerun, kind=kind)[-1]).answer(rerun).answer
+
+
+def test_the_page_draws_no_message_of_the_store_as_gossip() -> None:
+    roles = Path(__file__).parents[3] / "frontend" / "src" / "run" / "messages.ts"
+    known = re.findall(r'([\w-]+)"?: "\w+",', roles.read_text(encoding="utf-8"))
+    assert {one.kind for one in get_args(StoreMessage) if isinstance(one.kind, str)} <= {*known}

@@ -66,7 +66,7 @@ def test_a_read_has_a_write_round_if_the_copies_differ() -> None:
         f"AT 30 CREATE tea hot\n{missed}AT 41 FAIL {second}\nAT 42 READ tea VIA {via}\n", 3
     )
     assert explanation.answer.startswith(
-        "The replicas had different copies. In the write round 2 of 3 replicas confirmed the "
+        "The newest copy needed a read repair. In the write round 2 of 3 replicas confirmed the "
         "newest copy, and a quorum is 2: it succeeded at tick 46. It took 4 ticks rather than 2"
     )
     texts = [step.text for step in explanation.steps]
@@ -126,7 +126,7 @@ def test_a_write_that_times_out_in_its_write_round_may_have_been_stored() -> Non
 
 def test_a_write_that_timed_out_may_have_been_replaced_already() -> None:
     text = load_scenario(shipped()["jitter"]).text
-    explanation = WhyOperation(2).answer(run_of(text))
+    explanation = WhyOperation(2).answer(run_of(f"RULES: 6\n{text}"))
     assert "rejected the copy, because a newer write had sent its query there" in explanation.answer
     assert "Peer 8 stored it, but no peer has it any more." in explanation.answer
 
@@ -162,7 +162,7 @@ def test_a_writer_waits_for_the_lease_of_another_one() -> None:
 
 def test_a_writer_that_waited_for_leases_is_slow() -> None:
     lines = "".join(f"AT 40 UPDATE tea {peer} VIA {peer}\n" for peer in REST)
-    explanation = explain(f"AT 30 CREATE tea hot\n{lines}", 4)
+    explanation = explain(f"RULES: 6\nAT 30 CREATE tea hot\n{lines}", 4)
     assert explanation.answer.endswith(
         "It took 8 ticks rather than 4. Peers 4, 5 and 2 did not reply at first: operations 2 and "
         "3 had a lease on the key."
@@ -172,7 +172,9 @@ def test_a_writer_that_waited_for_leases_is_slow() -> None:
 def test_a_replica_that_may_lack_copies_does_not_reply() -> None:
     one, two = TEA[1], TEA[2]
     crashes = "".join(f"AT 50 FAIL {peer}\nAT 51 RESTART {peer}\n" for peer in (one, two))
-    explanation = explain(f"AT 30 CREATE tea hot\n{crashes}AT 52 READ tea VIA {REST[0]}\n", 2)
+    explanation = explain(
+        f"RULES: 6\nAT 30 CREATE tea hot\n{crashes}AT 52 READ tea VIA {REST[0]}\n", 2
+    )
     assert explanation.answer.endswith(
         f"Peers {one} and {two} did not reply at first: a copy of the key might still have "
         "been missing there."
@@ -183,7 +185,7 @@ def test_a_replica_that_may_lack_copies_does_not_reply() -> None:
 def test_a_replica_whose_ring_names_other_replicas_does_not_reply() -> None:
     """For a few ticks only some peers have removed one that crashed."""
     reads = "".join(f"AT {tick} READ tea VIA {REST[0]}\n" for tick in range(60, 68))
-    lines = f"AT 30 CREATE tea hot\nAT 40 FAIL {TEA[0]}\n{reads}"
+    lines = f"RULES: 6\nAT 30 CREATE tea hot\nAT 40 FAIL {TEA[0]}\n{reads}"
     slow = [
         explanation
         for explanation in (explain(lines, 2 + read) for read in range(8))
@@ -195,6 +197,25 @@ def test_a_replica_whose_ring_names_other_replicas_does_not_reply() -> None:
     assert {root for one in slow for root in roots(one)} == {
         f"Peer {TEA[0]} crashed at tick 40 (AT 40 FAIL {TEA[0]})."
     }
+
+
+def test_a_new_replica_names_the_peer_whose_hand_over_it_waits_for() -> None:
+    lines = "AT 30 CREATE tea hot\nAT 50 FAIL 2\nAT 50 FAIL 5\nAT 51 RESTART 5\n"
+    explanation = explain(f"{lines}AT 56 READ tea VIA 1\n", 2)
+    assert "Peer 5 did not reply: waiting for peer 2 to hand the key over." in explanation.answer
+    assert "Peer 2 crashed at tick 50 (AT 50 FAIL 2)." in roots(explanation)
+
+
+def test_a_leaving_replica_does_not_reply() -> None:
+    lines = "AT 30 CREATE tea hot\nAT 50 LEAVE 2\nAT 50 LEAVE 5\nAT 50 READ tea VIA 1\n"
+    assert "Peers 5 and 2 did not reply: leaving the group." in explain(lines, 2).answer
+
+
+def test_restarted_peers_wait_for_the_rest_of_their_group() -> None:
+    down = "".join(f"AT 40 FAIL {peer}\n" for peer in range(1, 7))
+    back = "".join(f"AT 45 RESTART {peer} KEEP\n" for peer in range(1, 6))
+    answer = explain(f"AT 30 CREATE tea hot\n{down}{back}AT 110 READ tea VIA 1\n", 2).answer
+    assert "did not reply: waiting to meet the group that holds the keys." in answer
 
 
 # --- faults ---------------------------------------------------------------------------------------
@@ -377,7 +398,7 @@ def test_a_slow_success_does_not_blame_a_fault_without_which_it_fails() -> None:
     explanation = explain(lines, 3)
     assert roots(explanation) == [root_text("AT 50 DELAY 1")]
     assert explanation.answer.endswith("Without this it would have taken 2 ticks.")
-    crowd = "AT 90 UPDATE tea a VIA 3\nAT 90 UPDATE tea b VIA 6\n"
+    crowd = "AT 90 UPDATE tea a VIA 3\nAT 90 DELETE tea VIA 6\n"
     explanation = explain(f"AT 30 CREATE tea hot\n{no_delete}{crowd}", 4)
     assert "ticks rather than 4." in explanation.answer
     assert roots(explanation) == []

@@ -252,8 +252,11 @@ class ClientScenes:
         trace = self._trace(one)
         replied = min(trace.since + 3, end)
         replies = sum(answer.tick <= replied for answer in trace.answers)
-        # A peer that is silent in a repeated round may have answered before.
-        is_few = replies < one.quorum and bool(replies or trace.writes or trace.since <= start)
+        # A peer without an answer in this round may have sent one that did not count.
+        heard = {m.source for m in trace.messages if m.arrives and m.target == one.coordinator}
+        heard |= {one.coordinator} & {*one.replicas, *trace.replicas}
+        is_counted = trace.writes or heard <= {answer.peer for answer in trace.answers}
+        is_few = replies < one.quorum and is_counted
         does = "confirm" if trace.writes else "answer"
         some = f"No peer {does}s"
         if replies:

@@ -84,8 +84,8 @@ class PeerScenes:
         """Yield the scenes of a peer that leaves."""
         _, removed = self._reactions.times(change)
         peers, tick = change.peers, change.tick
-        announce = verb(len(peers), "announces that it leaves", "announce that they leave")
-        title = f"{capitalize(name_peers(peers))} {announce}."
+        leave = verb(len(peers), "begins to leave", "begin to leave")
+        title = f"{capitalize(name_peers(peers))} {leave}."
         note = ""
         if removed:
             note = f"{ticks_after(tick, removed)} later no peer lists {pronoun(peers)} any more."

@@ -15,7 +15,7 @@ from ringscope.history.why.explanation import ExplanationStep
 _VERBS: dict[IncidentKind, str] = {
     **dict.fromkeys(STARTS, "started"),
     "crashed": "crashed",
-    "leaving": "said goodbye",
+    "leaving": "began to leave",
     "left": "left",
 }
 
@@ -38,8 +38,8 @@ def incident_steps(
 ) -> Iterator[ExplanationStep]:
     """Yield a step for each cause, and one for all peers that an action took down in a tick."""
     together: dict[tuple[object, ...], list[Incident]] = defaultdict(list)
-    goodbyes = {cause.action for cause in causes if cause.kind == "leaving"}
-    for cause in (one for one in causes if one.kind != "left" or one.action not in goodbyes):
+    leaves = {cause.action for cause in causes if cause.kind == "leaving"}
+    for cause in (one for one in causes if one.kind != "left" or one.action not in leaves):
         same = (cause.action, cause.began) if cause.fault else (_describe_change(cause),)
         together[same].append(cause)
     for some in together.values():
@@ -119,5 +119,5 @@ class CauseTracker(IncidentTracker):
 
 def last_memory_loss(incidents: IncidentTracker, peer: int, until: int) -> Incident | None:
     """Return what last emptied the memory of `peer`: its crash or leave, else its first start."""
-    down = incidents.last(peer, until, "crashed", "left")
+    down = incidents.last(peer, until, "crashed", "leaving", "left")
     return down or incidents.last(peer, until, *STARTS)

@@ -28,10 +28,22 @@ from ringscope.history.message_tracker import (
 from ringscope.history.rerun import ComputedTick, QueryError, Rerun
 from ringscope.history.why.causes import CauseTracker, describe_incident
 from ringscope.history.why.explanation import Explanation, ExplanationStep, message_refs
+from ringscope.history.why.missed_write import CARRIERS
+from ringscope.history.why.missing_replies import describe_rejection
 from ringscope.history.why.rounds import NoReplyTracker, copy_text, describe_no_replies
 from ringscope.protocol.membership.lists import UNLISTED, Row
 from ringscope.protocol.membership.registry import PROTOCOLS
-from ringscope.protocol.messages import QueryRequest, Reply, StoreMessage, WriteRequest
+from ringscope.protocol.messages import (
+    Copy,
+    HandOverReply,
+    HandOverRequest,
+    LeaveReply,
+    LeaveTransfer,
+    QueryRequest,
+    Reply,
+    StoreMessage,
+    WriteRequest,
+)
 from ringscope.protocol.replica import LEASE_TICKS
 
 #: More members than these are counted instead of named.
@@ -75,6 +87,7 @@ class _Delivery:
         self._before: Row = np.empty(0, np.int64)
         self._at_arrival: list[AnyEvent] = []
         self._content: StoreMessage | None = None
+        self._was_writing = False  # its target, for its operation, before it arrived
         self._reactions: list[str] = []
         self._message = self._follow(rerun, wanted)
 
@@ -101,6 +114,9 @@ class _Delivery:
                 if message.is_lost or self._at_arrival:
                     break
                 self._before = tick.cluster.group.heartbeat[message.target - 1].copy()
+                coordinator = tick.cluster.nodes[message.target - 1].coordinator
+                pending = coordinator.pending.get(message.transaction)
+                self._was_writing = pending is not None and pending.goal is not None
         if message is None:
             raise QueryError(f"there is no message {wanted} in the first {rerun.until} ticks")
         return message
@@ -152,18 +168,19 @@ class _Delivery:
             "answer": f"its reply to an offer of {key}",
             "transfer": f"copies of {key}",
             "hand-over-request": "a request to hand over a range of the ring",
-            "hand-over": "all its copies in a range of the ring",
+            "hand-over": f"a range of the ring, with its copies of {key}",
             "leave-transfer": f"copies of {key}, before it leaves",
-            "leave-reply": "its reply to the copies of a peer that leaves",
+            "leave-reply": f"its confirmation that it has taken over {key}",
         }
         return contents[message.kind]
 
     def _react(
         self, message: TracedMessage, tick: ComputedTick, no_replies: NoReplyTracker
     ) -> Iterator[str]:
-        """Yield how the target reacted in `tick` to a message of a client operation."""
+        """Yield how the target reacted in `tick` to a message of the store."""
         peer, content = message.target, self._content
         if message.transaction == 0:
+            yield from self._react_to_hand_over(message, tick)
             return
         sent = [
             reaction
@@ -172,19 +189,38 @@ class _Delivery:
             if reaction.transaction == message.transaction
         ]
         replies = [reaction for reaction in sent if isinstance(reaction, Reply)]
-        if isinstance(content, QueryRequest):
-            for reply in replies[:1]:
-                yield f"Peer {peer} replied: {copy_text(reply.copy)}."
-            if not replies:
-                why = describe_no_replies([no_replies.reason(tick, peer, content)])
-                yield f"Peer {peer} did not reply: {why}."
+        if isinstance(content, QueryRequest | WriteRequest) and not replies:
+            why = describe_no_replies([no_replies.reason(tick, peer, content)])
+            yield f"Peer {peer} did not reply: {why}."
+        elif isinstance(content, QueryRequest):
+            yield f"Peer {peer} replied: {copy_text(replies[-1].copy)}."
         elif isinstance(content, WriteRequest):
-            if any(reply.copy == content.copy for reply in replies):
+            if any(reply.copy == content.copy and not reply.is_contested for reply in replies):
                 yield f"Peer {peer} confirmed the copy."
             else:
-                yield f"Peer {peer} kept a newer copy."
-        elif any(isinstance(reaction, WriteRequest) for reaction in sent):
+                yield f"Peer {peer} {describe_rejection(content, replies[0])}."
+        elif not self._was_writing and any(isinstance(one, WriteRequest) for one in sent):
             yield f"Peer {peer} had a quorum of replies, and began the write round."
+
+    def _react_to_hand_over(self, message: TracedMessage, tick: ComputedTick) -> Iterator[str]:
+        peer, node = message.target, tick.cluster.nodes[message.target - 1]
+        sent = tick.cluster.network.store_sent
+        back = {one.kind for *ends, one in sent if ends == [peer, message.source]}
+        match self._content:
+            case HandOverRequest() if HandOverReply.kind in back:
+                yield f"Peer {peer} handed over what both member lists agree on."
+            case HandOverRequest():
+                yield f"Peer {peer} did not reply: their member lists do not agree yet."
+            case HandOverReply(ranges=ranges) if not node.decommission:
+                waits = "still" if ranges & node.hand_over.pending else "no longer"
+                yield f"Peer {peer} {waits} waited for a hand-over of that range."
+            case LeaveTransfer() if node.decommission:
+                yield f"Peer {peer} refused them: it was leaving, too."
+            case LeaveTransfer():
+                yield f"Peer {peer} replied."
+            case LeaveReply() if node.decommission:
+                waits = "no longer" if node.may_say_goodbye else "still"
+                yield f"Peer {peer} {waits} had to wait with its goodbye."
 
     def _effects(self) -> list[str]:
         """Return a sentence for each change, or one about why there was none."""
@@ -230,9 +266,16 @@ class _Delivery:
     def _store_changes(self) -> Iterator[str]:
         """Yield what its target did with a message of the store."""
         message, target = self._message, self._message.target
+        content = self._content
+        carried = {*content.copies} if isinstance(content, CARRIERS) else set()
+        if isinstance(content, WriteRequest):
+            carried = {(content.key, content.copy)}
         for event in self._at_arrival:
             match event:
-                case CopyStored(peer=message.target, key=key, value=value) if key in message.keys:
+                case CopyStored(peer=message.target, key=key, value=value) if (
+                    key,
+                    Copy(event.version, value),
+                ) in carried:
                     copy = "a tombstone" if value is None else value
                     yield f"Peer {target} stored {copy} for key {key}."
                 case CopyDropped(peer=message.target, key=key) if key in message.keys:
@@ -250,4 +293,6 @@ def _members(members: Sequence[int]) -> str:
 
 
 def _keys(keys: Sequence[str]) -> str:
+    if not keys:
+        return "no key"
     return f"{phrasing.verb(len(keys), 'key', 'keys')} {phrasing.join_words(keys, KEYS_LISTED)}"

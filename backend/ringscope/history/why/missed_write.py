@@ -12,7 +12,17 @@ from ringscope.history.message_tracker import MessageTracker, TracedMessage
 from ringscope.history.why.explanation import ExplanationStep, message_refs
 from ringscope.history.why.traced_operation import TracedOperation
 from ringscope.history.wrong_answers import WrongAnswer
-from ringscope.protocol.messages import Copy, StoreMessage, Transfer, WriteRequest
+from ringscope.protocol.messages import (
+    Copy,
+    HandOverReply,
+    LeaveTransfer,
+    StoreMessage,
+    Transfer,
+    WriteRequest,
+)
+
+#: The messages in which peers pass on their copies.
+CARRIERS = (Transfer, HandOverReply, LeaveTransfer)
 
 
 class _Link(NamedTuple):
@@ -181,7 +191,7 @@ class MissedWrite:
             return
         for message, content in self._messages if got.cause == "stabilisation" else ():
             is_there = (message.target, message.arrival) == (got.peer, got.tick)
-            if is_there and isinstance(content, Transfer) and (got.key, copy) in content.copies:
+            if is_there and isinstance(content, CARRIERS) and (got.key, copy) in content.copies:
                 text = f"copied {name} from peer {message.source} {when}"
                 yield _Link(got.tick, text, got.peer, "cause", (message,))
                 yield from self._follow(message.source, copy, message.tick)

@@ -16,7 +16,7 @@ from ringscope.history.why.rounds import (
     describe_no_replies,
 )
 from ringscope.history.why.traced_operation import TracedOperation
-from ringscope.protocol.messages import Copy, WriteRequest
+from ringscope.protocol.messages import Reply, WriteRequest
 
 
 class MissingReply(NamedTuple):
@@ -134,10 +134,12 @@ def replica_steps(traced: TracedOperation) -> Iterator[ExplanationStep]:
             if exchange.no_replies:
                 reason = describe_no_replies(exchange.no_replies)
                 alike[f"did not reply{{}}: {reason}"].append(exchange)
+            if round_.was_discarded(exchange.replica):
+                alike["replied in vain: the replicas disagreed on the replica set"].append(exchange)
             elif not in_time and isinstance(round_.message, WriteRequest):
                 rejecting = (one.reply for one in exchange.replies if not round_.accepts(one.reply))
                 if reply := next(rejecting, None):
-                    alike[_rejection(traced, round_.message, reply.copy)].append(exchange)
+                    alike[_rejection(traced, round_.message, reply)].append(exchange)
     for text, exchanges in alike.items():
         replicas = tuple(dict.fromkeys(exchange.replica for exchange in exchanges))
         at_first = " at first" if all(exchange.replies for exchange in exchanges) else ""
@@ -147,9 +149,18 @@ def replica_steps(traced: TracedOperation) -> Iterator[ExplanationStep]:
         yield ExplanationStep(tick, replicas, "missing", text, message_refs(received))
 
 
-def _rejection(traced: TracedOperation, write: WriteRequest, stored: Copy | None) -> str:
-    """Return why a replica did not store the copy of `write`."""
-    if stored is None or stored.version < write.copy.version:
+def describe_rejection(write: WriteRequest, reply: Reply) -> str:
+    """Return why a replica did not confirm the copy of `write`, as the rest of a sentence."""
+    if reply.copy is not None and reply.copy.version > write.copy.version:
+        return "kept a newer copy"
+    if reply.asked > write.copy.version:
         return "rejected the copy, because a newer write had sent its query there"
-    writer = traced.writer(stored)
-    return "kept a newer copy" + (f", of operation {writer.transaction}" if writer else "")
+    return "rejected the copy, because a replica that had allowed it was gone"
+
+
+def _rejection(traced: TracedOperation, write: WriteRequest, reply: Reply) -> str:
+    stored = reply.copy
+    writer = traced.writer(stored) if stored and stored.version > write.copy.version else None
+    return describe_rejection(write, reply) + (
+        f", of operation {writer.transaction}" if writer else ""
+    )

@@ -211,16 +211,16 @@ class _Outcome:
         yield from self._without_faults()
 
     def _success(self) -> str:
-        last, quorum = self._traced.rounds[-1], self._traced.started.quorum
+        last = self._traced.rounds[-1]
         before = "The query round allowed it." if len(self._traced.rounds) > 1 else ""
         if last.is_repair:
-            before = "The replicas had different copies."
+            before = "The newest copy needed a read repair."
         text = f"{before} {phrasing.capitalize(describe_tally(self._traced, last))}".lstrip()
         if last.is_query:
             copies = Counter(reply.copy for _, reply in last.counted_replies().values())
             [(_, same)] = copies.most_common(1)
             some = phrasing.capitalize(describe_share(same, len(last.exchanges)))
-            text = f"{some} replied with the same copy, and a quorum is {quorum}"
+            text = f"{some} replied with the same copy, and a quorum is {last.quorum}"
         return f"{text}: it succeeded at tick {self._ended.tick}."
 
     def _delay(self) -> Iterator[str]:
@@ -234,12 +234,12 @@ class _Outcome:
     def _shortage(self) -> str:
         """Return which round had too few replies, or left the next one no time."""
         traced, last = self._traced, self._traced.rounds[-1]
-        if last.until - last.since >= ROUND_TICKS:
+        if last.until - last.since >= ROUND_TICKS or len(traced.rounds) == 1:
             return describe_tally(traced, last)
-        if not last.is_query:
-            ticks = last.since - traced.started.tick
+        before, ticks = traced.rounds[-2], last.since - traced.started.tick
+        if before.is_query and not last.is_query:
             return f"the query round took {ticks} ticks, which left no time for the write round"
-        return describe_tally(traced, traced.rounds[-2])
+        return f"a round had to begin again after {ticks} ticks, which left no time for it"
 
     def _missing_copies(self) -> Iterator[str]:
         """Yield which replicas had no copy, and why."""
@@ -263,7 +263,13 @@ class _Outcome:
             exists = any(copy.version == version for copy in copies)
             now = "so it may still take effect" if exists else "but no peer has it any more"
             return f". {phrasing.capitalize(phrasing.peer_list(stored))} stored it, {now}."
-        sent = [message for one in last.exchanges.values() for message in one.requests]
+        writes = [
+            one
+            for round_ in traced.rounds
+            if round_.message == last.message
+            for one in round_.exchanges.values()
+        ]
+        sent = [message for one in writes for message in one.requests]
         if not all(message.is_lost or last.has_received(message) for message in sent):
             return ". No peer had stored it yet, but it was in flight, so it may still take effect."
         return ", and no peer had stored it."
@@ -293,10 +299,11 @@ class _Outcome:
         return [*sorted([*causes, *rounds], key=lambda step: step.tick), self._effect()]
 
     def _effect(self) -> ExplanationStep:
+        quorum = self._traced.rounds[-1].quorum
         texts = {
             "success": "The client got the answer that it had succeeded.",
             "failure": "The client got the answer that it had failed.",
-            "timeout": f"There was no quorum of {self._traced.started.quorum} yet: it timed out.",
+            "timeout": f"There was no quorum of {quorum} yet: it timed out.",
             "lost": "The client would never get an answer.",
         }
         ended = self._ended

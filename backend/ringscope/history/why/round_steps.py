@@ -11,6 +11,7 @@ from ringscope.history.why.explanation import ExplanationStep, MessageRef, messa
 from ringscope.history.why.missing_replies import network_steps, replica_steps
 from ringscope.history.why.rounds import Round, copy_text
 from ringscope.history.why.traced_operation import TracedOperation
+from ringscope.protocol.messages import QueryRequest
 
 
 def round_steps(traced: TracedOperation, part: Literal["root", "cause"]) -> list[ExplanationStep]:
@@ -49,15 +50,18 @@ def _first_round(traced: TracedOperation, part: Literal["root", "cause"]) -> Exp
 
 def _next_round(coordinator: int, before: Round, round_: Round) -> str:
     """Return why one round followed another."""
+    name = "query" if round_.is_query else "write"
+    again = f"so peer {coordinator} began the {name} round again"
+    if [*round_.exchanges] != [*before.exchanges]:
+        return f"The replicas were {phrasing.peer_list([*round_.exchanges])} now, {again}."
     if round_.is_repair:
-        sent = f"so peer {coordinator} sent the newest to all replicas"
-        return f"Write round: the copies differed, {sent}."
+        sent = f"so peer {coordinator} sent it to all replicas"
+        return f"Write round: no quorum had confirmed the newest copy, {sent}."
     if not round_.is_query:
         sent = f"so peer {coordinator} sent the new copy to all replicas"
         return f"Write round: the copies allowed it, {sent}."
-    again = f"so peer {coordinator} began the query round again"
-    if round_.exchanges.keys() != before.exchanges.keys():
-        return f"The replicas were {phrasing.peer_list([*round_.exchanges])} now, {again}."
+    if before.is_query and isinstance(round_.message, QueryRequest) and round_.message.repairs:
+        return f"No quorum had confirmed the newest copy, {again}, to repair it."
     return f"A replica knew of a newer write, {again}."
 
 
@@ -77,7 +81,7 @@ def _reply_steps(round_: Round) -> Iterator[ExplanationStep]:
 def describe_tally(traced: TracedOperation, round_: Round) -> str:
     """Return a clause such as `in the query round only 1 of 3 replicas replied in time, ...`."""
     replied, replicas = len(round_.counted_replies()), len(round_.exchanges)
-    quorum = traced.started.quorum
+    quorum = round_.quorum
     some, in_time = describe_share(replied, replicas), ""
     if traced.ended is None:
         in_time = " so far"
@@ -85,6 +89,8 @@ def describe_tally(traced: TracedOperation, round_: Round) -> str:
         some, in_time = f"only {some}" if replied else some, " in time"
     did = "confirmed the newest copy" if round_.is_repair else "confirmed the new copy"
     did = "replied" if round_.is_query else did
+    if any(map(round_.was_discarded, round_.exchanges)):
+        did, in_time = "gave a reply that counted", ""
     name = "query" if round_.is_query else "write"
     return f"in the {name} round {some} {did}{in_time}, and a quorum is {quorum}"
 

@@ -4,7 +4,7 @@ A replica may also receive a request and send no reply; `NoReplyTracker` knows t
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from typing import NamedTuple, TypeAlias
 
 from ringscope import phrasing
@@ -16,8 +16,8 @@ from ringscope.history.message_tracker import (
     TracedMessage,
 )
 from ringscope.history.rerun import ComputedTick
+from ringscope.protocol.coordinator import PendingOperation
 from ringscope.protocol.messages import Copy, QueryRequest, Reply, WriteRequest
-from ringscope.protocol.replica import LEASE_TICKS
 
 #: What a coordinator sends to all replicas in a round, again until a quorum has replied.
 RoundMessage: TypeAlias = QueryRequest | WriteRequest
@@ -36,13 +36,15 @@ class DeliveredReply(NamedTuple):
 class NoReplyReason(NamedTuple):
     """Why a replica did not reply to a request that it had received.
 
-    clause: the reason; empty if `writer`, another operation, had a lease on the key.
+    clause: the reason; empty if `writer`, another operation, had a lease on the key, or if the
+    peers `awaited` had not handed it over.
     peers: those whose crashes and restarts can be behind it.
     """
 
     clause: str
     peers: Sequence[int] = ()
     writer: int = 0
+    awaited: Sequence[int] = ()
 
 
 class ReplicaExchange:
@@ -65,16 +67,20 @@ class Round:
 
     exchanges: by replica.
     all_replies: by replica, those to the whole operation; a late reply may count in the next round.
+    quorum: replies that it needs; a coordinator may raise that of its operation.
+    discarded: replies that fit the round, but that the coordinator does not count.
     """
 
     def __init__(
         self,
         message: RoundMessage,
         replicas: Sequence[int],
+        quorum: int,
         since: int,
         all_replies: Mapping[int, list[DeliveredReply]],
     ) -> None:
-        self.message = message
+        self.message, self.quorum = message, quorum
+        self.discarded: set[EventPosition] = set()
         self.since = self.until = since
         self.exchanges = {replica: ReplicaExchange(replica) for replica in replicas}
         self._all_replies = all_replies
@@ -96,17 +102,30 @@ class Round:
 
     def counted_replies(self) -> dict[int, DeliveredReply]:
         """Return by replica the first reply that counts, if it arrived in time."""
-        found = {}
-        for replica in self.exchanges:
-            accepted = (one for one in self._all_replies[replica] if self.accepts(one.reply))
-            if reply := next((one for one in accepted if self.has_received(one.message)), None):
-                found[replica] = reply
-        return found
+        first = {replica: next(self._counted(replica), None) for replica in self.exchanges}
+        return {replica: reply for replica, reply in first.items() if reply}
+
+    def _counted(self, replica: int) -> Iterator[DeliveredReply]:
+        for one in self._all_replies[replica]:
+            is_there = self.has_received(one.message) and one.message.position not in self.discarded
+            if is_there and self.accepts(one.reply):
+                yield one
+
+    def count_only(self, replicas: Container[int]) -> None:
+        """Discard the replies so far of all but these replicas."""
+        for other in (replica for replica in self.exchanges if replica not in replicas):
+            self.discarded |= {one.message.position for one in self._counted(other)}
+
+    def was_discarded(self, replica: int) -> bool:
+        """Return whether a replica replied in this round, and its reply was discarded."""
+        return any(
+            one.message.position in self.discarded for one in self.exchanges[replica].replies
+        )
 
     def accepts(self, reply: Reply) -> bool:
         """Return whether a reply counts: to this query, or confirming this copy."""
         if isinstance(self.message, WriteRequest):
-            return reply.copy == self.message.copy
+            return reply.copy == self.message.copy and not reply.is_contested
         return reply.asked == self.message.version
 
     def has_received(self, message: TracedMessage) -> bool:
@@ -124,6 +143,7 @@ class RoundTracker:
     def __init__(self, started: OperationStarted) -> None:
         self.rounds: list[Round] = []
         self._started = started
+        self._pending: PendingOperation | None = None  # the coordinator's own record
         self._messages = MessageTracker(self._of_operation)
         self._round_of: dict[EventPosition, Round] = {}
         self._last_received: dict[int, Round] = {}  # by replica
@@ -131,6 +151,9 @@ class RoundTracker:
 
     def on_tick(self, tick: ComputedTick, no_replies: "NoReplyTracker") -> None:
         """Process a tick that `no_replies` has processed."""
+        coordinator = tick.cluster.nodes[self._started.coordinator - 1].coordinator
+        running = coordinator.pending.get(self._started.transaction)
+        self._pending = running or self._pending
         messages = self._messages.on_tick(tick)
         received = [one for one in messages.received if one.position in self._round_of]
         for message in received:
@@ -150,26 +173,33 @@ class RoundTracker:
         for message in received:
             round_ = self._round_of[message.position]
             exchange = round_.exchanges[message.target]
-            if isinstance(round_.message, QueryRequest) and not exchange.replies:
+            if not exchange.replies and round_ is self._last_received[message.target]:
                 reason = no_replies.reason(tick, message.target, round_.message)
                 exchange.no_replies.append(reason)
-        self.rounds[-1].until = tick.number
+        last = self.rounds[-1]
+        last.until = tick.number
+        if pending := self._pending:
+            last.quorum = pending.quorum
+            is_up = tick.cluster.state_of(self._started.coordinator) != "failed"
+            if running or (is_up and len(pending.held) < pending.quorum):
+                last.count_only(pending.held)
 
     def _of_operation(self, event: MessagesSent) -> list[int]:
         wanted = self._started.transaction
         return [number for number, other in enumerate(event.transactions) if other == wanted]
 
     def _round(self, message: RoundMessage, now: int) -> Round:
-        """Return the last round if its message is the same, else a new one."""
-        if self.rounds and self.rounds[-1].message == message:
-            return self.rounds[-1]
-        replicas = self._started.replicas
-        if self.rounds:
-            self.rounds[-1].until = now
-            replicas = [*self.rounds[-1].exchanges]
+        """Return the last round if its message and replicas are the same, else a new one."""
+        replicas, quorum = self._started.replicas, self._started.quorum
+        if self._pending:
+            replicas, quorum = self._pending.request.replicas, self._pending.quorum
         if isinstance(message, QueryRequest):
             replicas = message.replicas
-        self.rounds.append(Round(message, replicas, now, self._replies))
+        for last in self.rounds[-1:]:
+            if last.message == message and [*last.exchanges] == [*replicas]:
+                return last
+            last.until = now
+        self.rounds.append(Round(message, replicas, quorum, now, self._replies))
         return self.rounds[-1]
 
 
@@ -189,20 +219,28 @@ class NoReplyTracker:
                 if operation.kind != "read":
                     self._leases[source, operation.key] = message.transaction, tick.number
 
-    def reason(self, tick: ComputedTick, replica: int, request: QueryRequest) -> NoReplyReason:
+    def reason(self, tick: ComputedTick, replica: int, request: RoundMessage) -> NoReplyReason:
         """Return why `replica` did not reply to `request`, which it received in `tick`."""
-        stabiliser = tick.cluster.nodes[replica - 1].stabiliser
-        if stabiliser.ring is None:
+        node, key = tick.cluster.nodes[replica - 1], request.key
+        ring, hands_over = node.stabiliser.ring, tick.cluster.scenario.rules > 6
+        state = tick.cluster.state_of(replica)
+        if node.decommission or state == "left":
+            return NoReplyReason("leaving the group", [replica])
+        if ring is None:
             return NoReplyReason("not in the group yet", [replica])
-        replicas = stabiliser.ring.replicas(request.key)
-        if replicas != request.replicas:
+        replicas = ring.replicas(key)
+        asked = request.replicas if isinstance(request, QueryRequest) else (replica,)
+        if node.can_answer(key, asked):
+            return NoReplyReason("", writer=self._leases.get((replica, key), (0,))[0])
+        if replica not in replicas or (replicas != asked and not hands_over):
             clause = f"by the member list there the key belongs to {phrasing.peer_list(replicas)}"
-            return NoReplyReason(clause, sorted({*replicas} ^ {*request.replicas}))
-        writer, since = self._leases.get((replica, request.key), (0, -LEASE_TICKS))
-        is_leased = tick.number - since < LEASE_TICKS
-        if is_leased and tick.cluster.nodes[replica - 1].can_answer(request.key, replicas):
-            return NoReplyReason("", writer=writer)
-        return NoReplyReason("a copy of the key might still have been missing there", [replica])
+            return NoReplyReason(clause, sorted({*replicas} ^ {*asked}))
+        if not hands_over:
+            return NoReplyReason("a copy of the key might still have been missing there", [replica])
+        if awaited := node.hand_over.awaited(key):
+            return NoReplyReason("", [replica, *awaited], awaited=awaited)
+        absent = [peer for peer in node.hand_over.saved.members if peer not in ring.listed]
+        return NoReplyReason("waiting to meet the group that holds the keys", [replica, *absent])
 
 
 def copy_text(copy: Copy | None) -> str:
@@ -212,10 +250,13 @@ def copy_text(copy: Copy | None) -> str:
     return "deleted" if copy.value is None else copy.value
 
 
-def describe_no_replies(reasons: Iterable[NoReplyReason]) -> str:
+def describe_no_replies(reasons: Sequence[NoReplyReason]) -> str:
     """Return different reasons as one clause."""
     writers = dict.fromkeys(one.writer for one in reasons if one.writer)
     clauses = [*dict.fromkeys(one.clause for one in reasons if one.clause)]
+    # Each wait ends with the slowest peers.
+    if waits := [one.awaited for one in reasons if one.awaited]:
+        clauses.append(f"waiting for {phrasing.peer_set(waits[-1])} to hand the key over")
     if writers:
         some = phrasing.verb(len(writers), "operation", "operations")
         clauses.append(f"{some} {phrasing.join_words(writers)} had a lease on the key")

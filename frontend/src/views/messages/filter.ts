@@ -23,6 +23,7 @@ export const SHOW_OPTIONS: readonly (readonly [string, string])[] = [
   ["write", "Only write"],
   ["reply", "Only reply"],
   ["transfer", "Only transfer"],
+  ["hand-over", "Only hand-over"],
   ["digest", "Only digest"],
 ];
 
