@@ -7,7 +7,7 @@ import msgspec
 from ringscope.events import OperationEnded, OperationStarted
 from ringscope.history.operations import OperationView, ReplicaAnswer
 from ringscope.history.rerun import Rerun
-from ringscope.history.why.rounds import ROUND_TICKS, NoReplyTracker, Round, RoundTracker
+from ringscope.history.why.rounds import ROUND_TICKS, Round, RoundTracker
 from ringscope.protocol.messages import Reply
 
 
@@ -48,16 +48,14 @@ def trace_operations(
     wanted = {one.transaction: one for one in operations}
     traces: dict[int, OperationTrace] = {}
     running: dict[int, RoundTracker] = {}
-    no_replies = NoReplyTracker(rerun.cache.operations)
     traced = {one.tick for one in wanted.values()}  # grows: events about messages are expensive
     for tick in rerun.ticks(traced=traced, since=min(traced)) if wanted else ():
-        no_replies.on_tick(tick)
         for event in tick.events:
             if isinstance(event, OperationStarted) and event.transaction in wanted:
                 running[event.transaction] = RoundTracker(event)
         ended = {event.transaction for event in tick.events if isinstance(event, OperationEnded)}
         for transaction, tracker in [*running.items()]:
-            tracker.on_tick(tick, no_replies)
+            tracker.on_tick(tick)
             if transaction in ended or tick.number + 1 == rerun.until:
                 traces[transaction] = _trace(wanted[transaction], tracker.rounds, tick.number + 1)
                 del running[transaction]

@@ -24,13 +24,13 @@ from ringscope.simulation.cluster import Cluster
 
 def random_scenario(seed: int, rules: int) -> str:
     """Return a scenario with a few faults, and clients that crowd around them."""
-    random, lines = Random(seed), [(12, "CREATE k1 a")]
+    random, lines = Random(seed), [(8, "CREATE k1 a")]
     for _ in range(random.randint(1, 6)):
         tick, (p, q) = random.randint(15, 60), random.sample(range(1, 7), 2)
         until = tick + random.randint(2, 45)
         lines.append((tick, random.choice(FAULTS).format(p=p, q=q, u=until)))
         lines.append((until, random.choice(["RESTART {}", "RESTART {} KEEP", "JOIN {}"]).format(p)))
-    ticks = [tick for tick, _ in lines]
+    ticks = [tick + 4 for tick, _ in lines[1:]]
     for value in "bcdefghijklm":
         kind = random.choice(6 * ["READ", "UPDATE"] + ["CREATE", "DELETE"])
         written = f" {value}" if kind in ("UPDATE", "CREATE") else ""

@@ -256,7 +256,7 @@ class ClientScenes:
         heard = {m.source for m in trace.messages if m.arrives and m.target == one.coordinator}
         heard |= {one.coordinator} & {*one.replicas, *trace.replicas}
         is_counted = trace.writes or heard <= {answer.peer for answer in trace.answers}
-        is_few = replies < one.quorum and is_counted
+        is_few = replies == len(trace.answers) < one.quorum and is_counted
         does = "confirm" if trace.writes else "answer"
         some = f"No peer {does}s"
         if replies:

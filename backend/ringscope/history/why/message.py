@@ -30,7 +30,7 @@ from ringscope.history.why.causes import CauseTracker, describe_incident
 from ringscope.history.why.explanation import Explanation, ExplanationStep, message_refs
 from ringscope.history.why.missed_write import CARRIERS
 from ringscope.history.why.missing_replies import describe_rejection
-from ringscope.history.why.rounds import NoReplyTracker, copy_text, describe_no_replies
+from ringscope.history.why.rounds import copy_text, describe_no_replies, no_reply_reason
 from ringscope.protocol.membership.lists import UNLISTED, Row
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.protocol.messages import (
@@ -44,7 +44,6 @@ from ringscope.protocol.messages import (
     StoreMessage,
     WriteRequest,
 )
-from ringscope.protocol.replica import LEASE_TICKS
 
 #: More members than these are counted instead of named.
 _NAMED = 12
@@ -93,12 +92,10 @@ class _Delivery:
 
     def _follow(self, rerun: Rerun, wanted: str) -> TracedMessage:
         """Return the message, followed until it has arrived or never will."""
-        tracker, no_replies = MessageTracker(self._candidates), NoReplyTracker(self._operations)
+        tracker = MessageTracker(self._candidates)
         message = None
         for tick in rerun.ticks(traced=range(self._tick, rerun.until)):
             self._incidents.on_tick(tick)
-            if tick.number > self._tick - 2 * LEASE_TICKS:
-                no_replies.on_tick(tick)
             sent = tracker.on_tick(tick).sent
             if tick.number == self._tick:
                 message = next((one for one in sent if one.id == wanted), None)
@@ -110,7 +107,7 @@ class _Delivery:
             if message is not None:
                 if message.arrival == tick.number:
                     self._at_arrival = tick.events
-                    self._reactions = [*self._react(message, tick, no_replies)]
+                    self._reactions = [*self._react(message, tick)]
                 if message.is_lost or self._at_arrival:
                     break
                 self._before = tick.cluster.group.heartbeat[message.target - 1].copy()
@@ -174,9 +171,7 @@ class _Delivery:
         }
         return contents[message.kind]
 
-    def _react(
-        self, message: TracedMessage, tick: ComputedTick, no_replies: NoReplyTracker
-    ) -> Iterator[str]:
+    def _react(self, message: TracedMessage, tick: ComputedTick) -> Iterator[str]:
         """Yield how the target reacted in `tick` to a message of the store."""
         peer, content = message.target, self._content
         if message.transaction == 0:
@@ -190,7 +185,7 @@ class _Delivery:
         ]
         replies = [reaction for reaction in sent if isinstance(reaction, Reply)]
         if isinstance(content, QueryRequest | WriteRequest) and not replies:
-            why = describe_no_replies([no_replies.reason(tick, peer, content)])
+            why = describe_no_replies([no_reply_reason(tick, peer, content)])
             yield f"Peer {peer} did not reply: {why}."
         elif isinstance(content, QueryRequest):
             yield f"Peer {peer} replied: {copy_text(replies[-1].copy)}."

@@ -1,6 +1,6 @@
 """The rounds of an operation: the coordinator's requests, and the reply of each replica.
 
-A replica may also receive a request and send no reply; `NoReplyTracker` knows the reason.
+A replica may also receive a request and send no reply; `no_reply_reason` says why.
 """
 
 from collections import defaultdict
@@ -12,7 +12,6 @@ from ringscope.events import MessagesSent, OperationStarted
 from ringscope.history.message_tracker import (
     EventPosition,
     MessageTracker,
-    Operations,
     TracedMessage,
 )
 from ringscope.history.rerun import ComputedTick
@@ -149,8 +148,8 @@ class RoundTracker:
         self._last_received: dict[int, Round] = {}  # by replica
         self._replies: dict[int, list[DeliveredReply]] = defaultdict(list)  # by replica
 
-    def on_tick(self, tick: ComputedTick, no_replies: "NoReplyTracker") -> None:
-        """Process a tick that `no_replies` has processed."""
+    def on_tick(self, tick: ComputedTick) -> None:
+        """Process the next tick."""
         coordinator = tick.cluster.nodes[self._started.coordinator - 1].coordinator
         running = coordinator.pending.get(self._started.transaction)
         self._pending = running or self._pending
@@ -174,7 +173,7 @@ class RoundTracker:
             round_ = self._round_of[message.position]
             exchange = round_.exchanges[message.target]
             if not exchange.replies and round_ is self._last_received[message.target]:
-                reason = no_replies.reason(tick, message.target, round_.message)
+                reason = no_reply_reason(tick, message.target, round_.message)
                 exchange.no_replies.append(reason)
         last = self.rounds[-1]
         last.until = tick.number
@@ -203,44 +202,28 @@ class RoundTracker:
         return self.rounds[-1]
 
 
-class NoReplyTracker:
-    """Knows why replicas did not reply; receives tick after tick."""
-
-    def __init__(self, operations: Operations) -> None:
-        self._operations = operations
-        #: By replica and key: the last writer that got a reply, and with it a lease, and when.
-        self._leases: dict[tuple[int, str], tuple[int, int]] = {}
-
-    def on_tick(self, tick: ComputedTick) -> None:
-        """Record the leases that replicas granted in `tick`."""
-        for source, _, message in tick.cluster.network.store_sent:
-            if isinstance(message, Reply) and message.asked[1] == message.transaction:
-                operation = self._operations[message.transaction]
-                if operation.kind != "read":
-                    self._leases[source, operation.key] = message.transaction, tick.number
-
-    def reason(self, tick: ComputedTick, replica: int, request: RoundMessage) -> NoReplyReason:
-        """Return why `replica` did not reply to `request`, which it received in `tick`."""
-        node, key = tick.cluster.nodes[replica - 1], request.key
-        ring, hands_over = node.stabiliser.ring, tick.cluster.scenario.rules > 6
-        state = tick.cluster.state_of(replica)
-        if node.decommission or state == "left":
-            return NoReplyReason("leaving the group", [replica])
-        if ring is None:
-            return NoReplyReason("not in the group yet", [replica])
-        replicas = ring.replicas(key)
-        asked = request.replicas if isinstance(request, QueryRequest) else (replica,)
-        if node.can_answer(key, asked):
-            return NoReplyReason("", writer=self._leases.get((replica, key), (0,))[0])
-        if replica not in replicas or (replicas != asked and not hands_over):
-            clause = f"by the member list there the key belongs to {phrasing.peer_list(replicas)}"
-            return NoReplyReason(clause, sorted({*replicas} ^ {*asked}))
-        if not hands_over:
-            return NoReplyReason("a copy of the key might still have been missing there", [replica])
-        if awaited := node.hand_over.awaited(key):
-            return NoReplyReason("", [replica, *awaited], awaited=awaited)
-        absent = [peer for peer in node.hand_over.saved.members if peer not in ring.listed]
-        return NoReplyReason("waiting to meet the group that holds the keys", [replica, *absent])
+def no_reply_reason(tick: ComputedTick, replica: int, request: RoundMessage) -> NoReplyReason:
+    """Return why `replica` did not reply to `request`, which it received in `tick`."""
+    node, key = tick.cluster.nodes[replica - 1], request.key
+    ring, hands_over = node.stabiliser.ring, tick.cluster.scenario.rules > 6
+    state = tick.cluster.state_of(replica)
+    if node.decommission or state == "left":
+        return NoReplyReason("leaving the group", [replica])
+    if ring is None:
+        return NoReplyReason("not in the group yet", [replica])
+    replicas = ring.replicas(key)
+    asked = request.replicas if isinstance(request, QueryRequest) else (replica,)
+    if node.can_answer(key, asked):
+        return NoReplyReason("", writer=node.replica.lease_holder(key))
+    if replica not in replicas or (replicas != asked and not hands_over):
+        clause = f"by the member list there the key belongs to {phrasing.peer_list(replicas)}"
+        return NoReplyReason(clause, sorted({*replicas} ^ {*asked}))
+    if not hands_over:
+        return NoReplyReason("a copy of the key might still have been missing there", [replica])
+    if awaited := node.hand_over.awaited(key):
+        return NoReplyReason("", [replica, *awaited], awaited=awaited)
+    absent = [peer for peer in node.hand_over.saved.members if peer not in ring.listed]
+    return NoReplyReason("waiting to meet the group that holds the keys", [replica, *absent])
 
 
 def copy_text(copy: Copy | None) -> str:

@@ -16,7 +16,7 @@ from ringscope.events import (
 from ringscope.history.rerun import ComputedTick, QueryError, Rerun
 from ringscope.history.why.alternatives import Alternatives, CallTracker
 from ringscope.history.why.causes import CauseTracker
-from ringscope.history.why.rounds import NoReplyTracker, Round, RoundTracker
+from ringscope.history.why.rounds import Round, RoundTracker
 from ringscope.protocol.messages import Copy
 from ringscope.simulation.cluster import Cluster
 
@@ -51,10 +51,10 @@ class TracedRun:
         self.alternatives = Alternatives(rerun, wanted, since, max_work)
 
     def _follow(self) -> None:
-        no_replies, pending, calls = NoReplyTracker(self.operations), self.traced, self.calls
+        pending, calls = self.traced, self.calls
         first = min((one.started.tick for one in pending), default=0)
         for tick in self.rerun.ticks(traced=range(first, self.rerun.until)):
-            for tracker in (self.incidents, calls, no_replies):
+            for tracker in (self.incidents, calls):
                 tracker.on_tick(tick)
             for event in tick.events:
                 if isinstance(event, CopyStored):
@@ -62,7 +62,7 @@ class TracedRun:
                 elif isinstance(event, CopyDropped):
                     self.dropped[event.key].append(event)
             for operation in pending:
-                operation.on_tick(tick, no_replies)
+                operation.on_tick(tick)
             pending = [
                 one
                 for one in pending
@@ -113,14 +113,14 @@ class TracedOperation:
         tick = min(event.tick for event in same if event.version == newest)
         return Writer(newest[1], self.run.operations[newest[1]].kind, tick)
 
-    def on_tick(self, tick: ComputedTick, no_replies: NoReplyTracker) -> None:
-        """Process the next tick, which `no_replies` has processed."""
+    def on_tick(self, tick: ComputedTick) -> None:
+        """Process the next tick."""
         started = self.started
         if self.ended or tick.number < started.tick - 1:
             return
         self.copies[tick.number] = dict(_copies(tick.cluster, started.key))
         if tick.number >= started.tick:
-            self._rounds.on_tick(tick, no_replies)
+            self._rounds.on_tick(tick)
         for event in tick.events:
             if type(event) is OperationEnded and event.transaction == started.transaction:
                 self.ended = event
