@@ -17,9 +17,9 @@ PACKAGE = Path(ringscope.__file__).parent
 #: From the ground up: each may import itself and those before it.
 LAYERS = (
     "compat", "testcases", "kernel", "output", "randomness", "phrasing", "actions", "events",
-    "emulnet", "protocol", "faults", "scenario", "simulation", "history", "course", "run_inputs",
-    "run_engine", "saved_run", "hunting", "grader", "server", "notebook", "benchmarks", "cli",
-    "timeline",
+    "emulnet", "protocol", "nodes", "faults", "scenario", "simulation", "history", "course",
+    "run_inputs", "run_engine", "saved_run", "hunting", "grader", "server", "notebook",
+    "benchmarks", "cli", "timeline",
 )  # fmt: skip
 #: The packages of the server, in the same way; its single modules but `services` are below them.
 SERVER_LAYERS = ("storage", "jobs", "runs", "services", "commands", "web")
@@ -27,6 +27,8 @@ SERVER_LAYERS = ("storage", "jobs", "runs", "services", "commands", "web")
 PURE = LAYERS[: LAYERS.index("hunting") + 1]
 #: It ends after some time; what it tries and finds is as pure as the rest.
 TIMED = "ringscope.hunting.search"
+#: They give each node of a user a generator with a seed from the run.
+SEEDED = ("ringscope.nodes.node", "ringscope.nodes.runner")
 IMPURE = {"time", "random", "secrets", "socket", "threading", "asyncio", "datetime", "uuid"}
 
 
@@ -107,7 +109,8 @@ def test_the_grader_is_entered_by_its_door() -> None:
 
 @pytest.mark.parametrize("module", sorted(m for m in MODULES if layer(m) in PURE and m != TIMED))
 def test_a_run_knows_no_clock_no_socket_and_no_other_chance(module: str) -> None:
-    assert not IMPURE & {other.split(".")[0] for other in imported(module)}
+    impure = IMPURE - {"random"} if module in SEEDED else IMPURE
+    assert not impure & {other.split(".")[0] for other in imported(module)}
     for node in ast.walk(MODULES[module]):
         if isinstance(node, ast.Call) and isinstance(node.func, ast.Name):
             assert node.func.id != "hash", f"line {node.lineno} calls hash()"

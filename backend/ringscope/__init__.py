@@ -3,7 +3,8 @@
 `import ringscope as rs` is the library: `load` and vary a scenario, `run` it and examine the run,
 `serve` the live dashboard, `grade` by the course's rules, `sweep` over parameters and seeds, and
 `hunt` for a run that violates a guarantee.  `Cluster` is a run that you step yourself; `events` has
-what can happen in one.  Each name loads its module when it is first used.
+what can happen in one.  Derive from `Node` to write a peer of your own.  Each name loads its module
+when it is first used.
 """
 
 from importlib import import_module
@@ -16,6 +17,7 @@ if TYPE_CHECKING:
     from ringscope.history import plots as plots
     from ringscope.history.measures import Measure as Measure
     from ringscope.history.properties import judge_run as judge_run
+    from ringscope.nodes.node import Node as Node
     from ringscope.notebook.dashboard import serve as serve
     from ringscope.notebook.hunt import hunt as hunt
     from ringscope.notebook.run import Run as Run
@@ -34,6 +36,7 @@ __version__ = "0.7.0"
 _HOMES = {
     "Cluster": "simulation.cluster",
     "Measure": "history.measures",
+    "Node": "nodes.node",
     "Run": "notebook.run",
     "Scenario": "scenario",
     "ScenarioError": "scenario",

@@ -8,7 +8,7 @@ Peers are numbered from 1 to N, as in their address `id.0.0.0:0`.  Membership an
 one per tick, with columns of equal length (a join of N peers is N² facts).
 """
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Literal
 
 import msgspec
@@ -286,6 +286,57 @@ class CopyDropped(Event, frozen=True, gc=False, tag=True):
     key: str
 
 
+# --- users' nodes ------------------------------------------------------------------------------
+
+AttributeValue = str | int | float | bool | None
+
+
+class NodeChanged(Event, frozen=True, gc=False, tag=True):
+    """These attributes of a user's node have new values; a container `log` counts as `len(log)`."""
+
+    peer: int
+    attributes: Mapping[str, AttributeValue]
+
+
+class NodeFailed(Event, frozen=True, gc=False, tag=True):
+    """A `handler` of a user's node raised `error`, so its peer crashes in this tick.
+
+    handled: the message or client operation that it was called for, if any.
+    """
+
+    peer: int
+    file: str
+    line: int
+    handler: str
+    handled: str
+    error: str
+
+    @property
+    def text(self) -> str:
+        """All of it in two sentences."""
+        handled = f", while it handled {self.handled}" if self.handled else ""
+        error = self.error if self.error.endswith((".", "?")) else f"{self.error}."
+        crash = f"Peer {self.peer} crashed in {self.handler} at tick {self.tick}{handled}."
+        return f"{self.file}:{self.line}: {error} {crash}"
+
+
+class InvariantViolated(Event, frozen=True, gc=False, tag=True):
+    """An `invariant` of a user's node was false for the first time, or raised `error`."""
+
+    invariant: str
+    error: str = ""
+
+    @property
+    def text(self) -> str:
+        """All of it in a sentence."""
+        what = (
+            f"failed at tick {self.tick}: {self.error}"
+            if self.error
+            else f"is false at tick {self.tick}"
+        )
+        return f"“{self.invariant.removesuffix('.')}” {what}."
+
+
 def to_json_value(value: object) -> object:
     """Return the JSON form of a value that has none: an action as its line, columns as lists."""
     if isinstance(value, Action):
@@ -320,4 +371,7 @@ AnyEvent = (
     | OperationEnded
     | CopyStored
     | CopyDropped
+    | NodeChanged
+    | NodeFailed
+    | InvariantViolated
 )

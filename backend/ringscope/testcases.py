@@ -21,6 +21,8 @@ TESTCASES_DIR = next(
     for folder in (Path(__file__).with_name("testcases"), Path(__file__).parents[2] / "testcases")
     if folder.is_dir()
 )
+#: The examples of nodes.
+NODES_DIR = TESTCASES_DIR / "nodes"
 
 
 def shipped() -> dict[str, Path]:
@@ -31,14 +33,24 @@ def shipped() -> dict[str, Path]:
     return {path.stem: path for path in (*files, *sorted(TESTCASES_DIR.glob("faults/*.conf")))}
 
 
+def shipped_nodes() -> dict[str, Path]:
+    """Return the files of the examples of nodes by name."""
+    return {path.stem: path for path in sorted(NODES_DIR.glob("*.py")) if "@" not in path.stem}
+
+
+def is_node_file(path: Path) -> bool:
+    """Return whether `path` names code.  Its content must not decide that."""
+    return path.suffix.lower() == ".py"
+
+
 def find_conf(conf: str) -> Path:
-    """Return the file that `conf` names: a path, or the name of a shipped scenario.
+    """Return the file that `conf` names: a path, or the name of a shipped scenario or node.
 
     A folder of that name, such as one with its logs, does not hide the scenario.
     """
     path = Path(conf)
     if path.name == conf and not path.is_file():
-        return shipped().get(conf, path)
+        return (shipped_nodes() | shipped()).get(conf, path)
     return path
 
 

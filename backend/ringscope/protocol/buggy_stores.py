@@ -44,8 +44,8 @@ class NeedsOneAnswer(KeyValueNode):
 
     def start_operation(
         self, now: int, request: QueryRequest, shown: str | None, ring: Ring, quorum: int
-    ) -> None:
-        super().start_operation(now, request, shown, ring, 1)
+    ) -> int:
+        return super().start_operation(now, request, shown, ring, 1)
 
 
 class ConfirmsEarly(Coordinator):

@@ -125,6 +125,13 @@ class KeyValueNode:
         }
 
     @property
+    def copies(self) -> dict[str, Copy]:
+        """What it stores, by key."""
+        return self.replica.copies
+
+    disk = copies
+
+    @property
     def is_idle(self) -> bool:
         """Whether no client waits for a result and no copy for another peer."""
         is_placed = self.decommission.is_done if self.decommission else self.stabiliser.is_idle
@@ -159,8 +166,8 @@ class KeyValueNode:
 
     def start_operation(
         self, now: int, request: QueryRequest, shown: str | None, ring: Ring, quorum: int
-    ) -> None:
-        """Coordinate a client operation.
+    ) -> int:
+        """Coordinate a client operation; return the tick of the next turn that it needs.
 
         shown: the value in its log line; ring: of this peer; quorum: of the scenario.
         """
@@ -179,6 +186,7 @@ class KeyValueNode:
             )
         )
         self.coordinator.start(request, quorum, now)
+        return self.coordinator.due
 
     def _query(self, now: int, request: QueryRequest, replicas: ReplicaSet) -> QueryRequest:
         exclusive = request.kind in ("create", "delete")

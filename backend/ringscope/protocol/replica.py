@@ -70,11 +70,6 @@ class Replica:
         promises = self.promises, sorted(self._contested)
         return self.copies, self.changed, self._leases, self._waiting, answered, promises
 
-    @property
-    def live_copies(self) -> int:
-        """Number of keys stored, without tombstones."""
-        return sum(copy.value is not None for copy in self.copies.values())
-
     def on_request(
         self, source: int, request: QueryRequest, now: int, replicas: Incarnations
     ) -> Reply | None:

@@ -161,11 +161,12 @@ def _comes_next(name: str, seen: dict[str, int]) -> bool:
 def _is_remark(text: str, position: int) -> bool:
     """Return whether the next word cannot be meant as a setting."""
     keylike = _KEYLIKE.match(text, position)
-    # Remarks of the course's files may speak of rules; the setting is younger than they are.
-    if keylike and (keylike[1].isupper() or suggest_key(keylike[1]) not in ("", "RULES")):
+    # Remarks of the course's files may speak of rules and nodes; these settings are younger.
+    younger = {"RULES", "NODE"}
+    if keylike and (keylike[1].isupper() or suggest_key(keylike[1]) not in ("", *younger)):
         return False
     word = _WORD.match(text, position)
-    return word is None or word[0].strip(":").upper() not in SETTINGS.keys() - {"RULES"}
+    return word is None or word[0].strip(":").upper() not in SETTINGS.keys() - younger
 
 
 def _given_twice(name: str, first_line: int) -> ScenarioError:

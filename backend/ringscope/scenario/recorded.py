@@ -12,7 +12,9 @@ from pathlib import Path
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.scenario.rules import NEWEST_RULES, rules_of
 from ringscope.scenario.run_id import run_to_conf
-from ringscope.scenario.scenario import Scenario, load_scenario, parse_scenario
+from ringscope.scenario.scenario import Scenario, parse_scenario, read_conf
+from ringscope.scenario.with_node import NodeSource, node_code, parse_with_node, scenario_of
+from ringscope.testcases import is_node_file
 
 #: How a recording begins, and a part of one.
 RECORDING = '{"event":"'
@@ -41,16 +43,27 @@ def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
     return name, conf
 
 
-def load_run(path: Path | str) -> Scenario:
-    """Return the scenario of the `.conf` or of the recording at `path`; see `load_scenario`."""
-    if not _is_recording(path):
-        return load_scenario(path)
-    with open(path, encoding="utf-8-sig", errors="replace") as file:
-        try:
-            name, conf = recorded_run(file)
-        except ScenarioError as error:
-            raise error.with_location(str(path)) from None
-    return parse_scenario(conf, name, Path(path).name)
+def load_run(path: Path | str, node: NodeSource | None = None) -> Scenario:
+    """Return the scenario of the `.conf`, the recording or the node at `path`.
+
+    node: for all peers to run.  The code of a node is executed.  Raises `ScenarioError`.
+    """
+    path = Path(path)
+    if is_node_file(path):
+        scenario = scenario_of(node_code(path))
+        name, conf = scenario.name, scenario.text
+    elif _is_recording(path):
+        with open(path, encoding="utf-8-sig", errors="replace") as file:
+            try:
+                name, conf = recorded_run(file)
+            except ScenarioError as error:
+                raise error.with_location(str(path)) from None
+    else:
+        name, conf = path.stem, read_conf(path)
+    source = path.name or str(path)
+    if node is None:
+        return parse_scenario(conf, name, source)
+    return parse_with_node(conf, name, source, node_code(node))
 
 
 def _is_recording(path: Path | str) -> bool:

@@ -55,10 +55,9 @@ def run_id(scenario: Scenario, seed: int, by_hand: Iterable[Action] = ()) -> str
     was injected or is a line of the file makes no difference.
     """
     said = {f.name: getattr(scenario, f.name) for f in fields(ScenarioSettings) if f.name != "seed"}
-    if (
-        said["store"] == ScenarioSettings.store
-    ):  # runs made before this setting existed keep their ids
-        del said["store"]
+    for name in ("store", "node"):  # runs made before these settings existed keep their ids
+        if said[name] == getattr(ScenarioSettings, name):
+            del said[name]
     engine = engine_name(said.pop("rules"))
     rules = [f"{name}={value!r}" for name, value in said.items()]
     actions = all_actions(scenario, by_hand)

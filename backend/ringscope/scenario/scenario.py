@@ -14,6 +14,8 @@ from ringscope.actions.line_parser import ScenarioError, Token
 from ringscope.faults.palette import ConfWord, timeline_words
 from ringscope.faults.registry import parse_tokens, split_tick, validate
 from ringscope.faults.validation import TimelineValidator
+from ringscope.nodes.code import NodeCode
+from ringscope.nodes.files import find_node
 from ringscope.protocol.ring import Placement
 from ringscope.scenario.conf_syntax import (
     ConfEntry,
@@ -25,7 +27,7 @@ from ringscope.scenario.conf_syntax import (
     with_value,
 )
 from ringscope.scenario.rules import NEWEST_RULES
-from ringscope.scenario.settings import MAX_POSITIONS, SETTINGS, ScenarioSettings
+from ringscope.scenario.settings import MAX_NODE_PEERS, MAX_POSITIONS, SETTINGS, ScenarioSettings
 from ringscope.testcases import shipped
 
 #: The largest file that is read, in bytes.
@@ -41,6 +43,7 @@ class Scenario(ScenarioSettings):
 
     It is created from its text only, so that both always agree; to vary it, see `with_`.
     lines: by action of the `timeline`, its line in the text.
+    code: of its `node`.  A `NODE` without a digest gets one in `text`, so that it stays that code.
     source: name of the text in errors, `<name>.conf` if None.
     default_rules: those of a text without `RULES`.
     Raises `ScenarioError`: one sentence with file, line, what was expected and what to do.
@@ -52,10 +55,13 @@ class Scenario(ScenarioSettings):
     default_rules: InitVar[int] = NEWEST_RULES
     timeline: tuple[Action, ...] = field(default=(), init=False)
     lines: tuple[int, ...] = field(default=(), init=False)
+    code: NodeCode | None = field(default=None, init=False, repr=False, compare=False)
 
     def __post_init__(self, source: str | None, default_rules: int) -> None:
         vars(self)["rules"] = default_rules
         self._read(ErrorCollector(f"{self.name}.conf" if source is None else source))
+        if self.node is not None:
+            vars(self)["text"] = with_value(self.text, "NODE", self.node)
 
     def with_(
         self, *, name: str | None = None, timeline: Iterable[Action] | None = None, **values: object
@@ -167,6 +173,8 @@ class Scenario(ScenarioSettings):
         vars(self).update(values)
         if "ticks" not in values:
             vars(self)["ticks"] = self.ticks + self.schedule_delay
+        with complaints.at_line(lines.get("node") or lines.get("membership", 0)):
+            vars(self).update(_node_settings(self, "membership" in values))
         _check_relations(self, lines, complaints)
         placed = _timeline([entry for entry in found if entry.key is None], self, complaints)
         vars(self)["timeline"] = tuple(action for action, _ in placed)
@@ -207,6 +215,11 @@ def load_scenario(path: Path | str) -> Scenario:
     Raises `ScenarioError` for a file that cannot be read, and for every error in it.
     """
     path = Path(path)
+    return parse_scenario(read_conf(path), path.stem, path.name or str(path))
+
+
+def read_conf(path: Path) -> str:
+    """Return the text of a `.conf`; raises `ScenarioError` if it cannot be read."""
     source = path.name or str(path)
     try:
         with path.open("rb") as file:
@@ -221,10 +234,9 @@ def load_scenario(path: Path | str) -> Scenario:
     if len(content) > MAX_FILE:
         raise ScenarioError(f"{source}: is larger than {MAX_FILE} bytes; is it really a .conf?")
     try:
-        text = content.decode()
+        return content.decode()
     except UnicodeDecodeError:
-        text = "\0"
-    return parse_scenario(text, path.stem, source)
+        return "\0"
 
 
 def _missing(path: Path) -> ScenarioError:
@@ -235,6 +247,24 @@ def _missing(path: Path) -> ScenarioError:
         return ScenarioError(f"{path}: does not exist; did you mean {path.parent / near[0]}?")
     advice = f"did you mean {close[0]}?" if close else "check the path"
     return ScenarioError(f"{path}: does not exist; {advice}")
+
+
+def _node_settings(scenario: Scenario, names_membership: bool) -> dict[str, object]:
+    """Return the code of the scenario's node, and the membership that it needs."""
+    if scenario.node is None:
+        if scenario.membership == "NODE":
+            raise ScenarioError("MEMBERSHIP: NODE needs a node; add a line such as NODE: gossip")
+        return {}
+    code, membership = find_node(scenario.node), scenario.membership
+    if not names_membership and (code.keeps_members or not code.uses_members):
+        membership = "NODE"
+    if code.keeps_members and membership != "NODE":
+        raise ScenarioError(f"{code.name} sets self.members itself; remove the line MEMBERSHIP")
+    if scenario.store != Scenario.store:
+        raise ScenarioError(f"{code.name} takes the place of the store; remove the line STORE")
+    if scenario.peers > MAX_NODE_PEERS:
+        raise ScenarioError(f"at most {MAX_NODE_PEERS} peers can run a node; lower MAX_NNB")
+    return {"code": code, "node": code.reference, "membership": membership}
 
 
 def _check_relations(scenario: Scenario, lines: dict[str, int], complaints: ErrorCollector) -> None:

@@ -15,6 +15,8 @@ from ringscope.actions.param_types import MAX_TICKS
 from ringscope.scenario.rules import NEWEST_RULES, OLDEST_RULES
 
 MAX_PEERS = 30_000
+#: Peers that run a user's node, in plain Python.
+MAX_NODE_PEERS = 1_000
 MAX_KEYS = 1_000_000
 MAX_REPLICAS = 100
 MAX_VIRTUAL_NODES = 256
@@ -158,12 +160,15 @@ class ScenarioSettings:
     )  # fmt: skip
     membership: str = setting(
         "GOSSIP", _one_of(_protocols), "ALL_TO_ALL",
-        "How peers learn who is there: by GOSSIP, or each by heartbeats from all.",
+        "How peers learn who is there: by GOSSIP, by heartbeats ALL_TO_ALL, or as the NODE does.",
     )  # fmt: skip
     store: str = setting(
         "SOUND", _one_of(_stores), "CASE-1",
         "Which store the peers run: the SOUND one, or one of the cases that lack a rule.",
     )  # fmt: skip
+    node: str | None = setting(
+        None, str, "raft", "A node written in Python, which all peers run instead of the store."
+    )
     fanout: int = setting(
         3, _whole(1, MAX_PEERS), "3", "Members that a peer gossips to in each tick."
     )

@@ -60,6 +60,8 @@ class Checkpoints:
     def save(self, cluster: Cluster) -> None:
         """Save the state of `cluster` if a checkpoint is due."""
         tick = cluster.tick
+        if cluster.host:  # a copy of a user's set may iterate in another order
+            return
         if tick == 0 or tick % self._every or tick in self._kept:
             return
         self._kept[tick] = pickle.dumps(cluster, pickle.HIGHEST_PROTOCOL)

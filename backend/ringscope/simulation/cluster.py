@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Sequence
 from itertools import groupby
+from typing import Any
 
 from ringscope.actions.action import Action
 from ringscope.actions.operations import ClientOperation
@@ -26,11 +27,13 @@ from ringscope.events import (
     TickEnded,
 )
 from ringscope.faults.fault import Fault
+from ringscope.nodes.runner import NodeRunner
+from ringscope.nodes.values import describe
 from ringscope.protocol.buggy_stores import node_class
 from ringscope.protocol.coordinator import StoreConfig
 from ringscope.protocol.membership.lists import DOWN, JOINING, LEAVING, MEMBER
 from ringscope.protocol.membership.registry import PROTOCOLS
-from ringscope.protocol.messages import Copy, QueryRequest, SavedMembers, StoreEnvelope
+from ringscope.protocol.messages import QueryRequest, SavedMembers, StoreEnvelope
 from ringscope.protocol.node import KeyValueNode, LateStart
 from ringscope.protocol.ring import Ring
 from ringscope.randomness import RandomStream
@@ -38,6 +41,8 @@ from ringscope.scenario import Scenario, course_driver
 from ringscope.scenario.rules import engine_name
 from ringscope.simulation.active_faults import ActiveFaults
 from ringscope.simulation.member_lists import MemberLists, TickResults
+from ringscope.simulation.node_host import NodeHost
+from ringscope.simulation.node_lists import NodeLists
 from ringscope.simulation.snapshot import PeerState, Snapshot, take_snapshot
 
 _RUNNING: dict[int, PeerState] = {JOINING: "joining", MEMBER: "member", LEAVING: "leaving"}
@@ -47,6 +52,7 @@ class Cluster:
     """All peers of one run in one deterministic, single-threaded simulation.
 
     tick: number of ticks computed, which is also the tick that `step` computes next.
+    host: of the users' nodes; None if the peers run the store.
     seed: replaces the scenario's own.
     actions: injected ones, each at its tick.
     trace: whether to emit events about single messages; this changes nothing else.
@@ -69,14 +75,15 @@ class Cluster:
         self.trace = trace
         self.counted = counted
         self.size = scenario.peers
-        self.group = MemberLists(self.size, scenario, self.ticks, self.seed)
+        lists = NodeLists if scenario.membership == "NODE" else MemberLists
+        self.group = lists(self.size, scenario, self.ticks, self.seed)
         kinds = PROTOCOLS[scenario.membership].kinds
         self._node = node_class(scenario.store, scenario.rules)
         quorums = scenario.read_quorum, scenario.write_quorum
         self._config = StoreConfig(scenario.operation_timeout, scenario.replicas, *quorums)
-        self._founds_once = scenario.rules > 6
+        self._founds_once = scenario.rules > 6 and lists is MemberLists
         self.network = EmulNet(self.size, [kind.name for kind in kinds])
-        self.nodes: list[KeyValueNode] = []
+        self.nodes: list[KeyValueNode | NodeRunner] = []
         # by peer, while it is down; `since`: the tick of its last change
         self.down_states: list[PeerState] = []
         self.since: list[int] = []
@@ -86,11 +93,15 @@ class Cluster:
         self.events: list[AnyEvent] = []
         self._transactions = 0  # while it is 0, the store is empty and peers need no turns
         self.active_faults = ActiveFaults(self, self.network, self.seed, self.events.append)
-        self.disks: dict[int, dict[str, Copy]] = {}  # what crashed peers held
+        self.disks: dict[int, dict[str, Any]] = {}  # what crashed peers held
         self._saved: dict[int, SavedMembers] = {}  # by peer, as of its last stop
         self._chance = RandomStream(self.seed, "faults")
         self._workload = RandomStream(self.seed, "workload")
         self._coordinators: list[int] = []  # peers that can coordinate; empty: to be computed
+        self.host: NodeHost | None = None
+        if scenario.code is not None:
+            ports = self.network.post, self.events.append, self.active_faults.clock
+            self.host = NodeHost(scenario, self.seed, self.group, *ports)
         self._grow_lists()
         self._due: dict[int, list[tuple[Action, bool]]] = defaultdict(list)
         for action in [*course_driver.course_timeline(scenario, self.seed), *scenario.timeline]:
@@ -148,6 +159,9 @@ class Cluster:
                 received += self._store_turns(now, resting)
                 sent += self.network.store.sent
                 lost += self.network.store.lost
+            if self.host:
+                for peer in self.host.end_tick(now):
+                    self.fail(peer)
             if self.leaving:
                 self._see_off_leavers(now)
             self.events.append(TickEnded(now, sent, received, lost))
@@ -166,7 +180,8 @@ class Cluster:
         """Return the state that `state_hash` covers."""
         alarms = sorted((tick, sorted(peers)) for tick, peers in self._alarms.items() if peers)
         saved = [self._saved] if self._founds_once else []
-        peers = self.down_states, self.since, self.leaving, self.disks, alarms, *saved
+        disks = describe(self.disks) if self.host else self.disks
+        peers = self.down_states, self.since, self.leaving, disks, alarms, *saved
         chance = self._transactions, self._chance, self._workload
         return self.tick, peers, chance, self.group, self.nodes, self.network, self.active_faults
 
@@ -186,6 +201,12 @@ class Cluster:
         """Return the state of a peer."""
         state = LEAVING if peer in self.leaving else int(self.group.state[peer - 1])
         return _RUNNING.get(state, self.down_states[peer - 1])
+
+    def store_node(self, peer: int) -> KeyValueNode:
+        """Return the node of a peer, in a run without users' nodes."""
+        node = self.nodes[peer - 1]
+        assert isinstance(node, KeyValueNode), "this peer runs a user's node"
+        return node
 
     def randbelow(self, bound: int) -> int:
         """Return a random number below `bound` from the stream of the faults."""
@@ -224,7 +245,9 @@ class Cluster:
         self.since[peer - 1] = self.tick
         self.events.append(MembersJoined(self.tick, [peer], [peer]))
         self.events.append(PeerStarted(self.tick, peer, founder, keep))
-        if was_alone:
+        if not founder and self.group.state[peer - 1] == MEMBER:  # there is no group to join
+            self.events.append(MembersJoined(self.tick, [peer], [peer]))
+        if was_alone or self.host:
             self._rings_changed([peer])
         if keep:
             self.nodes[peer - 1].restore_from_disk(self.tick, disk)
@@ -232,7 +255,7 @@ class Cluster:
     def fail(self, peer: int, group_failure: bool = False) -> None:
         """Crash a peer.  group_failure: as one of the course's "half the group"."""
         self.events.append(PeerFailed(self.tick, peer, group_failure))
-        self.disks[peer] = self.nodes[peer - 1].replica.copies
+        self.disks[peer] = self.nodes[peer - 1].disk
         self.stop(peer, "failed")
 
     def stop(self, peer: int, condition: PeerState) -> None:
@@ -251,8 +274,11 @@ class Cluster:
 
     def _save_members(self, peer: int) -> None:
         """Write the member list of a peer to its disk, unless it has not found the group yet."""
-        knows_group = self.nodes[peer - 1].hand_over.knows_group or not self._transactions
-        if knows_group and self.group.state[peer - 1] != JOINING:
+        node = self.nodes[peer - 1]
+        is_lost = (
+            self._transactions and isinstance(node, KeyValueNode) and not node.hand_over.knows_group
+        )
+        if not is_lost and self.group.state[peer - 1] != JOINING:
             self._saved[peer] = SavedMembers(self.tick, self.group.listed(peer - 1))
 
     def leave(self, peer: int) -> None:
@@ -283,7 +309,7 @@ class Cluster:
         """Record that the rings of these peers (in order, with repetitions) have changed."""
         for peer, _ in groupby(peers):
             self.group.invalidate_ring(peer - 1)
-            if self._transactions:
+            if self._transactions or self.host:
                 self.schedule_turn(peer, self.tick)
 
     def _grow_lists(self) -> None:
@@ -292,7 +318,9 @@ class Cluster:
             self.down_states.append("waiting")
             self.since.append(0)
 
-    def _new_node(self, peer: int, had_copies: bool = False) -> KeyValueNode:
+    def _new_node(self, peer: int, had_copies: bool = False) -> KeyValueNode | NodeRunner:
+        if self.host:
+            return self.host.new_runner(peer)
         late = None
         if self._transactions:
             saved = self._saved.get(peer, SavedMembers())
@@ -309,14 +337,12 @@ class Cluster:
         oldest = min(members, key=lambda peer: self.since[peer - 1])
         founding = group.ring(oldest - 1) if self._founds_once else None
         has_heard = group.heartbeat[:, oldest - 1] >= self.since[oldest - 1]
+        has_heard[oldest - 1] = True
         for peer in members:
             self.schedule_turn(peer, self.tick)
-            if (
-                founding
-                and (has_heard[peer - 1] or peer == oldest)
-                and (ring := group.ring(peer - 1))
-            ):
-                self.nodes[peer - 1].hand_over.found(ring, founding)
+            node, ring = self.nodes[peer - 1], group.ring(peer - 1) if founding else None
+            if founding and ring and has_heard[peer - 1] and isinstance(node, KeyValueNode):
+                node.hand_over.found(ring, founding)
 
     # --- the phases of a tick ---------------------------------------------------------------
 
@@ -358,6 +384,8 @@ class Cluster:
 
     def _operate(self, action: ClientOperation) -> str | None:
         """Start a client operation at its coordinator; return why it cannot start, else None."""
+        if self.host and action.kind not in self.host.code.operations:
+            return f"The node {self.host.code.name} has no handler {action.kind}."
         live = self._coordinators = self._coordinators or self.unpaused_members()
         if action.via is not None and action.via not in live:
             paused = action.via in self.active_faults.paused()
@@ -377,8 +405,8 @@ class Cluster:
         rules = self.scenario
         quorum = rules.read_quorum if action.kind == "read" else rules.write_quorum
         node = self.nodes[coordinator - 1]
-        node.start_operation(self.tick, request, action.value, ring, quorum)
-        self.schedule_turn(coordinator, node.coordinator.due)
+        due = node.start_operation(self.tick, request, action.value, ring, quorum)
+        self.schedule_turn(coordinator, due)
         return None
 
     def _membership_turns(self, resting: PeerMask | None, until: int) -> TickResults:
@@ -386,6 +414,8 @@ class Cluster:
         disturbs.
         """
         network, group, now = self.network, self.group, self.tick
+        if isinstance(group, NodeLists):
+            return TickResults([[0, 0, 0]], {})
         group.set_resting(resting)
         if network.membership.needs_delivery(resting):
             arrival = network.deliver_membership(now, resting)
@@ -408,7 +438,7 @@ class Cluster:
         """
         watched = self.trace or self.counted == "membership"
         starting = self.tick * self.scenario.starts_per_tick < self.scenario.peers
-        if watched or starting or self.leaving:
+        if watched or starting or self.leaving or self.host:  # a node may crash in any tick
             return self.tick + 1
         until = min(until, self.active_faults.quiet_until(self.tick))
         ticks = range(self.tick + 1, until)

@@ -1,6 +1,6 @@
 """The state of a cluster at one tick as an immutable value, for drawing."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any, Literal
 
 import msgspec
@@ -8,6 +8,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from ringscope.emulnet.emulnet import EmulNet
+from ringscope.nodes.runner import NodeRunner
 from ringscope.protocol.membership.lists import ABSENT, DOWN
 from ringscope.protocol.messages import Copy
 from ringscope.protocol.node import KeyValueNode
@@ -97,6 +98,7 @@ class Snapshot(msgspec.Struct, frozen=True, gc=False):
     unchanged since the frame before.
     faults: the active faults, in the order in which they began.
     places: by peer all its positions on the ring, if it has several; None: too many to draw.
+    attributes: of users' nodes, by peer: the name and the shortened value of each.
     unknown: what a snapshot made from a log cannot show.  Without `messages` there are none, nor
     `faults`; without `ages` there are only 0 for listed and `NOT_LISTED`; without `positions` peers
     and keys are spaced evenly in order; without `keys` the replicas are the peers that answered,
@@ -113,13 +115,14 @@ class Snapshot(msgspec.Struct, frozen=True, gc=False):
     unknown: Sequence[Unknown] = ()
     faults: Sequence[FaultView] = ()
     places: Sequence[Sequence[float]] | None = ()
+    attributes: Sequence[Mapping[str, str]] = ()
 
 
 def take_snapshot(
     tick: int,
     peers: Sequence[tuple[PeerState, int]],
     group: MemberLists,
-    nodes: Sequence[KeyValueNode],
+    nodes: Sequence[KeyValueNode | NodeRunner],
     network: EmulNet,
     in_force: ActiveFaults,
     ages: bool,
@@ -137,7 +140,7 @@ def take_snapshot(
             state,
             peer_positions(number)[0] / FULL_CIRCLE,
             since,
-            node.replica.live_copies,
+            sum(copy.value is not None for copy in node.copies.values()),
             known_by,
             suspected_by,
             in_force.pace(number),
@@ -156,6 +159,7 @@ def take_snapshot(
         -(-group.size // block),
         faults=in_force.views(max(now, 0)),
         places=_places(group),
+        attributes=[node.attributes() for node in nodes if isinstance(node, NodeRunner)],
     )
 
 
@@ -257,26 +261,32 @@ def _messages(network: EmulNet) -> MessageView:
     )
 
 
-def key_views(nodes: Sequence[KeyValueNode], group: MemberLists) -> list[KeyView]:
+def key_views(nodes: Sequence[KeyValueNode | NodeRunner], group: MemberLists) -> list[KeyView]:
     """Return all keys that exist, in byte order."""
     newest: dict[str, Copy] = {}
     holders: dict[str, list[tuple[int, Copy]]] = {}
     for index, node in enumerate(nodes):
-        for key, copy in node.replica.copies.items():
+        for key, copy in node.copies.items():
             holders.setdefault(key, []).append((index + 1, copy))
             if key not in newest or newest[key].version < copy.version:
                 newest[key] = copy
     if not newest:
         return []
     ring = Ring(group.members(), *group.placement)
+
+    def is_newest(key: str, copy: Copy) -> bool:
+        if isinstance(nodes[0], NodeRunner):  # its versions are inferred
+            return copy.value == newest[key].value
+        return copy == newest[key]
+
     return [
         KeyView(
             key,
             key_position(key) / FULL_CIRCLE,
             newest[key].value or "",
             ring.replicas(key),
-            [peer for peer, copy in holders[key] if copy == newest[key]],
-            [peer for peer, copy in holders[key] if copy != newest[key]],
+            [peer for peer, copy in holders[key] if is_newest(key, copy)],
+            [peer for peer, copy in holders[key] if not is_newest(key, copy)],
         )
         for key in sorted(newest)
         if newest[key].value is not None

@@ -17,6 +17,7 @@ from ringscope.history.copies import CopyTracker
 from ringscope.history.marks import Mark
 from ringscope.history.membership_matrix import MembershipMatrix
 from ringscope.history.properties.membership import Accuracy, Agreement, Completeness
+from ringscope.history.properties.nodes import Code, Invariant
 from ringscope.history.properties.progress import Progress
 from ringscope.history.properties.property import (
     DISTURBANCES,
@@ -26,12 +27,12 @@ from ringscope.history.properties.property import (
     Verdict,
 )
 from ringscope.history.properties.store import Consistency, Durability, Replicas
-from ringscope.scenario import Scenario, parse_scenario
+from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.simulation.run import EventObserver, deferred_gc, run
 
 __all__ = [
     "PROPERTIES", "Property", "PropertyChange", "PropertyMonitor", "PropertyStatus",
-    "PropertySummary", "Verdict", "judge_run", "summarize_properties",
+    "PropertySummary", "Verdict", "judge_run", "properties_of", "summarize_properties",
 ]  # fmt: skip
 
 PROPERTIES: tuple[type[Property], ...] = (
@@ -43,6 +44,30 @@ PROPERTIES: tuple[type[Property], ...] = (
     Agreement,
     Progress,
 )
+#: Those that only runs of users' nodes have.
+NODE_PROPERTIES: tuple[type[Property], ...] = (Code, Invariant)
+
+
+def properties_of(scenario: Scenario) -> tuple[type[Property], ...]:
+    """Return the properties that fit: for a user's node those it names, or that its handlers imply.
+
+    Raises `ScenarioError` if it names an unknown one.
+    """
+    code = scenario.code
+    if code is None:
+        return PROPERTIES
+    own = NODE_PROPERTIES if code.invariants else (Code,)
+    if code.cls.properties is None:
+        of_store = (Consistency,) if {"create", "read"} <= {*code.operations} else ()
+        of_lists = (Completeness, Accuracy, Agreement) if code.keeps_members else ()
+        return *own, *of_store, *of_lists
+    known = {one.name: one for one in PROPERTIES}
+    names = [code.cls.properties] if isinstance(code.cls.properties, str) else code.cls.properties
+    if unknown := [name for name in names if name not in known]:
+        raise ScenarioError(
+            f"{code.name}: there is no property {unknown[0]!r}; choose from {', '.join(known)}"
+        )
+    return *own, *(one for name, one in known.items() if name in names)
 
 
 class PropertyChange(msgspec.Struct, frozen=True, gc=False):
@@ -94,7 +119,7 @@ class PropertyMonitor:
         self._last: dict[str, Verdict] = {}
         self._violated: set[str] = set()
         self.handlers = dict.fromkeys(
-            (RunStarted, *_receivers(PROPERTIES), TickEnded), self.on_event
+            (RunStarted, *_receivers(PROPERTIES + NODE_PROPERTIES), TickEnded), self.on_event
         )
         if scenario is not None:
             self._begin(scenario)
@@ -105,7 +130,7 @@ class PropertyMonitor:
         if kind is TickEnded:
             if self._due or self._open:
                 self._judge(event.tick)
-        elif receivers := self._receivers.get(kind):
+        elif (receivers := self._receivers.get(kind)) is not None:
             if kind in DISTURBANCES:
                 assert self._context is not None
                 self._context.on_disturbance(event)
@@ -122,10 +147,12 @@ class PropertyMonitor:
 
     def _begin(self, scenario: Scenario) -> None:
         self._context = PropertyContext(scenario, self._membership, self._copies)
-        self._properties = [kind(self._context) for kind in PROPERTIES]
-        self._receivers = {
+        properties = properties_of(scenario)
+        self._properties = [kind(self._context) for kind in properties]
+        self._receivers = dict.fromkeys(DISTURBANCES, ())
+        self._receivers |= {
             kind: [self._properties[index] for index in indexes]
-            for kind, indexes in _receivers(PROPERTIES).items()
+            for kind, indexes in _receivers(properties).items()
         }
         self._open = dict.fromkeys(self._properties, -1)
 
