@@ -90,5 +90,7 @@ def with_valid_lines(text: str, lines: list[tuple[int, str]]) -> str:
 
 #: Scenarios with any faults and operations.
 scenarios = st.builds(
-    _scenario, st.sampled_from(sorted(PROTOCOLS.keys() - {"NODE"})), st.lists(_line(), min_size=1, max_size=7)
+    _scenario,
+    st.sampled_from(sorted(PROTOCOLS.keys() - {"NODE"})),
+    st.lists(_line(), min_size=1, max_size=7),
 )

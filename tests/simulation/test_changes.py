@@ -88,6 +88,12 @@ def test_a_leaver_stays_while_nobody_has_its_only_copy():
     assert results(cut) == ["old", "old"]
 
 
+def test_a_peer_that_left_and_came_back_takes_the_copies_of_a_leaver():
+    lines = ["20 CREATE tea old", "30 CUT FROM 2 TO 1 UNTIL 46", "30 LEAVE 2", "30 LEAVE 3"]
+    lines += ["38 JOIN 3", "45 LEAVE 1", "100 READ tea"]
+    assert results(scenario(3, *lines, replicas=1)) == ["old", "old"]
+
+
 def test_a_new_replica_waits_for_the_old_ones_while_those_serve():
     lines = ["20 CREATE tea old", "30 FAIL 7", "30 CUT BETWEEN 10 AND 4", "90 READ tea VIA 1"]
     cut = scenario(10, *lines)
@@ -118,6 +124,11 @@ def test_peers_that_restart_cut_off_give_no_answer(cut_off, disk):
     lines += [f"110 READ tea {via}", f"120 CREATE oak new {via}", f"190 READ tea {via}"]
     silence = ["timeout"] * 2 if len(cut_off) > 1 else []  # one alone is no member
     assert results(scenario(5, *lines)) == ["old", *silence, "old"]
+
+
+def test_an_introducer_that_never_met_anybody_founds_no_second_store():
+    lines = ["1 FAIL 1", "100 CREATE tea old", "119 PARTITION 1 UNTIL 150", "120 RESTART 1"]
+    assert results(scenario(4, *lines, "130 CREATE tea new VIA 1")) == ["old"]
 
 
 def test_gossip_of_a_dead_peer_does_not_end_the_search_for_the_group():

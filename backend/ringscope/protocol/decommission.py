@@ -53,6 +53,8 @@ class Decommission:
         """Send the copies that are not confirmed yet; return the tick to do so again."""
         if self.is_done:
             return NEVER
+        for peers in (self._leaving, *self._stored.values()):  # who comes back is a new peer
+            peers[:] = filter(ring.listed.__contains__, peers)
         staying = ring.without(self._leaving)
         missing: dict[int, list[tuple[str, Copy]]] = defaultdict(list)
         for key, stored in self._stored.items():

@@ -275,10 +275,11 @@ class Cluster:
     def _save_members(self, peer: int) -> None:
         """Write the member list of a peer to its disk, unless it has not found the group yet."""
         node = self.nodes[peer - 1]
-        is_lost = (
-            self._transactions and isinstance(node, KeyValueNode) and not node.hand_over.knows_group
-        )
-        if not is_lost and self.group.state[peer - 1] != JOINING:
+        if self._transactions and isinstance(node, KeyValueNode):
+            knows_group = node.hand_over.knows_group
+        else:  # if the first peer is down before anybody joins, the others found the group
+            knows_group = (self.group.heartbeat[peer - 1] >= 0).sum() >= min(self.scenario.peers, 2)
+        if knows_group:
             self._saved[peer] = SavedMembers(self.tick, self.group.listed(peer - 1))
 
     def leave(self, peer: int) -> None:

@@ -111,7 +111,7 @@ class _Delivery:
                 if message.is_lost or self._at_arrival:
                     break
                 self._before = tick.cluster.group.heartbeat[message.target - 1].copy()
-                coordinator = tick.cluster.nodes[message.target - 1].coordinator
+                coordinator = tick.cluster.store_node(message.target).coordinator
                 pending = coordinator.pending.get(message.transaction)
                 self._was_writing = pending is not None and pending.goal is not None
         if message is None:
@@ -198,7 +198,7 @@ class _Delivery:
             yield f"Peer {peer} had a quorum of replies, and began the write round."
 
     def _react_to_hand_over(self, message: TracedMessage, tick: ComputedTick) -> Iterator[str]:
-        peer, node = message.target, tick.cluster.nodes[message.target - 1]
+        peer, node = message.target, tick.cluster.store_node(message.target)
         sent = tick.cluster.network.store_sent
         back = {one.kind for *ends, one in sent if ends == [peer, message.source]}
         match self._content:

@@ -150,7 +150,7 @@ class RoundTracker:
 
     def on_tick(self, tick: ComputedTick) -> None:
         """Process the next tick."""
-        coordinator = tick.cluster.nodes[self._started.coordinator - 1].coordinator
+        coordinator = tick.cluster.store_node(self._started.coordinator).coordinator
         running = coordinator.pending.get(self._started.transaction)
         self._pending = running or self._pending
         messages = self._messages.on_tick(tick)
@@ -204,7 +204,7 @@ class RoundTracker:
 
 def no_reply_reason(tick: ComputedTick, replica: int, request: RoundMessage) -> NoReplyReason:
     """Return why `replica` did not reply to `request`, which it received in `tick`."""
-    node, key = tick.cluster.nodes[replica - 1], request.key
+    node, key = tick.cluster.store_node(replica), request.key
     ring, hands_over = node.stabiliser.ring, tick.cluster.scenario.rules > 6
     state = tick.cluster.state_of(replica)
     if node.decommission or state == "left":

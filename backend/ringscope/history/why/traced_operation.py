@@ -143,6 +143,6 @@ def _find(rerun: Rerun, transactions: Sequence[int]) -> Iterator[OperationStarte
 
 def _copies(cluster: Cluster, key: str) -> Iterator[tuple[int, Copy]]:
     for number, node in enumerate(cluster.nodes, start=1):
-        copy = node.replica.copies.get(key)
+        copy = node.copies.get(key)
         if copy is not None:
             yield number, copy
