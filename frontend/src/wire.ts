@@ -1,0 +1,1316 @@
+// Made from the types of the server by `make types`. Do not edit.
+
+/** In `Snapshot.ages`: the observer does not list the member. */
+export const NOT_LISTED = 255;
+
+/** The properties that each run is checked against, with their rules. */
+export const PROPERTIES: readonly (readonly [string, string])[] = [
+  ["replicas", "Every key has its newest version at exactly its replica set."],
+  ["durability", "No acknowledged write is ever lost."],
+  ["consistency", "Operations on a key end as if executed one by one on a single copy."],
+  ["completeness", "Running peers form one group, in which each lists all others and no other peer."],
+  ["accuracy", "No live member is ever removed from a list."],
+  ["agreement", "All live members have the same ring."],
+  ["progress", "An operation whose quorum can be reached gets an answer in time."],
+];
+
+export type OperationKind = "create" | "read" | "update" | "delete";
+
+export type Outcome = "success" | "failure" | "timeout" | "lost";
+
+export type PeerState = "waiting" | "joining" | "member" | "leaving" | "failed" | "left";
+
+export type Unknown = "messages" | "ages" | "positions" | "keys";
+
+export type RunState = "running" | "paused" | "finished" | "broken";
+
+export type RunOrigin = "run" | "log";
+
+export type GradingState = "running" | "done" | "failed" | "cancelled";
+
+export type ScenarioGroup = "course" | "ours" | "fault" | "uploaded";
+
+export type Lane = "failure" | "detection" | "operation" | "unserved" | "network" | "peer" | "property";
+
+export type PropertyStatus = "holds" | "open" | "violated";
+
+export type FaultImpact = "cuts" | "loses" | "holds" | "alters" | "stops" | "slows" | "skews" | "crashes" | "starts" | "leaves" | "ends";
+
+export type FieldKind = "peer" | "newcomer" | "peers" | "groups" | "probability" | "ticks" | "offset" | "range" | "until" | "key" | "count";
+
+/** Control a run. `value`: ticks per second for `speed`, number of ticks for `step`. */
+export interface Control {
+  run: string;
+  command: "pause" | "resume" | "speed" | "step";
+  value?: number | null;
+}
+
+/** Inject an action into the next tick of a run. */
+export interface Act {
+  run: string;
+  line: string;
+}
+
+/** Undo the last injected action; 409 if none is pending. */
+export interface Undo {
+  run: string;
+}
+
+/** Send the frames of `run` from now on; the answer is the first one. */
+export interface Watch {
+  run: string;
+}
+
+/** Stop sending the frames of `run`. */
+export interface Unwatch {
+  run: string;
+}
+
+/** Read the state of `run` after `tick` ticks, as a frame. */
+export interface Seek {
+  run: string;
+  tick: number;
+}
+
+/**
+ * What viewers of a run are sent. `number` counts the frames of a run; a page that misses one
+ * has to watch the run again.
+ *
+ * `complete`: it has everything. Otherwise `history` has what changed since frame `number - 1`,
+ * and `snapshot.keys` is null if they are unchanged. The frame of a seek has no history.
+ */
+export interface Frame {
+  run: string;
+  number: number;
+  complete: boolean;
+  state: RunState;
+  snapshot: Snapshot;
+  history: History | null;
+}
+
+/**
+ * A run as a whole. `tick`: the live tick; `ticks`: its length; `speed`: ticks per second, 0
+ * for as fast as possible. `actions`: the injected actions so far, as lines with their ticks.
+ *
+ * `scenario`: its text, and `conf`: the whole run as one `.conf`, with its seed and the injected
+ * actions; both are empty in lists of runs, which would be too long with them.
+ *
+ * `id` is an address on this server. `run_id` identifies the run anywhere: it is a hash of
+ * scenario, seed, actions and engine. `parent`: the run that it branched off after `forked_at`
+ * ticks. `label`: its name, given by a user. `error`: why it broke, or why the server paused it.
+ *
+ * `rules`: number of the rules that it is played by, `newest_rules`: today's. An older run keeps
+ * its own.
+ *
+ * `origin`: `log` for the replay of a log that the grading `grading` graded. A replay has ended
+ * and cannot be changed. Its `scenario` is empty, and its `seed`, `fanout`, `t_fail` and
+ * `t_cleanup` are 0, because a log does not contain them.
+ */
+export interface RunInfo {
+  id: string;
+  name: string;
+  scenario: string;
+  seed: number;
+  peers: number;
+  tick: number;
+  ticks: number;
+  state: RunState;
+  speed: number;
+  fanout: number;
+  t_fail: number;
+  t_cleanup: number;
+  replicas: number;
+  read_quorum: number;
+  write_quorum: number;
+  actions: readonly string[];
+  created: string;
+  error: string | null;
+  origin: RunOrigin;
+  grading: string | null;
+  run_id: string;
+  conf: string;
+  parent: string | null;
+  forked_at: number | null;
+  label: string;
+  rules: number;
+  newest_rules: number;
+}
+
+/**
+ * The grade of a run as of `tick`; `final` once the run has ended.
+ *
+ * Sections: `mp1` (membership) and `mp2` (store); the one that does not apply has no checks.
+ */
+export interface RunGrade {
+  run: string;
+  tick: number;
+  final: boolean;
+  mp1: Section;
+  mp2: Section;
+  note: string;
+}
+
+/** An error, in the form of RFC 9457 (application/problem+json). */
+export interface Problem {
+  title: string;
+  status: number;
+  detail: string;
+  type: string;
+}
+
+/** An answer without content. */
+export interface Done {
+}
+
+/**
+ * How run `b` differs from run `a`, up to the last tick that both have reached.
+ *
+ * differ_at: the first snapshot, after that many ticks, in which their states differ; None: never.
+ * They may be equal again later.
+ * actions_a, actions_b: lines that only one of them has; marks_a, marks_b: marks that only one
+ * has.
+ * settings: settings and seed that differ; numbers: measures of both, also equal ones.
+ */
+export interface Comparison {
+  a: string;
+  b: string;
+  until: number;
+  differ_at: number | null;
+  actions_a: readonly string[];
+  actions_b: readonly string[];
+  operations: readonly OperationDifference[];
+  checks: readonly CheckDifference[];
+  marks_a: readonly Mark[];
+  marks_b: readonly Mark[];
+  settings: readonly SettingDifference[];
+  numbers: readonly NumberDifference[];
+}
+
+/**
+ * A grading of scenarios, of which `done` of `total` runs are complete.
+ *
+ * `reports`: one per seed, as far as they are known. `error`: why it `failed`.
+ */
+export interface Grading {
+  job: string;
+  state: GradingState;
+  seeds: string;
+  scenarios: readonly string[];
+  done: number;
+  total: number;
+  reports: readonly Report[];
+  error: string | null;
+}
+
+/** The grades of an upload; stored until newer ones need the room. */
+export interface LogGrading {
+  id: string;
+  created: string;
+  sets: readonly LogSetGrade[];
+}
+
+/** Lines of a log, which has `total` lines; `first`: number of the first one. */
+export interface LogLines {
+  first: number;
+  total: number;
+  lines: readonly string[];
+}
+
+/**
+ * A search for runs of `scenario` that violate a guarantee.
+ *
+ * `tried`: schedules so far; `broke`: those that violated a guarantee; `seconds`: how long it has
+ * taken; `shrinking`: one of them is being made smaller. `error`: why it `failed` or was ended.
+ */
+export interface Hunt {
+  job: string;
+  state: GradingState;
+  scenario: string;
+  tried: number;
+  broke: number;
+  seconds: number;
+  shrinking: boolean;
+  findings: readonly Finding[];
+  error: string | null;
+}
+
+/**
+ * State after `tick` ticks have been computed (0: before the first one).
+ *
+ * ages: a square of bytes, row = observer, column = member: ticks since the observer saw a newer
+ * heartbeat of the member (of a paused observer: until its last turn), at most 254, or
+ * `NOT_LISTED`. None: too large to send this time.
+ * ages_side: its side; N up to `AGES_SIDE` peers.  In larger clusters each cell is a block of
+ * ceil(N / ages_side) peers by as many and shows the worst of them: the oldest age, or
+ * `NOT_LISTED`. A peer's own entry, and observers that are down, count only if the block has
+ * nothing else.
+ * keys: in byte order, at most `KEYS_SHOWN` of the `key_count` there are; None on the wire:
+ * unchanged since the frame before.
+ * faults: the active faults, in the order in which they began.
+ * places: by peer all its positions on the ring, if it has several; None: too many to draw.
+ * attributes: of users' nodes, by peer: the name and the shortened value of each.
+ * unknown: what a snapshot made from a log cannot show.  Without `messages` there are none, nor
+ * `faults`; without `ages` there are only 0 for listed and `NOT_LISTED`; without `positions` peers
+ * and keys are spaced evenly in order; without `keys` the replicas are the peers that answered,
+ * and the holders those that reported success.
+ */
+export interface Snapshot {
+  tick: number;
+  peers: readonly PeerView[];
+  ages: string | null;
+  keys: readonly KeyView[] | null;
+  messages: MessageView;
+  key_count: number;
+  ages_side: number;
+  unknown: readonly Unknown[];
+  faults: readonly FaultView[];
+  places: readonly (readonly number[])[] | null;
+  attributes: readonly (Readonly<Record<string, string>>)[];
+}
+
+/** A hash of the whole state of peers and network after `tick` ticks. */
+export interface StateHash {
+  tick: number;
+  hash: string;
+}
+
+/**
+ * What has happened in a run.
+ *
+ * In a complete frame everything so far, otherwise what is new or changed since the last frame: an
+ * operation replaces the one with the same transaction number.
+ */
+export interface History {
+  operations: readonly OperationView[];
+  marks: readonly Mark[];
+  series: Series;
+  properties: readonly PropertyChange[];
+}
+
+/**
+ * The histories of keys as they were known before `tick`.
+ *
+ * keys: the requested key; then those with a contradiction, oldest first; then those with the most
+ * operations. `more_keys` is the number of others.
+ * disturbances: the last 200 in order of time.
+ */
+export interface KeyHistories {
+  tick: number;
+  keys: readonly KeyVerdict[];
+  more_keys: number;
+  disturbances: readonly Disturbance[];
+}
+
+/** Events of ticks `first` to `to - 1`. `next`: first tick of the next page, None at the end. */
+export interface EventsPage {
+  from: number;
+  to: number;
+  next: number | null;
+  events: readonly (RunStarted | ActionApplied | ActionRejected | PeerStarted | PeerFailed | PeerLeaving | PeerLeft | MembersJoined | MembersSuspected | MembersTrusted | MembersRemoved | FaultBegan | FaultEnded | MessagesSent | MessagesHeld | MessagesReleased | MessagesCounted | TickEnded | OperationStarted | ReplicaAnswered | OperationEnded | CopyStored | CopyDropped | NodeChanged | NodeFailed | InvariantViolated)[];
+}
+
+/**
+ * The messages sent in ticks `first` to `until` - 1 that match a query, in columns.
+ *
+ * total: number of matching messages.
+ * every: if there are more than the limit, only every `every`-th is listed.
+ * counts: matching messages per tick, including those that are not listed.
+ * ids: `<tick sent><m or s><number>`, with m for the membership layer and s for the store; the
+ * number counts the messages of that layer and tick from 0. A duplicate has the id of the original
+ * followed by `+1`.
+ * fates: as in the event `MessagesSent`.
+ * arrivals: tick of arrival; null: never, or not yet.
+ * keys: the first 8; `more_keys` is the number of others.
+ * transactions: 0 if the message belongs to no operation.
+ * moments: suspicions and removals in these ticks, by or of `peer` if the query has one;
+ * `more_moments` is the number of those not listed.
+ */
+export interface MessageWindow {
+  first: number;
+  until: number;
+  total: number;
+  every: number;
+  counts: readonly number[];
+  ids: readonly string[];
+  kinds: readonly string[];
+  sources: readonly number[];
+  targets: readonly number[];
+  fates: readonly number[];
+  arrivals: readonly (number | null)[];
+  keys: readonly (readonly string[])[];
+  more_keys: readonly number[];
+  transactions: readonly number[];
+  moments: readonly MembershipChange[];
+  more_moments: number;
+}
+
+/** Answer to a *why* question, in a few sentences and as steps in order of time. */
+export interface Explanation {
+  question: string;
+  answer: string;
+  steps: readonly ExplanationStep[];
+}
+
+/** `status`: "ok", or why nothing can be stored, such as "the disk is full". */
+export interface Health {
+  status: string;
+  version: string;
+}
+
+/**
+ * A scenario. `shipped`: it comes with Ringscope and cannot be changed. `summary`: its first
+ * comment, or a sentence made from its settings.
+ */
+export interface ScenarioInfo {
+  name: string;
+  text: string;
+  shipped: boolean;
+  summary: string;
+  group: ScenarioGroup;
+}
+
+/** The result of checking a `.conf`: its errors, or else the run that it describes. */
+export interface CheckedConf {
+  problems: readonly ConfProblem[];
+  run_id: string;
+  peers: number;
+  ticks: number;
+  seed: number;
+}
+
+/** A key or a verb of a `.conf`, to be completed and explained. */
+export interface ConfWord {
+  word: string;
+  kind: "key" | "keyword" | "verb";
+  example: string;
+  meaning: string;
+}
+
+/**
+ * The form of a fault.  Its line is `words`, its `fields`, then `last_words`.
+ *
+ * on: `peers` or `network`; paragraph: what it does, what it stands for, what to watch.
+ * demo: the shipped scenario that shows it.
+ * ends: the line that ends it early, with `{peer}` for the value of that field; may be empty.
+ * does: kind of its effect, which decides how it is drawn.
+ */
+export interface FaultForm {
+  name: string;
+  title: string;
+  on: "network" | "peers";
+  words: string;
+  fields: readonly FaultField[];
+  paragraph: string;
+  demo: string;
+  does: FaultImpact;
+  ends: string;
+  last_words: string;
+}
+
+/** An entry in the list of lessons.  `minutes`: roughly how long it takes. */
+export interface LessonInfo {
+  name: string;
+  title: string;
+  summary: string;
+  minutes: number;
+  steps: number;
+}
+
+/** A lesson.  `conf`: text of its scenario, with a seed. */
+export interface Lesson {
+  name: string;
+  title: string;
+  summary: string;
+  minutes: number;
+  conf: string;
+  steps: readonly LessonStep[];
+  form: "story" | "workbench";
+}
+
+/**
+ * The first event of every run: all inputs needed to compute it again.
+ *
+ * scenario: the text of the `.conf`; engine: the rules that the run is played by.
+ */
+export interface RunStarted {
+  event: "RunStarted";
+  tick: number;
+  name: string;
+  scenario: string;
+  seed: number;
+  peers: number;
+  ticks: number;
+  engine: string;
+}
+
+/**
+ * An action took effect; recorded as its `line`, for example `AT 120 FAIL 3`.
+ *
+ * injected: a person added it while the run played; otherwise it is part of the scenario.
+ */
+export interface ActionApplied {
+  event: "ActionApplied";
+  tick: number;
+  line: string;
+  injected: boolean;
+}
+
+/** An action could not take effect; `reason` is one sentence.  The run continues. */
+export interface ActionRejected {
+  event: "ActionRejected";
+  tick: number;
+  line: string;
+  reason: string;
+}
+
+/**
+ * A peer started.
+ *
+ * starts_group: it is the first member and does not ask to join.
+ * keeps_store: it restarted with the copies on its disk (`CopyStored` lists them).
+ */
+export interface PeerStarted {
+  event: "PeerStarted";
+  tick: number;
+  peer: number;
+  starts_group: boolean;
+  keeps_store: boolean;
+}
+
+/**
+ * A peer crashed and lost its memory.
+ *
+ * group_failure: one of the course's "half the group", whose log line is spelt differently.
+ */
+export interface PeerFailed {
+  event: "PeerFailed";
+  tick: number;
+  peer: number;
+  group_failure: boolean;
+}
+
+/** A peer announced that it leaves, and hands over its keys. */
+export interface PeerLeaving {
+  event: "PeerLeaving";
+  tick: number;
+  peer: number;
+}
+
+/** A leaving peer has stopped. */
+export interface PeerLeft {
+  event: "PeerLeft";
+  tick: number;
+  peer: number;
+}
+
+/** `observers[i]` added `members[i]` to its member list. */
+export interface MembersJoined {
+  event: "MembersJoined";
+  tick: number;
+  observers: readonly number[];
+  members: readonly number[];
+}
+
+/** `observers[i]` has seen no newer heartbeat of `members[i]` for more than T_FAIL ticks. */
+export interface MembersSuspected {
+  event: "MembersSuspected";
+  tick: number;
+  observers: readonly number[];
+  members: readonly number[];
+}
+
+/** `observers[i]` suspected `members[i]` and has now seen a newer heartbeat. */
+export interface MembersTrusted {
+  event: "MembersTrusted";
+  tick: number;
+  observers: readonly number[];
+  members: readonly number[];
+}
+
+/** `observers[i]` removed `members[i]`: silent for more than T_CLEANUP ticks, or it left. */
+export interface MembersRemoved {
+  event: "MembersRemoved";
+  tick: number;
+  observers: readonly number[];
+  members: readonly number[];
+}
+
+/**
+ * A fault is active from this tick on; recorded as its `line`.
+ *
+ * live: the live members at that moment, among whom some partitions are drawn.
+ */
+export interface FaultBegan {
+  event: "FaultBegan";
+  tick: number;
+  line: string;
+  live: readonly number[];
+}
+
+/** A fault, reported by `FaultBegan`, is no longer active from this tick on. */
+export interface FaultEnded {
+  event: "FaultEnded";
+  tick: number;
+  line: string;
+}
+
+/**
+ * All messages of one layer sent in this tick, in sending order.
+ *
+ * fates[i]: 0: message i arrives in the next tick; 1: lost by chance; 2: cut off; 3: held back.
+ * arrivals[i]: its tick of arrival; 0: never; -1: not known yet, `MessagesReleased` reports it.
+ * keys[i], transactions[i]: keys and client operation of a store message (0: none); empty in the
+ * membership layer.
+ * copies: the last `len(copies)` messages are copies made by faults; this has the numbers of their
+ * originals.
+ */
+export interface MessagesSent {
+  event: "MessagesSent";
+  tick: number;
+  layer: "membership" | "store";
+  kinds: readonly string[];
+  sources: readonly number[];
+  targets: readonly number[];
+  fates: readonly number[];
+  arrivals: readonly number[];
+  keys: readonly (readonly string[])[];
+  transactions: readonly number[];
+  copies: readonly number[];
+}
+
+/**
+ * Messages that reached peers which take no turn now, and wait there.
+ *
+ * Message i was sent in tick `ticks[i]` and is number `numbers[i]` of that tick and layer.  If its
+ * target crashes meanwhile, it is dropped without an event.
+ */
+export interface MessagesHeld {
+  event: "MessagesHeld";
+  tick: number;
+  layer: "membership" | "store";
+  ticks: readonly number[];
+  numbers: readonly number[];
+}
+
+/**
+ * Messages that arrive in this tick, which had not been announced; columns as in
+ * `MessagesHeld`.
+ */
+export interface MessagesReleased {
+  event: "MessagesReleased";
+  tick: number;
+  layer: "membership" | "store";
+  ticks: readonly number[];
+  numbers: readonly number[];
+}
+
+/** Messages of one layer sent and received by each peer in this tick; entry i is peer i + 1. */
+export interface MessagesCounted {
+  event: "MessagesCounted";
+  tick: number;
+  layer: "membership" | "store";
+  sent: readonly number[];
+  received: readonly number[];
+}
+
+/**
+ * The last event of every tick: message counts over all peers and both layers.
+ *
+ * sent: without the `lost` ones, as the course's program counts.
+ */
+export interface TickEnded {
+  event: "TickEnded";
+  tick: number;
+  sent: number;
+  received: number;
+  lost: number;
+}
+
+/**
+ * A client sent an operation to `coordinator`.
+ *
+ * value: the value to write; for a read or delete of the course's driver, the expected one.
+ * transaction: number of the operation, from 1 over the whole run.
+ */
+export interface OperationStarted {
+  event: "OperationStarted";
+  tick: number;
+  transaction: number;
+  kind: OperationKind;
+  key: string;
+  value: string | null;
+  coordinator: number;
+  replicas: readonly number[];
+  quorum: number;
+}
+
+/**
+ * `peer` carried out its part of a client operation (`ok`), or could not.
+ *
+ * A replica may report both: its own copy did not allow a write, but the newest one did.
+ */
+export interface ReplicaAnswered {
+  event: "ReplicaAnswered";
+  tick: number;
+  transaction: number;
+  kind: OperationKind;
+  key: string;
+  value: string | null;
+  peer: number;
+  ok: boolean;
+}
+
+/**
+ * The end of a client operation; there is at most one.
+ *
+ * success: a quorum holds the copy that was written or read.
+ * failure: the newest copy does not allow the operation, and nothing was written.
+ * timeout: too few replicas answered in time, so a write may or may not take effect.
+ * lost: the coordinator went down, so the client gets no answer.
+ *
+ * An operation still pending when the run ends has no end.
+ */
+export interface OperationEnded {
+  event: "OperationEnded";
+  tick: number;
+  transaction: number;
+  kind: OperationKind;
+  key: string;
+  value: string | null;
+  coordinator: number;
+  outcome: Outcome;
+  accepted: number;
+  answered: number;
+}
+
+/**
+ * `peer` stored this version of `key`; a `value` of None is a tombstone.
+ *
+ * cause: a client's `write`, a read `repair`, `stabilisation`, or the `disk` that survived a
+ * crash.
+ */
+export interface CopyStored {
+  event: "CopyStored";
+  tick: number;
+  peer: number;
+  key: string;
+  value: string | null;
+  version: readonly [number, number, number];
+  cause: "disk" | "repair" | "stabilisation" | "write";
+}
+
+/** `peer` removed its copy: it left the replica set of the key, whose members all have one. */
+export interface CopyDropped {
+  event: "CopyDropped";
+  tick: number;
+  peer: number;
+  key: string;
+}
+
+/** These attributes of a user's node have new values; a container `log` counts as `len(log)`. */
+export interface NodeChanged {
+  event: "NodeChanged";
+  tick: number;
+  peer: number;
+  attributes: Readonly<Record<string, string | number | number | boolean | null>>;
+}
+
+/**
+ * A `handler` of a user's node raised `error`, so its peer crashes in this tick.
+ *
+ * handled: the message or client operation that it was called for, if any.
+ */
+export interface NodeFailed {
+  event: "NodeFailed";
+  tick: number;
+  peer: number;
+  file: string;
+  line: number;
+  handler: string;
+  handled: string;
+  error: string;
+}
+
+/** An `invariant` of a user's node was false for the first time, or raised `error`. */
+export interface InvariantViolated {
+  event: "InvariantViolated";
+  tick: number;
+  invariant: string;
+  error: string;
+}
+
+/** The checks of one assignment, in the official order, and their sum. */
+export interface Section {
+  total: number;
+  max: number;
+  checks: readonly Check[];
+}
+
+/** An operation that ended otherwise, or that only one run has (the other is None). */
+export interface OperationDifference {
+  a: OperationView | null;
+  b: OperationView | null;
+}
+
+/** A graded check with different points in run a and run b. */
+export interface CheckDifference {
+  section: string;
+  check: string;
+  a: number;
+  b: number;
+  most: number;
+}
+
+/** A labelled tick; `text` is a sentence, `peer` the one that it is about, if any. */
+export interface Mark {
+  tick: number;
+  lane: Lane;
+  peer: number | null;
+  text: string;
+}
+
+/** A rule of the scenario, or the seed, by its name in a `.conf`, with its value in each run. */
+export interface SettingDifference {
+  name: string;
+  a: string;
+  b: string;
+}
+
+/** A measure of both runs; None: there was nothing to measure. */
+export interface NumberDifference {
+  name: string;
+  a: number | null;
+  b: number | null;
+}
+
+/**
+ * The grade of one seed: both assignments.
+ *
+ * properties: checks without points, of the scenarios that have no test of the course.  `passed`
+ * is None if the run ended before the property was decided.
+ */
+export interface Report {
+  seed: number;
+  mp1: Section;
+  mp2: Section;
+  properties: readonly Check[];
+}
+
+/**
+ * The grade of the logs of one submission, called `path`.
+ *
+ * `official` and `strict`: null if that rubric was not requested. `error`: a sentence, if the logs
+ * could not be graded; then `kind` may be null. `notes`: what else is worth knowing.
+ */
+export interface LogSetGrade {
+  path: string;
+  kind: "mp1" | "mp2" | null;
+  official: Section | null;
+  strict: Section | null;
+  notes: readonly string[];
+  error: string | null;
+  logs: readonly LogOf[];
+}
+
+/**
+ * A run that violates a guarantee, shrunk as far as possible.
+ *
+ * broken: the violation; conf: the run as a scenario with its seed; run: its id.
+ * key: the only key that its clients use, else empty.
+ * schedule, faults: number of the schedule it came from, and its class of faults.
+ */
+export interface Finding {
+  broken: Violation;
+  conf: string;
+  run: string;
+  key: string;
+  schedule: number;
+  faults: string;
+}
+
+/**
+ * One peer: its actual state, and how the other peers see it.
+ *
+ * position: its (first) position on the ring as a share of the circle, 0 <= position < 1.
+ * since: tick in which it last started, crashed, began to leave, or left.
+ * copies: keys stored, without tombstones.
+ * known_by, suspected_by: live other peers that list or suspect it.
+ * pace: ticks between two turns (1: normal, 0: paused).
+ */
+export interface PeerView {
+  peer: number;
+  state: PeerState;
+  position: number;
+  since: number;
+  copies: number;
+  known_by: number;
+  suspected_by: number;
+  pace: number;
+}
+
+/**
+ * One key, its replica set and its copies.
+ *
+ * replicas: the replica set over the live members, primary first.
+ * holders: live peers with the newest version; stale: live peers with an older one.
+ */
+export interface KeyView {
+  key: string;
+  position: number;
+  value: string;
+  replicas: readonly number[];
+  holders: readonly number[];
+  stale: readonly number[];
+}
+
+/**
+ * Messages sent in the snapshot's last tick; columns as in `events.MessagesSent`.
+ *
+ * every: only each `every`-th membership message is listed (1: all); store messages are complete.
+ */
+export interface MessageView {
+  kinds: readonly string[];
+  sources: readonly number[];
+  targets: readonly number[];
+  fates: readonly number[];
+  every: number;
+}
+
+/**
+ * An active fault, from tick `since` to `until` - 1 (null: until it is ended).
+ *
+ * line: the timeline line that began it; ends: the line that ends it, without its tick.
+ * title: its name in the palette; says: what it does; label: its amount, in as few characters as
+ * possible.
+ * does: kind of its effect, which decides how it is drawn.
+ * peers: peers that it affects themselves; links: links whose messages it affects now.
+ */
+export interface FaultView {
+  line: string;
+  title: string;
+  says: string;
+  label: string;
+  does: FaultImpact;
+  peers: readonly number[];
+  links: readonly LinkGroup[];
+  since: number;
+  until: number | null;
+  ends: string;
+}
+
+/** A client operation so far; `ended` and `outcome` are null while it runs. */
+export interface OperationView {
+  transaction: number;
+  kind: OperationKind;
+  key: string;
+  value: string | null;
+  coordinator: number;
+  replicas: readonly number[];
+  quorum: number;
+  started: number;
+  answers: readonly ReplicaAnswer[];
+  ended: number | null;
+  outcome: Outcome | null;
+}
+
+/**
+ * Counts per tick, as columns of equal length; the first is for tick `start`.
+ *
+ * sent, received, lost: messages; the sent ones include the lost ones.
+ * live: members that are up.
+ * listed: entries about other members in the lists of all live members.
+ * suspected: how many of these entries are suspected.
+ * copies: copies of keys at live peers.
+ * missing: copies that existing keys lack to have `REPLICAS` each, or one per member if there are
+ * fewer members.
+ */
+export interface Series {
+  start: number;
+  sent: readonly number[];
+  received: readonly number[];
+  lost: readonly number[];
+  live: readonly number[];
+  listed: readonly number[];
+  suspected: readonly number[];
+  copies: readonly number[];
+  missing: readonly number[];
+}
+
+/**
+ * A new verdict on a property, which counts from snapshot `tick` on.
+ *
+ * text: the reason in a sentence.  key: a key that shows it, if it is about keys.
+ */
+export interface PropertyChange {
+  tick: number;
+  name: string;
+  standing: PropertyStatus;
+  text: string;
+  key: string | null;
+}
+
+/**
+ * Whether the operations on `key` are linearizable.
+ *
+ * operations: their number.
+ * standing: `open` if that is too hard to compute.
+ * since: tick of the first result that no order explains.
+ * misplaced: transactions whose results contradict each other; the last one does not fit `order`.
+ * order: transactions in an order that explains all results, or as many as possible.
+ */
+export interface KeyVerdict {
+  key: string;
+  operations: number;
+  standing: PropertyStatus;
+  text: string;
+  since: number | null;
+  misplaced: readonly number[];
+  order: readonly number[];
+}
+
+/**
+ * A fault, or a peer that was down, leaving or joining, in ticks `since` to `until` - 1.
+ *
+ * until: null while it lasts.
+ * says: a clause about it.
+ * title: a shorter one.
+ * does: kind of its effect, which decides how it is drawn.
+ * peer: the only peer that it affects; null if it affects messages.
+ */
+export interface Disturbance {
+  title: string;
+  says: string;
+  does: FaultImpact;
+  peer: number | null;
+  since: number;
+  until: number | null;
+}
+
+/** In `tick` peer `observer` suspects, trusts or removes peer `member`. */
+export interface MembershipChange {
+  tick: number;
+  observer: number;
+  member: number;
+  how: "removes" | "suspects" | "trusts";
+}
+
+/**
+ * One step of an explanation.
+ *
+ * peers: those it is about; empty if it is about none in particular.
+ * part: `root` is a root cause and `effect` what is explained; between them lie `cause`, and
+ * `missing` for what should have happened and did not.
+ * messages: those it is about, the first 50 if there are more.
+ */
+export interface ExplanationStep {
+  tick: number;
+  peers: readonly number[];
+  part: "cause" | "effect" | "missing" | "root";
+  text: string;
+  messages: readonly MessageRef[];
+}
+
+/** An error on `line` (from 1) of a `.conf`; null: it concerns the whole file. */
+export interface ConfProblem {
+  line: number | null;
+  message: string;
+}
+
+/**
+ * One field of the form of a fault, in the order of the line.
+ *
+ * The line has `before` and the value, separated by a blank, or neither if it is `optional` and
+ * empty.  The two sides of links (`FROM` and `TO`, `BETWEEN` and `AND`) are given or left out
+ * together.  `kind` decides what may be entered: `peer` a number, `newcomer` the number of a
+ * joining peer, `peers` numbers and ranges such as `1,4-6`, or ALL or OTHERS, `groups` numbers and
+ * ranges separated by `|`, `probability` a number from 0 to 1, `ticks` a number of ticks, `offset`
+ * one that may be negative, `range` one or a range such as `1-4`, `until` a tick, `key` a key,
+ * `count` a number.
+ */
+export interface FaultField {
+  name: string;
+  kind: FieldKind;
+  label: string;
+  before: string;
+  example: string;
+  optional: boolean;
+}
+
+/**
+ * A step: the run plays until `tick` ticks are over, then text and question are shown.
+ *
+ * text: paragraphs, with `*emphasis*` and code between backticks.
+ * question: to be answered before the next step.
+ * chapter: title of the chapter that begins here, else "".
+ * since: a story plays the run from this number of ticks to `tick`; None: it only shows `tick`.
+ * asked: messages and answers of the highlighted operations.
+ * hunt: scenario in which the learner has to find a failure before the question; else None.
+ * wrong: whether it shows a wrong answer or a mistake, in the colour of failure.
+ */
+export interface LessonStep {
+  tick: number;
+  text: string;
+  highlights: readonly Highlight[];
+  question: QuizQuestion | null;
+  chapter: string;
+  since: number | null;
+  asked: readonly OperationTrace[];
+  hunt: string | null;
+  wrong: boolean;
+}
+
+/**
+ * The result of one rule.
+ *
+ * id: stable name such as `read.3.1`.
+ * passed: None while the run has not reached the tick that decides the check.
+ * reason: one sentence with what was expected and what was seen.
+ * tick: when it happened, None if there is no such tick.
+ * explanation: of lost points; None if there are none, or if none was requested.
+ */
+export interface Check {
+  id: string;
+  title: string;
+  points: number;
+  max: number;
+  passed: boolean | null;
+  reason: string;
+  evidence: readonly LogEvidence[];
+  tick: number | null;
+  explanation: LostPoints | null;
+}
+
+/**
+ * The log of one of the course's scenarios, `test`, in a log set.
+ *
+ * `replay`: id of the run that shows it, and of its lines; null: there is none, for the reason
+ * `why`. `lines`: how many it has; `unread`: those that are neither blank nor understood.
+ */
+export interface LogOf {
+  test: string;
+  replay: string | null;
+  lines: number;
+  unread: number;
+  why: string;
+}
+
+/**
+ * A property that a run violated first at `tick`; `text` states the problem.
+ *
+ * excuse: why no guarantee covers it; empty if one is broken.
+ */
+export interface Violation {
+  property: string;
+  tick: number;
+  text: string;
+  excuse: string;
+}
+
+/** All links from one of `sources` to one of `targets`, in that direction; empty: all peers. */
+export interface LinkGroup {
+  sources: readonly number[];
+  targets: readonly number[];
+}
+
+/** A replica's answer to an operation. */
+export interface ReplicaAnswer {
+  tick: number;
+  peer: number;
+  ok: boolean;
+}
+
+/** A message that a step is about: its id as in `MessageWindow`, and its two ends. */
+export interface MessageRef {
+  id: string;
+  source: number;
+  target: number;
+}
+
+/** Something to highlight, such as `peer`, `3`. */
+export interface Highlight {
+  kind: "key" | "observer" | "operation" | "panel" | "peer" | "view";
+  what: string;
+}
+
+/** A question to answer before the run continues; exactly one choice is right. */
+export interface QuizQuestion {
+  ask: string;
+  choices: readonly Choice[];
+}
+
+/**
+ * The round that decided an operation, and all its messages.
+ *
+ * answers: replies that arrived in time; `tick` is the first snapshot after that, `ok` is false if
+ * the copy did not allow the operation.
+ * since: first snapshot of that round.
+ * writes: whether it was a write round.
+ */
+export interface OperationTrace {
+  transaction: number;
+  replicas: readonly number[];
+  answers: readonly ReplicaAnswer[];
+  since: number;
+  writes: boolean;
+  messages: readonly OperationMessage[];
+}
+
+/** A line of a log that a check is based on: its number in the file (from 1), tick and text. */
+export interface LogEvidence {
+  line: number;
+  tick: number;
+  text: string;
+}
+
+/**
+ * Explains to a student why a check lost points.
+ *
+ * rule: what the check requires, in a sentence.
+ * expected, seen: in figures.
+ * peers, keys: those involved, as far as the log shows.
+ * causes: sentences, the most specific first.  If `specific`, each is based on lines of the log;
+ * else there is one, a hint where to look.
+ * more: number of further lines that support them, beyond the check's evidence.
+ */
+export interface LostPoints {
+  rule: string;
+  expected: string;
+  seen: string;
+  peers: readonly number[];
+  keys: readonly string[];
+  causes: readonly string[];
+  specific: boolean;
+  more: number;
+}
+
+/** A possible answer: whether the simulator did this, and the explanation after answering. */
+export interface Choice {
+  text: string;
+  right: boolean;
+  because: string;
+}
+
+/**
+ * A message between a coordinator and a replica.
+ *
+ * sent, arrives: the first snapshots after it was sent and after it arrived; `arrives` is null if
+ * it did not arrive before the operation ended.
+ */
+export interface OperationMessage {
+  sent: number;
+  arrives: number | null;
+  source: number;
+  target: number;
+}
+
+/** Start a run of a stored scenario, or of the text of a .conf. */
+export interface StartBody {
+  scenario?: string | null;
+  text?: string | null;
+  name?: string;
+  seed?: number | null;
+  speed?: number;
+  paused?: boolean;
+  tick?: number;
+  label?: string;
+  parent?: string | null;
+  forked_at?: number | null;
+  run_id?: string;
+}
+
+/** Label a run. */
+export interface RelabelBody {
+  label: string;
+}
+
+/** Advance a run and pause it. */
+export interface StepBody {
+  ticks?: number;
+}
+
+/** Set the speed of a run. */
+export interface SetSpeedBody {
+  speed: number;
+}
+
+/** Inject an action into the next tick of a run. */
+export interface ActBody {
+  line: string;
+}
+
+/** Start a run that equals another one up to `tick`, and then gets another action. */
+export interface BranchBody {
+  tick: number;
+  line?: string;
+  label?: string;
+}
+
+/** Search for runs that violate a guarantee, by adding random faults and operations. */
+export interface StartHuntBody {
+  text: string;
+  name?: string;
+  seed?: number;
+  faults?: readonly string[];
+  promise?: readonly string[];
+  seconds?: number;
+  rules?: number | null;
+}
+
+/** Find the errors in a .conf. */
+export interface CheckConfBody {
+  text: string;
+  name?: string;
+}
+
+/** Compute a lesson from its file in the same way, without storing it. */
+export interface PlayLessonBody {
+  text: string;
+  name?: string;
+}
+
+/** All events of a run. */
+export type AnyEvent =
+  | RunStarted
+  | ActionApplied
+  | ActionRejected
+  | PeerStarted
+  | PeerFailed
+  | PeerLeaving
+  | PeerLeft
+  | MembersJoined
+  | MembersSuspected
+  | MembersTrusted
+  | MembersRemoved
+  | FaultBegan
+  | FaultEnded
+  | MessagesSent
+  | MessagesHeld
+  | MessagesReleased
+  | MessagesCounted
+  | TickEnded
+  | OperationStarted
+  | ReplicaAnswered
+  | OperationEnded
+  | CopyStored
+  | CopyDropped
+  | NodeChanged
+  | NodeFailed
+  | InvariantViolated;
+
+/** The events that the page may send over Socket.IO, with their acknowledgements. */
+export interface ClientEvents {
+  control: (payload: Control, answer: (value: RunInfo | Problem) => void) => void;
+  act: (payload: Act, answer: (value: RunInfo | Problem) => void) => void;
+  undo: (payload: Undo, answer: (value: RunInfo | Problem) => void) => void;
+  watch: (payload: Watch, answer: (value: Frame | Problem) => void) => void;
+  unwatch: (payload: Unwatch, answer: (value: Done | Problem) => void) => void;
+  seek: (payload: Seek, answer: (value: Frame | Problem) => void) => void;
+}
+
+/** The events that the server sends over Socket.IO. */
+export interface ServerEvents {
+  frame: (payload: Frame) => void;
+  run: (payload: RunInfo) => void;
+  grade: (payload: RunGrade) => void;
+  gone: (payload: Problem) => void;
+}

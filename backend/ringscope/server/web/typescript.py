@@ -160,6 +160,8 @@ def _type(kind: schema.Type) -> str:
         return " | ".join(map(_type, kind.types))
     if isinstance(kind, schema.TupleType):
         return "readonly [" + ", ".join(map(_type, kind.item_types)) + "]"
+    if isinstance(kind, schema.DictType):
+        return f"Readonly<Record<string, {_type(kind.value_type)}>>"
     if isinstance(kind, schema.CollectionType):
         item = _type(kind.item_type)
         return f"readonly ({item})[]" if " " in item else f"readonly {item}[]"
