@@ -61,3 +61,14 @@ def test_a_crash_that_no_peer_is_left_to_detect_has_no_time() -> None:
     run = rs.run("MAX_NNB: 3\nTICKS: 200\nAT 50 FAIL 3\nAT 150 FAIL 1\nAT 150 FAIL 2\n")
     last = run.members.query("change == 'removed'").tick.max()
     assert [*measured(run, rs.measures.detection)[["removed", "missed"]]] == [last - 50, 0]
+
+
+def test_no_read_is_stale_after_updates_that_overtake_each_other() -> None:
+    crowd = "".join(f"AT 60 UPDATE tea v{peer} VIA {peer}\n" for peer in range(1, 7))
+    run = rs.run(
+        SIX,
+        f"AT 40 CREATE tea hot\nAT 62 DELAY 2 FROM 1 TO OTHERS UNTIL 63\n{crowd}AT 100 READ tea",
+    )
+    assert {*run.operations.outcome} == {"success"}
+    assert run.events.query("event == 'CopyStored'").value.nunique() < 7, "one was never stored"
+    assert [*measured(run, rs.measures.staleness)[["reads", "stale"]]] == [1, 0]

@@ -297,7 +297,8 @@ class staleness(Measure):
                     found = event.value if event.outcome == "success" else None
                     self._reads += 1
                     self._stale += self._newest.get((event.key, found), (0, 0, 0)) < expected
-            case OperationEnded(key=key, outcome="success"):
+            # An update that was overtaken is stored nowhere; the later write stands for it.
+            case OperationEnded(key=key, outcome="success") if event.transaction in self._written:
                 version = self._written[event.transaction]
                 self._confirmed[key] = max(version, self._confirmed.get(key, version))
             case _:
