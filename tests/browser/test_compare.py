@@ -6,6 +6,8 @@ from collections.abc import Callable
 import pytest
 from playwright.sync_api import Page, expect
 
+from ringscope.scenario.rules import NEWEST_RULES
+
 from .test_access import serious
 
 OpenPage = Callable[..., Page]
@@ -86,3 +88,22 @@ def test_plots_share_one_time_axis_and_have_legible_labels(
     label = page.locator(".hoverlayer .legend")
     expect(label).to_contain_text("sent")
     assert label.evaluate(CONTRAST) >= 4.5
+
+
+#: By rules 6, the read returns the old value.
+REJOIN = (
+    "MAX_NNB: 4\nTICKS: 40\nAT 16 LEAVE 2\nAT 16 CREATE coffee old VIA 3\n"
+    "AT 22 CUT FROM 3 TO 1 UNTIL 25\nAT 22 UPDATE coffee new VIA 3\nAT 22 JOIN 2\n"
+    "AT 27 READ coffee VIA 3\n"
+)
+
+
+def test_a_run_by_older_rules_offers_those_of_today(open_page: OpenPage, run_at: RunAt) -> None:
+    page = open_page(run_at(40, REJOIN + "RULES: 6\n", "rejoin"))
+    offer = page.get_by_role("button", name=re.compile("rules 6.*compare with today's"))
+    offer.click()
+    read = page.get_by_role("row", name="27 read coffee")
+    expect(read.get_by_role("cell")).to_have_text(["success: old", "success: new"])
+    page.get_by_role("link", name=f"rejoin, rules {NEWEST_RULES}").click()
+    expect(page.get_by_role("banner")).to_contain_text("rejoin")
+    expect(page.get_by_role("banner")).not_to_contain_text("rules")

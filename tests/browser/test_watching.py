@@ -222,3 +222,11 @@ def test_the_matrix_of_a_large_cluster_explains_its_cells(
     expect(tooltip).to_contain_text("Oldest of 2 × 2 heartbeats")
     expect(tooltip).to_contain_text("Peers 3 to 4 about peers 5 to 6: the oldest heartbeat is")
     expect(page.get_by_role("button", name="Ring order")).to_have_count(0)
+
+
+def test_a_long_headline_does_not_widen_the_page(open_page: OpenPage, post: Post) -> None:
+    run = post("/runs", {"scenario": "partition", "paused": True, "tick": 331})
+    page = open_page(f"/runs/{run['id']}", viewport={"width": 1120, "height": 800})
+    expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "330")
+    assert page.locator(".status .first > .text").evaluate("e => e.scrollWidth > e.clientWidth")
+    assert page.evaluate("document.documentElement.scrollWidth") == 1120

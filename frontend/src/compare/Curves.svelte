@@ -5,6 +5,7 @@
   import type { Run } from "../run/run.svelte";
   import { colours } from "../ui/theme.svelte";
   import Plot from "../views/counts/Plot.svelte";
+  import type { RunInfo } from "../wire";
   import { branchName } from "../workbench/timeline/branches";
   import { letterOf, type RunPair } from "./runPair.svelte";
 
@@ -26,11 +27,13 @@
     ["alive", "longdash"],
   ] as const;
 
+  const nameOf = (info: RunInfo) => branchName(info) + (pair.runs.some((run) => run.info!.rules !== info.rules) ? `, rules ${info.rules}` : "");
+
   function curve(run: Run, at: number, column: (typeof PLOTS)[number][1]) {
     const { start, [column]: y } = run.model.series;
     const [token, dash] = LINES[at % LINES.length]!;
     const line = { color: colours.token(token), dash, width: 2, shape: "hv" };
-    return { type: "scatter", mode: "lines", name: `${letterOf(at)}: ${branchName(run.info!)}`, x0: start, y, line };
+    return { type: "scatter", mode: "lines", name: `${letterOf(at)}: ${nameOf(run.info!)}`, x0: start, y, line };
   }
   const plots = $derived.by(() => {
     void colours.dark;
@@ -46,7 +49,7 @@
 <div class="curves" role="region" aria-label="Curves" tabindex="0">
   <p class="row">
     {#each pair.runs as { info }, at (at)}
-      <span><strong>{letterOf(at)}</strong> <a {...link(runRoute(info!.id))}>{branchName(info!)}</a></span>
+      <span><strong>{letterOf(at)}</strong> <a {...link(runRoute(info!.id))}>{nameOf(info!)}</a></span>
     {/each}
   </p>
   {#each plots as { title, figure } (title)}<Plot {title} {figure} tick={pair.tick} ticks={pair.ticks} />{/each}

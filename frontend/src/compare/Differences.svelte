@@ -25,7 +25,10 @@
   const { peers, keys } = $derived(pair.differences);
   const counts = $derived([peers.length ? plural(peers.length, "peer") : "", keys.length ? plural(keys.length, "key") : ""].filter(Boolean));
 
-  const outcome = (operation: OperationView | null) => (operation === null ? "not issued" : (operation.outcome ?? "running"));
+  function outcome(operation: OperationView | null): string {
+    if (operation === null) return "not issued";
+    return operation.kind === "read" && operation.outcome === "success" ? `success: ${operation.value}` : (operation.outcome ?? "running");
+  }
   const tone = (operation: OperationView | null) =>
     !operation?.outcome ? "" : operation.outcome === "success" ? "good" : "bad";
   const tickOf = (line: string): number => Number(/^AT (\d+)/.exec(line)?.[1] ?? 0);

@@ -16,7 +16,19 @@
 </script>
 
 {#if info.origin === "run" && info.rules < info.newest_rules}
-  <button class="bare quiet small" title="Compare with the same run by today's rules" disabled={scenarioLoader.busy} onclick={compare}>
-    rules {info.rules}
+  <button class="bare small older-rules" title="Compare with the same run by today's rules" disabled={scenarioLoader.busy} onclick={compare}>
+    rules {info.rules}<span>· compare with today's</span>
   </button>
 {/if}
+
+<style>
+  button {
+    color: var(--accent);
+    white-space: nowrap;
+  }
+  @media (max-width: 1100px) {
+    span {
+      display: none;
+    }
+  }
+</style>

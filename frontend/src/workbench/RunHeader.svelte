@@ -94,6 +94,8 @@
     }
   }
   @media (max-width: 480px) {
+    /* The playback controls show these states, too. */
+    .pill:not(.lost, .broken):has(+ :global(.older-rules)),
     .seed {
       display: none;
     }
