@@ -27,13 +27,14 @@ COMMANDS = {
     "why": ("why_export", "Explain why something happened in a run."),
 }
 PASSED, FAILED = 0, 1
+MAX_JOBS = 256
 MAX_SEED = 2**63 - 1
 
 
 def _usable_cores() -> int:
     from loky import cpu_count  # unlike `os`, it knows the share of a container or a batch job
 
-    return int(cpu_count())
+    return min(int(cpu_count()), MAX_JOBS)
 
 
 seed_option = click.option(
@@ -41,7 +42,7 @@ seed_option = click.option(
 )
 jobs_option = click.option(
     "--jobs",
-    type=click.IntRange(1, 256),
+    type=click.IntRange(1, MAX_JOBS),
     default=_usable_cores,
     show_default="one per core",
     help="Number of parallel processes.",
