@@ -50,6 +50,8 @@ def find_conf(conf: str) -> Path:
     """
     path = Path(conf)
     if path.name == conf and not path.is_file():
+        if conf in shipped_nodes() and (own := Path(f"{conf}.py")).is_file():
+            return own  # a student's `store` must not be graded as our example
         return (shipped_nodes() | shipped()).get(conf, path)
     return path
 

@@ -23,10 +23,11 @@ from ringscope.cli.group import (
     BadInput,
     jobs_option,
     main,
+    node_option,
     seed_option,
 )
 from ringscope.cli.parallel import dask_option, map_parallel, progress
-from ringscope.cli.scenarios import announce, load
+from ringscope.cli.scenarios import announce, given_node, load
 from ringscope.course.report import Check, Report, Section, wilson_interval
 from ringscope.phrasing import pluralize
 from ringscope.testcases import COURSE_SCENARIOS
@@ -42,6 +43,7 @@ WORTH_PROCESSES = 40
 @main.command()
 @click.argument("confs", metavar="[CONF...]", nargs=-1)
 @seed_option
+@node_option
 @click.option("--seeds", metavar="A-B", help="Grade each of these seeds, and summarize.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per seed.")
 @jobs_option
@@ -58,11 +60,15 @@ def grade(
 ) -> None:
     """Grade scenarios by the course's official rules.
 
-    Without CONF the seven scenarios of the course, 90 points for each assignment.
+    Without CONF the seven scenarios of the course, 90 points for each assignment. A node gets
+    those of the assignments that it implements.
     """
+    from ringscope.course.campaign import scenarios_to_grade
+
     if seed is not None and seeds is not None:
         raise click.UsageError("give either --seed or --seeds, not both")
-    scenarios = load(confs or COURSE_SCENARIOS)
+    node = given_node()
+    scenarios = scenarios_to_grade(load(confs or ([node] if node else COURSE_SCENARIOS)))
     for scenario in scenarios:
         if scenario.single_failure is None and scenario.crud_test is None:
             raise BadInput(
@@ -89,8 +95,12 @@ def grade(
             for name, run in run_ids(scenarios, chosen[0]).items():
                 click.echo(f"{name} is run {run}")
         else:
-            print_summary(reports, shlex.join(["ringscope", "grade", *confs]))
-    context.exit(PASSED if all(map(full_marks, reports)) else FAILED)
+            again = ["ringscope", "grade", *confs, *(["--node", node] if node else [])]
+            print_summary(reports, shlex.join(again))
+    if failed := next((report for report in reports if report.properties), None):
+        error = failed.properties[0]
+        click.secho(f"{error.title}, seed {failed.seed}: {error.reason}", fg="red", err=True)
+    context.exit(PASSED if all(map(full_marks, reports)) and not failed else FAILED)
 
 
 def common_seed(scenarios: "Sequence[Scenario]") -> int:

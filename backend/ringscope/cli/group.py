@@ -20,6 +20,7 @@ COMMANDS = {
     "grade-program": ("grade_submissions", "Build C++ submissions and run them many times."),
     "hunt": ("hunt", "Search for a run that violates a guarantee, and shrink it."),
     "lesson": ("grade", "Check lessons by playing them."),
+    "new": ("new", "Write the skeleton of a node of your own."),
     "run": ("run", "Run scenarios and write their logs."),
     "serve": ("serve", "Serve the dashboard, its REST interface and live updates."),
     "sweep": ("sweep", "Measure many runs, over parameters and seeds."),
@@ -39,6 +40,14 @@ def _usable_cores() -> int:
 
 seed_option = click.option(
     "--seed", type=click.IntRange(0, MAX_SEED), help="Seed, instead of the scenario's own."
+)
+#: `scenarios.load` applies it.
+node_option = click.option(
+    "--node",
+    metavar="FILE",
+    expose_value=False,
+    callback=lambda context, _, value: context.meta.update(node=value),
+    help="Let all peers run the node of this .py file.",
 )
 jobs_option = click.option(
     "--jobs",
@@ -126,5 +135,6 @@ class LazyGroup(click.Group):
 def main() -> None:
     """A fault-tolerant key-value store that you can watch, break, rewind and grade.
 
-    CONF is a .conf file or the name of a scenario that comes with Ringscope, such as read.
+    CONF is a .conf file, the .py file of a node, or the name of one that comes with Ringscope, such
+    as read or raft.
     """

@@ -19,9 +19,17 @@ from rich.markup import escape
 from rich.table import Table
 
 from ringscope.cli.grade import Rate, number_range, processes_for
-from ringscope.cli.group import FAILED, PASSED, BadInput, jobs_option, main, seed_option
+from ringscope.cli.group import (
+    FAILED,
+    PASSED,
+    BadInput,
+    jobs_option,
+    main,
+    node_option,
+    seed_option,
+)
 from ringscope.cli.parallel import map_parallel, progress
-from ringscope.cli.scenarios import announce, load
+from ringscope.cli.scenarios import announce, given_node, load
 from ringscope.events import AnyEvent, TickEnded
 from ringscope.testcases import find_conf
 
@@ -42,6 +50,7 @@ class JudgedRun(msgspec.Struct, frozen=True):
 @main.command()
 @click.argument("confs", metavar="CONF...", nargs=-1, required=True)
 @seed_option
+@node_option
 @click.option(
     "--out",
     type=click.Path(file_okay=False, path_type=Path),
@@ -84,6 +93,7 @@ def run(
     Writes dbg.log, stats.log and msgcount.log, as the course's program does, and events.jsonl, the
     complete recording, to OUT/SCENARIO.
     """
+    from ringscope.history.node_errors import NodeErrors
     from ringscope.history.properties import summarize_properties
     from ringscope.history.run_folder import write_run
     from ringscope.history.run_history import HistoryBuilder
@@ -105,7 +115,7 @@ def run(
                 "rename one or run them with different --out"
             )
     announce(scenarios)
-    judged = []
+    judged, has_errors = [], False
     for scenario in scenarios:
         used = scenario.seed if seed is None else seed
         folder, which = out / scenario.name, run_id(scenario, used)
@@ -113,17 +123,21 @@ def run(
             f"{scenario.name}: seed {used}, run {which}, writing to {folder}{os.sep}", err=in_json
         )
         watching = [HistoryBuilder(scenario.placement)] if properties else []
+        errors = NodeErrors()
         with progress(scenario.name, scenario.ticks) as advance:
-            write_run(scenario, used, folder, [TickCounter(advance), *watching], recorded)
-        for historian in watching:
-            found = summarize_properties(historian.full().properties)
+            write_run(scenario, used, folder, [TickCounter(advance), errors, *watching], recorded)
+        if errors.events:
+            has_errors = True
+            click.secho(errors.text, fg="red", err=True)
+        for history in watching:
+            found = summarize_properties(history.full().properties)
             judged.append(JudgedRun(scenario.name, used, which, found))
     if in_json:
         click.echo(msgspec.json.format(msgspec.json.encode(judged)))
     else:
         for one in judged:
             Console().print(_table(one))
-    if not all(found.kept for one in judged for found in one.properties):
+    if has_errors or not all(found.kept for one in judged for found in one.properties):
         context.exit(FAILED)
 
 
@@ -236,6 +250,7 @@ FILES = ("events.jsonl", "dbg.log", "msgcount.log")
 @main.command()
 @click.argument("conf")
 @seed_option
+@node_option
 @click.pass_context
 def verify(context: click.Context, conf: str, seed: int | None) -> None:
     """Check that a scenario runs exactly the same twice.
@@ -243,12 +258,19 @@ def verify(context: click.Context, conf: str, seed: int | None) -> None:
     Runs it in two processes with different hash seeds, compares the recordings and logs byte by
     byte, and names the first event that differs.
     """
-    [scenario] = load([conf])
+    from ringscope.scenario.recorded import load_run
+    from ringscope.simulation.determinism import ADVICE, find_nondeterminism
+
+    scenario = load_run(find_conf(conf), given_node())
     used = scenario.seed if seed is None else seed
     announce([scenario], at_once=2)
-    with TemporaryDirectory(prefix="ringscope-") as scratch:
-        folders = run_twice(find_conf(conf), used, Path(scratch))
-        difference = first_difference(*(folder / scenario.name for folder in folders))
+    difference = find_nondeterminism(scenario)
+    if difference is None:
+        with TemporaryDirectory(prefix="ringscope-") as scratch:
+            folders = run_twice(find_conf(conf), used, Path(scratch))
+            difference = first_difference(*(folder / scenario.name for folder in folders))
+        if difference and scenario.code:
+            difference += f"; {ADVICE}"
     if difference is None:
         click.echo(f"{scenario.name}, seed {used}: both runs are the same, byte by byte")
         return
@@ -264,6 +286,8 @@ def run_twice(conf: Path, seed: int, scratch: Path) -> list[Path]:
     """
     folders = [scratch / "1", scratch / "2"]
     command = [sys.executable, "-m", "ringscope.cli", "run", "--seed", str(seed)]
+    if node := given_node():
+        command += ["--node", node]
     children = [
         subprocess.Popen(
             [*command, "--out", str(folder), "--", str(conf)],
@@ -275,9 +299,10 @@ def run_twice(conf: Path, seed: int, scratch: Path) -> list[Path]:
         for folder in folders
     ]
     try:
-        for child in children:
+        for child, folder in zip(children, folders, strict=True):
             _, complaint = child.communicate()
-            if child.returncode != 0:
+            is_complete = any(folder.glob("*/msgcount.log"))  # also if a node has raised an error
+            if child.returncode != PASSED and not is_complete:
                 said = complaint.decode(errors="replace").strip() or "no reason given"
                 raise BadInput(f"{conf.stem} could not be run: {said.splitlines()[-1]}")
     finally:

@@ -19,11 +19,23 @@ LARGE = 2_000
 GRADED_LOG_BYTES = 450
 
 
+def given_node() -> str | None:
+    """Return the value of `--node`."""
+    context = click.get_current_context(silent=True)
+    return context.meta.get("node") if context else None
+
+
 def load(confs: Sequence[str]) -> "list[Scenario]":
     """Load and validate all of them before anything runs; raises `ScenarioError`."""
     from ringscope.scenario.recorded import load_run
 
-    return [load_run(find_conf(conf)) for conf in confs]
+    scenarios = [load_run(find_conf(conf), given_node()) for conf in confs]
+    for scenario in scenarios:
+        if scenario.code is not None:
+            from ringscope.simulation.determinism import check_determinism
+
+            check_determinism(scenario)
+    return scenarios
 
 
 def announce(scenarios: "Sequence[Scenario]", at_once: int = 1, graded: bool = False) -> None:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from ringscope.cli.grade import number_range
-from ringscope.cli.group import BadInput, jobs_option, main
+from ringscope.cli.group import BadInput, jobs_option, main, node_option
 from ringscope.cli.parallel import dask_option, open_executor
 from ringscope.cli.scenarios import announce, load
 from ringscope.output import check_output
@@ -52,6 +52,7 @@ MEASURES = (
     help="Save finished runs in FILE, and continue from it.",
 )
 @jobs_option
+@node_option
 @dask_option
 def sweep(
     conf: str,

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 import click
 import msgspec
 
-from ringscope.cli.group import BadInput, main, seed_option
+from ringscope.cli.group import BadInput, main, node_option, seed_option
 from ringscope.cli.scenarios import announce, load
 from ringscope.events import OperationEnded
 from ringscope.output import check_output
@@ -65,6 +65,7 @@ def _loaded(conf: str, seed: int | None) -> "tuple[Scenario, int]":
 @click.option("--message", metavar="ID", help="Explain this message, such as 100m5.")
 @click.option("--failed", is_flag=True, help="Explain every operation without success.")
 @seed_option
+@node_option
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per explanation.")
 def why(
     conf: str,
@@ -143,6 +144,7 @@ EXPORT_FORMATS = (
     "--format", "form", type=click.Choice(EXPORT_FORMATS), required=True, help="Output format."
 )
 @seed_option
+@node_option
 @click.option(
     "--from", "first", metavar="TICK", type=click.IntRange(0), default=0, help="First tick."
 )

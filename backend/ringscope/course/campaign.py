@@ -7,8 +7,10 @@ from msgspec.structs import replace
 from ringscope.course.official import combine, grade_run
 from ringscope.course.report import Check, Report, Section
 from ringscope.history.debug_log import DebugLog
+from ringscope.history.node_errors import NodeErrors
 from ringscope.history.properties import judge_run
 from ringscope.scenario import Scenario
+from ringscope.scenario.with_node import course_scenarios
 from ringscope.simulation.run import deferred_gc, run
 
 
@@ -19,14 +21,23 @@ def grade_seed(scenarios: Sequence[Scenario], seed: int) -> Report:
     """
     tested = [scenario for scenario in scenarios if has_test(scenario)]
     others = [scenario for scenario in scenarios if not has_test(scenario)]
-    grades = [_run_and_grade(scenario, seed) for scenario in tested]
+    failed: list[Check] = []
+    grades = [_run_and_grade(scenario, seed, failed) for scenario in tested]
     ids = [check.id for grade in grades for section in grade for check in section.checks]
     if len({*ids}) < len(ids):
         pairs = zip(grades, tested, strict=True)
         grades = [(_named(mp1, one), _named(mp2, one)) for (mp1, mp2), one in pairs]
     report = combine(seed, grades)
     judged = [check for scenario in others for check in _run_and_check(scenario, seed)]
-    return replace(report, properties=judged)
+    return replace(report, properties=failed + judged)
+
+
+def scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
+    """Return `given`, with the course's scenarios in place of a node's own one."""
+    each = (
+        course_scenarios(one.code) if one.code and not has_test(one) else [one] for one in given
+    )
+    return [scenario for scenarios in each for scenario in scenarios]
 
 
 def has_test(scenario: Scenario) -> bool:
@@ -34,10 +45,14 @@ def has_test(scenario: Scenario) -> bool:
     return scenario.single_failure is not None or scenario.crud_test is not None
 
 
-def _run_and_grade(scenario: Scenario, seed: int) -> tuple[Section, Section]:
+def _run_and_grade(scenario: Scenario, seed: int, failed: list[Check]) -> tuple[Section, Section]:
+    """Return the grade of a run; an error in its node is added to `failed`."""
     with deferred_gc():
         log = DebugLog(store=scenario.crud_test is not None)
-        run(scenario, seed, [log], trace=False)
+        run(scenario, seed, [log, errors := NodeErrors()], trace=False)
+        if errors.events:
+            where, title = f"{scenario.name}.code", f"Code in {scenario.name}"
+            failed.append(Check(where, title, 0, 0, False, errors.text, tick=errors.events[0].tick))
         return grade_run(scenario, log.lines)
 
 

@@ -34,7 +34,7 @@ def write_run(
     for name, kind in _FILES.items():
         check_output(folder / name, kind)
     store = scenario.crud_test is not None
-    counts = MessageCounts(store)
+    counts = MessageCounts(store or scenario.membership == "NODE")  # nodes send in that layer
     with ExitStack() as files:
         log = files.enter_context(open(folder / "dbg.log", "w", encoding="utf-8", newline="\n"))
         all_observers: list[EventObserver] = [DebugLog(store, log), counts, *observers]

@@ -5,7 +5,7 @@ import sys
 from collections.abc import Callable, Sequence
 from dis import get_instructions
 from hashlib import sha256
-from inspect import getdoc, iscoroutinefunction, isgeneratorfunction
+from inspect import getdoc, iscoroutinefunction, isfunction, isgeneratorfunction, signature
 from pathlib import PurePath
 from traceback import walk_tb
 from types import CodeType, ModuleType
@@ -83,12 +83,17 @@ class NodeCode:
 
     def _check_handlers(self) -> None:
         for name, member in self.members.items():
-            waits = iscoroutinefunction(member) or isgeneratorfunction(member)
-            if waits and _HANDLER.fullmatch(name):
-                file, line = self.locate(Exception(), member)
+            if not (isfunction(member) and _HANDLER.fullmatch(name)):
+                continue
+            where = "{}:{}".format(*self.locate(Exception(), member))
+            if iscoroutinefunction(member) or isgeneratorfunction(member):
                 raise ScenarioError(
-                    f"{file}:{line}: the handler {name} must return at once, without async or "
-                    "yield; wait with self.after(ticks, self.method)"
+                    f"{where}: the handler {name} must return at once, without async or yield; "
+                    "wait with self.after(ticks, self.method)"
+                )
+            if name in ("on_start", "on_tick") and len(signature(member).parameters) < 2:
+                raise ScenarioError(
+                    f"{where}: {name} takes messages, and has no sender; did you mean {name[3:]}?"
                 )
 
 

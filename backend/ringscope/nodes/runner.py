@@ -150,6 +150,9 @@ class NodeRunner:
                 self._call(0, self._tick)
             if self._code.keeps_members:
                 host.take_members(now, self._peer, node)
+            if not isinstance(node.disk, dict):
+                node.disk = {}
+                raise TypeError("self.disk must be a dict; write self.disk[name] = value")
             if changes := self._attributes.changes(node):
                 host.emit(NodeChanged(now, self._peer, changes))
         except (Exception, SystemExit) as error:

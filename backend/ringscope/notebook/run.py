@@ -23,6 +23,7 @@ from ringscope.events import (
     MembersSuspected,
     MembersTrusted,
     MessagesCounted,
+    NodeChanged,
     RunStarted,
     TickEnded,
     to_json_value,
@@ -55,43 +56,54 @@ from ringscope.scenario.conf_syntax import normalize_text as plain_text
 from ringscope.scenario.conf_syntax import with_final_newline
 from ringscope.scenario.recorded import load_run
 from ringscope.scenario.run_id import run_id, run_to_conf
+from ringscope.scenario.with_node import node_code, parse_with_node, scenario_of
 from ringscope.simulation.checkpoints import Checkpoints, state_hash
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.run import run as play
 from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot, key_views
 from ringscope.testcases import find_conf
 
+#: See `load`.
+ScenarioSource = Scenario | PathLike[str] | str | type
 #: Distinguishes the text of a `.conf` from a name: it begins with a setting, or has several lines.
 _TEXT = re.compile(r"\n|^\s*\w+\s*:\s")
 _CHANGES = (MembersJoined, MembersSuspected, MembersTrusted, MembersRemoved)
 #: Events that other tables cover.
-_COUNTED = (*_CHANGES, RunStarted, MessagesCounted, TickEnded)
+_COUNTED = (*_CHANGES, NodeChanged, RunStarted, MessagesCounted, TickEnded)
 
 
-def load(
-    scenario: Scenario | PathLike[str] | str, timeline: str = "", **values: object
-) -> Scenario:
+def load(scenario: ScenarioSource, timeline: str = "", **values: object) -> Scenario:
     """Return a scenario with other values.
 
     scenario: name of a shipped one such as `read`, path of a `.conf` or of a recording
-    (`events.jsonl`), or the text of a `.conf`.
+    (`events.jsonl`), the text of a `.conf`, or a node: a class derived from `Node`, or its `.py`.
     timeline: `AT` lines to add.
-    values: settings in small letters, as in `seed=7, peers=20, fanout=1`; None: the default. Raises
-    `ScenarioError` for values that no `.conf` could have.
+    values: settings in small letters, as in `seed=7, peers=20, fanout=1`; None: the default.
+    `node` takes a class or a `.py`, too.
+    Raises `ScenarioError` for values that no `.conf` could have.
     """
-    if isinstance(scenario, str) and _TEXT.search(scenario):
+    node: Any = values.pop("node") if values.get("node") else None
+    if isinstance(scenario, type):
+        scenario = scenario_of(node_code(scenario))
+    if isinstance(scenario, Scenario):
+        scenario = scenario.with_(node=node_code(node).reference) if node else scenario
+    elif not (isinstance(scenario, str) and _TEXT.search(scenario)):
+        scenario = load_run(find_conf(str(scenario)), node)
+    elif node:
+        scenario = parse_with_node(scenario, "scenario", "scenario.conf", node_code(node))
+    else:
         scenario = parse_scenario(scenario, "scenario")
-    elif not isinstance(scenario, Scenario):
-        scenario = load_run(find_conf(str(scenario)))
     if values:
         scenario = scenario.with_(**values)  # type: ignore[arg-type]
     if timeline:
         text = with_final_newline(plain_text(scenario.text)) + with_final_newline(timeline)
         scenario = parse_scenario(text, scenario.name, rules=scenario.rules)
+    check_determinism(scenario)
     return scenario
 
 
-def run(scenario: Scenario | PathLike[str] | str, timeline: str = "", **values: object) -> Run:
+def run(scenario: ScenarioSource, timeline: str = "", **values: object) -> Run:
     """Run a scenario, given and varied as for `load`."""
     return Run(load(scenario, timeline, **values))
 
@@ -113,9 +125,10 @@ class Run:
         """Say which run it is, and the worst that is known of it."""
         scenario, history = self.scenario, self.history
         unserved = sum(one.outcome != "success" for one in history.operations)
-        broken = ", ".join(
-            one.name for one in summarize_properties(history.properties) if not one.kept
-        )
+        violated = [one for one in summarize_properties(history.properties) if not one.kept]
+        broken = ", ".join(one.name for one in violated)
+        if violated and scenario.code:
+            broken += f". {violated[0].text}"
         return (
             f"Run {self.id} of {scenario.name}, seed {scenario.seed}: {scenario.peers} peers, "
             f"{scenario.ticks} ticks, {len(history.operations)} operations, {unserved} of them "
@@ -170,6 +183,16 @@ class Run:
     def series(self) -> Any:
         """Counts per tick; see `ringscope.history.run_history.Series`."""
         return self._table(SERIES)
+
+    @property
+    def attributes(self) -> Any:
+        """Every change of an attribute of a user's node; see `events.NodeChanged`."""
+        cluster, rows = Cluster(self.scenario, trace=False), list[tuple[object, ...]]()
+        while not cluster.finished:
+            for event in cluster.advance(cluster.ticks):
+                if isinstance(event, NodeChanged):
+                    rows += [(event.tick, event.peer, *one) for one in event.attributes.items()]
+        return table(("tick", "peer", "attribute", "value"), rows)
 
     @property
     def members(self) -> Any:

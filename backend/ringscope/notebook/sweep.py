@@ -11,12 +11,13 @@ from os import PathLike
 from typing import Any, TypeAlias, TypeVar
 
 from ringscope.compat import same_release
-from ringscope.course.campaign import grade_seed
+from ringscope.course.campaign import grade_seed, scenarios_to_grade
 from ringscope.course.official import course_test, grading_note
 from ringscope.events import to_json_value
 from ringscope.history.measures import Measure, Numbers
+from ringscope.history.node_errors import NodeErrors
 from ringscope.notebook.fingerprint import fingerprint
-from ringscope.notebook.run import CHECKS, check_row, load
+from ringscope.notebook.run import CHECKS, ScenarioSource, check_row, load
 from ringscope.notebook.tables import table
 from ringscope.output import check_output
 from ringscope.scenario import COURSE_SCENARIOS, Scenario, ScenarioError
@@ -34,7 +35,7 @@ DEFAULT_SEEDS = range(1, 101)
 
 
 def sweep(
-    scenario: Scenario | PathLike[str] | str,
+    scenario: ScenarioSource,
     *measures: type[Measure],
     seeds: Iterable[int] = DEFAULT_SEEDS,
     executor: Executor | None = None,
@@ -59,7 +60,7 @@ def sweep(
 
 
 def sweep_rows(
-    scenario: Scenario | PathLike[str] | str,
+    scenario: ScenarioSource,
     measures: Sequence[type[Measure]],
     seeds: Iterable[int],
     values: Mapping[str, object],
@@ -81,6 +82,8 @@ def sweep_rows(
         tried = dict(zip(lists, combination, strict=True))
         combined: dict[str, Any] = values | tried
         varied = load(scenario, **combined)
+        if isinstance(node := tried.get("node"), type):
+            tried["node"] = node.__name__
         jobs += [(varied, seed) for seed in chosen]
         given += [tried | {"seed": seed} for seed in chosen]
     ids = [run_id(*job) for job in jobs]
@@ -117,16 +120,17 @@ def _merged(parts: Iterable[Mapping[str, Item]]) -> dict[str, Item]:
 
 
 def grade(
-    *scenarios: Scenario | PathLike[str] | str,
+    *scenarios: ScenarioSource,
     seeds: Iterable[int] | None = None,
     executor: Executor | None = None,
 ) -> Any:
     """Grade scenarios by the course's official rules; return every check of every seed.
 
     Defaults: the seven scenarios of the course, each with its own seed.  executor: as for `sweep`.
+    A node is graded by the scenarios of the assignments that it implements.
     Raises `ScenarioError` if the rules do not cover a scenario.
     """
-    loaded = [*map(load, scenarios or COURSE_SCENARIOS)]
+    loaded = scenarios_to_grade([*map(load, scenarios or COURSE_SCENARIOS)])
     for scenario in loaded:
         if course_test(scenario) is None:
             raise ScenarioError(f"{scenario.name}: {grading_note(scenario)}")
@@ -142,14 +146,18 @@ def _measured(measures: Sequence[type[Measure]], job: Job) -> Numbers:
     scenario, seed = job
     watching = [measure(scenario) for measure in measures]
     with deferred_gc():
-        run(scenario, seed, watching, trace=any(one.needs_messages for one in watching))
-    return _merged(one.result() for one in watching)
+        trace, errors = any(one.needs_messages for one in watching), NodeErrors()
+        run(scenario, seed, [*watching, errors], trace=trace)
+    of_node = {"errors": len(errors.events)} if scenario.code else {}
+    return _merged([*(one.result() for one in watching), of_node])
 
 
 def _graded(job: Job) -> list[tuple[object, ...]]:
     scenario, seed = job
     report = grade_seed([scenario], seed)
-    return [check_row(check) for check in (*report.mp1.checks, *report.mp2.checks)]
+    return [
+        check_row(check) for check in (*report.mp1.checks, *report.mp2.checks, *report.properties)
+    ]
 
 
 # --- sharing the work -----------------------------------------------------------------------------

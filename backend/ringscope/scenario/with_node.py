@@ -1,7 +1,6 @@
 """Scenarios for users' nodes: a `.py` stands wherever a `.conf` may."""
 
 from os import PathLike
-from pathlib import Path
 from textwrap import dedent
 from typing import TypeAlias
 
@@ -9,8 +8,8 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.code import NodeCode, from_class
 from ringscope.nodes.files import find_node, load_node
 from ringscope.scenario.conf_syntax import with_value
-from ringscope.scenario.scenario import Scenario, parse_scenario
-from ringscope.testcases import find_conf, is_node_file
+from ringscope.scenario.scenario import Scenario, parse_scenario, read_conf
+from ringscope.testcases import COURSE_SCENARIOS, find_conf, is_node_file, shipped
 
 #: A class derived from `Node`, the path of a `.py`, or a name as in `NODE`.
 NodeSource: TypeAlias = type | PathLike[str] | str
@@ -25,13 +24,36 @@ def node_code(node: NodeSource) -> NodeCode:
     """Load a node that the user of this machine names; never call it with a client's input."""
     if isinstance(node, type):
         return from_class(node)
-    return load_node(find_conf(str(node))) if is_node_file(Path(node)) else find_node(str(node))
+    path = find_conf(str(node))
+    return load_node(path) if is_node_file(path) else find_node(str(node))
 
 
 def scenario_of(code: NodeCode) -> Scenario:
     """Return the node's `SCENARIO`; without one, a crash and the operations that it handles."""
     text = dedent(code.scenario).strip() + "\n" if code.scenario else _default_text(code)
     return parse_with_node(text, code.name, f"SCENARIO of {code.name}", code)
+
+
+def course_scenarios(code: NodeCode) -> list[Scenario]:
+    """Return the course's scenarios for a node: MP1 if it keeps members, MP2 if it has clients.
+
+    Raises `ScenarioError` if neither applies.
+    """
+    files = shipped()
+    played = [
+        parse_with_node(read_conf(files[name]), name, name, code) for name in COURSE_SCENARIOS
+    ]
+    fitting = [
+        one
+        for one in played
+        if (code.operations if one.single_failure is None else code.keeps_members)
+    ]
+    if not fitting:
+        raise ScenarioError(
+            f"the course's rules have nothing to grade in {code.name}; set self.members for MP1, "
+            "or handle create, read, update and delete for MP2"
+        )
+    return fitting
 
 
 def parse_with_node(text: str, name: str, source: str, code: NodeCode) -> Scenario:

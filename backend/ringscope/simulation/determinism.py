@@ -1,11 +1,12 @@
 """Finds out whether a user's node plays the same run twice; rewinding and searching rely on it."""
 
 from collections.abc import Iterator
+from contextlib import redirect_stdout
 from itertools import zip_longest
 
 from ringscope.events import NodeChanged, TickEnded
 from ringscope.nodes.values import NodeMessage, describe, shorten
-from ringscope.scenario import Scenario
+from ringscope.scenario import Scenario, ScenarioError
 from ringscope.simulation.cluster import Cluster
 
 #: Turns of peers after which the check ends: it runs before every first play.
@@ -13,6 +14,15 @@ CHECKED_TURNS = 3_000
 ADVICE = (
     "use only self.random and self.now, keep no state in global variables, and sort sets of texts"
 )
+_checked: set[str] = set()
+
+
+def check_determinism(scenario: Scenario) -> None:
+    """Raise `ScenarioError` if a node does not play its first scenario the same twice."""
+    if scenario.node is not None and scenario.node not in _checked:
+        if difference := find_nondeterminism(scenario):
+            raise ScenarioError(difference)
+        _checked.add(scenario.node)
 
 
 def find_nondeterminism(scenario: Scenario) -> str | None:
@@ -36,7 +46,8 @@ def _steps(scenario: Scenario) -> Iterator[tuple[int, object]]:
     """Yield the events and the messages of a run with their ticks."""
     cluster = Cluster(scenario, trace=False)
     for tick in range(min(scenario.ticks, max(CHECKED_TURNS // scenario.peers, 20))):
-        *events, end = cluster.step()
+        with redirect_stdout(None):  # what a node prints belongs to the real run
+            *events, end = cluster.step()
         for step in (*events, *cluster.network.store_sent, end):
             yield tick, step
 

@@ -1,0 +1,302 @@
+"""What a node can rely on, and what Ringscope reports of it without being told."""
+
+import pickle
+import random
+import subprocess
+import sys
+from textwrap import dedent, indent
+
+import pytest
+
+import ringscope as rs
+from ringscope import events
+from ringscope.nodes.code import from_source
+from ringscope.scenario.with_node import parse_with_node
+from ringscope.simulation.checkpoints import state_hash
+from ringscope.simulation.determinism import find_nondeterminism
+from ringscope.simulation.run import run
+
+
+def scenario(body, *lines, peers=3, ticks=30):
+    """The `body` of the class begins in line 3 of `mine.py`."""
+    source = "import ringscope, random, time\nclass Mine(ringscope.Node):\n"
+    code = from_source("mine", source + indent(dedent(body).strip(), "    "))
+    text = f"MAX_NNB: {peers}\nTICKS: {ticks}\n" + "".join(f"AT {line}\n" for line in lines)
+    return parse_with_node(text, "mine", "mine.conf", code)
+
+
+class Played(list):
+    on_event = list.append
+
+    def __init__(self, *arguments, **settings):
+        self.cluster = run(scenario(*arguments, **settings), observers=[self])
+        self.nodes = [runner.node for runner in self.cluster.nodes]
+
+    def of(self, kind, *fields):
+        return [tuple(getattr(one, name) for name in fields) for one in self if type(one) is kind]
+
+
+def test_a_message_arrives_in_the_next_tick_as_a_copy_for_each_receiver():
+    played = Played("""
+        def start(self):
+            if self.id == 1:
+                self.send({3, 2}, "note", items=(items := [1]))
+                items.append("later")
+        def on_note(self, sender, items):
+            items.append(self.id)
+            self.got = self.now, sender, items
+    """)
+    assert [node.got for node in played.nodes[1:]] == [(1, 1, [1, 2]), (1, 1, [1, 3])]
+
+
+TIMERS = """
+    rung = []
+    def start(self):
+        for ticks, name in (2, "a"), (5, "a"), (3, "b"), (4, "c"):
+            self.after(ticks, self.ring, name)
+        self.cancel(self.ring, "c")
+    def ring(self, name):
+        self.rung.append((self.now, name))
+"""
+
+
+def test_timers_replace_each_other_wait_for_a_paused_peer_and_ignore_its_clock():
+    nodes = Played(TIMERS, "1 PAUSE 2 UNTIL 9", "1 SKEW 3 BY 100").nodes
+    assert [node.rung for node in nodes] == [
+        [(3, "b"), (5, "a")], [(9, "b"), (9, "a")], [(103, "b"), (105, "a")],
+    ]  # fmt: skip
+
+
+def test_only_the_disk_survives_a_crash_and_only_with_keep():
+    body = "def start(self): self.disk['starts'] = self.disk.get('starts', 0) + 1"
+    played = Played(body, "5 FAIL 1", "5 FAIL 2", "9 RESTART 1 KEEP", "9 RESTART 2")
+    assert [node.disk["starts"] for node in played.nodes] == [2, 1, 1]
+
+
+def test_peers_come_and_go():
+    body = """
+        def leave(self): self.send(self.peers, "bye")
+        def on_bye(self, sender): self.gone = sender
+    """
+    played = Played(body, "5 JOIN 4", "9 LEAVE 2")
+    assert (played.nodes[0].peers, played.nodes[3].gone) == ([1, 2, 3, 4], 2)
+    assert played.of(events.PeerLeft, "tick", "peer") == [(9, 2)]
+
+
+def test_changes_of_attributes_are_events():
+    changes = Played(TIMERS, peers=1).of(events.NodeChanged, "tick", "attributes")
+    assert changes == [(0, {"len(rung)": 0}), (3, {"len(rung)": 1}), (5, {"len(rung)": 2})]
+
+
+# --- members ---
+
+
+def test_gossip_keeps_the_list_of_a_node_that_only_reads_it():
+    played = Played("def members_changed(self): self.last = self.members", "5 FAIL 2")
+    assert played.nodes[0].last == [1, 3]
+
+
+def test_changes_of_its_own_list_are_events():
+    played = Played("""
+        def tick(self):
+            self.members = {1, 2} if self.id == 1 and 12 <= self.now < 20 else {self.id}
+            self.suspects = {2} if self.now == 15 else set()
+    """)
+    changes = [one for one in played if isinstance(one, events.MembershipEvent) and one.tick]
+    kinds = (
+        events.MembersJoined,
+        events.MembersSuspected,
+        events.MembersTrusted,
+        events.MembersRemoved,
+    )
+    assert changes == [
+        kind(tick, [1], [2]) for kind, tick in zip(kinds, (12, 15, 16, 20), strict=True)
+    ]
+
+
+# --- clients ---
+
+
+@pytest.mark.parametrize(
+    "write",
+    [
+        "self.store[key] = value",
+        "self.store[key] = (self.now, value)",
+        "self.store[key] = {'version': 1, 'value': value}",
+        "self.store.update({key: value})",
+        "self.store.setdefault(key, value)",
+        "self.store = {**self.store, key: value}",
+    ],
+)
+def test_a_write_is_traced_to_its_operation_through_messages_and_timers(write):
+    body = f"""
+        def create(self, client, key, value): self.send(2, "put", all=(client, key, value))
+        def on_put(self, sender, all): self.after(2, self.put, *all)
+        def put(self, client, key, value):
+            {write}
+            self.reply(client)
+            self.refuse(client)
+    """
+    played = Played(body, "5 CREATE tea green VIA 1")
+    assert played.of(events.CopyStored, "tick", "peer", "value", "cause") == [
+        (8, 2, "green", "write")
+    ]
+    assert played.of(events.ReplicaAnswered, "transaction", "peer", "ok") == [(1, 2, True)]
+    assert played.of(events.OperationEnded, "tick", "outcome") == [(8, "success")]
+
+
+def test_a_store_on_the_disk_comes_back():
+    body = """
+        def start(self): self.store = self.disk.setdefault("keys", {})
+        def create(self, client, key, value): self.store[key] = value
+        def read(self, client, key): self.reply(client, self.store.get(key))
+    """
+    lines = "2 READ tea", "3 CREATE tea green", "5 FAIL 1", "7 RESTART 1 KEEP", "9 READ tea"
+    ended = Played(body, *lines, peers=1).of(events.OperationEnded, "outcome", "value")
+    assert ended == [("failure", None), ("lost", "green"), ("success", "green")]
+
+
+def test_a_client_times_out_and_cannot_ask_for_what_has_no_handler():
+    played = Played("def read(self, client, key): pass", "5 READ tea", "6 DELETE tea")
+    assert played.of(events.OperationEnded, "tick", "outcome") == [(15, "timeout")]
+    assert played.of(events.ActionRejected, "reason") == [("The node mine has no handler delete.",)]
+
+
+# --- errors ---
+
+
+def test_an_exception_crashes_its_peer_and_says_where():
+    played = Played("""
+        def start(self): self.id == 1 and self.send(2, "ask", key="tea")
+        def on_ask(self, sender, key):
+            return self.store[key]
+    """)
+    [(text,)] = played.of(events.NodeFailed, "text")
+    assert text == (
+        "mine.py:5: KeyError: 'tea'. Peer 2 crashed in on_ask at tick 1, while it handled "
+        "ask(key='tea') from peer 1."
+    )
+    assert played.cluster.live_members() == [1, 3]
+
+
+@pytest.mark.parametrize(
+    ("line", "said"),
+    [
+        ("while self.now < 5: pass", "this loop has not ended"),
+        ("for one in (items := [1]): items.append(one)", "this loop has not ended"),
+        ("while True: self.send([1] * 999, 'ping')", "more than 50,000 messages"),
+        ("self.send(1, 'ping', who=self)", "field who of the message 'ping' cannot be copied"),
+        ("self.send(1, 'ping', all=(n for n in ()))", "cannot be copied"),
+        ("self.send(1, 'pnig')", "did you mean 'ping'?"),
+        ("self.send(None, 'ping')", "cannot send 'ping' to None; peers are 1 to 1"),
+        ("self.send(1, 'ping', term=1)", "unexpected keyword argument 'term'"),
+        ("self.after(5, self.on_ping(1))", "without parentheses"),
+        ("self.after(0.5, self.start)", "a whole number of ticks"),
+        ("self.reply('tea')", "'tea' is no client"),
+        ("self.members = {'one'}", "self.members has 'one'"),
+        ("self.disk = None", "self.disk must be a dict"),
+        ("self.start()", "RecursionError"),
+        ("raise SystemExit", "SystemExit"),
+    ],
+)
+def test_a_common_mistake_gets_its_sentence(line, said):
+    played = Played(f"def start(self):\n    {line}\ndef on_ping(self, sender): pass", peers=1)
+    [(file, error)] = played.of(events.NodeFailed, "file", "error")
+    assert file == "mine.py"
+    assert said in error
+
+
+@pytest.mark.parametrize(
+    ("body", "said"),
+    [
+        ("def start(self) pass", "mine.py:3: SyntaxError"),
+        ("x = unknown", "mine.py:3: NameError"),
+        ("async def start(self): pass", "mine.py:3: the handler start must return at once"),
+        ("def on_tick(self): pass", "mine.py:3: on_tick takes messages.*did you mean tick"),
+        ("properties = ['speed']", "there is no property 'speed'"),
+    ],
+)
+def test_code_that_cannot_run_is_refused(body, said):
+    with pytest.raises(rs.ScenarioError, match=said):
+        rs.judge_run(scenario(body))
+
+
+@pytest.mark.parametrize("check", ["return", "assert"])
+def test_an_invariant_is_a_property(check):
+    body = f'''
+        @staticmethod
+        def invariant(nodes):
+            """All three run."""
+            {check} len(nodes) == 3
+    '''
+    assert [(one.name, one.kept) for one in rs.judge_run(scenario(body))] == [
+        ("code", True), ("invariant", True),
+    ]  # fmt: skip
+    _, invariant = rs.judge_run(scenario(body, "7 FAIL 2"))
+    assert invariant.violated_at == 7
+    assert invariant.text.startswith("“All three run”")
+
+
+# --- the same run every time ---
+
+
+@pytest.mark.parametrize("source", ["random.random()", "time.perf_counter_ns()"])
+def test_chance_or_a_clock_of_its_own_is_found(source):
+    body = f"def tick(self): self.now == 4 and self.send(2, 'n', n={source})\n"
+    found = find_nondeterminism(scenario(body + "def on_n(self, sender, n): pass"))
+    assert "at tick 4 one run has peer 1 sending peer 2 n {'n': " in found
+
+
+def test_its_own_chance_follows_the_seed_and_tracing_changes_nothing():
+    chancy = scenario("def tick(self): self.n = len(self.members) / self.random.randrange(40)")
+    assert find_nondeterminism(chancy) is None
+    hashes = [state_hash(run(chancy, seed, trace=on)) for seed in (1, 2) for on in (True, False)]
+    assert hashes[0] == hashes[1] != hashes[2] == hashes[3]
+
+
+# --- classes of a notebook ---
+
+STEP = 1
+
+
+def step():
+    return STEP
+
+
+class Counting(rs.Node):
+    def tick(self):
+        self.count = self.now * step()
+        while STEP == 0 and self.id == 1:
+            pass
+
+
+def test_a_run_keeps_the_class_and_the_globals_that_it_was_made_with(monkeypatch):
+    first = rs.run(Counting)
+    monkeypatch.setitem(globals(), "STEP", 2)
+    second = rs.run(Counting)
+    assert first.id != second.id == rs.run(Counting).id
+    assert [max(one.attributes["value"]) for one in (first, second)] == [199, 398]
+
+
+def test_the_loops_of_a_class_are_bounded_too(monkeypatch):
+    monkeypatch.setitem(globals(), "STEP", 0)
+    assert "this loop has not ended" in repr(rs.run(Counting))
+
+
+def test_a_class_with_chance_of_its_own_is_refused():
+    class Dice(rs.Node):
+        def start(self):
+            self.face = random.random()
+
+    with pytest.raises(rs.ScenarioError, match=r"Dice does not play the same run twice.*face = "):
+        rs.run(Dice)
+
+
+def test_code_travels_with_its_scenario_to_another_process():
+    class Echo(rs.Node):
+        def read(self, client, key):
+            self.reply(client, key * STEP)
+
+    runs = [rs.run(Echo), rs.Run(scenario(TIMERS))]
+    command = [sys.executable, "-c", "import pickle, sys; print(pickle.load(sys.stdin.buffer))"]
+    assert subprocess.check_output(command, input=pickle.dumps(runs)).decode() == f"{runs}\n"
