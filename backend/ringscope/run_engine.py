@@ -10,6 +10,7 @@ import msgspec
 
 from ringscope.course.official import EMPTY, course_test, grade_run, grading_note
 from ringscope.course.report import Section
+from ringscope.events import AnyEvent, NodeFailed
 from ringscope.faults.registry import parse_line
 from ringscope.history.debug_log import DebugLog
 from ringscope.history.key_histories import KEYS_LISTED, KeyHistories, KeyHistoryBuilder
@@ -38,7 +39,10 @@ class RunGrade(msgspec.Struct, frozen=True):
 
 
 class RunEngine:
-    """Computes the run `inputs`, called `run`, from its first tick on."""
+    """Computes the run `inputs`, called `run`, from its first tick on.
+
+    node_failure: the first exception of a user's node so far.
+    """
 
     def __init__(self, inputs: RunInputs, run: str) -> None:
         self._inputs = inputs
@@ -51,7 +55,15 @@ class RunEngine:
         observers: list[EventObserver] = [self.history_builder, self._keys]
         if self._graded and course_test(inputs.scenario):
             observers.append(self._log)
+        self.node_failure: NodeFailed | None = None
+        if inputs.scenario.code:
+            observers.append(self)
         self._handlers = EventDispatcher(observers)
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Note the first exception of a node."""
+        if isinstance(event, NodeFailed):
+            self.node_failure = self.node_failure or event
 
     def act(self, line: str) -> None:
         """Inject the action `line`, which is due in the next tick."""

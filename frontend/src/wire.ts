@@ -28,7 +28,7 @@ export type RunOrigin = "run" | "log";
 
 export type GradingState = "running" | "done" | "failed" | "cancelled";
 
-export type ScenarioGroup = "course" | "ours" | "fault" | "uploaded";
+export type ScenarioGroup = "course" | "ours" | "fault" | "uploaded" | "node" | "served";
 
 export type Lane = "failure" | "detection" | "operation" | "unserved" | "network" | "peer" | "property";
 
@@ -70,6 +70,10 @@ export interface Unwatch {
 export interface Seek {
   run: string;
   tick: number;
+}
+
+/** Send `files` whenever a served file is saved; the answer is their state now. */
+export interface FollowFiles {
 }
 
 /**
@@ -156,6 +160,11 @@ export interface Problem {
   status: number;
   detail: string;
   type: string;
+}
+
+/** All files that are served. */
+export interface ServedFileList {
+  files: readonly ServedFile[];
 }
 
 /** An answer without content. */
@@ -351,6 +360,11 @@ export interface Explanation {
   steps: readonly ExplanationStep[];
 }
 
+/** `difference`: the first one between two plays, in a sentence; null: there is none. */
+export interface Determinism {
+  difference: string | null;
+}
+
 /** `status`: "ok", or why nothing can be stored, such as "the disk is full". */
 export interface Health {
   status: string;
@@ -358,8 +372,8 @@ export interface Health {
 }
 
 /**
- * A scenario. `shipped`: it comes with Ringscope and cannot be changed. `summary`: its first
- * comment, or a sentence made from its settings.
+ * A scenario. `shipped`: it comes with Ringscope or from a served file, so no client can
+ * change it. `summary`: its first comment, or a sentence made from its settings.
  */
 export interface ScenarioInfo {
   name: string;
@@ -744,6 +758,20 @@ export interface Section {
   total: number;
   max: number;
   checks: readonly Check[];
+}
+
+/**
+ * A `file` that the server reads again when it is saved, and the `name` of its scenario.
+ *
+ * `version` and, for a `.py`, `node` (as in `NODE`) are of the last content that could be loaded.
+ * `error`: why today's cannot.
+ */
+export interface ServedFile {
+  file: string;
+  name: string;
+  node: string | null;
+  version: string;
+  error: string | null;
 }
 
 /** An operation that ended otherwise, or that only one run has (the other is None). */
@@ -1305,6 +1333,7 @@ export interface ClientEvents {
   watch: (payload: Watch, answer: (value: Frame | Problem) => void) => void;
   unwatch: (payload: Unwatch, answer: (value: Done | Problem) => void) => void;
   seek: (payload: Seek, answer: (value: Frame | Problem) => void) => void;
+  follow: (payload: FollowFiles, answer: (value: ServedFileList | Problem) => void) => void;
 }
 
 /** The events that the server sends over Socket.IO. */
@@ -1313,4 +1342,5 @@ export interface ServerEvents {
   run: (payload: RunInfo) => void;
   grade: (payload: RunGrade) => void;
   gone: (payload: Problem) => void;
+  files: (payload: ServedFileList) => void;
 }

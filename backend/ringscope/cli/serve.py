@@ -7,10 +7,19 @@ from typing import Literal, TextIO
 import click
 
 from ringscope.cli.group import BadInput, main
-from ringscope.testcases import shipped
+from ringscope.testcases import find_conf, shipped
 
 
 @main.command()
+@click.argument("files", nargs=-1)
+@click.option(
+    "--nodes",
+    metavar="FOLDER",
+    envvar="RINGSCOPE_NODES",
+    multiple=True,
+    type=click.Path(exists=True, file_okay=False, path_type=Path),
+    help="Offer the nodes in this folder; their code runs with the rights of the server.",
+)
 @click.option("--host", default="127.0.0.1", show_default=True, help="Address to listen on.")
 @click.option(
     "--port",
@@ -65,6 +74,8 @@ from ringscope.testcases import shipped
     help="info: also log requests.",
 )
 def serve(
+    files: tuple[str, ...],
+    nodes: tuple[Path, ...],
     host: str,
     port: int,
     token_file: TextIO | None,
@@ -75,7 +86,13 @@ def serve(
     log_format: Literal["text", "json"],
     log_level: Literal["warning", "info"],
 ) -> None:
-    """Serve the dashboard, its REST interface and live updates."""
+    """Serve the dashboard, its REST interface and live updates.
+
+    FILES are nodes (.py) and scenarios (.conf), which are played anew whenever they are saved.  A
+    scenario that names no node is played with the first one.
+    """
+    if demo is not None and files:
+        raise BadInput("--demo plays a shipped scenario; leave it out to play your files")
     if demo is not None and demo not in shipped():
         raise BadInput(f"there is no scenario {demo}; there are {', '.join(shipped())}")
     from ringscope.server.web import app  # loads Flask
@@ -90,6 +107,8 @@ def serve(
         embed_from=embed_from,
         instance=instance,
         play=demo,
+        files=[find_conf(file) for file in files],
+        node_folders=nodes,
         log_format=log_format,
         log_level=log_level,
     )

@@ -7,6 +7,8 @@ the code that is loaded already, and the files of `node_folders`.
 import os
 import re
 from codecs import BOM_UTF16_BE, BOM_UTF16_LE
+from collections.abc import Iterator
+from contextlib import contextmanager
 from importlib.util import decode_source
 from pathlib import Path
 
@@ -16,6 +18,8 @@ from ringscope.testcases import NODES_DIR
 
 #: Lists folders like `PATH`; worker processes inherit it.
 FOLDERS_VARIABLE = "RINGSCOPE_NODES"
+#: A server's folder, for it and its worker processes: searched first, or the only one.
+_FIRST_FOLDER, _ONLY_FOLDER = "_RINGSCOPE_FIRST_NODES", "_RINGSCOPE_ONLY_NODES"
 #: The largest file of a node, in bytes.
 MAX_SOURCE = 1_000_000
 _REFERENCE = re.compile(rf"([A-Za-z0-9_-]{{1,40}})(@[0-9a-f]{{{DIGEST_DIGITS}}})?")
@@ -26,19 +30,33 @@ def node_folders() -> list[Path]:
 
     `raft.py` is today's version there, and `raft@DIGEST.py` one that is kept for old runs.
     """
-    named = os.environ.get(FOLDERS_VARIABLE, "").split(os.pathsep)
+    if only := os.environ.get(_ONLY_FOLDER):
+        return [Path(only)]
+    named = [os.environ.get(_FIRST_FOLDER), *os.environ.get(FOLDERS_VARIABLE, "").split(os.pathsep)]
     return [*(Path(folder) for folder in named if folder), NODES_DIR]
+
+
+@contextmanager
+def offering(folder: Path, only: bool) -> Iterator[None]:
+    """Let this process and its children look for nodes in `folder` first.
+
+    only: refuse each node of which that has no version of today, even one that is loaded.
+    """
+    variable = _ONLY_FOLDER if only else _FIRST_FOLDER
+    before, os.environ[variable] = os.environ.get(variable, ""), str(folder)
+    try:
+        yield
+    finally:
+        os.environ[variable] = before
 
 
 def load_node(path: Path) -> NodeCode:
     """Execute the file of a node; raises `ScenarioError`."""
-    return from_source(path.stem.partition("@")[0], _read(path))
+    return from_source(path.stem.partition("@")[0], read_source(path))
 
 
 def find_node(reference: str) -> NodeCode:
     """Return the code that a scenario names as `raft` or `raft@DIGEST`; raises `ScenarioError`."""
-    if reference in LOADED:
-        return LOADED[reference]
     found = _REFERENCE.fullmatch(reference)
     if found is None:
         raise ScenarioError(
@@ -46,9 +64,18 @@ def find_node(reference: str) -> NodeCode:
             "a file, so give that with --node"
         )
     name, digest = found.groups()
+    if (only := os.environ.get(_ONLY_FOLDER)) and not Path(only, f"{name}.py").is_file():
+        raise ScenarioError(
+            f"this server is public, and offers no node {name}; its operator can name a folder "
+            "with --nodes"
+        )
+    if reference in LOADED:
+        return LOADED[reference]
     for folder in node_folders():
         for path in (folder / f"{reference}.py", folder / f"{name}.py"):
-            if path.is_file() and (not digest or reference_of(name, _read(path)) == reference):
+            if path.is_file() and (
+                not digest or reference_of(name, read_source(path)) == reference
+            ):
                 return load_node(path)
     raise ScenarioError(
         f"the code of the node {reference} is not here, and a scenario never contains code; name "
@@ -56,7 +83,7 @@ def find_node(reference: str) -> NodeCode:
     )
 
 
-def _read(path: Path) -> str:
+def read_source(path: Path) -> str:
     """Return the text of a file; line ends and byte order marks do not change it."""
     try:
         with path.open("rb") as file:

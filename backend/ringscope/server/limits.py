@@ -17,6 +17,8 @@ MAX_STEP = 100_000
 #: Runs of more peers are computed in a worker process: from here on, a snapshot, or a tick in which
 #: many peers join, takes longer than other requests should wait.
 MAX_LOCAL_PEERS = 250
+#: The same for peers that run a user's node, which is not compiled.
+MAX_LOCAL_NODES = 16
 #: Bytes in a `.conf` for the comment above the injected actions.
 _COMMENT_BYTES = 20
 
@@ -31,7 +33,7 @@ def timeline_of(text: str) -> list[str]:
 
 def is_large(inputs: RunInputs) -> bool:
     """Return whether a run is computed in a worker process."""
-    return inputs.peers > MAX_LOCAL_PEERS
+    return inputs.peers > (MAX_LOCAL_NODES if inputs.scenario.code else MAX_LOCAL_PEERS)
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,6 +78,8 @@ class ServerLimits:
     hunt_peers: int = 100
     hunt_seconds: float = 300.0
     hunt_alone: float = 30.0  # then a search ends whose state no client has requested
+    # Users' nodes
+    check_seconds: float = 60.0  # for playing one twice, or for a step of an exercise
     # Uploaded logs
     log_upload: int = 64_000_000  # body of a request
     log_files: int = 4_000

@@ -20,6 +20,7 @@ ProblemKind = Literal[
     "invalid-value",
     "log-replay",
     "malformed-request",
+    "no-code",
     "not-computable",
     "not-done",
     "nothing-to-undo",
@@ -68,6 +69,15 @@ def bad_request(detail: str) -> ProblemError:
 def invalid(detail: str, kind: ProblemKind = "invalid-value") -> ProblemError:
     """Return the error for a well-formed request that is impossible."""
     return ProblemError(422, "Not possible", sentence(detail), kind)
+
+
+def no_code() -> ProblemError:
+    """Return the error for Python in place of a scenario or a log."""
+    return invalid(
+        "a server never takes code from a text or an upload; play a node on your own machine, "
+        "as in `ringscope serve store.py`",
+        "no-code",
+    )
 
 
 def not_found(detail: str, kind: ProblemKind) -> ProblemError:

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from ringscope.server.jobs.gradings import GradingJobs
 from ringscope.server.jobs.hunts import HuntJobs
 from ringscope.server.jobs.log_gradings import LogGradingJobs
+from ringscope.server.jobs.node_checks import NodeChecks
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.limits import ServerLimits
 from ringscope.server.runs.broadcast import Broadcaster, ClientSender
@@ -16,11 +17,14 @@ from ringscope.server.runs.comparer import Comparer
 from ringscope.server.runs.manager import RunManager
 from ringscope.server.runtime import Runtime
 from ringscope.server.storage.library import ScenarioLibrary
+from ringscope.server.storage.served_files import FileOffer, ServedFiles
 from ringscope.server.storage.storage import Storage
 
 _log = logging.getLogger(__name__)
 
 _MAINTENANCE_SECONDS = 5.0
+#: Between two looks at the served files.
+_WATCH_SECONDS = 0.2
 
 
 class Caller(NamedTuple):
@@ -56,6 +60,9 @@ class Services:
     hunts: HuntJobs
     comparer: Comparer
     broadcast: Broadcaster
+    sender: ClientSender
+    files: ServedFiles
+    checks: NodeChecks
     caller: Caller = INTERNAL_CALLER
 
     def run_maintenance(self, *more: Callable[[], object]) -> None:
@@ -64,7 +71,14 @@ class Services:
         more: functions that are called as well.
         """
         parts = self.runs, self.gradings, self.workers
-        functions = self.storage.retry_writes, *(part.cleanup for part in parts), *more
+        cleanups = (part.cleanup for part in parts)
+        self._repeat(_MAINTENANCE_SECONDS, self.storage.retry_writes, *cleanups, *more)
+
+    def watch_files(self) -> None:
+        """Load the served files whenever they are saved, until the server stops."""
+        self._repeat(_WATCH_SECONDS, self.files.refresh)
+
+    def _repeat(self, seconds: float, *functions: Callable[[], object]) -> None:
         while not self.storage.closed:
             for function in functions:
                 try:
@@ -72,7 +86,7 @@ class Services:
                 except Exception:  # an error in one must not end the others
                     if not self.storage.closed:
                         _log.exception("%s failed", function.__qualname__)
-            self.runtime.sleep(_MAINTENANCE_SECONDS)
+            self.runtime.sleep(seconds)
 
     def close(self) -> None:
         """Store the progress of everything, and stop."""
@@ -81,17 +95,23 @@ class Services:
         self.hunts.close()
         self.workers.close()
         self.storage.close()
+        self.files.close()
 
 
 def create_services(
-    folder: Path, limits: ServerLimits, runtime: Runtime, sender: ClientSender
+    folder: Path,
+    limits: ServerLimits,
+    runtime: Runtime,
+    sender: ClientSender,
+    offer: FileOffer | None = None,
 ) -> Services:
     """Return the services of a new server that stores its data in `folder`.
 
-    Raises `CannotOpenError` if the folder cannot be used.
+    Raises `CannotOpenError` if the folder cannot be used, and `ScenarioError`.
     """
     storage = Storage(folder)
-    library = ScenarioLibrary(storage, limits, runtime.time_slice)
+    files = ServedFiles(offer or FileOffer(), folder / "ringscope.nodes")
+    library = ScenarioLibrary(storage, limits, runtime.time_slice, files)
     workers = WorkerPool(limits, runtime)
     runs = RunManager(storage, workers, limits, runtime)
     runs.publisher = broadcast = Broadcaster(runs.get_viewable, sender, runtime)
@@ -108,4 +128,7 @@ def create_services(
         HuntJobs(library, workers, limits, runtime),
         Comparer(workers),
         broadcast,
+        sender,
+        files,
+        NodeChecks(workers, limits, runtime),
     )

@@ -7,6 +7,7 @@ The events that a page may send are commands, see `ringscope.server.commands`. T
     `run`    `RunInfo`    when something about the run as a whole has changed
     `grade`  `RunGrade`   when the run ends, and at most once a second before
     `gone`   `Problem`    why a run cannot be watched any more
+    `files`  `ServedFileList`  after `follow`, when a served file was saved
 
 Bytes, such as `Snapshot.ages`, travel as base64.
 """
@@ -69,19 +70,39 @@ class Problem(msgspec.Struct, frozen=True):
 
 
 #: `course`: the course's seven scenarios. `fault`: each shows one kind of fault. `ours`: all others
-#: that ship with Ringscope.
-ScenarioGroup = Literal["course", "ours", "fault", "uploaded"]
+#: that ship with Ringscope. `node`: the examples of nodes. `served`: files that the operator named.
+ScenarioGroup = Literal["course", "ours", "fault", "uploaded", "node", "served"]
 
 
 class ScenarioInfo(msgspec.Struct, frozen=True):
-    """A scenario. `shipped`: it comes with Ringscope and cannot be changed. `summary`: its first
-    comment, or a sentence made from its settings."""
+    """A scenario. `shipped`: it comes with Ringscope or from a served file, so no client can
+    change it. `summary`: its first comment, or a sentence made from its settings."""
 
     name: str
     text: str
     shipped: bool
     summary: str
     group: ScenarioGroup
+
+
+class ServedFile(msgspec.Struct, frozen=True):
+    """A `file` that the server reads again when it is saved, and the `name` of its scenario.
+
+    `version` and, for a `.py`, `node` (as in `NODE`) are of the last content that could be loaded.
+    `error`: why today's cannot.
+    """
+
+    file: str
+    name: str
+    node: str | None
+    version: str
+    error: str | None
+
+
+class ServedFileList(msgspec.Struct, frozen=True):
+    """All files that are served."""
+
+    files: Sequence[ServedFile]
 
 
 class Frame(msgspec.Struct, frozen=True, gc=False):
@@ -214,4 +235,5 @@ SERVER_EVENTS: dict[str, type[msgspec.Struct]] = {
     "run": RunInfo,
     "grade": RunGrade,
     "gone": Problem,
+    "files": ServedFileList,
 }

@@ -324,6 +324,12 @@ def lesson_infos() -> list[LessonInfo]:
     return [_info(name, path) for name, path in lesson_files().items()]
 
 
+def forget_lessons() -> None:
+    """Let all lessons be resolved again: a node that they may name has changed."""
+    _parsed.cache_clear()
+    _resolved.cache_clear()
+
+
 def _info(name: str, path: Path) -> LessonInfo:
     try:
         lesson = _parsed(path, path.stat().st_mtime_ns)

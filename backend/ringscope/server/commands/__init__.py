@@ -1,6 +1,6 @@
 """All commands of a server, over REST and Socket.IO; `table` explains how to add one."""
 
-from ringscope.server.commands import grading, hunting, inspect, runs, scenarios
+from ringscope.server.commands import grading, hunting, inspect, nodes, runs, scenarios
 from ringscope.server.commands.table import EVENTS, ROUTES, Command, Route, execute
 
 __all__ = [
@@ -12,6 +12,7 @@ __all__ = [
     "grading",
     "hunting",
     "inspect",
+    "nodes",
     "runs",
     "scenarios",
 ]  # fmt: skip

@@ -1,6 +1,7 @@
 """Reads uploads: scenarios, as files, plain text or JSON, and logs."""
 
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any, NamedTuple, get_args
 
 import msgspec
@@ -10,7 +11,8 @@ from werkzeug.exceptions import RequestEntityTooLarge
 
 from ringscope.grader import RUBRICS, Rubric
 from ringscope.server.limits import ServerLimits
-from ringscope.server.problems import ProblemError, bad_request, invalid
+from ringscope.server.problems import ProblemError, bad_request, invalid, no_code
+from ringscope.testcases import is_node_file
 
 
 def _number(text: str) -> float:
@@ -90,6 +92,8 @@ def _form(request: Request, files: str, *texts: str) -> list[FileStorage]:
             raise bad_request(f"{text} is given {times} times")
     if not (found := request.files.getlist(files)):
         raise bad_request(f"no file was sent; send files in fields `{files}`")
+    if all(is_node_file(Path(file.filename or "")) for file in found):
+        raise no_code()
     return found
 
 

@@ -94,7 +94,7 @@ class GradingJobs:
             worker.close()
             raise
         self._running[grading.job] = grading, worker
-        reports = grade_seeds(files, first, last)
+        reports = grade_seeds([(one.name, one.text) for one in scenarios], first, last)
         self._runtime.spawn(lambda: self._follow(grading, worker, reports))
         return grading
 

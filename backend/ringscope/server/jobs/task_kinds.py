@@ -51,6 +51,7 @@ def task_kinds(limits: ServerLimits) -> dict[str, TaskKind]:
             "searched", limits.hunts, "{} search for failures runs already",
             seconds=2 * limits.hunt_seconds,
         ),
+        "checks": TaskKind("checked the node", 1, "{} node is being checked already", caches=True),
         "logs": TaskKind(
             "graded them", limits.log_jobs, "logs of {} uploads are being graded already",
             wait=limits.log_wait, seconds=limits.log_seconds + _GRACE,

@@ -37,13 +37,15 @@ def begin(context: TaskContext, inputs: RunInputs, run: str) -> Iterator[None]:
 class AdvanceResult(msgspec.Struct, frozen=True):
     """The live tick, the time that computing took, and the error that broke the run, if any.
 
-    `quiet_ticks`: ticks since the last mark.
+    `quiet_ticks`: ticks since the last mark. `node_failure`: the run's first exception of a user's
+    node, if the last of these ticks had it.
     """
 
     tick: int
     seconds: float
     error: str | None = None
     quiet_ticks: int = 0
+    node_failure: str | None = None
 
 
 @task()
@@ -60,11 +62,15 @@ def advance(
     began = now = context.now()
     end = engine.cluster.tick + ticks
     error, max_ticks = None, 1
-    while error is None and engine.cluster.tick < end and now - began < seconds:
+    had_failed, failure = engine.node_failure is not None, None
+    while not (error or failure) and engine.cluster.tick < end and now - began < seconds:
         error = engine.advance(min(end, engine.cluster.tick + max_ticks))
-        max_ticks *= 2  # about as many as all before, so they take about as long
+        if engine.cluster.scenario.code is None:
+            max_ticks *= 2  # about as many as all before, so they take about as long
+        elif engine.node_failure and not had_failed:
+            failure = engine.node_failure.text
         now = context.now()
-    yield AdvanceResult(engine.cluster.tick, now - began, error, engine.ticks_since_mark)
+    yield AdvanceResult(engine.cluster.tick, now - began, error, engine.ticks_since_mark, failure)
 
 
 @task()

@@ -328,7 +328,7 @@ class Session:
             except WorkerDiedError as error:
                 self._break(error.reason)
                 return None
-            if self.large:
+            if self.large and not self.inputs.scenario.code:  # a node may stop it at any tick
                 affordable = int(_TASK_SECONDS * ticks / max(done.seconds, 1e-6))
                 self._ticks_per_task = max(1, min(2 * self._ticks_per_task, affordable))
             self._quiet_ticks = done.quiet_ticks
@@ -338,6 +338,8 @@ class Session:
                 return None
             if not self.large:
                 self.tick, ticks = done.tick, done.tick - first
+            if done.node_failure and self.state == "running" and self.tick < self.ticks:
+                self.pause(done.node_failure)
         if self.tick >= self.ticks:
             self._set_state("finished")
             return None

@@ -1,5 +1,6 @@
-"""The scenarios of a server: those that ship with Ringscope, and uploaded ones."""
+"""The scenarios of a server: those that ship with Ringscope, served files, and uploaded ones."""
 
+import ast
 import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -9,18 +10,30 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from ringscope.actions.line_parser import ScenarioError
+from ringscope.nodes.files import load_node
 from ringscope.run_inputs import RunInputs
 from ringscope.scenario.conf_syntax import yield_hook
 from ringscope.scenario.rules import NEWEST_RULES, RULES
 from ringscope.scenario.run_id import run_id
 from ringscope.scenario.scenario import Scenario, find_errors, parse_scenario
+from ringscope.scenario.with_node import scenario_of
 from ringscope.server.limits import ServerLimits, timeline_of
-from ringscope.server.problems import ProblemError, conflict, invalid, not_found, sentence, too_many
+from ringscope.server.problems import (
+    ProblemError,
+    conflict,
+    invalid,
+    no_code,
+    not_found,
+    sentence,
+    too_many,
+)
+from ringscope.server.storage.served_files import ServedFiles
 from ringscope.server.storage.storage import Storage
 from ringscope.server.wire import CheckedConf, ConfProblem, ScenarioGroup, ScenarioInfo
-from ringscope.testcases import COURSE_SCENARIOS, shipped
+from ringscope.testcases import COURSE_SCENARIOS, is_node_file, shipped
 
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_-]{0,63}")
+_PYTHON = re.compile(r"^(from [\w.]+ import |import \w|class \w+[(:]|def \w+\()", re.MULTILINE)
 
 
 class ScenarioLibrary:
@@ -35,7 +48,9 @@ class ScenarioLibrary:
         storage: Storage,
         limits: ServerLimits,
         time_slice: Callable[[], Callable[[], object]] = lambda: lambda: None,
+        served: ServedFiles | None = None,
     ) -> None:
+        self._served = served
         self._storage = storage
         self._limits = limits
         self._time_slice = time_slice
@@ -52,8 +67,17 @@ class ScenarioLibrary:
         shipped = {name: text for name, text in self._shipped.items() if name not in uploaded}
         return [
             *(self._info(name, text, True) for name, text in shipped.items()),
+            *(one for one in self._of_files() if one.name not in uploaded),
             *(self._info(name, text, False) for name, text in uploaded.items()),
         ]
+
+    def _of_files(self) -> Iterator[ScenarioInfo]:
+        """Yield the scenarios of served files, and of the examples of nodes."""
+        if self._served:
+            self._served.refresh()
+            for path, scenario in list(self._served.scenarios.items()):
+                yield _file_info(scenario, is_node_file(path), "served")
+            yield from map(_example_info, self._served.examples.values())
 
     def _info(self, name: str, text: str, shipped: bool) -> ScenarioInfo:
         group = self._groups[name] if shipped else "uploaded"
@@ -64,9 +88,11 @@ class ScenarioLibrary:
         uploaded = self._storage.scenario(name)
         if uploaded is not None:
             return self._info(name, uploaded, False)
-        if name not in self._shipped:
-            raise not_found(f"there is no scenario called {name[:64]!r}", "unknown-scenario")
-        return self._info(name, self._shipped[name], True)
+        if name in self._shipped:
+            return self._info(name, self._shipped[name], True)
+        if found := next((one for one in self._of_files() if one.name == name), None):
+            return found
+        raise not_found(f"there is no scenario called {name[:64]!r}", "unknown-scenario")
 
     def save(self, name: str, text: str) -> ScenarioInfo:
         """Check and store an uploaded scenario; replaces the one with this name."""
@@ -88,12 +114,15 @@ class ScenarioLibrary:
 
     def delete(self, name: str) -> None:
         """Delete an uploaded scenario; raises `ProblemError` for a shipped or unknown one."""
-        if self.find(name).shipped:
-            raise conflict(f"{name} ships with Ringscope and cannot be deleted", "shipped-scenario")
+        if (found := self.find(name)).shipped:
+            origin = "is a served file" if found.group == "served" else "ships with Ringscope"
+            raise conflict(f"{name} {origin} and cannot be deleted", "shipped-scenario")
         self._storage.delete_scenario(name)
 
     def check_name(self, name: str) -> None:
         """Raise `ProblemError` if `name` is not valid for a scenario."""
+        if is_node_file(Path(name)):
+            raise no_code()
         if not _NAME.fullmatch(name):
             raise invalid(
                 f"{name[:64]!r} cannot be the name of a scenario; use up to 64 letters, digits, "
@@ -103,11 +132,17 @@ class ScenarioLibrary:
     def check(self, text: str, name: str) -> Scenario:
         """Return the scenario `text`; raises `ProblemError` if it has an error or is too large."""
         self._limits.check_text(text, name)
+        if self._served:
+            self._served.refresh()
         try:
             with self._yielding():
                 # The same call as in `RunInputs`, so that it finds the result in the cache.
                 scenario = parse_scenario(text, name, rules=NEWEST_RULES)
+            if self._served and scenario.code:
+                self._served.keep(scenario.code)  # also an example, which a release may change
         except ScenarioError as error:
+            if _PYTHON.search(text):
+                raise no_code() from None
             raise invalid(str(error), "invalid-scenario") from None
         self._limits.check(scenario)
         return scenario
@@ -122,7 +157,7 @@ class ScenarioLibrary:
         """
         self.check_name(name)
         scenario = self.check(text, name)
-        inputs = RunInputs(name, text, scenario.seed if seed is None else seed)
+        inputs = RunInputs(name, scenario.text, scenario.seed if seed is None else seed)
         if not shared_id:
             return inputs
         played = [replace(inputs, rules=rules) for rules in RULES]  # the oldest rules first
@@ -138,6 +173,8 @@ class ScenarioLibrary:
             with self._yielding():
                 scenario = parse_scenario(text, name)
         except ScenarioError:
+            if _PYTHON.search(text):
+                return CheckedConf([ConfProblem(None, no_code().problem.detail)])
             with self._yielding():
                 errors = find_errors(text, name)
             return CheckedConf([ConfProblem(one.line, sentence(one.reason)) for one in errors])
@@ -157,6 +194,20 @@ class ScenarioLibrary:
             yield
         finally:
             yield_hook.reset(before)
+
+
+def _file_info(scenario: Scenario, is_node: bool, group: ScenarioGroup) -> ScenarioInfo:
+    """Return the entry of a file; the docstring of a node is its summary."""
+    source = scenario.code.source if is_node and scenario.code else None
+    docstring = ast.get_docstring(ast.parse(source or "")) or ""
+    summary = " ".join(docstring.partition("\n\n")[0].split())
+    name, text = scenario.name, scenario.text
+    return ScenarioInfo(name, text, True, summary or _summary(name, text), group)
+
+
+@lru_cache
+def _example_info(path: Path) -> ScenarioInfo:
+    return _file_info(scenario_of(load_node(path)), True, "node")
 
 
 def _group(name: str, path: Path) -> ScenarioGroup:

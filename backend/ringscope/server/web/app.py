@@ -5,10 +5,13 @@ import signal
 import socket
 import sys
 from collections.abc import Sequence
+from contextlib import closing, redirect_stdout
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, NoReturn
 
 from ringscope.server.web.auth import is_loopback, is_valid_token, parse_site
+from ringscope.testcases import is_node_file
 
 if TYPE_CHECKING:
     from ringscope.server.log_format import LogFormat, LogLevel
@@ -26,6 +29,8 @@ def serve(
     embed_from: Sequence[str] = (),
     instance: Path | None = None,
     play: str | None = None,
+    files: Sequence[Path] = (),
+    node_folders: Sequence[Path] = (),
     exit_with_parent: bool = False,
     log_format: "LogFormat" = "text",
     log_level: "LogLevel" = "warning",
@@ -38,6 +43,8 @@ def serve(
     embed_from: origins that may show the page in a frame; "*" for any.
     instance: folder for the server's data; None: `instance` in the current folder.
     play: a shipped scenario to start, unless one of its runs can be resumed.
+    files, node_folders: see `FileOffer`. The first scenario among the files is played, else the first
+    node.
     exit_with_parent: standard input is a socket that the parent process holds; stop when it closes.
     log_level: `info` to log each request, too.
     """
@@ -63,16 +70,24 @@ def serve(
     except OSError as error:
         _exit(_describe(error, host, port))
     from ringscope.kernel import uncompiled_notice
+    from ringscope.scenario import ScenarioError
     from ringscope.server.log_format import choose_log
     from ringscope.server.storage.open_database import CannotOpenError
     from ringscope.server.web.factory import Config, create_app
 
     choose_log(log_format, log_level)
     config = Config(
-        instance or Path("instance"), host, token, public, embedders, async_mode="eventlet"
-    )
+        instance or Path("instance"), host, token, public, embedders, async_mode="eventlet",
+        files=tuple(files), node_folders=tuple(node_folders),
+    )  # fmt: skip
+    # What nodes print goes to the log: programs read the address here, and then nothing more.
+    say = partial(print, file=sys.stdout, flush=True)
+    node_output = redirect_stdout(sys.stderr if log_format == "text" else None)
     try:
-        app = create_app(config)
+        with node_output:
+            app = create_app(config)
+    except ScenarioError as error:
+        _exit(str(error))
     except CannotOpenError as error:
         _exit(f"{error} or add --instance FOLDER")
     services = app.extensions["ringscope"]
@@ -84,12 +99,13 @@ def serve(
         )
     if notice := uncompiled_notice():
         print(f"ringscope: {notice}", file=sys.stderr)
-    try:
+    with node_output, closing(services):
         _warm_up()
         path = _play(services, play) if play else ""
-        print(f"Ringscope is at {_local_url(host, port)}{path}", flush=True)
+        path = _play_file(services, files) if files else path
+        say(f"Ringscope is at {_local_url(host, port)}{path}")
         if public:
-            print(f"Others find it at {public.origin}{public.path}{path}", flush=True)
+            say(f"Others find it at {public.origin}{public.path}{path}")
         server.start(app, config.limits.connections)
         if exit_with_parent:
             server.exit_with_parent()
@@ -97,9 +113,7 @@ def serve(
         if server.failure is not None:
             _exit(f"the server accepts no connections any more: {server.failure}")
         server.stop()
-        print("Stopped.", flush=True)
-    finally:
-        services.close()
+        say("Stopped.")
 
 
 def _exit(reason: str) -> NoReturn:
@@ -143,6 +157,22 @@ def _play(server: "Services", name: str) -> str:
     scenario = server.library.find(name)
     new = server.runs.start(new_run(server.library.run_inputs(scenario.text, name), speed=20.0))
     return f"/runs/{new.id}?story=1"
+
+
+def _play_file(server: "Services", files: Sequence[Path]) -> str:
+    """Start a run of the first scenario, else of the first node; return the path of its page."""
+    from ringscope.server.problems import ProblemError
+    from ringscope.server.storage.stored_run import new_run
+
+    for file in server.files.all().files:
+        if file.error and file.file in {path.name for path in files}:
+            _exit(file.error)
+    scenario = server.files.scenarios[min(files, key=is_node_file)]
+    try:
+        inputs = server.library.run_inputs(scenario.text, scenario.name)
+        return f"/runs/{server.runs.start(new_run(inputs, speed=20.0)).id}"
+    except ProblemError as error:
+        _exit(error.problem.detail)
 
 
 def _wait_for_signal() -> None:

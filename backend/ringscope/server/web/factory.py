@@ -12,7 +12,8 @@ from ringscope.saved_run import STATIC_DIR
 from ringscope.server.limits import ServerLimits
 from ringscope.server.runtime import Runtime
 from ringscope.server.services import create_services
-from ringscope.server.web.auth import AuthMiddleware, Site
+from ringscope.server.storage.served_files import FileOffer
+from ringscope.server.web.auth import AuthMiddleware, Site, is_loopback
 from ringscope.server.web.clients import RateLimiter
 from ringscope.server.web.metrics import Metrics
 from ringscope.server.web.openapi import openapi
@@ -27,7 +28,7 @@ class Config:
 
     `instance`: folder for its data. `host`, `token`, `public` and `embedders`: see
     `AuthMiddleware`. `async_mode`: that of Socket.IO, `threading` in tests, `eventlet` when served.
-    `static`: the built page.
+    `static`: the built page. `files` and `node_folders`: see `FileOffer`.
     """
 
     instance: Path
@@ -38,6 +39,8 @@ class Config:
     async_mode: str = "threading"
     static: Path = STATIC_DIR
     limits: ServerLimits = field(default_factory=ServerLimits)
+    files: tuple[Path, ...] = ()
+    node_folders: tuple[Path, ...] = ()
 
 
 def create_app(config: Config) -> OpenAPI:
@@ -59,7 +62,11 @@ def create_app(config: Config) -> OpenAPI:
     )
     path = auth.public.path if auth.public else ""
     app.spec_json = openapi() | {"servers": [{"url": path or "/"}]}  # the library only shows it
-    services = create_services(config.instance, config.limits, runtime, SocketSender(socketio))
+    is_public = config.public is not None or not is_loopback(config.host)
+    offer = FileOffer(config.files, config.node_folders, is_public)
+    services = create_services(
+        config.instance, config.limits, runtime, SocketSender(socketio), offer
+    )
     app.extensions["ringscope"] = services
     clients = RateLimiter(config.limits, runtime)
     serve_rest(app, services, auth, clients)
@@ -71,4 +78,6 @@ def create_app(config: Config) -> OpenAPI:
     app.wsgi_app = clients.throttle(guarded)  # type: ignore[assignment, method-assign]
     Metrics(services, clients).serve(app)
     runtime.spawn(lambda: services.run_maintenance(clients.cleanup))
+    if offer.files or offer.folders:
+        runtime.spawn(services.watch_files)
     return app

@@ -145,6 +145,7 @@ class SocketApi:
     def disconnect(self, reason: object = None) -> None:
         """Remove a client."""
         self._trusted.pop(_client(), None)
+        self._server.files.listeners.pop(_client(), None)
         self._server.broadcast.client_disconnected(_client())
 
     def _handler(self, command: Command) -> Callable[..., object]:

@@ -1,0 +1,77 @@
+"""My Raft.
+
+`ringscope serve raft.py` plays it anew whenever you save.  On that page, under Learn, the lesson
+"Write Raft" leads through the steps and checks each.
+"""
+
+from ringscope import Node
+
+SCENARIO = """
+MAX_NNB: 5
+TICKS: 300
+OPERATION_TIMEOUT: 40
+AT 60 CREATE coffee black
+AT 100 PARTITION 1,2 UNTIL 200
+AT 160 UPDATE coffee white VIA 3
+AT 250 READ coffee VIA 1
+"""
+
+
+class Raft(Node):
+    def start(self):
+        self.disk.setdefault("term", 0)
+        self.disk.setdefault("voted_for", None)
+        self.disk.setdefault("log", [])  # of (term, request)
+        self.role, self.leader, self.applied = "follower", None, 0
+        self.others = [peer for peer in self.peers if peer != self.id]
+        self.majority = len(self.peers) // 2 + 1
+        self.wait()
+
+    def wait(self):
+        """Set the election timer anew."""
+        # Begin here: self.after(ticks, self.stand) calls that method later.
+
+    def stand(self):
+        """No leader has been heard of: stand for election."""
+
+    def see(self, term):
+        """Call this first for each message: a later term makes any peer a follower."""
+        if term > self.disk["term"]:
+            self.disk["term"], self.disk["voted_for"] = term, None
+            self.role, self.leader = "follower", None
+
+    @staticmethod
+    def invariant(nodes):
+        """No term has two leaders."""
+        terms = [node.disk["term"] for node in nodes if node.role == "leader"]
+        return len(terms) == len(set(terms))
+
+    # --- clients ---
+
+    def on_request(self, sender, request):
+        """A client has asked the peer `sender`."""
+
+    def create(self, client, key, value):
+        self.on_request(self.id, (client, "create", key, value))
+
+    def read(self, client, key):
+        self.on_request(self.id, (client, "read", key, None))
+
+    def update(self, client, key, value):
+        self.on_request(self.id, (client, "update", key, value))
+
+    def delete(self, client, key):
+        self.on_request(self.id, (client, "delete", key, None))
+
+    def apply(self, count):
+        """Execute those of the first `count` entries of the log that are new, and answer."""
+        for _, (client, what, key, value) in self.disk["log"][self.applied : count]:
+            self.applied += 1
+            if (key in self.store) == (what == "create"):
+                self.refuse(client)
+                continue
+            if what == "delete":
+                del self.store[key]
+            elif what != "read":
+                self.store[key] = value
+            self.reply(client, self.store.get(key))
