@@ -12,6 +12,7 @@ from ringscope.events import (
     AnyEvent,
     FaultBegan,
     FaultEnded,
+    NodeFailed,
     PeerFailed,
     PeerLeaving,
     PeerLeft,
@@ -43,6 +44,7 @@ class Incident:
     peer: the only peer that it concerns; None if a fault concerns several, or all messages.
     action: the fault, or the line or lasting fault that caused the change; None if there is none.
     live: for a fault, the live members when it began.
+    error: for a crash, the exception of a user's node that caused it.
     """
 
     kind: IncidentKind
@@ -51,6 +53,7 @@ class Incident:
     peer: int | None
     action: Action | None
     live: tuple[int, ...] = ()
+    error: NodeFailed | None = None
 
     @property
     def fault(self) -> LastingFault | None:
@@ -76,6 +79,7 @@ class IncidentTracker:
         self.all: list[Incident] = []
         self.faults: list[Incident] = []
         self._of_peer: dict[int, list[Incident]] = defaultdict(list)
+        self._errors: dict[int, NodeFailed] = {}  # of peers that are about to crash
         self._peers = 0  # that start with the run
         self._attributed = 0  # incidents before this index were followed by an action
         self.handlers: dict[type[Any], Callable[[Any], None]] = {
@@ -83,7 +87,8 @@ class IncidentTracker:
             FaultBegan: self._fault_began,
             FaultEnded: self._fault_ended,
             PeerStarted: self._peer_started,
-            PeerFailed: lambda event: self._begin("crashed", event.tick, event.peer),
+            NodeFailed: lambda event: self._errors.update({event.peer: event}),
+            PeerFailed: self._peer_failed,
             PeerLeaving: lambda event: self._begin("leaving", event.tick, event.peer),
             PeerLeft: self._peer_left,
             ActionApplied: self._action_applied,
@@ -116,8 +121,9 @@ class IncidentTracker:
         """
         for incident in self._of_peer[peer]:
             if incident.kind in ABSENCES and incident.is_active(tick, tick):
-                # A peer that leaves still takes its turn in that tick.
-                return None if (incident.kind, incident.began) == ("left", tick) else incident
+                # A peer that leaves, or raises an exception, still takes its turn in that tick.
+                is_late = incident.kind == "left" or incident.error
+                return None if is_late and incident.began == tick else incident
         return None
 
     # --- events ----------------------------------------------------------------------------------
@@ -142,6 +148,11 @@ class IncidentTracker:
             kind = "returned"
         self._begin(kind, event.tick, event.peer)
         self._of_peer[event.peer][-1].ended = event.tick + 1
+
+    def _peer_failed(self, event: PeerFailed) -> None:
+        self._begin("crashed", event.tick, event.peer)
+        if error := self._errors.pop(event.peer, None):
+            self.all[-1].action, self.all[-1].error = None, error
 
     def _peer_left(self, event: PeerLeft) -> None:
         leaving = self.last(event.peer, event.tick, "leaving")

@@ -3,9 +3,12 @@
 from collections.abc import Iterable, Iterator, Sequence
 
 import msgspec
+from msgspec.structs import replace
 
 from ringscope.events import OperationEnded, OperationStarted
-from ringscope.history.operations import OperationView, ReplicaAnswer
+from ringscope.history.handler_calls import HandlerTracker, operation_ticks
+from ringscope.history.message_tracker import TracedMessage
+from ringscope.history.operations import OperationTracker, OperationView, ReplicaAnswer
 from ringscope.history.rerun import Rerun
 from ringscope.history.why.rounds import ROUND_TICKS, Round, RoundTracker
 from ringscope.protocol.messages import Reply
@@ -46,6 +49,9 @@ def trace_operations(
 ) -> dict[int, OperationTrace]:
     """Return the traces of operations by transaction; the run is computed once more for all."""
     wanted = {one.transaction: one for one in operations}
+    if wanted and (scenario := rerun.new_cluster().scenario).code:
+        found = _trace_lineages(rerun, [*wanted.values()], scenario.operation_timeout)
+        return {trace.transaction: trace for trace in found}
     traces: dict[int, OperationTrace] = {}
     running: dict[int, RoundTracker] = {}
     traced = {one.tick for one in wanted.values()}  # grows: events about messages are expensive
@@ -64,6 +70,24 @@ def trace_operations(
         elif len(traces) == len(wanted):
             break
     return traces
+
+
+def _trace_lineages(
+    rerun: Rerun, wanted: Sequence[OperationStarted], timeout: int
+) -> Iterator[OperationTrace]:
+    """Yield the traces of operations on users' nodes, which have no rounds."""
+    watched = operation_ticks(wanted, timeout)
+    handlers, operations = HandlerTracker(watched), OperationTracker()
+    for tick in handlers.ticks(rerun, max(watched) + 1):
+        for event in tick.events:
+            operations.on_event(event)
+    for started in wanted:
+        view = operations.operations[started.transaction]
+        last = rerun.until - 1 if view.ended is None else view.ended
+        sent = (one.traced for one in handlers.lineage(started, last).messages)
+        messages = [_drawn(one, last + 1) for one in sent if one.source != one.target]
+        view = replace(view, answers=[one for one in view.answers if one.tick <= last])
+        yield replace(trace_logged_operation(view), messages=messages)
 
 
 def _trace(started: OperationStarted, rounds: Sequence[Round], end: int) -> OperationTrace:
@@ -112,6 +136,9 @@ def _messages(rounds: Sequence[Round], end: int) -> Iterator[OperationMessage]:
         for message in (*exchange.requests, *(reply.message for reply in exchange.replies)):
             if message.position not in seen and message.source != message.target:
                 seen.add(message.position)
-                late = message.arrival is None or message.arrival >= end
-                arrives = None if late else (message.arrival or 0) + 1
-                yield OperationMessage(message.tick + 1, arrives, message.source, message.target)
+                yield _drawn(message, end)
+
+
+def _drawn(message: TracedMessage, end: int) -> OperationMessage:
+    arrives = None if message.arrival is None or message.arrival >= end else message.arrival + 1
+    return OperationMessage(message.tick + 1, arrives, message.source, message.target)

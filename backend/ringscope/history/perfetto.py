@@ -17,6 +17,7 @@ from ringscope.events import (
     AnyEvent,
     FaultBegan,
     FaultEnded,
+    InvariantViolated,
     Layer,
     OperationEnded,
     OperationStarted,
@@ -175,6 +176,8 @@ def _instants(event: AnyEvent) -> Iterator[TraceEvent]:
         case FaultBegan(fault=fault) | FaultEnded(fault=fault):
             what = "begins" if isinstance(event, FaultBegan) else "ends"
             yield _instant(f"{what}: {fault}", at - EVENT, 1, 0, "g")
+        case InvariantViolated():
+            yield _instant(event.text, at, 1, 0, "g")
         case _:
             for peer, text in peer_facts(event):
                 yield _instant(text, at, peer, THREADS["membership"], "p")

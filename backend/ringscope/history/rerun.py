@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from ringscope.actions.action import Action
-from ringscope.events import AnyEvent, OperationStarted, PeerLeft
+from ringscope.events import AnyEvent, NodeFailed, OperationStarted, PeerLeft
 from ringscope.protocol.membership.lists import DOWN
 from ringscope.simulation.checkpoints import CHECKPOINT_INTERVAL, Checkpoints
 from ringscope.simulation.cluster import Cluster
@@ -27,7 +27,7 @@ class ComputedTick(NamedTuple):
         """Return by peer (peer p at p - 1) whether it was up when messages arrived in this tick."""
         up: list[bool] = (self.cluster.group.state != DOWN).tolist()
         for event in self.events:
-            if isinstance(event, PeerLeft):
+            if isinstance(event, PeerLeft | NodeFailed):
                 up[event.peer - 1] = True
         return up
 

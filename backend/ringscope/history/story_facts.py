@@ -34,6 +34,7 @@ from ringscope.faults.fault import LastingFault, NetworkFault, Peers
 from ringscope.history.copies import CopyTracker
 from ringscope.history.incidents import IncidentTracker
 from ringscope.history.membership_matrix import MembershipMatrix
+from ringscope.history.node_states import NodeStateTracker
 from ringscope.history.operations import OperationTracker, OperationView
 from ringscope.history.properties import PropertyMonitor
 from ringscope.protocol.ring import Placement, Ring
@@ -93,9 +94,17 @@ class StoryFacts:
     first: number of peers that start with the run; complete: first snapshot in which they all list
     each other, or None.
     properties: of the run of the scenario `judged`; None without one.
+    code: of the user's node in the scenario `played`, else None; nodes: what these did.
+    has_lists, has_ring: whether peers keep member lists, and place keys on the ring.
     """
 
-    def __init__(self, placement: Placement, judged: Scenario | None = None) -> None:
+    def __init__(
+        self, placement: Placement, judged: Scenario | None = None, played: Scenario | None = None
+    ) -> None:
+        self.code = code = played.code if played else None
+        self.has_lists = not (played and code) or played.membership != "NODE" or code.keeps_members
+        self.has_ring = code is None or code.uses_ring
+        self.nodes = NodeStateTracker()
         self._placement = placement
         self.tick = 0
         self.changes: list[GroupChange] = []
@@ -141,6 +150,8 @@ class StoryFacts:
         self._membership.on_event(event)
         self._copies.on_event(event)
         self.incidents.on_event(event)
+        if self.code:
+            self.nodes.on_event(event)
         if self.properties:
             self.properties.on_event(event)
         if handler := self._handlers.get(type(event)):
@@ -258,7 +269,8 @@ class StoryFacts:
 
     def _tick_ended(self, event: TickEnded) -> None:
         self.tick = event.tick + 1
-        self.counts = (*self._copies.counts(), self._copies.lost())
+        if self.code is None:  # a node may keep any number of copies, and elsewhere
+            self.counts = (*self._copies.counts(), self._copies.lost())
         if self.counts[2] != self._lost[-1][1]:
             self._lost.append((self.tick, self.counts[2]))
         if self._processed == self._membership.changes:
@@ -266,7 +278,7 @@ class StoryFacts:
         self._processed = self._membership.changes
         live = np.flatnonzero(self._membership.live_members())
         listed = np.count_nonzero(self._membership.listed[np.ix_(live, live)])
-        is_complete = len(live) > 0 and listed == len(live) * (len(live) - 1)
+        is_complete = self.has_lists and len(live) > 0 and listed == len(live) * (len(live) - 1)
         if self.complete is None and is_complete and len(live) >= self.first:
             self.complete = self.tick
         if is_complete != self.complete_since[-1][1]:
@@ -276,6 +288,8 @@ class StoryFacts:
             self.false_suspicions.append((self.tick, suspected))
         if not np.array_equal(live + 1, self._members[-1][1]):
             self._members.append((self.tick, live + 1))
+        if not self.has_lists:
+            return
         self._count_listings()
         if self._sides:
             self._count_across_split()

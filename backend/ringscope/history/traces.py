@@ -10,6 +10,8 @@ from ringscope.events import (
     MembersRemoved,
     MembersSuspected,
     MembersTrusted,
+    NodeChanged,
+    NodeFailed,
     OperationEnded,
     OperationStarted,
     PeerFailed,
@@ -61,5 +63,9 @@ def peer_facts(event: AnyEvent) -> Iterator[tuple[int, str]]:
             yield peer, f"stores {key} ({cause})"
         case CopyDropped(peer=peer, key=key):
             yield peer, f"removes its copy of {key}"
+        case NodeChanged(peer=peer, attributes=attributes):
+            yield peer, "has " + ", ".join(f"{name} = {one}" for name, one in attributes.items())
+        case NodeFailed(peer=peer):
+            yield peer, f"raises {event.error} in {event.file}:{event.line}"
         case _:
             pass

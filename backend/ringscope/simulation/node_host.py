@@ -36,6 +36,7 @@ class NodeHost:
         self.post, self.emit, self.clock = post, emit, clock
         self.clients = NodeClients(scenario.operation_timeout, emit)
         self.runners: dict[int, NodeRunner] = {}
+        self.make_runner: Callable[[NodeHost, int], NodeRunner] = NodeRunner
         self._group = group
         self._invariants = list(self.code.invariants)  # those that have held so far
         self._failed: list[int] = []
@@ -47,7 +48,7 @@ class NodeHost:
             for runner in self.runners.values():
                 if runner.is_running and isinstance(runner.node.peers, list):
                     runner.node.peers.append(peer)
-        self.runners[peer] = NodeRunner(self, peer)
+        self.runners[peer] = self.make_runner(self, peer)
         return self.runners[peer]
 
     def ring_of(self, members: Iterable[int]) -> Ring:

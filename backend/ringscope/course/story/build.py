@@ -4,7 +4,7 @@ Captions follow from the events of the run (`StoryFacts`), and reasons from expl
 engine (`ringscope.history.why`), so that they cannot contain what did not happen.  No text depends
 on the name of a scenario.
 
-`group_scenes`, `ClientScenes` and `wrong_scenes` make the scenes, and follow one key
+`group_scenes`, `node_scenes`, `ClientScenes` and `wrong_scenes` make the scenes, and follow one key
 (`StoryContext`).
 """
 
@@ -26,6 +26,7 @@ from ringscope.course.lessons.lesson_file import (
 from ringscope.course.report import Check
 from ringscope.course.story.client_scenes import ClientScenes, TraceOperation, describe_request
 from ringscope.course.story.group_scenes import closing_scene, group_scenes, opening_scene
+from ringscope.course.story.node_scenes import node_scenes
 from ringscope.course.story.scene import Scene, StoryContext
 from ringscope.course.story.wrong_scenes import find_mistakes, find_wrong_answers, with_wrong_scenes
 from ringscope.events import AnyEvent, CopyDropped, CopyStored, TickEnded
@@ -35,9 +36,12 @@ from ringscope.history.operation_trace import (
     trace_operations,
 )
 from ringscope.history.operations import OperationView
+from ringscope.history.properties import properties_of
+from ringscope.history.properties.store import Consistency
 from ringscope.history.rerun import Rerun
 from ringscope.history.story_facts import GroupChange, StoryFacts
-from ringscope.history.why.operation import OutcomeCauses, outcome_causes
+from ringscope.history.why.operation import outcome_causes
+from ringscope.history.why.outcome import OutcomeCauses
 from ringscope.phrasing import join_words, name_peers, quote_names, verb
 from ringscope.protocol.ring import Placement
 
@@ -54,7 +58,7 @@ def build_story(rerun: Rerun) -> Iterator[Lesson]:
     cluster = rerun.new_cluster()
     scenario = cluster.scenario
     is_explained = cluster.size <= _MAX_EXPLAINED_PEERS
-    run = StoryFacts(scenario.placement, scenario if is_explained else None)
+    run = StoryFacts(scenario.placement, scenario if is_explained else None, scenario)
     traces: dict[int, OperationTrace] = {}
 
     def trace(operation: OperationView) -> OperationTrace:
@@ -69,7 +73,8 @@ def build_story(rerun: Rerun) -> Iterator[Lesson]:
             run.on_event(event)
         if first is None and (first := opening_scene(run)):
             yield lesson([first])
-    story = StoryContext(run, scenario.t_fail, find_wrong_answers(run.operations))
+    wrong = find_wrong_answers(run.operations) if Consistency in properties_of(scenario) else {}
+    story = StoryContext(run, 0 if scenario.membership == "NODE" else scenario.t_fail, wrong)
     shown = [o for o in story.operations if story.is_followed(o) or o.transaction in story.wrong]
     traces |= trace_operations(rerun, (rerun.cache.operations[one.transaction] for one in shown))
     scenes = _scenes(story, first, trace)
@@ -109,6 +114,7 @@ def _scenes(
     clients = ClientScenes(story, trace, failure)
     scenes = [
         *group_scenes(story),
+        *node_scenes(story),
         *with_wrong_scenes(story, clients.scenes(), checks),
         closing_scene(story, checks),
     ]

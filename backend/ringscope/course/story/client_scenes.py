@@ -154,14 +154,14 @@ class ClientScenes:
             stored = None if one.kind == "delete" else one.value
             holders = [peer for peer, copy in story.stored(end).items() if copy.value == stored]
             peers = capitalize(name_peers(holders)) if holders else ""
-            if holders and one.kind == "delete":
+            if holders and one.kind == "delete" and not self._run.code:
                 store = verb(len(holders), "stores", "store")
                 note = f"{peers} {store} that it was deleted, so that no old copy comes back."
-            elif holders:
+            elif holders and one.kind != "delete":
                 title += f" {peers} now {verb(len(holders), 'keeps', 'keep')} it."
             if one.kind == "create" and story.is_new("create"):
                 weight, chapter = 3, "A key"
-                note = self._explain_replicas(one, holders)
+                note = self._explain_replicas(one, holders) if self._run.has_ring else ""
         if one.started in story.crowds:
             others = sum((o.started, o.kind) == (one.started, one.kind) for o in story.operations)
             keys = count(others - 1, "other key")
@@ -196,7 +196,9 @@ class ClientScenes:
         quorum = f"{number_word(one.quorum)} {verb(one.quorum, 'is', 'are')}"
         weight = 2 if one.key == story.key and story.is_new("read") else 0
         key, value = quote_names(one.key), quote_names(one.value)
-        if is_repeated:
+        if self._run.code:  # how many answers a user's node needs is unknown
+            title, note = f"A client {describe_request(one)}. It gets {value}.", ""
+        elif is_repeated:
             title = f"A client asks for {key} once more. It gets {value}."
             peers = capitalize(count(len(answered), "peer has", "peers have"))
             note = f"{peers} answered, and {quorum} needed."
@@ -235,7 +237,7 @@ class ClientScenes:
         if one.outcome == "failure":
             title = f"{title} {self._failure}"
             # In a log a timeout looks like a failure.
-            if (answers := len(self._trace(one).answers)) < one.quorum:
+            if (answers := len(self._trace(one).answers)) < one.quorum and not self._run.code:
                 some = (
                     f"Only {count(answers, 'peer has', 'peers have')}" if answers else "No peer has"
                 )
@@ -256,7 +258,7 @@ class ClientScenes:
         heard = {m.source for m in trace.messages if m.arrives and m.target == one.coordinator}
         heard |= {one.coordinator} & {*one.replicas, *trace.replicas}
         is_counted = trace.writes or heard <= {answer.peer for answer in trace.answers}
-        is_few = replies == len(trace.answers) < one.quorum and is_counted
+        is_few = replies == len(trace.answers) < one.quorum and is_counted and not self._run.code
         does = "confirm" if trace.writes else "answer"
         some = f"No peer {does}s"
         if replies:
@@ -268,7 +270,7 @@ class ClientScenes:
         note = f"Peer {one.coordinator} needs {needs}"
         if one.quorum > 1:
             note += f": one alone could {'crash' if trace.writes else 'be out of date'}"
-        note += "."
+        note = "" if self._run.code else f"{note}."
         if replied < end - 1 and is_few:
             yield Scene(start, replied, f"{request} {some}.", note, 3, "", highlights, (one,))
             start = replied
@@ -316,7 +318,7 @@ class ClientScenes:
         if first.kind == "update":
             title += f", {join_words([f'to {quote_names(one.value)}' for one in asked])}"
         values = {one.value for one in asked if one.outcome == "success"}
-        note = self._count_on_sides(first, sides)
+        note = "" if self._run.code else self._count_on_sides(first, sides)
         if first.kind == "read" and len(values) > 1 and _all_succeeded(asked):
             note = "No side can know what the others have done."
             if two:

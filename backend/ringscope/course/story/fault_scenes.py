@@ -77,6 +77,8 @@ class FaultScenes:
             return
         peers = count(number, "live peer is", "live peers are")
         note = "Their heartbeats came too late, or not at all."
+        if self._run.code and self._run.code.keeps_members:
+            note = "No peer can tell a late or lost message from a crash."
         note += self._reactions.explain_suspicion()
         is_new = self._story.is_new("unfounded")
         title = f"{capitalize(peers) if is_new else f'Again {peers}'} suspected."
@@ -138,7 +140,8 @@ class FaultScenes:
             return
         lists = "neither side lists the other" if two else "no part lists the others"
         title = f"{ticks_after(tick + 1, removed)} after the split, {lists} any more."
-        note = f"Now there are {number_word(len(sides))} rings, each without the peers of the "
+        rings = "rings" if self._run.has_ring else "groups"
+        note = f"Now there are {number_word(len(sides))} {rings}, each without the peers of the "
         note += "other." if two else "others."
         yield Scene(removed - 3, removed, title, note, 3, "", self._story.highlights())
         for scene in self._reactions.copied(tick, min(until, removed + AFTERMATH_TICKS)):
@@ -202,6 +205,11 @@ class FaultScenes:
         winner = max(story.stored(time).values(), key=lambda copy: copy.version)
         if winner.value is None:
             return  # the key is being deleted
+        if self._run.code:  # which has its own rule for that
+            [value] = {*story.values(time).values()}
+            title = f"All copies of {quote_names(story.key)} are {quote_names(value)} now."
+            yield Scene(time - 2, time, title, "", 3, "", story.highlights())
+            return
         copies = sorted(story.stored(before).values(), key=lambda copy: copy.version)
         losers = [copy for copy in copies if copy.value not in (None, winner.value)]
         writers = [*map(self._writer, losers)]

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from ringscope.course.report import Check
 from ringscope.course.story.fault_scenes import FaultScenes, active_faults
+from ringscope.course.story.node_scenes import describe_failures, describe_states
 from ringscope.course.story.peer_scenes import PeerScenes
 from ringscope.course.story.scene import Scene, StoryContext
 from ringscope.history.story_facts import StoryFacts
@@ -21,7 +22,12 @@ def opening_scene(run: StoryFacts) -> Scene | None:
     peers = capitalize(count(members, "peer"))
     if run.complete_since[-1][1] and members >= run.first:
         title = f"{peers} have found each other." if members > 1 else "One peer is on its own."
-    elif run.changes or run.operations:
+    elif (
+        run.changes
+        or run.operations
+        or run.nodes.violations
+        or (members >= run.first and not run.has_lists)
+    ):
         title = f"{peers} {verb(members, 'is', 'are')} in the group."
     else:
         return None
@@ -29,6 +35,8 @@ def opening_scene(run: StoryFacts) -> Scene | None:
         "A peer is a computer. Each has a list of the peers that are alive, and together they "
         "store data. Time passes in ticks."
     )
+    if run.code:
+        note = f"A peer is a computer, and each runs `{run.code.name}`. Time passes in ticks."
     return Scene(max(0, time - 6), time, title, note, 3, "The group")
 
 
@@ -60,7 +68,7 @@ def closing_scene(story: StoryContext, checks: Sequence[Check]) -> Scene:
     if not members:
         title = "At the end nobody is left in the group."
     copies, missing, lost = run.counts
-    notes = []
+    notes = [*describe_states(run, run.members(time), time), *describe_failures(run)]
     if lost:
         keys = capitalize(count(lost, "key is", "keys are"))
         notes.append(f"{keys} lost: no peer has a copy any more.")
@@ -80,7 +88,7 @@ def closing_scene(story: StoryContext, checks: Sequence[Check]) -> Scene:
         notes.append(
             f"{capitalize(some) if wrong < MAX_WRONG_ANSWERS else f'At least {some}'} wrong."
         )
-    if (open_ := len(story.operations) - len(ended)) and not story.t_fail:
+    if (open_ := len(story.operations) - len(ended)) and not story.t_fail and not run.code:
         notes.append(f"The log does not show how {count(open_, 'request')} ended.")
     # A peer that leaves has a list of its own until the end.
     has_left = any(change.what == "left" for change in run.changes)
@@ -88,7 +96,7 @@ def closing_scene(story: StoryContext, checks: Sequence[Check]) -> Scene:
         notes.append("No live peer was ever removed from a list.")
     if active := active_faults(run, run.changes[-1].tick) if run.changes else []:
         notes.append(f"Until the end {active[-1].format_sentence(active[-1].says)}.")
-    if not story.operations and not run.changes:
+    if not story.operations and not run.changes and not run.code:
         notes = ["Nothing has happened to them. In the workbench you can change that."]
     if checks:
         notes.append(

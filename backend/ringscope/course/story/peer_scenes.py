@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from ringscope.course.story.node_scenes import describe_states, with_error
 from ringscope.course.story.reactions import Reactions, chapter_title, short_list, ticks_after
 from ringscope.course.story.scene import AFTERMATH_TICKS, Scene, StoryContext, highlight_peers
 from ringscope.history.story_facts import GroupChange
@@ -51,6 +52,8 @@ class PeerScenes:
         lost = holders - after.keys()
         is_main = change == self._main
         note = "Nothing announces a crash. It takes time until the others notice."
+        if not self._run.has_lists:
+            note = "Nothing announces a crash."
         if lost and len(after) < len(before):
             copies = capitalize(count(len(after), "copy", "copies"))
             note = f"{copies} of {key} {verb(len(after), 'is', 'are')} left. {note}"
@@ -66,7 +69,9 @@ class PeerScenes:
             note = _NOBODY
         weight = 3 if is_main or is_last else 2 if lost and story.is_new("crash") else 1
         chapter = chapter_title(change)
-        yield Scene(tick, tick + 1, title, note, weight, chapter, highlights, change=change)
+        note = " ".join([*describe_states(self._run, peers, tick, "had"), note])
+        crash_scene = Scene(tick, tick + 1, title, note, weight, chapter, highlights, change=change)
+        yield with_error(story, crash_scene, change)
         suspected, removed = self._reactions.times(change)
         if is_main and suspected:
             yield self._reactions.suspected(change, suspected)
@@ -121,7 +126,8 @@ class PeerScenes:
             copies = capitalize(count(len(restored), "copy", "copies"))
             are = verb(len(restored), "is", "are")
             note = f"{copies} of {quote_names(story.key)} {are} back. {note}".strip()
-        copied = [*self._reactions.copied(tick, min(next_change, tick + AFTERMATH_TICKS))]
+        since = tick + 1 if restored and self._run.code else tick  # its disk is no other peer
+        copied = [*self._reactions.copied(since, min(next_change, tick + AFTERMATH_TICKS))]
         weight = 2 if story.is_new(change.what) or copied or restored else 0
         chapter = f"{'Return' if change.what == 'returned' else 'Join'} of {short_list(peers)}"
         title = f"{capitalize(name_peers(peers))} {does}."

@@ -130,7 +130,11 @@ class Reactions:
             title = f"{ticks_after(change.tick + 1, time)} after the crash, no peer lists {peers} "
             title += "any more."
             note = f"{note}."
-            if self._story.values(time) and replicas != self._run.replica_set(key, change.tick):
+            if (
+                self._run.has_ring
+                and self._story.values(time)
+                and replicas != self._run.replica_set(key, change.tick)
+            ):
                 note = f"So {quote_names(key)} now belongs to {peer_list(sorted(replicas))}."
                 shown = (*replicas, *shown)
         highlights = self._story.highlights(shown)

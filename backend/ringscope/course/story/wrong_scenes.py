@@ -87,8 +87,8 @@ def _violation(story: StoryContext) -> Iterator[Scene]:
     """Yield a scene about the first property that stays violated until the end."""
     lasting: dict[str, PropertyChange] = {}
     for change in story.run.properties.changes if story.run.properties else ():
-        # The removal of a live peer has scenes of its own.
-        if change.standing == "violated" and change.name != "accuracy":
+        # The removal of a live peer, exceptions and invariants have scenes of their own.
+        if change.standing == "violated" and change.name not in ("accuracy", "code", "invariant"):
             lasting.setdefault(change.name, change)
         else:
             lasting.pop(change.name, None)

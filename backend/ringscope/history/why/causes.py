@@ -30,6 +30,8 @@ def describe_incident(incident: Incident) -> str:
 
 def _describe_change(incident: Incident) -> str:
     line = f" ({incident.action})" if incident.action else ""
+    if error := incident.error:
+        line = f" in {error.handler} ({error.file}:{error.line}: {error.error})"
     return f"{_VERBS[incident.kind]} at tick {incident.began}{line}"
 
 

@@ -1,18 +1,16 @@
 """Why a peer suspected or removed another one: which heartbeats did not reach it, and why."""
 
-from typing import Literal, TypeAlias
+from typing import Literal
 
 import msgspec
+from msgspec.structs import astuple
 
 from ringscope import phrasing
-from ringscope.events import MembersRemoved, MembersSuspected
-from ringscope.history.incidents import STARTS, Incident
+from ringscope.history.incidents import Incident
 from ringscope.history.message_tracker import MessageTracker, TracedMessage, on_layer
 from ringscope.history.rerun import ComputedTick, QueryError, Rerun
 from ringscope.history.why.causes import (
-    CauseTracker,
     blocks_turns,
-    describe_incident,
     incident_steps,
 )
 from ringscope.history.why.explanation import (
@@ -20,12 +18,13 @@ from ringscope.history.why.explanation import (
     ExplanationStep,
     message_refs,
 )
+from ringscope.history.why.found_detection import PAST, FoundDetection
+from ringscope.history.why.found_detection import DetectionVerb as DetectionVerb
 from ringscope.history.why.heartbeats import HeartbeatHistory
-from ringscope.history.why.minimal_causes import Actions, minimal_causes
+from ringscope.history.why.minimal_causes import minimal_causes
+from ringscope.history.why.node_detection import NodeDetection
 from ringscope.protocol.membership.registry import PROTOCOLS
-
-DetectionVerb: TypeAlias = Literal["suspect", "remove"]
-_PAST = {"suspect": "suspected", "remove": "removed"}
+from ringscope.scenario import Scenario
 
 
 class WhyDetection(msgspec.Struct, frozen=True, tag=True):
@@ -43,14 +42,15 @@ class WhyDetection(msgspec.Struct, frozen=True, tag=True):
         """Explain it; raises `QueryError` if it never happened."""
         if self.observer == self.member:
             raise QueryError(f"no peer ever {self.verb}s itself")
-        detection = _Detection(self, rerun)
-        answer, steps = detection.explain_leave() or detection.explain_silence()
+        scenario = rerun.new_cluster().scenario
+        kind = NodeDetection if scenario.membership == "NODE" else _HeartbeatDetection
+        answer, steps = kind(rerun, scenario, *astuple(self)).explain()
         question = f"Why did peer {self.observer} {self.verb} peer {self.member}?"
         return Explanation(question, answer, steps)
 
 
-class _Detection:
-    """One suspicion or removal.
+class _HeartbeatDetection(FoundDetection):
+    """A suspicion or removal by a membership protocol.
 
     `_last_news`: tick in which the observer got the last newer heartbeat of the member.
     `_newest`: that heartbeat; `_reached`: tick in which the member had reached it.
@@ -58,16 +58,19 @@ class _Detection:
     them that carried a newer heartbeat; `_missing`: those of them that were sent to the observer.
     """
 
-    def __init__(self, query: WhyDetection, rerun: Rerun) -> None:
-        self._rerun, self._verb = rerun, query.verb
-        self._observer, self._member = query.observer, query.member
-        cluster = rerun.new_cluster()
-        self._scenario = cluster.scenario
-        self._protocol = PROTOCOLS[self._scenario.membership]
-        self._heartbeats = HeartbeatHistory(self._member, self._protocol)
-        self._observers_heartbeats = HeartbeatHistory(self._observer, self._protocol)
-        self._incidents = CauseTracker()
-        self._tick = self._find(query.before, cluster.size)
+    def __init__(
+        self,
+        rerun: Rerun,
+        scenario: Scenario,
+        verb: DetectionVerb,
+        observer: int,
+        member: int,
+        before: int | None,
+    ) -> None:
+        self._protocol = PROTOCOLS[scenario.membership]
+        self._heartbeats = HeartbeatHistory(member, self._protocol)
+        self._observers_heartbeats = HeartbeatHistory(observer, self._protocol)
+        super().__init__(rerun, scenario, verb, observer, member, before)
         self._last_news = self._heartbeats.known_since(self._observer, self._tick - 1)
         self._newest = self._heartbeats.known(self._observer, self._tick - 1)
         self._reached = self._heartbeats.reached(self._newest)
@@ -82,35 +85,14 @@ class _Detection:
         self._newer = [one for one in self._late if self._heartbeats.carried(one) > self._newest]
         self._missing = [one for one in self._newer if one.target == self._observer]
 
-    def _find(self, before: int | None, size: int) -> int:
-        """Process all ticks before `before`, and return the last in which it happened."""
-        until = self._rerun.until if before is None else min(before, self._rerun.until)
-        found = None
-        for tick in self._rerun.ticks(until):
-            self._heartbeats.on_tick(tick)
-            self._observers_heartbeats.on_tick(tick)
-            self._incidents.on_tick(tick)
-            size = tick.cluster.size
-            if self._happens_in(tick):
-                found = tick.number
-        for peer in (self._observer, self._member):
-            if peer > size:
-                raise QueryError(f"there is no peer {peer}; peers are numbered from 1 to {size}")
-        if found is None:
-            raise QueryError(
-                f"peer {self._observer} did not {self._verb} peer {self._member} in the ticks "
-                f"before {until}"
-            )
-        return found
+    def explain(self) -> tuple[str, list[ExplanationStep]]:
+        """Return answer and steps."""
+        return self._explain_leave() or self._explain_silence()
 
-    def _happens_in(self, tick: ComputedTick) -> bool:
-        kind = MembersSuspected if self._verb == "suspect" else MembersRemoved
-        return any(
-            (observer, member) == (self._observer, self._member)
-            for event in tick.events
-            if isinstance(event, kind)
-            for observer, member in zip(event.observers, event.members, strict=True)
-        )
+    def _on_tick(self, tick: ComputedTick) -> None:
+        super()._on_tick(tick)
+        self._heartbeats.on_tick(tick)
+        self._observers_heartbeats.on_tick(tick)
 
     def _messages_since(self, first: int) -> list[TracedMessage]:
         tracker = MessageTracker(on_layer("membership"))
@@ -120,7 +102,7 @@ class _Detection:
 
     # --- the member left -------------------------------------------------------------------------
 
-    def explain_leave(self) -> tuple[str, list[ExplanationStep]] | None:
+    def _explain_leave(self) -> tuple[str, list[ExplanationStep]] | None:
         """Return answer and steps if the goodbye of the member led to its removal, else None."""
         goodbyes = [
             message
@@ -141,7 +123,7 @@ class _Detection:
 
     # --- no newer heartbeat came -----------------------------------------------------------------
 
-    def explain_silence(self) -> tuple[str, list[ExplanationStep]]:
+    def _explain_silence(self) -> tuple[str, list[ExplanationStep]]:
         """Return answer and steps: the last heartbeat that arrived, and why no newer one did."""
         causes = self._causes()
         roots = list(incident_steps(causes))
@@ -160,21 +142,9 @@ class _Detection:
         answer = (
             f"{' '.join(reasons)} So peer {self._observer} got no newer heartbeat of peer "
             f"{self._member} after tick {self._last_news}, and at tick {self._tick} that silence "
-            f"was longer than {name} = {limit} ticks. {self._verdict(causes)}"
+            f"was longer than {name} = {limit} ticks. {self._verdict(causes, self._reached)}"
         )
         return answer, [*steps, self._effect()]
-
-    def _verdict(self, causes: list[Incident]) -> str:
-        """Return whether the observer was right."""
-        detection = "suspicion" if self._verb == "suspect" else "removal"
-        down = self._incidents.absence(self._member, self._tick)
-        if down is not None:
-            if any(down.action == cause.action for cause in causes):
-                return f"The {detection} was right."
-            return f"The {detection} was right all the same: {describe_incident(down)}."
-        start = self._incidents.last(self._member, self._tick, *STARTS)
-        again = f" again since tick {start.began}" if start and start.began > self._reached else ""
-        return f"The {detection} was wrong: peer {self._member} was up{again}."
 
     def _causes(self) -> list[Incident]:
         """Return why the member was down, or why its heartbeats did not arrive.
@@ -194,15 +164,6 @@ class _Detection:
         own = [message for message in self._late if message.source == self._observer]
         near += incidents.faults_blocking([*self._newer, *own], tick)
         return minimal_causes(self._happens_without, dict.fromkeys(near), incidents.until(tick))
-
-    def _happens_without(self, actions: Actions) -> bool:
-        """Return whether the observer has the same view of the member without these actions."""
-        ticks = self._rerun.ticks_without(actions, since=self._tick)
-        cluster = next(tick.cluster for tick in ticks if tick.number == self._tick)
-        if max(self._observer, self._member) > cluster.size:
-            return True
-        seen = int(cluster.group.last_seen[self._observer - 1, self._member - 1])
-        return seen < 0 or (self._verb == "suspect" and self._tick - seen > self._scenario.t_fail)
 
     # --- steps -----------------------------------------------------------------------------------
 
@@ -286,6 +247,6 @@ class _Detection:
         last = self._last_news
         text = (
             f"{self._tick} - {last} = {self._tick - last} ticks without a newer heartbeat are more "
-            f"than {name} = {limit}: peer {self._observer} {_PAST[self._verb]} peer {self._member}."
+            f"than {name} = {limit}: peer {self._observer} {PAST[self._verb]} peer {self._member}."
         )
         return ExplanationStep(self._tick, (self._observer,), "effect", text)

@@ -17,6 +17,7 @@ from ringscope.events import (
     MessagesSent,
     OperationEnded,
 )
+from ringscope.history.handler_calls import HandlerTracker, SentMessage
 from ringscope.history.incidents import ABSENCES
 from ringscope.history.message_tracker import (
     KEYS_LISTED,
@@ -28,9 +29,11 @@ from ringscope.history.message_tracker import (
 from ringscope.history.rerun import ComputedTick, QueryError, Rerun
 from ringscope.history.why.causes import CauseTracker, describe_incident
 from ringscope.history.why.explanation import Explanation, ExplanationStep, message_refs
+from ringscope.history.why.handler_steps import describe_effects, describe_trigger
 from ringscope.history.why.missed_write import CARRIERS
 from ringscope.history.why.missing_replies import describe_rejection
 from ringscope.history.why.rounds import copy_text, describe_no_replies, no_reply_reason
+from ringscope.nodes.values import describe, shorten
 from ringscope.protocol.membership.lists import UNLISTED, Row
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.protocol.messages import (
@@ -89,6 +92,17 @@ class _Delivery:
         self._was_writing = False  # its target, for its operation, before it arrived
         self._reactions: list[str] = []
         self._message = self._follow(rerun, wanted)
+        self._of_node = self._watch(rerun) if scenario.code and self._layer == "store" else None
+
+    def _watch(self, rerun: Rerun) -> SentMessage:
+        """Return a message of users' nodes with the calls that sent and handled it."""
+        message = self._message
+        ticks = range(message.tick, (message.arrival or message.tick) + 1)
+        handlers = HandlerTracker(ticks, detailed=[message.target])
+        for _ in handlers.ticks(rerun, ticks.stop):
+            pass
+        calls = handlers.calls(message.tick, message.tick)
+        return next(one for call in calls for one in call.sent if one.traced.id == message.id)
 
     def _follow(self, rerun: Rerun, wanted: str) -> TracedMessage:
         """Return the message, followed until it has arrived or never will."""
@@ -107,10 +121,12 @@ class _Delivery:
             if message is not None:
                 if message.arrival == tick.number:
                     self._at_arrival = tick.events
-                    self._reactions = [*self._react(message, tick)]
+                    self._reactions = [] if tick.cluster.host else [*self._react(message, tick)]
                 if message.is_lost or self._at_arrival:
                     break
                 self._before = tick.cluster.group.heartbeat[message.target - 1].copy()
+                if tick.cluster.host:
+                    continue
                 coordinator = tick.cluster.store_node(message.target).coordinator
                 pending = coordinator.pending.get(message.transaction)
                 self._was_writing = pending is not None and pending.goal is not None
@@ -148,6 +164,8 @@ class _Delivery:
         message = self._message
         if message.layer == "membership":
             return self._kinds[message.kind].carries.format(int((self._sent >= 0).sum()))
+        if self._of_node:
+            return _describe_node_message(self._of_node)
         key, operation = _keys(message.keys_concerned(self._operations)), message.transaction
         match self._content:
             case QueryRequest(kind=kind):
@@ -233,9 +251,20 @@ class _Delivery:
         down = self._incidents.absence(message.target, message.arrival)
         if down is not None:
             return [*fate, f"Its target was down: {describe_incident(down)}."]
+        if self._of_node:
+            return [*fate, self._describe_handling(self._of_node, message.arrival)]
         changes = self._list_changes() if message.layer == "membership" else self._store_changes()
         nothing = f"It changed nothing when it arrived at tick {message.arrival}."
         return fate + ([*changes] or [nothing])
+
+    def _describe_handling(self, message: SentMessage, arrival: int) -> str:
+        if call := message.receiver:
+            effects = phrasing.join_words(describe_effects(call))
+            effects = effects or "changed no attribute and sent nothing"
+            return f"At tick {arrival}, in {call.name}, peer {call.peer} {effects}."
+        if down := self._incidents.last(message.traced.target, arrival, *ABSENCES):
+            return f"Its target was down: {describe_incident(down)}."
+        return "Its target had not started."
 
     def _list_changes(self) -> Iterator[str]:
         """Yield what changed in the member list of its target."""
@@ -281,6 +310,14 @@ class _Delivery:
                 case _:
                     pass
         yield from self._reactions
+
+
+def _describe_node_message(message: SentMessage) -> str:
+    content = message.content
+    fields = (f"{name}={shorten(describe(one))}" for name, one in content.fields().items())
+    operation = f" for operation {content.transaction}" if content.transaction else ""
+    when = f"when it {describe_trigger(message.sender)}{operation}"
+    return f"{content.kind}({', '.join(fields)}), {when}"
 
 
 def _members(members: Sequence[int]) -> str:

@@ -1,26 +1,25 @@
 """Why an operation ended as it did."""
 
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from functools import cached_property
-from typing import NamedTuple, TypeVar
+from typing import TypeVar
 
 import msgspec
 from msgspec.structs import replace
 
 from ringscope import phrasing
 from ringscope.events import OperationKind
-from ringscope.history.incidents import ABSENCES, Incident
-from ringscope.history.linearization import Call
+from ringscope.history.incidents import Incident
 from ringscope.history.rerun import Rerun
 from ringscope.history.why.alternatives import WorkLimitError
-from ringscope.history.why.causes import incident_steps
 from ringscope.history.why.explanation import Explanation, ExplanationStep
 from ringscope.history.why.failure import failure_reasons
-from ringscope.history.why.minimal_causes import Actions, actions_of, minimal_causes
 from ringscope.history.why.missed_write import find_missed_write
 from ringscope.history.why.missing_replies import missing_replies, possible_causes, replica_steps
+from ringscope.history.why.node_outcome import NodeOutcome, lineage_steps
+from ringscope.history.why.outcome import ExplainedOutcome, OutcomeCauses
 from ringscope.history.why.round_steps import describe_share, describe_tally, round_steps
 from ringscope.history.why.rounds import ROUND_TICKS
 from ringscope.history.why.traced_operation import TracedOperation, TracedRun
@@ -31,22 +30,11 @@ ROUNDS: Mapping[OperationKind, int] = {"create": 2, "read": 1, "update": 2, "del
 #: Answers about many operations share this many ticks and operations of further runs (some
 #: seconds), and those of `_SHARED_RUNS` whole runs.
 _SHARED_WORK, _SHARED_RUNS = 30_000, 8
+#: A tick of users' nodes takes about as long as this many of the store.
+_NODE_SLOWDOWN = 4
 
 _Answer = TypeVar("_Answer")
 _DO = {"success": "succeed", "failure": "fail", "timeout": "time out"}
-_DONE = {"success": "succeeded", "failure": "failed", "timeout": "timed out", "lost": "been lost"}
-
-
-class OutcomeCauses(NamedTuple):
-    """Root causes of the outcome of an operation.
-
-    decided: sentences about what clients had done before.
-    otherwise: how it would have ended without the faults; None if there are none.
-    """
-
-    faults: Sequence[Incident]
-    decided: Sequence[str]
-    otherwise: Call | None
 
 
 class WhyOperation(msgspec.Struct, frozen=True, tag=True):
@@ -70,13 +58,14 @@ def explain(rerun: Rerun, transactions: Iterable[int]) -> dict[int, Explanation]
 
 def outcome_causes(rerun: Rerun, transactions: Iterable[int]) -> dict[int, OutcomeCauses]:
     """Return, like `explain`, the root causes of operations that have ended, for other texts."""
-    return _answer_all(rerun, transactions, lambda traced: _Outcome(traced).causes)
+    return _answer_all(rerun, transactions, lambda traced: _outcome(traced).causes)
 
 
 def _answer_all(
     rerun: Rerun, transactions: Iterable[int], answer: Callable[[TracedOperation], _Answer]
 ) -> dict[int, _Answer]:
-    max_work = _SHARED_WORK + _SHARED_RUNS * (rerun.until + len(rerun.cache.operations))
+    shared = _SHARED_WORK // (_NODE_SLOWDOWN if rerun.new_cluster().host else 1)
+    max_work = shared + _SHARED_RUNS * (rerun.until + len(rerun.cache.operations))
     answers = {}
     for traced in TracedRun(rerun, transactions, max_work).traced:
         with suppress(WorkLimitError):
@@ -91,85 +80,54 @@ def _explanation(traced: TracedOperation) -> Explanation:
         f"{started.coordinator})"
     )
     if ended is None:
+        question = f"Why has {operation} not ended?"
+        if traced.run.has_nodes:
+            answer = "It is still running: no peer has answered yet."
+            return Explanation(question, answer, lineage_steps(traced))
         answer = f"It is still running: {describe_tally(traced, traced.rounds[-1])}."
-        return Explanation(f"Why has {operation} not ended?", answer, round_steps(traced, "root"))
+        return Explanation(question, answer, round_steps(traced, "root"))
     question = f"Why did {operation} {_DO.get(ended.outcome)}?"
     if ended.outcome == "lost":
         question = f"Why was {operation} lost?"
-    outcome = _Outcome(traced)
+    outcome = _outcome(traced)
     if outcome.wrong:
         question = f"Why did {operation} get a wrong answer?"
     return Explanation(question, outcome.answer(), outcome.steps())
 
 
-class _Outcome:
-    """The outcome of an operation with its root causes, as an answer and as steps.
+def _outcome(traced: TracedOperation) -> ExplainedOutcome:
+    return NodeOutcome(traced) if traced.run.has_nodes else _StoreOutcome(traced)
 
-    wrong: what its answer contradicts; None if nothing.
-    """
+
+class _StoreOutcome(ExplainedOutcome):
+    """The outcome of an operation on the store, explained by its rounds."""
 
     def __init__(self, traced: TracedOperation) -> None:
-        ended = traced.ended
-        assert ended is not None
-        self._traced, self._ended, self._run = traced, ended, traced.run
-        self._id = self._run.calls.ids[ended.transaction]
-        self.wrong = self._run.calls.answers(ended.key).wrong.get(ended.transaction)
+        super().__init__(traced)
+        ended = self._ended
         self._missed = find_missed_write(traced, self.wrong) if self.wrong else None
         self._ticks = ended.tick - traced.started.tick
         self._usual_ticks = ROUND_TICKS * ROUNDS[ended.kind]
-        self._is_plain = (
-            ended.outcome == "success" and self._ticks <= self._usual_ticks and not self.wrong
-        )
         is_refused = ended.outcome == "failure" and not self.wrong
         self._reasons = failure_reasons(traced) if is_refused else []
-        self._faults: list[Incident] = []
-        if not self._is_plain:
-            others = traced.incidents.until(ended.tick)
-            self._faults = minimal_causes(self._is_as_bad_without, self._suspects(), others)
+
+    @property
+    def _is_plain(self) -> bool:
+        return super()._is_plain and self._ticks <= self._usual_ticks
 
     def _suspects(self) -> list[Incident]:
-        """Return the incidents that its trace shows."""
         traced, ended = self._traced, self._ended
         if self._missed:
             return self._missed.incidents
         if ended.outcome == "lost":
-            return [
-                *filter(None, [traced.incidents.last(ended.coordinator, ended.tick, *ABSENCES)])
-            ]
+            return self._coordinator_stop()
         long = (round_ for round_ in traced.rounds if round_.is_long)
         missing = [one for round_ in long for one in missing_replies(traced, round_)]
         emptied = [one.incident for one in self._reasons if one.incident is not None]
         return emptied + possible_causes(traced, missing)
 
-    def _is_as_bad_without(self, actions: Actions) -> bool:
-        """Return whether it ends no better without these actions, or does not start at all."""
-        calls, ended = self._run.alternatives.without(actions, self._id), self._ended
-        other = calls.find(self._id)
-        if other is None:
-            return True
-        if self.wrong:
-            return not calls.answers(ended.key).is_right(other)
-        if ended.outcome == "lost":
-            return other.outcome == "lost"
-        if ended.outcome == "timeout":
-            return not other.answered
-        is_as_slow = ended.outcome == "success" and (other.ended or 0) >= ended.tick
-        return other.outcome != "success" or is_as_slow
-
-    @cached_property
-    def causes(self) -> OutcomeCauses:
-        """Its root causes."""
-        other = None
-        if actions := Actions(actions_of(self._faults)):
-            other = self._run.alternatives.without(actions, self._id).find(self._id)
-        decided = [*dict.fromkeys(one.sentence for one in self._reasons if one.sentence)]
-        return OutcomeCauses(self._faults, decided, other)
-
-    @cached_property
-    def _fault_steps(self) -> list[ExplanationStep]:
-        if self._ended.outcome == "lost" and not self._faults:
-            return [*incident_steps(self._suspects(), "cause")]
-        return [*incident_steps(self._faults)]
+    def _decided(self) -> list[str]:
+        return [*dict.fromkeys(one.sentence for one in self._reasons if one.sentence)]
 
     @cached_property
     def _client_steps(self) -> list[ExplanationStep]:
@@ -274,22 +232,6 @@ class _Outcome:
             return ". No peer had stored it yet, but it was in flight, so it may still take effect."
         return ", and no peer had stored it."
 
-    def _without_faults(self) -> Iterator[str]:
-        """Yield how it would have ended without the faults."""
-        other = self.causes.otherwise
-        if other is None or other.outcome is None or other.ended is None:
-            return
-        end = f"{_DONE[other.outcome]} at tick {other.ended}"
-        if self.wrong:
-            end = f"read '{other.value}' at tick {other.ended}" if other.returns else end
-            end += ", and rightly so"
-        elif self._ended.outcome == "success":
-            end = f"taken {other.ended - other.started} ticks"
-        actions = actions_of(self._faults)
-        this = phrasing.verb(len(actions), "this", "these")
-        this = phrasing.join_words(actions) if self.wrong else this
-        yield f"Without {this} it would have {end}."
-
     # --- the steps -------------------------------------------------------------------------------
 
     def steps(self) -> list[ExplanationStep]:
@@ -298,21 +240,5 @@ class _Outcome:
         rounds = round_steps(self._traced, "root" if self._is_plain else "cause")
         return [*sorted([*causes, *rounds], key=lambda step: step.tick), self._effect()]
 
-    def _effect(self) -> ExplanationStep:
-        quorum = self._traced.rounds[-1].quorum
-        texts = {
-            "success": "The client got the answer that it had succeeded.",
-            "failure": "The client got the answer that it had failed.",
-            "timeout": f"There was no quorum of {quorum} yet: it timed out.",
-            "lost": "The client would never get an answer.",
-        }
-        ended = self._ended
-        text = texts[ended.outcome]
-        if self.wrong:
-            if self.wrong.call.returns:
-                text = f"The client got '{ended.value}'."
-            elif ended.outcome == "failure":
-                exists = "exists" if ended.kind == "create" else "does not exist"
-                text = f"The client was told that the key {exists}."
-            text += " " + self.wrong.describe("'")
-        return ExplanationStep(ended.tick, (ended.coordinator,), "effect", text)
+    def _timeout_text(self) -> str:
+        return f"There was no quorum of {self._traced.rounds[-1].quorum} yet: it timed out."

@@ -13,6 +13,9 @@ from ringscope.events import (
     OperationKind,
     OperationStarted,
 )
+from ringscope.history.handler_calls import HandlerTracker, Lineage, operation_ticks
+from ringscope.history.properties import properties_of
+from ringscope.history.properties.store import Consistency
 from ringscope.history.rerun import ComputedTick, QueryError, Rerun
 from ringscope.history.why.alternatives import Alternatives, CallTracker
 from ringscope.history.why.causes import CauseTracker
@@ -34,16 +37,23 @@ class TracedRun:
 
     traced: these operations; raises `QueryError` if one does not exist.
     stored, dropped: by key, the copies that peers stored and removed.
+    has_nodes: its peers run a user's node; only then `handlers` has their calls.
+    is_linearizable: it is meant to be, so an answer can be wrong.
     max_work: as for `Alternatives`.
     """
 
     def __init__(self, rerun: Rerun, transactions: Iterable[int], max_work: float = inf) -> None:
         self.rerun, self.operations = rerun, rerun.cache.operations
-        self.t_cleanup = rerun.new_cluster().scenario.t_cleanup
+        scenario = rerun.new_cluster().scenario
+        self.t_cleanup, self.timeout = scenario.t_cleanup, scenario.operation_timeout
+        self.has_nodes = scenario.code is not None
+        self.is_linearizable = Consistency in properties_of(scenario)
         self.incidents, self.calls = CauseTracker(), CallTracker()
         self.stored: dict[str, list[CopyStored]] = defaultdict(list)
         self.dropped: dict[str, list[CopyDropped]] = defaultdict(list)
         self.traced = [TracedOperation(self, one) for one in _find(rerun, [*transactions])]
+        started = [one.started for one in self.traced if self.has_nodes]
+        self.handlers = HandlerTracker(operation_ticks(started, self.timeout))
         self._follow()
         keys = {one.started.key for one in self.traced}
         since = min((one.tick for one in self.operations.values() if one.key in keys), default=0)
@@ -53,7 +63,8 @@ class TracedRun:
     def _follow(self) -> None:
         pending, calls = self.traced, self.calls
         first = min((one.started.tick for one in pending), default=0)
-        for tick in self.rerun.ticks(traced=range(first, self.rerun.until)):
+        rerun, traced = self.rerun, range(first, self.rerun.until)
+        for tick in self.handlers.ticks(rerun) if self.has_nodes else rerun.ticks(traced=traced):
             for tracker in (self.incidents, calls):
                 tracker.on_tick(tick)
             for event in tick.events:
@@ -95,6 +106,11 @@ class TracedOperation:
         return self._rounds.rounds
 
     @cached_property
+    def lineage(self) -> Lineage:
+        """What users' nodes did for it; they have no rounds."""
+        return self.run.handlers.lineage(self.started, self.last_tick)
+
+    @cached_property
     def stored(self) -> list[CopyStored]:
         """All copies of its key that peers had stored by its end."""
         return [one for one in self.run.stored[self.started.key] if one.tick <= self.last_tick]
@@ -119,7 +135,7 @@ class TracedOperation:
         if self.ended or tick.number < started.tick - 1:
             return
         self.copies[tick.number] = dict(_copies(tick.cluster, started.key))
-        if tick.number >= started.tick:
+        if tick.number >= started.tick and not self.run.has_nodes:
             self._rounds.on_tick(tick)
         for event in tick.events:
             if type(event) is OperationEnded and event.transaction == started.transaction:
