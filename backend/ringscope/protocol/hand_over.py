@@ -121,7 +121,7 @@ class HandOver:
             self._begin_round(now)
         self._awaited = None
         if old and changed:
-            self._displace(ring, old.shared_ranges(me).items())
+            self._displace(ring, ((p, held & changed) for p, held in old.shared_ranges(me).items()))
         self._displaced = {
             peer: kept
             for peer, ranges in self._displaced.items()
@@ -130,7 +130,7 @@ class HandOver:
 
     def _displace(self, ring: Ring, holders: Iterable[tuple[int, Ranges]]) -> None:
         for peer, ranges in holders:
-            if peer != self._peer and (lost := ranges - ring.ranges(peer)):
+            if ranges and peer != self._peer and (lost := ranges - ring.ranges(peer)):
                 self._displaced[peer] = self._displaced.get(peer, NOWHERE) | lost
 
     def _holders(self, ring: Ring, ranges: Ranges) -> dict[int, Ranges]:
@@ -221,7 +221,8 @@ class HandOver:
                 awaited[peer] = missing
                 waiting |= missing
         if orphaned := self.pending - self._vouched - waiting:
-            for peer in ring.members:
+            # While its own list lacks members, asking all that it has would prove nothing.
+            for peer in sorted(self._know_more & ring.listed) or ring.members:
                 received = NOWHERE if peer in self._know_more else self._received.get(peer, NOWHERE)
                 if peer != self._peer and (missing := orphaned - received):
                     awaited[peer] = awaited.get(peer, NOWHERE) | missing

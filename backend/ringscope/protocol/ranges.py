@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from bisect import bisect_right
-from collections.abc import Callable
-from operator import and_, gt, or_
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterable
 
 import msgspec
+
+#: Number of positions on the ring.
+FULL_CIRCLE = 1 << 64
 
 
 class Ranges(msgspec.Struct, frozen=True, gc=False):
@@ -17,6 +19,17 @@ class Ranges(msgspec.Struct, frozen=True, gc=False):
 
     bounds: tuple[int, ...] = ()
 
+    @classmethod
+    def of(cls, ranges: Iterable[tuple[int, int]]) -> Ranges:
+        """Return the union of ascending `ranges` that do not overlap, each as start and end."""
+        bounds: list[int] = []
+        for start, end in ranges:
+            if bounds and bounds[-1] == start:
+                bounds[-1] = end
+            else:
+                bounds += start, end
+        return cls(tuple(bounds))
+
     def __bool__(self) -> bool:
         return bool(self.bounds)
 
@@ -24,22 +37,31 @@ class Ranges(msgspec.Struct, frozen=True, gc=False):
         return bisect_right(self.bounds, position) % 2 == 1
 
     def __or__(self, other: Ranges) -> Ranges:
-        return self._combine(other, or_) if self.bounds and other.bounds else self or other
-
-    def __and__(self, other: Ranges) -> Ranges:
-        return self._combine(other, and_) if self.bounds and other.bounds else NOWHERE
+        if not (self.bounds and other.bounds):
+            return self or other
+        return (self._complement() & other._complement())._complement()
 
     def __sub__(self, other: Ranges) -> Ranges:
-        return self._combine(other, gt) if self.bounds and other.bounds else self
+        return self & other._complement() if self.bounds and other.bounds else self
 
-    def _combine(self, other: Ranges, keep: Callable[[int, int], int]) -> Ranges:
-        mine, theirs = self.bounds, other.bounds
+    def __and__(self, other: Ranges) -> Ranges:
+        few, many = self.bounds, other.bounds
+        if len(few) > len(many):
+            few, many = many, few
         bounds: list[int] = []
-        for bound in sorted(mine + theirs):
-            is_inside = keep(bisect_right(mine, bound) % 2, bisect_right(theirs, bound) % 2)
-            if is_inside != len(bounds) % 2:
-                bounds.append(bound)
+        for start, end in zip(few[::2], few[1::2], strict=True):
+            first, last = bisect_right(many, start), bisect_left(many, end)
+            if first % 2:
+                bounds.append(start)
+            bounds += many[first:last]
+            if last % 2:
+                bounds.append(end)
         return Ranges(tuple(bounds))
+
+    def _complement(self) -> Ranges:
+        bounds = self.bounds
+        bounds = bounds[1:] if bounds[:1] == (0,) else (0, *bounds)
+        return Ranges(bounds[:-1] if bounds[-1:] == (FULL_CIRCLE,) else (*bounds, FULL_CIRCLE))
 
 
 NOWHERE = Ranges()

@@ -14,10 +14,9 @@ from typing import NamedTuple, TypeAlias
 
 import mmh3
 
+from ringscope.protocol.ranges import FULL_CIRCLE as FULL_CIRCLE
 from ringscope.protocol.ranges import NOWHERE, Ranges
 
-#: Number of positions on the ring.
-FULL_CIRCLE = 1 << 64
 #: Keys whose replica sets a ring caches.
 CACHED_KEYS = 1 << 14
 
@@ -71,6 +70,7 @@ class Ring:
         self._placement = Placement(replicas, virtual_nodes)
         self._positions = [position for position, _ in order]
         self._sets_of: dict[int, tuple[ReplicaSet, ...]] = {}
+        self._arcs_of: dict[int, list[tuple[int, int, ReplicaSet]]] = {}
         self._ranges: dict[int, Ranges] = {}
         self._shared: dict[int, dict[int, Ranges]] = {}
         by_key = _ReplicaSets(self._positions, self.sets or [()])
@@ -94,36 +94,51 @@ class Ring:
     def ranges(self, peer: int) -> Ranges:
         """Return the positions of the keys that `peer` replicates."""
         if peer not in self._ranges:
-            found = NOWHERE
-            positions = peer_positions(peer, self._placement.virtual_nodes)
-            for position, length in zip(positions, self.owned_ranges(peer), strict=True):
-                first, end = position + 1 - length, position + 1
-                if first < 0:
-                    found |= Ranges((first + FULL_CIRCLE, FULL_CIRCLE))
-                if length:
-                    found |= Ranges((max(first, 0), end))
-            self._ranges[peer] = found
+            self._ranges[peer] = Ranges.of(arc[:2] for arc in self._arcs(peer))
         return self._ranges[peer]
 
     def shared_ranges(self, peer: int) -> dict[int, Ranges]:
         """Return the other members of the replica sets of `peer`, with what both replicate."""
         if peer not in self._shared:
-            own, sets = self.ranges(peer), self.replica_sets(peer)
-            others = sorted({other for replicas in sets for other in replicas} - {peer})
-            self._shared[peer] = {other: own & self.ranges(other) for other in others}
+            arcs: dict[int, list[tuple[int, int]]] = {}
+            for first, end, replicas in self._arcs(peer):
+                for other in replicas:
+                    arcs.setdefault(other, []).append((first, end))
+            self._shared[peer] = {p: Ranges.of(arcs[p]) for p in sorted(arcs) if p != peer}
         return self._shared[peer]
 
     def differences(self, other: "Ring", peer: int) -> Ranges:
         """Return the ranges of `peer` for which the `other` ring names other replicas."""
         if other is self:
             return NOWHERE
-        found = self.ranges(peer) - other.ranges(peer)
-        here, there = self.shared_ranges(peer), other.shared_ranges(peer)
-        for replica in here | there:
-            mine, theirs = here.get(replica, NOWHERE), there.get(replica, NOWHERE)
-            if mine != theirs:
-                found |= (mine - theirs) | (theirs - mine)
-        return found & self.ranges(peer)
+        if not other.members:
+            return self.ranges(peer)
+        positions, found = other._positions, []
+        for first, end, replicas in self._arcs(peer):
+            place = bisect_left(positions, first)
+            while first < end:
+                until = min(end, positions[place] + 1) if place < len(positions) else end
+                if other.sets[place % len(positions)] != replicas:
+                    found.append((first, until))
+                first, place = until, place + 1
+        return Ranges.of(found)
+
+    def _arcs(self, peer: int) -> list[tuple[int, int, ReplicaSet]]:
+        """Return start, end and replica set of each arc that `peer` replicates, in order."""
+        if peer not in self._arcs_of:
+            positions, sets, places = self._positions, self.sets, set[int]()
+            for position in peer_positions(peer, self._placement.virtual_nodes) if sets else ():
+                place = bisect_left(positions, position) % len(sets)
+                while place not in places and peer in sets[place]:
+                    places.add(place)
+                    place = (place - 1) % len(sets)
+            arcs = self._arcs_of[peer] = [
+                (positions[place - 1] + 1 if place else 0, positions[place] + 1, sets[place])
+                for place in sorted(places)
+            ]
+            if 0 in places:
+                arcs.append((positions[-1] + 1, FULL_CIRCLE, sets[0]))
+        return self._arcs_of[peer]
 
     def owned_ranges(self, peer: int) -> tuple[int, ...]:
         """Return, for each position of `peer`, the length of the range whose keys it replicates.
