@@ -80,6 +80,8 @@ def test_a_wrong_answer_has_the_colour_of_failure(open_page: OpenPage, run_at: R
     page.keyboard.press("End")
     expect(page.get_by_text("One answer was wrong.")).to_be_visible()
     page.keyboard.press("PageUp")
+    expect(page.get_by_text("No client had to ask for that.")).to_be_visible()
+    page.keyboard.press("PageUp")
     expect(page.locator("h1 .wrong")).to_contain_text("It gets old. That is wrong")
     expect(page.locator(".result.bad")).to_have_text("= old")
     assert serious(page) == []
