@@ -1,5 +1,6 @@
 """`ringscope hunt`: the failure search."""
 
+import shlex
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
 from pathlib import Path
@@ -12,15 +13,16 @@ from rich.markup import escape
 from rich.table import Table
 
 from ringscope.cli.grade import number_range
-from ringscope.cli.group import FAILED, MAX_SEED, PASSED, BadInput, jobs_option, main
+from ringscope.cli.group import FAILED, MAX_SEED, PASSED, BadInput, jobs_option, main, node_option
 from ringscope.cli.parallel import pool
-from ringscope.cli.scenarios import announce, load
+from ringscope.cli.scenarios import announce, given_node, load
 from ringscope.output import check_output
+from ringscope.testcases import find_conf, is_node_file
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from ringscope.hunting import Finding, SchedulePlan, SearchProgress
+    from ringscope.hunting import ExhaustiveSchedules, Finding, RandomSchedules, SearchProgress
 
 #: Default address of a local server.
 SERVER = "http://127.0.0.1:5000"
@@ -49,6 +51,7 @@ SERVER = "http://127.0.0.1:5000"
 @click.option("--out", type=click.Path(file_okay=False, path_type=Path), default="findings",
               show_default=True, help="Folder for the findings.")  # fmt: skip
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per finding.")
+@node_option
 @jobs_option
 @click.pass_context
 def hunt(
@@ -78,6 +81,7 @@ def hunt(
     \b
     ringscope hunt --faults loss,crash         # only these classes of faults
     ringscope hunt read --every FAIL           # one crash, of each peer at each tick
+    ringscope hunt raft.py                     # your own node
     ringscope hunt --schedules 20000 --count   # how many violate a guarantee
 
     docs/hunting.md explains the classes, and what counts as a violation.
@@ -85,9 +89,10 @@ def hunt(
     from ringscope.hunting import SearchProgress, search
     from ringscope.hunting.guarantees import check_property_names
 
-    plan = _plan(conf, faults, every, ticks, operations, seed, rules)
+    node = given_node() or (conf if conf and is_node_file(find_conf(conf)) else None)
+    plan = _plan(conf or node, faults, every, ticks, operations, seed, rules)
     chosen = promise.lower().split(",") if promise else []
-    check_property_names(chosen)
+    check_property_names(chosen, plan.scenario)
     tried, told = SearchProgress(), 0
     with pool(jobs) if jobs > 1 else nullcontext() as executor, _progress() as show:
         try:
@@ -96,7 +101,7 @@ def hunt(
             ):
                 show(tried)
                 for finding in tried.findings[told:]:
-                    _tell(finding, out, as_json)
+                    _tell(finding, out, as_json, node)
                 told = len(tried.findings)
         except KeyboardInterrupt:
             click.echo("stopped by Ctrl-C", err=True)
@@ -113,7 +118,7 @@ def _plan(
     operations: int,
     seed: int,
     rules: int | None,
-) -> "SchedulePlan":
+) -> "RandomSchedules | ExhaustiveSchedules":
     from ringscope.hunting import ExhaustiveSchedules, RandomSchedules, quiet_scenario
     from ringscope.hunting.schedules import DEFAULT_CLASSES, check_class_names, with_rules
 
@@ -135,8 +140,8 @@ def _plan(
     return plan
 
 
-def _tell(finding: "Finding", out: Path, as_json: bool) -> None:
-    """Print a finding and save it to a file."""
+def _tell(finding: "Finding", out: Path, as_json: bool, node: str | None) -> None:
+    """Print a finding and save it to a file; `node`: as the user named it."""
     from ringscope.scenario.run_id import run_link
 
     name = f"{finding.broken.property}-{finding.schedule}"
@@ -149,7 +154,8 @@ def _tell(finding: "Finding", out: Path, as_json: bool) -> None:
         click.echo(msgspec.json.encode(said))
         return
     click.echo(finding.conf)
-    click.echo(f"Written to {path}; see it with ringscope run {path} --properties")
+    option = f" --node {shlex.quote(node)}" if node else ""
+    click.echo(f"Written to {path}; see it with ringscope run {path}{option} --properties")
     click.echo(f"or, on a running server: {link}\n")
 
 

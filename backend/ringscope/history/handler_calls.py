@@ -1,6 +1,6 @@
 """The calls of the handlers of users' nodes: what each handled, changed and sent."""
 
-from collections import defaultdict
+from collections import defaultdict, deque
 from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -96,6 +96,10 @@ class HandlerTracker:
             if tick.number in self.watched:
                 self._link(tick)
             yield tick
+
+    def play(self, rerun: Rerun, until: int) -> Cluster:
+        """Compute the ticks before `until`, and return the cluster after them."""
+        return deque(self.ticks(rerun, until), maxlen=1)[0].cluster
 
     def record(self, call: HandlerCall, sent: Sequence[Envelope[NodeMessage]]) -> None:
         """Keep a call, unless it is a timer or tick that did nothing."""

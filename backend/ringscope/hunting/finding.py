@@ -1,17 +1,19 @@
 """The result of a failure search: a small scenario that states the violation and its cause."""
 
 from collections import defaultdict
+from collections.abc import Iterator
 from textwrap import wrap
 
 import msgspec
 
 from ringscope.actions.operations import ClientOperation
 from ringscope.events import AnyEvent, OperationEnded, OperationStarted
+from ringscope.faults.peers import Churn, Restart
 from ringscope.history.linearization import Call
 from ringscope.history.rerun import QueryError, Rerun
 from ringscope.history.why.queries import WhyOperation
 from ringscope.history.wrong_answers import check_answers
-from ringscope.hunting.guarantees import Violation
+from ringscope.hunting.guarantees import ALWAYS_COUNTED, Violation
 from ringscope.scenario import Scenario
 from ringscope.scenario.conf_syntax import with_value
 from ringscope.scenario.run_id import run_id
@@ -42,11 +44,12 @@ def make_finding(
     scenario: Scenario, seed: int, broken: Violation, schedule: int, faults: str
 ) -> Finding:
     """Return the finding for `scenario`, which has no `SEED` and no comments, run with `seed`."""
+    violated = f"{broken.property.capitalize()} is violated at tick {broken.tick}."
     remark = [
-        f"{broken.property.capitalize()} is violated at tick {broken.tick}. {broken.text}",
+        broken.text if broken.property in ALWAYS_COUNTED else f"{violated} {broken.text}",
         broken.excuse and f"No guarantee covers this: {broken.excuse}",
         _why(scenario, seed, broken),
-        "To see it, run this file with --properties, or play it and go to that tick.",
+        *_advice(scenario),
     ]
     lines = [f"# {line}\n" for text in remark for line in wrap(text, _WIDTH)]
     rules, at, timeline = scenario.text.partition("AT ")
@@ -55,6 +58,21 @@ def make_finding(
     keys = {action.key for action in scenario.timeline if isinstance(action, ClientOperation)}
     key = keys.pop() if len(keys) == 1 else ""
     return Finding(broken, conf, run_id(scenario, seed), key, schedule, faults)
+
+
+def _advice(scenario: Scenario) -> Iterator[str]:
+    """Yield how to play a finding, and whether a node that relies on its disk lost it."""
+    code = scenario.code
+    if code is None:
+        yield "To see it, run this file with --properties, or play it and go to that tick."
+        return
+    restarts = (one for one in scenario.timeline if isinstance(one, Restart | Churn))
+    if code.uses_disk and not all(vars(one).get("keep") for one in restarts):
+        yield "A peer restarts without its disk here, which the node may not be written for."
+    if code.source is None:
+        yield f"To see it: rs.run(finding.conf, node={code.name})"
+    else:
+        yield f"To see it: ringscope run FINDING --node {code.name}.py --properties"
 
 
 def _why(scenario: Scenario, seed: int, broken: Violation) -> str:

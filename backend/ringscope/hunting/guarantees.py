@@ -5,6 +5,8 @@ and the newest copy does not vanish with the last replica that has it, all opera
 linearizable.  An operation whose quorum can be reached gets an answer.  After the faults are over,
 member lists and copies recover in time.  A run may violate a property without breaking a guarantee;
 then the violation has an *excuse*.
+
+A user's node guarantees its properties.  Its only excuses are those that any protocol would need.
 """
 
 from collections.abc import Callable, Collection
@@ -25,17 +27,22 @@ from ringscope.events import (
     PeerLeft,
     PeerStarted,
 )
+from ringscope.faults.network import Duplicate
+from ringscope.faults.peers import Churn
 from ringscope.history.incidents import IncidentTracker
-from ringscope.history.properties import PROPERTIES, judge_run
+from ringscope.history.properties import NODE_PROPERTIES, PROPERTIES, judge_run, properties_of
 from ringscope.history.properties.property import LivenessProperty
-from ringscope.history.properties.store import describe_quorum_gap
+from ringscope.history.properties.store import Consistency, describe_quorum_gap
 from ringscope.protocol.messages import Version
 from ringscope.scenario import Scenario, ScenarioError
+from ringscope.simulation.run import EventObserver
 
 #: Older than any version.
 OLDEST_VERSION: Version = (-1, 0, 0)
 #: Properties that the store guarantees for its operations.
 STORE_PROPERTIES = ("consistency", "durability")
+#: Properties of users' nodes that count in every search.
+ALWAYS_COUNTED = tuple(one.name for one in NODE_PROPERTIES)
 #: Properties that recover in time after the faults are over.
 RECOVERING_PROPERTIES = tuple(one.name for one in PROPERTIES if issubclass(one, LivenessProperty))
 
@@ -52,11 +59,20 @@ class Violation(msgspec.Struct, frozen=True):
     excuse: str = ""
 
 
-def check_property_names(properties: Collection[str]) -> None:
-    """Raise `ScenarioError` if one of these is no property."""
-    known = [one.name for one in PROPERTIES]
+def violation_kind(broken: Violation) -> tuple[str, str]:
+    """Return what equal violations share: the property, and the invariant or line of code."""
+    end = {"code": " ", "invariant": "”"}.get(broken.property)
+    return broken.property, broken.text.partition(end)[0] if end else ""
+
+
+def check_property_names(properties: Collection[str], scenario: Scenario | None = None) -> None:
+    """Raise `ScenarioError` if one of these is no property of `scenario`, or of the store."""
+    known = [one.name for one in (properties_of(scenario) if scenario else PROPERTIES)]
     if unknown := [name for name in properties if name not in known]:
-        raise ScenarioError(f"there is no property {unknown[0]!r}; there are {', '.join(known)}")
+        of = f" of {scenario.code.name}" if scenario and scenario.code else ""
+        raise ScenarioError(
+            f"there is no property {unknown[0]!r}{of}; there are {', '.join(known)}"
+        )
 
 
 def first_violation(
@@ -67,14 +83,30 @@ def first_violation(
     chosen: properties whose violation counts even with an excuse.
     """
     incidents, group, copies = IncidentTracker(), _GroupTracker(scenario), _VersionTracker()
+    losses = _LossTracker()
+    observers: list[EventObserver] = [
+        incidents,
+        group,
+        copies,
+        *([losses] if scenario.code else []),
+    ]
 
     def excuse(name: str, tick: int) -> str:
-        if name == "progress":  # the property knows its own conditions
+        if name in ("progress", *ALWAYS_COUNTED):  # progress knows its own conditions
             return ""
         if name in RECOVERING_PROPERTIES:
             if any(fault.ended is None for fault in incidents.faults):
                 return "Faults were active to the end."
-            return "No member was left, and not all peers came back." if group.is_gone else ""
+            is_gone = group.is_gone and scenario.membership != "NODE"
+            return "No member was left, and not all peers came back." if is_gone else ""
+        if name == "accuracy" and scenario.code:
+            faults = (one.fault for one in incidents.faults_during(0, tick))
+            is_calm = all(isinstance(fault, Duplicate | Churn) for fault in faults)
+            return "" if is_calm else "No peer can tell a silent one from one that has crashed."
+        if scenario.code:
+            # Durability counts the copies of running peers, so no disk can keep it.
+            has_disk = scenario.code.uses_disk and name == "consistency"
+            return losses.excuse(tick, copies.vanished, has_disk)
         if name not in STORE_PROPERTIES:
             return "No store can guarantee this."
         for since, text in (
@@ -89,12 +121,13 @@ def first_violation(
 
     broken = [
         Violation(one.name, one.violated_at, one.text, excuse(one.name, one.violated_at))
-        for one in judge_run(scenario, seed, observers=[incidents, group, copies])
+        for one in judge_run(scenario, seed, observers=observers)
         if one.violated_at is not None and not one.kept
     ]
-    if copies.dirty_read is not None:
+    if copies.dirty_read is not None and Consistency in properties_of(scenario):
         broken.append(copies.dirty_read)
-    counts = [one for one in broken if one.property in chosen or not (chosen or one.excuse)]
+    named = {*chosen, *ALWAYS_COUNTED}
+    counts = [one for one in broken if one.property in named or not (chosen or one.excuse)]
     return min(counts, key=lambda one: one.tick, default=None)
 
 
@@ -144,6 +177,46 @@ class _GroupTracker:
                     for observer, peer in zip(event.observers, event.members, strict=True)
                 ):
                     self.split = now
+            case _:
+                pass
+
+
+class _LossTracker:
+    """Tracks when crashes took from users' nodes what no protocol could have kept."""
+
+    def __init__(self) -> None:
+        kinds = PeerStarted, PeerFailed, PeerLeft, CopyStored, CopyDropped
+        self.handlers = dict.fromkeys(kinds, self.on_event)
+        self._is_up: dict[int, bool] = {}
+        self._holders: dict[str, set[int]] = {}
+        self._emptied: list[int] = []  # ticks in which the last holder of a key, or peer, went down
+        self._disks_lost: list[int] = []
+
+    def excuse(self, tick: int, vanished: int | None, has_disk: bool) -> str:
+        """Return the excuse for a loss by `tick`; `vanished`: as of `_VersionTracker`."""
+        since = min([tick + 1 if vanished is None else vanished, *self._emptied])
+        if since > tick or (has_disk and all(lost > tick for lost in self._disks_lost)):
+            return ""
+        return f"All peers that had a key had crashed by tick {since}."
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Record `event`."""
+        match event:
+            case CopyStored():
+                self._holders.setdefault(event.key, set()).add(event.peer)
+            case CopyDropped():
+                self._holders[event.key].discard(event.peer)
+            case PeerStarted():
+                if event.peer in self._is_up and not event.keeps_store:
+                    self._disks_lost.append(event.tick)
+                self._is_up[event.peer] = True
+            case PeerFailed(peer=peer) | PeerLeft(peer=peer):
+                self._is_up[peer] = False
+                was_last = isinstance(event, PeerFailed) and {peer} in self._holders.values()
+                if was_last or not any(self._is_up.values()):
+                    self._emptied.append(event.tick)
+                for holders in self._holders.values():
+                    holders.discard(peer)
             case _:
                 pass
 

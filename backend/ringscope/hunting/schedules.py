@@ -19,6 +19,13 @@ from ringscope.faults.registry import VERBS, all_faults, parse_action, validate
 from ringscope.faults.validation import TimelineValidator
 from ringscope.history.properties.property import recovery_limits
 from ringscope.hunting.aimed import AIMED, aimed_actions
+from ringscope.hunting.node_schedules import (
+    REBOOT,
+    fit_faults,
+    fit_operations,
+    reboots,
+    unfit_classes,
+)
 from ringscope.hunting.values import GenerationContext, RandBelow, random_value
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.randomness import RandomStream
@@ -45,7 +52,7 @@ CLASSES: dict[str, Sequence[str]] = {
 }
 #: The class of all faults there are, several at a time.
 MIXED = "mixed"
-#: Classes of faults that are tried by default.
+#: Classes of faults that are tried by default; for a user's node they stand for those that fit it.
 DEFAULT_CLASSES = (*CLASSES, MIXED, *AIMED)
 
 #: Where a search starts by default.
@@ -79,7 +86,7 @@ class SchedulePlan(Protocol):
 def check_class_names(classes: Sequence[str]) -> None:
     """Raise `ScenarioError` if one of these is no class of faults."""
     for name in classes:
-        if name not in AIMED:
+        if name not in (*AIMED, REBOOT):
             examples(name)
 
 
@@ -94,7 +101,7 @@ def examples(faults: str) -> Sequence[Fault]:
     else:
         raise ScenarioError(
             f"there is no class of faults {faults!r}; choose among {', '.join(DEFAULT_CLASSES)}, "
-            "or name a verb such as FLAP"
+            f"{REBOOT}, or name a verb such as FLAP"
         )
     return [example(line) for line in lines]
 
@@ -153,7 +160,10 @@ class RandomSchedules(msgspec.Struct, frozen=True):
     def schedule(self, number: int) -> Schedule:
         """Return schedule `number`, which is also the seed of its run."""
         randbelow = RandomStream(self.seed, f"schedule {number}").randbelow
-        faults = self.faults[number % len(self.faults)]
+        unfit = unfit_classes(self.scenario)
+        fitting = [name for name in (*DEFAULT_CLASSES, REBOOT) if name not in unfit]
+        classes = fitting if tuple(self.faults) == DEFAULT_CLASSES else self.faults
+        faults = classes[number % len(classes)]
         scenario = _vary_group(self.scenario, randbelow) if faults in AIMED else self.scenario
         first = min(settle_tick(scenario), scenario.ticks // 2)
         calm = max(
@@ -164,18 +174,28 @@ class RandomSchedules(msgspec.Struct, frozen=True):
         if faults in AIMED:
             actions = aimed_actions(faults, self.operations, scenario, randbelow, at)
         else:
-            actions = [*_disturbances(faults, randbelow, at)]
+            is_reboot = faults == REBOOT
+            actions = [
+                *(
+                    reboots(scenario, randbelow, at)
+                    if is_reboot
+                    else _disturbances(faults, randbelow, at)
+                )
+            ]
             actions += [*_clients(self.operations, randbelow, at, scenario, actions)]
         actions.sort(key=lambda action: action.tick)
+        if scenario.code:
+            fitted = fit_faults(actions, scenario) if faults in fitting else actions
+            actions = [*fit_operations(fitted, scenario)]
         return Schedule(scenario.with_actions(actions), number, faults)
 
 
 def _vary_group(scenario: Scenario, randbelow: RandBelow) -> Scenario:
     """Return `scenario` with fewer peers and, unless it sets them or quorums, 1 to 5 replicas.
 
-    A scenario with actions stays as it is: they were written for its group.
+    A scenario with actions stays as it is: they were written for its group.  So may a node be.
     """
-    if scenario.timeline or scenario.has_course_schedule:
+    if scenario.timeline or scenario.has_course_schedule or scenario.code:
         return scenario
     named = {entry.key for entry in parse_entries(scenario.text, ErrorCollector(scenario.name))}
     if named.isdisjoint(("REPLICAS", "READ_QUORUM", "WRITE_QUORUM")):

@@ -1,10 +1,11 @@
 """The failure search: runs many schedules and shrinks those that violate a guarantee."""
 
 import os
+import sys
 from collections import Counter, deque
 from collections.abc import Callable, Collection, Generator, Iterator, Sequence
 from concurrent.futures import Executor
-from contextlib import AbstractContextManager, closing, nullcontext
+from contextlib import AbstractContextManager, closing, contextmanager, nullcontext, redirect_stdout
 from functools import partial
 from itertools import count, islice
 from time import monotonic
@@ -14,10 +15,16 @@ import msgspec
 
 from ringscope.compat import same_release
 from ringscope.hunting.finding import Finding, make_finding
-from ringscope.hunting.guarantees import Violation, first_violation
+from ringscope.hunting.guarantees import (
+    Violation,
+    check_property_names,
+    first_violation,
+    violation_kind,
+)
 from ringscope.hunting.schedules import RandomSchedules, SchedulePlan, quiet_scenario
 from ringscope.hunting.shrink import shrink
-from ringscope.scenario import Scenario, parse_scenario
+from ringscope.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.simulation.determinism import ADVICE, find_nondeterminism
 from ringscope.simulation.run import deferred_gc
 
 #: Returns a context manager around each run; see `hunt`.
@@ -68,6 +75,7 @@ def hunt(
     findings.
     within: returns a context manager around each run, for example one that plants a bug; worker
     processes must be able to import it.
+    Raises `ScenarioError` for a user's node that does not play the same run twice.
 
     Examples:
         >>> from ringscope.hunting import RandomSchedules, hunt, quiet_scenario
@@ -102,6 +110,12 @@ def search(
     kinds: set[object] = set()
     ends = [first + schedules if schedules is not None else None, plan.count]
     end = min((end for end in ends if end is not None), default=None)
+    sample = plan.schedule(first).scenario if end is None or first < end else None
+    if sample and sample.code:
+        check_property_names(promise, sample)
+        if difference := find_nondeterminism(sample):
+            raise ScenarioError(difference)
+        within = partial(_silently, within)
     work = partial(_try, plan, promise, within)
     with closing(_in_order(work, first, end, executor)) as batches:
         for batch in batches:
@@ -117,6 +131,9 @@ def search(
                 finding, kind = (
                     look() if executor is None else executor.submit(same_release(look)).result()
                 )
+                if executor and sample and sample.code:  # here sets of texts have another order
+                    with within():
+                        _check_repeats(finding, promise)
                 tried.shrinking = False
                 shrinking += monotonic() - since
                 if kind not in kinds:
@@ -199,8 +216,33 @@ def _look_into(
     scenario, seed, faults = plan.schedule(number)
     judge = partial(_find_violation, promise=promise)
     with within():
+        if scenario.code and judge(scenario, seed) != broken:
+            raise _not_repeated(scenario, number, broken)
         small = shrink(scenario, seed, broken, judge)
         finding = make_finding(small.scenario, small.seed, small.broken, number, faults)
-        again = judge(parse_scenario(finding.conf, scenario.name), small.seed)
-    assert again == small.broken, f"schedule {number} read again gives {again}, not {small.broken}"
-    return finding, (small.broken.property, tuple(action.verb() for action in small.actions))
+        _check_repeats(finding, promise)
+    return finding, (violation_kind(small.broken), tuple(one.verb() for one in small.actions))
+
+
+def _check_repeats(finding: Finding, promise: Collection[str]) -> None:
+    """Raise `ScenarioError` unless the text of a finding shows its violation."""
+    scenario = parse_scenario(finding.conf, "finding")
+    if _find_violation(scenario, scenario.seed, promise) != finding.broken:
+        raise _not_repeated(scenario, finding.schedule, finding.broken)
+
+
+def _not_repeated(scenario: Scenario, number: int, broken: Violation) -> ScenarioError:
+    advice = ADVICE if scenario.code else "please report this as a bug of Ringscope"
+    return ScenarioError(
+        f"schedule {number} violated the property {broken.property} at tick {broken.tick}, but "
+        f"not in the same way when it was played again; {advice}"
+    )
+
+
+@contextmanager
+def _silently(within: RunContext) -> Iterator[None]:
+    """Drop what a node prints; thousands of runs would bury the findings."""
+    # Threads share one stdout, and would restore each other's.
+    is_alone = sys.stdout is not None
+    with within(), redirect_stdout(None) if is_alone else nullcontext():
+        yield

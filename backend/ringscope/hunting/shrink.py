@@ -18,6 +18,7 @@ from ringscope.events import (
     AnyEvent,
     FaultBegan,
     MessagesSent,
+    NodeFailed,
     OperationStarted,
     PeerFailed,
     PeerLeaving,
@@ -26,7 +27,7 @@ from ringscope.events import (
 from ringscope.faults.fault import Fault, NetworkFault
 from ringscope.faults.network import Cut
 from ringscope.faults.peers import Fail, Join, Leave, Restart
-from ringscope.hunting.guarantees import Violation
+from ringscope.hunting.guarantees import Violation, violation_kind
 from ringscope.hunting.schedules import settle_tick
 from ringscope.hunting.values import GenerationContext, smaller_values
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
@@ -39,6 +40,8 @@ FindViolation = Callable[[Scenario, int], Violation | None]
 
 #: Limit for the runs spent on shrinking one finding.
 MOST_RUNS = 1500
+#: Seeds that are tried for a user's node, in place of the one that showed a violation.
+OTHER_SEEDS = range(1, 31)
 #: What keys are called in the end: the first that is as good as the key that was drawn.
 WORDS = (
     "coffee", "tea", "milk", "sugar", "honey", "lemon", "cocoa", "bread", "butter", "salt",
@@ -86,7 +89,7 @@ class ShrinkState:
             return False
         self.runs += 1
         broken = self._judge(scenario, seed)
-        if broken is None or broken.property != self.broken.property:
+        if broken is None or violation_kind(broken) != violation_kind(self.broken):
             return False
         if find_errors(scenario.text, scenario.name):  # a line names a peer whose JOIN is gone
             return False
@@ -100,6 +103,8 @@ def _scenario(old: Scenario, rules: Mapping[str, object], actions: Iterable[Acti
     names = {key.field: key.name for key in SETTINGS.values()}
     usual = {one.name: one.default for one in fields(ScenarioSettings)}
     usual["read_quorum"] = usual["write_quorum"] = said["replicas"] // 2 + 1
+    if old.code and (old.code.keeps_members or not old.code.uses_members):
+        usual["membership"] = "NODE"
     text = "".join(
         f"{names[name]}: {int(value) if isinstance(value, bool) else value}\n"
         for name, value in said.items()
@@ -126,6 +131,8 @@ def shrink(scenario: Scenario, seed: int, broken: Violation, judge: FindViolatio
         _drop_settings(small)
         _drop_peers(small)
         _close_gaps(small)
+        if scenario.code:
+            _try_seeds(small)
     _name(small)
     _end_round(small)
     return small
@@ -138,6 +145,7 @@ def _as_it_happened(scenario: Scenario, seed: int) -> list[Action]:
     """Return a timeline that names the peers which were drawn at random."""
     happened: list[Action] = []
     crashed: set[int] = set()
+    raised: set[tuple[int, int]] = set()  # these crashes need no line
 
     def on_event(event: AnyEvent) -> None:
         tick = event.tick
@@ -146,7 +154,9 @@ def _as_it_happened(scenario: Scenario, seed: int) -> list[Action]:
                 kind = next(one for one in OPERATIONS if one.verb().lower() == event.kind)
                 value = event.value if event.kind in ("create", "update") else None
                 happened.append(kind(tick, event.key, value, event.coordinator))
-            case PeerFailed():
+            case NodeFailed():
+                raised.add((tick, event.peer))
+            case PeerFailed() if (tick, event.peer) not in raised:
                 happened.append(Fail(tick, event.peer))
                 crashed.add(event.peer)
             case PeerLeaving():
@@ -177,12 +187,27 @@ class _Callback:
 def _end_sooner(small: ShrinkState) -> None:
     """End the run right after the violation, and what lasts longer with it."""
     ticks = small.broken.tick + 1
-    small.try_change(
+    if not _try_until(small, ticks, small.actions, small.seed):
+        # A fault with another end makes other random draws.
+        ends = (getattr(one, "until", None) or 0 for one in small.actions)
+        _try_until(small, max([ticks, *ends]), small.actions, small.seed)
+
+
+def _try_seeds(small: ShrinkState) -> None:
+    """Look for a seed that needs no action, or less time: a node draws its own timeouts."""
+    for seed in OTHER_SEEDS:
+        if not (small.actions and _try_until(small, small.broken.tick + 1, [], seed)):
+            _try_until(small, small.broken.tick, small.actions, seed)
+
+
+def _try_until(small: ShrinkState, ticks: int, actions: Sequence[Action], seed: int) -> bool:
+    return small.try_change(
         [
             one.replace(until=None) if (getattr(one, "until", None) or 0) > ticks else one
-            for one in small.actions
+            for one in actions
             if one.tick < ticks
         ],
+        seed,
         rules={"ticks": ticks},
     )
 
@@ -279,10 +304,12 @@ def _replace(small: ShrinkState, place: int, actions: Iterable[Action]) -> bool:
 def _drop_settings(small: ShrinkState) -> None:
     """Remove settings that do not matter, and use the default seed if the violation remains."""
     quorums = "read_quorum", "write_quorum"
+    kept = {"peers", "ticks", "seed", "rules"}
+    if small.scenario.code:  # it may be right only with these, so others could make it wrong
+        kept |= {"node", "membership", "t_fail", "t_cleanup", "replicas", *quorums}
     for rule in fields(ScenarioSettings):
         default = small.scenario.replicas // 2 + 1 if rule.name in quorums else rule.default
-        matters = rule.name in ("peers", "ticks", "seed", "rules")
-        if not matters and getattr(small.scenario, rule.name) != default:
+        if rule.name not in kept and getattr(small.scenario, rule.name) != default:
             # Quorums go with the number of replicas, or they might no longer overlap.
             along = quorums if rule.name == "replicas" else ()
             defaults = {name: getattr(ScenarioSettings, name) for name in along}

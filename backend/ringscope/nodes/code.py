@@ -34,7 +34,7 @@ class NodeCode:
     scenario: the text of the file's `SCENARIO`, or None.
     operations: the client operations that it handles.
     keeps_members: it sets `members` itself; uses_members: it reads them, or `replicas`.
-    uses_ring: it calls `replicas`.
+    uses_ring: it calls `replicas`; uses_disk: it reads or sets `disk`.
     """
 
     def __init__(
@@ -56,6 +56,7 @@ class NodeCode:
         self.operations = tuple(kind for kind in kinds if callable(self.members.get(kind)))
         self.keeps_members = "members" in assigned
         self.uses_ring = "replicas" in used
+        self.uses_disk = "disk" in used | assigned
         self.uses_members = self.uses_ring or "members" in used or "members_changed" in assigned
         #: What each invariant states, and its function.
         self.invariants: list[tuple[str, Callable[[list[Node]], object]]] = [

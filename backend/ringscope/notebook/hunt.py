@@ -9,13 +9,15 @@ from ringscope import hunting
 from ringscope.hunting import Finding, RandomSchedules, SchedulePlan, quiet_scenario
 from ringscope.hunting.schedules import DEFAULT_CLASSES, with_rules
 from ringscope.hunting.search import RunContext
-from ringscope.notebook.run import load
+from ringscope.notebook.run import ScenarioSource, load
 from ringscope.scenario import Scenario
+from ringscope.scenario.with_node import NodeSource
 
 
 def hunt(
-    plan: SchedulePlan | Scenario | PathLike[str] | str | None = None,
+    plan: SchedulePlan | ScenarioSource | None = None,
     *,
+    node: NodeSource | None = None,
     faults: Sequence[str] = DEFAULT_CLASSES,
     operations: int = 50,
     seed: int = 1,
@@ -33,12 +35,16 @@ def hunt(
     plan: a scenario as for `load`, by default a quiet one; random `faults` of these classes and
     `operations` of contending clients are added to it, drawn by `seed`.  Or a plan of
     `ringscope.hunting`, which defines its own.
+    node: a class derived from `Node`, or its `.py`, for all peers to run.
     rules: number of the rules to play by instead of the scenario's.
     The other parameters are those of `ringscope.hunting.hunt`.
     """
-    if plan is None or isinstance(plan, Scenario | PathLike | str):
-        scenario = quiet_scenario() if plan is None else load(plan)
+    if plan is None or isinstance(plan, Scenario | PathLike | str | type):
+        source = quiet_scenario() if plan is None else plan
+        scenario = load(node if plan is None else source, node=node) if node else load(source)
         plan = RandomSchedules(with_rules(scenario, rules), seed, faults, operations)
+    elif node is not None:
+        raise ValueError("a plan has the node of its scenario; set it there, or give a scenario")
     elif rules is not None:
         raise ValueError("a plan has the rules of its scenario; set them there, or give a scenario")
     return hunting.hunt(

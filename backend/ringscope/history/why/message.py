@@ -99,8 +99,7 @@ class _Delivery:
         message = self._message
         ticks = range(message.tick, (message.arrival or message.tick) + 1)
         handlers = HandlerTracker(ticks, detailed=[message.target])
-        for _ in handlers.ticks(rerun, ticks.stop):
-            pass
+        handlers.play(rerun, ticks.stop)
         calls = handlers.calls(message.tick, message.tick)
         return next(one for call in calls for one in call.sent if one.traced.id == message.id)
 

@@ -1,7 +1,5 @@
 """Why a user's node suspected or removed a member: the handler that did it, and what it missed."""
 
-from collections import deque
-
 from ringscope.history.handler_calls import HandlerCall, HandlerTracker
 from ringscope.history.incidents import ABSENCES
 from ringscope.history.why.causes import blocks_turns, incident_steps
@@ -22,9 +20,9 @@ class NodeDetection(FoundDetection):
         tick, incidents, pair = self._tick, self._incidents, {self._observer, self._member}
         first = max(0, tick - _WATCHED_TICKS)
         handlers = HandlerTracker(range(first, tick + 1), detailed=[self._observer])
-        [last] = deque(handlers.ticks(self._rerun, tick + 1), maxlen=1)
-        assert last.cluster.host is not None
-        has_suspects = hasattr(last.cluster.host.runners[self._observer].node, "suspects")
+        host = handlers.play(self._rerun, tick + 1).host
+        assert host is not None
+        has_suspects = hasattr(host.runners[self._observer].node, "suspects")
         calls = handlers.calls(first, tick)
         own = [call for call in calls if call.peer == self._observer]
         decisive = next(filter(self._decides, reversed(own)), None)

@@ -6,7 +6,6 @@ from functools import cached_property
 
 from msgspec.structs import replace
 
-from ringscope.history.handler_calls import HandlerTracker, operation_ticks
 from ringscope.history.incidents import ABSENCES, Incident
 from ringscope.history.why.causes import incident_steps
 from ringscope.history.why.explanation import ExplanationStep
@@ -99,18 +98,11 @@ class NodeOutcome(ExplainedOutcome):
         """Missing messages that it may have depended on, by words that say whose they are."""
         traced, run, until = self._traced, self._run, self._ended.tick
         if self.wrong:
-            writes = [
-                run.operations[one.transaction] for one in self.wrong.others if not one.observes
-            ]
-            handlers = HandlerTracker(operation_ticks(writes, run.timeout))
-            run.alternatives.check_work()
-            for tick in handlers.ticks(run.rerun, until + 1) if writes else ():
-                run.alternatives.count_work(tick)
             return {
                 f" of operation {one.transaction}": MissingMessages(
-                    handlers.lineage(one, last).messages, traced.incidents, last
+                    run.write_handlers.lineage(one, last).messages, traced.incidents, last
                 )
-                for one in writes
+                for one in run.contradicted_writes(traced.started)
                 for last in [min(until, one.tick + run.timeout)]
             }
         own = traced.lineage.calls

@@ -60,6 +60,21 @@ class TracedRun:
         wanted = [self.calls.ids[one.started.transaction] for one in self.traced]
         self.alternatives = Alternatives(rerun, wanted, since, max_work)
 
+    def contradicted_writes(self, started: OperationStarted) -> list[OperationStarted]:
+        """Return the writes that the answer to an operation contradicts."""
+        wrong = self.calls.answers(started.key).wrong.get(started.transaction)
+        others = wrong.others if wrong else ()
+        return [self.operations[one.transaction] for one in others if not one.observes]
+
+    @cached_property
+    def write_handlers(self) -> HandlerTracker:
+        """The calls of users' nodes for all `contradicted_writes`, from one more run."""
+        writes = [write for one in self.traced for write in self.contradicted_writes(one.started)]
+        watched = operation_ticks(writes, self.timeout)
+        handlers = HandlerTracker(watched)
+        handlers.play(self.rerun, max(watched) + 1)
+        return handlers
+
     def _follow(self) -> None:
         pending, calls = self.traced, self.calls
         first = min((one.started.tick for one in pending), default=0)

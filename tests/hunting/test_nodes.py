@@ -1,0 +1,132 @@
+"""The failure search on users' nodes."""
+
+import re
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+import ringscope as rs
+from ringscope.cli import main
+from ringscope.hunting import RandomSchedules, hunt
+from ringscope.hunting.guarantees import first_violation
+from ringscope.scenario import ScenarioError
+from ringscope.scenario.recorded import load_run
+from ringscope.testcases import NODES_DIR
+
+
+class Register(rs.Node):
+    """Peer 1 has the only copy."""
+
+    SCENARIO = "MAX_NNB: 3\nTICKS: 60\nAT 10 CREATE tea 5 VIA 2"
+
+    def create(self, client, key, value):
+        self.send(1, "create", client=client, key=key, value=value)
+
+    def read(self, client, key):
+        self.send(1, "read", client=client, key=key)
+
+    def on_create(self, sender, client, key, value):
+        if self.store.setdefault(key, value) == value:
+            self.reply(client)
+
+    def on_read(self, sender, client, key):
+        self.reply(client, self.store.get(key))
+
+
+class Unsaved(Register):
+    def start(self):
+        self.disk["store"] = dict(self.store)
+
+
+class Careless(Register):
+    def on_read(self, sender, client, key):
+        print("reading")
+        self.reply(client, self.store[key])
+
+
+def lines(node, **plan):
+    plan = RandomSchedules(rs.load(node), **plan)
+    return [one.text for number in range(100) for one in plan.schedule(number).scenario.timeline]
+
+
+def verbs(node, **plan):
+    return {line.split()[0] for line in lines(node, **plan)}
+
+
+def test_clients_ask_only_what_a_node_handles_and_write_numbers_if_its_own_do():
+    assert verbs(Register, faults=["none"]) == {"CREATE", "READ"}
+    assert all(line.split()[2].isdecimal() for line in lines(Register) if "CREATE" in line)
+
+
+def test_peers_without_lists_are_fixed_and_disks_in_use_are_kept():
+    assert verbs("store") - verbs("raft") >= {"JOIN", "LEAVE", "CHURN"}
+    assert {line.split()[-1] for line in lines("raft") if "RESTART" in line} == {"KEEP"}
+    assert {"JOIN", "CHURN"} <= verbs("raft", faults=["members", "churn"])
+
+
+@pytest.mark.parametrize(
+    ("node", "keep", "counts"),
+    [(Register, "KEEP", False), (Unsaved, "KEEP", True), (Unsaved, "", False)],
+)
+def test_the_crash_of_all_holders_is_no_excuse_while_disks_survive(node, keep, counts):
+    scenario = rs.load(node, f"AT 20 FAIL 1\nAT 22 RESTART 1 {keep}\nAT 30 READ tea")
+    assert first_violation(scenario, 1, ["consistency"])
+    assert bool(first_violation(scenario, 1)) == counts
+
+
+def test_a_partition_excuses_a_false_removal_but_no_wrong_answer():
+    text = "MAX_NNB: 6\nTICKS: 80\nAT 20 PARTITION 1-3 | 4-6\n"
+    detector = rs.load(text, node="gossip")
+    assert first_violation(detector, 1, ["accuracy"]).excuse
+    text += "AT 60 CREATE tea a VIA 1\nAT 70 CREATE tea b VIA 4"
+    assert first_violation(rs.load(text, node="store"), 1).property == "consistency"
+
+
+def test_a_false_removal_without_a_fault_counts():
+    class Hasty(rs.Node):
+        def tick(self):
+            self.members = {self.id} if self.now == 30 else set(self.peers)
+
+    assert first_violation(rs.load(Hasty, peers=4), 1).property == "accuracy"
+
+
+def test_an_exception_is_a_finding_whatever_is_promised(capsys):
+    [found] = rs.hunt(Careless, promise=["consistency"], schedules=20)
+    assert "KeyError" in found.broken.text
+    assert [one.verb() for one in rs.load(found.conf).timeline] == ["READ"]
+    assert "reading" not in capsys.readouterr().out
+
+
+def test_a_property_that_is_not_judged_cannot_be_promised():
+    with pytest.raises(ScenarioError, match="no property 'accuracy' of Register"):
+        next(rs.hunt(Register, promise=["accuracy"]))
+
+
+@pytest.mark.parametrize(("run", "said"), [(1, "the same run twice"), (3, "was played again")])
+def test_a_node_that_depends_on_earlier_runs_gets_a_sentence(tmp_path, run, said):
+    (tmp_path / "moody.py").write_text(
+        'from ringscope import Node\nSCENARIO = "MAX_NNB: 1\\nTICKS: 40"\nruns = []\n'
+        f"class Moody(Node):\n  def start(self):\n    runs.append(1)\n    assert len(runs) != {run}"
+    )
+    with pytest.raises(ScenarioError, match=said):
+        next(hunt(RandomSchedules(load_run(tmp_path / "moody.py")), schedules=1))
+
+
+@pytest.mark.slow
+def test_raft_survives_each_class():
+    assert [*rs.hunt("raft", schedules=15)] == []
+
+
+@pytest.mark.slow
+def test_a_raft_that_forgets_its_votes_is_caught_and_shrunk(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    raft = (NODES_DIR / "raft.py").read_text(encoding="utf-8")
+    Path("mine.py").write_text(raft.replace('self.disk["voted_for"] = sender', "pass"), "utf-8")
+    done = CliRunner().invoke(main, "hunt mine.py --jobs 2 --schedules 60")
+    assert done.exit_code == 1
+    [command] = re.findall("see it with ringscope (run .* --node mine.py .*)", done.output)
+    small = load_run(command.split()[1])
+    assert small.peers <= 5
+    assert small.ticks <= 30
+    assert "“No term has two leaders” is false" in CliRunner().invoke(main, command).output
