@@ -114,6 +114,13 @@ def test_changes_of_its_own_list_are_events():
     ]
 
 
+def test_an_early_removal_of_a_live_member_counts():
+    hasty = scenario("def tick(self): self.members = self.peers[: 3 if self.now < 5 else 2]")
+    assert {one.name: one.violated_at for one in rs.judge_run(hasty)}["accuracy"] == 5
+    [row] = rs.sweep(hasty, rs.measures.false_alarms, rs.measures.traffic, seeds=[1]).itertuples()
+    assert (row.false_removals, row.store_bytes) == (2, None)
+
+
 # --- clients ---
 
 
@@ -177,6 +184,10 @@ def test_an_exception_crashes_its_peer_and_says_where():
         "ask(key='tea') from peer 1."
     )
     assert played.cluster.live_members() == [1, 3]
+
+
+def test_a_scenario_may_restart_such_a_peer():
+    assert Played("def start(self): 1 / self.now", "5 RESTART 2").cluster.live_members() == [2]
 
 
 @pytest.mark.parametrize(
@@ -297,6 +308,9 @@ def test_code_travels_with_its_scenario_to_another_process():
         def read(self, client, key):
             self.reply(client, key * STEP)
 
-    runs = [rs.run(Echo), rs.Run(scenario(TIMERS))]
+    class Derived(scenario("def start(self): pass").code.cls):
+        pass
+
+    runs = [rs.run(Echo), rs.run(Derived), rs.Run(scenario(TIMERS))]
     command = [sys.executable, "-c", "import pickle, sys; print(pickle.load(sys.stdin.buffer))"]
     assert subprocess.check_output(command, input=pickle.dumps(runs)).decode() == f"{runs}\n"

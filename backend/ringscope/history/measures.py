@@ -125,13 +125,13 @@ class false_alarms(Measure):
         super().__init__(scenario)
         self._membership = MembershipMatrix()
         self._counts = Counter[type]()
-        self._started: dict[int, int] = {}  # last start of each peer
+        self._started: dict[int, float] = {}  # last restart of each peer
 
     def on_event(self, event: AnyEvent) -> None:
         """Count suspicions and removals of live members."""
         self._membership.on_event(event)
         if isinstance(event, PeerStarted):
-            self._started[event.peer] = event.tick
+            self._started[event.peer] = event.tick if event.peer in self._started else -np.inf
         elif isinstance(event, MembersSuspected | MembersRemoved):
             live, scenario = self._membership.live_members(), self.scenario
             silence = scenario.t_cleanup if isinstance(event, MembersRemoved) else scenario.t_fail
@@ -200,7 +200,9 @@ class traffic(Measure):
         )
 
     def result(self) -> Numbers:
-        """Return both sums."""
+        """Return both sums; none for a user's node, whose messages have no known size."""
+        if self.scenario.code:
+            return {"membership_bytes": None, "store_bytes": None}
         return {"membership_bytes": self._membership_bytes, "store_bytes": self._store_bytes}
 
 

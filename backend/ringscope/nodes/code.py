@@ -71,7 +71,8 @@ class NodeCode:
     def __reduce__(self) -> tuple[Any, ...]:
         if self.source is not None:
             return from_source, (self.name, self.source)
-        return _from_pickle, (self.reference, cloudpickle.dumps(self.cls), self.scenario)
+        bases = [LOADED.get(base.__module__) for base in self.cls.__mro__]  # files, to load first
+        return _from_pickle, (self.reference, cloudpickle.dumps(self.cls), self.scenario, bases)
 
     def locate(self, error: BaseException, handler: object) -> tuple[str, int]:
         """Return file and line of the author's code that raised `error`, else of `handler`."""
@@ -167,5 +168,5 @@ def _codes(cls: type) -> list[CodeType]:
     ]
 
 
-def _from_pickle(reference: str, cls: bytes, scenario: str | None) -> NodeCode:
+def _from_pickle(reference: str, cls: bytes, scenario: str | None, _bases: object) -> NodeCode:
     return LOADED.get(reference) or NodeCode(reference, cloudpickle.loads(cls), None, scenario)

@@ -135,7 +135,7 @@ class Scenario(ScenarioSettings):
     def validator(self) -> TimelineValidator:
         """Return what is known of the cluster before the first line of the timeline."""
         fails = self.single_failure is not None or self.crud_test in ("READ", "UPDATE")
-        return TimelineValidator(self.peers, self.start_tick, fails)
+        return TimelineValidator(self.peers, self.start_tick, fails or self.node is not None)
 
     # Names of release 0.6.
     extended, expected = with_actions, validator

@@ -85,8 +85,12 @@ class Agreement(_ListProperty):
     def describe_ok(self) -> str:
         count = len(self.context.membership.rings().members)
         if count < 2:
-            return "There is one ring." if count else "There is no member."
-        return f"All {count} live members have the same ring."
+            return f"There is one {self._noun}." if count else "There is no member."
+        return f"All {count} live members have the same {self._noun}."
+
+    @property
+    def _noun(self) -> str:
+        return "list" if self.context.scenario.code else "ring"
 
     def _compare(self, rings: RingViews) -> str | None:
         members, numbers, _ = rings
@@ -97,8 +101,9 @@ class Agreement(_ListProperty):
         listed = self.context.membership.listed
         one, other = (int(np.count_nonzero(listed[peer])) + 1 for peer in pair)
         return (
-            f"There are {len(different)} different rings among {len(members)} live members: "
-            f"that of peer {pair[0] + 1} has {one} members, that of peer {pair[1] + 1} has {other}."
+            f"There are {len(different)} different {self._noun}s among {len(members)} live "
+            f"members: that of peer {pair[0] + 1} has {one} members, "
+            f"that of peer {pair[1] + 1} has {other}."
         )
 
 
@@ -116,12 +121,12 @@ class Accuracy(Property):
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
         self._verdict = Verdict("holds", "No live member was ever removed from a list.")
-        self._started: dict[int, int] = {}  # last start of each peer
+        self._started: dict[int, float] = {}  # last restart of each peer
 
     def on_event(self, event: AnyEvent) -> None:
         match event:
             case PeerStarted(tick=tick, peer=peer):
-                self._started[peer] = tick
+                self._started[peer] = tick if peer in self._started else -np.inf
             case MembersRemoved() if self._verdict.standing == "holds":
                 self._check(event)
 
