@@ -2,11 +2,6 @@
 
 Each is a rule that is left out or turned round, by a change of a few words in the text of one
 function.  What a hunt made of it is in `caught`: the smallest scenario that shows it.
-
-Not here are rules whose absence no property saw in 2,000 schedules, because another rule makes up
-for it: that a replica answers only who believes in the same replicas, that a peer which has joined
-asks for its copies at once, that the primary offers its copies to the tertiary, too, and that a
-replica which has promised itself to a newer writer does not count as one that agrees.
 """
 
 from collections.abc import Callable, Sequence
@@ -16,6 +11,8 @@ from ringscope.emulnet.emulnet import EmulNet
 from ringscope.hunting.schedules import DEFAULT_CLASSES
 from ringscope.protocol.buggy_stores import BUGGY_STORES
 from ringscope.protocol.coordinator import Coordinator, PendingOperation
+from ringscope.protocol.decommission import Decommission
+from ringscope.protocol.hand_over import HandOver
 from ringscope.protocol.membership import gossip, lists
 from ringscope.protocol.node import KeyValueNode
 from ringscope.protocol.replica import Replica
@@ -62,6 +59,27 @@ def case(name: str, seen_by: str = "consistency") -> Bug:
     return Bug(BUGGY_STORES[name].bug, seen_by, (), around=f"STORE: {name}\n")
 
 
+# Some races are too narrow for random schedules, so their hunts begin with them.
+#: Peers 1, 4 and 5 hold coffee, and 6 would replace 5.  Clients and member lists wait long.
+PATIENT = "OPERATION_TIMEOUT: 50\nT_CLEANUP: 50\nAT 10 JOIN 5\n"
+#: The second writer has the promises of peers 4 and 5, and stalls before its write.
+TWO_CREATES = f"""{PATIENT}
+AT 20 CREATE coffee old VIA 2
+AT 26 CUT FROM 3 TO 1 UNTIL 28
+AT 26 CREATE coffee new VIA 3
+AT 27 PAUSE 3 UNTIL 65
+"""
+#: Peer 5 confirms a write and forgets it, before peer 4 confirms it.
+RESTART_DURING_WRITE = f"""{PATIENT}
+AT 20 CREATE coffee old VIA 2
+AT 22 CUT FROM 2 TO 1,4 UNTIL 33
+AT 24 FAIL 5
+AT 25 RESTART 5
+AT 33 CUT FROM 2 TO 1 UNTIL 45
+AT 37 CUT FROM 3 TO 4 UNTIL 45
+AT 37 READ coffee VIA 3
+"""
+
 BUGS: dict[str, Bug] = {
     # --- stores that a scenario can name ----------------------------------------------------------
     "writes-blindly": case("CASE-1"),
@@ -88,8 +106,8 @@ BUGS: dict[str, Bug] = {
         "A write fails because of a copy that not yet a quorum holds.",
         "consistency",
         Coordinator._decide,
-        "if sum(",
-        "if request.kind != 'read' and is_query or sum(",
+        "not operation.is_settled(newest)",
+        "not is_query and not operation.is_settled(newest)",
         faults="loss,crash",
     ),
     "oldest-wins": bug(
@@ -127,6 +145,7 @@ BUGS: dict[str, Bug] = {
         "(self.active_faults.clock(coordinator), transaction, coordinator)",
         "(self.active_faults.clock(coordinator), 0, 0)",
         promise="consistency",
+        faults="delay,loss",
     ),
     "tombstone-exists": bug(
         "A deleted key counts as there.",
@@ -138,25 +157,24 @@ BUGS: dict[str, Bug] = {
     "answers-counted-twice": bug(
         "An answer that arrives twice counts twice.",
         "consistency",
-        Coordinator.on_reply,
-        "operation.held[source] = reply.copy",
-        "operation.held[source + 100 * (source in operation.held)] = reply.copy",
+        Coordinator._count,
+        "operation.held[source], replies",
+        "operation.quorum -= source in operation.held\n    operation.held[source], replies",
         faults="disorder,delay",
     ),
     "any-reply-confirms": bug(
         "A late answer to the question confirms the write.",
         "consistency",
         Coordinator.on_reply,
-        "if reply.copy != goal if goal is not None else reply.asked != asked:",
-        "reply = replace(reply, copy=goal or reply.copy)\n"
-        "    if goal is None and reply.asked != asked:",
+        "if reply.asked != asked if",
+        "reply = replace(reply, copy=goal or reply.copy)\n    if reply.asked != asked if",
     ),
     "old-answers": bug(
         "Answers to an earlier question count for the one that was asked anew.",
         "consistency",
         Coordinator.on_reply,
-        "else reply.asked != asked:",
-        "else reply.asked > asked:",
+        "if reply.asked != asked if",
+        "if reply.asked > asked if",
         faults="mixed,delay",
     ),
     "asks-about-itself": bug(
@@ -185,9 +203,9 @@ BUGS: dict[str, Bug] = {
     "read-renews": bug(
         "A read that writes back gives the copy a version of its own.",
         "consistency",
-        Coordinator._decide,
-        'newest.version if request.kind == "read" else request.version',
-        "request.version",
+        Coordinator._repair,
+        "operation, newest, now",
+        "operation, Copy(request.version, newest.value), now",
         faults="loss",
     ),
     "first-protocol": Bug(
@@ -204,48 +222,109 @@ BUGS: dict[str, Bug] = {
             ),
             Change(
                 KeyValueNode._on_write,
-                "stored = self.replica.store(key, copy)",
+                "allowed =",
                 """held = self.replica.copies.get(key)
     if (held is None or held.value is None) != (write.does == "create") and held != copy:
         return
-    stored = self.replica.store(key, copy)""",
+    allowed =""",
             ),
         ],
+        faults=["members"],
+        promise=["consistency"],
+    ),
+    "replaced-replica-counts": bug(
+        "The reply of a replica that has restarted since still counts for a quorum.",
+        "consistency",
+        Coordinator._count,
+        "del operation.held[peer]",
+        "pass",
+        faults="none",
+        around=RESTART_DURING_WRITE,
+    ),
+    "small-reads-go-back": bug(
+        "A read of one replica returns a write that the next read may miss.",
+        "consistency",
+        Coordinator._count,
+        "if self._reads_may_miss and",
+        "if False and",
+        faults="delay,loss",
+        around="READ_QUORUM: 1\nWRITE_QUORUM: 3\n",
+    ),
+    "creates-share": bug(
+        "Creates and deletes share their turn, as updates do.",
+        "consistency",
+        KeyValueNode._query,
+        'request.kind in ("create", "delete")',
+        "False",
+        faults="none",
+    ),
+    "contested-counts": bug(
+        "A copy that came in spite of a promise counts for a quorum.",
+        "consistency",
+        Replica.store,
+        "self._contested.add(key)",
+        "pass",
+        faults="none",
+        around=TWO_CREATES + "AT 22 CUT FROM 2 TO 4,5 UNTIL 30\nAT 56 READ coffee VIA 1\n",
     ),
     # --- the replica ------------------------------------------------------------------------------
+    "delete-under-update": bug(
+        "A delete is stored though a later update was told that the key exists.",
+        "consistency",
+        Replica.rejects,
+        "promise.newest if copy.value is None else ",
+        "",
+        faults="loss,delay",
+    ),
+    "endless-lease": bug(
+        "A replica keeps a key for a writer that gave up.",
+        "progress",
+        Replica._take_lease,
+        "now + LEASE_TICKS",
+        "now + 1000",
+        faults="crowd",
+    ),
+    "lease-for-the-late": bug(
+        "A writer that cannot finish in time takes its turn, and so holds up the next client.",
+        "progress",
+        Replica._take_lease,
+        "now + WRITE_TICKS <= request.deadline",
+        "True",
+        faults="crowd,none",
+    ),
     "no-promise": bug(
         "A replica stores what is older than the last writer that it answered.",
         "consistency",
-        Replica.store,
-        "self.newest_version(key)",
-        "self.copies[key].version if key in self.copies else None",
+        Replica.rejects,
+        "self.promises.get(key, _NO_PROMISE)",
+        "_NO_PROMISE",
         faults="loss,delay",
     ),
     "late-questions": bug(
         "A replica agrees to a writer that comes too late.",
         "consistency",
         Replica.on_request,
-        "if newest is not None and newest > version:",
+        "if max(stored, newest if request.exclusive else promise.exclusive) > version:",
         "if False:",
-        faults="loss,delay",
+        faults="skew",
     ),
     "confirms-what-it-refused": bug(
         "A replica confirms a write that it did not store.",
         "consistency",
         KeyValueNode._on_write,
-        "self.replica.copies.get(key))",
-        "copy)",
+        "replica.copies.get(key)",
+        "copy",
         faults="loss,delay",
     ),
     "repairs-nothing": bug(
         "A replica confirms the copy that a read writes back, and does not store it.",
-        "consistency",
+        "progress",
         KeyValueNode._on_write,
-        "stored = self.replica.store(key, copy)",
+        "allowed =",
         """if write.does is None:
-        self._send(source, Reply(transaction, copy.version, copy))
-        return
-    stored = self.replica.store(key, copy)""",
+        replicas = self.hand_over.replica_set(key)
+        return self._send(source, Reply(write.transaction, copy.version, copy, replicas))
+    allowed =""",
         faults="delay,loss",
     ),
     "disk-not-read": bug(
@@ -329,6 +408,132 @@ BUGS: dict[str, Bug] = {
         "pass",
         faults="members",
     ),
+    # --- hand-over --------------------------------------------------------------------------------
+    "empty-hand-over": bug(
+        "A new replica does not store the copies that it is handed.",
+        "consistency",
+        KeyValueNode._on_hand_over,
+        "self._adopt(now, reply.copies)",
+        "pass",
+        faults="growth,rejoin",
+    ),
+    "promises-stay": bug(
+        "A new replica does not take over the promises of the old ones.",
+        "consistency",
+        KeyValueNode._on_hand_over,
+        "self.replica.inherit(key, promise)",
+        "pass",
+        faults="none",
+        around=TWO_CREATES + "AT 21 PAUSE 2 UNTIL 45\nAT 30 JOIN 6\n",
+    ),
+    "first-hand-over-will-do": bug(
+        "A new replica serves as soon as one of the old ones has handed over.",
+        "consistency",
+        HandOver._take_over,
+        "ranges - self._received.get(peer, NOWHERE):",
+        "ranges - self._received.get(peer, NOWHERE) - self._vouched:",
+        faults="rejoin",
+    ),
+    "forgets-the-displaced": bug(
+        "A new replica does not wait for the one whose place it takes.",
+        "consistency",
+        HandOver.on_reply,
+        "self._displace(ring, reply.displaced.items())",
+        "pass",
+        faults="growth,turnover",
+    ),
+    "orphans-are-empty": bug(
+        "If all replicas are new, they ask only each other.",
+        "consistency",
+        HandOver._take_over,
+        "if orphaned := self.pending",
+        "if orphaned := NOWHERE",
+        faults="growth",
+        promise="consistency",
+    ),
+    "hands-over-and-serves": bug(
+        "A peer hands over what its own ring still tells it to serve.",
+        "consistency",
+        HandOver.on_request,
+        " - theirs.differences(ring, source)",
+        "",
+        faults="growth",
+        around="REPLICAS: 1\nFANOUT: 1\n",
+    ),
+    "one-hand-over-request": bug(
+        "A request for a hand-over that got no reply is not repeated.",
+        "progress",
+        HandOver.run_due,
+        " or now - asked[peer] >= RESEND_TICKS",
+        "",
+        faults="growth",
+    ),
+    # --- leaving ----------------------------------------------------------------------------------
+    "leaves-with-its-keys": bug(
+        "A leaver does not pass on its copies.",
+        "durability",
+        KeyValueNode.leave,
+        "self.replica.copies",
+        "{}",
+        faults="exodus",
+    ),
+    "goodbye-unconfirmed": bug(
+        "A leaver says goodbye as soon as it has sent its copies.",
+        "durability",
+        Decommission.run_due,
+        "self.is_done = not missing",
+        "self.is_done = True",
+        faults="exodus",
+    ),
+    "leaver-takes-copies": bug(
+        "A leaver confirms the copies of another leaver.",
+        "durability",
+        KeyValueNode._on_leave_transfer,
+        "if self.decommission:",
+        "if False:",
+        faults="exodus",
+    ),
+    "leaver-serves": bug(
+        "A leaver goes on serving after it has sent its copies.",
+        "durability",
+        KeyValueNode._receive,
+        "if self.decommission:",
+        "if False:",
+        faults="exodus,turnover",
+    ),
+    # --- founding ---------------------------------------------------------------------------------
+    "strangers-serve": bug(
+        "Restarted peers serve before they have met the group.",
+        "consistency",
+        HandOver._take_over,
+        "if self.knows_group and (taken",
+        "if (taken",
+        faults="stranded",
+    ),
+    "restart-founds": bug(
+        "A restarted peer has forgotten that it was not alone.",
+        "consistency",
+        Cluster._save_members,
+        "self.group.listed(peer - 1)",
+        "bytes(1)",
+        faults="stranded",
+    ),
+    "dark-for-ever": bug(
+        "After all peers were down, the store never serves again.",
+        "progress",
+        HandOver._take_over,
+        "ring.listed.issuperset(self.saved.members)",
+        "False",
+        faults="blackout",
+    ),
+    "seekers-ignore-each-other": bug(
+        "After all peers were down, each waits for a member to admit it.",
+        "completeness",
+        lists.handle_membership,
+        "and me.own[SEEKS]:",
+        "and False:",
+        faults="blackout",
+    ),
     # --- the ring ---------------------------------------------------------------------------------
     "ring-off-by-one": bug(
         "Keys belong to the peer before their position, not after it.",
@@ -385,11 +590,12 @@ BUGS: dict[str, Bug] = {
     ),
     "restart-as-before": bug(
         "The heartbeat of a peer that restarts begins at 0 again.",
-        "replicas",
+        "completeness",
         MemberLists.start,
         "self.heartbeat[peer, peer] = now - 1",
         "self.heartbeat[peer, peer] = 0",
-        faults="crash,disk",
+        faults="none",
+        around="AT 95 FAIL 2\nAT 110 RESTART 2\n",
     ),
     "never-calls-back": bug(
         "Nobody calls on those it has removed.",
@@ -411,7 +617,7 @@ BUGS: dict[str, Bug] = {
     # --- the network ------------------------------------------------------------------------------
     "one-a-link": bug(
         "A link carries one message of the store in a tick, and loses the others.",
-        "replicas",
+        "progress",
         EmulNet.send_store,
         "self._posted.copy()",
         "[*{one[:2]: one for one in self._posted}.values()]",
@@ -419,7 +625,7 @@ BUGS: dict[str, Bug] = {
     ),
     "no-way-to-the-new": bug(
         "No message of the store reaches a peer that is new.",
-        "replicas",
+        "progress",
         EmulNet.send_store,
         "self._posted.copy()",
         "[one for one in self._posted if one[1] <= 4]",

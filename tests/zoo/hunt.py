@@ -22,7 +22,9 @@ def catch(name: str) -> None:
     for found in hunt(plan, promise=bug.promise, within=within):
         tried = f"{found.schedule + 1} schedule{'s' if found.schedule else ''}"
         remark = f"# {bug.what}\n# Caught within {tried}.\n#\n"
-        (CAUGHT / f"{name}.conf").write_text(remark + found.conf, encoding="utf-8")
+        # Bugs are planted in today's code, so the scenario follows the newest rules.
+        conf = found.conf.replace(f"RULES: {plan.scenario.rules}\n", "")
+        (CAUGHT / f"{name}.conf").write_text(remark + conf, encoding="utf-8")
         print(f"{name}: {found.broken.property}, within {tried}", flush=True)
         return
     print(f"{name}: not caught", flush=True)
