@@ -22,6 +22,7 @@ class Peer:
     group: bool
     since: int
     last: int  # tick of its last turn
+    seeks: bool  # it has restarted or is new, and has not asked all peers yet
     leaving: bool = False
     listed: dict[int, tuple[int, int]] = field(default_factory=dict)  # member: (heartbeat, seen)
     removed: dict[int, int] = field(default_factory=dict)  # member: last heartbeat
@@ -34,19 +35,23 @@ class Due:
 
     exactly: these, in order; some: number of gossip messages to different `trusted` members.
     reconnect: removed members, one of which gets gossip too, if there are any.
+    requests: join requests of a peer that seeks the group; they come last.
     """
 
     exactly: list[Message] = field(default_factory=list)
     trusted: set[int] = field(default_factory=set)
     some: int = 0
     reconnect: set[int] = field(default_factory=set)
+    requests: list[Message] = field(default_factory=list)
 
     def is_met_by(self, sent: list[Message]) -> bool:
-        end = len(self.exactly)
+        end, last = len(self.exactly), len(sent) - len(self.requests)
+        sent, requests = sent[:last], sent[last:]
         chosen = [target for _, _, target in sent[end : end + self.some]]
         reconnected = [target for _, _, target in sent[end + self.some :]]
         return (
             sent[:end] == self.exactly
+            and requests == self.requests
             and all(kind == "gossip" for kind, _, _ in sent[end:])
             and len(chosen) == len(set(chosen)) == self.some
             and self.trusted.issuperset(chosen)
@@ -59,14 +64,18 @@ class GossipModel:
     def __init__(self, t_fail: int, t_cleanup: int, fanout: int) -> None:
         self.t_fail, self.t_cleanup, self.fanout = t_fail, t_cleanup, fanout
         self.peers: dict[int, Peer] = {}
+        self.started: set[int] = set()
         self.facts: list[tuple[str, int, int]] = []
         self.rows: dict[tuple[int, int], dict[int, int]] = {}  # what was sent, by tick and peer
         self.due: dict[int, Due] = {}
 
-    def start(self, peer: int, now: int, founder: bool) -> None:
+    def start(self, peer: int, now: int, founder: bool, seeks: bool) -> None:
+        self.started.add(peer)
         known = {1: -1} if peer > 1 else {}  # it knows the introducer
         listed = {peer: (now - 1, now)}
-        self.peers[peer] = Peer(peer, now - 1, founder, now, now - 1, listed=listed, removed=known)
+        self.peers[peer] = Peer(
+            peer, now - 1, founder, now, now - 1, seeks, listed=listed, removed=known
+        )
 
     def stop(self, peer: int) -> None:
         self.peers.pop(peer, None)
@@ -96,6 +105,8 @@ class GossipModel:
             }
             self._record_changes(peer, row)
             self._send(peer, now, size, row, due)
+            if peer.seeks and not peer.leaving and _is_time_to_ask(peer, now):
+                self._seek_group(peer, (now - peer.since) // JOIN_RETRY_TICKS, size, due)
             peer.last = now
 
     def _send(self, peer: Peer, now: int, size: int, row: dict[int, int], due: Due) -> None:
@@ -110,7 +121,7 @@ class GossipModel:
             due.some = min(self.fanout, len(due.trusted))
             if _passed(RECONNECT_TICKS, peer.last + number - 1, now + number - 1):
                 due.reconnect = set(peer.removed)
-        elif _passed(JOIN_RETRY_TICKS, peer.last - peer.since, now - peer.since):
+        elif not peer.seeks and _is_time_to_ask(peer, now):
             self._request_join(peer, (now - peer.since) // JOIN_RETRY_TICKS, size, due)
 
     def _request_join(self, peer: Peer, attempt: int, size: int, due: Due) -> None:
@@ -122,11 +133,24 @@ class GossipModel:
         else:
             peer.group = True  # no reply: it starts a group
             self.facts.append(("joined", peer.number, peer.number))
-            for member in range(1, size + 1):
-                if member not in peer.listed:
-                    peer.removed.setdefault(member, -1)
+            self._remove_unknown(peer, size)
             return
         due.exactly.append(("join-request", peer.number, target))
+
+    def _seek_group(self, peer: Peer, attempt: int, size: int, due: Due) -> None:
+        """Ask the introducer, and each time four times as many of the next peers, unless listed."""
+        count = 4**attempt if attempt or peer.number == 1 else 0
+        following = [*range(peer.number + 1, size + 1), *range(1, peer.number)]
+        targets = {1, *following[:count]} - peer.listed.keys()
+        due.requests = [("join-request", peer.number, target) for target in sorted(targets)]
+        if peer.group and count >= size:
+            peer.seeks = False
+            self._remove_unknown(peer, size)
+
+    def _remove_unknown(self, peer: Peer, size: int) -> None:
+        for member in range(1, size + 1):
+            if member not in peer.listed:
+                peer.removed.setdefault(member, -1)
 
     def _receive(
         self, peer: Peer, kind: str, source: int, row: dict[int, int], now: int, due: Due
@@ -139,7 +163,7 @@ class GossipModel:
             peer.removed[source] = heartbeat
             return
         if kind == "join-request":
-            if not peer.group or peer.leaving:
+            if not (peer.group or peer.seeks) or peer.leaving:
                 return
             due.exactly.append(("join-reply", peer.number, source))
         peer.group = True
@@ -173,6 +197,10 @@ class GossipModel:
             if new != old:
                 fact = "joined" if old is None and new == "trusted" else new
                 self.facts.append((fact, peer.number, member))
+
+
+def _is_time_to_ask(peer: Peer, now: int) -> bool:
+    return _passed(JOIN_RETRY_TICKS, peer.last - peer.since, now - peer.since)
 
 
 def _passed(period: int, last: int, now: int) -> bool:

@@ -1,6 +1,6 @@
 """The kernels of the membership protocol against a model of the gossip paper.
 
-Three thousand small random clusters crash, leave, come back, stand still, lose messages, delay and
+Over a thousand small random clusters crash, leave, come back, stand still, lose messages, delay and
 repeat them and fall apart; in every tick the kernels must say and send what the model does.  A
 difference is reported with the scenario that shows it, without the lines that it does not need.
 """
@@ -29,8 +29,9 @@ from ringscope.events import (
     PeerStarted,
 )
 from ringscope.protocol.membership.gossip import PROTOCOL
+from ringscope.protocol.membership.lists import LEAVING
 from ringscope.randomness import RandomStream
-from ringscope.scenario import parse_scenario
+from ringscope.scenario import Scenario, parse_scenario
 from ringscope.simulation.cluster import Cluster
 
 CLUSTERS, SHARE = 1200, 300
@@ -62,7 +63,8 @@ EXPECTED = {
     "there after its goodbye": 200,
     "request ignored": 25,
     "answered by another than the introducer": 35,
-    "founding anew": 7,
+    "founding anew": 3,
+    "request of a member that seeks the group": 20,
     "suspected": 2000,
     "trusted": 1000,
     "removed": 1000,
@@ -99,6 +101,7 @@ class RandomScenario:
             f"T_FAIL: {t_fail}",
             f"T_CLEANUP: {t_fail + 1 + self._below(8)}",
             f"SEED: {number}",
+            f"RULES: {7 if number % 3 else 6}",  # they differ in restarts and goodbyes
         ]
 
     def lines(self) -> list[str]:
@@ -191,7 +194,9 @@ def difference(lines: list[str], seen: Counter[str]) -> str | None:
     while not cluster.finished:
         now = cluster.tick
         events = cluster.step()
-        tell(model, events, now)
+        tell(model, events, now, scenario)
+        for peer in watched.leaving:
+            model.leave(peer)
         model.tick(now, cluster.size, watched.arriving, watched.resting)
         said = sorted(facts(events))
         if said != sorted(model.facts):
@@ -215,11 +220,16 @@ def difference(lines: list[str], seen: Counter[str]) -> str | None:
 
 
 class Watched:
-    """What the network gives out in a tick, which has a model of its own, and who takes no turn."""
+    """What the network gives out in a tick, which has a model of its own, and who takes no turn.
+
+    leaving: the peers that may say goodbye, which the store decides.
+    """
 
     def __init__(self, cluster: Cluster) -> None:
         self.arriving: list[Arrival] = []
         self.resting: frozenset[int] = frozenset()
+        self.leaving: list[int] = []
+        self._group = cluster.group
         self._deliver = cluster.network.deliver_membership
         self._rest = cluster.group.set_resting
         cluster.network.deliver_membership = self._delivers  # type: ignore[method-assign]
@@ -243,18 +253,18 @@ class Watched:
     def _rests(self, resting: PeerMask | None) -> None:
         still = np.flatnonzero(resting) if resting is not None else np.empty(0, np.int64)
         self.resting = frozenset((still + 1).tolist())
+        self.leaving = (np.flatnonzero(self._group.state == LEAVING) + 1).tolist()
         self._rest(resting)
 
 
-def tell(model: GossipModel, events: list[AnyEvent], now: int) -> None:
+def tell(model: GossipModel, events: list[AnyEvent], now: int, scenario: Scenario) -> None:
     """Let the model know what was done to the peers in this tick."""
     for event in events:
         if isinstance(event, PeerStarted):
-            model.start(event.peer, now, event.starts_group)
+            is_late = event.peer > scenario.peers or event.peer in model.started
+            model.start(event.peer, now, event.starts_group, is_late and scenario.rules > 6)
         elif isinstance(event, PeerFailed):
             model.stop(event.peer)
-        elif isinstance(event, PeerLeaving):
-            model.leave(event.peer)
 
 
 def facts(events: list[AnyEvent]) -> Iterator[Fact]:
@@ -312,9 +322,11 @@ class Tally:
             self.seen["answered by another than the introducer"] += replies * (peer > 1)
             self.seen["choice among more than the fan-out"] += len(due.trusted) > due.some
             self.seen["everybody gossiped to"] += 0 < len(due.trusted) == due.some
+            if model.peers[peer].group:
+                self.seen["request of a member that seeks the group"] += len(due.requests)
             if due.reconnect:
                 self.seen["reconnect gossip"] += 1
-                self.called.add((sent_by_peer(events)[peer][-1][2], peer))
+                self.called.add((sent_by_peer(events)[peer][-1 - len(due.requests)][2], peer))
         for peer in model.peers.values():
             self.seen["there after its goodbye"] += peer.leaving and peer.number not in peer.listed
         self.seen["nobody else there"] += len(model.peers) == 1
