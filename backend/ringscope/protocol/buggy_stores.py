@@ -113,7 +113,7 @@ class ForgetsDeletions(KeyValueNode):
 
 
 class CopiesStay(Stabiliser):
-    """Copies stay where they are: the copies of a crashed peer are not replaced."""
+    """Copies stay where they are: a peer that becomes a replica gets none."""
 
     __slots__ = ()
 
@@ -125,7 +125,7 @@ class CopiesStay(Stabiliser):
 
 
 class AnswersEarly(KeyValueNode):
-    """A new replica says that a key is not there, though its copy is still on the way."""
+    """A new replica answers at once, though the newest copy is still on the way."""
 
     __slots__ = ()
 
@@ -216,7 +216,7 @@ BUGGY_STORES: dict[str, BuggyStore] = {
     ),
     "CASE-5": BuggyStore(
         "copies move",
-        "When a replica is gone, the next peer on the ring gets its copies.",
+        "When the replicas of a key change, the new ones get its copy.",
         CopiesStay,
         "Nobody notices at first: two copies answer as well as three. HDFS makes new copies of all "
         "that a server held when nothing was heard of it for about ten minutes.",
@@ -244,7 +244,7 @@ BUGGY_STORES: dict[str, BuggyStore] = {
     ),
     "CASE-9": BuggyStore(
         "new ones are silent",
-        "A new replica says nothing about keys that it lacks until their copies should have come.",
+        "A new replica says nothing about a key until the old ones have handed it over.",
         AnswersEarly,
         "A server that is new in etcd is a learner: it has no vote until it has caught up with the "
         "others.",
