@@ -18,7 +18,7 @@ from tests.server.conftest import PATIENCE, serving
 from uv import find_uv_bin
 
 import ringscope as rs
-from ringscope.testcases import shipped
+from ringscope.testcases import shipped, shipped_nodes
 
 ROOT = Path(__file__).parent.parent
 RUNNING = "{}.{}".format(*sys.version_info)
@@ -87,13 +87,31 @@ def committed(repository: Path) -> Path:
     return repository
 
 
-@pytest.mark.parametrize("version", sorted({"3.11", "3.12", "3.13", RUNNING}))
-def test_it_works_in_a_bare_environment(version: str, wheel: Path, tmp_path: Path) -> None:
+@pytest.fixture
+def sdist(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """The source package, with the page that is built already."""
+    for name in ("backend", "testcases"):
+        shutil.copytree(ROOT / name, tmp_path / "copy" / name, ignore=lambda *_: ["__pycache__"])
+    for name in ("pyproject.toml", "hatch_build.py", "README.md", "LICENSE", ".gitignore"):
+        shutil.copy(ROOT / name, tmp_path / "copy")
+    monkeypatch.chdir(tmp_path / "copy")
+    return tmp_path / build_sdist(str(tmp_path))
+
+
+@pytest.mark.parametrize(
+    ("version", "package"),
+    [(RUNNING, "sdist"), *((one, "wheel") for one in sorted({"3.11", "3.12", "3.13", RUNNING}))],
+)
+def test_it_works_in_a_bare_environment(
+    version: str, package: str, request: pytest.FixtureRequest, tmp_path: Path
+) -> None:
     uv, bare = find_uv_bin(), tmp_path / "bare"
     in_shell(tmp_path, uv, "venv", "--python", python(version), bare)
-    in_shell(tmp_path, uv, "pip", "install", "--python", bare, wheel)
+    in_shell(tmp_path, uv, "pip", "install", "--python", bare, request.getfixturevalue(package))
 
     assert in_shell(tmp_path, bare / "bin/ringscope", "grade").count("90/90") == 2
+    in_shell(tmp_path, bare / "bin/ringscope", "new", "raft", "--example")
+    assert rs.run("raft").id in in_shell(tmp_path, bare / "bin/ringscope", "run", "raft.py")
     program = "import ringscope as rs; rs.run('read').save('there')"
     in_shell(tmp_path, bare / "bin/python", "-c", program)
     rs.run("read").save(tmp_path / "here")
@@ -107,7 +125,7 @@ def test_it_works_in_a_bare_environment(version: str, wheel: Path, tmp_path: Pat
         assert run["name"] == "read"
         assert client.get(f"{server.url}/api/lessons", timeout=PATIENCE).json()
         scenarios = client.get(f"{server.url}/api/scenarios", timeout=PATIENCE).json()
-        assert {scenario["name"] for scenario in scenarios} == set(shipped())
+        assert {scenario["name"] for scenario in scenarios} == {*shipped(), *shipped_nodes()}
 
 
 @pytest.fixture

@@ -30,7 +30,7 @@ def test_every_benchmark_has_its_figures(results: BenchmarkResults) -> None:
         "scenario.10", "scenario.10.default", "campaign", "membership.8.default",
         "membership.8.fanout1", "memory.bandwidth", "membership.8.bound", "store.12", "store.lost",
         "store.linear", "grade.seed", "grade.logs", "search", "search.messages", "search.cores",
-        "frames.4", "help.cold", "cpu.4", "stage.4.others",
+        "frames.4", "help.cold", "cpu.4", "stage.4.others", "node.store", "node.search",
     }  # fmt: skip
     assert len(figures) == len(results.figures)
     for one in results.figures:

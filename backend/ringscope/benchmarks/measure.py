@@ -21,6 +21,8 @@ AT_LEAST = {
     "ratio.campaign": 3,
     "store.linear": 0.8,
     "search.cores": 200,
+    "node.store": 10_000,
+    "node.search": 30,
     "viewers.rate": 19,
     "page.ring": 30,
     "page.matrix": 30,

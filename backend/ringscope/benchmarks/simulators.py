@@ -1,6 +1,6 @@
 """The failure search: schedules a second of Ringscope and of other simulators.
 
-Ringscope runs its usual schedules: ten peers, two hundred ticks, fifty operations of contending
+Ringscope runs its usual schedules: mostly ten peers, 200 ticks, 50 operations of contending
 clients, some random faults, every message of gossip and store, and all properties judged after
 every tick.
 
@@ -26,6 +26,8 @@ from typing import Any, Protocol, TypeAlias
 from ringscope.benchmarks.measure import Bench
 from ringscope.events import AnyEvent, TickEnded
 from ringscope.hunting import RandomSchedules, hunt, quiet_scenario
+from ringscope.nodes.files import find_node
+from ringscope.scenario.with_node import scenario_of
 from ringscope.simulation.run import run
 
 #: Runs a number of schedules; and what it judges.
@@ -47,6 +49,20 @@ def search(bench: Bench) -> None:
     compare(bench, SIMULATORS)
 
 
+def nodes(bench: Bench) -> None:
+    """Measure the examples of users' nodes with ten peers: their own scenarios, and a search."""
+    count, repeats = bench.scale.schedules, range(bench.scale.repeats)
+    for name in ("store", "raft", "gossip"):
+        scenario = scenario_of(find_node(name)).with_(peers=10, ticks=700)
+        play = partial(run, scenario, trace=False)
+        play()
+        rates = [scenario.ticks / _processor_time(play) for _ in repeats]
+        bench.add(f"node.{name}", "tick/s", rates, "10 peers, processor time")
+    plan = RandomSchedules(quiet_scenario().with_(node="store"))
+    rates = [count / _processor_time(partial(_searched, count, None, plan)) for _ in repeats]
+    bench.add("node.search", "schedule/s", rates, "in the example store; one process")
+
+
 def compare(bench: Bench, simulators: Mapping[str, Simulator]) -> None:
     """Measure those of the other simulators that are installed."""
     count, repeats = bench.scale.schedules, bench.scale.repeats
@@ -60,8 +76,8 @@ def compare(bench: Bench, simulators: Mapping[str, Simulator]) -> None:
         _report(bench, f"search.{name}", count, count * MESSAGES, seconds, note)
 
 
-def _searched(count: int, executor: Executor | None) -> None:
-    for _ in hunt(schedules=count, findings=0, executor=executor):
+def _searched(count: int, executor: Executor | None, plan: RandomSchedules | None = None) -> None:
+    for _ in hunt(plan, schedules=count, findings=0, executor=executor):
         pass
 
 

@@ -25,6 +25,7 @@ BENCHMARKS: dict[str, tuple[Callable[[Bench], None], str]] = {
     "grading": (whole_runs.grading, "grading over seeds"),
     "logs": (whole_runs.logs, "grading logs"),
     "search": (simulators.search, "the search for failures"),
+    "nodes": (simulators.nodes, "nodes written in Python"),
     "frames": (browser.frames, "frames for the page"),
     "viewers": (browser.viewers, "a server with many viewers"),
     "abuse": (abuse.abuse, "a server that is misused"),

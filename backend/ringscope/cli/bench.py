@@ -54,8 +54,8 @@ def bench(
 ) -> None:
     """Measure how fast Ringscope is, on its own and against the course's program.
 
-    Benchmarks: scenario, store, campaign, membership, operations, grading, logs, search, frames,
-    viewers, abuse, rewind, page, cold, stages.
+    Benchmarks: scenario, store, campaign, membership, operations, grading, logs, search, nodes,
+    frames, viewers, abuse, rewind, page, cold, stages.
     """
     from ringscope.benchmarks.suite import BENCHMARKS, run_suite
 
