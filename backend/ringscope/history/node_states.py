@@ -4,6 +4,7 @@ from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from functools import cached_property
+from itertools import pairwise
 from typing import NamedTuple
 
 from ringscope.events import (
@@ -70,15 +71,21 @@ class NodeStateTracker:
 
     @cached_property
     def states(self) -> list[str]:
-        """The attributes that change among few values; numbers only if there are no words."""
+        """The attributes that change among few values; other values only if none has words."""
         values = {
             name: {one.value for some in peers.values() for one in some}
             for name, peers in self._values.items()
             if any(one.time > one.started for some in peers.values() for one in some)
         }
         few = [name for name, some in values.items() if 1 < len(some) <= _FEW_VALUES]
-        words = [name for name in few if any(isinstance(one, str | bool) for one in values[name])]
-        return (words or few)[:_MAX_STATES]
+        words = [name for name in few if any(isinstance(one, str) for one in values[name])]
+        return (words or [*filter(self._mostly_lasts, few)])[:_MAX_STATES]
+
+    def _mostly_lasts(self, name: str) -> bool:
+        """The number of a leader does; that of the peer to ping next does not."""
+        peers = self._values[name].values()
+        brief = sum(b.time - a.time < _LASTING_TICKS for some in peers for a, b in pairwise(some))
+        return 2 * brief <= sum(map(len, peers))
 
     def value(self, name: str, peer: int, time: int) -> AttributeValue:
         """Return an attribute of a running peer in a snapshot; None if it has none."""

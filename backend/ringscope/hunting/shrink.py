@@ -87,11 +87,11 @@ class ShrinkState:
             return False
         if (scenario.text, seed) == (self.scenario.text, self.seed):
             return False
+        if find_errors(scenario.text, scenario.name):  # a line names a peer whose JOIN is gone
+            return False
         self.runs += 1
         broken = self._judge(scenario, seed)
         if broken is None or violation_kind(broken) != violation_kind(self.broken):
-            return False
-        if find_errors(scenario.text, scenario.name):  # a line names a peer whose JOIN is gone
             return False
         self.scenario, self.seed, self.broken = scenario, seed, broken
         return True

@@ -145,6 +145,16 @@ def test_the_story_of_raft_has_leaders_and_terms_and_nothing_of_the_store():
     assert not re.search(r"replica|quorum|heartbeat|\bring|list|suspect|need", text)
 
 
+def test_a_number_is_told_only_if_it_lasts():
+    class Busy(rs.Node):
+        def tick(self):
+            self.target, self.boss = self.now % 3, 1 if self.now < 20 else 2
+
+    text = story(played(Busy, peers=4))
+    assert "Peers 1, 2, 3 and 4 now have `boss = 2`." in text
+    assert not re.search("now ha(s|ve) `target", text)
+
+
 def test_exceptions_and_invariants_are_scenes_and_are_exported():
     run = played(Backup, "AT 20 CREATE milk cold\nAT 30 UPDATE tea poison VIA 1")
     files = {name: b"".join(one.write(run, range(60))).decode() for name, one in FORMATS.items()}

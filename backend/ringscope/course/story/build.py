@@ -4,8 +4,8 @@ Captions follow from the events of the run (`StoryFacts`), and reasons from expl
 engine (`ringscope.history.why`), so that they cannot contain what did not happen.  No text depends
 on the name of a scenario.
 
-`group_scenes`, `node_scenes`, `ClientScenes` and `wrong_scenes` make the scenes, and follow one key
-(`StoryContext`).
+`group_scenes`, `node_scenes`, `ClientScenes` and `wrong_scenes` make the scenes, and follow one
+key (`StoryContext`).
 """
 
 import re
@@ -123,7 +123,8 @@ def _scenes(
 
 def _select(scenes: Iterable[Scene]) -> list[Scene]:
     """Return the most important scenes in order.  They also mention changes of peers in others."""
-    found = sorted(scenes, key=lambda scene: scene.order)
+    *others, closing = scenes
+    found = [*sorted(others, key=lambda scene: scene.order), closing]
     kept = [scene for scene in found if scene.weight]
     for weight, most in _MAX_SCENES.items():
         light = [i for i, scene in enumerate(kept) if scene.weight == weight]

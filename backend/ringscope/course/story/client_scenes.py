@@ -159,6 +159,8 @@ class ClientScenes:
                 note = f"{peers} {store} that it was deleted, so that no old copy comes back."
             elif holders and one.kind != "delete":
                 title += f" {peers} now {verb(len(holders), 'keeps', 'keep')} it."
+            elif self._run.code:  # a counter, for one, does not store what it is given
+                title = f"A client {describe_request(one)}. It is told that this is done."
             if one.kind == "create" and story.is_new("create"):
                 weight, chapter = 3, "A key"
                 note = self._explain_replicas(one, holders) if self._run.has_ring else ""

@@ -32,8 +32,7 @@ def node_scenes(story: StoryContext) -> Iterator[Scene]:
         title = f"Something has gone wrong. The invariant “{one.invariant.removesuffix('.')}” "
         title += f"fails: {_code(one.error)}." if one.error else "is violated."
         note = " ".join(describe_states(run, run.members(time), time))
-        shown = min(time, run.tick - 1)  # before the last scene
-        yield Scene(one.tick, shown, title, note, 3, is_wrong=True)
+        yield Scene(one.tick, time, title, note, 3, is_wrong=True)
 
 
 def _changed(run: StoryFacts, group: Sequence[StateChange], weight: int) -> Scene:

@@ -75,7 +75,7 @@ class PeerScenes:
         suspected, removed = self._reactions.times(change)
         if is_main and suspected:
             yield self._reactions.suspected(change, suspected)
-        if is_main and removed:
+        if is_main and removed and removed > tick + 1:  # else no peer had listed it yet
             yield self._reactions.removed(change, removed)
         if removed and (is_main or lost):
             since = ticks_after(tick + 1, removed)

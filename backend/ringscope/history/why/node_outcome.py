@@ -42,7 +42,9 @@ class NodeOutcome(ExplainedOutcome):
 
     def answer(self) -> str:
         """Return the root causes, what went missing, who answered, and the outcome without them."""
-        missing = [] if self._is_plain else [*_missing(self._traced).steps(), *self._other_steps]
+        end = self._ended.outcome
+        may_matter = self.wrong or end == "timeout" or (end == "failure" and self._faults)
+        missing = [*_missing(self._traced).steps(), *self._other_steps] if may_matter else []
         steps = [*self._fault_steps, *self._errors, *missing[:_MAX_MISSING], *self._before]
         wrong = [self._effect().text] if self.wrong else []
         texts = dict.fromkeys(step.text for step in steps)
