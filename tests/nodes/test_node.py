@@ -68,7 +68,7 @@ def test_timers_replace_each_other_wait_for_a_paused_peer_and_ignore_its_clock()
 
 
 def test_only_the_disk_survives_a_crash_and_only_with_keep():
-    body = "def start(self): self.disk['starts'] = self.disk.get('starts', 0) + 1"
+    body = "disk = {'starts': 0}\ndef start(self): self.disk['starts'] += 1"
     played = Played(body, "5 FAIL 1", "5 FAIL 2", "9 RESTART 1 KEEP", "9 RESTART 2")
     assert [node.disk["starts"] for node in played.nodes] == [2, 1, 1]
 
@@ -94,6 +94,20 @@ def test_changes_of_attributes_are_events():
 def test_gossip_keeps_the_list_of_a_node_that_only_reads_it():
     played = Played("def members_changed(self): self.last = self.members", "5 FAIL 2")
     assert played.nodes[0].last == [1, 3]
+
+
+def holders(node):
+    return node.replicas("tea")
+
+
+def test_it_is_seen_who_uses_members_and_who_sets_them():
+    class Indirect(rs.Node):
+        def on_plan(self, sender, plan):
+            plan.members = plan.replicas = holders(self)
+
+    assert rs.load(Indirect).membership == "GOSSIP"
+    derived = Played("@property\ndef members(self): return self.peers")
+    assert derived.cluster.snapshot().peers[0].known_by == 2
 
 
 def test_changes_of_its_own_list_are_events():
@@ -205,6 +219,7 @@ def test_a_scenario_may_restart_such_a_peer():
         ("self.after(0.5, self.start)", "a whole number of ticks"),
         ("self.reply('tea')", "'tea' is no client"),
         ("self.members = {'one'}", "self.members has 'one'"),
+        ("self.members[self.id] = 0", "keep the list yourself"),
         ("self.disk = None", "self.disk must be a dict"),
         ("self.start()", "RecursionError"),
         ("raise SystemExit", "SystemExit"),
@@ -224,6 +239,7 @@ def test_a_common_mistake_gets_its_sentence(line, said):
         ("x = unknown", "mine.py:3: NameError"),
         ("async def start(self): pass", "mine.py:3: the handler start must return at once"),
         ("def on_tick(self): pass", "mine.py:3: on_tick takes messages.*did you mean tick"),
+        ("def store(self): pass", "rename the method store"),
         ("properties = ['speed']", "there is no property 'speed'"),
     ],
 )

@@ -8,7 +8,7 @@ from ringscope.nodes.node import Node
 from ringscope.nodes.values import as_text, shorten
 
 _SCALARS = frozenset({str, int, bool, float, type(None)})
-_CONTAINERS = frozenset({list, dict, set})
+_CONTAINERS = (list, dict, set)
 #: Larger numbers are not exact in JSON.
 _MAX_NUMBER = 2**53
 
@@ -32,7 +32,11 @@ class AttributeWatcher:
     def changes(self, node: Node) -> dict[str, AttributeValue]:
         """Return what is new since the last call; None for an attribute that is gone."""
         glance = [
-            one if type(one) in _SCALARS else len(one) if type(one) in _CONTAINERS else _plain(one)
+            one
+            if type(one) in _SCALARS
+            else len(one)
+            if isinstance(one, _CONTAINERS)
+            else _plain(one)
             for one in (*node.__dict__.values(), *node.disk, *node.disk.values())
         ]
         if glance == self._glance:  # as after most turns

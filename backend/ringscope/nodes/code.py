@@ -2,10 +2,11 @@
 
 import re
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dis import get_instructions
 from hashlib import sha256
 from inspect import getdoc, iscoroutinefunction, isfunction, isgeneratorfunction, signature
+from itertools import pairwise
 from pathlib import PurePath
 from traceback import walk_tb
 from types import CodeType, ModuleType
@@ -47,10 +48,9 @@ class NodeCode:
         self.reference, self.name = reference, reference.partition("@")[0]
         self.cls, self.source, self.scenario = cls, source, scenario
         self.members = own_members(cls)
-        codes = [code for base in cls.__mro__ if base is not Node for code in _codes(base)]
+        codes = list(_reachable_code(cls, set()))
         self._files = {code.co_filename for code in codes}
-        steps = [step for code in codes for step in get_instructions(code)]
-        assigned = {step.argval for step in steps if step.opname == "STORE_ATTR"} | {*self.members}
+        assigned = {name for code in codes for name in _set_on_self(code)} | {*self.members}
         used = {name for code in codes for name in code.co_names} - assigned
         kinds: Sequence[OperationKind] = get_args(OperationKind)
         self.operations = tuple(kind for kind in kinds if callable(self.members.get(kind)))
@@ -85,6 +85,11 @@ class NodeCode:
 
     def _check_handlers(self) -> None:
         for name, member in self.members.items():
+            is_method = isfunction(member) or (isinstance(member, property) and name != "members")
+            if is_method and name in Node.__slots__:
+                raise ScenarioError(
+                    f"{self.name}: Ringscope sets self.{name}; rename the method {name}"
+                )
             if not (isfunction(member) and _HANDLER.fullmatch(name)):
                 continue
             where = "{}:{}".format(*self.locate(Exception(), member))
@@ -159,13 +164,34 @@ def _is_invariant(name: str, member: object) -> bool:
     )
 
 
-def _codes(cls: type) -> list[CodeType]:
-    members = (
-        getattr(one, "fget", None) or getattr(one, "__func__", one) for one in vars(cls).values()
-    )
-    return [
-        code for one in members if hasattr(one, "__code__") for code in nested_code(one.__code__)
-    ]
+def _reachable_code(value: Any, seen: set[int]) -> Iterator[CodeType]:
+    """Yield the code of a class, with that of the functions which it uses in its module."""
+    value = getattr(value, "fget", None) or getattr(value, "__func__", value)
+    if id(value) in seen or value is Node:
+        return
+    seen.add(id(value))
+    inner: list[object] = []
+    if isinstance(value, type):
+        inner = [
+            *value.__bases__,
+            *(one for one in vars(value).values() if not isinstance(one, type)),
+        ]
+    elif isfunction(value):
+        codes = list(nested_code(value.__code__))
+        yield from codes
+        used = [value.__globals__.get(name) for code in codes for name in code.co_names]
+        used += [cell.cell_contents for cell in value.__closure__ or ()]  # as under a decorator
+        inner = [one for one in used if isfunction(one) and one.__module__ == value.__module__]
+    for one in inner:
+        yield from _reachable_code(one, seen)
+
+
+def _set_on_self(code: CodeType) -> Iterator[str]:
+    """Yield the attributes that `code` sets on its first argument."""
+    for load, store in pairwise(get_instructions(code)):
+        loaded = load.argval[-1:] if isinstance(load.argval, tuple) else (load.argval,)
+        if store.opname == "STORE_ATTR" and loaded in (code.co_varnames[:1], ("self",)):
+            yield store.argval
 
 
 def _from_pickle(reference: str, cls: bytes, scenario: str | None, _bases: object) -> NodeCode:

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Sequence
 from copy import deepcopy
 from difflib import get_close_matches
 from random import Random
-from typing import Any, NamedTuple, Protocol
+from typing import Any, NamedTuple, NoReturn, Protocol
 
 from ringscope.emulnet.message import Envelope
 from ringscope.events import NodeChanged, NodeFailed, OperationStarted, Outcome
@@ -55,6 +55,21 @@ class _Call(NamedTuple):
     transaction: int
     handler: Callable[..., object]
     arguments: tuple[Any, ...] = ()
+
+
+class _GivenMembers(list[int]):
+    """The `members` of a node that does not keep them: a change would silently have no effect."""
+
+    def _refuse(self, *_: Any) -> NoReturn:
+        raise TypeError(
+            "Ringscope keeps self.members; change a copy, or keep the list yourself by setting "
+            "self.members = {} in start"
+        )
+
+    __setitem__ = __delitem__ = add = append = extend = pop = remove = update = _refuse
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return list, (list(self),)
 
 
 class NodeRunner:
@@ -177,7 +192,7 @@ class NodeRunner:
     def _start_or_update(self, ring: Ring | None) -> None:
         node, old, self._ring = self.node, self._ring, ring
         if not self._code.keeps_members:
-            node.members = sorted(ring.members) if ring else [self._peer]
+            node.members = _GivenMembers(sorted(ring.members) if ring else [self._peer])
         if not self.is_running:
             self._start()
         elif ring != old and (handler := self._handler("members_changed")):
@@ -187,10 +202,10 @@ class NodeRunner:
         node, self.is_running = self.node, True
         node.peers = list(self._host.peers)
         node.random = Random(f"{self._host.seed}/{self._peer}/{self._now}")
-        if self._code.keeps_members:
+        if self._code.keeps_members and "members" not in self._code.members:
             node.members = {}
         for name, value in self._code.members.items():
-            if isinstance(value, list | dict | set) and name != "properties":
+            if isinstance(value, list | dict | set) and not (name == "disk" and node.disk):
                 setattr(node, name, deepcopy(value))  # else all peers, and all runs, would share it
         for handler in filter(None, map(self._handler, ("__init__", "start"))):
             self._call(0, handler)
