@@ -365,6 +365,34 @@ export interface Determinism {
   difference: string | null;
 }
 
+/**
+ * An exercise.  `node`: name of its skeleton, and of the learner's file.  `outlook`: what to
+ * try after the last step.
+ */
+export interface Exercise {
+  name: string;
+  title: string;
+  summary: string;
+  minutes: number;
+  node: string;
+  outlook: string;
+  steps: readonly ExerciseStep[];
+}
+
+/**
+ * Whether a step is `passed`, and the `reason`.
+ *
+ * The run `conf` shows it after `tick` ticks; `key` and `operation`: of a wrong answer.
+ */
+export interface StepResult {
+  passed: boolean;
+  reason: string;
+  conf: string;
+  tick: number;
+  key: string | null;
+  operation: number | null;
+}
+
 /** `status`: "ok", or why nothing can be stored, such as "the disk is full". */
 export interface Health {
   status: string;
@@ -1038,6 +1066,16 @@ export interface ExplanationStep {
   messages: readonly MessageRef[];
 }
 
+/** A step.  `goal`: what its tests demand.  `solution`: methods to add or to replace. */
+export interface ExerciseStep {
+  title: string;
+  text: string;
+  goal: string;
+  hint: string;
+  tests: readonly StepTest[];
+  solution: string;
+}
+
 /** An error on `line` (from 1) of a `.conf`; null: it concerns the whole file. */
 export interface ConfProblem {
   line: number | null;
@@ -1154,6 +1192,23 @@ export interface MessageRef {
   target: number;
 }
 
+/**
+ * A `scenario`, or the name of a shipped one, that is played with the seeds 1 to `seeds`.
+ *
+ * No handler may raise, no invariant be violated, and a test of the course must get full marks.
+ * properties: must hold at the end.
+ * answers: by operation, its outcome or the value that it reads; `|` separates alternatives.
+ * max_messages: of a peer in a tick, on average.
+ */
+export interface StepTest {
+  scenario: string;
+  seeds: number;
+  properties: readonly string[];
+  answers: readonly string[];
+  expect: readonly Expectation[];
+  max_messages: number | null;
+}
+
 /** Something to highlight, such as `peer`, `3`. */
 export interface Highlight {
   kind: "key" | "observer" | "operation" | "panel" | "peer" | "view";
@@ -1209,6 +1264,18 @@ export interface LostPoints {
   causes: readonly string[];
   specific: boolean;
   more: number;
+}
+
+/**
+ * A `condition` of lessons that is true in all ticks from `first` to `last`, or at least
+ * `once`.  `otherwise`: what it means if not, in a sentence.
+ */
+export interface Expectation {
+  condition: string;
+  first: number;
+  last: number;
+  otherwise: string;
+  once: boolean;
 }
 
 /** A possible answer: whether the simulator did this, and the explanation after answering. */
@@ -1282,6 +1349,11 @@ export interface StartHuntBody {
   promise?: readonly string[];
   seconds?: number;
   rules?: number | null;
+}
+
+/** Check the served node of an exercise against one of its steps. */
+export interface CheckExerciseBody {
+  step: number;
 }
 
 /** Find the errors in a .conf. */

@@ -76,3 +76,25 @@ def test_without_the_modules_of_unix_only_the_server_is_missing() -> None:
     done = subprocess.run([sys.executable, "-c", WINDOWS], capture_output=True, text=True)
     assert (done.stdout, done.returncode) == ("<iframe\n", 2)
     assert "needs Linux, macOS or WSL" in done.stderr
+
+
+#: A cell that defines a node, which prints more than a pipe holds.
+CELL = """
+import requests, ringscope as rs
+
+for mood in ("calm", "cheerful"):
+    class Mood(rs.Node):
+        def start(self):
+            self.mood = mood
+            print(20_000 * ".")
+
+    run = rs.serve(Mood).url.replace("/runs/", "/api/runs/")
+    requests.post(f"{run}/step")
+    assert mood in requests.get(f"{run}/snapshot").text
+"""
+
+
+@pytest.mark.slow
+def test_it_plays_each_version_of_a_class() -> None:
+    done = subprocess.run([sys.executable, "-c", CELL], capture_output=True, timeout=PATIENCE)
+    assert done.returncode == 0, done.stderr.decode()

@@ -10,7 +10,9 @@ from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Iterator
 from contextlib import contextmanager
 from importlib.util import decode_source
+from io import BytesIO
 from pathlib import Path
+from tokenize import detect_encoding
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.code import DIGEST_DIGITS, LOADED, NodeCode, from_source, reference_of
@@ -97,3 +99,15 @@ def read_source(path: Path) -> str:
         return decode_source(content.decode("utf-16").encode() if is_utf16 else content)
     except (SyntaxError, UnicodeError):
         raise ScenarioError(f"{path}: is not in UTF-8; save it in that encoding") from None
+
+
+def write_source(path: Path, source: str) -> None:
+    """Write a file so that no other process reads half of it; raises `ScenarioError`."""
+    draft = path.with_suffix(".draft")
+    try:
+        path.parent.mkdir(exist_ok=True)
+        encoding, _ = detect_encoding(BytesIO(source.encode()).readline)
+        draft.write_text(source, encoding=encoding)
+        draft.replace(path)
+    except OSError as error:
+        raise ScenarioError(f"{path.name}: cannot be kept ({error.strerror})") from None

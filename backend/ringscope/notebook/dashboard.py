@@ -6,23 +6,27 @@ before the simulation is loaded, so this module imports that late.
 
 import json
 import os
+import pickle
 import socket
 import subprocess
 import sys
 import urllib.request
 from pathlib import Path
-from tempfile import TemporaryDirectory, TemporaryFile
+from shutil import rmtree
+from tempfile import TemporaryFile, mkdtemp
 from typing import TYPE_CHECKING
+from urllib.error import HTTPError
 
 from ringscope.notebook.iframe import iframe_html
 from ringscope.server.web import app
 
 if TYPE_CHECKING:
+    from ringscope.nodes.code import NodeCode
     from ringscope.scenario import Scenario
 
 
 def serve(
-    scenario: "Scenario | os.PathLike[str] | str | None" = None,
+    scenario: "Scenario | type | os.PathLike[str] | str | None" = None,
     timeline: str = "",
     *,
     hub: str | None = None,
@@ -32,7 +36,7 @@ def serve(
 
     It plays a scenario, given and varied as for `load`; without one it shows all scenarios.  The
     server is one process on 127.0.0.1 for all calls; it and its runs end with this process, so save
-    what you want to keep.
+    what you want to keep.  After a change of a node call it again: open frames follow.
 
     hub: address of the JupyterHub that the notebook runs on, such as `https://hub.example`; its
     server needs the package jupyter-server-proxy.  Raises `ValueError` if that is missing, and
@@ -84,10 +88,12 @@ class _Server:
             port = free.getsockname()[1]
         self._local = f"http://127.0.0.1:{port}"
         self.url = f"{proxy}/{port}" if proxy else self._local
+        self._folder = mkdtemp(prefix="ringscope-")  # the server removes it
+        arguments = [str(port), self._folder, *([self.url] if proxy else [])]
         self._held, theirs = socket.socketpair()
         with theirs, TemporaryFile() as complaints:
             self._process = subprocess.Popen(
-                [sys.executable, "-m", __name__, str(port), *([self.url] if proxy else [])],
+                [sys.executable, "-m", __name__, *arguments],
                 stdin=theirs.fileno(),
                 stdout=subprocess.PIPE,
                 stderr=complaints,
@@ -103,22 +109,50 @@ class _Server:
         return self._process.poll() is None
 
     def play(self, scenario: "Scenario") -> str:
-        """Start a run; return the path of its page."""
-        run = {"text": scenario.text, "name": scenario.name, "seed": scenario.seed}
+        """Start a run; return the path of its page.  Raises `ScenarioError` if it is refused."""
+        from ringscope.nodes.code import reference_of
+        from ringscope.nodes.files import write_source
+        from ringscope.scenario import ScenarioError
+        from ringscope.scenario.conf_syntax import with_value
+
+        text = scenario.text
+        if code := scenario.code:  # a server takes code from files only
+            source = code.source or _source_of_class(code)
+            write_source(Path(self._folder, f"{code.name}.py"), source)
+            text = with_value(text, "NODE", reference_of(code.name, source))
+        run = {"text": text, "name": scenario.name, "seed": scenario.seed}
         kind = {"Content-Type": "application/json"}
         request = urllib.request.Request(f"{self._local}/api/runs", json.dumps(run).encode(), kind)
         # urllib would send it to the proxy in `http_proxy`, even for 127.0.0.1.
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with direct.open(request) as answer:
-            return f"/runs/{json.load(answer)['id']}"
+        try:
+            with direct.open(request) as answer:
+                return f"/runs/{json.load(answer)['id']}"
+        except HTTPError as refusal:
+            with refusal, direct.open(f"{self._local}/api/files") as answer:
+                errors = {file["name"]: file["error"] for file in json.load(answer)["files"]}
+                reason = (code and errors.get(code.name)) or json.load(refusal)["detail"]
+            raise ScenarioError(reason) from None
+
+
+def _source_of_class(code: "NodeCode") -> str:
+    """Return a file for a class of a notebook, which has none."""
+    return (
+        "import pickle\nfrom ringscope import Node\n"
+        f"Base = pickle.loads({pickle.dumps(code)!r}).cls\n"
+        "class Served(Base, Node):\n    __doc__ = Base.__doc__\n"
+    )
 
 
 _server: _Server | None = None
 
 
 if __name__ == "__main__":
-    with TemporaryDirectory(prefix="ringscope-") as folder:
+    folder = Path(sys.argv[2])
+    try:
         app.serve(
-            port=int(sys.argv[1]), instance=Path(folder), public_url="".join(sys.argv[2:]) or None,
-            embed_from=["*"], exit_with_parent=True,
+            port=int(sys.argv[1]), instance=folder, public_url="".join(sys.argv[3:]) or None,
+            embed_from=["*"], node_folders=[folder], exit_with_parent=True,
         )  # fmt: skip
+    finally:
+        rmtree(folder)

@@ -18,6 +18,7 @@
   import Header from "../ui/Header.svelte";
   import Toasts from "../ui/Toasts.svelte";
   import Dashboard from "../workbench/Dashboard.svelte";
+  import FollowFile from "../workbench/FollowFile.svelte";
   import StartPage from "./StartPage.svelte";
 
   const route = $derived(router.route);
@@ -58,8 +59,8 @@
 {:else if route?.name === "run"}
   {#key route.run}
     <Dashboard route={route}>
-      {#snippet banner(run)}<BackToLesson {run} />{/snippet}
-      {#snippet story(run)}<Story {run} />{/snippet}
+      {#snippet banner(run)}<BackToLesson {run} /><FollowFile {run} />{/snippet}
+      {#snippet story(run)}<FollowFile {run} /><Story {run} />{/snippet}
     </Dashboard>
   {/key}
 {:else if route?.name === "compare"}

@@ -33,7 +33,10 @@ class Upload {
   async start(files: Promise<readonly FileWithPath[]> | readonly FileWithPath[]): Promise<void> {
     if (!["idle", "asking", "rejected"].includes(this.phase.name)) return;
     await this.attempt(async () => {
-      const logs = logsAmong(await files);
+      const all = await files;
+      if (all.length && all.every(({ path }) => /\.py$/i.test(path)))
+        throw new ApiError(problem(0, "No code", `A server never takes code from an upload. On your own machine, run: ringscope serve ${all[0]!.path}`));
+      const logs = logsAmong(all);
       if (!logs.length) throw new ApiError(problem(0, "No logs", "There is no .log or .zip among the files."));
       const only = logs.length === 1 ? logs[0]!.file : null;
       this.label = only?.name ?? `${logs.length} files`;

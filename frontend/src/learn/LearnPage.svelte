@@ -2,7 +2,7 @@
   /** List of lessons, with the user's progress. */
   import { onMount } from "svelte";
   import { link } from "../routing/router.svelte";
-  import { readLessons, ApiError } from "../run/api";
+  import { readExercises, readLessons, ApiError } from "../run/api";
   import ChooseFiles from "../ui/ChooseFiles.svelte";
   import Header from "../ui/Header.svelte";
   import Icon from "../ui/Icon.svelte";
@@ -12,12 +12,15 @@
   import { readProgress } from "./progress";
 
   let lessons = $state.raw<LessonInfo[] | null>(null);
+  let exercises = $state.raw<LessonInfo[]>([]);
   let problem = $state.raw<Problem | null>(null);
 
   async function load() {
     problem = null;
     try {
-      lessons = await readLessons();
+      const [watched, written] = await Promise.all([readLessons(), readExercises()]);
+      lessons = watched;
+      exercises = written.map((one) => ({ ...one, steps: one.steps.length }));
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       problem = error.problem;
@@ -38,6 +41,22 @@
   });
 </script>
 
+{#snippet entry(lesson: LessonInfo, i: number)}
+  {@const state = describeProgress(lesson)}
+  <li>
+    <a class="box" {...link({ name: "learn", lesson: lesson.name })}>
+      <span class="number" class:done={state === "done"}>
+        {#if state === "done"}<Icon name="check" size={0.875} />{:else}{i + 1}{/if}
+      </span>
+      <span>
+        <strong>{lesson.title}</strong><br />
+        <span class="quiet">{lesson.summary}</span>
+      </span>
+      <span class="quiet small state">{lesson.minutes} min · {state}</span>
+    </a>
+  </li>
+{/snippet}
+
 <Header />
 <main class="stack">
   <h1 class="headline">Learn by watching</h1>
@@ -54,23 +73,16 @@
   {/if}
   <ol class="stack">
     {#each lessons ?? [] as lesson, i (lesson.name)}
-      {@const state = describeProgress(lesson)}
-      <li>
-        <a class="box" {...link({ name: "learn", lesson: lesson.name })}>
-          <span class="number" class:done={state === "done"}>
-            {#if state === "done"}<Icon name="check" size={0.875} />{:else}{i + 1}{/if}
-          </span>
-          <span>
-            <strong>{lesson.title}</strong><br />
-            <span class="quiet">{lesson.summary}</span>
-          </span>
-          <span class="quiet small state">{lesson.minutes} min · {state}</span>
-        </a>
-      </li>
+      {@render entry(lesson, i)}
     {:else}
       {#if !problem}{#each { length: 8 } as _, i (i)}<li class="skeleton" aria-hidden="true"></li>{/each}{/if}
     {/each}
   </ol>
+  {#if exercises.length}
+    <h2>Learn by writing</h2>
+    <p class="quiet intro">Write a node in Python, in your own editor. Each step is checked whenever you save.</p>
+    <ol class="stack">{#each exercises as exercise, i (exercise.name)}{@render entry(exercise, i)}{/each}</ol>
+  {/if}
   <p class="quiet small">
     For teachers: a lesson is a text file without code. Start with any run: <em>Share</em>, then <code>lesson.toml</code>.
     Edit the file and drop it on this page. The address of the page that opens contains your lesson. To add it to this
@@ -85,6 +97,10 @@
     max-width: 48rem;
     margin: 0 auto;
     padding: 3rem 1rem 4rem;
+  }
+  h2 {
+    margin-top: 1.5rem;
+    font-size: 1.25rem;
   }
   .intro {
     max-width: 40rem;

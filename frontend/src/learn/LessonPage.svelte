@@ -3,10 +3,10 @@
   import { untrack } from "svelte";
   import { LESSONS, type RunRoute, runRoute } from "../routing/routes";
   import { link, router } from "../routing/router.svelte";
-  import { readLessons, readRun, ApiError, startRun } from "../run/api";
+  import { readExercises, readLessons, readRun, ApiError, startRun } from "../run/api";
   import Header from "../ui/Header.svelte";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
-  import type { Finding, Lesson, LessonInfo, Problem, RunInfo } from "../wire";
+  import type { Exercise, Finding, Lesson, LessonInfo, Problem, RunInfo } from "../wire";
   import Dashboard from "../workbench/Dashboard.svelte";
   import LessonCard from "./LessonCard.svelte";
   import { loadLesson } from "./customLessons";
@@ -16,6 +16,7 @@
   let { name }: { name: string } = $props();
 
   let lesson = $state.raw<Lesson | null>(null);
+  let exercise = $state.raw<Exercise | null>(null);
   let nextLesson = $state.raw<LessonInfo | null>(null);
   let run = $state.raw<RunInfo | null>(null);
   let problem = $state.raw<Problem | null>(null);
@@ -32,6 +33,8 @@
   async function load() {
     problem = null;
     try {
+      exercise = (await readExercises()).find((one) => one.name === name) ?? null;
+      if (exercise) return;
       const [found, all] = await Promise.all([loadLesson(name), readLessons()]);
       await open(found);
       const at = all.findIndex((info) => info.name === name);
@@ -106,7 +109,9 @@
   untrack(() => void load());
 </script>
 
-{#if lesson && run && !problem}
+{#if exercise}
+  {#await import("./ExercisePage.svelte") then { default: ExercisePage }}<ExercisePage {exercise} />{/await}
+{:else if lesson && run && !problem}
   {#key run.id}
     <Dashboard route={route}>
       {#snippet card(shown)}

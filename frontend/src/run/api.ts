@@ -4,6 +4,8 @@ import type {
   CheckedConf,
   Comparison,
   ConfWord,
+  Determinism,
+  Exercise,
   FaultForm,
   Hunt,
   Lesson,
@@ -13,8 +15,10 @@ import type {
   Problem,
   RunInfo,
   ScenarioInfo,
+  ServedFileList,
   StartBody,
   StartHuntBody,
+  StepResult,
 } from "../wire";
 import { ROOT } from "../routing/routes";
 import type { Answers, Topic } from "./source";
@@ -146,6 +150,16 @@ export async function readStory(id: string, onProgress: (story: Lesson) => void,
 export const readLessonText = (id: string): Promise<string> => fetchResponse(runAt(id, "lesson.toml")).then((answer) => answer.text());
 /** URL of a file of a run. */
 export const fileOf = (id: string, name: string): string => `${ROOT}/api${runAt(id, name)}`;
+
+// --- users' nodes ---
+
+export const readFiles = (): Promise<ServedFileList> => call("/files");
+/** Play a run anew with the served files as they are now. */
+export const renewRun = (id: string): Promise<RunInfo> => post(runAt(id, "renew"), {});
+export const readDeterminism = (id: string): Promise<Determinism> => call(runAt(id, "determinism"));
+export const readExercises = (): Promise<Exercise[]> => call("/exercises");
+/** Check the served node against a step, counted from 1. */
+export const checkStep = (exercise: string, step: number): Promise<StepResult> => post(`/exercises/${exercise}/check`, { step });
 
 // --- searches for failures ---
 

@@ -9,10 +9,22 @@ from bisect import bisect_left
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
-from ringscope.events import AnyEvent, OperationEnded, OperationStarted, PeerStarted, TickEnded
+from ringscope.events import (
+    AnyEvent,
+    NodeChanged,
+    OperationEnded,
+    OperationStarted,
+    PeerStarted,
+    TickEnded,
+)
 from ringscope.history.copies import CopyTracker
 from ringscope.history.membership_matrix import MembershipMatrix
-from ringscope.history.properties import PROPERTIES, PropertyMonitor, PropertyStatus
+from ringscope.history.properties import (
+    NODE_PROPERTIES,
+    PROPERTIES,
+    PropertyMonitor,
+    PropertyStatus,
+)
 from ringscope.protocol.ring import Placement
 
 
@@ -43,19 +55,24 @@ class ConditionState:
         self.keys: set[str] = set()
         #: Peers that have started at least once.
         self.ever_started: set[int] = set()
-        self._properties = PropertyMonitor(self.membership, self.copies, [])
+        #: Of users' nodes, by peer.
+        self.attributes: dict[int, dict[str, object]] = {}
+        self.properties = PropertyMonitor(self.membership, self.copies, [])
 
     def on_event(self, event: AnyEvent) -> None:
         """Handle `event`."""
         self.membership.on_event(event)
         self.copies.on_event(event)
-        self._properties.on_event(event)
+        self.properties.on_event(event)
         match event:
             case OperationStarted(transaction=number, key=key):
                 self.started.add(number)
                 self.keys.add(key)
             case PeerStarted(peer=peer):
                 self.ever_started.add(peer)
+                self.attributes[peer] = {}
+            case NodeChanged(peer=peer, attributes=attributes):
+                self.attributes[peer].update(attributes)
             case OperationEnded(transaction=number):
                 self.ended[number] = event
             case TickEnded(tick=tick, lost=lost):
@@ -67,7 +84,7 @@ class ConditionState:
 
     def standing(self, name: str) -> PropertyStatus | None:
         """Return the status of a property, None before the first tick."""
-        return self._properties.standing(name)
+        return self.properties.standing(name)
 
     def observers(self, peer: int, suspecting: bool) -> list[int]:
         """Return the other live members that list `peer`, or those that suspect it."""
@@ -197,11 +214,19 @@ def _property(name: str, status: str) -> ConditionTest:
     return lambda state: state.standing(name) == wanted
 
 
+def _attribute(count: str, name: str, value: str) -> ConditionTest:
+    def test(state: ConditionState) -> bool:
+        running = (one for peer, one in state.attributes.items() if state.membership.up[peer - 1])
+        return sum(str(one.get(name)) == value for one in running) == int(count)
+
+    return test
+
+
 def _lost() -> ConditionTest:
     return lambda state: state.lost > 0
 
 
-_PROPERTIES = "|".join(one.name for one in PROPERTIES)
+_PROPERTIES = "|".join(one.name for one in PROPERTIES + NODE_PROPERTIES)
 #: For each kind of fact: examples, its pattern, and a function that makes a test of the groups.
 _FACTS: Sequence[tuple[str, str, TestFactory]] = (
     ("tick 120", r"tick (\d+)", _tick),
@@ -230,6 +255,7 @@ _FACTS: Sequence[tuple[str, str, TestFactory]] = (
         _property,
     ),
     ("message lost", r"message lost", _lost),
+    ("1 peer has role leader", r"(\d+) peers? ha(?:s|ve) (\S+) (.+)", _attribute),
 )
 FORMS: Sequence[str] = tuple(form for form, _, _ in _FACTS)
 

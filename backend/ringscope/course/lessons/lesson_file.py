@@ -238,6 +238,8 @@ def _field_mistake(text: str, error: str) -> str:
 
 #: The largest lesson, in bytes.
 MAX_FILE = 200_000
+#: Of a lesson with a node that names no rules: those of the first release with nodes.
+_NODE_RULES = 7
 #: What a step can highlight on the page.
 VIEWS = ("ring", "members", "messages", "history", "counts")
 PANELS = ("selected", "faults", "grade", "properties", "operations", "timeline")
@@ -370,6 +372,7 @@ def _scenario(name: str, source: LessonSource) -> Scenario:
         raise LessonError("the scenario has no seed; add a line such as seed = 7 before [[steps]]")
     try:
         # The steps fit one run only, and lessons of release 0.6 do not name its rules.
-        return parse_scenario(text, name, "scenario", OLDEST_RULES)
+        scenario = parse_scenario(text, name, "scenario", OLDEST_RULES)
+        return parse_scenario(text, name, "scenario", _NODE_RULES) if scenario.code else scenario
     except ScenarioError as error:
         raise LessonError(str(error)) from None

@@ -38,7 +38,7 @@ TicksPassed = (
     | None
 )
 FileEnd = Annotated[TickNumber, Meta(description="the whole run without a range of ticks")] | None
-KindFilter = Annotated[str, Meta(max_length=20, description="gossip, create, reply, ...")] | None
+KindFilter = Annotated[str, Meta(max_length=200, description="gossip, create, reply, ...")] | None
 MessageId = Annotated[str, Meta(max_length=40, description="id of a message, as 100m5")] | None
 KeyFilter = Annotated[str, Meta(max_length=1000, description="one of the keys it carries")] | None
 

@@ -1,14 +1,18 @@
 """Commands about users' nodes, and the files that they are served from.  None takes code."""
 
 from contextlib import suppress
+from typing import Annotated
 
 import msgspec
+from msgspec import Meta
 from msgspec.structs import replace
 
+from ringscope.course.lessons.exercise import Exercise, exercises
+from ringscope.course.lessons.step_check import StepResult
 from ringscope.server.commands.runs import RunId
 from ringscope.server.commands.table import event, rest
-from ringscope.server.jobs.node_checks import play_twice
-from ringscope.server.problems import ProblemError
+from ringscope.server.jobs.node_checks import play_step, play_twice
+from ringscope.server.problems import ProblemError, conflict, invalid, not_found
 from ringscope.server.services import Services
 from ringscope.server.storage.stored_run import new_run
 from ringscope.server.wire import RunInfo, ServedFileList
@@ -61,3 +65,31 @@ def check_determinism(server: Services, run: RunId) -> Determinism:
     if inputs.scenario.code is None:
         return Determinism(None)
     return Determinism(server.checks.result(play_twice(replace(inputs, lines=()))))
+
+
+@rest("GET /api/exercises")
+def list_exercises(server: Services) -> list[Exercise]:
+    """List the lessons in which the learner writes a node."""
+    return list(exercises().values())
+
+
+@rest("POST /api/exercises/<name>/check")
+def check_exercise(
+    server: Services,
+    name: Annotated[str, Meta(description="name of the exercise")],
+    step: Annotated[int, Meta(ge=1, description="its number, from 1")],
+) -> StepResult:
+    """Check the served node of an exercise against one of its steps."""
+    if (exercise := exercises().get(name)) is None:
+        known = ", ".join(exercises())
+        raise not_found(f"there is no exercise {name[:64]!r}; there are {known}", "unknown-lesson")
+    if step > len(exercise.steps):
+        raise invalid(f"the exercise has {len(exercise.steps)} steps, not {step}")
+    server.files.refresh()
+    if (code := server.files.find_code(exercise.node)) is None:
+        raise conflict(
+            f"{exercise.node}.py is not served; run `ringscope new {exercise.node}`, then "
+            f"`ringscope serve {exercise.node}.py`",
+            "no-code",
+        )
+    return server.checks.result(play_step(exercise.steps[step - 1], code.reference))

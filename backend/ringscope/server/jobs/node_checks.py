@@ -3,6 +3,9 @@
 from collections.abc import Iterator
 from typing import TypeVar
 
+from ringscope.course.lessons.exercise import ExerciseStep
+from ringscope.course.lessons.step_check import StepResult, check_step
+from ringscope.nodes.files import find_node
 from ringscope.run_inputs import RunInputs
 from ringscope.server.jobs.task import Task, TaskContext, task
 from ringscope.server.jobs.worker_pool import WorkerPool
@@ -21,6 +24,12 @@ _MAX_RESULTS = 200
 def play_twice(context: TaskContext, inputs: RunInputs) -> Iterator[str | None]:
     """Return a sentence on the first difference between two plays of a scenario, else None."""
     yield find_nondeterminism(inputs.scenario.with_(seed=inputs.seed))
+
+
+@task("checks")
+def play_step(context: TaskContext, step: ExerciseStep, node: str) -> Iterator[StepResult]:
+    """Return whether the `node`, named with its digest, passes a step of an exercise."""
+    yield check_step(step, find_node(node))
 
 
 class NodeChecks:

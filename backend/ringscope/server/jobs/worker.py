@@ -12,6 +12,7 @@ import socket
 import time
 from contextlib import suppress
 
+from ringscope.scenario import ScenarioError
 from ringscope.server.jobs.channel import (
     END,
     PROBLEM,
@@ -44,6 +45,8 @@ def work(channel: Channel) -> None:
             channel.send(END)
         except ProblemError as error:
             channel.send(PROBLEM, encode(error.problem))
+        except ScenarioError as error:  # such as a node that is not deterministic
+            channel.send(PROBLEM, encode(invalid(str(error), "invalid-scenario").problem))
         except MemoryError:
             channel.send(PROBLEM, encode(_NO_MEMORY))
         except (BrokenPipeError, ConnectionResetError):

@@ -8,16 +8,14 @@ import logging
 import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, suppress
-from io import BytesIO
 from pathlib import Path
 from threading import RLock
-from tokenize import detect_encoding
 from typing import NamedTuple
 
 from ringscope.course.lessons.resolve import forget_lessons
 from ringscope.history.properties import properties_of
 from ringscope.nodes.code import NodeCode, reference_of
-from ringscope.nodes.files import load_node, offering, read_source
+from ringscope.nodes.files import load_node, offering, read_source, write_source
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.conf_syntax import with_value
 from ringscope.scenario.recorded import load_run
@@ -65,11 +63,13 @@ class ServedFiles:
                 path.unlink()
         self._exit = ExitStack()
         self._exit.enter_context(offering(self._folder, only=offer.is_public))
+        _forget_parsed()
         self.refresh()
 
     def close(self) -> None:
         """Offer nothing any more."""
         self._exit.close()
+        _forget_parsed()
 
     def all(self) -> ServedFileList:
         """Return the state of each file."""
@@ -159,8 +159,7 @@ class ServedFiles:
         scenario = scenario_of(code)
         properties_of(scenario)
         self._write(code.name, code)
-        parse_scenario.cache_clear()  # a NODE without a digest means other code now
-        forget_lessons()
+        _forget_parsed()
         return scenario
 
     def _load_conf(self, path: Path) -> Scenario:
@@ -179,14 +178,13 @@ class ServedFiles:
 
     def _write(self, stem: str, code: NodeCode) -> None:
         assert code.source is not None
-        draft = self._folder / f"{stem}.draft"  # a worker must never read half a file
-        try:
-            self._folder.mkdir(exist_ok=True)
-            encoding, _ = detect_encoding(BytesIO(code.source.encode()).readline)
-            draft.write_text(code.source, encoding=encoding)
-            draft.replace(draft.with_suffix(".py"))
-        except OSError as error:
-            raise ScenarioError(f"{code.name}.py cannot be kept: {error.strerror}") from None
+        write_source(self._folder / f"{stem}.py", code.source)
+
+
+def _forget_parsed() -> None:
+    """Let all texts be parsed again: their `NODE` may mean other code now, or none."""
+    parse_scenario.cache_clear()
+    forget_lessons()
 
 
 def _name(path: Path) -> str:

@@ -43,8 +43,8 @@ def serve(
     embed_from: origins that may show the page in a frame; "*" for any.
     instance: folder for the server's data; None: `instance` in the current folder.
     play: a shipped scenario to start, unless one of its runs can be resumed.
-    files, node_folders: see `FileOffer`. The first scenario among the files is played, else the first
-    node.
+    files, node_folders: see `FileOffer`. The first scenario among the files is played, else the
+    first node.
     exit_with_parent: standard input is a socket that the parent process holds; stop when it closes.
     log_level: `info` to log each request, too.
     """
@@ -69,6 +69,7 @@ def serve(
         port = server.listen(host, port)
     except OSError as error:
         _exit(_describe(error, host, port))
+    from ringscope.course.lessons.exercise import exercises
     from ringscope.kernel import uncompiled_notice
     from ringscope.scenario import ScenarioError
     from ringscope.server.log_format import choose_log
@@ -106,6 +107,9 @@ def serve(
         say(f"Ringscope is at {_local_url(host, port)}{path}")
         if public:
             say(f"Others find it at {public.origin}{public.path}{path}")
+        for one in exercises().values():
+            if services.files.find_code(one.node):
+                say(f'The lesson "{one.title}" is at {_local_url(host, port)}/learn/{one.name}')
         server.start(app, config.limits.connections)
         if exit_with_parent:
             server.exit_with_parent()

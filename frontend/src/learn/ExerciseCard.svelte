@@ -1,0 +1,118 @@
+<script lang="ts">
+  /** The current step of an exercise: text, hint, and whether the learner's file passes it. */
+  import { onMount } from "svelte";
+  import { link } from "../routing/router.svelte";
+  import { lastTickOf, LESSONS } from "../routing/routes";
+  import Verdict, { type VerdictState } from "../ui/Verdict.svelte";
+  import type { ExercisePlayer } from "./exercisePlayer.svelte";
+  import Prose from "./Prose.svelte";
+
+  let { player }: { player: ExercisePlayer } = $props();
+
+  const { exercise, step, index, view } = $derived(player);
+  const result = $derived(player.results[index]);
+  const error = $derived(player.file?.error ?? player.error);
+  const isLast = $derived(index === exercise.steps.length - 1);
+  let heading: HTMLElement;
+  let body: HTMLElement;
+
+  function stateOf(number: number): VerdictState {
+    const found = player.results[number];
+    return !found ? "pending" : found.passed ? "passed" : "failed";
+  }
+
+  onMount(() => {
+    body.scrollTop = view.scroll;
+    if (document.activeElement === document.body) heading.focus({ preventScroll: true });
+  });
+</script>
+
+<section class="exercise" aria-label="Lesson">
+  <div class="stack">
+    <div class="apart">
+      <h2 tabindex="-1" bind:this={heading}>{exercise.title}</h2>
+      <a class="small" {...link(LESSONS)}>All lessons</a>
+    </div>
+    <nav class="row" aria-label="Steps">
+      {#each exercise.steps as { title }, number (number)}
+        <button class="bare" {title} aria-current={number === index ? "step" : undefined} onclick={() => player.go(number)}>
+          <Verdict state={stateOf(number)} />{number + 1}
+        </button>
+      {/each}
+    </nav>
+  </div>
+  <div class="stack body" bind:this={body} onscroll={() => (view.scroll = body.scrollTop)}>
+    <h3>{step.title}</h3>
+    <Prose text={player.done && isLast ? exercise.outlook : step.text} />
+    <p><strong>Goal:</strong> {step.goal}</p>
+    <details bind:open={view.hint}><summary>Hint</summary><Prose text={step.hint} /></details>
+    {#if step.solution}
+      <details bind:open={view.solution}>
+        <summary>A solution</summary>
+        <p class="quiet small">Add these methods to the earlier solutions, or replace those of the same name.</p>
+        <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
+        <pre tabindex="0">{step.solution.replace(/^(?=.)/gm, "    ")}</pre>
+      </details>
+    {/if}
+  </div>
+  <div class="stack">
+    <p class="notice small" class:good={!error && result?.passed} class:bad={error || result?.passed === false} role="status">
+      {#if error}
+        <strong>Not checked.</strong> {error}
+        {#if player.error}<button class="link" onclick={() => player.check()}>Try again</button>{/if}
+      {:else if !result}
+        Checking {exercise.node}.py…
+      {:else if result.passed}
+        <strong>Passed.</strong> {result.reason}
+      {:else}
+        <strong>Not yet.</strong> {result.reason}
+        <button class="link" onclick={() => player.check()}>Go to tick {lastTickOf(result.tick)}</button>
+      {/if}
+    </p>
+    <div class="apart">
+      <button disabled={index === 0} onclick={() => player.go(index - 1)}>Back</button>
+      {#if !isLast}<button class:primary={result?.passed} onclick={() => player.go(index + 1)}>{result?.passed ? "Next" : "Skip"}</button>{/if}
+    </div>
+  </div>
+</section>
+
+<style>
+  .exercise {
+    display: grid;
+    grid-template: auto minmax(6rem, 1fr) auto / minmax(0, 1fr);
+    height: 100%;
+    overflow: auto;
+    overflow-wrap: anywhere;
+  }
+  .exercise > div {
+    padding: 0.5rem 1rem;
+  }
+  h2,
+  h3 {
+    font-size: 1rem;
+  }
+  nav {
+    --gap: 0.125rem;
+  }
+  nav button {
+    gap: 0.25rem;
+    padding: 0 0.375rem;
+  }
+  nav [aria-current] {
+    border-color: var(--accent);
+    font-weight: 600;
+  }
+  .body {
+    border-block: 1px solid var(--line);
+    overflow: auto;
+    line-height: 1.5;
+  }
+  summary {
+    cursor: pointer;
+  }
+  pre {
+    padding-block: 0.5rem;
+    overflow: auto;
+    background: var(--sunk);
+  }
+</style>

@@ -1,0 +1,65 @@
+<script lang="ts">
+  /** Page of an exercise: its card beside the run that tests the learner's file, or how to get that file. */
+  import { untrack } from "svelte";
+  import { link } from "../routing/router.svelte";
+  import { LESSONS } from "../routing/routes";
+  import { servedFiles } from "../run/servedFiles.svelte";
+  import CopyField from "../ui/CopyField.svelte";
+  import Header from "../ui/Header.svelte";
+  import type { Exercise } from "../wire";
+  import Dashboard from "../workbench/Dashboard.svelte";
+  import NodeWarnings from "../workbench/NodeWarnings.svelte";
+  import ExerciseCard from "./ExerciseCard.svelte";
+  import { ExercisePlayer } from "./exercisePlayer.svelte";
+  import Story from "./Story.svelte";
+
+  let { exercise }: { exercise: Exercise } = $props();
+
+  const player = untrack(() => new ExercisePlayer(exercise));
+  const error = $derived(player.file?.error ?? player.error);
+  servedFiles.follow();
+
+  $effect(() => {
+    void player.index;
+    if (player.node) untrack(() => void player.check());
+    return () => player.stop();
+  });
+</script>
+
+{#if player.node && player.route}
+  {#key player.route.run}
+    <Dashboard route={player.route}>
+      {#snippet banner(run)}<NodeWarnings {run} />{/snippet}
+      {#snippet card()}<ExerciseCard {player} />{/snippet}
+      {#snippet story(run)}<Story {run} />{/snippet}
+    </Dashboard>
+  {/key}
+{:else}
+  <Header />
+  <main class="message">
+    <h1>{exercise.title}</h1>
+    <p>{exercise.summary}</p>
+    {#if error}
+      <p class="notice bad" role="alert">{error}</p>
+    {:else if player.node || !servedFiles.all}
+      <p class="quiet" role="status">Checking {exercise.node}.py…</p>
+    {:else}
+      <p>
+        You write Python in your own editor, and this page checks it whenever you save. This server has no
+        <code>{exercise.node}.py</code>. If it is yours, stop it with Ctrl+C. Then, on your own machine:
+      </p>
+      <div class="stack commands">
+        <CopyField label="Write a skeleton" what="first command" text="ringscope new {exercise.node}" />
+        <CopyField label="Serve it" what="second command" text="ringscope serve {exercise.node}.py" />
+      </div>
+      <p>At the same address this page continues by itself. Else open the new one, and choose this lesson under <em>Learn</em>.</p>
+    {/if}
+    <p><a {...link(LESSONS)}>All lessons</a></p>
+  </main>
+{/if}
+
+<style>
+  .commands {
+    width: 100%;
+  }
+</style>

@@ -1,0 +1,48 @@
+/** The files that were named to `ringscope serve`, kept up to date as they are saved. */
+import { io, type Socket } from "socket.io-client";
+import { ROOT } from "../routing/routes";
+import type { ClientEvents, RunInfo, ServedFile, ServerEvents } from "../wire";
+import { isProblem, readFiles } from "./api";
+
+const nameIn = (reference: string | null): string | undefined => reference?.split("@")[0];
+
+/** The node of a run as `name@digest`; null if it has none. */
+export const nodeOf = (info: RunInfo): string | null => /^[^#\n]*\bNODE\s*:\s*([\w-]+@\w+)/m.exec(info.scenario)?.[1] ?? null;
+
+class ServedFiles {
+  /** null: not known yet. */
+  all: readonly ServedFile[] | null = $state.raw(null);
+  private socket: Socket<ServerEvents, ClientEvents> | null = null;
+
+  /** Follow the files from now on, also through a restart of the server. */
+  follow(): void {
+    if (this.socket) return;
+    const socket: Socket<ServerEvents, ClientEvents> = io({
+      path: `${ROOT}/socket.io`,
+      transports: ["websocket", "polling"],
+      tryAllTransports: true,
+      forceNew: true,
+    });
+    socket.on("connect", () => socket.emit("follow", {}, (answer) => (this.all = isProblem(answer) ? [] : answer.files)));
+    socket.on("files", ({ files }) => (this.all = files));
+    this.socket = socket;
+  }
+
+  /** Follow the files if there are any: the viewers of most servers need no second socket. */
+  async followIfAny(): Promise<void> {
+    if (!this.socket && (await readFiles().catch(() => null))?.files.length) this.follow();
+  }
+
+  /** The file of the node `name`, even if it has never loaded. */
+  ofNode(name: string): ServedFile | undefined {
+    return this.all?.find(({ file, node }) => nameIn(node) === name || file === `${name}.py`);
+  }
+
+  /** The files of a run: those of its node and its scenario. */
+  ofRun(info: RunInfo): ServedFile[] {
+    const node = nameIn(nodeOf(info));
+    return (this.all ?? []).filter((file) => (file.node ? nameIn(file.node) === node : file.name === info.name));
+  }
+}
+
+export const servedFiles = new ServedFiles();

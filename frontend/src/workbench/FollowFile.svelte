@@ -1,0 +1,68 @@
+<script lang="ts" module>
+  /** The run that was opened last, and the versions that it was asked for with: a save may come in between. */
+  let renewed: { readonly run: string; readonly versions: string } | null = null;
+</script>
+
+<script lang="ts">
+  /** Plays a run anew when one of its files is saved, and opens it at the same tick. */
+  import { onDestroy, untrack } from "svelte";
+  import { router } from "../routing/router.svelte";
+  import { IS_LOCALHOST, runRoute } from "../routing/routes";
+  import { ApiError, renewRun } from "../run/api";
+  import { plural } from "../run/phrasing";
+  import type { Run } from "../run/run.svelte";
+  import { nodeOf, servedFiles } from "../run/servedFiles.svelte";
+  import { token } from "../run/TokenDialog.svelte";
+  import { showToast } from "../ui/toasts.svelte";
+  import NodeWarnings from "./NodeWarnings.svelte";
+
+  let { run }: { run: Run } = $props();
+
+  const files = $derived(run.info && !run.isReplay ? servedFiles.ofRun(run.info) : []);
+  const versions = $derived(files.map(({ version }) => version).join());
+  const newer = $derived(files.find(({ node }) => node && node !== nodeOf(run.info!)));
+  let seen = untrack(() => (renewed?.run === run.id ? renewed.versions : ""));
+  let isBusy = $state(false);
+  let refusal: string | null = $state(null);
+  let requests = 0;
+
+  renewed = null;
+  void servedFiles.followIfAny();
+  onDestroy(() => requests++);
+
+  $effect(() => {
+    if (!versions) return;
+    // A mere viewer of a public server would be asked for its token.
+    if (seen && seen !== versions && (IS_LOCALHOST || token())) untrack(() => void renew());
+    seen = versions;
+  });
+
+  async function renew() {
+    const [request, asked] = [++requests, versions];
+    [isBusy, refusal] = [true, null];
+    try {
+      const { id, actions } = await renewRun(run.id);
+      if (request !== requests || id === run.id) return;
+      const dropped = run.info!.actions.length - actions.length;
+      if (dropped > 0) showToast(`The new scenario has no place for ${plural(dropped, "injected action")}.`, "Played anew", "bad");
+      else showToast(files.map(({ file }) => file).join(", "), "Played anew");
+      renewed = { run: id, versions: asked };
+      router.go(runRoute(id, run.routeAt(run.model.pastTick)));
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      if (request === requests) refusal = error.message;
+    } finally {
+      if (request === requests) isBusy = false;
+    }
+  }
+</script>
+
+<NodeWarnings {run} />
+{#if refusal}
+  <p class="banner" role="alert"><strong>This run cannot be played anew.</strong> {refusal}</p>
+{:else if newer && !isBusy}
+  <p class="banner">
+    <span>This run keeps an earlier version of {newer.file}.</span>
+    <button class="link" onclick={renew}>Play it with today's</button>
+  </p>
+{/if}

@@ -1,0 +1,31 @@
+<script lang="ts">
+  /** Banners on a served file that does not load, and on a node that is not deterministic. */
+  import { ApiError, readDeterminism } from "../run/api";
+  import type { Run } from "../run/run.svelte";
+  import { nodeOf, servedFiles } from "../run/servedFiles.svelte";
+
+  let { run }: { run: Run } = $props();
+
+  const hasNode = $derived(run.info !== null && nodeOf(run.info) !== null);
+  const broken = $derived(run.info ? servedFiles.ofRun(run.info).filter(({ error }) => error) : []);
+  let difference: string | null = $state(null);
+
+  $effect(() => {
+    if (!hasNode) return;
+    readDeterminism(run.id).then(
+      (answer) => (difference = answer.difference),
+      (error: ApiError) => (difference = error.problem.status ? `The node could not be played twice. ${error.message}` : null),
+    );
+  });
+</script>
+
+{#each broken as { name, error } (name)}
+  <p class="banner" role="alert"><strong>{error}</strong> <span>This run stays until the file loads again.</span></p>
+{/each}
+{#if difference}<p class="banner" role="alert">{difference}</p>{/if}
+
+<style>
+  .banner {
+    background: var(--failed-soft);
+  }
+</style>

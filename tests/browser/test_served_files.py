@@ -1,0 +1,76 @@
+"""A learner with the page and an editor: save and see, and an exercise."""
+
+import json
+import re
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import Page, expect
+from tests.browser.test_access import serious
+from tests.course.lessons.test_exercises import STEPS, solved
+
+from ringscope.benchmarks.browser import ask, serving
+
+OpenPage = Callable[..., Page]
+
+
+@pytest.fixture(scope="module")
+def file(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    path = tmp_path_factory.mktemp("learner") / "store.py"
+    path.write_text(solved("store", 0), "utf-8")
+    return path
+
+
+@pytest.fixture(scope="module")
+def address(file: Path) -> Iterator[str]:
+    with serving(file.parent / "instance", str(file)) as found:
+        yield found
+
+
+def test_the_page_follows_each_save_at_its_tick(
+    open_page: OpenPage, address: str, file: Path
+) -> None:
+    file.write_text(solved("store", 0), "utf-8")
+    run = json.loads(ask(f"{address}/api/runs", {"scenario": "store", "tick": 200}))["id"]
+    page = open_page(f"/runs/{run}?tick=75")
+    ring = page.get_by_role("group", name="Ring at tick 75")
+    expect(ring).to_be_visible()
+
+    file.write_text("class Store(", "utf-8")
+    expect(page.get_by_text("store.py:1: SyntaxError")).to_be_visible()
+    assert run in page.url
+
+    file.write_text(solved("store", 2), "utf-8")
+    expect(page).not_to_have_url(re.compile(run))
+    expect(ring).to_be_visible()
+    expect(page.get_by_text("SyntaxError")).to_have_count(0)
+
+    page.go_back()
+    expect(page.get_by_text("keeps an earlier version of store.py")).to_be_visible()
+
+    chance = "    def start(self):\n        import random\n        self.luck = random.random()\n"
+    file.write_text(solved("store", 2) + chance, "utf-8")
+    expect(page.get_by_text("does not play the same run twice")).to_be_visible()
+
+
+def test_a_store_is_written_step_by_step(open_page: OpenPage, file: Path) -> None:
+    file.write_text(solved("store", 0), "utf-8")
+    page = open_page("/learn")
+    page.get_by_role("link", name="Write a store").click()
+    card = page.get_by_role("region", name="Lesson")
+    expect(card.get_by_role("status")).to_contain_text("got no answer; it should succeed")
+    assert serious(page, ".exercise") == []
+    for number, step in enumerate(STEPS["store"][:-1], start=1):
+        expect(card.get_by_role("heading", name=step.title)).to_be_visible()
+        expect(card.get_by_role("status")).to_contain_text("Not yet")
+        file.write_text(solved("store", number), "utf-8")
+        card.get_by_role("button", name="Next").click()
+    expect(card).to_contain_text("Your store has full marks")
+    card.get_by_role("link", name="All lessons").click()
+    expect(page.get_by_role("link", name="Write a store")).to_contain_text("done")
+
+
+def test_without_its_file_an_exercise_says_what_to_do(open_page: OpenPage) -> None:
+    page = open_page("/learn/write-raft")
+    expect(page.get_by_label("Serve it")).to_have_value("ringscope serve raft.py")

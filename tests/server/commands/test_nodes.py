@@ -1,0 +1,241 @@
+"""Users' nodes on a server: save and see, old versions, and where code may come from."""
+
+import io
+from collections.abc import Iterator
+from contextlib import AbstractContextManager
+from pathlib import Path
+from typing import Any
+
+import pytest
+import requests
+from flask.testing import FlaskClient
+from tests.server.conftest import (
+    PATIENCE,
+    RecordingListener,
+    VirtualTime,
+    application,
+    serving,
+    session_of,
+    stored,
+)
+
+from ringscope.server.limits import MAX_LOCAL_NODES
+from ringscope.server.web.auth import parse_site
+from ringscope.server.web.factory import Config
+
+SOURCE = '''"""Has a mood."""
+from ringscope import Node
+SCENARIO = "MAX_NNB: 4\\nTICKS: 60"
+class Mood(Node):
+    def tick(self):
+        self.mood = "calm"
+'''
+NAMING = "MAX_NNB: 3\nTICKS: 30\nNODE: mood\n"
+PUBLIC = parse_site("http://localhost")
+
+
+@pytest.fixture
+def file(tmp_path: Path) -> Path:
+    (tmp_path / "mood.py").write_text(SOURCE, encoding="utf-8")
+    return tmp_path / "mood.py"
+
+
+def server_of(file: Path, **options: Any) -> AbstractContextManager[FlaskClient]:
+    return application(Config(file.parent / "instance", **options))
+
+
+@pytest.fixture
+def served(file: Path) -> Iterator[FlaskClient]:
+    with server_of(file, files=(file,)) as client:
+        yield client
+
+
+def save(file: Path, old: str, new: str) -> None:
+    draft = file.with_suffix(".tmp")
+    draft.write_text(file.read_text(encoding="utf-8").replace(old, new), encoding="utf-8")
+    draft.replace(file)
+
+
+def start(client: FlaskClient, **fields: object) -> Any:
+    return client.post("/api/runs", json={"tick": 20, "paused": True} | fields).get_json()
+
+
+def renew(client: FlaskClient, run: Any) -> Any:
+    return client.post(f"/api/runs/{run['id']}/renew").get_json()
+
+
+def past(client: FlaskClient, run: Any) -> str:
+    return client.get(f"/api/runs/{run['id']}/snapshot?tick=10").text
+
+
+def groups(client: FlaskClient) -> dict[str, str]:
+    return {one["name"]: one["group"] for one in client.get("/api/scenarios").get_json()}
+
+
+# --- save and see --------------------------------------------------------------------------------
+
+
+def test_the_library_has_served_files_and_examples(served: FlaskClient) -> None:
+    assert groups(served).items() >= {("mood", "served"), ("raft", "node")}
+    assert served.get("/api/scenarios/mood").get_json()["summary"] == "Has a mood."
+    served.post("/api/scenarios", json={"name": "raft", "text": "MAX_NNB: 3"})
+    assert groups(served)["raft"] == "uploaded", "as before there was this example"
+
+
+def test_a_run_is_renewed_with_its_tick_seed_and_actions(served: FlaskClient, file: Path) -> None:
+    old = start(served, scenario="mood", seed=9)
+    served.post(f"/api/runs/{old['id']}/actions", json={"line": "FAIL 2"})
+    served.post(f"/api/runs/{old['id']}/step", json={"ticks": 5})
+    assert renew(served, old)["id"] == old["id"]
+    save(file, "calm", "cheerful")
+    new = renew(served, old)
+    assert (new["tick"], new["seed"], new["actions"]) == (25, 9, ["AT 20 FAIL 2"])
+    assert "cheerful" in past(served, new)
+    assert "calm" in past(served, old)
+
+
+@pytest.mark.parametrize(("old", "new"), [("NNB: 4", "NNB: 3"), ("TICKS: 60", "TICKS: 15")])
+def test_a_new_scenario_drops_actions_that_do_not_fit(
+    served: FlaskClient, file: Path, old: str, new: str
+) -> None:
+    run = start(served, scenario="mood")
+    served.post(f"/api/runs/{run['id']}/actions", json={"line": "FAIL 4"})
+    save(file, old, new)
+    run = renew(served, run)
+    assert new in run["scenario"]
+    assert run["actions"] == []
+
+
+def test_a_name_without_a_digest_means_todays_code(served: FlaskClient, file: Path) -> None:
+    old = start(served, text=NAMING)
+    save(file, "calm", "cheerful")
+    assert "cheerful" in past(served, start(served, text=NAMING))
+    assert "calm" in past(served, old)
+    assert renew(served, old)["peers"] == 3
+
+
+def test_a_file_that_does_not_load_keeps_its_last_version(served: FlaskClient, file: Path) -> None:
+    run = start(served, scenario="mood")
+    save(file, "(self):", "(self)")
+    assert "mood.py:5: SyntaxError" in served.get("/api/files").text
+    assert renew(served, run)["id"] == run["id"]
+    save(file, "(self)", "(self):")
+    assert served.get("/api/files").get_json()["files"][0]["error"] is None
+
+
+def test_a_conf_is_played_with_the_node_and_hides_no_shipped_one(file: Path) -> None:
+    conf = file.with_name("read.conf")
+    conf.write_text("MAX_NNB: 5\n", encoding="utf-8")
+    with server_of(file, files=(conf, file)) as client:
+        assert groups(client)["read"] == "course"
+        run = start(client, scenario="read-conf")
+        save(conf, "5", "6")
+        save(file, "calm", "cheerful")
+        run = renew(client, run)
+        assert run["peers"] == 6
+        assert "cheerful" in past(client, run)
+
+
+@pytest.mark.parametrize("peers", [3, pytest.param(MAX_LOCAL_NODES + 1, marks=pytest.mark.slow)])
+def test_a_run_pauses_at_the_first_exception_only(
+    file: Path, time: VirtualTime, listener: RecordingListener, peers: int
+) -> None:
+    save(file, '"calm"', "1 / (self.now - 10 * self.id)")
+    with server_of(file, files=(file,)):
+        run = stored(NAMING.replace("NNB: 3", f"NNB: {peers}"), speed=0.0)
+        session = session_of(run, time.runtime, listener)
+        session.resume()
+        time.run()
+        assert (session.state, session.tick, session.large) == ("paused", 11, peers > 3)
+        assert "mood.py:6: ZeroDivisionError" in str(session.error)
+        session.resume()
+        time.run()
+        assert session.state == "finished"
+        session.close()
+
+
+@pytest.mark.slow
+def test_workers_check_and_grade_a_node(served: FlaskClient, file: Path) -> None:
+    def difference() -> Any:
+        run = start(served, scenario="mood")
+        return served.get(f"/api/runs/{run['id']}/determinism").get_json()["difference"]
+
+    assert difference() is None
+    scenarios = [{"name": "mine", "text": NAMING}]
+    assert (
+        "Code in mine"
+        in served.post(f"/api/grade?wait={PATIENCE}", json={"scenarios": scenarios}).text
+    )
+    save(file, '"calm"', '__import__("random").random()')
+    assert "does not play the same run twice" in difference()
+
+
+@pytest.mark.slow
+def test_an_old_run_keeps_its_code_after_a_restart_and_may_print(file: Path) -> None:
+    save(file, '"calm"', '"calm"; print(1000 * "more than a pipe holds")\nprint("loaded")')
+    with serving(file.parent / "instance", str(file)) as server:
+        assert "/runs/" in server.greeting
+        body = {"text": NAMING, "tick": 3, "paused": True}
+        run = requests.post(f"{server.url}/api/runs", json=body, timeout=PATIENCE).json()
+    file.unlink()
+    with serving(file.parent / "instance") as server:
+        address = f"{server.url}/api/runs/{run['id']}/snapshot"
+        assert "calm" in requests.get(address, timeout=PATIENCE).text
+
+
+def test_an_exercise_without_its_file_says_what_to_do(served: FlaskClient) -> None:
+    answer = served.post("/api/exercises/write-store/check", json={"step": 1})
+    assert answer.status_code == 409
+    assert "ringscope new store" in answer.text
+    assert served.post("/api/exercises/write-store/check", json={"step": 9}).status_code == 422
+
+
+# --- safety --------------------------------------------------------------------------------------
+
+
+def test_no_request_executes_code(file: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(file.parent)
+    code = f"{SOURCE}open('executed', 'w').close()\n"
+    file.write_text(code, encoding="utf-8")
+    with server_of(file) as client:
+        for path, field in (("scenarios", "file"), ("grade", "file"), ("grade-log", "log")):
+            upload = {field: (io.BytesIO(code.encode()), "mood.py")}
+            problem = client.post(f"/api/{path}", data=upload).get_json()
+            assert (problem["status"], problem["type"].split(":")[-1]) == (422, "no-code")
+        for path in ("runs", "hunts", "scenarios", "scenarios/check"):
+            answer = client.post(f"/api/{path}", json={"name": "mine", "text": code})
+            assert "never takes code" in answer.text
+        for name in ("mood", "mood.py", "../../mood", str(file), str(file.with_suffix(""))):
+            assert start(client, text=f"MAX_NNB: 3\nNODE: {name}")["status"] == 422
+            assert start(client, scenario=name)["status"] == 404
+    assert not Path("executed").exists()
+
+
+@pytest.mark.parametrize("how", [{"public": PUBLIC}, {"host": "0.0.0.0", "token": "secret"}])
+def test_a_public_server_offers_no_node_not_even_of_earlier_runs(file: Path, how: Any) -> None:
+    with server_of(file, files=(file,)) as client:
+        old = start(client, scenario="mood")
+    with server_of(file, **how) as client:
+        client.environ_base["HTTP_AUTHORIZATION"] = "Bearer secret"
+        assert not {"node", "served"} & {*groups(client).values()}
+        for text in (NAMING, old["conf"], NAMING.replace("mood", "raft")):
+            assert "offers no node" in start(client, text=text)["detail"]
+        assert "offers no node" in past(client, old)
+
+
+@pytest.mark.slow
+def test_a_public_server_and_its_workers_offer_just_the_nodes_of_a_folder(file: Path) -> None:
+    marker = file.with_name("executed")
+    file.with_name("script.py").write_text(f"open({str(marker)!r}, 'w')", encoding="utf-8")
+    lesson = """
+        title = ""
+        summary = ""
+        minutes = 1
+        scenario = "MAX_NNB: 3\\nSEED: 1\\nNODE: raft"
+        steps = [{ wait = "tick 3", text = "" }]
+    """
+    with server_of(file, public=PUBLIC, node_folders=(file.parent,)) as client:
+        assert "calm" in past(client, start(client, text=NAMING))
+        assert start(client, text=NAMING.replace("mood", "script"))["status"] == 422
+        assert "offers no node raft" in client.post("/api/lessons", json={"text": lesson}).text
+    assert not marker.exists()
