@@ -182,8 +182,8 @@ class Judge:
                 key.look(event.tick)
         elif event.outcome == "timeout" and not self._faults:
             quorum = max(scenario.read_quorum, scenario.write_quorum)
-            # A group that was split or gone may wait for all of its peers.
-            needed = quorum if self.void == inf else max(quorum, self._size)
+            # A group that was split or gone, or lost a key's last holder, may wait for all peers.
+            needed = quorum if min(self.void, key.vanished) == inf else max(quorum, self._size)
             if operation.started >= self._healthy_from and len(self._running) >= needed:
                 self._starved.append((key, operation.started, event.tick))
 

@@ -88,9 +88,16 @@ def test_a_leaver_stays_while_nobody_has_its_only_copy():
     assert results(cut) == ["old", "old"]
 
 
-def test_a_peer_that_left_and_came_back_takes_the_copies_of_a_leaver():
+def test_a_late_confirmation_of_a_leaver_lets_nobody_drop_its_copy():
+    lines = ["18 LEAVE 2", "20 CREATE tea old VIA 3", "29 JOIN 2"]
+    lines += ["31 DELAY 4 BETWEEN 3 AND 2 UNTIL 41", "42 LEAVE 2", "60 READ tea"]
+    assert results(scenario(3, *lines, replicas=1)) == ["old", "old"]
+
+
+@pytest.mark.parametrize("lost_goodbye", [[], ["32 CUT FROM 3 TO 2 UNTIL 37"]])
+def test_a_peer_that_left_and_came_back_takes_the_copies_of_a_leaver(lost_goodbye):
     lines = ["20 CREATE tea old", "30 CUT FROM 2 TO 1 UNTIL 46", "30 LEAVE 2", "30 LEAVE 3"]
-    lines += ["38 JOIN 3", "45 LEAVE 1", "100 READ tea"]
+    lines += [*lost_goodbye, "38 JOIN 3", "45 LEAVE 1", "100 READ tea"]
     assert results(scenario(3, *lines, replicas=1)) == ["old", "old"]
 
 

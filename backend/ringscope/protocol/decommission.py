@@ -45,6 +45,7 @@ class Decommission:
             self._stored[key].append(source)
         if not reply.is_leaving:
             self._has_successor = True
+            self._leaving = [peer for peer in self._leaving if peer != source]
         elif source not in self._leaving:
             self._leaving.append(source)
             self._send_at = now
@@ -66,9 +67,10 @@ class Decommission:
         if not missing and not self._has_successor:
             missing = {peer: [] for replicas in staying.sets[:1] for peer in replicas}
         self.is_done = not missing
-        if now >= self._send_at:
+        if missing and now >= self._send_at:
+            missing |= {peer: [] for peer in self._leaving[1:]}  # one may be back unnoticed
             self._send_at = now + RESEND_TICKS
             group = ring.members if self._knows_group else ()
             for peer, copies in missing.items():
                 send(peer, LeaveTransfer(self._since, group, tuple(copies)))
-        return self._send_at
+        return self._send_at if missing else NEVER

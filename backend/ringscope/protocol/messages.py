@@ -142,37 +142,43 @@ class Digest(msgspec.Struct, frozen=True, gc=False):
     confirm: bool = False
 
 
-class Offer(msgspec.Struct, frozen=True, gc=False):
-    """Versions that the sender has of keys that belong to the receiver."""
+class Offer(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
+    """Versions that the sender has of keys that belong to the receiver.
+
+    round: of the sender, as in a `Transfer`; the reply repeats it.
+    """
 
     kind: ClassVar = "offer"
     transaction: ClassVar = 0
     versions: tuple[tuple[str, Version], ...]
+    round: int = 0
 
     @property
     def keys(self) -> tuple[str, ...]:
         return tuple(key for key, _ in self.versions)
 
 
-class OfferReply(msgspec.Struct, frozen=True, gc=False):
+class OfferReply(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     """Reply to an offer or a transfer: versions stored, at least as new, and keys to be sent."""
 
     kind: ClassVar = "answer"
     transaction: ClassVar = 0
     held: tuple[tuple[str, Version], ...]
     wanted: tuple[str, ...]
+    round: int = 0
 
     @property
     def keys(self) -> tuple[str, ...]:
         return (*(key for key, _ in self.held), *self.wanted)
 
 
-class Transfer(msgspec.Struct, frozen=True, gc=False):
+class Transfer(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     """Copies for a peer that requested them."""
 
     kind: ClassVar = "transfer"
     transaction: ClassVar = 0
     copies: tuple[tuple[str, Copy], ...]
+    round: int = 0
 
     @property
     def keys(self) -> tuple[str, ...]:

@@ -348,6 +348,8 @@ class KeyValueNode:
         if self.decommission:
             self._send(source, LeaveReply(transfer.since, (), is_leaving=True))
         elif not transfer.group or self.hand_over.inherit_group(transfer.group):
+            if transfer.copies:
+                self.stabiliser.round = now
             self._adopt(now, transfer.copies)
             self._send(source, LeaveReply(transfer.since, transfer.keys))
 

@@ -53,6 +53,8 @@ class Stabiliser:
     """Moves the copies of one peer to their replica sets.
 
     ring: the ring of this peer's member list, None while it is no member; set by `set_ring`.
+    round: last tick in which a leaver sent copies.  Confirmations from before are void: one of them
+    may be the leaver's, and would let this peer drop the last copy.
     """
 
     __slots__ = (
@@ -67,10 +69,12 @@ class Stabiliser:
         "_sweep_after",
         "_sweep_at",
         "ring",
+        "round",
     )  # fmt: skip
 
     def __init__(self, peer: int, replica: Replica) -> None:
         self.ring: Ring | None = None
+        self.round = 0
         self._peer = peer
         self._replica = replica
         #: By key: peers that have not confirmed a copy at least as new as the one here.
@@ -87,7 +91,7 @@ class Stabiliser:
     def state_for_hash(self) -> object:
         """Return the state that `state_hash` covers."""
         digests = list(self._digests.items()), self._digested_until
-        due = self._offer_at, self._sweep_at, self._sweep_after
+        due = self._offer_at, self._sweep_at, self._sweep_after, self.round
         return self.ring, self._offered_ring, self._missing, self._requested, digests, due
 
     @property
@@ -119,7 +123,7 @@ class Stabiliser:
         if self._missing and now >= self._offer_at:
             self._offer_at = now + OFFER_RETRY_TICKS
             for target, versions in self._offers():
-                send(target, Offer(tuple(versions)))
+                send(target, Offer(tuple(versions), self.round))
         return min(self._sweep_at, self._offer_at) if self._missing else self._sweep_at
 
     def copies_in(self, ranges: Ranges) -> tuple[tuple[str, Copy], ...]:
@@ -161,13 +165,13 @@ class Stabiliser:
             elif self._belongs(key) and self._may_request(key, now):
                 wanted.append(key)
         if held or wanted:
-            send(source, OfferReply(tuple(held), tuple(wanted)))
+            send(source, OfferReply(tuple(held), tuple(wanted), offer.round))
 
     def on_offer_reply(self, source: int, reply: OfferReply, send: SendMessage) -> list[str]:
         """Record the versions of `source` and send the copies it wants; return the keys dropped."""
         copies, missing = self._replica.copies, self._missing
         dropped: list[str] = []
-        for key, version in reply.held:
+        for key, version in reply.held if reply.round == self.round else ():
             waiting = missing.get(key, ())
             if source not in waiting or copies[key].version > version:
                 continue
@@ -180,7 +184,7 @@ class Stabiliser:
                 self._replica.drop(key)
         wanted = tuple((key, copies[key]) for key in reply.wanted if key in copies)
         if wanted:
-            send(source, Transfer(wanted))
+            send(source, Transfer(wanted, self.round))
         return dropped
 
     def on_transfer(
@@ -199,7 +203,7 @@ class Stabiliser:
             if key in self._replica.copies:
                 held.append((key, self._replica.copies[key].version))
         if held:
-            send(source, OfferReply(tuple(held), ()))
+            send(source, OfferReply(tuple(held), (), transfer.round))
         return adopted
 
     # --- offers -----------------------------------------------------------------------------
