@@ -12,7 +12,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.actions.action import Action
-from ringscope.events import AnyEvent
+from ringscope.events import AnyEvent, OperationKind
 from ringscope.faults.peers import Join
 from ringscope.faults.registry import parse_line
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
@@ -23,6 +23,21 @@ from ringscope.simulation.cluster import Cluster
 
 RunState = Literal["running", "paused", "finished", "broken"]
 RunOrigin = Literal["run", "log"]
+
+
+class NodeInfo(msgspec.Struct, frozen=True):
+    """The node of a user that all peers run; `reference` is its `name@digest`.
+
+    `operations`, `messages`: the kinds that it handles. `uses_ring`: it places keys on the ring.
+    `lists`: who keeps the member lists, the node or a protocol beneath it; null: there are none.
+    """
+
+    name: str
+    reference: str
+    operations: Sequence[OperationKind]
+    messages: Sequence[str]
+    uses_ring: bool
+    lists: Literal["node", "protocol"] | None
 
 
 class RunInfo(msgspec.Struct, frozen=True):
@@ -37,7 +52,7 @@ class RunInfo(msgspec.Struct, frozen=True):
     ticks. `label`: its name, given by a user. `error`: why it broke, or why the server paused it.
 
     `rules`: number of the rules that it is played by, `newest_rules`: today's. An older run keeps
-    its own.
+    its own. `node`: null for the built-in store.
 
     `origin`: `log` for the replay of a log that the grading `grading` graded. A replay has ended
     and cannot be changed. Its `scenario` is empty, and its `seed`, `fanout`, `t_fail` and
@@ -71,6 +86,7 @@ class RunInfo(msgspec.Struct, frozen=True):
     label: str = ""
     rules: int = NEWEST_RULES
     newest_rules: int = NEWEST_RULES
+    node: NodeInfo | None = None
 
 
 class RunInputs(msgspec.Struct, frozen=True, dict=True):
@@ -170,8 +186,9 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
         try:
             settings: ScenarioSettings = self.scenario
             run_id, conf = self.run_id, self.conf if with_text else ""
+            node = _node_info(self.scenario)
         except ScenarioError:  # opening the run reports it
-            settings, run_id, conf = ScenarioSettings(), "", ""
+            settings, run_id, conf, node = ScenarioSettings(), "", "", None
         return RunInfo(
             id=id,
             name=self.name,
@@ -197,7 +214,22 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
             forked_at=forked_at,
             label=label,
             rules=settings.rules,
+            node=node,
         )
+
+
+def _node_info(scenario: Scenario) -> NodeInfo | None:
+    code = scenario.code
+    if code is None:
+        return None
+    return NodeInfo(
+        code.name,
+        code.reference,
+        code.operations,
+        [name.removeprefix("on_") for name in code.members if name.startswith("on_")],
+        code.uses_ring,
+        "node" if code.keeps_members else None if scenario.membership == "NODE" else "protocol",
+    )
 
 
 def _highest_peer(scenario: Scenario, actions: Iterable[Action]) -> int:

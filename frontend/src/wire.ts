@@ -3,8 +3,15 @@
 /** In `Snapshot.ages`: the observer does not list the member. */
 export const NOT_LISTED = 255;
 
-/** The properties that each run is checked against, with their rules. */
+/** Attributes of nodes: those with a meaning, and how many the history has at most. */
+export const ROLE_ATTRIBUTES = ["role", "state", "status", "phase"];
+export const TERM_ATTRIBUTES = ["term", "current_term", "epoch", "ballot", "round"];
+export const MAX_ATTRIBUTES = 20;
+
+/** The properties that runs are checked against, with their rules. */
 export const PROPERTIES: readonly (readonly [string, string])[] = [
+  ["code", "No handler of a node raises an exception."],
+  ["invariant", "What the author of a node states about all nodes is true after every tick."],
   ["replicas", "Every key has its newest version at exactly its replica set."],
   ["durability", "No acknowledged write is ever lost."],
   ["consistency", "Operations on a key end as if executed one by one on a single copy."],
@@ -30,7 +37,7 @@ export type GradingState = "running" | "done" | "failed" | "cancelled";
 
 export type ScenarioGroup = "course" | "ours" | "fault" | "uploaded" | "node" | "served";
 
-export type Lane = "failure" | "detection" | "operation" | "unserved" | "network" | "peer" | "property";
+export type Lane = "failure" | "detection" | "operation" | "unserved" | "network" | "peer" | "property" | "role" | "error";
 
 export type PropertyStatus = "holds" | "open" | "violated";
 
@@ -104,7 +111,7 @@ export interface Frame {
  * ticks. `label`: its name, given by a user. `error`: why it broke, or why the server paused it.
  *
  * `rules`: number of the rules that it is played by, `newest_rules`: today's. An older run keeps
- * its own.
+ * its own. `node`: null for the built-in store.
  *
  * `origin`: `log` for the replay of a log that the grading `grading` graded. A replay has ended
  * and cannot be changed. Its `scenario` is empty, and its `seed`, `fanout`, `t_fail` and
@@ -138,6 +145,7 @@ export interface RunInfo {
   label: string;
   rules: number;
   newest_rules: number;
+  node: NodeInfo | null;
 }
 
 /**
@@ -288,12 +296,17 @@ export interface StateHash {
  *
  * In a complete frame everything so far, otherwise what is new or changed since the last frame: an
  * operation replaces the one with the same transaction number.
+ *
+ * attributes: of users' nodes.  cut_off: for those that change too often, the tick from which on
+ * their changes are missing.
  */
 export interface History {
   operations: readonly OperationView[];
   marks: readonly Mark[];
   series: Series;
   properties: readonly PropertyChange[];
+  attributes: readonly AttributeChange[];
+  cut_off: Readonly<Record<string, number>>;
 }
 
 /**
@@ -781,6 +794,21 @@ export interface InvariantViolated {
   error: string;
 }
 
+/**
+ * The node of a user that all peers run; `reference` is its `name@digest`.
+ *
+ * `operations`, `messages`: the kinds that it handles. `uses_ring`: it places keys on the ring.
+ * `lists`: who keeps the member lists, the node or a protocol beneath it; null: there are none.
+ */
+export interface NodeInfo {
+  name: string;
+  reference: string;
+  operations: readonly OperationKind[];
+  messages: readonly string[];
+  uses_ring: boolean;
+  lists: "node" | "protocol" | null;
+}
+
 /** The checks of one assignment, in the official order, and their sum. */
 export interface Section {
   total: number;
@@ -923,6 +951,7 @@ export interface KeyView {
  * Messages sent in the snapshot's last tick; columns as in `events.MessagesSent`.
  *
  * every: only each `every`-th membership message is listed (1: all); store messages are complete.
+ * membership: how many of those listed, the first ones, are membership messages.
  */
 export interface MessageView {
   kinds: readonly string[];
@@ -930,6 +959,7 @@ export interface MessageView {
   targets: readonly number[];
   fates: readonly number[];
   every: number;
+  membership: number;
 }
 
 /**
@@ -1003,6 +1033,14 @@ export interface PropertyChange {
   standing: PropertyStatus;
   text: string;
   key: string | null;
+}
+
+/** The value of an attribute from the end of `tick` on; null also while its peer is down. */
+export interface AttributeChange {
+  tick: number;
+  peer: number;
+  name: string;
+  value: string | number | number | boolean | null;
 }
 
 /**

@@ -44,12 +44,13 @@ export const snapshot = (tick: number, over: Partial<Snapshot> = {}): Snapshot =
   peers: [peer(1), peer(2), peer(3)],
   ages: btoa("\x00\x01\x0f\x01\x00\x02\xff\x19\x00"),
   keys: [key("a")],
-  messages: { kinds: [], sources: [], targets: [], fates: [], every: 1 },
+  messages: { kinds: [], sources: [], targets: [], fates: [], every: 1, membership: 0 },
   key_count: 1,
   ages_side: 3,
   unknown: [],
   faults: [],
   places: [],
+  attributes: [],
   ...over,
 });
 
@@ -140,6 +141,7 @@ export const info = (over: Partial<RunInfo> = {}): RunInfo => ({
   forked_at: null,
   rules: 6,
   newest_rules: 6,
+  node: null,
   label: "",
   ...over,
 });

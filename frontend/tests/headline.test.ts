@@ -8,7 +8,7 @@ const ALL_HOLD = PROPERTIES.map(([name]) => change(name));
 
 /** Headlines at the end of tick 50, by default of three healthy members and a key. */
 const texts = ({ shown = snapshot(51), keys = shown.keys ?? [], operations = [], properties = ALL_HOLD }: Partial<HeadlineInput>): string[] =>
-  headlines({ shown, keys, operations, properties }).map(({ text }) => text);
+  headlines({ shown, keys, operations, properties, marks: [], node: null, role: undefined }).map(({ text }) => text);
 
 describe("the headline", () => {
   it("is that all is well only if all properties hold", () => {

@@ -147,7 +147,7 @@ describe("the circles of a partition", () => {
 describe("messages", () => {
   const frame = ringGeometry(760, 600, 3);
   const nodes = layoutNodes([peer(1), peer(2), peer(3)], frame, NO_PEERS);
-  const sent = { kinds: ["gossip", "create"], sources: [1, 2], targets: [2, 3], fates: [0, 1], every: 1 };
+  const sent = { kinds: ["gossip", "create"], sources: [1, 2], targets: [2, 3], fates: [0, 1], every: 1, membership: 0 };
   const flights = createFlights(sent, nodes, frame, 1000, 500);
 
   it("move from the sender to the receiver", () => {
@@ -167,7 +167,7 @@ describe("messages", () => {
   });
 
   it("have roles", () => {
-    expect(["gossip", "delete", "write", "reply", "transfer", "digest"].map(roleOf)).toEqual([
+    expect(["gossip", "delete", "write", "reply", "transfer", "digest"].map((kind) => roleOf(kind))).toEqual([
       "gossip",
       "query",
       "write",
@@ -184,7 +184,7 @@ describe("messages", () => {
       sources: Array<number>(n).fill(1),
       targets: Array<number>(n).fill(2),
       fates: Array<number>(n).fill(0),
-      every: 1,
+      every: 1, membership: 0,
     };
     expect(createFlights(many, nodes, frame, 0, 1)).toHaveLength(MAX_FLIGHTS);
   });

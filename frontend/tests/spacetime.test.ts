@@ -112,7 +112,7 @@ describe("messages", () => {
   });
 
   it("have roles", () => {
-    const roles = ["gossip", "read", "reply", "digest", "write"].map(roleOf);
+    const roles = ["gossip", "read", "reply", "digest", "write"].map((kind) => roleOf(kind));
     expect(roles).toEqual(["gossip", "query", "reply", "repair", "write"]);
   });
 
@@ -130,11 +130,11 @@ describe("messages", () => {
   });
 
   it("are described with their fate, key and transaction", () => {
-    expect(describeRow(sent, 1, [])).toEqual({
+    expect(describeRow(sent, 1, [], lines[1]!.role)).toEqual({
       title: "read: peer 1 → peer 2",
       text: "Query round. Sent in tick 102, lost; key k, transaction 7.",
     });
-    expect(describeRow(sent, 4, []).text).toBe("Sent in tick 104, arrives in tick 107, 2 ticks late; duplicated by a fault; key k, transaction 7.");
+    expect(describeRow(sent, 4, [], lines[4]!.role).text).toBe("Sent in tick 104, arrives in tick 107, 2 ticks late; duplicated by a fault; key k, transaction 7.");
     const ends = messages([["5s0", "read", 1, 2, 2, null], ["5s1", "read", 1, 2, 3, null], ["5s2", "read", 1, 2, 0, 6], ["5s3", "read", 1, 2, 0, null]]);
     expect(range(4).map((row) => describeFate(ends, row - 1, []))).toEqual([
       "cut off by the network",

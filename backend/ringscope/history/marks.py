@@ -19,23 +19,28 @@ from ringscope.events import (
     FaultEnded,
     MembersRemoved,
     MembersSuspected,
+    NodeFailed,
     OperationEnded,
     OperationStarted,
     PeerFailed,
     PeerLeaving,
     PeerStarted,
+    RunStarted,
     TickEnded,
 )
 from ringscope.faults.fault import LastingFault
 from ringscope.history.incidents import IncidentTracker
 from ringscope.history.membership_matrix import MembershipMatrix
+from ringscope.scenario import parse_scenario
 
-#: Lane of the timeline.  `unserved`: operations without success.
-Lane = Literal["failure", "detection", "operation", "unserved", "network", "peer", "property"]
+#: Lane of the timeline.  `unserved`: operations without success; `role`, `error`: of users' nodes.
+Lane = Literal[
+    "failure", "detection", "operation", "unserved", "network", "peer", "property", "role", "error"
+]
 
 
 #: More operations of the same kind than this in one tick share a mark.
-_FEW = 3
+FEW = 3
 #: The same for peers.  The limit is higher, because each one matters.
 _MANY = 100
 
@@ -44,6 +49,11 @@ OUTCOME_TEXTS: Mapping[str, str] = {
     "failure": "fails: the newest copy does not allow it",
     "timeout": "times out: too few replicas answered",
     "lost": "is lost: its coordinator went down",
+}
+_NODE_OUTCOME_TEXTS: Mapping[str, str] = {
+    "failure": "is refused",
+    "timeout": "times out: no peer answered",
+    "lost": "is lost: that peer went down",
 }
 
 
@@ -74,11 +84,14 @@ class MarkBuilder:
         self._membership = membership
         self._incidents = incidents
         self._outcome_texts = outcome_texts
+        self._has_nodes = False
         self._suspected = _PeerSet()
         self._gone = _PeerSet()
         self._operations: dict[tuple[str, str], list[tuple[int, str]]] = defaultdict(list)
         self._ended: tuple[Mark, LastingFault] | None = None  # the last
         self._handlers: dict[type[Any], Callable[[Any], None]] = {
+            RunStarted: self._run_started,
+            NodeFailed: self._node_failed,
             PeerStarted: self._peer_started,
             PeerFailed: self._peer_failed,
             PeerLeaving: self._peer_leaving,
@@ -100,26 +113,37 @@ class MarkBuilder:
     def _mark(self, tick: int, lane: Lane, peer: int | None, text: str) -> None:
         self.marks.append(Mark(tick, lane, peer, text))
 
+    def _run_started(self, event: RunStarted) -> None:
+        if "NODE" in event.scenario.upper() and parse_scenario(event.scenario, event.name).code:
+            self._has_nodes, self._outcome_texts = True, _NODE_OUTCOME_TEXTS
+
     # --- peers -----------------------------------------------------------------------------------
 
     def _peer_started(self, event: PeerStarted) -> None:
         peer = event.peer
         start = self._incidents.all[-1].kind
-        if start == "returned":
+        if start == "returned" and self._has_nodes:
+            disk = "its" if event.keeps_store else "an empty"
+            self._mark(event.tick, "peer", peer, f"Peer {peer} starts again, with {disk} disk.")
+        elif start == "returned":
             memory = "the store it had on disk" if event.keeps_store else "empty memory"
             text = f"Peer {peer} starts again, with {memory}, and joins."
             self._mark(event.tick, "peer", peer, text)
         elif start == "joined":
-            self._mark(event.tick, "peer", peer, f"Peer {peer} is new and asks to join.")
+            does = "starts" if self._has_nodes else "asks to join"
+            self._mark(event.tick, "peer", peer, f"Peer {peer} is new and {does}.")
         self._suspected.discard(peer)
         self._gone.discard(peer)
 
     def _peer_failed(self, event: PeerFailed) -> None:
         self._mark(event.tick, "failure", event.peer, f"Peer {event.peer} crashes.")
 
+    def _node_failed(self, event: NodeFailed) -> None:
+        self._mark(event.tick, "error", event.peer, event.text)
+
     def _peer_leaving(self, event: PeerLeaving) -> None:
-        text = f"Peer {event.peer} says goodbye and hands its keys over."
-        self._mark(event.tick, "peer", event.peer, text)
+        does = "leaves" if self._has_nodes else "says goodbye and hands its keys over"
+        self._mark(event.tick, "peer", event.peer, f"Peer {event.peer} {does}.")
 
     # --- detection -------------------------------------------------------------------------------
 
@@ -194,7 +218,7 @@ class MarkBuilder:
     def _tick_ended(self, event: TickEnded) -> None:
         for (kind, what), some in self._operations.items():
             lane: Lane = "operation" if what == "started" else "unserved"
-            if len(some) > _FEW:
+            if len(some) > FEW:
                 did = "start" if what == "started" else f"end in {what}"
                 text = f"{len(some)} {kind}s {did} in this tick."
                 self._mark(event.tick, lane, None, text)

@@ -1,4 +1,4 @@
-"""The history of a run as the page shows it: operations, marks, counts and properties."""
+"""The history of a run as the page shows it: operations, marks, counts, properties, attributes."""
 
 from collections.abc import Iterable, Mapping, Sequence
 
@@ -11,6 +11,7 @@ from ringscope.events import (
     ReplicaAnswered,
     TickEnded,
 )
+from ringscope.history.attributes import AttributeChange, AttributeTracker
 from ringscope.history.copies import CopyTracker
 from ringscope.history.incidents import IncidentTracker
 from ringscope.history.marks import OUTCOME_TEXTS, Mark, MarkBuilder
@@ -48,12 +49,17 @@ class History(msgspec.Struct, frozen=True, gc=False):
 
     In a complete frame everything so far, otherwise what is new or changed since the last frame: an
     operation replaces the one with the same transaction number.
+
+    attributes: of users' nodes.  cut_off: for those that change too often, the tick from which on
+    their changes are missing.
     """
 
     operations: Sequence[OperationView]
     marks: Sequence[Mark]
     series: Series
     properties: Sequence[PropertyChange] = ()
+    attributes: Sequence[AttributeChange] = ()
+    cut_off: Mapping[str, int] = {}
 
 
 _COLUMNS = ("sent", "received", "lost", "live", "listed", "suspected", "copies", "missing")
@@ -75,9 +81,15 @@ class HistoryBuilder:
         self._incidents = IncidentTracker()
         self._marks = MarkBuilder(self._membership, self._incidents, outcome_texts)
         self._properties = PropertyMonitor(self._membership, self._copies, self._marks.marks)
+        self._attributes = AttributeTracker(self._marks.marks)
         self._operations = OperationTracker()
         self._changed: dict[int, None] = {}  # operations, since the last call of `changes`
-        self._returned = (0, 0, 0)  # numbers of marks, ticks and properties at that call
+        self._returned = (
+            0,
+            0,
+            0,
+            0,
+        )  # numbers of marks, ticks, properties, attributes at that call
         self._columns: dict[str, list[int]] = {name: [] for name in _COLUMNS}
         self._start = 0
 
@@ -87,6 +99,7 @@ class HistoryBuilder:
         self._copies.on_event(event)
         self._incidents.on_event(event)
         self._marks.on_event(event)
+        self._attributes.on_event(event)
         self._properties.on_event(event)
         if isinstance(event, OperationStarted | ReplicaAnswered | OperationEnded):
             self._operations.on_event(event)
@@ -101,27 +114,32 @@ class HistoryBuilder:
 
     def full(self) -> History:
         """Return everything so far."""
-        return self._history(self._operations.operations, 0, 0, 0)
+        return self._history(self._operations.operations, 0, 0, 0, 0)
 
     def changes(self) -> History:
         """Return what is new or changed since the last call."""
         changes = self._history(self._changed, *self._returned)
         self._changed.clear()
         self._returned = (
-            len(self._marks.marks), len(self._columns["sent"]), len(self._properties.changes)
-        )  # fmt: skip
+            len(self._marks.marks),
+            len(self._columns["sent"]),
+            len(self._properties.changes),
+            len(self._attributes.changes),
+        )
         return changes
 
     def _history(
-        self, transactions: Iterable[int], marks: int, ticks: int, properties: int
+        self, transactions: Iterable[int], marks: int, ticks: int, properties: int, attributes: int
     ) -> History:
-        """Return these operations, and what follows the first `marks`, `ticks` and `properties`."""
+        """Return these operations, and what follows the first `marks`, `ticks`, and so on."""
         known = self._operations.operations
         return History(
             tuple(known[transaction] for transaction in transactions if transaction in known),
             tuple(self._marks.marks[marks:]),
             Series(self._start + ticks, *(tuple(self._columns[c][ticks:]) for c in _COLUMNS)),
             tuple(self._properties.changes[properties:]),
+            tuple(self._attributes.changes[attributes:]),
+            dict(self._attributes.cut_off),
         )
 
     def _count(self, event: TickEnded) -> None:

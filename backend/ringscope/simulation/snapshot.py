@@ -75,6 +75,7 @@ class MessageView(msgspec.Struct, frozen=True, gc=False):
     """Messages sent in the snapshot's last tick; columns as in `events.MessagesSent`.
 
     every: only each `every`-th membership message is listed (1: all); store messages are complete.
+    membership: how many of those listed, the first ones, are membership messages.
     """
 
     kinds: Sequence[str]
@@ -82,6 +83,7 @@ class MessageView(msgspec.Struct, frozen=True, gc=False):
     targets: Sequence[int]
     fates: Sequence[int]
     every: int = 1
+    membership: int = 0
 
 
 class Snapshot(msgspec.Struct, frozen=True, gc=False):
@@ -258,6 +260,7 @@ def _messages(network: EmulNet) -> MessageView:
         one.targets[::every] + other.targets,
         one.fates[::every] + other.fates,
         every,
+        len(one.kinds[::every]),
     )
 
 

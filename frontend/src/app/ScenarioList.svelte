@@ -10,9 +10,11 @@
   let { scenarios }: { scenarios: readonly ScenarioInfo[] | null } = $props();
 
   const GROUPS: readonly [ScenarioGroup, string, string][] = [
+    ["served", "Your nodes", "Played anew whenever you save them."],
     ["course", "Course", "As the assignments' graders run them."],
     ["ours", "Beyond the course", "Each shows something that the assignments omit."],
     ["fault", "Faults", "Small runs, one for each kind of fault."],
+    ["node", "Example nodes", "Protocols in a page of Python, as you can write them."],
     ["uploaded", "Saved here", "Scenarios saved on this server."],
   ];
   const draft = newDraft();
@@ -50,7 +52,7 @@
     <p class="empty">No scenario matches “{words}”.</p>
   {/if}
   {#each groups as { group, title, about, members } (group)}
-    <details open={group === "course" || wanted !== ""}>
+    <details open={group === "served" || group === "course" || wanted !== ""}>
       <summary><strong>{title}</strong> <span class="quiet small">{plural(members.length, "scenario")}. {about}</span></summary>
       <ul class="cards">
         {#each members as scenario (scenario.name)}

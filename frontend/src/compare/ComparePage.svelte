@@ -32,7 +32,8 @@
   const comparison = $derived(pair.comparison);
   /** Whether curves are shown; null: only if the settings differ, since the rings then differ from the start. */
   let curves: boolean | null = $state(null);
-  const drawn = $derived(curves ?? Boolean(comparison?.settings.length));
+  let attributes = $state(false);
+  const drawn = $derived(!attributes && (curves ?? Boolean(comparison?.settings.length)));
   const differs = $derived({
     peers: new Set(pair.differences.peers.map((one) => one.what)),
     keys: new Set(pair.differences.keys.map((one) => one.what)),
@@ -96,14 +97,15 @@
       {#if drawn && pair.ready}
         <Curves {pair} />
       {:else}
-        <RunPane {pair} run={a} letter="A" {differs} choices={others(a.info, route.b)} onchoose={(id) => choose("a", id)} />
-        <RunPane {pair} run={b} letter="B" {differs} choices={others(b.info, route.a)} onchoose={(id) => choose("b", id)} />
+        <RunPane {pair} run={a} letter="A" {differs} {attributes} choices={others(a.info, route.b)} onchoose={(id) => choose("a", id)} />
+        <RunPane {pair} run={b} letter="B" {differs} {attributes} choices={others(b.info, route.a)} onchoose={(id) => choose("b", id)} />
       {/if}
       <div class="rail"><Differences {pair} /></div>
     </main>
     <section class="bottom" aria-label="Timeline">
       <PlaybackControls time={pair} ticks={pair.ticks} mark="difference">
-        <button aria-pressed={drawn} onclick={() => (curves = !drawn)}>Curves</button>
+        <button aria-pressed={drawn} onclick={() => ([curves, attributes] = [!drawn, false])}>Curves</button>
+        {#if a.node || b.node}<button aria-pressed={attributes} onclick={() => (attributes = !attributes)}>Attributes</button>{/if}
         {#if comparison?.differ_at != null}
           <button class="first" onclick={() => pair.goTo(comparison.differ_at!)}><Icon name="differs" />First difference: {lastTickOf(comparison.differ_at)}</button>
         {/if}

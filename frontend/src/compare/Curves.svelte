@@ -37,7 +37,7 @@
   }
   const plots = $derived.by(() => {
     void colours.dark;
-    const some = PLOTS.filter(([, column]) => pair.runs.some((run) => run.model.series[column].some(Boolean)));
+    const some = PLOTS.filter(([, column]) => pair.runs.some((run) => (column !== "missing" || run.has.ring) && run.model.series[column].some(Boolean)));
     return some.map(([title, column]) => ({
       title,
       figure: { data: pair.runs.map((run, at) => curve(run, at, column)), layout: { hovermode: "x unified", xaxis: {}, yaxis: { rangemode: "tozero" } } },

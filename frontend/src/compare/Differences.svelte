@@ -61,8 +61,10 @@
     latency: "Ticks to a success",
   };
   const figure = (value: number | null) => (value === null ? "–" : value.toLocaleString("en", { maximumFractionDigits: 1 }));
+  const OF_LISTS = ["suspected", "removed", "missed", "false_suspicions", "false_removals"];
+  const hasLists = $derived(pair.runs.some(({ has }) => has.lists));
   /** False suspicions are shown even if all are 0. */
-  const measures = $derived(pair.measures.filter(({ name, values }) => name === "false_suspicions" || values.some(Boolean)));
+  const measures = $derived(pair.measures.filter(({ name, values }) => (hasLists || !OF_LISTS.includes(name)) && (name === "false_suspicions" || values.some(Boolean))));
   const toneOf = ({ values }: MeasureValues) => (values.every((value) => value === values[0]) ? "quiet" : "");
   const MEASURE_COLUMNS: Column<MeasureValues>[] = $derived([
     { title: "Measure", kind: "head", text: ({ name }) => MEASURES[name] ?? name },

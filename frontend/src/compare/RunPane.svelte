@@ -4,16 +4,19 @@
   import { link } from "../routing/router.svelte";
   import type { RingDifferences } from "../ring/Ring.svelte";
   import type { Run } from "../run/run.svelte";
+  import Attributes from "../views/attributes/Attributes.svelte";
   import RunRing from "../views/ring/RunRing.svelte";
   import type { RunInfo } from "../wire";
   import { branchName } from "../workbench/timeline/branches";
   import type { RunPair } from "./runPair.svelte";
 
-  let { pair, run, letter, differs, choices, onchoose }: {
+  let { pair, run, letter, differs, attributes, choices, onchoose }: {
     pair: RunPair;
     run: Run;
     letter: "A" | "B";
     differs: RingDifferences;
+    /** Show the attributes of a node over time, instead of the ring. */
+    attributes: boolean;
     /** Runs that the user can choose here. */
     choices: readonly RunInfo[];
     onchoose: (id: string) => void;
@@ -44,7 +47,9 @@
         {/if}
       </p>
     {/if}
-    {#if run.shown && info}
+    {#if run.shown && run.node && attributes}
+      <Attributes {run} time={pair} />
+    {:else if run.shown && info}
       <div class="ring"><RunRing {run} menus={false} {differs} /></div>
       <p class="standing {run.headlines[0]!.tone}">{run.headlines[0]!.text}</p>
     {:else}

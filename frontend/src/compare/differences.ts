@@ -1,4 +1,5 @@
 /** Differences between two snapshots, as texts for two columns. */
+import { attributeAt } from "../run/attributes";
 import { ageOf, blockOf, stateLabel } from "../run/peers";
 import { plural } from "../run/phrasing";
 import { type Comparison, NOT_LISTED, type KeyView, type Mark, type PeerView, type Snapshot } from "../wire";
@@ -12,7 +13,7 @@ export interface SnapshotDifference<T> {
 /** Maximum number of peers that are listed; more are counted. */
 const MAX_LISTED = 6;
 
-/** Return the peers that differ in state, member list, suspicions or number of copies. */
+/** Return the peers that differ in state, member list, suspicions, number of copies or attributes. */
 export function peerDifferences(a: Snapshot, b: Snapshot): SnapshotDifference<number>[] {
   const found: SnapshotDifference<number>[] = [];
   const most = Math.max(a.peers.length, b.peers.length);
@@ -21,6 +22,7 @@ export function peerDifferences(a: Snapshot, b: Snapshot): SnapshotDifference<nu
     const pairs = [
       ...stateDifferences(a.peers[peer - 1], b.peers[peer - 1]),
       ...listDifferences(listedA(peer), listedB(peer), most),
+      ...attributeDifferences(a, b, peer),
     ];
     if (pairs.length) found.push({ what: peer, a: pairs.map(([left]) => left), b: pairs.map(([, right]) => right) });
   }
@@ -38,6 +40,14 @@ function stateDifferences(a: PeerView | undefined, b: PeerView | undefined): Tex
   addIfDifferent(`suspected by ${a.suspected_by || "none"}`, `suspected by ${b.suspected_by || "none"}`);
   addIfDifferent(copyCount(a), copyCount(b));
   return pairs;
+}
+
+function attributeDifferences(a: Snapshot, b: Snapshot, peer: number): TextPair[] {
+  if (a.peers[peer - 1]?.state !== b.peers[peer - 1]?.state) return []; // a crashed peer lacks them all
+  const text = (shown: Snapshot, name: string) => `${name} ${attributeAt(shown, peer, name) ?? "is not set"}`;
+  return Object.keys({ ...a.attributes[peer - 1], ...b.attributes[peer - 1] })
+    .map((name): TextPair => [text(a, name), text(b, name)])
+    .filter(([left, right]) => left !== right);
 }
 
 const pace = ({ pace }: PeerView): string => (pace === 1 ? "normal pace" : pace === 0 ? "paused" : `every ${pace} ticks`);

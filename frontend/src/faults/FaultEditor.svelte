@@ -20,6 +20,9 @@
   const isValid = $derived(Object.keys(errors).length === 0);
   const rejection = $derived(rejectedLine === line ? run.rejection : null);
 
+  /** What to watch, like the demo, is about our store. */
+  const paragraph = $derived(run.node ? fault.paragraph.split(" Watch ")[0] : fault.paragraph);
+
   const errorOf = (field: FaultField): string | undefined =>
     values[field.name] || field.name in typed ? errors[field.name] : undefined;
   const enter = (name: string, text: string) => (typed = { ...typed, [name]: text });
@@ -33,7 +36,7 @@
 </script>
 
 <form onsubmit={act} aria-label={fault.title} data-form={fault.name}>
-  <p class="small quiet">{fault.paragraph}</p>
+  <p class="small quiet">{paragraph}</p>
   <div class="fields">
     {#each fault.fields as field (field.name)}
       {@const error = errorOf(field)}
@@ -64,7 +67,7 @@
     <button class="primary" type="submit" disabled={!isValid || run.disabledReason !== null}>
       {run.inPast ? "Inject here: new branch" : "Inject"}
     </button>
-    {#if fault.demo}
+    {#if fault.demo && !run.node}
       <button
         type="button"
         disabled={scenarioLoader.busy}

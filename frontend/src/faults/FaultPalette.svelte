@@ -16,8 +16,10 @@
   let list: HTMLElement | undefined = $state();
   let field: HTMLElement | undefined = $state();
 
-  const common = $derived(palette.faults.filter(({ name }) => COMMON_FAULTS.includes(name)));
-  const hits = $derived(all ? filterFaults(palette.faults, words) : common);
+  /** A fault that names a key hits its replicas. */
+  const offered = $derived(palette.faults.filter(({ fields }) => run.has.ring || !fields.some(({ kind }) => kind === "key")));
+  const common = $derived(offered.filter(({ name }) => COMMON_FAULTS.includes(name)));
+  const hits = $derived(all ? filterFaults(offered, words) : common);
   const groups = $derived(
     all ? [hits.filter(({ on }) => on === "peers"), hits.filter(({ on }) => on === "network")] : [hits],
   );
@@ -115,8 +117,8 @@
     {/each}
     {#if all && !hits.length}<p class="quiet small">No fault matches.</p>{/if}
   </div>
-  {#if palette.faults.length}
-    <button class="link" aria-expanded={all} onclick={showAll}>{all ? "Only common faults" : `${palette.faults.length - common.length} more faults …`}</button>
+  {#if offered.length}
+    <button class="link" aria-expanded={all} onclick={showAll}>{all ? "Only common faults" : `${offered.length - common.length} more faults …`}</button>
   {/if}
 {/if}
 

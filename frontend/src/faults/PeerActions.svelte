@@ -15,7 +15,7 @@
   } = $props();
 
   const peer = $derived(view.peer);
-  const actions = $derived(run.isSimulated ? peerActions(view, run.disabledReason) : []);
+  const actions = $derived(run.isSimulated ? peerActions(view, run.disabledReason, run.node !== null) : []);
   /** Snapshots of large clusters do not contain local views. */
   const hasLocalView = $derived(isUp(view) && blockOf(run.shown!) === 1);
   let pointed: string | null = $state(null);
@@ -47,9 +47,11 @@
       onclick={() => void run.act(line)}>{name}</button
     >
   {/each}
-  <button aria-pressed={run.observer === peer} disabled={!hasLocalView} onclick={() => (run.observer = run.observer === peer ? null : peer)}>
-    Local view
-  </button>
+  {#if run.has.lists}
+    <button aria-pressed={run.observer === peer} disabled={!hasLocalView} onclick={() => (run.observer = run.observer === peer ? null : peer)}>
+      Local view
+    </button>
+  {/if}
   {#if run.isSimulated}
     <select aria-label="More faults for peer {peer}" disabled={!others.length || run.disabledReason !== null} onchange={choose}>
       <option value="">More</option>

@@ -19,6 +19,8 @@
     onfound?: (finding: Finding, moment: RunRoute) => void;
   } = $props();
   let open = $state(false);
+  /** A node has its own properties, and the server knows the faults that fit it. */
+  const isNode = $derived(/^[ \t]*NODE[ \t]*:/im.test(text));
   /** Search for violated guarantees only, not for every inconsistent answer. */
   let strict = $state(untrack(() => onfound !== undefined));
 
@@ -27,7 +29,7 @@
 
   function show() {
     open = true;
-    failureSearch.open(name, text, strict);
+    failureSearch.open(name, text, strict || isNode);
   }
 
   function close() {
@@ -62,12 +64,12 @@
   <Modal title="Find a failure of {name}" width="40rem" onclose={close}>
     <p class="quiet">
       Runs the scenario with random faults and operations until
-      {strict ? "a guarantee of the store is violated" : "clients get answers that a single copy of the key could not give"}.
+      {isNode ? "a property of the node is violated" : strict ? "a guarantee of the store is violated" : "clients get answers that a single copy of the key could not give"}.
       Then shrinks that run as far as possible.
     </p>
-    {#if !onfound}
+    {#if !onfound && !isNode}
       <label class="choice">
-        <input type="checkbox" bind:checked={strict} onchange={() => failureSearch.start(name, text, strict)} />
+        <input type="checkbox" bind:checked={strict} onchange={() => failureSearch.start(name, text, strict || isNode)} />
         <span>Only violated guarantees: not while live peers have removed each other, nor when all replicas of a key crash</span>
       </label>
     {/if}
@@ -86,7 +88,7 @@
         {#if failureSearch.running}
           <button onclick={() => failureSearch.stop()}>Stop</button>
         {:else if now}
-          <button onclick={() => failureSearch.start(name, text, strict)}>Search again</button>
+          <button onclick={() => failureSearch.start(name, text, strict || isNode)}>Search again</button>
         {/if}
       </div>
     {/if}

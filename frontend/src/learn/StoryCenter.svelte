@@ -46,6 +46,8 @@
   const snapshot = $derived(Math.floor(time));
   const answers = $derived((trace?.answers ?? []).filter(({ tick }) => tick <= snapshot));
   const yes = $derived(answers.filter(({ ok }) => ok));
+  /** Without a trace nobody could take one. */
+  const seats = $derived(trace ? operation!.quorum : 0);
   const over = $derived(operation !== null && operation.outcome !== null);
   const good = $derived(operation?.outcome === "success" && !wrong);
 
@@ -69,9 +71,9 @@
 
   const words = $derived.by(() => {
     if (!operation) return "";
-    if (!over) return `${yes.length} of ${operation.quorum} needed`;
+    if (!over) return seats ? `${yes.length} of ${seats} needed` : "waiting";
     const done = { create: "saved", read: `= ${short(operation.value ?? "")}`, update: "saved", delete: "deleted" }[operation.kind];
-    const no = answers.length < operation.quorum ? "failed" : "no";
+    const no = answers.length < seats ? "failed" : "no";
     return { success: done, failure: no, timeout: "no answer", lost: "lost" }[operation.outcome!];
   });
   const short = (text: string) => (text.length > 11 ? `${text.slice(0, 10)}…` : text);
@@ -113,15 +115,15 @@
         <path class="bubble" d="M{a!.x} {a!.y}L{tip!.x} {tip!.y}L{b!.x} {b!.y}Z" />
       {/if}
       <circle class="bubble" r={hub} />
-      {#if !small}<text class="request" y={-hub * 0.48} font-size={operationSize}>{operationText}</text>{/if}
-      {#each { length: operation.quorum } as _, i (i)}
-        {@const x = (i - (operation.quorum - 1) / 2) * 2.5 * seat}
+      {#if !small}<text class="request" y={-hub * (seats ? 0.48 : 0.1)} font-size={operationSize}>{operationText}</text>{/if}
+      {#each { length: seats } as _, i (i)}
+        {@const x = (i - (seats - 1) / 2) * 2.5 * seat}
         {@const answer = yes[i] ?? (yes.length ? undefined : answers[i])}
         {@const y = small ? -0.25 * hub : 0}
         <circle class="seat" class:yes={answer?.ok} class:no={answer && !answer.ok} cx={x} cy={y} r={seat} />
         {#if answer}<text class="voter" class:yes={answer.ok} {x} {y} dy="0.36em" font-size={fits(String(answer.peer), 1.6 * seat, Math.max(MIN_TEXT, seat))}>{answer.ok ? answer.peer : "✕"}</text>{/if}
       {/each}
-      <text class="result" class:good class:bad={over && !good} y={hub * 0.66} font-size={Math.max(MIN_TEXT, fits(words, 1.5 * hub, Math.min(1.15 * em, 0.38 * hub)))}>{words}</text>
+      <text class="result" class:good class:bad={over && !good} y={hub * (seats ? 0.66 : small ? 0.12 : 0.32)} font-size={Math.max(MIN_TEXT, fits(words, 1.5 * hub, Math.min(1.15 * em, 0.38 * hub)))}>{words}</text>
     {:else if figure}
       {@render count(figure)}
     {:else if key}

@@ -2,6 +2,8 @@
   /** Ring of a scene, or of one side of a partition. It highlights the peers that the scene is about. */
   import { LARGE } from "../ring/ringLayout";
   import Ring from "../ring/Ring.svelte";
+  import { leadersOf, termOf } from "../run/attributes";
+  import { withAttributes } from "../run/node";
   import { ageOf, isUp, type PeerAppearance, peerAppearances, describePace, sideAppearances } from "../run/peers";
   import type { Run } from "../run/run.svelte";
   import { roleOf } from "../run/messages";
@@ -25,7 +27,7 @@
     run.operations.filter(({ transaction, coordinator }) => named("operation").includes(String(transaction)) && here(coordinator)),
   );
   const operation = $derived(operations[0] ?? null);
-  const trace = $derived((operation && step.asked.find(({ transaction }) => transaction === operation.transaction)) ?? null);
+  const trace = $derived((run.has.ring && operation && step.asked.find(({ transaction }) => transaction === operation.transaction)) || null);
   /** null also in the replay of a log, which does not contain the copies. */
   const key = $derived((!run.unknown.has("keys") && run.keys.find(({ key }) => key === (operation?.key ?? named("key")[0]))) || null);
   const holders = $derived(key ? [...key.holders, ...key.stale].filter(here) : []);
@@ -75,6 +77,9 @@
   });
 
   const alive = $derived.by((): SceneFigure => {
+    const leaders = leadersOf(shown, run.role)?.filter(here);
+    if (leaders?.length === 1) return { figure: `${leaders[0]} leads`, words: termOf(shown, leaders[0]!), color: "var(--text)" };
+    if (leaders) return { figure: String(leaders.length || "no"), words: leaders.length ? "leaders" : "leader", color: "var(--suspect-text)" };
     const all = shown.peers.every(({ state }) => state !== "failed" && state !== "left");
     const words = !all ? "alive" : others.length === 1 ? "peer" : "peers";
     return { figure: others.length.toLocaleString("en"), words, color: "var(--text)" };
@@ -104,9 +109,10 @@
   }
   const short = (text: string) => (text.length > 8 ? `${text.slice(0, 7)}…` : text);
 
+  const states = $derived(side ? sideAppearances(shown, side, run.info!) : peerAppearances(shown, null, run.info!));
   const appearances = $derived(
-    (side ? sideAppearances(shown, side, run.info!) : peerAppearances(shown, null, run.info!)).map((appearance, i) => ({
-      ...appearance,
+    withAttributes(states, shown, run.tracks, run.ringAttributes).map((appearance, i) => ({
+      ...(here(i + 1) ? appearance : states[i]!),
       note: note(i + 1, appearance),
       isFaded: appearance.isFaded || (highlighted.size > 0 && !highlighted.has(i + 1)),
     })),
@@ -129,14 +135,14 @@
     const apart = new Set(cut.flatMap(({ sources, targets }) => [...sources, ...targets]));
     return cut.length && cut.every(({ sources, targets }) => sources.length && targets.length) ? others.filter((peer) => !apart.has(peer)) : [];
   });
-  /** Gossip of the highlighted peers, or of all. */
+  /** Gossip, and the messages of a user's node: of the highlighted peers, or of all. */
   const gossip: MessageView | null = $derived.by(() => {
-    if (!idle) return null;
-    const { kinds, sources, targets, fates, every } = shown.messages;
+    if (!idle && (!run.node || trace)) return null;
+    const { kinds, sources, targets, fates, every, membership } = shown.messages;
     const plays = (i: number) => (!highlighted.size || highlighted.has(sources[i]!) || highlighted.has(targets[i]!)) && !(fates[i] && onLinks.some(({ does }) => does === "cuts"));
-    const gossip = kinds.flatMap((kind, i) => (roleOf(kind) === "gossip" && plays(i) ? [i] : []));
+    const gossip = kinds.flatMap((kind, i) => ((run.node ? here(sources[i]!) : roleOf(kind) === "gossip") && plays(i) ? [i] : []));
     const some = <T,>(column: readonly T[]) => gossip.map((i) => column[i]!);
-    return { kinds: some(kinds), sources: some(sources), targets: some(targets), fates: some(fates), every };
+    return { kinds: some(kinds), sources: some(sources), targets: some(targets), fates: some(fates), every, membership: gossip.filter((i) => i < membership).length };
   });
 </script>
 
@@ -145,6 +151,7 @@
   peers={shown.peers}
   appearances={appearances}
   messages={gossip}
+  node={run.node}
   selected={chosen === null ? null : { type: "peer", peer: chosen }}
   faults={onLinks}
   home={key && !side ? { position: key.position, replicas: trace?.replicas ?? key.replicas.filter((peer) => holders.includes(peer)) } : null}

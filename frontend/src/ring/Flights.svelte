@@ -2,14 +2,15 @@
   /** Canvas below the ring that animates the messages of a tick. */
   import { untrack } from "svelte";
   import { colours, reducedMotion } from "../ui/theme.svelte";
-  import type { MessageView } from "../wire";
-  import { type Flight, createFlights, MAX_FLIGHTS, type FlightColors, paint } from "./flights";
+  import type { MessageView, NodeInfo } from "../wire";
+  import { type Flight, createFlights, MAX_FLIGHTS, type FlightColors, flightColors, paint } from "./flights";
   import type { RingGeometry, RingNode } from "./ringLayout";
 
-  let { frame, nodes, messages, tick, plain, flights = $bindable([]) }: {
+  let { frame, nodes, messages, node, tick, plain, flights = $bindable([]) }: {
     frame: RingGeometry;
     nodes: readonly RingNode[];
     messages: MessageView;
+    node: NodeInfo | null;
     /** Tick of `messages`. */
     tick: number;
     /** Without text. */
@@ -28,8 +29,7 @@
 
   const inkOf: FlightColors = $derived.by(() => {
     void colours.dark;
-    const token = (name: string) => colours.token(name);
-    return { gossip: token("gossip"), query: token("query"), write: token("write"), reply: token("reply"), repair: token("repair"), lost: token("failed") };
+    return flightColors((name) => colours.token(name));
   });
 
   $effect(() => {
@@ -59,7 +59,7 @@
       earlier = flights.filter((f) => f.role !== "gossip" && now < f.start + f.duration).slice(-200);
     }
     const lasts = Math.max(320, Math.min(700, interval * 0.95));
-    flights = createFlights(shown, where, around, seenAt, lasts);
+    flights = createFlights(shown, where, around, seenAt, lasts, node);
     cancelAnimationFrame(drawing);
     draw(now);
   }

@@ -20,7 +20,7 @@
     stroke-dasharray="{Math.min(1, appearance.suspicion) * around} {around}"
   />
 {/if}
-<g class={appearance.status} class:faint={appearance.isFaded}>
+<g class={appearance.status} class:faint={appearance.isFaded} style:--tint={appearance.tint?.color}>
   {#if appearance.status === "left"}
     <!-- an open door -->
     <circle class="disc" {r} stroke-dasharray="{r * TURN * 0.8} {r * TURN * 0.2}" transform="rotate(36)" />
@@ -43,7 +43,7 @@
 
 <style>
   g {
-    --fill: var(--alive);
+    --fill: var(--tint, var(--alive));
     --color: var(--surface);
   }
   .disc {

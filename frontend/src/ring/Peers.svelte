@@ -67,9 +67,10 @@
   }
 
   function nameOf(peer: number): string {
-    const { status, note } = appearances[peer - 1]!;
+    const { status, note, attributes = [] } = appearances[peer - 1]!;
     const words = note && note !== status ? `${status}, ${note}` : status;
-    return `Peer ${peer}, ${words}, ${peers[peer - 1]!.copies} copies`;
+    const copies = frame.rim < frame.radius ? [`${peers[peer - 1]!.copies} copies`] : [];
+    return [`Peer ${peer}`, words, ...attributes, ...copies].join(", ");
   }
 </script>
 
@@ -114,8 +115,9 @@
 </g>
 <g class="labels" aria-hidden="true">
   {#each labels as { peer, number, lines, x, y, anchor, leader } (peer)}
+    {@const { status, tint } = appearances[peer - 1]!}
     {#if leader}<path class="stem" d="M{leader.x1} {leader.y1}L{leader.x2} {leader.y2}" />{/if}
-    <text {x} {y} text-anchor={anchor} class={appearances[peer - 1]!.status}>
+    <text {x} {y} text-anchor={anchor} class={status} class:unusual={tint?.isUsual === false} style:--tint={tint?.color}>
       {#if number}<tspan class="number" {x} dy="0.35em">{number}</tspan>{/if}
       {#each lines as line, i (i)}<tspan {x} dy="{i || number ? LINE : 0.35}em">{line}</tspan>{/each}
       <title>{address(peer)}</title>
@@ -181,6 +183,10 @@
     stroke: var(--surface);
     stroke-width: 3px;
     stroke-linejoin: round;
+  }
+  .labels .unusual {
+    fill: var(--tint);
+    font-weight: 600;
   }
   .labels .number {
     fill: var(--text);

@@ -24,11 +24,12 @@
   /** The ring with peers, keys, messages and faults, for any number of peers. */
   import type { Snippet } from "svelte";
   import type { Selection } from "../routing/routes";
+  import { clip } from "../run/attributes";
   import type { PeerAppearance } from "../run/peers";
   import { iconColor, iconPath } from "../ui/faultIcons";
   import Tooltip from "../ui/Tooltip.svelte";
   import { type Vote, votes } from "../run/history";
-  import type { MessageView, OperationView, PeerView, Snapshot } from "../wire";
+  import type { MessageView, NodeInfo, OperationView, PeerView, Snapshot } from "../wire";
   import { layoutFaults, ON_DISCS, splitOf } from "./faultShapes";
   import Faults from "./Faults.svelte";
   import { flightAt } from "./flights";
@@ -47,6 +48,7 @@
     copies = true,
     faults = [],
     messages = null,
+    node = null,
     selected = null,
     operation = null,
     differs = null,
@@ -69,6 +71,8 @@
     faults?: readonly FaultView[];
     /** Messages sent in the last tick. */
     messages?: MessageView | null;
+    /** The user's node that sent them. */
+    node?: NodeInfo | null;
     selected?: Selection | null;
     /** Operation whose votes are shown, instead of the key's current replica set. */
     operation?: OperationView | null;
@@ -115,12 +119,23 @@
     );
     const notes = new Map(large && candidates.length > MAX_HIGHLIGHTED ? [] : candidates);
     for (const replica of ranked) if (!notes.has(replica)) notes.set(replica, copies ? copyStatus(key!, replica) : "");
+    if (key && !key.replicas.length && !large)
+      for (const one of [...key.holders, ...key.stale]) if (!notes.has(one)) notes.set(one, key.stale.includes(one) ? "stale" : `= ${clip(key.value, 7)}`);
     for (const [replica, vote] of votesByPeer) if (!notes.has(replica)) notes.set(replica, vote === "waiting" && !operation!.outcome ? "asked" : WORDS[vote]);
     if (peer !== null && !notes.has(peer)) notes.set(peer, appearances[peer - 1]?.note ?? "");
     return notes;
   });
   const copyStatus = ({ holders, stale }: KeyView, peer: number) =>
     holders.includes(peer) ? "has a copy" : stale.includes(peer) ? "stale" : "missing";
+
+  /** Attributes beside peers: of all if there is room, else of the selected one and of a few with an unusual value. */
+  const attributes = $derived.by(() => {
+    const all = appearances.flatMap(({ attributes = [] }, i) => (attributes.length ? [[i + 1, attributes] as const] : []));
+    if (peers.length <= MAX_HIGHLIGHTED) return new Map(all);
+    const unusual = all.filter(([one]) => appearances[one - 1]!.tint?.isUsual === false);
+    return new Map([...(unusual.length > MAX_HIGHLIGHTED ? [] : unusual), ...all.filter(([one]) => one === peer)]);
+  });
+  const characters = $derived(Math.max(0, ...[...attributes.values()].flat().map(({ length }) => length)));
 
   /** Marks at peers: rank in the replica set, votes, faults, differences. */
   const marks = $derived.by(() => {
@@ -133,15 +148,20 @@
     for (const { peers, does, label } of faults)
       for (const peer of ON_DISCS.includes(does) ? [] : peers)
         add(peer, { name: does, text: label.length > 3 ? "" : label, sign: iconPath(does), color: iconColor(does) });
+    // Without labels, an initial repeats the colour.
+    for (const peer of frame.hasLabels ? [] : attributes.keys()) {
+      const { tint } = appearances[peer - 1]!;
+      if (tint && !tint.isUsual) add(peer, { name: "attribute", text: [...tint.word][0]!.toUpperCase(), color: tint.color });
+    }
     for (const peer of differs?.peers ?? []) add(peer, { name: "differs", text: "≠", ...accent });
     return marks;
   });
 
   const split = $derived(splitOf(faults, peers.length));
-  const frame = $derived(ringGeometry(width, height, peers.length, scale, plain, split?.sides.length));
+  const frame = $derived(ringGeometry(width, height, peers.length, scale, plain, split?.sides.length, characters));
   const sideOf = $derived(new Map(split?.sides.flatMap((side, i) => side.map((peer) => [peer, i] as const))));
-  const nodes = $derived(layoutNodes(peers, frame, new Set([...notes.keys(), ...marks.keys()]), sideOf));
-  const labels = $derived(placeLabels(nodes, notes, frame));
+  const nodes = $derived(layoutNodes(peers, frame, new Set([...notes.keys(), ...marks.keys(), ...attributes.keys()]), sideOf));
+  const labels = $derived(placeLabels(nodes, notes, frame, attributes));
   const drawing = $derived(layoutFaults(faults, nodes, frame, split));
   const differingKeys = $derived(
     keys
@@ -171,7 +191,7 @@
       const node = frame.isCrowded && nearest(nodes, (node) => node.angle, angle, 8 / frame.radius);
       if (node) return { peer: node.peer };
     }
-    if (Math.abs(distance - frame.rim) < 0.8 * frame.em) {
+    if (!plain && Math.abs(distance - frame.rim) < 0.8 * frame.em) {
       const key = nearest(keys, (key) => key.position * TURN, angle, 10 / frame.rim);
       if (key) return { key };
     }
@@ -193,7 +213,7 @@
   {#if width && height}
     <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_static_element_interactions (the peers and keys in it handle the keyboard) -->
     <div class="drawing" class:clickable onpointermove={(event) => (pointed = targetAt(event))} onpointerleave={() => (pointed = null)} onclick={click}>
-      {#if messages}<Flights {frame} {nodes} {messages} {tick} {plain} bind:flights />{/if}
+      {#if messages}<Flights {frame} {nodes} {messages} {node} {tick} {plain} bind:flights />{/if}
       <svg viewBox="0 0 {width} {height}" font-size={frame.em} role="group" aria-label="Ring at tick {tick}">
         {#if plain}
           <circle class="plain" cx={frame.cx} cy={frame.cy} r={frame.radius} stroke-width={0.35 * frame.em} />

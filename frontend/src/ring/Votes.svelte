@@ -23,7 +23,11 @@
     }),
   );
   const what = $derived(`${operation.kind} ${operation.key.length > 14 ? `${operation.key.slice(0, 13)}…` : operation.key}`);
-  const state = $derived(`${Math.min(yes, operation.quorum)} of ${operation.quorum} needed${operation.outcome ? `: ${outcomeVerb(operation)}` : ""}`);
+  const state = $derived(
+    operation.quorum ? `${Math.min(yes, operation.quorum)} of ${operation.quorum} needed${operation.outcome ? `: ${outcomeVerb(operation)}` : ""}` : outcomeVerb(operation),
+  );
+  /** Half the height of the row of seats, in em. */
+  const half = $derived(operation.quorum ? 1.25 : 0);
   /** Not wider than its text, so that it does not hide the peers of a small ring. */
   const width = $derived((1.6 + Math.max(0.68 * what.length, 0.6 * state.length, 2.6 * operation.quorum)) * em);
   const seats = $derived(Array.from({ length: operation.quorum }, (_, i) => ({ x: (i - (operation.quorum - 1) / 2) * 2.6 * em, taken: i < yes })));
@@ -32,10 +36,10 @@
 <g aria-hidden="true" data-operation={operation.transaction}>
   {#each curves as { peer, vote, path } (peer)}<path class="way {vote}" d={path} />{/each}
   <g transform="translate({frame.cx} {frame.cy + shift * em})">
-    <rect x={-width / 2} y={-3.4 * em} {width} height={6.8 * em} rx={em} />
-    <text y={-1.9 * em} dy="0.35em"><tspan class="what">{what}</tspan></text>
+    <rect x={-width / 2} y={-(2.15 + half) * em} {width} height={2 * (2.15 + half) * em} rx={em} />
+    <text y={-(0.65 + half) * em} dy="0.35em"><tspan class="what">{what}</tspan></text>
     {#each seats as { x, taken }, i (i)}<circle class:taken cx={x} cy="0" r={0.95 * em} />{/each}
-    <text y={2.1 * em} dy="0.35em">{state}</text>
+    <text y={(0.85 + half) * em} dy="0.35em">{state}</text>
   </g>
 </g>
 

@@ -1,6 +1,7 @@
 /** Animated messages on the ring, drawn on a canvas. */
 import { HELD, type MessageRole, roleOf } from "../run/messages";
-import type { MessageView } from "../wire";
+import { HUES } from "../ui/hues";
+import type { MessageView, NodeInfo } from "../wire";
 import { along, bend, type RingGeometry, type RingNode, type Point } from "./ringLayout";
 
 export interface Flight {
@@ -25,6 +26,7 @@ export function createFlights(
   frame: RingGeometry,
   start: number,
   duration: number,
+  node: NodeInfo | null = null,
 ): Flight[] {
   const every = Math.ceil(messages.kinds.length / MAX_FLIGHTS);
   const flights: Flight[] = [];
@@ -33,7 +35,7 @@ export function createFlights(
     const [from, to] = [nodes[source - 1], nodes[target - 1]];
     if (!from || !to || source === target) continue;
     const by = bend(frame, from, to);
-    flights.push({ role: roleOf(kind), kind, source, target, fate: messages.fates[i]!, from, by, to, start, duration });
+    flights.push({ role: roleOf(kind, node, i < messages.membership), kind, source, target, fate: messages.fates[i]!, from, by, to, start, duration });
   }
   return flights;
 }
@@ -64,14 +66,18 @@ export function flightAt(flights: readonly Flight[], { x, y }: Point, reach = 5)
 
 export type FlightColors = Readonly<Record<MessageRole | "lost", string>>;
 
-/** In drawing order. Widths and radii in pixels, for text of 12 pixels. */
-const STYLES: readonly (readonly [MessageRole, { line: number; alpha: number; dot: number }])[] = [
-  ["gossip", { line: 0.75, alpha: 0.35, dot: 2 }],
+/** In drawing order. Widths and radii in pixels, for text of 12 pixels. More lines than `crowd` fade. */
+const STYLES: readonly (readonly [MessageRole, { line: number; alpha: number; dot: number; crowd?: number }])[] = [
+  ["gossip", { line: 0.75, alpha: 0.35, dot: 2, crowd: 60 }],
   ["reply", { line: 1, alpha: 0.45, dot: 2.75 }],
   ["repair", { line: 1.5, alpha: 0.5, dot: 3.5 }],
   ["query", { line: 1.25, alpha: 0.55, dot: 3.5 }],
   ["write", { line: 2.25, alpha: 0.6, dot: 4.5 }],
+  ...HUES.map((hue) => [hue, { line: 1.25, alpha: 0.55, dot: 3, crowd: 15 }] as const),
 ];
+
+export const flightColors = (token: (name: string) => string): FlightColors =>
+  Object.fromEntries([["lost", token("failed")], ...STYLES.map(([role]) => [role, token(role)])]) as FlightColors;
 
 /** Draw messages. `dots`: also animate a dot along each curve. `unit`: scale factor. */
 export function paint(
@@ -82,12 +88,12 @@ export function paint(
   dots: boolean,
   unit: number,
 ): void {
-  for (const [role, { line, alpha, dot }] of STYLES) {
+  for (const [role, { line, alpha, dot, crowd = Infinity }] of STYLES) {
     const some = flights.filter((flight) => flight.role === role);
     if (!some.length) continue;
-    const crowd = role === "gossip" ? Math.max(0.25, Math.min(1, 60 / some.length)) : 1;
+    const share = Math.max(0.25, Math.min(1, crowd / some.length));
     context.strokeStyle = context.fillStyle = colors[role];
-    stroke(context, some.filter(({ fate }) => !fate), line * unit, alpha * crowd, ({ from, by, to }) => {
+    stroke(context, some.filter(({ fate }) => !fate), line * unit, alpha * share, ({ from, by, to }) => {
       context.moveTo(from.x, from.y);
       context.quadraticCurveTo(by.x, by.y, to.x, to.y);
     });

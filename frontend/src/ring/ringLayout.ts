@@ -38,8 +38,11 @@ export interface RingGeometry {
   readonly circles: readonly number[];
 }
 
-/** `scale`: factor of text and discs; `plain`: without an inner rim; `sides`: number of sides of a partition. */
-export function ringGeometry(width: number, height: number, peers: number, scale = 1, plain = false, sides = 1): RingGeometry {
+/**
+ * `scale`: factor of text and discs; `plain`: without an inner rim; `sides`: number of sides of a partition;
+ * `characters`: of the longest attribute beside a peer.
+ */
+export function ringGeometry(width: number, height: number, peers: number, scale = 1, plain = false, sides = 1, characters = 0): RingGeometry {
   const usual = Math.max(13, Math.min(28, Math.min(width, height) / 46));
   const em = scale * usual;
   const isCrowded = peers > MAX_DISCS;
@@ -48,8 +51,10 @@ export function ringGeometry(width: number, height: number, peers: number, scale
   const discOn = (radius: number) => Math.max(3, Math.min(1.4 * em, (2.6 * radius) / Math.max(1, peers)));
   const tight = radiusWith(2.1, 2.1);
   const hasNumbers = discOn(tight) >= 1.15 * em;
-  const worded = radiusWith(7.4, 3.4);
-  const hasLabels = width >= 40 * usual && worded >= MIN_SHARE * tight;
+  const worded = radiusWith(Math.max(7.4, 2.5 + CHARACTER * characters), characters ? 4.2 : 3.4);
+  // Attributes are worth a small ring, as long as its discs fit.
+  const fitsAttributes = characters > 0 && plain && worded >= Math.max(5, 0.6 * peers) * em;
+  const hasLabels = fitsAttributes || (width >= 40 * usual && worded >= MIN_SHARE * tight);
   const radius = hasLabels ? worded : hasNumbers ? tight : radiusWith(3.6, 3);
   const disc = isCrowded ? 0.65 * em : discOn(radius);
   // No disc touches the circle of another side.
@@ -229,14 +234,19 @@ interface Box {
   y: number;
 }
 
-/** `notes`: texts by peer. */
-export function placeLabels(nodes: readonly RingNode[], notes: ReadonlyMap<number, string>, frame: RingGeometry): PeerLabel[] {
+/** `notes`: texts by peer; `attributes`: lines below them. */
+export function placeLabels(
+  nodes: readonly RingNode[],
+  notes: ReadonlyMap<number, string>,
+  frame: RingGeometry,
+  attributes: ReadonlyMap<number, readonly string[]> = new Map(),
+): PeerLabel[] {
   const every = nodes.length > MAX_NUMBERS ? Math.ceil(nodes.length / 24) : 1;
   const boxes = nodes.flatMap((node) => {
     const note = notes.get(node.peer);
-    const wanted = note !== undefined || (!frame.isCrowded && node.peer % every === 0);
+    const wanted = note !== undefined || attributes.has(node.peer) || (!frame.isCrowded && node.peer % every === 0);
     const number = frame.hasNumbers || !wanted ? "" : String(node.peer);
-    const lines = note && frame.hasLabels ? splitLine(note) : [];
+    const lines = frame.hasLabels ? [...(note ? splitLine(note) : []), ...(attributes.get(node.peer) ?? [])] : [];
     return number || lines.length ? [boxFor(node, number, lines, frame)] : [];
   });
   const right = resolveOverlaps(boxes.filter((box) => box.anchor === "start"), frame);

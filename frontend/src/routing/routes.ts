@@ -64,6 +64,13 @@ const FOCUS = {
   words: field("find", text),
   /** Filter of the messages, as `views/messages/filter` writes it; null: the default. */
   messages: field("messages", optionalText),
+  /** The attributes of a node that are written on the ring; null: the telling ones. */
+  attributes: {
+    read: (query: URLSearchParams): readonly string[] | null => (query.has("attribute") ? query.getAll("attribute").filter(Boolean) : null),
+    write(query: URLSearchParams, names: readonly string[] | null) {
+      if (names) for (const name of names.length ? names : [""]) query.append("attribute", name);
+    },
+  },
   /** The open question of *Why?*, as the query of `/why`. */
   why: field("why", optionalText),
   /** The story's open scene, from 1; 0: the one at this tick; null: the workbench is open. */

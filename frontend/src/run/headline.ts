@@ -1,7 +1,9 @@
 /** The state of a run in short sentences, the worst first, derived from its events and properties. */
-import type { FaultView, KeyView, OperationView, PeerView, PropertyChange, Snapshot } from "../wire";
+import type { FaultView, KeyView, Mark, NodeInfo, OperationView, PeerView, PropertyChange, Snapshot } from "../wire";
 import { NOT_LISTED } from "../wire";
+import { leadersOf, peersByValue, termOf } from "./attributes";
 import { confirmedKeys, propertiesAt, type PropertyRow } from "./history";
+import { conceptsOf } from "./node";
 import { ageOf, blockOf, isUp, others } from "./peers";
 import { outcomeVerb, joinWords, plural } from "./phrasing";
 
@@ -12,14 +14,19 @@ export interface HeadlineInput {
   /** Their state at that snapshot. */
   readonly operations: readonly OperationView[];
   readonly properties: readonly PropertyChange[];
+  readonly marks: readonly Mark[];
+  readonly node: NodeInfo | null;
+  /** Name of the attribute that is the role of a peer. */
+  readonly role: string | undefined;
 }
 
 export interface Headline {
   readonly text: string;
   readonly tone: "bad" | "doubtful" | "good";
-  /** The tick and the key that a click opens. */
+  /** The tick, the key and the peer that a click opens. */
   readonly tick?: number | undefined;
   readonly key?: string | null;
+  readonly peer?: number | null;
   /** Its question for *Why?*, as the query of `/why`. */
   readonly why?: string;
   /** Properties whose verdict this headline already includes. */
@@ -30,6 +37,10 @@ export interface Headline {
 const RECENT_TICKS = 10;
 /** Ticks without an answer after which a client counts as waiting. */
 const WAITING_TICKS = 2;
+/** The same for users' nodes, which may need more rounds. */
+const NODE_WAITING_TICKS = 10;
+/** Errors of a node, and roles, that are listed. */
+const MAX_LISTED = 5;
 
 /** Return what is wrong now, the worst first, then what was wrong before; else one headline that all is well. */
 export function headlines(input: HeadlineInput): Headline[] {
@@ -38,24 +49,29 @@ export function headlines(input: HeadlineInput): Headline[] {
   const wrong = (name: string) => (rows.get(name)?.standing === "violated" ? rows.get(name)! : null);
   const clients = [...contradiction(wrong("consistency")), ...unanswered(input.operations)];
   const isNews = ({ tick }: Headline) => now - tick! <= RECENT_TICKS;
+  const roles = rolesOf(input);
   const found = [
+    ...errors(input.marks, now),
+    ...falseInvariant(wrong("invariant")),
     ...lostKeys(input, wrong("durability")),
     // A log may lack answers.
-    ...(input.shown.unknown.length ? [] : waiting(input.operations, now)),
+    ...(input.shown.unknown.length ? [] : waiting(input.operations, now, input.node ? NODE_WAITING_TICKS : WAITING_TICKS)),
     ...clients.filter(isNews),
     ...split(input.shown, rows.get("agreement")),
+    ...(roles?.tone === "doubtful" ? [roles] : []),
     ...down(input.shown.peers),
     ...input.shown.faults.toSorted((a, b) => cutsLinks(b) - cutsLinks(a)).map(({ says, since }): Headline => ({ text: sentence(says), tone: "bad", tick: since })),
     ...missingCopies(input),
     ...joining(input.shown.peers),
   ];
-  const before = [...clients.filter((one) => !isNews(one)), ...removed(input.shown.peers)];
+  const calm = roles?.tone === "good" ? ` ${roles.text}` : "";
+  const before = [...clients.filter((one) => !isNews(one)), ...removed(input, calm)];
   const covered = new Set([...found, ...before].flatMap(({ covers = [] }) => covers));
   const rest = [...rows.values()]
     .filter(({ name, standing }) => standing !== "holds" && !covered.has(name))
     .map(({ text, standing, changedAt, key }): Headline => ({ text, tone: standing === "open" ? "doubtful" : "bad", tick: changedAt - 1, key }));
   const all = [...found, ...rest, ...before];
-  return all.length ? all : [allWell(input, rows.size > 0)];
+  return all.length ? all : [allWell(input, rows.size > 0, calm)];
 }
 
 /** 1 for a fault that cuts links, which is worse than all others. */
@@ -68,10 +84,34 @@ const named = (peers: readonly PeerView[]): string => {
   return numbers.length > 5 ? `${numbers.length} peers are` : `Peers ${joinWords(numbers)} are`;
 };
 
-function allWell({ shown }: HeadlineInput, judged: boolean): Headline {
+function allWell({ shown, node }: HeadlineInput, judged: boolean, roles: string): Headline {
+  const has = conceptsOf(node);
   const members = shown.peers.filter(({ state }) => state === "member").length;
-  const size = `${plural(members, "member")}, ${plural(shown.key_count, "key")}`;
-  return { text: judged ? `All well: ${size}.` : `${size}.`, tone: "good" };
+  const size = plural(members, has.lists ? "member" : "peer") + (has.ring || shown.key_count ? `, ${plural(shown.key_count, "key")}` : "");
+  return { text: judged ? `All well: ${size}.${roles}` : `${size}.`, tone: "good" };
+}
+
+// --- users' nodes ---
+
+/** Exceptions so far. The first comes first, because it may have caused the others. */
+const errors = (marks: readonly Mark[], now: number): Headline[] =>
+  marks
+    .filter(({ lane, tick }) => lane === "error" && tick <= now)
+    .slice(0, MAX_LISTED)
+    .map(({ text, tick, peer }) => ({ text, tone: "bad", tick, peer, covers: ["code"] }));
+
+const falseInvariant = (row: PropertyRow | null): Headline[] => (row ? [{ text: row.text, tone: "bad", tick: row.changedAt - 1, covers: ["invariant"] }] : []);
+
+/** Who leads, else how many peers have each role. */
+function rolesOf({ shown, role }: HeadlineInput): Headline | null {
+  const leaders = leadersOf(shown, role);
+  if (!leaders) {
+    const counts = (role ? peersByValue(shown, role) : []).map(([word, peers]) => `${peers.length} ${word}`);
+    return counts.length && counts.length <= MAX_LISTED ? { text: sentence(`${role}: ${counts.join(", ")}`), tone: "good" } : null;
+  }
+  const each = leaders.map((peer) => [`peer ${peer} is leader`, termOf(shown, peer)].filter(Boolean).join(" in "));
+  const text = each.length > MAX_LISTED ? `${each.length} peers are leaders` : joinWords(each) || "no peer is leader";
+  return { text: sentence(text), tone: leaders.length === 1 ? "good" : "doubtful" };
 }
 
 // --- the store ---
@@ -91,8 +131,8 @@ function contradiction(consistency: PropertyRow | null): Headline[] {
   return [{ text: `Clients got answers about ${key} that contradict each other.`, tone: "bad", tick: changedAt - 1, key, covers: ["consistency"] }];
 }
 
-function waiting(operations: readonly OperationView[], now: number): Headline[] {
-  const open = operations.filter(({ ended, started }) => ended === null && now - started > WAITING_TICKS);
+function waiting(operations: readonly OperationView[], now: number, usual: number): Headline[] {
+  const open = operations.filter(({ ended, started }) => ended === null && now - started > usual);
   if (!open.length) return [];
   const [{ kind, key, started }] = open as [OperationView];
   const subject = open.length > 1 ? `${open.length} clients wait, the first for` : "A client has waited";
@@ -154,11 +194,12 @@ function down(peers: readonly PeerView[]): Headline[] {
   return [{ text: `${named(some)} down; ${noticed}.`, tone: "bad", tick, covers: ["completeness", "agreement"] }];
 }
 
-/** Crashed peers that every live member has removed. */
-function removed(peers: readonly PeerView[]): Headline[] {
+/** Crashed peers that no live member lists. */
+function removed({ shown: { peers }, node }: HeadlineInput, roles: string): Headline[] {
   const some = peers.filter(({ state, known_by }) => state === "failed" && !known_by);
-  return some.length && peers.some(isUp)
-    ? [{ text: `${named(some)} down; all others have removed ${some.length === 1 ? "it" : "them"}.`, tone: "doubtful", tick: Math.max(...some.map(({ since }) => since)) }]
+  const unlisted = conceptsOf(node).lists && peers.some(isUp) ? `; all others have removed ${some.length === 1 ? "it" : "them"}` : "";
+  return some.length && (node || unlisted)
+    ? [{ text: `${named(some)} down${unlisted}.${roles}`, tone: "doubtful", tick: Math.max(...some.map(({ since }) => since)) }]
     : [];
 }
 

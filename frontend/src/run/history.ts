@@ -42,6 +42,7 @@ export const MARK_KINDS = [
   ["unserved", "failed operations"],
   ["lost", "lost points"],
   ["property", "violations"],
+  ["role", "changes of role"],
 ] as const;
 export type MarkKind = (typeof MARK_KINDS)[number][0];
 
@@ -50,7 +51,8 @@ const LANES: Partial<Record<MarkKind, readonly Lane[]>> = {
   detection: ["detection"],
   operation: ["operation", "unserved"],
   unserved: ["unserved"],
-  property: ["property"],
+  property: ["property", "error"],
+  role: ["role"],
 };
 
 /** Return the ticks of all marks of a kind. */

@@ -1,6 +1,9 @@
 /** Roles and fates of messages, shared by all views that draw them. */
+import { type Hue, hueAt } from "../ui/hues";
+import type { NodeInfo } from "../wire";
 
-export type MessageRole = "gossip" | "query" | "write" | "reply" | "repair";
+/** Also the name of a colour. Each kind of a user's node has a hue. */
+export type MessageRole = "gossip" | "query" | "write" | "reply" | "repair" | Hue;
 
 /** Roles of the store's messages; all other kinds are gossip. An operation has a query round and a write round. */
 const ROLES: Readonly<Record<string, MessageRole>> = {
@@ -21,7 +24,7 @@ const ROLES: Readonly<Record<string, MessageRole>> = {
 };
 
 /** Labels of the roles, the most frequent last. */
-export const ROLE_NAMES: readonly (readonly [MessageRole, string])[] = [
+const ROLE_NAMES: readonly (readonly [MessageRole, string])[] = [
   ["query", "query"],
   ["write", "write"],
   ["reply", "reply"],
@@ -29,7 +32,17 @@ export const ROLE_NAMES: readonly (readonly [MessageRole, string])[] = [
   ["gossip", "gossip"],
 ];
 
-export const roleOf = (kind: string): MessageRole => ROLES[kind] ?? "gossip";
+/** Return the roles in a run, with their labels. */
+export function roleNames(node: NodeInfo | null): typeof ROLE_NAMES {
+  if (!node) return ROLE_NAMES;
+  const own = node.messages.map((kind, i) => [hueAt(i), kind] as const);
+  return node.lists === "protocol" ? [...own, ["gossip", "membership"]] : own;
+}
+
+/** A node may use any word, so only the layer tells its messages from those of the membership protocol. */
+export function roleOf(kind: string, node: NodeInfo | null = null, isMembership = false): MessageRole {
+  return node && !isMembership ? hueAt(node.messages.indexOf(kind)) : (ROLES[kind] ?? "gossip");
+}
 
 /** Values of `fates` in a `MessageWindow`. */
 const LOST = 1;

@@ -17,11 +17,11 @@ export function readOnlyReason(info: Pick<RunInfo, "state" | "origin"> | null): 
   return info ? null : "The run is not loaded yet.";
 }
 
-/** Return the actions for a peer. `disabledReason` disables all of them. */
-export function peerActions(peer: PeerView, disabledReason: string | null): PeerAction[] {
-  const action = (name: string, verb: string, possible: boolean, why: string): PeerAction => ({
+/** Return the actions for a peer. `disabledReason` disables all of them. `keepsDisk`: at a restart. */
+export function peerActions(peer: PeerView, disabledReason: string | null, keepsDisk = false): PeerAction[] {
+  const action = (name: string, verb: string, possible: boolean, why: string, option = ""): PeerAction => ({
     name,
-    line: `${verb} ${peer.peer}`,
+    line: `${verb} ${peer.peer}${option}`,
     disabledReason: disabledReason ?? (possible ? null : why),
   });
   const down = `Peer ${peer.peer} is not running.`;
@@ -33,7 +33,7 @@ export function peerActions(peer: PeerView, disabledReason: string | null): Peer
   ];
   return peer.state === "left"
     ? [...actions, action("Join again", "JOIN", true, "")]
-    : [...actions, action("Restart", "RESTART", peer.state === "failed", "Only a crashed peer can be restarted.")];
+    : [...actions, action("Restart", "RESTART", peer.state === "failed", "Only a crashed peer can be restarted.", keepsDisk ? " KEEP" : "")];
 }
 
 /** Quote a word of a timeline line if necessary. */

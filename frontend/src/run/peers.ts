@@ -23,9 +23,12 @@ export interface PeerAppearance {
   readonly pace?: number;
   /** Draw it faded. */
   readonly isFaded?: boolean;
+  /** Of a user's node: lines below the note, and the value that colours its disc. */
+  readonly attributes?: readonly string[];
+  readonly tint?: { readonly word: string; readonly color: string; readonly isUsual: boolean };
 }
 
-export type DetectorLimits = Pick<RunInfo, "t_fail" | "t_cleanup">;
+export type DetectorLimits = Pick<RunInfo, "t_fail" | "t_cleanup"> & Partial<Pick<RunInfo, "node">>;
 
 /** Address of a peer, in the course's format. */
 export const address = (peer: number): string => `${peer}.0.0.0:0`;
@@ -44,7 +47,7 @@ const memberCount = (peers: readonly PeerView[]): number =>
 export const others = (peer: PeerView, peers: readonly PeerView[], members = memberCount(peers)): number =>
   members - (peer.state === "member" ? 1 : 0);
 
-export function actualAppearance(peer: PeerView, peers: readonly PeerView[], members = memberCount(peers)): PeerAppearance {
+export function actualAppearance(peer: PeerView, peers: readonly PeerView[], limits?: DetectorLimits, members = memberCount(peers)): PeerAppearance {
   const observers = Math.max(others(peer, peers, members), peer.suspected_by);
   const suspicion = observers ? peer.suspected_by / observers : 0;
   switch (peer.state) {
@@ -57,7 +60,7 @@ export function actualAppearance(peer: PeerView, peers: readonly PeerView[], mem
     case "left":
       return { status: "left", suspicion, note: `left at ${peer.since}` };
     case "failed":
-      return peer.known_by === 0
+      return peer.known_by === 0 && limits?.node?.lists !== null
         ? { status: "removed", suspicion: 0, note: "removed by all" }
         : { status: "crashed", suspicion, note: suspicion ? suspectedBy(peer, observers) : `crashed at ${peer.since}` };
     case "member":
@@ -85,7 +88,7 @@ const suspectedBy = (peer: PeerView, observers: number): string =>
 export function observedAppearance(observer: number, member: number, age: number, limits: DetectorLimits): PeerAppearance {
   if (observer === member) return { status: "self", suspicion: 0, note: "observer" };
   if (age === NOT_LISTED) return { status: "unlisted", suspicion: 0, note: "not listed" };
-  if (age > limits.t_fail) return { status: "suspected", suspicion: 1, note: `silent for ${age}` };
+  if (age > limits.t_fail) return { status: "suspected", suspicion: 1, note: limits.node?.lists === "node" ? "suspected" : `silent for ${age}` };
   return { status: "alive", suspicion: 0, note: "" };
 }
 
@@ -97,7 +100,7 @@ export function sideAppearances(snapshot: Snapshot, side: readonly number[], lim
     const ages = observers.filter(({ peer: other }) => other !== peer.peer).map(({ peer: other }) => ageOf(snapshot, other, peer.peer));
     const known_by = ages.filter((age) => age !== NOT_LISTED).length;
     const suspected_by = ages.filter((age) => age !== NOT_LISTED && age > limits.t_fail).length;
-    if (here.has(peer.peer)) return actualAppearance({ ...peer, known_by, suspected_by }, observers);
+    if (here.has(peer.peer)) return actualAppearance({ ...peer, known_by, suspected_by }, observers, limits);
     return { status: "unlisted", suspicion: suspected_by / Math.max(1, known_by), note: "" };
   });
 }
@@ -144,7 +147,7 @@ export function peerAppearances(snapshot: Snapshot, observer: number | null, lim
   const members = memberCount(snapshot.peers);
   return snapshot.peers.map((peer) =>
     observer === null
-      ? actualAppearance(peer, snapshot.peers, members)
+      ? actualAppearance(peer, snapshot.peers, limits, members)
       : observedAppearance(observer, peer.peer, ageOf(snapshot, observer, peer.peer), limits),
   );
 }

@@ -1,8 +1,9 @@
 /** Sentences about peers, keys, messages and operations. */
 import { lastTickOf } from "../routing/routes";
-import type { Check, KeyView, Mark, OperationView, Outcome, PeerView, Snapshot, Unknown } from "../wire";
+import type { Check, KeyView, Mark, NodeInfo, OperationView, Outcome, PeerView, Snapshot, Unknown } from "../wire";
 import { NOT_LISTED } from "../wire";
 import { confirmedKeys } from "./history";
+import { conceptsOf } from "./node";
 import { address, type DetectorLimits, others } from "./peers";
 
 export const plural = (n: number, one: string, many = `${one}s`): string =>
@@ -27,25 +28,28 @@ export function describePeer(
   peer: PeerView,
   peers: readonly PeerView[],
   unknown: ReadonlySet<Unknown> = ALL_KNOWN,
+  node: NodeInfo | null = null,
 ): string {
+  const has = conceptsOf(node);
   const observers = Math.max(others(peer, peers), peer.suspected_by, peer.known_by);
   const suspects = unknown.has("ages") ? "" : `, ${peer.suspected_by} suspect it`;
-  const listed = `${peer.known_by} of ${plural(observers, "live peer")} list it${suspects}.`;
+  const listed = has.lists ? ` ${peer.known_by} of ${plural(observers, "live peer")} list it${suspects}.` : "";
+  const stores = has.clients ? `, stores ${has.ring ? plural(peer.copies, "copy", "copies") : plural(peer.copies, "key")}` : "";
   const since = `since tick ${peer.since}`;
   switch (peer.state) {
     case "waiting":
       return "Has not started yet.";
     case "joining":
-      return `Joining through the introducer ${since}.`;
+      return `Joining${has.gossip ? " through the introducer" : ""} ${since}.`;
     case "member":
-      return `Member ${since}, stores ${plural(peer.copies, "copy", "copies")}. ${listed}${paceSentence(peer.pace)}`;
+      return `${has.lists ? "Member" : "Running"} ${since}${stores}.${listed}${paceSentence(peer.pace)}`;
     case "leaving":
-      return `Leaving and transferring its keys ${since}.`;
+      return `Leaving${node ? "" : " and transferring its keys"} ${since}.`;
     case "left":
-      return `Left gracefully at tick ${peer.since}. ${listed}`;
+      return `Left gracefully at tick ${peer.since}.${listed}`;
     case "failed":
-      return peer.known_by
-        ? `Crashed at tick ${peer.since}. ${listed}`
+      return peer.known_by || !has.lists
+        ? `Crashed at tick ${peer.since}.${listed}`
         : `Crashed at tick ${peer.since}; every live peer has removed it.`;
   }
 }
@@ -66,6 +70,7 @@ export function explainAge(
   if (observer === member) return `Peer ${observer} itself.`;
   if (age === NOT_LISTED) return `Peer ${observer} does not list peer ${member}.`;
   if (unknown.has("ages")) return `Peer ${observer} lists peer ${member}; the log does not contain the age of its heartbeat.`;
+  if (limits.node?.lists === "node") return `Peer ${observer} ${age > limits.t_fail ? "suspects" : "trusts"} peer ${member}.`;
   const seen = `Last heartbeat ${plural(age, "tick")} ago`;
   if (age > limits.t_cleanup)
     return `${seen}: over T_cleanup = ${limits.t_cleanup}, so peer ${observer} removes peer ${member}.`;
@@ -83,6 +88,7 @@ export function explainBlock(
 ): string {
   const pair = `P${range(observers).slice(1)} about ${range(members)}`;
   if (age === NOT_LISTED) return `${pair}: at least one of these observers does not list one of these members.`;
+  if (limits.node?.lists === "node") return `${pair}: ${age > limits.t_fail ? "at least one" : "no"} member is suspected.`;
   const worst = `${pair}: the oldest heartbeat is ${plural(age, "tick")} old`;
   if (age > limits.t_cleanup) return `${worst}, over T_cleanup = ${limits.t_cleanup}.`;
   if (age > limits.t_fail) return `${worst}, over T_fail = ${limits.t_fail}: at least one member is suspected.`;
@@ -97,6 +103,7 @@ export function describeKey(key: KeyView, unknown: ReadonlySet<Unknown> = ALL_KN
   const held = key.replicas.filter((peer) => key.holders.includes(peer)).length;
   if (unknown.has("keys"))
     return `In the log, ${plural(key.holders.length, "peer")} confirmed the newest value.`;
+  if (!wanted) return `The newest value is on ${plural(key.holders.length, "peer")}${key.stale.length ? `, another on ${key.stale.length}` : ""}.`;
   if (held === wanted) return `All ${wanted} replicas have the newest version.`;
   const lacking = key.replicas.filter((peer) => !key.holders.includes(peer));
   return `${held} of ${wanted} replicas have the newest version; missing on ${lacking
@@ -143,6 +150,8 @@ export function announce(marks: readonly Mark[]): string {
   };
   const parts = [
     ...count("failure", "crash", "crashes"),
+    ...count("error", "error"),
+    ...count("role", "change of role", "changes of role"),
     ...count("detection", "detection"),
     ...count("operation", "operation"),
     ...count("network", "network change"),

@@ -5,6 +5,7 @@ import type {
   FaultView,
   KeyView,
   Mark,
+  NodeInfo,
   OperationView,
   Problem,
   PropertyChange,
@@ -15,11 +16,13 @@ import type {
 } from "../wire";
 import { readOnlyReason } from "./peerActions";
 import { isProblem, problem, readGrading, ApiError } from "./api";
+import { isRole, tellingNames, type Track, tracksOf } from "./attributes";
 import { Cursor, NORMAL, SPEEDS } from "./cursor.svelte";
 import { type Headline, headlines } from "./headline";
 import { type MarkKind, operationIn, operationsAt, ticksOf } from "./history";
 import { LatestQuery } from "./latestQuery.svelte";
-import { blockOf } from "./peers";
+import { type Concepts, conceptsOf, restrictTo, withAttributes } from "./node";
+import { blockOf, type PeerAppearance, peerAppearances } from "./peers";
 import type { OpenSource, RunSource, Topic } from "./source";
 import { RunStory } from "./runStory.svelte";
 import { gradeOfReplay, submissionOfReplay } from "./submissions";
@@ -37,13 +40,28 @@ export class Run extends Cursor {
   /** Selection, tab and filters, as the URL holds them. */
   readonly focus: Focus = $state({ ...DEFAULT_FOCUS });
 
+  /** The user's node that the peers run; null: our store. */
+  readonly node: NodeInfo | null = $derived(this.model.info?.node ?? null);
+  readonly has: Concepts = $derived(conceptsOf(this.node));
+  private readonly snapshot = $derived(this.model.past ?? this.model.live);
   /** The snapshot at the cursor. */
-  readonly shown: Snapshot | null = $derived(this.model.past ?? this.model.live);
+  readonly shown: Snapshot | null = $derived(this.snapshot && restrictTo(this.has, this.snapshot));
   // Derived values of their own, so that a frame without changes in them does not update what depends on them.
   readonly keys: readonly KeyView[] = $derived(this.shown?.keys ?? NO_KEYS);
   readonly faults: readonly FaultView[] = $derived(this.shown?.faults ?? NO_FAULTS);
   readonly marks: readonly Mark[] = $derived(this.model.marks);
   readonly properties: readonly PropertyChange[] = $derived(this.model.properties);
+  private readonly changes = $derived(this.model.attributes);
+  private readonly cutOff = $derived(this.model.cutOff);
+  /** The attributes of the node over time. */
+  readonly tracks: readonly Track[] = $derived(tracksOf(this.changes, this.cutOff));
+  /** Name of the one that is the role of a peer, and of those on the ring. */
+  readonly role: string | undefined = $derived(this.tracks.find(isRole)?.name);
+  readonly ringAttributes: readonly string[] = $derived(this.focus.attributes ?? tellingNames(this.tracks));
+  /** The peers at the cursor: their actual state, or the local view of the observer. */
+  readonly appearances: readonly PeerAppearance[] = $derived.by(() =>
+    withAttributes(peerAppearances(this.shown!, this.observer, this.info!), this.shown!, this.tracks, this.observer === null ? this.ringAttributes : []),
+  );
   readonly size = $derived(this.shown?.peers.length ?? 0);
   readonly info: RunInfo | null = $derived(this.model.info);
   /** The run is the replay of a log, which is read-only. */
@@ -63,6 +81,8 @@ export class Run extends Cursor {
   readonly grade: RunGrade | null = $derived.by(() =>
     this.inPast && !this.isReplay ? (this.grades.answer ?? this.model.grade) : this.model.grade,
   );
+  /** The rubrics have checks for its scenario; those of lessons and of nodes rarely do. */
+  readonly isGraded = $derived(this.grade !== null && this.grade.mp1.checks.length + this.grade.mp2.checks.length > 0);
   /** Why no action can be injected at the cursor; null: it can. In the past it creates a branch. */
   readonly disabledReason: string | null = $derived.by(() => {
     if (this.source.offline) return "This is a saved run: it is read-only.";
@@ -79,9 +99,10 @@ export class Run extends Cursor {
   /** Why the last action was rejected; null: it was not. */
   rejection: Problem | null = $state.raw(null);
   /** The state at the cursor, the worst first. */
-  readonly headlines: readonly Headline[] = $derived.by(() =>
-    this.shown ? headlines({ shown: this.shown, keys: this.keys, operations: this.operations, properties: this.properties }) : [],
-  );
+  readonly headlines: readonly Headline[] = $derived.by(() => {
+    const { shown, keys, operations, properties, marks, node, role } = this;
+    return shown ? headlines({ shown, keys, operations, properties, marks, node, role }) : [];
+  });
   /** The selected operation, as of the cursor. */
   readonly operation: OperationView | null = $derived.by(() => {
     const one = this.selection;
@@ -173,7 +194,7 @@ export class Run extends Cursor {
   get observer(): number | null {
     const wanted = this.focus.observer;
     if (wanted === null || !this.shown) return wanted;
-    return this.shown.peers[wanted - 1] && blockOf(this.shown) === 1 ? wanted : null;
+    return this.has.lists && this.shown.peers[wanted - 1] && blockOf(this.shown) === 1 ? wanted : null;
   }
 
   set observer(observer: number | null) {

@@ -1,5 +1,6 @@
 /** The page's model of one run: an immutable value, updated only by `reduce`. */
 import type {
+  AttributeChange,
   Frame,
   History,
   Mark,
@@ -36,6 +37,8 @@ export interface RunModel {
   readonly series: Series;
   /** All changes of verdicts, in order of time. */
   readonly properties: readonly PropertyChange[];
+  readonly attributes: readonly AttributeChange[];
+  readonly cutOff: History["cut_off"];
 }
 
 export type ModelUpdate =
@@ -76,6 +79,8 @@ export function emptyModel(run: string): RunModel {
     marks: [],
     series: NO_SERIES,
     properties: [],
+    attributes: [],
+    cutOff: {},
   };
 }
 
@@ -105,7 +110,7 @@ function applyFrame(model: RunModel, frame: Frame): RunModel {
   if (!frame.complete && (model.missed || frame.number !== model.number + 1)) {
     return frame.number <= model.number ? model : { ...model, missed: true };
   }
-  const base = frame.complete ? { ...model, operations: [], marks: [], series: NO_SERIES, properties: [] } : model;
+  const base = frame.complete ? { ...model, operations: [], marks: [], series: NO_SERIES, properties: [], attributes: [] } : model;
   return {
     ...base,
     number: frame.number,
@@ -129,12 +134,14 @@ function fillOmitted(snapshot: Snapshot, before: Snapshot | null): Snapshot {
   };
 }
 
-function applyHistory(model: RunModel, history: History): Pick<RunModel, "operations" | "marks" | "series" | "properties"> {
+function applyHistory(model: RunModel, history: History): Partial<RunModel> {
   return {
     operations: mergeOperations(model.operations, history.operations),
     marks: history.marks.length ? [...model.marks, ...history.marks] : model.marks,
     series: mergeSeries(model.series, history.series),
     properties: history.properties.length ? [...model.properties, ...history.properties] : model.properties,
+    attributes: history.attributes.length ? [...model.attributes, ...history.attributes] : model.attributes,
+    cutOff: Object.keys(history.cut_off).length === Object.keys(model.cutOff).length ? model.cutOff : history.cut_off,
   };
 }
 

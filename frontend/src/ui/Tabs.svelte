@@ -76,6 +76,9 @@
     box-shadow: inset 0 3px var(--accent);
   }
   @media (max-width: 760px) {
+    .tabs:has(> :nth-child(6)) {
+      flex-wrap: wrap;
+    }
     .tabs button {
       padding: 0.25rem 0.375rem;
       font-size: var(--small);

@@ -42,9 +42,6 @@
     Object.assign(run.focus, focus);
   }
 
-  /** Hide an empty grade in lessons, whose scenarios are rarely graded. */
-  const graded = $derived(run.grade !== null && run.grade.mp1.checks.length + run.grade.mp2.checks.length > 0);
-
   $effect(() => router.syncUrl(run.routeAt(run.playing ? null : run.model.pastTick)));
   // The back button may lead to another tick of the same run.
   let applied = untrack(() => route);
@@ -87,7 +84,7 @@
     {/if}
   {/snippet}
   {#snippet grade()}
-    {#if !card || graded}<Collapsible name={run.isReplay ? "log-grade" : "grade"} title="Grade" folded={!run.isReplay}><Grade {run} /></Collapsible>{/if}
+    {#if !card || run.isGraded}<Collapsible name={run.isReplay ? "log-grade" : "grade"} title="Grade" folded={!run.isReplay}><Grade {run} /></Collapsible>{/if}
   {/snippet}
 </Layout>
 {/if}

@@ -17,9 +17,10 @@
 
   /** Open the explanation of a headline, else its tick and key. */
   function show(one: Headline) {
-    const { why, tick, key, covers } = one;
+    const { why, tick, key, peer, covers } = one;
     open = false;
     if (explains(one)) return run.askWhy(why!);
+    if (peer) run.selectPeer(peer);
     if (key) run.selectKey(key);
     if (covers?.includes("consistency") && run.canAnswer("consistency")) run.focus.tab = "history";
     if (tick !== undefined) run.goToMark(tick);
@@ -28,7 +29,7 @@
 
 {#snippet line(one: Headline)}
   <Verdict state={VERDICTS[one.tone]} word={WORDS[one.tone]} />
-  <span class="text" title={one.text}>{one.text}</span>
+  <span class="text" class:error={one.covers?.includes("code")} title={one.text}>{one.text}</span>
   {#if explains(one) || one.tick !== undefined || one.key}
     {@const word = explains(one) ? "Why?" : "Show"}
     <button class="why small" aria-label="{word} {one.text}" onclick={() => show(one)}>{word}</button>
@@ -96,6 +97,12 @@
     font-weight: 600;
     text-overflow: ellipsis;
     white-space: nowrap;
+  }
+  /* Every part of it is needed to mend the code. */
+  .line > .text.error {
+    font-size: var(--body);
+    overflow-wrap: anywhere;
+    white-space: normal;
   }
   button {
     flex: none;

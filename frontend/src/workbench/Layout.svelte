@@ -58,10 +58,10 @@
           <WhyPanel {run} onclose={() => (run.focus.why = null)} />
         {:else if ready}
           {#if run.isReplay}{@render grade()}{/if}
-          <Operations {run} />
+          {#if run.has.clients}<Operations {run} />{/if}
           {#if !run.isReplay}
-            <Collapsible name="properties" title="Properties" folded><Properties {run} /></Collapsible>
-            {@render grade()}
+            <Collapsible name={run.node ? "node-properties" : "properties"} title="Properties" folded={!run.node}><Properties {run} /></Collapsible>
+            {#if !run.node || run.isGraded}{@render grade()}{/if}
           {/if}
         {/if}
       </div>

@@ -59,7 +59,7 @@
           label="Link that contains the run, for any Ringscope ({kilobytes(packed.length)})"
           what="link that contains the run"
           text={packed}
-          hint="It works on every Ringscope server: put that server's address in front of /play."
+          hint="It works on every Ringscope server{run.node ? ` that has this version of ${run.node.name}.py` : ''}: put that server's address in front of /play."
         />
       {:else if packed}
         <p class="quiet small">

@@ -15,7 +15,7 @@
     <Tabs label="Views" panel="view" {tabs} chosen={view.name} onchoose={(name) => (run.focus.tab = name === VIEWS[0]!.name ? null : name)} />
     <div class="row options">
       {#if view.Options}<view.Options {run} />{/if}
-      {#if view.canSort?.(run)}
+      {#if run.has.ring && view.canSort?.(run)}
         <button aria-pressed={run.focus.byRing} onclick={() => (run.focus.byRing = !run.focus.byRing)}>Ring order</button>
       {/if}
       <button aria-pressed={run.focus.table} onclick={() => (run.focus.table = !run.focus.table)}>Table</button>
@@ -28,7 +28,7 @@
       {#if run.model.link === "lost"}
         <p class="notice bad small" role="alert">The connection is lost; this is the last snapshot received. Reconnecting…</p>
       {/if}
-      {#if run.info?.error}
+      {#if run.info?.error && !run.info.error.includes(run.headlines[0]!.text)}
         <p class="notice bad small" role="alert">{run.info.state === "broken" ? "The run stopped: " : ""}{run.info.error}</p>
       {/if}
     </div>

@@ -15,8 +15,9 @@ from ringscope.actions.action import Action
 from ringscope.actions.param_types import FieldKind
 from ringscope.emulnet.effect import FaultImpact
 from ringscope.events import AnyEvent, OperationKind, Outcome
+from ringscope.history.attributes import MAX_ATTRIBUTES, ROLE_ATTRIBUTES, TERM_ATTRIBUTES
 from ringscope.history.marks import Lane
-from ringscope.history.properties import PROPERTIES, PropertyStatus
+from ringscope.history.properties import NODE_PROPERTIES, PROPERTIES, PropertyStatus
 from ringscope.server import wire
 from ringscope.server.commands import EVENTS, ROUTES, Route
 from ringscope.simulation.snapshot import NOT_LISTED, PeerState, Unknown
@@ -59,9 +60,15 @@ def typescript() -> str:
         "// Made from the types of the server by `make types`. Do not edit.",
         "/** In `Snapshot.ages`: the observer does not list the member. */\n"
         f"export const NOT_LISTED = {NOT_LISTED};",
-        "/** The properties that each run is checked against, with their rules. */\n"
+        "/** Attributes of nodes: those with a meaning, and how many the history has at most. */\n"
+        f"export const ROLE_ATTRIBUTES = {json.dumps(ROLE_ATTRIBUTES)};\n"
+        f"export const TERM_ATTRIBUTES = {json.dumps(TERM_ATTRIBUTES)};\n"
+        f"export const MAX_ATTRIBUTES = {MAX_ATTRIBUTES};",
+        "/** The properties that runs are checked against, with their rules. */\n"
         "export const PROPERTIES: readonly (readonly [string, string])[] = [\n"
-        + "".join(f"  {json.dumps([one.name, one.rule])},\n" for one in PROPERTIES)
+        + "".join(
+            f"  {json.dumps([one.name, one.rule])},\n" for one in NODE_PROPERTIES + PROPERTIES
+        )
         + "];",
         *(_alias(name, get_args(alias)) for name, alias in _ALIASES.items()),
         *map(_interface, structs),

@@ -17,21 +17,22 @@
     ["copies", "Copies of keys"],
   ];
   const COUNTS = [
-    ["Sent", "sent"],
-    ["Received", "received"],
-    ["Lost", "lost"],
-    ["Members", "live"],
-    ["Listed", "listed"],
-    ["Suspected", "suspected"],
-    ["Copies", "copies"],
-    ["Missing", "missing"],
+    ["Sent", "sent", "traffic"],
+    ["Received", "received", "traffic"],
+    ["Lost", "lost", "traffic"],
+    ["Members", "live", "members"],
+    ["Listed", "listed", "members"],
+    ["Suspected", "suspected", "members"],
+    ["Copies", "copies", "copies"],
+    ["Missing", "missing", "copies"],
   ] as const;
 
   /** Milliseconds between updates of a running run. */
   const POLL_INTERVAL = 1_500;
   const drawn = $derived(!run.focus.table && run.canAnswer("plots/members"));
+  const fits = $derived({ traffic: !run.unknown.has("messages"), members: run.has.lists, copies: run.has.ring });
   const plots = untrack(() =>
-    PLOTS.slice(run.unknown.has("messages") ? 1 : 0).map(([name, title]) => ({
+    PLOTS.filter(([name]) => fits[name]).map(([name, title]) => ({
       title,
       figure: new LatestQuery((_, signal) => run.source.fetch(`plots/${name}`, "", signal), { interval: POLL_INTERVAL }),
     })),
@@ -47,7 +48,7 @@
   const ticks = $derived(Array.from({ length: Math.min(MAX_ROWS, run.cursor - series.start) }, (_, i) => run.cursor - 1 - i));
   const columns = $derived<Column<number>[]>([
     { title: "Tick", kind: "head", text: (tick) => tick, open: (tick) => run.goToMark(tick) },
-    ...COUNTS.slice(lacksMessages ? 3 : 0).map(
+    ...COUNTS.filter(([, , plot]) => fits[plot]).map(
       ([title, name]): Column<number> => ({ title, kind: "number", text: (tick) => series[name][tick - series.start] ?? "" }),
     ),
   ]);

@@ -8,11 +8,13 @@
   import { NOT_LISTED } from "../../wire";
   import { parseColor, type MatrixColors, matrixPixels, mix, zoneOf } from "./matrixImage";
 
-  let { run, order: peers, block, onchoose }: {
+  let { run, order: peers, block, cleanup, onchoose }: {
     run: Run;
     order: readonly number[];
     /** Each cell represents `block` × `block` peers. */
     block: number;
+    /** Age from which on a member is overdue. */
+    cleanup: number;
     onchoose: (observer: number, member: number) => void;
   } = $props();
 
@@ -54,8 +56,7 @@
     const pixels = Math.min(n, Math.max(1, Math.floor(side * (devicePixelRatio || 1))));
     canvas.width = canvas.height = pixels;
     const rows = block > 1 ? order.map((_, row) => row + 1) : order;
-    const { t_fail, t_cleanup } = run.info!;
-    const image = matrixPixels(ages, rows, t_fail, t_cleanup, colors, pixels, block === 1);
+    const image = matrixPixels(ages, rows, run.info!.t_fail, cleanup, colors, pixels, block === 1);
     context.putImageData(new ImageData(image, pixels, pixels), 0, 0);
   });
 
@@ -73,7 +74,7 @@
       ageOf(shown, order[row]!, order[column]!),
       row === column,
       run.info!.t_fail,
-      run.info!.t_cleanup,
+      cleanup,
     );
 
   function move(event: PointerEvent) {

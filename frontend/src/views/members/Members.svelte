@@ -21,6 +21,8 @@
   const limits = $derived(run.info!);
   /** In large clusters a cell represents `block` × `block` peers. */
   const block = $derived(blockOf(shown));
+  /** A node removes members when it likes. */
+  const cleanup = $derived(run.has.gossip ? limits.t_cleanup : NOT_LISTED);
   const listedOnly = $derived(run.unknown.has("ages"));
   const order = $derived(
     [...shown.peers].sort((a, b) => (run.focus.byRing && block === 1 ? a.position - b.position : a.peer - b.peer)).map((peer) => peer.peer),
@@ -40,7 +42,7 @@
 
   function words(observer: number, member: number): string {
     const age = ageOf(shown, observer, member);
-    const zone = zoneOf(age, observer === member, limits.t_fail, limits.t_cleanup);
+    const zone = zoneOf(age, observer === member, limits.t_fail, cleanup);
     if (zone === "self") return "–";
     if (age === NOT_LISTED) return "not listed";
     if (listedOnly) return "listed";
@@ -64,7 +66,7 @@
   </div>
 {:else}
   <div class="members">
-    <Matrix {run} {order} {block} onchoose={(observer, member) => (run.selectPeer(member), (chosen = [observer, member]))} />
+    <Matrix {run} {order} {block} {cleanup} onchoose={(observer, member) => (run.selectPeer(member), (chosen = [observer, member]))} />
     {#if chosen && block === 1}
       <p class="row small">
         <span>{explainAge(...chosen, ageOf(shown, ...chosen), limits, run.unknown)}</span>
@@ -75,6 +77,10 @@
       {#if listedOnly}
         <span>Row observes column; a log does not contain the ages of heartbeats:</span>
         <span><i class="listed"></i>listed</span>
+      {:else if !run.has.gossip}
+        <span>Row observes column, by its <code>members</code>:</span>
+        <span><i class="ramp"></i>trusted</span>
+        <span><i class="suspected"></i>suspected</span>
       {:else}
         <span>Row observes column; ticks since the last heartbeat:</span>
         <span><i class="ramp"></i>0 to {limits.t_fail} trusted</span>

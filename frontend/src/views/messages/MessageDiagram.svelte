@@ -62,7 +62,7 @@
   const top = $derived(22 * scale.value + strip);
   const lanes = $derived(layoutLanes(order, concerned, top, Math.max(40, height - top - 4), scale.value, narrow));
   const axis: Axis = $derived({ span, left: gutter, width: Math.max(10, width - gutter - 4) });
-  const lines = $derived(messages && lanes.block === 1 ? linesOf(messages, lanes, axis) : []);
+  const lines = $derived(messages && lanes.block === 1 ? linesOf(messages, lanes, axis, run.node) : []);
   const cells = $derived(messages && lanes.block > 1 ? cellsOf(messages, lanes) : []);
   const bars = $derived(barsOf(run.model.operations, lanes, axis, run.end));
   const scene: MessageScene = $derived({ axis, lanes, messages, lines, bars, cells, intervals });

@@ -1,21 +1,23 @@
 <script lang="ts">
   /** Legend of the visible symbols. */
-  import { fateOf, isCopy, ROLE_NAMES, roleOf } from "../../run/messages";
-  import type { MessageWindow } from "../../wire";
+  import { fateOf, isCopy, isGossip, roleNames, roleOf } from "../../run/messages";
+  import { conceptsOf } from "../../run/node";
+  import type { MessageWindow, NodeInfo } from "../../wire";
   import { STYLES } from "./messageCanvas";
 
   let {
+    node,
     show,
     messages,
     bands,
     asked: isExplained,
-  }: { show: string; messages: MessageWindow | null; bands: boolean; asked: boolean } = $props();
+  }: { node: NodeInfo | null; show: string; messages: MessageWindow | null; bands: boolean; asked: boolean } = $props();
 
-  const seen = $derived(new Set(messages?.kinds.map(roleOf)));
+  const seen = $derived(new Set(messages?.kinds.map((kind, i) => roleOf(kind, node, isGossip(messages.ids[i]!)))));
   const fates = $derived(new Set(messages?.fates.map((fate, i) => fateOf(fate, messages.arrivals[i]!))));
   const late = $derived(messages?.fates.includes(3) ?? false);
   const copies = $derived(messages?.ids.some(isCopy) ?? false);
-  const roles = $derived(ROLE_NAMES.filter(([role]) => (role === "gossip" ? show !== "store" : show === "all" || show === "store") || seen.has(role)));
+  const roles = $derived(roleNames(node).filter(([role]) => (role === "gossip" ? show !== "store" : show === "all" || show === "store") || seen.has(role)));
   const HEADS = { filled: "M25 6l-6-3v6z", open: "M19 3l6 3l-6 3", square: "M19 3.5h5v5h-5z", dot: "M22 6a2 2 0 1 0 4 0a2 2 0 1 0-4 0" };
 </script>
 
@@ -23,12 +25,12 @@
   {#if bands}
     {#each ["gossip", "store"] as layer (layer)}
       {#if show === "all" || show === (layer === "gossip" ? "membership" : "store")}
-        <li><i class="ramp {layer}" aria-hidden="true"></i>few to many {layer} messages</li>
+        <li><i class="ramp {layer}" aria-hidden="true"></i>few to many {layer === "store" && node ? node.name : layer} messages</li>
       {/if}
     {/each}
     <li><i class="gone" aria-hidden="true"></i>lost</li>
   {/if}
-  {#each bands ? [] : roles as [role, name] (role)}
+  {#each bands ? [] : roles as [role, name], i (i)}
     {@const style = STYLES[role]}
     <li>
       <svg viewBox="0 0 28 12" aria-hidden="true" style:color="var(--{role})">
@@ -43,8 +45,10 @@
   {#if !bands && copies}<li><svg viewBox="0 0 28 12" aria-hidden="true"><path d="M1 6H26" stroke-width="0.75" /></svg>copy</li>{/if}
   {#if bands}<li class="bad"><svg viewBox="0 0 12 12" aria-hidden="true"><path d="M2 2l8 8m0-8l-8 8" /></svg>crashes or leaves</li>{/if}
   {#if !bands}<li class="bad"><svg viewBox="0 0 28 12" aria-hidden="true"><path class="hatch" d="M2 11l8-10M8 11l8-10M14 11l8-10M20 11l8-10" /></svg>not running</li>{/if}
-  <li class="suspect"><svg viewBox="0 0 14 12" aria-hidden="true"><path d="M7 2l4 4l-4 4l-4-4z" /></svg>suspects</li>
-  <li class="bad"><svg viewBox="0 0 14 12" aria-hidden="true"><path class="full" d="M7 2l4 4l-4 4l-4-4z" /></svg>removes</li>
+  {#if conceptsOf(node).lists}
+    <li class="suspect"><svg viewBox="0 0 14 12" aria-hidden="true"><path d="M7 2l4 4l-4 4l-4-4z" /></svg>suspects</li>
+    <li class="bad"><svg viewBox="0 0 14 12" aria-hidden="true"><path class="full" d="M7 2l4 4l-4 4l-4-4z" /></svg>removes</li>
+  {/if}
   {#if isExplained}<li><b aria-hidden="true">1</b>step of the explanation</li>{/if}
 </ul>
 

@@ -9,7 +9,7 @@
   import { plural } from "../../run/phrasing";
   import { whyMessage } from "../../why/questions";
   import MessageDiagram from "./MessageDiagram.svelte";
-  import { ALL, type Filter, isNarrow, positive, queryOf, readFilter, showOf, SHOW_OPTIONS, writeFilter } from "./filter";
+  import { ALL, type Filter, isNarrow, positive, queryOf, readFilter, showOf, showOptions, writeFilter } from "./filter";
   import { rangeAround, rangeContaining, rangeLength, moved, type TickRange, rangeShowing, zoomed } from "./messageLayout";
   import MessageLegend from "./MessageLegend.svelte";
   import { describeAmount, downIntervals, describeFate, paceIntervals, ticksIn } from "./messageTexts";
@@ -33,7 +33,7 @@
 
   const ticks = $derived(Math.max(1, run.info!.ticks, run.end));
   const defaultTicks = $derived(Math.max(10, Math.round((width - 60) / (TICK_WIDTH * scale.value))));
-  const filter = $derived(readFilter(run.focus.messages));
+  const filter = $derived(readFilter(run.focus.messages, run.node));
   const show = $derived(showOf(filter, run.size));
   const choose = (change: Partial<Filter>) => (run.focus.messages = writeFilter({ ...filter, ...change }));
 
@@ -83,6 +83,10 @@
     label: (i) => `Why? Message ${messages!.ids[i]}`,
     open: (i) => run.askWhy(whyMessage(messages!.ids[i]!)),
   };
+  const OF_CLIENTS: Column<number>[] = [
+    { title: "Key", kind: "mono", text: keysOf },
+    { title: "Transaction", kind: "number", text: (i) => messages!.transactions[i] || "" },
+  ];
   const columns: Column<number>[] = $derived([
     { title: "Tick", kind: "number", text: (i) => sentIn(messages!.ids[i]!) },
     { title: "Kind", text: (i) => messages!.kinds[i]! + (isCopy(messages!.ids[i]!) ? " (copy)" : "") },
@@ -93,8 +97,7 @@
       text: (i) => describeFate(messages!, i, intervals),
       tone: (i) => (messages!.fates[i] === 1 || messages!.fates[i] === 2 ? "bad" : ""),
     },
-    { title: "Key", kind: "mono", text: keysOf },
-    { title: "Transaction", kind: "number", text: (i) => messages!.transactions[i] || "" },
+    ...(run.has.clients ? OF_CLIENTS : []),
     ...(run.source.offline ? [] : [follow]),
   ]);
 </script>
@@ -118,11 +121,11 @@
 <div class="messages" bind:clientWidth={width}>
   <div class="row filters small" role="group" aria-label="Filter and ticks">
     <select aria-label="Shown" value={show} onchange={(event) => choose({ show: event.currentTarget.value })}>
-      {#each SHOW_OPTIONS as [name, title] (name)}<option value={name}>{title}</option>{/each}
+      {#each showOptions(run.node) as [name, title] (name)}<option value={name}>{title}</option>{/each}
     </select>
-    {@render field("key", "Key")}
+    {#if run.has.clients}{@render field("key", "Key")}{/if}
     {@render field("peer", "Peer", `Peer, from 1 to ${run.size}`)}
-    {@render field("transaction", "Transaction")}
+    {#if run.has.clients}{@render field("transaction", "Transaction")}{/if}
     {#if isNarrow(filter)}<button class="bare" onclick={() => choose({ ...ALL, show: filter.show })}>Clear</button>{/if}
     <span class="window">
       <button aria-label="Earlier" title="Earlier (Shift ←)" onclick={() => panHalf(-1)}>←</button>
@@ -155,16 +158,16 @@
       {#if messages && !messages.total && !query.loading && !run.why.answer}
         <div class="nothing raised row">
           <p>
-            {isNarrow(filter) ? "No message matches the filter" : show === "store" ? "The store sends no messages" : "There are no such messages"}
+            {isNarrow(filter) ? "No message matches the filter" : show === "store" ? `The ${run.node ? "node" : "store"} sends no messages` : "There are no such messages"}
             in these ticks.
           </p>
           {#if nearest !== null}
             <button onclick={() => run.goToMark(nearest)}>Go to the operation of tick {nearest}</button>
           {/if}
-          {#if show === "store" && !isNarrow(filter)}
-            <button onclick={() => choose({ show: "all" })}>Show gossip too</button>
-          {:else}
+          {#if show !== "store" || isNarrow(filter)}
             <button onclick={() => (run.focus.messages = null)}>Clear the filter</button>
+          {:else if run.has.gossip}
+            <button onclick={() => choose({ show: "all" })}>Show gossip too</button>
           {/if}
         </div>
       {/if}
@@ -172,10 +175,10 @@
   </div>
   <p class="amount small quiet" class:thinned={messages && messages.every > 1} aria-live={run.isMoving ? "off" : "polite"}>
     {(messages && span && describeAmount(messages, span)) || (query.loading ? "Loading messages…" : "These ticks have not been computed yet.")}
-    {#if show === "store" && run.size > 5 && messages && messages.every === 1}· gossip is hidden{/if}
+    {#if show === "store" && run.has.gossip && run.size > 5 && messages && messages.every === 1}· gossip is hidden{/if}
     <span class="visually-hidden">{plural(run.size, "peer")}.</span>
   </p>
-  <MessageLegend {show} {messages} {bands} asked={run.why.answer !== null} />
+  <MessageLegend node={run.node} {show} {messages} {bands} asked={run.why.answer !== null} />
 </div>
 
 <style>

@@ -1,4 +1,5 @@
 /** Filter of the messages, its text in the URL, and its query to the server. */
+import type { NodeInfo } from "../../wire";
 import type { TickRange } from "./messageLayout";
 
 export interface Filter {
@@ -12,7 +13,7 @@ export interface Filter {
 export const ALL: Filter = { show: null, key: "", transaction: null, peer: null };
 
 /** Values of `show`, with their labels. */
-export const SHOW_OPTIONS: readonly (readonly [string, string])[] = [
+const SHOW_OPTIONS: readonly (readonly [string, string])[] = [
   ["store", "Store messages"],
   ["membership", "Gossip"],
   ["all", "All messages"],
@@ -26,6 +27,16 @@ export const SHOW_OPTIONS: readonly (readonly [string, string])[] = [
   ["hand-over", "Only hand-over"],
   ["digest", "Only digest"],
 ];
+
+/** In front of the kinds of a user's node, one of which may be `all` or `store`. */
+const OWN = "on_";
+
+export function showOptions(node: NodeInfo | null): typeof SHOW_OPTIONS {
+  if (!node) return SHOW_OPTIONS;
+  const kinds = node.messages.map((kind) => [OWN + kind, `Only ${kind}`] as const);
+  if (node.lists !== "protocol") return [["store", "All messages"], ...kinds];
+  return [["store", `Messages of ${node.name}`], ["membership", "Membership"], ["all", "All messages"], ...kinds];
+}
 
 /** Maximum number of peers for which gossip is shown by default. */
 const MAX_WITH_GOSSIP = 5;
@@ -48,11 +59,11 @@ export function writeFilter(filter: Filter): string | null {
 }
 
 /** Parse a filter; unknown words are ignored, since users may edit URLs. */
-export function readFilter(text: string | null): Filter {
+export function readFilter(text: string | null, node: NodeInfo | null = null): Filter {
   const values = new Map((text ?? "").split(/\s+/).map((word) => splitAt(word, word.indexOf(":"))));
   const show = values.get("show") ?? "";
   return {
-    show: SHOW_OPTIONS.some(([name]) => name === show) ? show : null,
+    show: showOptions(node).some(([name]) => name === show) ? show : node && "store",
     key: decode(values.get("key") ?? ""),
     transaction: positive(values.get("transaction")),
     peer: positive(values.get("peer")),
@@ -80,7 +91,10 @@ export function queryOf(filter: Filter, span: TickRange, peers: number, live: nu
   search.set("from", reached(Math.floor(span.first) - 1));
   search.set("to", reached(Math.ceil(span.until)));
   if (show === "store" || show === "membership") search.set("layer", show);
-  else if (show !== "all") search.set("kind", show);
+  else if (show.startsWith(OWN)) {
+    search.set("layer", "store");
+    search.set("kind", show.slice(OWN.length));
+  } else if (show !== "all") search.set("kind", show);
   if (filter.peer !== null) search.set("peer", String(filter.peer));
   if (filter.key) search.set("key", filter.key);
   if (filter.transaction !== null) search.set("transaction", String(filter.transaction));

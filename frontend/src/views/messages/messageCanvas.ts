@@ -1,5 +1,6 @@
 /** Draws the space-time diagram on a canvas. */
 import type { MessageFate, MessageRole } from "../../run/messages";
+import { type Hue, HUES } from "../../ui/hues";
 import { hasFailed } from "../../why/questions";
 import type { MessageWindow, MembershipChange, ExplanationStep } from "../../wire";
 import { type Axis, columnOf, edgeOf, labelledTicks, type LaneLayout, middleOf, peersAt, rowsOf, yOf } from "./messageLayout";
@@ -10,7 +11,7 @@ import type { PeerInterval } from "./messageTexts";
 
 const TOKENS = [
   "surface", "sunk", "line", "line-strong", "text", "quiet", "faint", "accent", "accent-soft", "on-accent", "alive",
-  "suspect", "failed", "failed-soft", "gossip", "query", "write", "reply", "repair",
+  "suspect", "failed", "failed-soft", "gossip", "query", "write", "reply", "repair", ...HUES,
 ] as const;
 type CanvasColors = Readonly<Record<(typeof TOKENS)[number], string>>;
 
@@ -26,6 +27,9 @@ interface Style {
   readonly dash: readonly number[];
 }
 
+const HEADS: readonly ArrowHead[] = ["filled", "open", "square", "dot"];
+const hueStyle = (i: number): Style => ({ width: 1.25, alpha: 0.9, head: HEADS[i % HEADS.length]!, dash: i < HEADS.length ? [] : [7, 2] });
+
 /** Roles differ in width, dashes and head, not only in colour. */
 export const STYLES: Readonly<Record<MessageRole, Style>> = {
   gossip: { width: 0.75, alpha: 0.7, head: "dot", dash: [] },
@@ -33,12 +37,13 @@ export const STYLES: Readonly<Record<MessageRole, Style>> = {
   write: { width: 2.75, alpha: 1, head: "filled", dash: [] },
   reply: { width: 1.25, alpha: 0.85, head: "open", dash: [] },
   repair: { width: 1.5, alpha: 0.9, head: "square", dash: [7, 2, 2, 2] },
+  ...(Object.fromEntries(HUES.map((hue, i) => [hue, hueStyle(i)])) as Record<Hue, Style>),
 };
 
 /** Dash pattern of held and late messages. */
 const LATE: readonly number[] = [2, 4];
 
-const ROLES: readonly MessageRole[] = ["gossip", "repair", "reply", "query", "write"];
+const ROLES: readonly MessageRole[] = ["gossip", "repair", "reply", "query", "write", ...HUES];
 const FATES: readonly MessageFate[] = ["arrives", "lost", "cut", "held"];
 
 // --- all layers ---

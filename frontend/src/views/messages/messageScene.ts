@@ -1,7 +1,7 @@
 /** Positions of everything in the space-time diagram, and hit testing. */
 import { type MessageFate, fateOf, HELD, isCopy, isGossip, sentIn, type MessageRole, roleOf } from "../../run/messages";
 import { whyMessage, whyOperation, whyRemoved, whySuspected } from "../../why/questions";
-import type { MessageWindow, MembershipChange, OperationView, MessageRef, ExplanationStep, Explanation } from "../../wire";
+import type { MessageWindow, MembershipChange, NodeInfo, OperationView, MessageRef, ExplanationStep, Explanation } from "../../wire";
 import { type Axis, edgeOf, type LaneLayout, middleOf, peersAt, rowAt, rowsOf, type TickRange, tickAt, yOf } from "./messageLayout";
 import { describeRow, type PeerInterval, type TooltipText } from "./messageTexts";
 
@@ -23,7 +23,7 @@ export interface MessageLine {
 }
 
 /** Return one line per message between two lanes; lost ones end halfway. */
-export function linesOf(messages: MessageWindow, lanes: LaneLayout, axis: Axis): MessageLine[] {
+export function linesOf(messages: MessageWindow, lanes: LaneLayout, axis: Axis, node: NodeInfo | null = null): MessageLine[] {
   const lines: MessageLine[] = [];
   for (let row = 0; row < messages.ids.length; row++) {
     const y1 = yOf(lanes, messages.sources[row]!);
@@ -39,7 +39,7 @@ export function linesOf(messages: MessageWindow, lanes: LaneLayout, axis: Axis):
     lines.push({
       id,
       row,
-      role: roleOf(messages.kinds[row]!),
+      role: roleOf(messages.kinds[row]!, node, isGossip(id)),
       fate,
       isLate: messages.fates[row] === HELD,
       isDuplicate: isCopy(id),
@@ -248,7 +248,7 @@ export function hitAt(scene: MessageScene, x: number, y: number, reach: number):
 }
 
 export const hitLine = ({ messages, intervals }: MessageScene, line: MessageLine): Hit => ({
-  tooltip: describeRow(messages!, line.row, intervals),
+  tooltip: describeRow(messages!, line.row, intervals, line.role),
   question: whyMessage(line.id),
   line,
 });

@@ -1,5 +1,5 @@
 /** Texts about messages, and intervals in which peers were down, paused or slow. */
-import { fateOf, isCopy, sentIn, type MessageRole, roleOf } from "../../run/messages";
+import { fateOf, isCopy, sentIn, type MessageRole } from "../../run/messages";
 import { plural } from "../../run/phrasing";
 import type { Mark, MessageWindow, RunInfo } from "../../wire";
 import type { TickRange } from "./messageLayout";
@@ -98,12 +98,12 @@ export function keysOf({ keys, more_keys }: MessageWindow, row: number): string 
 }
 
 /** Return the tooltip of a message. `row`: its index in `messages`. */
-export function describeRow(messages: MessageWindow, row: number, intervals: readonly PeerInterval[]): TooltipText {
+export function describeRow(messages: MessageWindow, row: number, intervals: readonly PeerInterval[], role: MessageRole): TooltipText {
   const id = messages.ids[row]!;
   const [keys, transaction] = [keysOf(messages, row), messages.transactions[row]!];
   const about = [keys && `key ${keys}`, transaction && `transaction ${transaction}`].filter(Boolean).join(", ");
   const fate = describeFate(messages, row, intervals);
-  const round = ROUND_TEXTS[roleOf(messages.kinds[row]!)] ?? "";
+  const round = ROUND_TEXTS[role] ?? "";
   return {
     title: `${messages.kinds[row]}: peer ${messages.sources[row]} → peer ${messages.targets[row]}`,
     text: `${round}Sent in tick ${sentIn(id)}, ${fate}${isCopy(id) ? "; duplicated by a fault" : ""}${about ? `; ${about}` : ""}.`,

@@ -6,7 +6,7 @@
   let { run }: { run: Run } = $props();
 </script>
 
-{#if blockOf(run.shown!) === 1}
+{#if run.has.lists && blockOf(run.shown!) === 1}
   <label>
     <span class="visually-hidden">Seen by</span>
     <select value={run.observer ?? 0} onchange={(event) => (run.observer = Number(event.currentTarget.value) || null)}>

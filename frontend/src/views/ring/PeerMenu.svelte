@@ -63,7 +63,7 @@
     <span class="quiet mono small">{address(peer)}</span>
     <button class="bare" aria-label="Close" onclick={onclose}><Icon name="cross" size={0.75} /></button>
   </div>
-  <p class="quiet small">{describePeer(view, run.shown!.peers, run.unknown)}</p>
+  <p class="quiet small">{describePeer(view, run.shown!.peers, run.unknown, run.node)}</p>
   <PeerActions {run} {view} onchosen={onclose} />
 </div>
 

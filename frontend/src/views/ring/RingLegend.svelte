@@ -1,9 +1,10 @@
 <script lang="ts">
   import FaultIcon from "../../ui/FaultIcon.svelte";
   import { iconColor } from "../../ui/faultIcons";
-  import { type PeerAppearance, peerAppearances } from "../../run/peers";
+  import { HUES } from "../../ui/hues";
+  import type { PeerAppearance } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";
-  import { HELD, ROLE_NAMES } from "../../run/messages";
+  import { HELD, roleNames } from "../../run/messages";
   import { ON_DISCS } from "../../ring/faultShapes";
   import PeerGlyph from "../../ring/PeerGlyph.svelte";
 
@@ -11,12 +12,14 @@
 
   const observer = $derived(run.observer);
   const unknown = $derived(run.unknown);
-  const seen = $derived(peerAppearances(run.shown!, observer, run.info!));
-  const present = $derived(new Set(seen.map(({ status }) => status)));
+  const seen = $derived(run.appearances);
+  const present = $derived(new Set(seen.flatMap(({ status, tint }) => (tint && status === "alive" ? [] : status))));
+  const tints = $derived([...new Map(seen.flatMap(({ tint }) => (tint ? [[tint.word, tint] as const] : []))).values()].slice(0, HUES.length));
   const paces = $derived(new Set(seen.flatMap(({ pace = 1 }) => (pace === 1 ? [] : [pace && 3]))));
   const faults = $derived(observer === null ? [...new Set(run.faults.map(({ does }) => does))].filter((does) => !ON_DISCS.includes(does)) : []);
   const NAMES: Partial<Record<PeerAppearance["status"], string>> = { self: "observer", unlisted: "not listed", removed: "removed by all" };
   const symbols = $derived([
+    ...tints.map((tint): [string, PeerAppearance] => [tint.word, { status: "alive", suspicion: 0, note: "", tint }]),
     ...[...present].map((status): [string, PeerAppearance] => {
       const known = observer === null ? status : unknown.has("ages") && status === "alive" ? "listed" : status === "alive" ? "trusted" : status;
       return [NAMES[status] ?? known, { status, suspicion: status === "suspected" ? 0.4 : 0, note: "" }];
@@ -27,12 +30,12 @@
 </script>
 
 <ul class="legend" aria-label="Legend">
-  {#each symbols as [name, sign] (name)}
+  {#each symbols as [name, sign], i (i)}
     <li>
       <svg viewBox="-11 -11 22 22" aria-hidden="true"><PeerGlyph appearance={sign} r={6} /></svg>{name}
     </li>
   {/each}
-  {#each observer === null && !unknown.has("messages") ? ROLE_NAMES : [] as [role, name] (role)}
+  {#each observer === null && !unknown.has("messages") ? roleNames(run.node) : [] as [role, name], i (i)}
     <li><i style:background="var(--{role})" class={role}></i>{name}</li>
   {/each}
   {#if unknown.has("messages") && observer === null}<li>messages: not in the log</li>{/if}
@@ -63,6 +66,13 @@
   i.reply {
     width: 0.375rem;
     height: 0.375rem;
+  }
+  /* Lines, since the discs of a node have the same colours. */
+  i[class*="hue"] {
+    width: 0.875rem;
+    height: 0.1875rem;
+    margin: 0;
+    border-radius: 0;
   }
   .held {
     fill: none;

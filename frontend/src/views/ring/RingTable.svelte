@@ -1,5 +1,6 @@
 <script lang="ts">
   /** The ring as tables: peers, faults and keys. */
+  import { attributeAt } from "../../run/attributes";
   import { address, peerAppearances as looksOf } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";
   import Table, { type Column } from "../../ui/Table.svelte";
@@ -38,11 +39,19 @@
     { title: "Stale on", text: ({ stale }) => stale.join(" ") || "–" },
     { title: "Description", text: (key) => describeKey(key, run.unknown) },
   ];
+  const absent = $derived([
+    ...(run.has.ring ? [] : ["Position", "Copies", "Replicas"]),
+    ...(run.has.lists ? [] : ["Listed by", "Suspected by"]),
+  ]);
+  const exists = ({ title }: { title: string }) => !absent.includes(title);
+  const attributes = $derived(run.ringAttributes.map((name): Column<PeerView> => ({ title: name, text: ({ peer }) => attributeAt(shown, peer, name, run.tracks) ?? "" })));
 </script>
 
 <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
 <div class="tables" role="region" aria-label="Ring as tables" tabindex="0">
-  <Table caption="Peers at tick {run.tick}" columns={PEERS} rows={shown.peers} most={1000} />
+  <Table caption="Peers at tick {run.tick}" columns={[...PEERS.filter(exists), ...attributes]} rows={shown.peers} most={1000} />
   <Table caption="Active faults at tick {run.tick}" columns={FAULTS} rows={run.faults} />
-  <Table caption="Keys at tick {run.tick}" columns={KEYS} rows={run.keys} most={300} empty="No keys are stored yet." />
+  {#if run.has.clients || run.keys.length}
+    <Table caption="Keys at tick {run.tick}" columns={KEYS.filter(exists)} rows={run.keys} most={300} empty="No keys are stored yet." />
+  {/if}
 </div>

@@ -1,6 +1,7 @@
 <script lang="ts">
   /** The ring of a run, or its peers, faults and keys as tables. */
   import type { Run } from "../../run/run.svelte";
+  import AttributePicker from "./AttributePicker.svelte";
   import ObserverBanner from "./ObserverBanner.svelte";
   import RingLegend from "./RingLegend.svelte";
   import RingTable from "./RingTable.svelte";
@@ -12,7 +13,8 @@
 {#if run.focus.table}
   <RingTable {run} />
 {:else}
-  <div class="ring" data-picture="ring"><RunRing {run} /></div>
+  {#if run.tracks.length && run.observer === null}<AttributePicker {run} />{/if}
+  <div class="ring" class:own={run.node} data-picture="ring"><RunRing {run} /></div>
   <ObserverBanner {run} />
   <div class="below"><RingLegend {run} /></div>
 {/if}
@@ -22,6 +24,10 @@
     position: absolute;
     inset: 0 0 2.25rem;
   }
+  /* Room for the attributes, and for a longer legend. */
+  .ring.own {
+    inset: 2.5rem 0 3rem;
+  }
   .below {
     position: absolute;
     inset: auto 1rem 0.5rem;
@@ -30,6 +36,9 @@
   @media (max-width: 760px) {
     .ring {
       inset: 0 0 3rem;
+    }
+    .ring.own {
+      bottom: 4.5rem;
     }
   }
 </style>

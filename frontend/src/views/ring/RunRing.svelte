@@ -1,7 +1,7 @@
 <script lang="ts">
   /** The ring of a run: the actual state, or the local view of a peer. */
   import { lastTickOf } from "../../routing/routes";
-  import { address, peerAppearances } from "../../run/peers";
+  import { address } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";
   import Ring, { type RingDifferences, type RingTarget } from "../../ring/Ring.svelte";
   import { describeKey, describeMessage, describePeer } from "../../run/phrasing";
@@ -24,7 +24,7 @@
     if (menu !== null) return null;
     if ("peer" in pointed) {
       const peer = shown.peers[pointed.peer - 1]!;
-      return { title: `Peer ${peer.peer} · ${address(peer.peer)}`, text: describePeer(peer, shown.peers, run.unknown) };
+      return { title: `Peer ${peer.peer} · ${address(peer.peer)}`, text: describePeer(peer, shown.peers, run.unknown, run.node) };
     }
     if ("key" in pointed) return { title: `Key ${pointed.key.key} = ${pointed.key.value}`, text: describeKey(pointed.key, run.unknown) };
     if ("fault" in pointed) return { title: pointed.fault.says, text: pointed.fault.line };
@@ -46,7 +46,9 @@
 <Ring
   tick={lastTickOf(shown.tick)}
   peers={shown.peers}
-  appearances={peerAppearances(shown, run.observer, run.info!)}
+  appearances={run.appearances}
+  node={run.node}
+  plain={!run.has.ring}
   places={shown.places}
   keys={run.keys}
   copies={isActual && !run.unknown.has("keys")}

@@ -1,6 +1,6 @@
 <script lang="ts">
   /** Form that runs the scenario with several values of a setting and compares them. */
-  import { onMount } from "svelte";
+  import { onMount, untrack } from "svelte";
   import { router } from "../../routing/router.svelte";
   import { checkText, readWords, ApiError, startRun } from "../../run/api";
   import type { Run } from "../../run/run.svelte";
@@ -12,7 +12,7 @@
   /** More curves would be hard to distinguish. */
   const MAX_VALUES = 5;
   let words: readonly ConfWord[] = $state.raw([]);
-  let setting = $state("T_FAIL");
+  let setting = $state(untrack(() => (run.has.gossip ? "T_FAIL" : "SEED")));
   let values = $state("5, 10");
   let busy = $state(false);
   let refusal = $state("");

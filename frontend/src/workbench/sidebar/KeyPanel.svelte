@@ -23,19 +23,21 @@
   <p class="small"><span class="quiet">Value</span> <code class="wrap">{key.value}</code></p>
   <p class="quiet small">{describeKey(key, run.unknown)}</p>
   <ol>
-    {#each key.replicas as peer, rank (peer)}
+    {#each run.has.ring ? key.replicas : otherHolders as peer, rank (peer)}
       {@const [words, tone] = stateOn(peer)}
       <li>
-        <span class="rank" aria-hidden="true">{rank + 1}</span>
+        <span class="rank" aria-hidden="true">{run.has.ring ? rank + 1 : "•"}</span>
         <button class="link" onclick={() => run.selectPeer(peer)}>Peer {peer}</button>
-        <span class="quiet small">{isKnown ? (RANKS[rank] ?? `replica ${rank + 1}`) : "answered"}</span>
+        <span class="quiet small">{!run.has.ring ? "" : isKnown ? (RANKS[rank] ?? `replica ${rank + 1}`) : "answered"}</span>
         <span class="small {tone}">{words}</span>
       </li>
     {/each}
   </ol>
-  {#if otherHolders.length}
-    <p class="quiet small">Copies also on {otherHolders.map((peer) => `peer ${peer}`).join(", ")}{isKnown ? ", until the replica set has them" : ""}.</p>
+  {#if run.has.ring && otherHolders.length}
+    <p class="quiet small">Copies also on {otherHolders.map((peer) => `peer ${peer}`).join(", ")}{isKnown && !run.node ? ", until the replica set has them" : ""}.</p>
   {/if}
+{:else if run.node && run.keys.length === run.shown!.key_count}
+  <p class="quiet small">No running peer has it in its <code>store</code> at tick {run.tick}.</p>
 {:else}
   <p class="quiet small">{run.shown && describeAbsence(name, run.shown, run.operations)}</p>
 {/if}

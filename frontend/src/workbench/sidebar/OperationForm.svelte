@@ -1,13 +1,14 @@
 <script lang="ts">
   /** Form that injects a client operation. */
+  import { untrack } from "svelte";
   import { operationLine } from "../../run/peerActions";
   import type { Run } from "../../run/run.svelte";
   import type { OperationKind } from "../../wire";
 
   let { run }: { run: Run } = $props();
 
-  const KINDS: OperationKind[] = ["create", "read", "update", "delete"];
-  let kind = $state<OperationKind>("read");
+  const KINDS: readonly OperationKind[] = untrack(() => run.node?.operations) ?? ["create", "read", "update", "delete"];
+  let kind = $state<OperationKind>(KINDS.includes("read") ? "read" : KINDS[0]!);
   let key = $state("");
   let value = $state("");
   let via: number | null = $state(null);

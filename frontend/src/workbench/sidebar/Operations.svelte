@@ -12,10 +12,12 @@
   /** In pixels. */
   let width = $state(Infinity);
   /** Room for the coordinator's column, which the selection shows, too. */
-  const wide = $derived(width >= 320);
+  const wide = $derived(width >= 320 || !run.has.ring);
+  const columns = $derived(4 + Number(wide) + Number(run.has.ring));
 
   /** Maximum number of rows; the filter finds the others. */
   const MAX_ROWS = 120;
+  const NODE_REASONS: Readonly<Record<string, string>> = { failure: "it was refused", timeout: "no answer came", lost: "its peer went down" };
   const VOTE_SYMBOLS = { yes: "●", no: "✕", waiting: "○" };
 
   const selected = $derived(run.selection?.type === "key" ? run.selection : null);
@@ -61,10 +63,12 @@
     </td>
     <td class="mono one-line" title={key}>{key}</td>
     {#if wide}<td>{coordinator}</td>{/if}
-    <td class="pips" title={voteText}>
-      {#each replicaVotes as vote, i (i)}<span class={vote} aria-hidden="true">{VOTE_SYMBOLS[vote]}</span>{/each}
-      <span class="visually-hidden">{voteText}</span>
-    </td>
+    {#if run.has.ring}
+      <td class="pips" title={voteText}>
+        {#each replicaVotes as vote, i (i)}<span class={vote} aria-hidden="true">{VOTE_SYMBOLS[vote]}</span>{/each}
+        <span class="visually-hidden">{voteText}</span>
+      </td>
+    {/if}
     <td class="outcome {outcome}" title={ended === null ? "" : `ended at tick ${ended}`}>
       {#if failed || !run.canAnswer("why", question) || operation.outcome === null}
         {outcome}
@@ -78,9 +82,10 @@
   {#if failed}
     <tr class="failed why" class:chosen>
       <td></td>
-      <td colspan={wide ? 5 : 4}>
+      <td colspan={columns - 1}>
         <span>
-          {#if yes < quorum}{quorumReason(operation)}
+          {#if run.node}{NODE_REASONS[outcome]}
+          {:else if yes < quorum}{quorumReason(operation)}
           {:else if operation.outcome === "failure"}the newest copy did not allow it
           {:else}a quorum {voteAction(operation)}, but their replies did not arrive
           {/if}
@@ -102,11 +107,11 @@
     {#key wide /* Chromium does not update cells that span added columns */}<table>
       <colgroup>
         <col style:width="2.25rem" /><col style:width="3.5rem" /><col />{#if wide}<col style:width="1.875rem" />{/if}
-        <col style:width="4.125rem" /><col style:width="4.25rem" />
+        {#if run.has.ring}<col style:width="4.125rem" />{/if}<col style:width="4.25rem" />
       </colgroup>
       <thead>
         <tr>
-          <th class="number">Tick</th><th>Kind</th><th>Key</th>{#if wide}<th>Via</th>{/if}<th>Replicas</th><th>Outcome</th>
+          <th class="number">Tick</th><th>Kind</th><th>Key</th>{#if wide}<th>Via</th>{/if}{#if run.has.ring}<th>Replicas</th>{/if}<th>Outcome</th>
         </tr>
       </thead>
       <tbody>
@@ -114,7 +119,7 @@
           {#if isBulk(one)}
             <tr class="bulk">
               <td class="number">{one.tick}</td>
-              <td colspan={wide ? 5 : 4}>
+              <td colspan={columns - 1}>
                 <button class="link" aria-expanded={opened.includes(id(one))} onclick={() => toggle(id(one))}>
                   {one.operations.length} {one.kind}s
                 </button>
@@ -128,7 +133,7 @@
             {@render row(one)}
           {/if}
         {:else}
-          <tr><td colspan={wide ? 6 : 5} class="quiet">No operation matches.</td></tr>
+          <tr><td colspan={columns} class="quiet">No operation matches.</td></tr>
         {/each}
       </tbody>
     </table>{/key}

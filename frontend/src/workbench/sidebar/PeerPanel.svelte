@@ -16,9 +16,9 @@
   const shown = $derived(run.shown!);
   const limits = $derived(run.info!);
   const view = $derived(shown.peers[peer - 1] ?? null);
-  const status = $derived(view ? actualAppearance(view, shown.peers).status : "");
+  const status = $derived(view ? actualAppearance(view, shown.peers, limits).status : "");
   /** Snapshots of large clusters do not contain local views. */
-  const hasLocalView = $derived(view !== null && isUp(view) && blockOf(shown) === 1);
+  const hasLocalView = $derived(run.has.lists && view !== null && isUp(view) && blockOf(shown) === 1);
   const members = $derived.by(() => {
     if (!hasLocalView || shown.ages === null) return [];
     const all = peerAppearances(shown, peer, limits)
@@ -26,11 +26,15 @@
       .filter(({ member }) => member !== peer);
     return all.length > MAX_MEMBERS ? all.filter((one) => one.status !== "alive").slice(0, MAX_MEMBERS) : all;
   });
-  const listedOnly = $derived(run.unknown.has("ages"));
+  const attributes = $derived(Object.entries(shown.attributes[peer - 1] ?? {}));
+  /** The exception that it is down for. */
+  const error = $derived(view?.state === "failed" && run.marks.find((mark) => mark.lane === "error" && mark.peer === peer && mark.tick === view.since));
+  const listedOnly = $derived(run.unknown.has("ages") || !run.has.gossip);
   const share = (age: number) => `${age === NOT_LISTED ? 0 : Math.min(100, (100 * age) / Math.max(1, limits.t_cleanup))}%`;
 
   function words(status: string, age: number): string {
     if (status === "unlisted") return "not listed";
+    if (!run.has.gossip) return status === "suspected" ? status : "trusted";
     return listedOnly ? "listed" : status === "suspected" ? `suspected, ${age}` : `${age} ago`;
   }
 </script>
@@ -40,7 +44,18 @@
     <span>Peer {peer} <span class="quiet mono small">{address(peer)}</span></span>
     <span class="small {TONES[status] ?? 'quiet'}">{status}</span>
   </h3>
-  <p class="quiet small">{describePeer(view, shown.peers, run.unknown)}</p>
+  <p class="quiet small">{describePeer(view, shown.peers, run.unknown, run.node)}</p>
+  {#if error}
+    <p class="notice bad small wrap">
+      {error.text}
+      {#if error.tick}<button class="link" onclick={() => run.goToMark(error.tick - 1)}>See it a tick before</button>{/if}
+    </p>
+  {/if}
+  {#if attributes.length}
+    <dl class="facts small wrap" data-panel="attributes">
+      {#each attributes as [name, value] (name)}<dt>{name}</dt><dd class="mono">{value}</dd>{/each}
+    </dl>
+  {/if}
   <Suspicions {run} {peer} />
   <PeerActions {run} {view} />
   {#if hasLocalView}
@@ -61,7 +76,7 @@
         {/each}
       </ul>
       <p class="quiet small">
-        {#if listedOnly}A log contains the listed members, not the ages of heartbeats.{:else}Ticks since each heartbeat; the line is T_fail = {limits.t_fail}, the end T_cleanup = {limits.t_cleanup}.{/if}
+        {#if !run.has.gossip}The node keeps this list in <code>members</code>.{:else if listedOnly}A log contains the listed members, not the ages of heartbeats.{:else}Ticks since each heartbeat; the line is T_fail = {limits.t_fail}, the end T_cleanup = {limits.t_cleanup}.{/if}
       </p>
     {:else}
       <p class="quiet small">It trusts every member.</p>
@@ -72,6 +87,9 @@
 <style>
   .mono {
     font-weight: 400;
+  }
+  dl {
+    grid-template-columns: fit-content(50%) minmax(0, 1fr);
   }
   li {
     display: grid;

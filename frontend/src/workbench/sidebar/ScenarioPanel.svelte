@@ -39,9 +39,12 @@
 
 <dl class="facts small">
   <dt>Peers</dt><dd>{info.peers}</dd>
-  <dt>Gossip to</dt><dd>{info.fanout} per tick</dd>
-  <dt>T_fail, T_cleanup</dt><dd>{info.t_fail}, {info.t_cleanup}</dd>
-  <dt>Quorum read, write</dt><dd>{info.read_quorum}, {info.write_quorum} of {info.replicas}</dd>
+  {#if run.node}<dt>Node</dt><dd class="wrap">{run.node.reference}</dd>{/if}
+  {#if run.has.gossip}
+    <dt>Gossip to</dt><dd>{info.fanout} per tick</dd>
+    <dt>T_fail, T_cleanup</dt><dd>{info.t_fail}, {info.t_cleanup}</dd>
+  {/if}
+  {#if !run.node}<dt>Quorum read, write</dt><dd>{info.read_quorum}, {info.write_quorum} of {info.replicas}</dd>{/if}
 </dl>
 <CompareValues {run} />
 <form class="stack" onsubmit={start}>

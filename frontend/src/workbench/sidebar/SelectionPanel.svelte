@@ -20,7 +20,7 @@
 
 <section class="stack" aria-label="Selected">
   <form onsubmit={find}>
-    <input list="keys" placeholder="Peer number or key" aria-label="Select a peer or a key" autocomplete="off" bind:value={entered} />
+    <input list="keys" placeholder="Peer number{run.has.clients ? ' or key' : ''}" aria-label="Select a peer{run.has.clients ? ' or a key' : ''}" autocomplete="off" bind:value={entered} />
     {#if run.selection}
       <button type="button" class="bare" aria-label="Clear the selection" onclick={() => run.selectPeer(null)}>
         <Icon name="cross" size={0.875} />
@@ -33,7 +33,7 @@
     <KeyPanel {run} name={run.selection.key} />
   {:else}
     <p class="quiet small">
-      Click a peer on the ring to inspect{run.isSimulated ? ", crash or restart" : ""} it; click a key on the inner rim to see its replicas.
+      Click a peer on the ring to inspect{run.isSimulated ? ", crash or restart" : ""} it{run.has.ring ? "; click a key on the inner rim to see its replicas" : ""}.
     </p>
   {/if}
 </section>

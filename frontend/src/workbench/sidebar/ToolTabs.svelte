@@ -13,7 +13,8 @@
   let { run }: { run: Run } = $props();
 
   const STORAGE_KEY = "tools";
-  let tool = $state(localStorage.getItem(STORAGE_KEY) ?? "faults");
+  let wanted = $state(localStorage.getItem(STORAGE_KEY) ?? "faults");
+  const tool = $derived(wanted === "store" && !run.has.clients ? "faults" : wanted);
 
   // The draft follows the run even while it is hidden, so that new lines can be highlighted.
   const draft = untrack(() => draftOf(run.info!));
@@ -22,7 +23,7 @@
   const injected = $derived(run.info!.actions.length);
   const tabs = $derived([
     ["faults", "Faults"],
-    ["store", "Operations"],
+    ...(run.has.clients ? [["store", "Operations"] as const] : []),
     ["scenario", injected ? `Scenario +${injected}` : "Scenario"],
   ] as const);
 
@@ -32,7 +33,7 @@
   });
 
   function choose(name: string) {
-    tool = name;
+    wanted = name;
     localStorage.setItem(STORAGE_KEY, name);
   }
 </script>

@@ -21,16 +21,22 @@
   });
   const markLanes = $derived([
     lane("Peers", ["peer", "failure", "detection"]),
-    lane("Operations", ["operation", "unserved"]),
+    ...(run.role ? [lane("Roles", ["role"])] : []),
+    ...(run.has.clients ? [lane("Operations", ["operation", "unserved"])] : []),
   ]);
   // Separate, because losses change with every tick and marks do not.
   const network = $derived(lane("Network", ["network"], lossBands(run.model.series.start, run.model.series.sent, run.model.series.lost)));
   const violations: LaneView = $derived({
     name: "Violations",
-    marks: [...run.marks.filter((mark) => mark.lane === "property"), ...lostPoints(run.model.grade)],
+    marks: [...run.marks.filter((mark) => mark.lane === "property" || mark.lane === "error"), ...lostPoints(run.model.grade)],
     bands: [],
   });
   const lanes = $derived([...markLanes, network, violations]);
+  const kinds = $derived.by(() => {
+    const { lists, clients } = run.has;
+    const exists: Partial<Record<MarkKind, boolean>> = { detection: lists, operation: clients, unserved: clients, lost: !run.node || run.isGraded, role: !!run.role };
+    return MARK_KINDS.filter(([kind]) => exists[kind] ?? true);
+  });
 
   /** A speed that is not in the list, set through REST. */
   const customSpeed = $derived(run.speeds.some(([speed]) => speed === run.speed) ? null : run.speed);
@@ -42,8 +48,8 @@
 {#snippet marks()}
   <label class="jump rare">
     <span class="visually-hidden">Jump to</span>
-    <select title="What the buttons left and right of play jump to. Keys: 1 to 6, with Shift backwards." bind:value={run.jumpTo as MarkKind}>
-      {#each MARK_KINDS as [kind, name] (kind)}<option value={kind}>{name}</option>{/each}
+    <select title="What the buttons left and right of play jump to. Keys: 1 to 7, with Shift backwards." bind:value={run.jumpTo as MarkKind}>
+      {#each kinds as [kind, name] (kind)}<option value={kind}>{name}</option>{/each}
     </select>
   </label>
 {/snippet}

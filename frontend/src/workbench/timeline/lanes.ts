@@ -26,6 +26,8 @@ const SHAPES: Record<LaneMark["lane"], MarkShape> = {
   network: "tick",
   property: "triangle",
   lost: "flag",
+  role: "diamond",
+  error: "cross",
 };
 
 const SHAPE_PATHS: Record<MarkShape, (x: number, y: number) => string> = {

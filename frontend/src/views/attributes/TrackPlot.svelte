@@ -1,0 +1,147 @@
+<script lang="ts">
+  /** One attribute over time: a lane for each peer if it has words, else a line for each. */
+  import { clip, groupBy, peersByValue, type Track, valueText } from "../../run/attributes";
+  import type { Cursor } from "../../run/cursor.svelte";
+  import { joinWords } from "../../run/phrasing";
+  import type { Run } from "../../run/run.svelte";
+  import { roundNumbers } from "../../ui/axis";
+  import { hueColor, HUES } from "../../ui/hues";
+  import { scale } from "../../ui/theme.svelte";
+  import { stepPath, valueSpans } from "./trackShapes";
+
+  let { run, track, time }: { run: Run; track: Track; time: Cursor } = $props();
+
+  /** In pixels: the margins, a lane with text, all lanes at most, a plot of lines, a character. */
+  const [LEFT, RIGHT, TOP, BOTTOM, LANE, LANES, PLOT, CHARACTER] = [44, 16, 6, 22, 18, 288, 64, 7.5];
+  /** Values in the caption, and peers named for each. */
+  const MAX_NAMED = 4;
+  const COMPACT = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
+
+  let outerWidth = $state(0);
+  const width = $derived(outerWidth / scale.value);
+  const inner = $derived(Math.max(1, width - LEFT - RIGHT));
+  const ticks = $derived(Math.max(1, run.info!.ticks, time.end));
+  const peers = $derived(run.model.live!.peers.length);
+  const selected = $derived(run.selection?.type === "peer" ? run.selection.peer : null);
+  const lane = $derived(Math.min(LANE, LANES / peers));
+  const height = $derived(track.words.size ? peers * lane : PLOT);
+
+  const rows = $derived([...track.changes].map(([peer, changes]) => ({ peer, spans: valueSpans(changes, Math.min(run.end, track.until)) })));
+  const spans = $derived(rows.flatMap(({ peer, spans }) => spans.map((span) => ({ ...span, top: (peer - 1) * lane }))));
+  const least = $derived(spans.reduce((least, { value }) => Math.min(least, Number(value)), 0));
+  const most = $derived(spans.reduce((most, { value }) => Math.max(most, Number(value)), 0) || 1);
+  const x = (tick: number) => LEFT + (tick / ticks) * inner;
+  const y = (value: number) => (height * (most - value)) / (most - least);
+
+  /** The values at the cursor, the rarest first. */
+  const now = $derived.by(() => {
+    const groups = peersByValue(run.shown!, track.name, run.tracks).sort(([, a], [, b]) => a.length - b.length);
+    const who = (some: number[]) => (some.length > MAX_NAMED ? `${some.length} peers` : `${some.length > 1 ? "peers" : "peer"} ${joinWords(some)}`);
+    const named = groups.slice(0, MAX_NAMED).map(([value, some]) => `${clip(value, 24)} at ${who(some)}`);
+    return [...named, ...(groups.length > MAX_NAMED ? ["…"] : [])].join("; ");
+  });
+
+  function seek(event: MouseEvent & { currentTarget: Element }) {
+    const at = (event.clientX - event.currentTarget.getBoundingClientRect().left) / scale.value;
+    time.goToMark(Math.floor(((at - LEFT) / inner) * ticks));
+  }
+</script>
+
+<figure data-attribute={track.name}>
+  <figcaption class="one-line" title={now}><strong data-picture-text>{track.name}</strong> <span class="quiet small">{now}</span></figcaption>
+  <!-- svelte-ignore a11y_click_events_have_key_events (the page's arrow keys move the cursor) -->
+  <div
+    role="slider"
+    tabindex="0"
+    aria-label="{track.name} over time"
+    aria-valuemin="0"
+    aria-valuemax={ticks}
+    aria-valuenow={time.tick}
+    aria-valuetext="tick {time.tick}: {now}"
+    style:height="{(TOP + height + BOTTOM) * scale.value}px"
+    bind:clientWidth={outerWidth}
+    onclick={seek}
+    onmousemove={(event) => event.buttons === 1 && seek(event)}
+  >
+    <svg viewBox="0 0 {width} {TOP + height + BOTTOM}" aria-hidden="true">
+      <g transform="translate(0 {TOP})">
+        {#each roundNumbers(0, ticks, (ticks * 70) / inner) as tick (tick)}
+          <path class="grid" d="M{x(tick)} 0V{height + 4}" />
+          <text x={x(tick)} y={height + 17} text-anchor="middle">{tick}</text>
+        {/each}
+        {#if track.words.size}
+          {#each roundNumbers(1, peers, LANE / lane) as peer (peer)}
+            <text class:selected={peer === selected} x={LEFT - 8} y={(peer - 0.5) * lane} dy="0.3em" text-anchor="end">{peer}</text>
+          {/each}
+          {#each groupBy(spans, ({ value }) => hueColor(track.words.get(valueText(value))!)) as [color, some] (color)}
+            <path style:fill={color} d={some.map(({ from, to, top }) => `M${x(from)} ${top}H${x(to)}v${0.9 * lane}H${x(from)}z`).join("")} />
+          {/each}
+          {#each lane < LANE ? [] : spans.filter(({ from, to }) => x(to) - x(from) > 5 * CHARACTER) as { from, to, top, value }, i (i)}
+            <text class="word" x={x(from) + 4} y={top + 12.5}>{clip(valueText(value), Math.floor((x(to) - x(from) - 6) / CHARACTER))}</text>
+          {/each}
+        {:else}
+          {#each [least, most] as value (value)}
+            <path class="grid" d="M{LEFT} {y(value)}h{inner}" />
+            <text x={LEFT - 8} y={y(value)} dy="0.35em" text-anchor="end">{COMPACT.format(value)}</text>
+          {/each}
+          {#each rows.toSorted((a, b) => Number(a.peer === selected) - Number(b.peer === selected)) as { peer, spans } (peer)}
+            <path class="steps" class:selected={peer === selected} d={stepPath(spans, x, y)}><title>Peer {peer}</title></path>
+          {/each}
+        {/if}
+        <path class="cursor" d="M{x(time.tick + 0.5)} {-TOP}V{height + 4}" />
+      </g>
+    </svg>
+  </div>
+  {#if track.words.size && track.words.size <= HUES.length}
+    <ul class="legend" aria-label="Values of {track.name}">
+      {#each track.words as [word, index] (word)}<li><i style:background={hueColor(index)}></i>{clip(word, 24)}</li>{/each}
+    </ul>
+  {/if}
+  {#if track.until < run.end}<p class="quiet small">It changes too often to be drawn from tick {track.until} on. The table has every tick.</p>{/if}
+</figure>
+
+<style>
+  div {
+    cursor: ew-resize;
+    user-select: none;
+  }
+  svg {
+    display: block;
+    width: 100%;
+    height: 100%;
+  }
+  text {
+    fill: var(--quiet);
+    font-size: 13px;
+  }
+  text.selected {
+    fill: var(--accent);
+    font-weight: 700;
+  }
+  .word {
+    fill: var(--on-accent);
+  }
+  .grid {
+    stroke: var(--line);
+  }
+  .steps {
+    fill: none;
+    stroke: var(--alive);
+    stroke-opacity: 0.6;
+    stroke-width: 1.5;
+  }
+  .steps.selected {
+    stroke: var(--text);
+    stroke-opacity: 1;
+    stroke-width: 3;
+  }
+  .cursor {
+    stroke: var(--accent);
+    stroke-width: 2;
+  }
+  i {
+    width: 0.75rem;
+    height: 0.75rem;
+    border-radius: 0.125rem;
+  }
+</style>

@@ -1,0 +1,64 @@
+import { describe, expect, it } from "vitest";
+import { formatUrl, parseUrl, runRoute } from "../src/routing/routes";
+import { attributeAt, tellingNames, tracksOf } from "../src/run/attributes";
+import { type HeadlineInput, headlines } from "../src/run/headline";
+import { roleOf } from "../src/run/messages";
+import { stepPath, valueSpans } from "../src/views/attributes/trackShapes";
+import { queryOf, readFilter } from "../src/views/messages/filter";
+import type { AttributeChange, NodeInfo } from "../src/wire";
+import { mark, snapshot } from "./fixtures";
+
+const node: NodeInfo = { name: "raft", reference: "raft@0", operations: [], messages: ["gossip", "all"], uses_ring: false, lists: null };
+/** Values of peer 1 from the ticks 0, 10, 20, … on. */
+const changes = (name: string, ...values: AttributeChange["value"][]) => values.map((value, i) => ({ tick: 10 * i, peer: 1, name, value }));
+
+describe("the headline of a node", () => {
+  const first = (roles: string[], over: Partial<HeadlineInput> = {}) => {
+    const shown = snapshot(51, { key_count: 0, attributes: roles.map((role, i) => ({ role, term: String(i + 1) })) });
+    const properties = [{ tick: 1, name: "code", standing: "holds", text: "", key: null } as const];
+    return headlines({ shown, keys: [], operations: [], properties, marks: [], node, role: "role", ...over })[0]!;
+  };
+
+  it("tells of leaders, else of roles", () => {
+    expect(first(["follower", "leader", "follower"]).text).toBe("All well: 3 peers. Peer 2 is leader in term 2.");
+    expect(first(["follower", "candidate", "follower"]).text).toBe("No peer is leader.");
+    expect(first(["leader", "follower", "leader"]).text).toBe("Peer 1 is leader in term 1 and peer 3 is leader in term 3.");
+    expect(first(["idle", "ready", "idle"]).text).toBe("All well: 3 peers. Role: 2 idle, 1 ready.");
+  });
+
+  it("is the first error, from its tick on", () => {
+    const errors = (...ticks: number[]) => ({ marks: ticks.map((tick) => mark(tick, { lane: "error", text: "KeyError" })) });
+    expect(first(["follower"], errors(40, 50))).toMatchObject({ text: "KeyError", tick: 40, peer: 3 });
+    expect(first(["leader"], errors(51)).tone).toBe("good");
+  });
+});
+
+describe("attributes", () => {
+  it("on the ring are role and term, else those that vary", () => {
+    const plain = [...changes("limit", 5), ...changes("len(log)", 0, 1), ...changes("count", 0, 1)];
+    expect(tellingNames(tracksOf(plain, {}))).toEqual(["count"]);
+    expect(tellingNames(tracksOf([...plain, ...changes("term", 0), ...changes("role", "follower")], {}))).toEqual(["role", "term"]);
+  });
+
+  it("have a size only as long as it is recorded", () => {
+    const tracks = tracksOf(changes("len(log)", 0, 4), { "len(log)": 20 });
+    expect([10, 11, 20, 21].map((tick) => attributeAt(snapshot(tick), 1, "len(log)", tracks))).toEqual(["0", "4", "4", undefined]);
+  });
+
+  it("may have any name", () => {
+    expect(attributeAt(snapshot(1, { attributes: [{}] }), 1, "constructor")).toBeUndefined();
+    for (const attributes of [null, [], ["a, b&c", "len(log)"]]) {
+      const [path, search = ""] = formatUrl(runRoute("r", { attributes })).split("?");
+      expect(parseUrl(path!, search)).toMatchObject({ attributes });
+    }
+  });
+
+  it("are steps with a gap while their peer is down", () => {
+    expect(stepPath(valueSpans(changes("term", 0, 1, null, 2), 35), Number, Number)).toBe("M0 0H10V1H20M30 2H35");
+  });
+});
+
+it("the messages of a node are its own, whatever their names", () => {
+  expect([roleOf("gossip", node), roleOf("all", node), roleOf("gossip", node, true)]).toEqual(["hue-0", "hue-1", "gossip"]);
+  expect(queryOf(readFilter("show:on_all", node), { first: 1, until: 9 }, 3, 9, 5)).toContain("layer=store&kind=all");
+});

@@ -1,0 +1,132 @@
+"""Users' nodes on the page: it speaks of what they have, and all its tools work on them."""
+
+import json
+import re
+from collections.abc import Callable
+from pathlib import Path
+
+from playwright.sync_api import Locator, Page, expect
+
+from ringscope.benchmarks.browser import ask, serving
+from ringscope.testcases import NODES_DIR
+
+from .test_access import serious
+from .test_palette import step
+
+OpenPage = Callable[..., Page]
+RunAt = Callable[..., str]
+
+RAFT = """NODE: raft
+MAX_NNB: 5
+STARTS_PER_TICK: 5
+OPERATION_TIMEOUT: 20
+TICKS: 200
+AT 50 CREATE coffee black
+"""
+WITHOUT_MAJORITY = RAFT + "AT 70 FAIL 1\nAT 70 FAIL 2\nAT 70 FAIL 3\nAT 75 READ coffee VIA 4\n"
+OF_OUR_STORE = re.compile("replica|quorum|member|gossip|removed", re.IGNORECASE)
+
+
+def status(page: Page) -> Locator:
+    return page.get_by_role("region", name="Status")
+
+
+def test_raft_is_watched_explained_and_saved(
+    open_page: OpenPage, run_at: RunAt, tmp_path: Path
+) -> None:
+    page = open_page(run_at(110, WITHOUT_MAJORITY, "raft") + "?tick=65&peer=4")
+    expect(status(page)).to_contain_text(re.compile(r"Peer \d is leader in term \d"))
+    expect(page.locator(".page")).not_to_contain_text(OF_OUR_STORE)
+    page.get_by_role("button", name="commit_index").press("Enter")
+    expect(page.get_by_label(re.compile(r"leader, term \d, commit_index"))).to_be_visible()
+    page.keyboard.press("a")
+    roles = page.get_by_role("slider", name="role over time")
+    roles.click(position={"x": 45, "y": 20})
+    expect(status(page)).to_contain_text("No peer is leader.")
+    assert serious(page) == []
+
+    page.keyboard.press("End")
+    page.locator("tr.why button").click()
+    expect(page.locator("[aria-labelledby=why-title]")).to_contain_text("AT 70 FAIL")
+
+    page.get_by_role("button", name="Share", exact=True).click()
+    with page.expect_download() as download:
+        page.get_by_role("link", name="run.html").click()
+    download.value.save_as(tmp_path / "raft.html")
+    page.goto((tmp_path / "raft.html").as_uri() + "#tick=65")
+    page.get_by_role("tab", name="Attributes").click()
+    expect(roles).to_have_attribute("aria-valuetext", re.compile("tick 65: leader at peer"))
+
+
+def test_a_branch_without_the_leader_is_compared(open_page: OpenPage, run_at: RunAt) -> None:
+    page = open_page(run_at(120, RAFT, "raft") + "?tick=65")
+    page.get_by_role("button", name=re.compile("alive, leader")).click()
+    page.get_by_role("dialog").get_by_role("button", name="Crash").click()
+    expect(status(page)).to_contain_text("planned")
+    step(page)
+    page.get_by_role("button", name="Compare with raft").click()
+    expect(page.get_by_text("No peer is leader.")).to_be_visible()
+    page.get_by_role("button", name="Attributes").click()
+    expect(page.get_by_role("slider", name="role over time")).to_have_count(2)
+
+
+def test_every_fault_of_the_palette_hits_raft(open_page: OpenPage, run_at: RunAt) -> None:
+    text = RAFT.replace("MAX_NNB: 5", "MAX_NNB: 16") + "AT 55 FAIL 15\n"
+    page = open_page(run_at(60, text, "raft"), reduced_motion="reduce")
+    page.get_by_role("button", name="more faults").click()
+    faults = page.locator("[data-fault]").evaluate_all("all => all.map(one => one.dataset.fault)")
+    form = page.locator("[data-form]")
+    assert len(faults) >= 29
+    for fault in faults:
+        page.locator(f"[data-fault={fault}]").press("Enter")
+        if fault == "slow-peer":  # the suggested one is paused
+            form.get_by_label("Peer", exact=True).fill("17")
+        line = form.locator("code").inner_text().split(maxsplit=2)[2]
+        form.get_by_role("button", name="Inject").press("Enter")
+        expect(status(page)).to_contain_text(line)
+        page.keyboard.press("ArrowRight")
+        expect(status(page)).not_to_contain_text("planned")
+    expect(page.get_by_role("tab", name=f"Scenario +{len(faults)}")).to_be_visible()
+
+
+def test_mistakes_in_raft_are_shown_and_found(open_page: OpenPage, tmp_path: Path) -> None:
+    source = (NODES_DIR / "raft.py").read_text(encoding="utf-8")
+    for name, mistake in ("raising", '{}["<b>x</b>"]'), ("forgetful", "pass"):
+        wrong = source.replace('self.disk["voted_for"] = sender', mistake)
+        (tmp_path / f"{name}.py").write_text(wrong, encoding="utf-8")
+    page = open_page()
+    with serving(tmp_path / "instance", "--nodes", str(tmp_path)) as address:
+
+        def play(node: str) -> None:
+            body = {"name": node, "text": RAFT.replace("raft", node), "paused": True, "tick": 40}
+            page.goto(f"{address}/runs/{json.loads(ask(f'{address}/api/runs', body))['id']}")
+
+        play("raising")
+        error = re.search(
+            r"raising.py:\d+: KeyError: '<b>x</b>'. Peer (\d) crashed in on_request_vote at tick "
+            r"(\d+), while it handled request_vote",
+            status(page).inner_text(),
+        )
+        assert error is not None
+        status(page).get_by_role("button", name="Show").click()
+        expect(page).to_have_url(re.compile(f"tick={error[2]}&peer={error[1]}"))
+
+        play("forgetful")
+        page.get_by_role("tab", name="Scenario").click()
+        page.get_by_role("button", name="Find a failure").click()
+        page.get_by_role("button", name=re.compile(r"two leaders.*See tick")).first.click()
+        expect(status(page)).to_contain_text("“No term has two leaders” is false")
+
+
+def test_a_detector_has_no_keys_and_a_dropped_node_gets_advice(
+    open_page: OpenPage, run_at: RunAt
+) -> None:
+    page = open_page(run_at(40, "NODE: gossip\nMAX_NNB: 4\nTICKS: 50\n", "detector"))
+    expect(status(page)).to_contain_text("4 members.")
+    expect(page.locator(".page")).not_to_contain_text(re.compile("key|Operations|History"))
+    page.evaluate("""() => {
+        const dataTransfer = new DataTransfer();
+        dataTransfer.items.add(new File(["pass"], "mine.py"));
+        dispatchEvent(new DragEvent("drop", { dataTransfer }));
+    }""")
+    expect(page.get_by_role("alert")).to_contain_text("ringscope serve mine.py")
