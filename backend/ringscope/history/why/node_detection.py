@@ -1,6 +1,6 @@
 """Why a user's node suspected or removed a member: the handler that did it, and what it missed."""
 
-from ringscope.history.handler_calls import HandlerCall, HandlerTracker
+from ringscope.history.handler_calls import HandlerCall, HandlerTracker, SentMessage
 from ringscope.history.incidents import ABSENCES
 from ringscope.history.why.causes import blocks_turns, incident_steps
 from ringscope.history.why.explanation import ExplanationStep, message_refs
@@ -26,20 +26,9 @@ class NodeDetection(FoundDetection):
         calls = handlers.calls(first, tick)
         own = [call for call in calls if call.peer == self._observer]
         decisive = next(filter(self._decides, reversed(own)), None)
-        news = self._last_news(
-            [call for call in own if call.tick < tick or call is decisive], first
-        )
+        news = self._last_news(own[: own.index(decisive) + 1] if decisive else own, first)
         sent = [one for call in calls if call.tick >= news.tick for one in call.sent]
-        missing = MissingMessages(
-            (
-                one
-                for one in sent
-                if one.traced.source == self._member
-                or pair == {one.traced.source, one.traced.target}
-            ),
-            incidents,
-            tick,
-        )
+        missing = MissingMessages(filter(self._concerns_member, sent), incidents, tick)
         stop = incidents.last(self._member, tick, *ABSENCES)
         stops = [stop] if stop and stop.is_active(first, tick) else []
         faults = incidents.faults_during(news.tick, tick)
@@ -53,6 +42,11 @@ class NodeDetection(FoundDetection):
         steps = sorted([*reasons, news, *lost, *chain], key=lambda step: step.tick)
         verdict = self._verdict(causes or stops, first)
         return " ".join([*(step.text for step in told), verdict]), [*steps, effect]
+
+    def _concerns_member(self, message: SentMessage) -> bool:
+        """Return whether the member sent it, or the observer to the member."""
+        source, target = message.traced.source, message.traced.target
+        return source == self._member or (source, target) == (self._observer, self._member)
 
     def _decides(self, call: HandlerCall) -> bool:
         """Return whether it took the member out of `members`, or put it into `suspects`."""
