@@ -97,6 +97,8 @@ class Swim(Node):
             if peer == self.id:  # refute: only a peer itself raises its incarnation
                 incarnation, status = incarnation + 1, ALIVE
                 self.incarnation = incarnation
+            elif peer not in self.members:  # a newcomer is probed in this round already
+                self.queue.insert(self.random.randint(0, len(self.queue)), peer)
             self.states[peer], self.news[peer] = (incarnation, status), 0
             self.members = {one for one, state in self.states.items() if state[1] != DEAD}
             self.suspects = {one for one, state in self.states.items() if state[1] == SUSPECT}
