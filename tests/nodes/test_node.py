@@ -221,6 +221,7 @@ def test_a_scenario_may_restart_such_a_peer():
         ("self.members = {'one'}", "self.members has 'one'"),
         ("self.members[self.id] = 0", "keep the list yourself"),
         ("self.disk = None", "self.disk must be a dict"),
+        ("{}[object()]", "KeyError: <object object>"),
         ("self.start()", "RecursionError"),
         ("raise SystemExit", "SystemExit"),
     ],

@@ -19,6 +19,7 @@ from ringscope.events import OperationKind
 from ringscope.nodes.frozen_class import freeze, own_members
 from ringscope.nodes.loop_guard import compile_guarded, nested_code
 from ringscope.nodes.node import Node
+from ringscope.nodes.values import without_addresses
 
 #: Hexadecimal digits of a digest.
 DIGEST_DIGITS = 12
@@ -147,7 +148,7 @@ def from_class(cls: type) -> NodeCode:
 def describe_error(error: BaseException) -> str:
     """Return type and text of an exception, in one line."""
     text = " ".join(str(error.msg if isinstance(error, SyntaxError) else error).split())
-    return f"{type(error).__name__}: {text[:400]}".removesuffix(": ")
+    return f"{type(error).__name__}: {without_addresses(text)[:400]}".removesuffix(": ")
 
 
 def _scenario(where: str, *places: object) -> str | None:

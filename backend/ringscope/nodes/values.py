@@ -34,7 +34,12 @@ def describe(value: object, depth: int = _DEPTH) -> str:
     if hasattr(value, "__dict__") and not callable(value):
         fields = (f"{name}={describe(one, depth - 1)}" for name, one in vars(value).items())
         return f"{type(value).__name__}({', '.join(fields)})"
-    return _ADDRESS.sub("", repr(value))
+    return without_addresses(repr(value))
+
+
+def without_addresses(text: str) -> str:
+    """Return `text` without addresses of objects, which differ from run to run."""
+    return _ADDRESS.sub("", text)
 
 
 def as_text(value: object) -> str:

@@ -6,6 +6,7 @@ from itertools import count
 import pytest
 from tests.history.runs import root_text, run_of
 
+import ringscope as rs
 from ringscope.history.message_tracker import parse_id
 from ringscope.history.rerun import QueryError
 from ringscope.history.why import operation
@@ -424,3 +425,9 @@ def test_an_answer_whose_proof_takes_too_long_is_left_out(monkeypatch: pytest.Mo
     monkeypatch.setattr(operation, "_SHARED_WORK", 1)
     monkeypatch.setattr(operation, "_SHARED_RUNS", 0)
     assert [*operation.explain(run_of(MANY), [2, 70, 1])] == [2, 1]
+
+
+def test_a_failure_without_a_quorum_is_not_blamed_on_the_key() -> None:
+    lines = "AT 20 CREATE tea old VIA 1\nAT 22 CUT FROM 1 TO OTHERS UNTIL 35"
+    answer = rs.run("MAX_NNB: 3\nTICKS: 40\nSTORE: CASE-2", lines).why(1).answer
+    assert answer.startswith("It had no quorum by tick 30")

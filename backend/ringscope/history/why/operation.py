@@ -108,7 +108,9 @@ class _StoreOutcome(ExplainedOutcome):
         self._missed = find_missed_write(traced, self.wrong) if self.wrong else None
         self._ticks = ended.tick - traced.started.tick
         self._usual_ticks = ROUND_TICKS * ROUNDS[ended.kind]
-        is_refused = ended.outcome == "failure" and not self.wrong
+        #: A buggy store reports a failure that no quorum has decided.
+        self._gave_up = ended.outcome == "failure" and ended.answered < traced.started.quorum
+        is_refused = ended.outcome == "failure" and not self.wrong and not self._gave_up
         self._reasons = failure_reasons(traced) if is_refused else []
 
     @property
@@ -147,6 +149,9 @@ class _StoreOutcome(ExplainedOutcome):
     def answer(self) -> str:
         """Return the root causes, their effect on the rounds, and the outcome without them."""
         ended = self._ended
+        if self._gave_up:
+            tally = describe_tally(self._traced, self._traced.rounds[-1])
+            return f"It had no quorum by tick {ended.tick}: {tally}. Yet it counts as failed."
         if self.wrong:
             return " ".join(self._wrong_answer())
         replicas = [step.text for step in replica_steps(self._traced)]
