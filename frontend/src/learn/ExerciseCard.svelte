@@ -55,7 +55,7 @@
       </details>
     {/if}
   </div>
-  <div class="stack">
+  <div class="row foot">
     <p class="notice small" class:good={!error && result?.passed} class:bad={error || result?.passed === false} role="status">
       {#if error}
         <strong>Not checked.</strong> {error}
@@ -69,10 +69,7 @@
         <button class="link" onclick={() => player.check()}>Go to tick {lastTickOf(result.tick)}</button>
       {/if}
     </p>
-    <div class="apart">
-      <button disabled={index === 0} onclick={() => player.go(index - 1)}>Back</button>
-      {#if !isLast}<button class:primary={result?.passed} onclick={() => player.go(index + 1)}>{result?.passed ? "Next" : "Skip"}</button>{/if}
-    </div>
+    {#if result?.passed && !isLast}<button class="primary" onclick={() => player.go(index + 1)}>Next</button>{/if}
   </div>
 </section>
 
@@ -114,5 +111,23 @@
     padding-block: 0.5rem;
     overflow: auto;
     background: var(--sunk);
+  }
+  .foot p {
+    flex: 1;
+  }
+  /* Half a screen, beside the editor: the card needs the whole height, so the sidebars go below the view. */
+  @media (max-width: 1180px) and (min-width: 761px) {
+    :global(main.desk.guided:has(.exercise)) {
+      grid-template: minmax(0, 1fr) 8rem / minmax(0, 2fr) minmax(0, 3fr) 22rem;
+      > :global(.card) {
+        grid-area: 1 / 3 / 3;
+      }
+      > :global(.centre) {
+        grid-area: 1 / 1 / 2 / 3;
+      }
+      > :global(.left) {
+        grid-area: 2 / 1;
+      }
+    }
   }
 </style>

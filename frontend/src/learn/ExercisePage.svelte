@@ -46,7 +46,7 @@
     {:else}
       <p>
         You write Python in your own editor, and this page checks it whenever you save. This server has no
-        <code>{exercise.node}.py</code>. If it is yours, stop it with Ctrl+C. Then, on your own machine:
+        <code>{exercise.node}.py</code>. If you started the server, stop it with Ctrl+C. Then, on your own machine:
       </p>
       <div class="stack commands">
         <CopyField label="Write a skeleton" what="first command" text="ringscope new {exercise.node}" />

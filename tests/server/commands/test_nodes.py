@@ -123,9 +123,10 @@ def test_a_file_that_does_not_load_keeps_its_last_version(served: FlaskClient, f
     assert served.get("/api/files").get_json()["files"][0]["error"] is None
 
 
-def test_a_conf_is_played_with_the_node_and_hides_no_shipped_one(file: Path) -> None:
+@pytest.mark.parametrize("line", ["", "NODE: mood@000000000000"])
+def test_a_conf_is_played_with_the_node_and_hides_no_shipped_one(file: Path, line: str) -> None:
     conf = file.with_name("read.conf")
-    conf.write_text("MAX_NNB: 5\n", encoding="utf-8")
+    conf.write_text(f"MAX_NNB: 5\n{line}", encoding="utf-8")
     with server_of(file, files=(conf, file)) as client:
         assert groups(client)["read"] == "course"
         run = start(client, scenario="read-conf")

@@ -84,7 +84,7 @@ class HuntJobs:
         try:
             text = with_rules(scenario, rules).text
             check_class_names(faults)
-            check_property_names(promise)
+            check_property_names(promise, scenario)
         except ScenarioError as error:
             raise invalid(error.reason) from None
         worker = self._workers.start("hunts")

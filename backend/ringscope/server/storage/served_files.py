@@ -19,6 +19,7 @@ from ringscope.nodes.files import load_node, offering, read_source, write_source
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.conf_syntax import with_value
 from ringscope.scenario.recorded import load_run
+from ringscope.scenario.scenario import read_conf
 from ringscope.scenario.with_node import scenario_of
 from ringscope.server.wire import ServedFile, ServedFileList
 from ringscope.testcases import is_node_file, shipped, shipped_nodes
@@ -27,6 +28,7 @@ _log = logging.getLogger(__name__)
 
 #: A folder may have other programs, too, which must not be executed.
 _NODE_CLASS = re.compile(r"^class \w+\([^)]*\bNode\b", re.MULTILINE)
+_NODE_LINE = re.compile(r"^[^#\n]*\bNODE\s*:\s*([\w-]+)", re.MULTILINE)
 
 
 class FileOffer(NamedTuple):
@@ -163,10 +165,11 @@ class ServedFiles:
         return scenario
 
     def _load_conf(self, path: Path) -> Scenario:
-        node = next(filter(is_node_file, self._offer.files), None)
-        if node in self.scenarios and not re.search(r"(?m)^[^#\n]*\bNODE\s*:", read_source(path)):
-            return load_run(path, self.scenarios[node].node)
-        return load_run(path)
+        """Return a scenario with today's version of its node, even if it names an older one."""
+        named = _NODE_LINE.search(read_conf(path)) if path.suffix != ".jsonl" else None
+        first = next(map(_name, filter(is_node_file, self._offer.files)), "")
+        code = self.find_code(named[1] if named else first)
+        return load_run(path, code.reference if code else None)
 
     def _free_name(self, path: Path) -> str:
         """Return the name in the library, where a shipped scenario keeps its own."""
