@@ -46,6 +46,10 @@ def test_raft_is_watched_explained_and_saved(
     assert serious(page) == []
 
     page.keyboard.press("End")
+    page.get_by_role("button", name="Story").click()
+    expect(page.get_by_role("button", name="Back")).to_be_enabled()  # not at the opening scene
+    page.keyboard.press("w")
+    page.keyboard.press("End")
     page.locator("tr.why button").click()
     expect(page.locator("[aria-labelledby=why-title]")).to_contain_text("AT 70 FAIL")
 
@@ -129,4 +133,4 @@ def test_a_detector_has_no_keys_and_a_dropped_node_gets_advice(
         dataTransfer.items.add(new File(["pass"], "mine.py"));
         dispatchEvent(new DragEvent("drop", { dataTransfer }));
     }""")
-    expect(page.get_by_role("alert")).to_contain_text("ringscope serve mine.py")
+    expect(page.get_by_text("ringscope serve mine.py")).to_be_visible()

@@ -78,7 +78,7 @@ def test_the_help_lists_every_key(open_page: OpenPage, run_at: RunAt) -> None:
     page.locator("body").press("?")
     keys = page.get_by_role("dialog", name="Keyboard and glossary").locator("kbd")
     names = " ".join(keys.all_inner_texts())
-    for key in ("←", "Space", "Page", "Shift B", "Home", "1 … 6", "+", "f", "Esc"):
+    for key in ("←", "Space", "Page", "Shift B", "Home", "1 … 7", "+", "f", "Esc"):
         assert key in names
 
 

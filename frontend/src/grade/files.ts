@@ -50,8 +50,8 @@ async function children(folder: FileSystemDirectoryEntry): Promise<FileSystemEnt
 
 const isLog = ({ path }: FileWithPath): boolean => /\.(log|zip)$/i.test(path);
 
-/** Whether the files are one scenario, one node, or the recording of one run. */
-export const isScenario = (files: readonly FileWithPath[]): boolean => isOne(files, /\.(conf|txt|jsonl|py)$/i);
+/** Whether the files are one scenario or the recording of one run. */
+export const isScenario = (files: readonly FileWithPath[]): boolean => isOne(files, /\.(conf|txt|jsonl)$/i);
 
 /** Whether the files are one lesson. */
 export const isLesson = (files: readonly FileWithPath[]): boolean => isOne(files, /\.toml$/i);

@@ -49,7 +49,7 @@
   /** First sentence of the caption, and the rest, which appears when the scene has been played. */
   const [done = "", outcome = ""] = $derived(title.split(/(?<=^[^.]*\.) (.*)/s));
 
-  // Start with the first version of the story that arrives; later ones only replace the captions.
+  // Start with the first version of the story that has the scene; later ones only replace the captions.
   const canBegin = $derived(step !== null && ready);
   $effect(() => {
     if (canBegin) untrack(() => player.begin());

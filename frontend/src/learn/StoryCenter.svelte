@@ -46,8 +46,8 @@
   const snapshot = $derived(Math.floor(time));
   const answers = $derived((trace?.answers ?? []).filter(({ tick }) => tick <= snapshot));
   const yes = $derived(answers.filter(({ ok }) => ok));
-  /** Without a trace nobody could take one. */
-  const seats = $derived(trace ? operation!.quorum : 0);
+  /** None for a user's node. */
+  const seats = $derived(operation?.quorum ?? 0);
   const over = $derived(operation !== null && operation.outcome !== null);
   const good = $derived(operation?.outcome === "success" && !wrong);
 

@@ -78,7 +78,7 @@
 
   const alive = $derived.by((): SceneFigure => {
     const leaders = leadersOf(shown, run.role)?.filter(here);
-    if (leaders?.length === 1) return { figure: `${leaders[0]} leads`, words: termOf(shown, leaders[0]!), color: "var(--text)" };
+    if (leaders?.length === 1) return { figure: `peer ${leaders[0]}`, words: ["leads", termOf(shown, leaders[0]!)].filter(Boolean).join(" in "), color: "var(--text)" };
     if (leaders) return { figure: String(leaders.length || "no"), words: leaders.length ? "leaders" : "leader", color: "var(--suspect-text)" };
     const all = shown.peers.every(({ state }) => state !== "failed" && state !== "left");
     const words = !all ? "alive" : others.length === 1 ? "peer" : "peers";
@@ -101,7 +101,7 @@
     if (appearance.status === "crashed") return "crashed";
     const suspected = suspectedBy(peer);
     if (suspected.length && suspected.length < 4) return suspected.map((one) => `${one}?`).join(" ");
-    if (key && here(peer) && holders.includes(peer)) return key.stale.includes(peer) ? "old" : short(key.value);
+    if (key && here(peer) && holders.includes(peer)) return key.stale.includes(peer) ? (run.node ? "stale" : "old") : (run.node ? "= " : "") + short(key.value);
     if (key?.replicas.includes(peer) && named("peer").includes(String(peer)) && isUp(shown.peers[peer - 1]!)) return "no copy";
     const pace = describePace(shown.peers[peer - 1]!);
     if (pace) return pace;

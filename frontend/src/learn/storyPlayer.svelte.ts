@@ -26,7 +26,9 @@ export class StoryPlayer {
 
   readonly steps: readonly LessonStep[] = $derived.by(() => this.lesson?.steps ?? []);
   readonly index = $derived.by(() => Math.max(0, Math.min(this.steps.length, this.run.focus.story ?? 1) - 1));
-  readonly step: LessonStep | null = $derived.by(() => this.steps[this.index] ?? null);
+  /** A later scene is wanted, and only the opening has arrived. */
+  private readonly isEarly = $derived.by(() => this.run.story.loading && this.steps.length === 1 && this.run.focus.story !== 1);
+  readonly step: LessonStep | null = $derived.by(() => (this.isEarly ? null : (this.steps[this.index] ?? null)));
   readonly last = $derived.by(() => this.index === this.steps.length - 1);
   /** The scene is playing or loading. */
   moving = $state(true);

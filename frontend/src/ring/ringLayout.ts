@@ -234,7 +234,7 @@ interface Box {
   y: number;
 }
 
-/** `notes`: texts by peer; `attributes`: lines below them. */
+/** `notes`: texts by peer; `attributes`: lines above them. */
 export function placeLabels(
   nodes: readonly RingNode[],
   notes: ReadonlyMap<number, string>,
@@ -246,7 +246,7 @@ export function placeLabels(
     const note = notes.get(node.peer);
     const wanted = note !== undefined || attributes.has(node.peer) || (!frame.isCrowded && node.peer % every === 0);
     const number = frame.hasNumbers || !wanted ? "" : String(node.peer);
-    const lines = frame.hasLabels ? [...(note ? splitLine(note) : []), ...(attributes.get(node.peer) ?? [])] : [];
+    const lines = frame.hasLabels ? [...(attributes.get(node.peer) ?? []), ...(note ? splitLine(note) : [])] : [];
     return number || lines.length ? [boxFor(node, number, lines, frame)] : [];
   });
   const right = resolveOverlaps(boxes.filter((box) => box.anchor === "start"), frame);

@@ -151,7 +151,7 @@ export function describeVotes(operation: OperationView): string {
   const cast = votes(operation);
   const yes = cast.filter((vote) => vote === "yes").length;
   const each = operation.replicas.map((peer, i) => `peer ${peer} ${VOTE_TEXTS[cast[i]!]}`);
-  return `${yes} of ${cast.length} ${voteAction(operation)} (quorum ${operation.quorum}): ${each.join(", ")}`;
+  return `${yes} of ${cast.length} ${voteAction(operation)}${operation.quorum ? ` (quorum ${operation.quorum})` : ""}: ${each.join(", ")}`;
 }
 
 export interface OperationBatch {

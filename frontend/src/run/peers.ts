@@ -23,7 +23,7 @@ export interface PeerAppearance {
   readonly pace?: number;
   /** Draw it faded. */
   readonly isFaded?: boolean;
-  /** Of a user's node: lines below the note, and the value that colours its disc. */
+  /** Of a user's node: lines above the note, and the value that colours its disc. */
   readonly attributes?: readonly string[];
   readonly tint?: { readonly word: string; readonly color: string; readonly isUsual: boolean };
 }

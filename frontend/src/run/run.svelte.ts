@@ -75,7 +75,10 @@ export class Run extends Cursor {
   readonly end = $derived(this.model.live?.tick ?? 0);
   /** The snapshot changes without the user's doing, so screen readers should not announce each change. */
   readonly isMoving = $derived.by(() => this.playing || (!this.inPast && this.info?.state === "running"));
-  readonly operations: OperationView[] = $derived(operationsAt(this.model.operations, this.shown?.tick ?? 0));
+  /** As of the cursor. The quorum of a user's node is not known, whatever the scenario says. */
+  readonly operations: OperationView[] = $derived(
+    operationsAt(this.model.operations, this.shown?.tick ?? 0).map((one) => (this.node ? { ...one, quorum: 0 } : one)),
+  );
 
   /** The grade at the cursor, or the last one received; see its `tick`. */
   readonly grade: RunGrade | null = $derived.by(() =>
@@ -163,6 +166,8 @@ export class Run extends Cursor {
 
   /** Whether a topic is available, or exactly this `query` of it. */
   canAnswer(topic: Topic, query?: string): boolean {
+    // Not every node promises it: a counter that merges does not.
+    if (topic === "consistency" && this.node && !this.properties.some(({ name }) => name === topic)) return false;
     return this.source.canAnswer(topic, query) && !(this.isReplay && SIMULATED_ONLY.includes(topic));
   }
 

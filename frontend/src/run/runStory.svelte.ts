@@ -7,6 +7,8 @@ export class RunStory {
   /** null: not loaded. */
   lesson: Lesson | null = $state.raw(null);
   problem: Problem | null = $state.raw(null);
+  /** More versions will arrive; the first has only the opening scene. */
+  loading = $state(false);
   private request = new AbortController();
   /** Injected actions at the time of the last request. */
   private actions: string | null = null;
@@ -22,6 +24,7 @@ export class RunStory {
     this.request.abort();
     this.request = new AbortController();
     const { signal } = this.request;
+    this.loading = true;
     try {
       await this.source.story((story) => (this.lesson = story), signal);
     } catch (error) {
@@ -29,6 +32,7 @@ export class RunStory {
       this.actions = null;
       this.problem = error instanceof ApiError ? error.problem : problem(0, "No story", String(error));
     }
+    this.loading = false;
   }
 
   close(): void {

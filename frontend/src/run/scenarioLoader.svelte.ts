@@ -28,12 +28,7 @@ class Loader {
   busy = $state(false);
 
   /** Start a file's scenario and open its story. */
-  async file(file: File, seed?: number): Promise<void> {
-    if (/\.py$/i.test(file.name)) {
-      const advice = `The page never runs code that is sent to it. Run “ringscope serve ${file.name}” in a shell: it plays the file anew whenever you save it.`;
-      this.rejected = { what: file.name, problem: problem(0, "This is the code of a node", advice), editable: false };
-      return;
-    }
+  file(file: File, seed?: number): Promise<void> {
     const read = async () => ({ name: runName(file.name), text: await textOf(file), seed, paused: true });
     return this.attempt(file.name, read, true, openStory);
   }

@@ -36,7 +36,7 @@ export const VIEWS: readonly View[] = [
   { name: "ring", title: "Ring", key: "r", View: RingView, Options: ObserverPicker },
   { name: "attributes", title: "Attributes", key: "a", View: Attributes, fits: (run) => run.node !== null },
   { name: "messages", title: "Messages", key: "m", View: Messages, topic: "messages", canSort: () => true },
-  { name: "history", title: "History", key: "h", View: HistoryView, topic: "consistency", fits: (run) => run.has.clients },
+  { name: "history", title: "History", key: "h", View: HistoryView, topic: "consistency" },
   { name: "members", title: "Members", key: "l", View: Members, fits: (run) => run.has.lists, canSort: (run) => blockOf(run.shown!) === 1, caption: MATRIX },
   { name: "counts", title: "Counts", key: "c", View: Counts },
 ];

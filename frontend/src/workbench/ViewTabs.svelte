@@ -1,5 +1,6 @@
 <script lang="ts">
   /** The views of a run as tabs. */
+  import { lastTickOf } from "../routing/routes";
   import type { Run } from "../run/run.svelte";
   import Tabs from "../ui/Tabs.svelte";
   import { viewIn, VIEWS, viewsOf } from "../views";
@@ -8,6 +9,17 @@
   let { run }: { run: Run } = $props();
   const view = $derived(viewIn(run));
   const tabs = $derived(viewsOf(run).map(({ name, title }) => [name, title] as const));
+
+  /** Milliseconds after which a snapshot counts as late. A user's node is played from the start for each. */
+  const PATIENCE = 500;
+  let isLate = $state(false);
+  /** The snapshot that is still shown, while the cursor is elsewhere. */
+  const outdated = $derived(run.shown!.tick === run.cursor ? null : run.shown!.tick);
+  $effect(() => {
+    isLate = false;
+    const timer = outdated === null ? undefined : setTimeout(() => (isLate = true), PATIENCE);
+    return () => clearTimeout(timer);
+  });
 </script>
 
 <div class="stage">
@@ -27,6 +39,8 @@
     <div class="banners">
       {#if run.model.link === "lost"}
         <p class="notice bad small" role="alert">The connection is lost; this is the last snapshot received. Reconnecting…</p>
+      {:else if isLate}
+        <p class="notice small">Computing tick {run.tick}; this is still tick {lastTickOf(run.shown!.tick)}.</p>
       {/if}
       {#if run.info?.error && !run.info.error.includes(run.headlines[0]!.text)}
         <p class="notice bad small" role="alert">{run.info.state === "broken" ? "The run stopped: " : ""}{run.info.error}</p>

@@ -241,7 +241,7 @@ MAX_FILE = 200_000
 #: Of a lesson with a node that names no rules: those of the first release with nodes.
 _NODE_RULES = 7
 #: What a step can highlight on the page.
-VIEWS = ("ring", "members", "messages", "history", "counts")
+VIEWS = ("ring", "attributes", "members", "messages", "history", "counts")
 PANELS = ("selected", "faults", "grade", "properties", "operations", "timeline")
 
 
