@@ -12,8 +12,7 @@ import subprocess
 import sys
 import urllib.request
 from pathlib import Path
-from shutil import rmtree
-from tempfile import TemporaryFile, mkdtemp
+from tempfile import TemporaryDirectory, TemporaryFile
 from typing import TYPE_CHECKING
 from urllib.error import HTTPError
 
@@ -88,21 +87,21 @@ class _Server:
             port = free.getsockname()[1]
         self._local = f"http://127.0.0.1:{port}"
         self.url = f"{proxy}/{port}" if proxy else self._local
-        self._folder = mkdtemp(prefix="ringscope-")  # the server removes it
-        arguments = [str(port), self._folder, *([self.url] if proxy else [])]
         self._held, theirs = socket.socketpair()
         with theirs, TemporaryFile() as complaints:
             self._process = subprocess.Popen(
-                [sys.executable, "-m", __name__, *arguments],
+                [sys.executable, "-m", __name__, str(port), *([self.url] if proxy else [])],
                 stdin=theirs.fileno(),
                 stdout=subprocess.PIPE,
                 stderr=complaints,
                 start_new_session=True,  # interrupting a cell must not stop the server
             )
             assert self._process.stdout is not None
+            folder = self._process.stdout.readline()
             if not self._process.stdout.readline():
                 complaints.seek(0)
                 raise RuntimeError(complaints.read().decode().strip())
+        self._folder = json.loads(folder)
 
     def runs(self) -> bool:
         """Return whether the process is still running."""
@@ -148,11 +147,10 @@ _server: _Server | None = None
 
 
 if __name__ == "__main__":
-    folder = Path(sys.argv[2])
-    try:
+    with TemporaryDirectory(prefix="ringscope-") as name:
+        print(json.dumps(name), flush=True)  # where the notebook puts its nodes
+        folder = Path(name)
         app.serve(
-            port=int(sys.argv[1]), instance=folder, public_url="".join(sys.argv[3:]) or None,
+            port=int(sys.argv[1]), instance=folder, public_url="".join(sys.argv[2:]) or None,
             embed_from=["*"], node_folders=[folder], exit_with_parent=True,
         )  # fmt: skip
-    finally:
-        rmtree(folder)

@@ -6,9 +6,6 @@ import { isProblem, readFiles } from "./api";
 
 const nameIn = (reference: string | null): string | undefined => reference?.split("@")[0];
 
-/** The node of a run as `name@digest`; null if it has none. */
-export const nodeOf = (info: RunInfo): string | null => /^[^#\n]*\bNODE\s*:\s*([\w-]+@\w+)/m.exec(info.scenario)?.[1] ?? null;
-
 class ServedFiles {
   /** null: not known yet. */
   all: readonly ServedFile[] | null = $state.raw(null);
@@ -40,8 +37,7 @@ class ServedFiles {
 
   /** The files of a run: those of its node and its scenario. */
   ofRun(info: RunInfo): ServedFile[] {
-    const node = nameIn(nodeOf(info));
-    return (this.all ?? []).filter((file) => (file.node ? nameIn(file.node) === node : file.name === info.name));
+    return (this.all ?? []).filter((file) => (file.node ? nameIn(file.node) === info.node?.name : file.name === info.name));
   }
 }
 

@@ -11,7 +11,7 @@
   import { ApiError, renewRun } from "../run/api";
   import { plural } from "../run/phrasing";
   import type { Run } from "../run/run.svelte";
-  import { nodeOf, servedFiles } from "../run/servedFiles.svelte";
+  import { servedFiles } from "../run/servedFiles.svelte";
   import { token } from "../run/TokenDialog.svelte";
   import { showToast } from "../ui/toasts.svelte";
   import NodeWarnings from "./NodeWarnings.svelte";
@@ -20,7 +20,7 @@
 
   const files = $derived(run.info && !run.isReplay ? servedFiles.ofRun(run.info) : []);
   const versions = $derived(files.map(({ version }) => version).join());
-  const newer = $derived(files.find(({ node }) => node && node !== nodeOf(run.info!)));
+  const newer = $derived(files.find(({ node }) => node && node !== run.info?.node?.reference));
   let seen = untrack(() => (renewed?.run === run.id ? renewed.versions : ""));
   let isBusy = $state(false);
   let refusal: string | null = $state(null);

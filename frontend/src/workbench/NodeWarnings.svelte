@@ -2,11 +2,11 @@
   /** Banners on a served file that does not load, and on a node that is not deterministic. */
   import { ApiError, readDeterminism } from "../run/api";
   import type { Run } from "../run/run.svelte";
-  import { nodeOf, servedFiles } from "../run/servedFiles.svelte";
+  import { servedFiles } from "../run/servedFiles.svelte";
 
   let { run }: { run: Run } = $props();
 
-  const hasNode = $derived(run.info !== null && nodeOf(run.info) !== null);
+  const hasNode = $derived(Boolean(run.info?.node));
   const broken = $derived(run.info ? servedFiles.ofRun(run.info).filter(({ error }) => error) : []);
   let difference: string | null = $state(null);
 
