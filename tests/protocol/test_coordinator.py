@@ -25,9 +25,9 @@ RING = Ring(range(1, 6), 3)
 REPLICAS = A, B, C = RING.replicas("key")
 ASKED = (100, 7, 9)
 READ = QueryRequest("read", 7, "key", None, ASKED, REPLICAS)
-CREATE = QueryRequest("create", 7, "key", "new", ASKED, REPLICAS, exclusive=True)
+CREATE = QueryRequest("create", 7, "key", "new", ASKED, REPLICAS)
 UPDATE = QueryRequest("update", 7, "key", "new", ASKED, REPLICAS)
-DELETE = QueryRequest("delete", 7, "key", None, ASKED, REPLICAS, exclusive=True)
+DELETE = QueryRequest("delete", 7, "key", None, ASKED, REPLICAS)
 V1, V2 = Copy((10, 1, 1), "one"), Copy((20, 1, 2), "two")
 GONE = Copy((30, 1, 3), None)
 NEW = Copy(ASKED, "new")
@@ -128,6 +128,7 @@ def test_a_write_that_may_not_happen_leaves_the_newest_copy_with_a_quorum() -> N
     bench.subject.pending[7].held.clear()  # the first answer that counts is the one that differs
     bench.hear(A, V1)
     assert bench.hear(B, V2) is None
+    bench.subject.retry(102, RING)  # at the end of the tick, no third reply has come
     there = Copy(ASKED, "two")
     assert bench.sent == writes(there, A, B, C, does=None)
     bench.hear(A, there)

@@ -23,7 +23,7 @@ from ringscope.protocol.stabilisation import NEVER
 RING = Ring(range(1, 6), 3)
 KEY = "key"
 REPLICAS = RING.replicas(KEY)
-CREATE = QueryRequest("create", 1, KEY, "value", (50, 1, 9), REPLICAS, 60, True)
+CREATE = QueryRequest("create", 1, KEY, "value", (50, 1, 9), REPLICAS, 60)
 KNOWN = dict.fromkeys(REPLICAS, 0)
 COPY = Copy(CREATE.version, "value")
 WRITE = WriteRequest(1, KEY, COPY, "create", dict.fromkeys(REPLICAS[:2], 0))
@@ -159,7 +159,7 @@ def test_a_reply_from_before_a_restart_does_not_count_with_one_from_after_it() -
 
 def test_who_waited_for_another_writer_is_answered_when_that_has_written() -> None:
     bench = Bench(REPLICAS[0])
-    second = QueryRequest("create", 2, KEY, "other", (50, 2, 8), REPLICAS, 60, True)
+    second = QueryRequest("create", 2, KEY, "other", (50, 2, 8), REPLICAS, 60)
     bench.turn(51, (9, CREATE), (8, second))
     assert [target for target, _ in bench.sent] == [9]
     bench.turn(53, (9, WRITE))

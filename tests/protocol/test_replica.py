@@ -12,9 +12,7 @@ OLD, NEW, NEWER = (10, 1, 1), (20, 2, 1), (30, 3, 1)
 
 
 def request(kind: OperationKind, version: Version = NEW) -> QueryRequest:
-    return QueryRequest(
-        kind, version[1], "key", "value", version, (), 100, kind in ("create", "delete")
-    )
+    return QueryRequest(kind, version[1], "key", "value", version, (), 100)
 
 
 def replica(held: Copy | None = None) -> Replica:

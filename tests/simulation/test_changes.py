@@ -182,6 +182,23 @@ def test_creates_and_deletes_take_turns_and_a_burst_leaves_no_jam():
     assert "timeout" not in ended[12:]
 
 
+@pytest.mark.parametrize("gap", [0, 1, 3])
+@pytest.mark.parametrize("asked", ["READ tea", "UPDATE tea new", "DELETE tea"])
+def test_clients_do_not_outbid_each_other_to_repair_an_unconfirmed_copy(asked, gap):
+    lines = ["8 CREATE tea old VIA 2", "10 DELAY 3 BETWEEN 1 AND OTHERS UNTIL 15"]
+    lines += ["10 DELETE tea VIA 2", "10 UPDATE tea other VIA 2"]
+    crowded = scenario(2, *lines, *(f"{40 + n * gap} {asked}" for n in range(8)))
+    assert at(crowded, 39).store_node(2).replica.is_contested("tea")
+    assert results(crowded)[3:] == ["failure"] * 8
+
+
+def test_updates_share_their_turn_again_when_a_waiting_delete_has_given_up():
+    lines = ["8 CREATE tea old", "11 UPDATE tea new", "11 DELETE tea", "14 DELETE tea"]
+    lines += [f"{tick} UPDATE tea v{tick}" for tick in range(17, 60, 3)]
+    crowded = scenario(2, "11 CUT FROM 1 TO 2 UNTIL 18", *(f"{line} VIA 1" for line in lines))
+    assert "timeout" not in results(crowded)[-10:]
+
+
 def test_reads_of_one_replica_do_not_go_back_in_time():
     lines = ["20 CREATE tea old", "30 UPDATE tea new VIA 1", "32 CUT FROM 1 TO 3 UNTIL 60"]
     lines += ["34 READ tea VIA 1", "39 CUT FROM 2 TO 3 UNTIL 60", "40 READ tea VIA 3"]

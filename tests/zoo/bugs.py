@@ -14,6 +14,7 @@ from ringscope.protocol.coordinator import Coordinator, PendingOperation
 from ringscope.protocol.decommission import Decommission
 from ringscope.protocol.hand_over import HandOver
 from ringscope.protocol.membership import gossip, lists
+from ringscope.protocol.messages import QueryRequest
 from ringscope.protocol.node import KeyValueNode
 from ringscope.protocol.replica import Replica
 from ringscope.protocol.ring import _ReplicaSets
@@ -253,8 +254,8 @@ BUGS: dict[str, Bug] = {
     "creates-share": bug(
         "Creates and deletes share their turn, as updates do.",
         "consistency",
-        KeyValueNode._query,
-        'request.kind in ("create", "delete")',
+        QueryRequest.exclusive.fget,
+        'self.kind in ("create", "delete")',
         "False",
         faults="none",
     ),

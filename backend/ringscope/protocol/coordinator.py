@@ -67,6 +67,8 @@ class PendingOperation(msgspec.Struct, gc=False):
     writes: bool = False
     #: By replica: its last reply that was counted.
     replies: dict[int, Reply] = msgspec.field(default_factory=dict)
+    #: What the coordinator's clock showed at its start.
+    time: int = 0
     #: See `WriteRequest`.
     voters: Incarnations = msgspec.field(default_factory=dict)
 
@@ -128,6 +130,7 @@ class Coordinator:
     def start(self, request: QueryRequest, quorum: int, now: int) -> None:
         """Begin an operation with its query round."""
         operation = self.pending[request.transaction] = PendingOperation(request, quorum, now, now)
+        operation.time = request.version[0]
         self.due = min(self.due, self._due(operation))
         self._send_round(operation)
 
@@ -146,14 +149,12 @@ class Coordinator:
         return self._decide(operation, now) if len(operation.held) >= operation.quorum else None
 
     def _on_outdated(self, operation: PendingOperation, reply: Reply, now: int) -> None:
-        """Query again; exclusively if a promise is in the way of a read repair, since its writer
-        may be gone.  A repair gives way to other writers, whose writes repair as well.
-        """
+        """Query again; as a repair if a promise was in the way, since its writer may be gone."""
         goal, copy = operation.goal, reply.copy
-        if operation.request.repairs:
-            operation.request = replace(operation.request, exclusive=False)
+        if operation.request.repairs and reply.asked[1] == 0:
+            operation.request = replace(operation.request, repairs=False)
         elif goal is not None and (copy is None or copy.version <= goal.version):
-            self._make_exclusive(operation)
+            self._begin_repair(operation)
         self._restart(operation, max(reply.asked, operation.request.version), now)
 
     def _count(self, operation: PendingOperation, source: int, reply: Reply) -> None:
@@ -180,8 +181,8 @@ class Coordinator:
         quorum = self._config.read_quorum if is_read else self._config.write_quorum
         operation.quorum = max(operation.quorum, min(quorum, replicas))
 
-    def _make_exclusive(self, operation: PendingOperation) -> None:
-        operation.request = replace(operation.request, exclusive=True)
+    def _begin_repair(self, operation: PendingOperation) -> None:
+        operation.request = replace(operation.request, repairs=True)
         self._raise_quorum(operation, len(operation.request.replicas))
 
     def _decide(self, operation: PendingOperation, now: int) -> OperationResult | None:
@@ -199,7 +200,7 @@ class Coordinator:
             and (request.repairs or not operation.is_settled(newest))
             and newest
         ):
-            if operation.contested:
+            if self._awaits_replies(operation):
                 self.due = now  # `retry` repairs, unless another reply of this tick settles it
             else:
                 self._repair(operation, newest, now)
@@ -213,13 +214,18 @@ class Coordinator:
             operation, "success" if operation.writes else "failure", request.value
         )
 
+    def _awaits_replies(self, operation: PendingOperation) -> bool:
+        """Return whether to decide at the end of the tick: only a read repair disturbs nobody."""
+        return operation.request.kind != "read" or bool(operation.contested)
+
     def _repair(self, operation: PendingOperation, newest: Copy, now: int) -> None:
         """Bring the `newest` copy to a quorum."""
         request = operation.request
-        if request.exclusive:  # the replicas reject older versions now
+        if request.repairs or (request.exclusive and not operation.contested):
+            # The replicas reject older versions now.
             self._write(operation, Copy(request.version, newest.value), now)
         elif request.kind != "read" or operation.contested:
-            self._make_exclusive(operation)
+            self._begin_repair(operation)
             self._restart(operation, request.version, now)
         else:
             self._write(operation, newest, now)
@@ -261,10 +267,15 @@ class Coordinator:
 
     def _restart(self, operation: PendingOperation, known: Version, now: int) -> None:
         """Restart the query round with a version newer than `known`."""
-        version = (known[0] + 1, operation.request.transaction, self._peer)
+        time = self._restart_time(operation, known, now)
+        version = (time, operation.request.transaction, self._peer)
         operation.request = replace(operation.request, version=version)
         operation.last_sent, operation.goal, operation.held = now, None, {}
         self._send_round(operation)
+
+    def _restart_time(self, operation: PendingOperation, known: Version, now: int) -> int:
+        """Keep up with the clock, or each operation that has begun meanwhile would outbid it."""
+        return max(known[0] + 1, operation.time + now - operation.started)
 
     def _write(self, operation: PendingOperation, goal: Copy, now: int) -> None:
         operation.last_sent, operation.goal = now, goal

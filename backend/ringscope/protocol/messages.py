@@ -63,8 +63,7 @@ class QueryRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     version: of the copy that a write round would send.
     replicas: all receivers.
     deadline: tick in which the operation times out.
-    exclusive: no other write may come between this query and its write.  An update does not mind
-    other values, since it only needs the key to exist.
+    repairs: the copy that it finds is to be written again, since no quorum has confirmed it.
     """
 
     kind: OperationKind
@@ -74,12 +73,12 @@ class QueryRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     version: Version
     replicas: tuple[int, ...]
     deadline: int = 0
-    exclusive: bool = False
+    repairs: bool = False
 
     @property
-    def repairs(self) -> bool:
-        """Whether it is exclusive only to write again the copy that it finds."""
-        return self.exclusive and self.kind in ("read", "update")
+    def exclusive(self) -> bool:
+        """Whether no other write may come before its own; an update only needs the key to exist."""
+        return self.repairs or self.kind in ("create", "delete")
 
     @property
     def keys(self) -> tuple[str, ...]:
@@ -109,7 +108,7 @@ class Reply(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     """Replica to coordinator, in both rounds: its copy now (None: none).
 
     asked: version of the request, or a newer one that is stored or announced there; then the
-    request came too late.
+    request came too late.  A newer one of transaction 0 declines a repair.
     replicas: of the key, as the sender knows them.
     is_contested: the copy came after a newer version was announced, so it counts for no quorum.
     is_superseded: a writer has announced a version newer than the copy.

@@ -189,10 +189,7 @@ class KeyValueNode:
         return self.coordinator.due
 
     def _query(self, now: int, request: QueryRequest, replicas: ReplicaSet) -> QueryRequest:
-        exclusive = request.kind in ("create", "delete")
-        return replace(
-            request, replicas=replicas, deadline=now + self._timeout, exclusive=exclusive
-        )
+        return replace(request, replicas=replicas, deadline=now + self._timeout)
 
     def turn(self, now: int, inbox: Sequence[StoreEnvelope], ring: Ring | None) -> int:
         """Process one tick: messages, then timeouts and retries, then stabilisation.

@@ -36,7 +36,8 @@ class Replica:
 
     The reply also grants a lease: queries of other writers wait until the write arrives, at most
     `LEASE_TICKS`.  Leases only keep writers from outbidding each other.  Updates share theirs, and
-    a writer that cannot finish in time gets none.
+    a writer that cannot finish in time gets none.  A repair takes the lease from any other writer,
+    which would find the same unconfirmed copy; other repairs wait for it, and are then declined.
 
     `changed`: keys changed since the caller last cleared it, with the version before (or None).
     """
@@ -45,7 +46,9 @@ class Replica:
         "_answered",
         "_answered_earlier",
         "_contested",
+        "_declined",
         "_leases",
+        "_repaired",
         "_waiting",
         "changed",
         "copies",
@@ -59,6 +62,10 @@ class Replica:
         #: Keys whose copy came in spite of a promise; see `Reply.is_contested`.
         self._contested: set[str] = set()
         self._leases: dict[str, Lease] = {}
+        #: Keys whose last lease was for a repair.
+        self._repaired: set[str] = set()
+        #: By key: the newest repair that a write has made needless.
+        self._declined: dict[str, Version] = {}
         #: Delayed queries by key and transaction: tick of arrival, coordinator, request.
         self._waiting: dict[str, dict[int, tuple[int, int, QueryRequest]]] = {}
         self._answered: set[tuple[int, bool]] = set()
@@ -67,7 +74,7 @@ class Replica:
     def state_for_hash(self) -> tuple[object, ...]:
         """Return the state that `state_hash` covers."""
         answered = sorted(self._answered), sorted(self._answered_earlier)
-        promises = self.promises, sorted(self._contested)
+        promises = self.promises, sorted(self._contested), sorted(self._repaired), self._declined
         return self.copies, self.changed, self._leases, self._waiting, answered, promises
 
     def on_request(
@@ -76,7 +83,11 @@ class Replica:
         """Return the reply to a query; None: it waits for the lease of another writer."""
         key, version, held = request.key, request.version, self.copies.get(request.key)
         promise, stored = self.promises.get(key, _NO_PROMISE), held.version if held else NO_VERSION
-        if request.kind != "read" or request.exclusive:
+        if request.repairs and (
+            version <= self._declined.get(key, NO_VERSION) or now + WRITE_TICKS > request.deadline
+        ):
+            version = (version[0] + 1, 0, 0)
+        elif request.kind != "read" or request.repairs:
             newest = max(promise.newest, version)
             if max(stored, newest if request.exclusive else promise.exclusive) > version:
                 version = max(stored, newest)
@@ -84,8 +95,6 @@ class Replica:
                 self.promises[key] = Promise(
                     newest, version if request.exclusive else promise.exclusive
                 )
-            elif request.repairs:  # the write under way will do that: it has to query anew
-                version = (version[0] + 1, 0, 0)
             else:
                 self._waiting.setdefault(key, {})[request.transaction] = now, source, request
                 return None
@@ -95,16 +104,26 @@ class Replica:
     def _take_lease(self, request: QueryRequest, now: int) -> bool:
         """Return whether it is this writer's turn, and keep the key for its write."""
         key, lease = request.key, self._leases.get(request.key)
+        if request.repairs and key not in self._repaired:
+            lease = None
         if lease and now < lease.until and lease.version[1] != request.transaction:
             is_shared = not request.exclusive and lease.version > self.promises[key].exclusive
             if is_shared and request.version < lease.version:
                 return True
-            if not is_shared or key in self._waiting:
+            if not is_shared or self._exclusive_waits(key, now):
                 return False
+        if key in self._waiting:
+            self._waiting[key].pop(request.transaction, None)
         writes = allows_operation(self.copies.get(key), request) or request.repairs
-        if now + WRITE_TICKS <= request.deadline and (writes or key in self._contested):
+        if now + WRITE_TICKS <= request.deadline and writes:
             self._leases[key] = Lease(request.version, now + LEASE_TICKS, now)
+            (self._repaired.add if request.repairs else self._repaired.discard)(key)
         return True
+
+    def _exclusive_waits(self, key: str, now: int) -> bool:
+        """Return whether an exclusive query waits, which later updates must not overtake."""
+        waiting = self._waiting.get(key, {}).values()
+        return any(query.exclusive and now - since < LEASE_TICKS for since, _, query in waiting)
 
     def lease_holder(self, key: str) -> int:
         """Return the transaction that got the last lease on `key`; 0: none."""
@@ -164,7 +183,11 @@ class Replica:
             if self._outlasts_write(key, lease):
                 return []
             self._leases[key] = Lease(lease.version, now, lease.since)
-        waiting = self._waiting.pop(key, {}).values()
+        if key not in self._waiting:
+            return []
+        waiting = self._waiting.pop(key).values()
+        if repairs := [request.version for *_, request in waiting if request.repairs]:
+            self._declined[key] = max(repairs)
         return [
             (source, request) for since, source, request in waiting if now - since < LEASE_TICKS
         ]

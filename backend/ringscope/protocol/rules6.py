@@ -77,7 +77,7 @@ class Replica6(Replica):
 
 
 class Coordinator6(Coordinator):
-    """Every reply counts, and no query is exclusive."""
+    """Every reply counts, and a repair has no query of its own."""
 
     __slots__ = ()
 
@@ -89,13 +89,19 @@ class Coordinator6(Coordinator):
     def _count(self, operation: PendingOperation, source: int, reply: Reply) -> None:
         operation.held[source] = reply.copy
 
-    def _make_exclusive(self, operation: PendingOperation) -> None:
+    def _begin_repair(self, operation: PendingOperation) -> None:
         pass
+
+    def _awaits_replies(self, operation: PendingOperation) -> bool:
+        return False
 
     def _repair(self, operation: PendingOperation, newest: Copy, now: int) -> None:
         request = operation.request
         version = newest.version if request.kind == "read" else request.version
         self._write(operation, Copy(version, newest.value), now)
+
+    def _restart_time(self, operation: PendingOperation, known: Version, now: int) -> int:
+        return known[0] + 1
 
     def _redirect(self, operation: PendingOperation, replicas: ReplicaSet, now: int) -> None:
         if operation.writes:

@@ -62,6 +62,8 @@ def _next_round(coordinator: int, before: Round, round_: Round) -> str:
         return f"Write round: the copies allowed it, {sent}."
     if before.is_query and isinstance(round_.message, QueryRequest) and round_.message.repairs:
         return f"No quorum had confirmed the newest copy, {again}, to repair it."
+    if isinstance(before.message, QueryRequest) and before.message.repairs:
+        return f"A replica declined the repair, {again}."
     return f"A replica knew of a newer write, {again}."
 
 
