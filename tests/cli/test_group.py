@@ -81,6 +81,8 @@ def test_serve_hands_its_options_to_the_server(
         "embed_from": (),
         "instance": None,
         "play": None,
+        "files": [],
+        "node_folders": (),
         "log_format": "text",
         "log_level": "warning",
     }

@@ -24,8 +24,9 @@ def test_there_is_every_key_and_every_verb() -> None:
     assert len({word.word for word in WORDS}) == len(WORDS)
 
 
-def test_the_examples_of_all_keys_make_a_scenario() -> None:
-    text = "\n".join(word.example for word in words("key"))
+@pytest.mark.parametrize("but", ["STORE", "NODE"])  # one takes the place of the other
+def test_the_examples_of_all_keys_make_a_scenario(but: str) -> None:
+    text = "\n".join(word.example for word in words("key") if word.word != but)
     assert parse_scenario(text, "all").peers == 10
 
 

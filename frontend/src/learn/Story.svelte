@@ -162,7 +162,7 @@
         {#if player.asking && step?.question}
           <Quiz question={step.question} answer={player.answers[index] ?? null} onanswer={answer} />
         {:else if step}
-          <h1><Prose plain text={done} /> {#if !moving}<span class:wrong={step.wrong}><Prose plain text={outcome} /></span>{/if}</h1>
+          <h1><Prose plain text={done} />{#if !moving && outcome}{" "}<span class:wrong={step.wrong}><Prose plain text={outcome} /></span>{/if}</h1>
           {#if !moving}<p><Prose plain text={note} /></p>{/if}
         {:else if run.story.problem}
           <ErrorPanel problem={run.story.problem} home={false} />
