@@ -13,8 +13,8 @@ function memory(): Pick<Storage, "getItem" | "setItem" | "removeItem"> {
 
 for (const name of ["localStorage", "sessionStorage"] as const) {
   try {
-    void window[name];
+    void globalThis[name];
   } catch {
-    Object.defineProperty(window, name, { value: memory() });
+    Object.defineProperty(globalThis, name, { value: memory() });
   }
 }

@@ -1,4 +1,7 @@
 /** Theme, and the page's colours for canvases and plots. */
+// This module may be in a chunk that runs before the imports of the entry.
+import "./storage";
+
 export type Theme = "system" | "light" | "dark";
 
 const dark = matchMedia("(prefers-color-scheme: dark)");
