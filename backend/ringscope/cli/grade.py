@@ -94,6 +94,10 @@ def grade(
             print_report(reports[0])
             for name, run in run_ids(scenarios, chosen[0]).items():
                 click.echo(f"{name} is run {run}")
+            if (code := scenarios[0].code) and scenarios[0].name in COURSE_SCENARIOS:
+                file = node or next((conf for conf in confs if conf.endswith(".py")), code.name)
+                words = [scenarios[0].name, "--node", file, "--seed", str(chosen[0])]
+                click.echo(f"To run, export or ask why, name a run like this: {shlex.join(words)}")
         else:
             again = ["ringscope", "grade", *confs, *(["--node", node] if node else [])]
             print_summary(reports, shlex.join(again))
