@@ -36,7 +36,7 @@ BROKEN = {
            AT 250 READ k510 VIA 2""",
         {
             (50, "timeout"),
-            (61, "success"),
+            (61, "timeout"),  # delayed, and behind the creates; it takes effect all the same
             (63, "success"),
             (63, "failure"),
             (72, "w1"),
