@@ -113,6 +113,7 @@ def test_seeds_make_different_runs(scenario: Scenario) -> None:
     assert events_of(scenario, seed=1) != events_of(scenario, seed=2)
 
 
+@pytest.mark.slow
 def test_looking_changes_nothing(scenario: Scenario) -> None:
     watched = Cluster(scenario)
     events: list[AnyEvent] = []

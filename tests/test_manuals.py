@@ -113,6 +113,7 @@ def workplace(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
     "page", ["cli", "exports", "grade-log", "grading", "lessons", "properties"]
 )
 @pytest.mark.usefixtures("workplace")
+@pytest.mark.slow
 def test_commands_that_are_shown_work(page: str) -> None:
     """In one process, with fewer seeds."""
     text = (DOCS / f"{page}.md").read_text("utf-8").replace("--seeds 1-200", "--seeds 1-2")

@@ -62,6 +62,7 @@ def shell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Shell:
         ),
     ],
 )
+@pytest.mark.slow
 def test_notes_are_kept_and_an_older_output_is_replaced(shell: Shell, command: str) -> None:
     assert shell(*command.format("notes").split()) == 2
     assert Path("notes").read_text() == NOTES
@@ -143,6 +144,7 @@ def test_a_search_keeps_its_finding_and_the_file_of_the_user(shell: Shell) -> No
     assert Path(f"found/{finding.stem}-2.conf").read_text().startswith("# ")
 
 
+@pytest.mark.slow
 def test_an_interrupted_sweep_goes_on(shell: Shell) -> None:
     command = "sweep small.conf --measure outcomes --seeds 1-2 --jobs 1 --resume half"
     assert shell(*command.split()) == 0

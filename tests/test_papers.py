@@ -96,6 +96,7 @@ def test_the_chain_gives_the_lock_step_table_of_the_paper_s_equations(
         (5, 0.1, 3, 5),
     ],
 )
+@pytest.mark.slow
 def test_heartbeats_spread_through_the_engine_as_the_chain_says(
     dead: int, loss: float, fanout: int, rounds: int
 ) -> None:

@@ -129,6 +129,7 @@ def test_it_is_small_and_its_remark_says_what_to_see(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", SHOWN)
+@pytest.mark.slow
 def test_it_breaks_just_the_property_that_its_remark_names(name: str) -> None:
     scenario = load_scenario(shipped()[name])
     history = HistoryBuilder(scenario.placement)
@@ -160,6 +161,7 @@ OUTCOMES = {
 
 
 @pytest.mark.parametrize("name", SHOWN)
+@pytest.mark.slow
 def test_every_other_operation_succeeds(name: str) -> None:
     told = story(name).outcomes
     promised = OUTCOMES.get(name, {})

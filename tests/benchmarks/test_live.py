@@ -50,6 +50,7 @@ def test_any_tick_is_asked_for_and_the_run_is_saved() -> None:
     assert figures["rewind.4.saved"].median > 100, "the page itself takes more than that"
 
 
+@pytest.mark.slow
 def test_the_page_is_drawn(apart: Executor) -> None:
     results = apart.submit(run_suite, ["page"], TINY).result()
     assert [one.why for one in results.missing] == [LEFT_OUT]

@@ -173,6 +173,7 @@ def test_a_ratio_above_one_means_that_we_are_faster(bench: Bench, seeds: list[in
 @pytest.mark.parametrize(
     ("done", "ratio", "note"), [(300, 2.0, "all 300 succeeded"), (200, 4.0, "100 of 300 were lost")]
 )
+@pytest.mark.slow
 def test_only_creates_beyond_the_first_hundred_that_succeeded_count(
     bench: Bench, done: int, ratio: float, note: str
 ) -> None:
@@ -207,6 +208,7 @@ def test_a_campaign_is_compared_in_a_row_and_side_by_side(
     assert "ratio.campaign.parallel" in figures
 
 
+@pytest.mark.slow
 def test_a_real_process_gives_ratios_or_a_reason(program: Program) -> None:
     few = Reference(program("inserts=100" + LOGS))
     many = Reference(program("inserts=300; sleep 0.1" + LOGS, "many"), inserts=300)

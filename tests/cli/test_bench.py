@@ -56,6 +56,7 @@ def test_json_is_one_object_with_ratios_and_figures(invoke: Invoke, application:
         }  # fmt: skip
 
 
+@pytest.mark.slow
 def test_the_table_shows_figures_targets_and_what_is_missing(invoke: Invoke) -> None:
     result = invoke("--quick", "--only", "operations", "--only", "store")
     assert result.exit_code == 0
@@ -64,12 +65,14 @@ def test_the_table_shows_figures_targets_and_what_is_missing(invoke: Invoke) -> 
     assert "Not measured: ratios: no --reference was given" in result.stdout
 
 
+@pytest.mark.slow
 def test_stdout_is_for_results_only(invoke: Invoke) -> None:
     result = invoke("--quick", "--only", "operations", "--json")
     json.loads(result.stdout)
     assert result.stderr == ""
 
 
+@pytest.mark.slow
 def test_plots_are_drawn_where_wanted(
     invoke: Invoke, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

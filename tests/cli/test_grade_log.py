@@ -87,6 +87,7 @@ def test_lost_points_exit_with_1_and_are_explained(invoke: Invoke, folder: Path)
 
 
 @pytest.mark.parametrize("format", FORMATS)
+@pytest.mark.slow
 def test_a_set_that_cannot_be_graded_exits_with_2_after_the_others(
     format: str, invoke: Invoke, group: Path
 ) -> None:
@@ -150,6 +151,7 @@ def test_a_class_gets_a_row_each_and_a_summary(
     assert "create.1 lost points in 1 of 3: Create three replicas of every key" in result.stdout
 
 
+@pytest.mark.slow
 def test_processes_change_nothing(
     invoke: Invoke, group: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

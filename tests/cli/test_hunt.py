@@ -29,6 +29,7 @@ def test_nothing_found_is_said_with_what_was_tried(invoke: Invoke) -> None:
     assert not Path("findings").exists()
 
 
+@pytest.mark.slow
 def test_it_hunts_under_the_given_rules(invoke: Invoke) -> None:
     words = "--faults", "stranded", "--schedules", "16", "--jobs", "1", "--json"
     assert "RULES: 6\n" in json.loads(invoke("hunt", "--rules", "6", *words).stdout)["conf"]

@@ -72,6 +72,7 @@ def check_all(folder: Path) -> None:
     assert [*folder.glob("*.before-*")] == [], "the copy is gone once all is well"
 
 
+@pytest.mark.slow
 def test_everything_opens_with_equal_histories(folder: Path) -> None:
     check_all(folder)
     check_all(folder)
@@ -165,6 +166,7 @@ def test_what_cannot_be_read_is_left_out_and_logged(
     assert f"the grading {EXPECTED['grading']['job']} cannot be read" in caplog.text
 
 
+@pytest.mark.slow
 def test_a_scenario_of_a_user_is_never_hidden_by_a_shipped_one(folder: Path) -> None:
     change(folder, "UPDATE scenarios SET name = 'read' WHERE name = 'own'")
     with application(Config(folder)) as client:

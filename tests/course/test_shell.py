@@ -168,6 +168,7 @@ words = st.text("ab-. ", max_size=4)
 
 
 @given(st.lists(words), st.lists(st.text("ab-. ", max_size=12)))
+@pytest.mark.slow
 def test_counting_many_words_gives_the_same_numbers_as_grep(
     patterns: list[str], lines: list[str]
 ) -> None:

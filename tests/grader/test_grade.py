@@ -201,6 +201,7 @@ class SlowLog(MemoryLog):
         return super().open()
 
 
+@pytest.mark.slow
 def test_the_time_limit_is_processor_time(perfect: dict[str, Lines]) -> None:
     read = SlowLog("\n".join(perfect["read"]).encode())
     grade = grade_log_set(LogSet("ann", "mp2", {"read": read}, ("read",)), seconds=0.5)

@@ -74,6 +74,7 @@ def facts(events: list[AnyEvent]) -> Iterator[tuple[object, ...]]:
 
 
 @pytest.mark.parametrize("name", COURSE_SCENARIOS)
+@pytest.mark.slow
 def test_the_events_of_a_log_equal_those_of_the_run(name: str) -> None:
     events, logged, _ = run_and_reconstruct(course(name))
     assert sorted(facts(list(logged.events)), key=repr) == sorted(facts(events), key=repr)
@@ -81,6 +82,7 @@ def test_the_events_of_a_log_equal_those_of_the_run(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", COURSE_SCENARIOS)
+@pytest.mark.slow
 def test_operations_have_the_transactions_of_the_log(name: str) -> None:
     _, logged, history = run_and_reconstruct(course(name))
     replayed, simulated = Replay(logged).history.operations, history.full().operations
@@ -90,6 +92,7 @@ def test_operations_have_the_transactions_of_the_log(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", ["multifailure", "msgdropsinglefailure", "update"])
+@pytest.mark.slow
 def test_snapshots_have_the_states_and_member_lists_of_the_run(name: str) -> None:
     scenario = course(name)
     _, logged, _ = run_and_reconstruct(scenario)
@@ -113,6 +116,7 @@ def lists(snapshot: Snapshot) -> list[bool]:
 
 
 @pytest.mark.parametrize("name", ["create", "update", "delete"])
+@pytest.mark.slow
 def test_snapshots_have_the_holders_of_written_keys(name: str) -> None:
     scenario = course(name)
     _, logged, _ = run_and_reconstruct(scenario)
@@ -127,6 +131,7 @@ def test_snapshots_have_the_holders_of_written_keys(name: str) -> None:
     }
 
 
+@pytest.mark.slow
 def test_snapshots_do_not_depend_on_the_order_of_requests() -> None:
     _, logged, _ = run_and_reconstruct(course("update"))
     replay, other = Replay(logged), Replay(logged)

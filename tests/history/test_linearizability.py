@@ -70,6 +70,7 @@ def histories(draw: st.DrawFn) -> list[Call]:
 
 @settings(max_examples=250)
 @given(histories())
+@pytest.mark.slow
 def test_the_search_agrees_with_trying_all_orders(calls: list[Call]) -> None:
     result = check_history("k", calls)
     assert (not result.misplaced) == is_linearizable(happened(calls))
@@ -88,6 +89,7 @@ def test_the_search_agrees_with_trying_all_orders(calls: list[Call]) -> None:
 
 @settings(max_examples=250)
 @given(histories())
+@pytest.mark.slow
 def test_a_contradiction_does_not_depend_on_other_operations(calls: list[Call]) -> None:
     result = check_history("k", calls)
     if result.since is not None:

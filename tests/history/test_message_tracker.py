@@ -89,6 +89,7 @@ def test_a_reply_has_the_key_of_its_operation() -> None:
     assert set(found.transactions) == {1, 3}
 
 
+@pytest.mark.slow
 def test_a_message_with_several_keys_is_found_by_each_and_listed_once() -> None:
     keys = [f"k{number}" for number in range(40)]
     text = "MAX_NNB: 4\nTICKS: 90\nSTARTS_PER_TICK: 4\n"

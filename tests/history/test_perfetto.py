@@ -91,6 +91,7 @@ def test_an_operation_that_began_before_the_trace_has_both_ends() -> None:
     }
 
 
+@pytest.mark.slow
 def test_too_many_messages_are_an_error_before_the_first_piece() -> None:
     rerun = run_of("MAX_NNB: 1000\nTICKS: 5000\n")
     with pytest.raises(ExportTooLargeError, match=r"choose at most [0-9]+ ticks"):

@@ -202,6 +202,7 @@ VIOLATED: dict[str, set[str]] = {
 
 
 @pytest.mark.parametrize("name", [name for name in shipped() if name not in COURSE_SCENARIOS])
+@pytest.mark.slow
 def test_other_shipped_scenarios_violate_what_they_demonstrate_and_recover(name: str) -> None:
     scenario = load_scenario(shipped()[name])
     found = summarize_properties(history_of(scenario).properties)

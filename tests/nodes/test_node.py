@@ -226,6 +226,7 @@ def test_a_scenario_may_restart_such_a_peer():
         ("raise SystemExit", "SystemExit"),
     ],
 )
+@pytest.mark.slow
 def test_a_common_mistake_gets_its_sentence(line, said):
     played = Played(f"def start(self):\n    {line}\ndef on_ping(self, sender): pass", peers=1)
     [(file, error)] = played.of(events.NodeFailed, "file", "error")

@@ -82,6 +82,7 @@ def test_a_crashed_peer_falls_silent_and_comes_back_with_nothing() -> None:
     assert cluster.nodes[1].replica.copies["k"].value == "v"  # mended by the other two
 
 
+@pytest.mark.slow
 def test_random_victims_are_alive_and_vary_with_the_seed() -> None:
     victims = {of(PeerFailed, run(FailRandom(50), seed=seed))[0].peer for seed in range(30)}
     assert len(victims) > 3

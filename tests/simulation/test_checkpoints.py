@@ -57,6 +57,7 @@ FAULTS = ["FAIL 2", "PAUSE 3 UNTIL {0}", "CLOG BETWEEN 1 AND 2 UNTIL {0}", "DELA
 
 @settings(max_examples=15)
 @given(st.lists(st.sampled_from(FAULTS), min_size=1, max_size=4, unique=True), st.integers(20, 49))
+@pytest.mark.slow
 def test_faults_in_force_and_messages_held_are_kept_too(faults: list[str], tick: int) -> None:
     lines = "".join(f"AT {tick} {fault.format(tick + 30)}\n" for fault in faults)
     text = f"MAX_NNB: 7\nTICKS: 120\nAT 30 CREATE k v VIA 1\nAT {tick} READ k VIA 1\n{lines}"

@@ -65,6 +65,7 @@ def pairs(event: MembersJoined | MembersRemoved) -> list[tuple[int, int]]:
 
 @pytest.mark.parametrize("loss", [0.0, 0.1], ids=["reliable", "10 % loss"])
 @pytest.mark.parametrize("single", [True, False], ids=["single", "half"])
+@pytest.mark.slow
 def test_every_failure_is_detected_and_nobody_else_removed(single: bool, loss: float) -> None:
     for seed in range(25):
         scenario = scenario_of(10, ticks=200, single_failure=single, drop_messages=loss > 0,

@@ -146,6 +146,7 @@ def test_the_same_fault_gives_the_same_run(fault: FaultForm) -> None:
 
 
 @lasting
+@pytest.mark.slow
 def test_it_is_among_the_faults_in_force_until_its_end(fault: FaultForm) -> None:
     line = line_of(fault, until=END)
     in_force = [[c.line for c in cluster.snapshot().faults] for _, cluster in steps(line)]
@@ -261,6 +262,7 @@ def test_halves_are_of_the_live_members_by_number() -> None:
     assert inside_of([3, 4, 5, 6], [7, 8, 9, 10]) <= left
 
 
+@pytest.mark.slow
 def test_a_majority_is_one_more_than_half() -> None:
     assert reachable("MAJORITY") == inside_of(range(1, 7), range(7, 11))
 

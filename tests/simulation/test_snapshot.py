@@ -57,6 +57,7 @@ def test_it_counts_who_lists_and_suspects_whom(peers: int) -> None:
 @pytest.mark.parametrize(
     ("peers", "most", "side"), [(12, 12, 12), (12, 5, 4), (13, 4, 4), (130, 7, 7), (70, 30, 24)]
 )
+@pytest.mark.slow
 def test_ages_show_the_worst_of_each_block_of_live_observers_and_others(
     peers: int, most: int, side: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:

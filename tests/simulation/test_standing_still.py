@@ -142,6 +142,7 @@ def test_without_keeping_it_a_disk_is_gone_even_for_a_later_restart() -> None:
 @pytest.mark.parametrize("gone", [1, 30, 100])
 @pytest.mark.parametrize("peer", REPLICAS)
 @pytest.mark.parametrize(("write", "newest"), [("UPDATE k new", "new"), ("DELETE k", None)])
+@pytest.mark.slow
 def test_an_old_disk_neither_beats_a_newer_write_nor_revives_what_was_deleted(
     write: str, newest: str | None, peer: int, gone: int
 ) -> None:

@@ -50,6 +50,7 @@ def test_the_example_and_the_solution_pass_all_steps(node: str) -> None:
 @pytest.mark.parametrize(
     ("node", "step"), [(node, step) for node in STEPS for step in range(1, len(STEPS[node]))]
 )
+@pytest.mark.slow
 def test_a_step_needs_its_own_solution_and_no_later_one(node: str, step: int) -> None:
     assert not check(node, step, solved(node, step - 1)).passed
     result = check(node, step, solved(node, step))
@@ -71,6 +72,7 @@ def test_a_step_needs_its_own_solution_and_no_later_one(node: str, step: int) ->
         ("raft", 6, "holders >= self.majority", "holders >= 2", "Consistency fails"),
     ],
 )
+@pytest.mark.slow
 def test_a_mistake_is_named(node: str, step: int, right: str, wrong: str, reason: str) -> None:
     result = check(node, step, solved(node, step).replace(right, wrong))
     assert not result.passed

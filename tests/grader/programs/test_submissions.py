@@ -204,6 +204,7 @@ def test_a_path_that_leads_out_of_a_zip_is_an_error(tmp_path: Path, member: str)
     assert not (tmp_path / "new").exists()
 
 
+@pytest.mark.slow
 def test_a_zip_bomb_is_an_error(tmp_path: Path) -> None:
     with zipfile.ZipFile(tmp_path / "ann.zip", "w", zipfile.ZIP_DEFLATED) as archive:
         archive.writestr("MP1Node.cpp", bytes(100 << 20))

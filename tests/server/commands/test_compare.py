@@ -71,6 +71,7 @@ def test_a_comparison_is_symmetric(client: FlaskClient) -> None:
     assert one["operations"][0]["a"] == two["operations"][0]["b"]
 
 
+@pytest.mark.slow
 def test_runs_are_compared_up_to_the_last_common_tick(client: FlaskClient) -> None:
     a = start(client)
     b = branch(client, a, 50, "FAIL 2", until=55)

@@ -137,6 +137,7 @@ def test_an_injected_action_can_be_a_root_cause(client: FlaskClient) -> None:
 
 
 @pytest.mark.parametrize("file", ["dbg.log", *(one.file for one in FORMATS.values())])
+@pytest.mark.slow
 def test_a_run_that_is_not_over_is_exported_whole(shared_client: FlaskClient, file: str) -> None:
     def exported(tick: int, query: str = "") -> str:
         run = shared_client.post("/api/runs", json={"text": TEXT, "paused": True, "tick": tick})

@@ -265,6 +265,7 @@ BAD = [
 
 
 @pytest.mark.parametrize(("method", "path", "body", "status"), BAD)
+@pytest.mark.slow
 def test_an_invalid_request_is_answered_with_a_problem(
     shared_client: FlaskClient, method: str, path: str, body: dict[str, Any], status: int
 ) -> None:

@@ -31,6 +31,7 @@ def test_it_is_a_download(
     assert "start();" in answer.text
 
 
+@pytest.mark.slow
 def test_a_run_that_is_too_large_is_refused(client: FlaskClient) -> None:
     answer = client.get(start(client, "MAX_NNB: 65\nTICKS: 60\n"))
     assert answer.status_code == 422

@@ -68,6 +68,7 @@ def test_every_error_is_listed_with_its_line(client: FlaskClient) -> None:
         ("MAX_NNB: 4\nAT 5 FAIL 3\r\r\n\rAT", 5, "AT needs a whole number"),
     ],
 )
+@pytest.mark.slow
 def test_any_text_is_checked_without_an_exception(
     client: FlaskClient, text: str, line: int | None, reason: str
 ) -> None:

@@ -291,6 +291,7 @@ def test_lines_in_all_chunks_of_a_long_log_can_be_read(shared_client: FlaskClien
         b" 1.0.0.0:0 [9] READ OPERATION KEY: \xff\x9d VALUE: \x00 at time: 9\n",
     ],
 )
+@pytest.mark.slow
 def test_strange_logs_are_graded_without_an_error(
     shared_client: FlaskClient, content: bytes
 ) -> None:
@@ -312,6 +313,7 @@ def test_an_upload_without_a_usable_log_is_explained(shared_client: FlaskClient)
 @pytest.mark.parametrize(
     "name", ["../read.log", "/etc/read.log", "a/../../read.log", "C:/x/read.log"]
 )
+@pytest.mark.slow
 def test_a_file_name_that_leaves_the_folder_is_rejected(
     shared_client: FlaskClient, name: str
 ) -> None:
@@ -329,6 +331,7 @@ def test_a_file_name_that_leaves_the_folder_is_rejected(
     ],
     ids=["dots", "root", "bomb", "cut", "fake"],
 )
+@pytest.mark.slow
 def test_a_harmful_zip_is_rejected(shared_client: FlaskClient, packed: bytes) -> None:
     answer = upload(shared_client, ("class.zip", packed))
     assert answer.status_code == 422
