@@ -16,6 +16,7 @@ from ringscope.events import AnyEvent, OperationKind
 from ringscope.faults.peers import Join
 from ringscope.faults.registry import parse_line
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.scenario.conf_syntax import with_value
 from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.scenario.run_id import run_id, run_to_conf
 from ringscope.scenario.settings import ScenarioSettings
@@ -150,6 +151,12 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
     def truncated(self, tick: int) -> "RunInputs":
         """Return the inputs with the actions injected before `tick` only."""
         return replace(self, lines=tuple(str(one) for one in self.actions if one.tick < tick))
+
+    def lengthened(self, ticks: int) -> "RunInputs":
+        """Return the inputs of a run that has the same events, and lasts at least `ticks` ticks."""
+        if ticks <= self.ticks:
+            return self
+        return replace(self, text=with_value(self.text, "TICKS", str(ticks)))
 
     def cluster(self, trace: bool = True) -> Cluster:
         """Return the cluster before the first tick."""

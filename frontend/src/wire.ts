@@ -1376,6 +1376,7 @@ export interface BranchBody {
   tick: number;
   line?: string;
   label?: string;
+  ticks?: number;
 }
 
 /** Search for runs that violate a guarantee, by adding random faults and operations. */

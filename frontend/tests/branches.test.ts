@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { branchName, describeBranch, layoutTree, emptyUntil } from "../src/workbench/timeline/branches";
+import { branchName } from "../src/run/family";
+import { describeBranch, layoutTree, emptyUntil } from "../src/workbench/timeline/branches";
 import { info } from "./fixtures";
 
 const branch = (id: string, parent: string, forked_at: number, over = {}) =>

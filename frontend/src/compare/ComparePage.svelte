@@ -12,7 +12,7 @@
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import type { Mark, RunInfo } from "../wire";
   import { handleTimeKey } from "../workbench/shortcuts";
-  import { branchName } from "../workbench/timeline/branches";
+  import { branchName } from "../run/family";
   import Lanes from "../workbench/timeline/Lanes.svelte";
   import type { LaneView } from "../workbench/timeline/lanes";
   import PlaybackControls from "../workbench/timeline/PlaybackControls.svelte";

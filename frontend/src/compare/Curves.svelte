@@ -6,7 +6,7 @@
   import { colours } from "../ui/theme.svelte";
   import Plot from "../views/counts/Plot.svelte";
   import type { RunInfo } from "../wire";
-  import { branchName } from "../workbench/timeline/branches";
+  import { branchName } from "../run/family";
   import { letterOf, type RunPair } from "./runPair.svelte";
 
   let { pair }: { pair: RunPair } = $props();

@@ -7,7 +7,7 @@
   import Attributes from "../views/attributes/Attributes.svelte";
   import RunRing from "../views/ring/RunRing.svelte";
   import type { RunInfo } from "../wire";
-  import { branchName } from "../workbench/timeline/branches";
+  import { branchName } from "../run/family";
   import type { RunPair } from "./runPair.svelte";
 
   let { pair, run, letter, differs, attributes, choices, onchoose }: {

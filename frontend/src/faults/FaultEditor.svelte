@@ -13,7 +13,7 @@
   /** The line that the server rejected; its message stays until the line changes. */
   let rejectedLine: string | null = $state(null);
 
-  const context = $derived({ peers: run.shown!.peers, tick: run.cursor, ticks: run.info!.ticks });
+  const context = $derived({ peers: run.shown!.peers, tick: run.cursor, ticks: run.horizon });
   const values = $derived({ ...prefill(fault, context, run.selection), ...typed });
   const errors = $derived(validateForm(fault, values, context));
   const line = $derived(lineOf(fault, values));
@@ -37,7 +37,7 @@
 
 <form onsubmit={act} aria-label={fault.title} data-form={fault.name}>
   <p class="small quiet">{paragraph}</p>
-  <div class="fields">
+  <div class="fields" onfocusin={() => run.hold()}>
     {#each fault.fields as field (field.name)}
       {@const error = errorOf(field)}
       <label class:wide={field.kind === "groups" || field.kind === "key"}>

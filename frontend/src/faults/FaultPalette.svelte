@@ -53,6 +53,8 @@
 
   async function toggle({ name }: FaultForm) {
     palette.chosen = palette.chosen === name ? null : name;
+    if (palette.chosen) run.hold();
+    else run.release();
     await tick();
     list?.querySelector(".open")?.scrollIntoView({ block: "nearest" });
   }

@@ -17,6 +17,12 @@ export type Selection =
   /** `operation`: transaction number of a highlighted operation on the key. */
   | { readonly type: "key"; readonly key: string; readonly operation?: number | null };
 
+/** An action that the workbench offers as a button. `line`: a timeline line without `AT <tick>`. */
+export interface Suggestion {
+  readonly text: string;
+  readonly line: string;
+}
+
 /** One parameter of a URL's query; omitted when it has its default. */
 interface Field<T> {
   read(query: URLSearchParams): T;
@@ -69,6 +75,16 @@ const FOCUS = {
     read: (query: URLSearchParams): readonly string[] | null => (query.has("attribute") ? query.getAll("attribute").filter(Boolean) : null),
     write(query: URLSearchParams, names: readonly string[] | null) {
       if (names) for (const name of names.length ? names : [""]) query.append("attribute", name);
+    },
+  },
+  /** Actions to try, one after the other. */
+  suggestions: {
+    read: (query: URLSearchParams): readonly Suggestion[] => query.getAll("try").map((line, i) => ({ line, text: query.getAll("say")[i] || line })),
+    write(query: URLSearchParams, all: readonly Suggestion[]) {
+      for (const { line, text } of all) {
+        query.append("try", line);
+        query.append("say", text);
+      }
     },
   },
   /** The open question of *Why?*, as the query of `/why`. */

@@ -12,7 +12,6 @@ export interface PeerAction {
 /** Why no action can be injected into a run; null: it can. */
 export function readOnlyReason(info: Pick<RunInfo, "state" | "origin"> | null): string | null {
   if (info?.origin === "log") return "This is the replay of a log: it is read-only.";
-  if (info?.state === "finished") return "The run has finished: rewind it, or run it again.";
   if (info?.state === "broken") return "The run has stopped with an error.";
   return info ? null : "The run is not loaded yet.";
 }

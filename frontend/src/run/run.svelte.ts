@@ -1,7 +1,8 @@
 /** The open run: its model, drawn at most once per animation frame, and the actions of the user. */
-import { type Focus, DEFAULT_FOCUS, type RunRoute, runRoute, type Selection } from "../routing/routes";
+import { type Focus, DEFAULT_FOCUS, type RunRoute, runRoute, type Selection, type Suggestion } from "../routing/routes";
 import { showToast } from "../ui/toasts.svelte";
 import type {
+  BranchBody,
   FaultView,
   KeyView,
   Mark,
@@ -15,9 +16,10 @@ import type {
   Unknown,
 } from "../wire";
 import { readOnlyReason } from "./peerActions";
-import { isProblem, problem, readGrading, ApiError } from "./api";
+import { fetchTopic, isProblem, problem, readGrading, resumeRun, setSpeed, ApiError } from "./api";
 import { isRole, tellingNames, type Track, tracksOf } from "./attributes";
 import { Cursor, NORMAL, SPEEDS } from "./cursor.svelte";
+import { continuedRun } from "./family";
 import { type Headline, headlines } from "./headline";
 import { type MarkKind, operationIn, operationsAt, ticksOf } from "./history";
 import { LatestQuery } from "./latestQuery.svelte";
@@ -32,6 +34,8 @@ const NO_KEYS: readonly KeyView[] = [];
 const NO_FAULTS: readonly FaultView[] = [];
 /** Maximum length of a branch's label. */
 const MAX_LABEL_LENGTH = 80;
+/** Ticks that a person gets to try things out, also past the end of a run. */
+const MORE_TICKS = 500;
 /** Topics that are not available for the replay of a log. */
 const SIMULATED_ONLY: readonly Topic[] = ["messages", "why", "consistency"];
 
@@ -80,10 +84,17 @@ export class Run extends Cursor {
     operationsAt(this.model.operations, this.shown?.tick ?? 0).map((one) => (this.node ? { ...one, quorum: 0 } : one)),
   );
 
+  /** The cursor is at the end of the scenario. Whatever a person does there goes on in a longer branch. */
+  readonly isOver = $derived(this.isSimulated && !this.inPast && this.info?.state === "finished");
+  /** The length of the run in which an action at the cursor takes effect. */
+  readonly horizon = $derived((this.info?.ticks ?? 0) + (this.isOver ? MORE_TICKS : 0));
+  /** The final grade of the run past whose end this one goes on. */
+  keptGrade: RunGrade | null = $state.raw(null);
   /** The grade at the cursor, or the last one received; see its `tick`. */
-  readonly grade: RunGrade | null = $derived.by(() =>
-    this.inPast && !this.isReplay ? (this.grades.answer ?? this.model.grade) : this.model.grade,
-  );
+  readonly grade: RunGrade | null = $derived.by(() => {
+    if (this.keptGrade && this.cursor >= this.keptGrade.tick) return this.keptGrade;
+    return this.inPast && !this.isReplay ? (this.grades.answer ?? this.model.grade) : this.model.grade;
+  });
   /** The rubrics have checks for its scenario; those of lessons and of nodes rarely do. */
   readonly isGraded = $derived(this.grade !== null && this.grade.mp1.checks.length + this.grade.mp2.checks.length > 0);
   /** Why no action can be injected at the cursor; null: it can. In the past it creates a branch. */
@@ -114,8 +125,8 @@ export class Run extends Cursor {
   });
   /** Every action creates a branch, even at the end of the run. */
   branchOnly = false;
-  /** Opens a new branch. */
-  onBranch: (branch: RunInfo) => void = () => {};
+  /** Opens a new branch; `focus`: what is to differ there. */
+  onBranch: (branch: RunInfo, focus: Partial<Focus>) => void = () => {};
   /** Of a replay: number of its submission, if there are several. */
   submission: number | null = $state(null);
 
@@ -127,6 +138,10 @@ export class Run extends Cursor {
   /** The root cause has been shown, or the user has navigated since. */
   causeShown = true;
 
+  /** An open form has paused the run. */
+  isHeld = $state(false);
+
+  private isBranching = false;
   private pace = $state(NORMAL);
   /** Number of speed changes that the server has not answered yet. */
   private pendingSpeeds = 0;
@@ -278,16 +293,33 @@ export class Run extends Cursor {
     if (this.info?.state === "paused") void this.control("step", ticks);
   }
 
-  /** In the past, replay; at the end, pause or resume the run. */
+  /** In the past, replay; at the end, pause or resume the run, or go on past its end. */
   override togglePlay(): void {
     const state = this.info?.state;
+    this.isHeld = false;
     if (this.playing) this.playing = false;
+    else if (this.isOver) void this.goOn();
     else if (!this.inPast && state === "running") void this.control("pause");
     else if (!this.inPast && state === "paused") void this.control("resume");
     else if (this.inPast || state === "finished") {
       if (!this.inPast) this.seek(0);
       this.play(this.speed || NORMAL);
     }
+  }
+
+  /** Stop time while a form is open, so that its action takes effect in the tick that the user sees. */
+  hold(): void {
+    this.playing = false;
+    if (this.isHeld || !this.isMoving) return;
+    if (this.branchOnly) return this.seek(this.position - 1);
+    this.isHeld = true;
+    void this.control("pause");
+  }
+
+  /** Resume the run, if `hold` has paused it. */
+  release(): void {
+    if (this.isHeld && this.next.info?.state !== "finished") void this.control("resume");
+    this.isHeld = false;
   }
 
   /** Pause at a snapshot, which may have to be computed first. */
@@ -342,6 +374,7 @@ export class Run extends Cursor {
       this.showRejection(problem(409, "Not done", this.disabledReason));
       return false;
     }
+    if (this.next.pastTick === null && this.next.info?.state === "finished") return (await this.goOn(line)) !== null;
     if (this.next.pastTick !== null || this.branchOnly) return (await this.branch(this.position, line)) !== null;
     const answer = await this.source.act(line);
     if (isProblem(answer)) {
@@ -349,7 +382,8 @@ export class Run extends Cursor {
       return false;
     }
     this.update({ type: "info", info: answer });
-    if (answer.state !== "paused") showToast(answer.actions.at(-1) ?? line, "Done", "good", { name: "Undo", run: () => void this.undo() });
+    if (answer.state !== "paused" || this.isHeld) showToast(answer.actions.at(-1) ?? line, "Done", "good", { name: "Undo", run: () => void this.undo() });
+    this.release();
     return true;
   }
 
@@ -368,15 +402,47 @@ export class Run extends Cursor {
   }
 
   /** Create a branch at snapshot `tick` that executes `line`, and open it; null if it was rejected. */
-  async branch(tick = this.position, line = "", label = ""): Promise<RunInfo | null> {
+  branch(tick = this.position, line = "", label = ""): Promise<RunInfo | null> {
+    return this.openBranch({ tick, line, label, ticks: tick < this.info!.ticks ? 0 : tick + MORE_TICKS });
+  }
+
+  /** Open a paused branch at snapshot `tick`, in which the workbench suggests actions. */
+  async tryAt(tick: number, suggestions: readonly Suggestion[]): Promise<RunInfo | null> {
+    if (tick > this.end) await this.pauseAt(tick);
+    return this.openBranch({ tick, ticks: tick + MORE_TICKS }, { suggestions, why: null, tab: null });
+  }
+
+  /** Inject the next suggestion, and play. */
+  async followSuggestion(): Promise<void> {
+    const all = this.focus.suggestions;
+    const staysHere = !this.inPast && !this.isOver && !this.branchOnly;
+    this.focus.suggestions = all.slice(1); // first, since the action may open a branch
+    if (!(await this.act(all[0]!.line))) this.focus.suggestions = all;
+    else if (staysHere) await this.control("resume");
+  }
+
+  /** Play on past the end. The run that has ended stays as it is, with its grade, id and log. */
+  private goOn(line = ""): Promise<RunInfo | null> {
+    const tick = this.position;
+    return this.openBranch({ tick, line, ticks: tick + MORE_TICKS }, {}, true);
+  }
+
+  private async openBranch(wanted: BranchBody, focus: Partial<Focus> = {}, plays = false): Promise<RunInfo | null> {
+    if (this.isBranching) return null; // a double click
+    this.isBranching = true;
     try {
-      const branch = await this.source.branch(tick, line, label);
-      this.onBranch(branch);
+      const branch = await this.source.branch(wanted);
+      // At full speed the new ticks would be over before they are seen.
+      if (wanted.ticks && !branch.speed) await setSpeed(branch.id, NORMAL);
+      if (plays) await resumeRun(branch.id);
+      this.onBranch(branch, focus);
       return branch;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       this.showRejection(error.problem);
       return null;
+    } finally {
+      this.isBranching = false;
     }
   }
 
@@ -404,7 +470,10 @@ export class Run extends Cursor {
       const info = await this.source.fetch("info");
       this.update({ type: "info", info });
       if (info.origin === "log") return await this.loadGrading(info);
-      void this.loadFamily();
+      void this.loadFamily().then(async () => {
+        const ended = continuedRun(info, this.family);
+        this.keptGrade = ended && (await fetchTopic(ended.id, "grade").catch(() => null));
+      });
       this.update({ type: "grade", grade: await this.source.fetch("grade") });
     } catch (error) {
       if (error instanceof ApiError && error.problem.status === 404)

@@ -1,6 +1,6 @@
 /** A live run as a source: a socket that watches it and reconnects. */
 import { io, type Socket } from "socket.io-client";
-import type { ClientEvents, Control, Frame, Lesson, Problem, RunInfo, ServerEvents } from "../wire";
+import type { BranchBody, ClientEvents, Control, Frame, Lesson, Problem, RunInfo, ServerEvents } from "../wire";
 import { ROOT } from "../routing/routes";
 import { fetchTopic, branchOff, userMessage, isProblem, problem, readStory, UNAUTHORIZED } from "./api";
 import type { Answers, RunSource, Topic } from "./source";
@@ -82,8 +82,8 @@ export class SocketSource implements RunSource {
     return this.send((done) => this.socket.timeout(TIMEOUT).emit("undo", { run: this.run }, done));
   }
 
-  branch(tick: number, line: string, label: string): Promise<RunInfo> {
-    return branchOff(this.run, { tick, line, label });
+  branch(branch: BranchBody): Promise<RunInfo> {
+    return branchOff(this.run, branch);
   }
 
   canAnswer(): boolean {

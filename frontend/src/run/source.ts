@@ -1,5 +1,5 @@
 /** Sources of a run: the server, or a saved run inside the page. */
-import type { Control, Frame, KeyHistories, Lesson, MessageWindow, Problem, RunGrade, RunInfo, Explanation } from "../wire";
+import type { BranchBody, Control, Frame, KeyHistories, Lesson, MessageWindow, Problem, RunGrade, RunInfo, Explanation } from "../wire";
 import type { ModelUpdate } from "./runModel";
 
 /** A Plotly figure. The notebook's functions create it on the server. */
@@ -38,8 +38,7 @@ export interface RunSource {
   act(line: string): Promise<RunInfo | Problem>;
   /** Undo the last injected action, if it is pending. */
   undo(): Promise<RunInfo | Problem>;
-  /** Create a branch at snapshot `tick` that executes `line`; empty: no action. */
-  branch(tick: number, line: string, label: string): Promise<RunInfo>;
+  branch(branch: BranchBody): Promise<RunInfo>;
   close(): void;
 }
 

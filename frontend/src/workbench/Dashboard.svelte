@@ -1,18 +1,17 @@
 <script lang="ts">
   /** Page of a run on the server: the workbench, or its story. */
   import { onDestroy, type Snippet, untrack } from "svelte";
-  import { gradeRoute, type RunRoute, runRoute } from "../routing/routes";
+  import { gradeRoute, type RunRoute } from "../routing/routes";
   import { link, router } from "../routing/router.svelte";
+  import { followBranches } from "../run/followBranches";
   import { openRun } from "../run/socketSource";
   import type { Run } from "../run/run.svelte";
   import Collapsible from "../ui/Collapsible.svelte";
-  import { showToast } from "../ui/toasts.svelte";
   import { handleRunKey } from "./shortcuts";
   import Layout from "./Layout.svelte";
   import Grade from "./sidebar/Grade.svelte";
   import ReplayPanel from "./sidebar/ReplayPanel.svelte";
   import ToolTabs from "./sidebar/ToolTabs.svelte";
-  import { branchName } from "./timeline/branches";
 
   let { route, card, banner, story }: {
     route: RunRoute;
@@ -27,14 +26,7 @@
   const run = untrack(() => openRun(route.run, route.tick));
   untrack(() => show(route));
   run.branchOnly = untrack(() => card !== undefined);
-  run.onBranch = (branch) => {
-    const back = run.routeAt(run.cursor);
-    router.go(runRoute(branch.id, { ...back, tick: null }));
-    showToast(branchName(branch), `New branch at tick ${branch.forked_at}`, "good", {
-      name: `Back to ${run.info ? branchName(run.info) : "the run"}`,
-      run: () => router.go(back),
-    });
-  };
+  followBranches(run);
   onDestroy(() => run.close());
 
   /** Apply the selection and filters of a route. */
@@ -42,9 +34,13 @@
     Object.assign(run.focus, focus);
   }
 
-  $effect(() => router.syncUrl(run.routeAt(run.playing ? null : run.model.pastTick)));
-  // The back button may lead to another tick of the same run.
   let applied = untrack(() => route);
+  $effect(() => {
+    const here = run.routeAt(run.playing ? null : run.model.pastTick);
+    // Story and workbench are two pages: the back button leads from one to the other.
+    untrack(() => ((here.story === null) === (applied.story === null) ? router.syncUrl(here) : router.go((applied = here))));
+  });
+  // The back button may lead to another tick of the same run.
   $effect(() => {
     const wanted = route;
     untrack(() => {

@@ -3,12 +3,14 @@
   import type { Headline } from "../run/headline";
   import type { Run } from "../run/run.svelte";
   import { plural } from "../run/phrasing";
+  import Icon from "../ui/Icon.svelte";
   import Verdict from "../ui/Verdict.svelte";
 
   let { run }: { run: Run } = $props();
   let open = $state(false);
 
   const lines = $derived(run.headlines);
+  const suggestion = $derived(run.focus.suggestions[0]);
   const VERDICTS = { good: "passed", doubtful: "pending", bad: "failed" } as const;
   const WORDS = { good: "well", doubtful: "attention", bad: "problem" };
 
@@ -48,6 +50,12 @@
       <span class="text">{plural(run.pendingActions.length, "action")} planned for tick {run.end}: <strong>{run.pendingActions.join(", ")}</strong></span>
       <button class="small" title="Undo the last one (Ctrl Z)" onclick={() => run.undo()}>Undo</button>
       <button class="small" onclick={() => run.togglePlay()}>Resume</button>
+    </div>
+  {:else if suggestion && !run.disabledReason}
+    <div class="line">
+      <span class="quiet">Try it:</span>
+      <button class="primary" data-suggestion title="AT {run.cursor} {suggestion.line}" onclick={(event) => event.detail < 2 && run.followSuggestion()}>{suggestion.text}</button>
+      <button class="bare small" aria-label="No more suggestions" onclick={() => (run.focus.suggestions = [])}><Icon name="cross" size={0.75} /></button>
     </div>
   {/if}
   {#if open && lines.length > 1}

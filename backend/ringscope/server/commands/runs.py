@@ -189,9 +189,10 @@ def branch(
     tick: Annotated[int, Meta(ge=0, description="number of ticks that both runs share")],
     line: ActionLine = "",
     label: Label = "",
+    ticks: Annotated[int, Meta(ge=0, description="its least length, to go on past the end")] = 0,
 ) -> RunInfo:
     """Start a run that equals another one up to `tick`, and then gets another action."""
-    return server.runs.branch(run, tick, line, label, server.caller.address).info()
+    return server.runs.branch(run, tick, line, label, server.caller.address, ticks).info()
 
 
 @rest("GET /api/runs/<run>/family")

@@ -151,16 +151,24 @@ class RunManager:
         return session
 
     def branch(
-        self, run: str, tick: int, line: str = "", label: str = "", client: str = ""
+        self, run: str, tick: int, line: str = "", label: str = "", client: str = "", ticks: int = 0
     ) -> Session:
         """Start a new run that equals `run` up to `tick`, and is paused there.
 
         It has no actions that were injected in `tick` or later; then `line` is injected, if given.
+        It lasts at least `ticks` ticks.
         """
         parent = self._stored(run)
         self._check_reached(parent, tick)
+        if ticks > max(self._limits.ticks, parent.inputs.ticks):
+            raise invalid(
+                f"a run on this server lasts at most {self._limits.ticks} ticks, not {ticks}; "
+                "`ringscope run` takes more",
+                "too-large",
+            )
+        inputs = parent.inputs.truncated(tick).lengthened(ticks)
         stored = replace(
-            parent, id=new_id(), inputs=parent.inputs.truncated(tick), tick=tick, state="paused",
+            parent, id=new_id(), inputs=inputs, tick=tick, state="paused",
             created=now(), error=None, parent=run, forked_at=tick, label=check_label(label),
         )  # fmt: skip
         if line:

@@ -28,7 +28,7 @@
 
 <form onsubmit={submit}>
   <fieldset class="stack" disabled={run.disabledReason !== null}>
-    <div class="pair">
+    <div class="pair" onfocusin={() => run.hold()}>
       <label>
         Operation
         <select aria-label="Operation" bind:value={kind}>{#each KINDS as k (k)}<option>{k}</option>{/each}</select>

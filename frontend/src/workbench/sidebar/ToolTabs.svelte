@@ -33,6 +33,7 @@
   });
 
   function choose(name: string) {
+    if (name !== tool) run.release();
     wanted = name;
     localStorage.setItem(STORAGE_KEY, name);
   }

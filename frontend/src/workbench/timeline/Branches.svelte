@@ -7,7 +7,8 @@
   import type { Run } from "../../run/run.svelte";
   import Icon from "../../ui/Icon.svelte";
   import { showToast } from "../../ui/toasts.svelte";
-  import { branchName, describeBranch, layoutTree, emptyUntil, type BranchRow } from "./branches";
+  import { branchName } from "../../run/family";
+  import { describeBranch, layoutTree, emptyUntil, type BranchRow } from "./branches";
 
   let { run, ticks }: { run: Run; ticks: number } = $props();
 

@@ -55,7 +55,7 @@
 {/snippet}
 
 <section class="timeline" aria-label="Timeline">
-  <PlaybackControls time={run} {ticks} {marks} playing={run.isMoving} play={isOver ? "Play again from the start" : run.inPast ? "Play from here" : "Play"}>
+  <PlaybackControls time={run} {ticks} {marks} playing={run.isMoving} play={isOver ? "Go on" : run.inPast ? "Play from here" : "Play"}>
     {#if isOver}
       <p data-finished><strong>The run has finished.</strong></p>
       <button title="Back to the first tick (Home)" onclick={() => run.goTo(0)}>Rewind</button>

@@ -1,5 +1,6 @@
 /** Layout of the branches of a run: one row each, the first run on top, without crossing lines. */
 import { lastTickOf } from "../../routing/routes";
+import { branchName } from "../../run/family";
 import type { RunInfo } from "../../wire";
 
 export interface BranchRow {
@@ -34,14 +35,6 @@ export function layoutTree(family: readonly RunInfo[]): BranchRow[] {
   };
   for (const run of family) if (run.parent === null || !known.has(run.parent)) place(run, null);
   return rows;
-}
-
-/** Return the name of a run among its branches: its label, or the action at which it branched. */
-export function branchName(run: Pick<RunInfo, "label" | "name" | "parent" | "forked_at" | "actions">): string {
-  if (run.label) return run.label;
-  if (run.parent === null || run.forked_at === null) return run.name;
-  const own = run.actions.map((line) => /^AT (\d+) (.*)$/s.exec(line)).find((found) => Number(found?.[1]) >= run.forked_at!);
-  return own ? own[2]! : `tick ${run.forked_at}`;
 }
 
 /** Describe the origin and progress of a branch. */

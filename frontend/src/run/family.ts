@@ -1,0 +1,21 @@
+/** A run among its branches. */
+import type { RunInfo } from "../wire";
+
+/** Return the name of a run among its branches: its label, or the action at which it branched. */
+export function branchName(run: Pick<RunInfo, "label" | "name" | "parent" | "forked_at" | "actions">): string {
+  if (run.label) return run.label;
+  if (run.parent === null || run.forked_at === null) return run.name;
+  const own = run.actions.map((line) => /^AT (\d+) (.*)$/s.exec(line)).find((found) => Number(found?.[1]) >= run.forked_at!);
+  return own ? own[2]! : `tick ${run.forked_at}`;
+}
+
+/** Return the oldest ancestor past whose end `run` goes on; null: there is none. Its grade counts. */
+export function continuedRun(run: RunInfo, family: readonly RunInfo[]): RunInfo | null {
+  const parentOf = ({ parent }: RunInfo) => family.find(({ id }) => id === parent);
+  let [found, shared]: [RunInfo | null, number] = [null, run.forked_at ?? 0];
+  for (let ancestor = parentOf(run); ancestor; ancestor = parentOf(ancestor)) {
+    if (shared >= ancestor.ticks) found = ancestor;
+    shared = Math.min(shared, ancestor.forked_at ?? 0);
+  }
+  return found;
+}

@@ -1,0 +1,18 @@
+import { router } from "../routing/router.svelte";
+import { runRoute } from "../routing/routes";
+import { showToast } from "../ui/toasts.svelte";
+import { branchName } from "./family";
+import type { Run } from "./run.svelte";
+
+/** Open each new branch of `run` in the workbench, with the same selection. */
+export function followBranches(run: Run): void {
+  run.onBranch = (branch, focus) => {
+    const back = run.routeAt(run.cursor);
+    router.go(runRoute(branch.id, { ...back, tick: null, story: null, ...focus }));
+    if (focus.suggestions) return;
+    showToast(branchName(branch), `New branch at tick ${branch.forked_at}`, "good", {
+      name: `Back to ${run.info ? branchName(run.info) : "the run"}`,
+      run: () => router.go(back),
+    });
+  };
+}
