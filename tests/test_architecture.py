@@ -16,7 +16,8 @@ PACKAGE = Path(ringscope.__file__).parent
 
 #: From the ground up: each may import itself and those before it.
 LAYERS = (
-    "compat", "testcases", "kernel", "output", "randomness", "phrasing", "actions", "events",
+    "compat", "testcases", "kernel", "output", "randomness", "phrasing", "intake",
+    "actions", "events",
     "emulnet", "protocol", "nodes", "faults", "scenario", "simulation", "history", "course",
     "run_inputs", "run_engine", "saved_run", "hunting", "grader", "server", "notebook",
     "benchmarks", "cli", "timeline",
