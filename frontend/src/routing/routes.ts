@@ -1,7 +1,11 @@
 /** Routes: each page as a value, and its URL. The URL holds the tick, the selection and the filters. */
 
-/** Path below which the server is mounted, from the page's `meta`; empty at the root of its host. */
-export const ROOT = globalThis.document?.querySelector<HTMLMetaElement>("meta[name=root]")?.content.replace(/\/$/, "") ?? "";
+/** This is the static site: no server, the engine runs in the browser. */
+export const IS_SITE = import.meta.env.MODE === "site";
+
+const root = globalThis.document?.querySelector<HTMLMetaElement>("meta[name=root]")?.content;
+/** Path below which the server or the site is mounted, from the page's `meta`; empty at the root of its host. */
+export const ROOT = root ? new URL(root, location.href).pathname.replace(/\/$/, "") : "";
 
 /** The server runs on the user's own machine. */
 export const IS_LOCALHOST = ["localhost", "127.0.0.1", "[::1]"].includes(globalThis.location?.hostname);

@@ -20,9 +20,10 @@ import type {
   StartHuntBody,
   StepResult,
 } from "../wire";
-import { ROOT } from "../routing/routes";
+import { IS_SITE, ROOT } from "../routing/routes";
 import type { Answers, Topic } from "./source";
 import { askToken, token } from "./TokenDialog.svelte";
+import { transport } from "./transport";
 
 export class ApiError extends Error {
   constructor(readonly problem: Problem) {
@@ -46,7 +47,7 @@ async function fetchResponse(path: string, init: RequestInit = {}): Promise<Resp
   if (secret) headers.set("Authorization", `Bearer ${secret}`);
   let answer: Response;
   try {
-    answer = await fetch(`${ROOT}/api${path}`, { ...init, headers });
+    answer = await transport.fetch(`/api${path}`, { ...init, headers });
   } catch (error) {
     if (init.signal?.aborted) throw error;
     throw new ApiError(NO_ANSWER);
@@ -182,6 +183,10 @@ export function gradeLogs(
   onProgress: (share: number) => void,
   signal: AbortSignal,
 ): Promise<LogGrading> {
+  if (IS_SITE) {
+    onProgress(1); // nothing travels
+    return call("/grade-log", { method: "POST", body: form, signal });
+  }
   // `fetch` does not report the progress of an upload.
   const request = new XMLHttpRequest();
   request.open("POST", `${ROOT}/api/grade-log`);

@@ -1,25 +1,19 @@
 /** The files that were named to `ringscope serve`, kept up to date as they are saved. */
-import { io, type Socket } from "socket.io-client";
-import { ROOT } from "../routing/routes";
-import type { ClientEvents, RunInfo, ServedFile, ServerEvents } from "../wire";
+import type { RunInfo, ServedFile } from "../wire";
 import { isProblem, readFiles } from "./api";
+import { type CommandSocket, transport } from "./transport";
 
 const nameIn = (reference: string | null): string | undefined => reference?.split("@")[0];
 
 class ServedFiles {
   /** null: not known yet. */
   all: readonly ServedFile[] | null = $state.raw(null);
-  private socket: Socket<ServerEvents, ClientEvents> | null = null;
+  private socket: CommandSocket | null = null;
 
   /** Follow the files from now on, also through a restart of the server. */
   follow(): void {
     if (this.socket) return;
-    const socket: Socket<ServerEvents, ClientEvents> = io({
-      path: `${ROOT}/socket.io`,
-      transports: ["websocket", "polling"],
-      tryAllTransports: true,
-      forceNew: true,
-    });
+    const socket = transport.connect({ forceNew: true });
     socket.on("connect", () => socket.emit("follow", {}, (answer) => (this.all = isProblem(answer) ? [] : answer.files)));
     socket.on("files", ({ files }) => (this.all = files));
     this.socket = socket;

@@ -1,12 +1,11 @@
 /** A live run as a source: a socket that watches it and reconnects. */
-import { io, type Socket } from "socket.io-client";
-import type { BranchBody, ClientEvents, Control, Frame, Lesson, Problem, RunInfo, ServerEvents } from "../wire";
-import { ROOT } from "../routing/routes";
+import type { BranchBody, Control, Frame, Lesson, Problem, RunInfo } from "../wire";
 import { fetchTopic, branchOff, userMessage, isProblem, problem, readStory, UNAUTHORIZED } from "./api";
 import type { Answers, RunSource, Topic } from "./source";
 import { Run } from "./run.svelte";
 import { askToken, token } from "./TokenDialog.svelte";
 import type { ModelUpdate } from "./runModel";
+import { type CommandSocket, transport } from "./transport";
 
 /** In milliseconds. */
 const TIMEOUT = 10_000;
@@ -21,7 +20,7 @@ const hasStatus = (answer: unknown, ...statuses: number[]): boolean =>
 
 export class SocketSource implements RunSource {
   readonly offline = false;
-  private readonly socket: Socket<ServerEvents, ClientEvents>;
+  private readonly socket: CommandSocket;
   private subscribing = false;
   /** The token that this connection sent. */
   private sentToken: string | null = null;
@@ -31,7 +30,7 @@ export class SocketSource implements RunSource {
     private readonly update: (message: ModelUpdate) => void,
   ) {
     const auth = (greet: (with_: object) => void) => greet({ token: (this.sentToken = token()) });
-    this.socket = io({ path: `${ROOT}/socket.io`, transports: ["websocket", "polling"], tryAllTransports: true, auth });
+    this.socket = transport.connect({ auth });
     this.socket.on("connect", () => void this.watch());
     this.socket.on("disconnect", () => update({ type: "linked", link: "lost" }));
     this.socket.on("connect_error", () => update({ type: "linked", link: "lost" }));
