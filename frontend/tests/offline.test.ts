@@ -26,7 +26,6 @@ const saved: SavedRun = {
     ...{ keys: [[], ["a"], ["a"], ["b"]], more_keys: [0, 0, 0, 9], transactions: [0, 7, 7, 0] },
     ...{ moments: [{ tick: 2, observer: 1, member: 3, how: "suspects" }], more_moments: 0 },
   },
-  plots: { traffic: { data: [], layout: {} }, members: { data: [], layout: {} }, copies: { data: [], layout: {} } },
   why: { "operation=7": { question: "Why?", answer: "Because.", steps: [] } },
 };
 
@@ -60,7 +59,7 @@ describe("a saved run", () => {
     expect((await source.fetch("grade", "tick=1")).mp1.total).toBe(0);
     expect((await source.fetch("info")).state).toBe("finished");
     expect((await source.fetch("why", "operation=7")).answer).toBe("Because.");
-    expect([source.canAnswer("why"), source.canAnswer("why", "operation=8"), source.canAnswer("plots/members")]).toEqual([true, false, true]);
+    expect([source.canAnswer("why"), source.canAnswer("why", "operation=8"), source.canAnswer("consistency")]).toEqual([true, false, true]);
     await expect(source.fetch("why", "operation=8")).rejects.toThrow("does not contain");
     expect(await source.act()).toMatchObject({ status: 409 });
     expect(await source.control()).toMatchObject({ status: 409 });

@@ -3,9 +3,7 @@ import { mount } from "svelte";
 import "../ui/tokens.css";
 import "../ui/base.css";
 import { decodeSavedRun } from "../run/savedSource";
-import { linePlot } from "../views/counts/linePlot";
 import SavedRunPage from "./SavedRunPage.svelte";
 
-window.Plotly = linePlot;
 const saved = await decodeSavedRun(document.getElementById("run")!.textContent);
 mount(SavedRunPage, { target: document.getElementById("app")!, props: { saved } });

@@ -103,14 +103,14 @@
       <div class="rail"><Differences {pair} /></div>
     </main>
     <section class="bottom" aria-label="Timeline">
-      <PlaybackControls time={pair} ticks={pair.ticks} mark="difference">
+      <PlaybackControls time={pair} mark="difference">
         <button aria-pressed={drawn} onclick={() => ([curves, attributes] = [!drawn, false])}>Curves</button>
         {#if a.node || b.node}<button aria-pressed={attributes} onclick={() => (attributes = !attributes)}>Attributes</button>{/if}
         {#if comparison?.differ_at != null}
           <button class="first" onclick={() => pair.goTo(comparison.differ_at!)}><Icon name="differs" />First difference: {lastTickOf(comparison.differ_at)}</button>
         {/if}
       </PlaybackControls>
-      <Lanes {lanes} ticks={pair.ticks} cursor={pair.tick} live={lastTickOf(pair.end)} since={comparison?.differ_at == null ? null : lastTickOf(comparison.differ_at)} onseek={(tick) => pair.goToMark(tick)} />
+      <Lanes {lanes} time={pair} since={comparison?.differ_at == null ? null : lastTickOf(comparison.differ_at)} />
     </section>
   {/if}
 </div>

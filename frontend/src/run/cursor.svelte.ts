@@ -1,5 +1,6 @@
 /** The time cursor: shared by a run, two runs side by side, and a lesson. */
 import { lastTickOf, snapshotAfter } from "../routing/routes";
+import { Zoom } from "../ui/zoom.svelte";
 import { type MarkKind, nextSnapshot, previousSnapshot } from "./history";
 
 /** Speeds in ticks per second, slower where events happen; 0: as fast as possible. */
@@ -14,6 +15,8 @@ export const NORMAL = SPEEDS[1]![0];
 /** Playback has its nominal speed `CALM_TICKS` after an event, and at most `MAX_FACTOR` times more or less before and after. */
 const CALM_TICKS = 10;
 const MAX_FACTOR = 5;
+/** Ticks on the time axis at the highest zoom. */
+const FEWEST_TICKS = 10;
 
 export abstract class Cursor {
   /** The page advances the cursor. */
@@ -30,6 +33,9 @@ export abstract class Cursor {
 
   /** Number of the last snapshot. */
   abstract readonly end: number;
+  /** Length of the time axis, and the part of it that the timeline and all charts show. */
+  abstract readonly ticks: number;
+  readonly zoom = new Zoom(() => [0, this.ticks], FEWEST_TICKS);
   /** Show a snapshot by its number. */
   abstract seek(snapshot: number): void;
   /** Ticks of all marks of a kind. */

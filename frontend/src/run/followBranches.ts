@@ -9,7 +9,7 @@ export function followBranches(run: Run): void {
   run.onBranch = (branch, focus) => {
     const back = run.routeAt(run.cursor);
     router.go(runRoute(branch.id, { ...back, tick: null, story: null, ...focus }));
-    if (focus.suggestions) return;
+    if (focus?.suggestions) return;
     showToast(branchName(branch), `New branch at tick ${branch.forked_at}`, "good", {
       name: `Back to ${run.info ? branchName(run.info) : "the run"}`,
       run: () => router.go(back),

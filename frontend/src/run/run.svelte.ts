@@ -110,6 +110,7 @@ export class Run extends Cursor {
   });
   /** This run and all that share a branch with it, the first one first. */
   family: readonly RunInfo[] = $state.raw([]);
+  readonly ticks = $derived(Math.max(1, this.info?.ticks ?? 0, this.end));
   /** Why the last action was rejected; null: it was not. */
   rejection: Problem | null = $state.raw(null);
   /** The state at the cursor, the worst first. */
@@ -126,7 +127,7 @@ export class Run extends Cursor {
   /** Every action creates a branch, even at the end of the run. */
   branchOnly = false;
   /** Opens a new branch; `focus`: what is to differ there. */
-  onBranch: (branch: RunInfo, focus: Partial<Focus>) => void = () => {};
+  onBranch: (branch: RunInfo, focus?: Partial<Focus>) => void = () => {};
   /** Of a replay: number of its submission, if there are several. */
   submission: number | null = $state(null);
 

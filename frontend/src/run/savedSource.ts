@@ -15,7 +15,7 @@ import type {
 } from "../wire";
 import { problem, ApiError } from "./api";
 import { isGossip, sentIn } from "./messages";
-import type { Answers, PlotFigure, PlotName, RunSource, Topic } from "./source";
+import type { Answers, RunSource, Topic } from "./source";
 import type { ModelUpdate } from "./runModel";
 
 /** Content of the file, as the server writes it. */
@@ -27,7 +27,6 @@ export interface SavedRun {
   readonly consistency: KeyHistories;
   readonly story: Lesson;
   readonly messages: MessageWindow | null;
-  readonly plots: Readonly<Record<PlotName, PlotFigure>>;
   /** Explanations by question. */
   readonly why: Readonly<Record<string, Explanation>>;
 }
@@ -124,9 +123,6 @@ export class SavedSource implements RunSource {
     family: () => [],
     consistency: () => this.saved.consistency,
     messages: (query) => selectMessages(this.saved.messages!, query),
-    "plots/traffic": () => this.saved.plots.traffic,
-    "plots/members": () => this.saved.plots.members,
-    "plots/copies": () => this.saved.plots.copies,
     why: (query) => this.saved.why[query.toString()]!,
   };
 

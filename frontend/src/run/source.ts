@@ -2,15 +2,8 @@
 import type { BranchBody, Control, Frame, KeyHistories, Lesson, MessageWindow, Problem, RunGrade, RunInfo, Explanation } from "../wire";
 import type { ModelUpdate } from "./runModel";
 
-/** A Plotly figure. The notebook's functions create it on the server. */
-export interface PlotFigure {
-  readonly data: readonly Record<string, unknown>[];
-  readonly layout: Readonly<Record<string, unknown>>;
-}
-export type PlotName = "traffic" | "members" | "copies";
-
 /** Topics about a run, with the type of their answer. */
-export interface Answers extends Readonly<Record<`plots/${PlotName}`, PlotFigure>> {
+export interface Answers {
   readonly info: RunInfo;
   /** At the query's `tick`, else at the end. */
   readonly grade: RunGrade;

@@ -10,6 +10,7 @@
     ["Page ↑ ↓", "previous, next mark (presenter)"],
     ["Space  .  b", "play, pause"],
     ["+  −", "faster, slower"],
+    ["z  Shift Z  0", "zoom timeline and charts in, out, to the whole run; also by wheel or pinch"],
     ["Home  End", "start, live"],
     ["Shift B", "create a branch at the cursor"],
     ["f", "crash the selected peer"],

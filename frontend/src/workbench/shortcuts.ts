@@ -40,6 +40,7 @@ function timeKeys(cursor: Cursor, event: KeyboardEvent): Shortcuts {
   return {
     ArrowLeft: () => cursor.move(event.shiftKey ? -10 : -1),
     ArrowRight: () => cursor.move(event.shiftKey ? 10 : 1),
+    ...cursor.zoom.keys(cursor.tick),
     Home: () => cursor.goTo(0),
     End: () => cursor.goToEnd(),
     n: () => cursor.toMark(1),

@@ -4,9 +4,10 @@
   import type { Cursor } from "../../run/cursor.svelte";
   import { joinWords } from "../../run/phrasing";
   import type { Run } from "../../run/run.svelte";
-  import { roundNumbers } from "../../ui/axis";
+  import { roundNumbers, shortNumber } from "../../ui/axis";
   import { hueColor, HUES } from "../../ui/hues";
   import { scale } from "../../ui/theme.svelte";
+  import { zoomable } from "../../ui/zoom.svelte";
   import { stepPath, valueSpans } from "./trackShapes";
 
   let { run, track, time }: { run: Run; track: Track; time: Cursor } = $props();
@@ -15,22 +16,22 @@
   const [LEFT, RIGHT, TOP, BOTTOM, LANE, LANES, PLOT, CHARACTER] = [44, 16, 6, 22, 18, 288, 64, 7.5];
   /** Values in the caption, and peers named for each. */
   const MAX_NAMED = 4;
-  const COMPACT = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
 
   let outerWidth = $state(0);
   const width = $derived(outerWidth / scale.value);
   const inner = $derived(Math.max(1, width - LEFT - RIGHT));
-  const ticks = $derived(Math.max(1, run.info!.ticks, time.end));
+  const { ticks, zoom } = $derived(time);
   const peers = $derived(run.model.live!.peers.length);
   const selected = $derived(run.selection?.type === "peer" ? run.selection.peer : null);
   const lane = $derived(Math.min(LANE, LANES / peers));
   const height = $derived(track.words.size ? peers * lane : PLOT);
 
-  const rows = $derived([...track.changes].map(([peer, changes]) => ({ peer, spans: valueSpans(changes, Math.min(run.end, track.until)) })));
+  const rows = $derived([...track.changes].map(([peer, changes]) => ({ peer, spans: valueSpans(changes, Math.min(run.end, track.until)).filter(({ from, to }) => to > zoom.from && from < zoom.to) })));
   const spans = $derived(rows.flatMap(({ peer, spans }) => spans.map((span) => ({ ...span, top: (peer - 1) * lane }))));
   const least = $derived(spans.reduce((least, { value }) => Math.min(least, Number(value)), 0));
   const most = $derived(spans.reduce((most, { value }) => Math.max(most, Number(value)), 0) || 1);
-  const x = (tick: number) => LEFT + (tick / ticks) * inner;
+  const x = (tick: number) => LEFT + Math.max(0, Math.min(1, zoom.shareOf(tick))) * inner;
+  const tickAt = (pixels: number) => zoom.valueAt((pixels / scale.value - LEFT) / inner);
   const y = (value: number) => (height * (most - value)) / (most - least);
 
   /** The values at the cursor, the rarest first. */
@@ -42,8 +43,7 @@
   });
 
   function seek(event: MouseEvent & { currentTarget: Element }) {
-    const at = (event.clientX - event.currentTarget.getBoundingClientRect().left) / scale.value;
-    time.goToMark(Math.floor(((at - LEFT) / inner) * ticks));
+    time.goToMark(Math.floor(tickAt(event.clientX - event.currentTarget.getBoundingClientRect().left)));
   }
 </script>
 
@@ -60,12 +60,13 @@
     aria-valuetext="tick {time.tick}: {now}"
     style:height="{(TOP + height + BOTTOM) * scale.value}px"
     bind:clientWidth={outerWidth}
+    {@attach zoomable(zoom, tickAt, () => time.tick)}
     onclick={seek}
     onmousemove={(event) => event.buttons === 1 && seek(event)}
   >
     <svg viewBox="0 0 {width} {TOP + height + BOTTOM}" aria-hidden="true">
       <g transform="translate(0 {TOP})">
-        {#each roundNumbers(0, ticks, (ticks * 70) / inner) as tick (tick)}
+        {#each roundNumbers(zoom.from, zoom.to, (zoom.span * 70) / inner) as tick (tick)}
           <path class="grid" d="M{x(tick)} 0V{height + 4}" />
           <text x={x(tick)} y={height + 17} text-anchor="middle">{tick}</text>
         {/each}
@@ -82,13 +83,13 @@
         {:else}
           {#each [least, most] as value (value)}
             <path class="grid" d="M{LEFT} {y(value)}h{inner}" />
-            <text x={LEFT - 8} y={y(value)} dy="0.35em" text-anchor="end">{COMPACT.format(value)}</text>
+            <text x={LEFT - 8} y={y(value)} dy="0.35em" text-anchor="end">{shortNumber(value)}</text>
           {/each}
           {#each rows.toSorted((a, b) => Number(a.peer === selected) - Number(b.peer === selected)) as { peer, spans } (peer)}
             <path class="steps" class:selected={peer === selected} d={stepPath(spans, x, y)}><title>Peer {peer}</title></path>
           {/each}
         {/if}
-        <path class="cursor" d="M{x(time.tick + 0.5)} {-TOP}V{height + 4}" />
+        {#if zoom.shows(time.tick)}<path class="cursor" d="M{x(time.tick + 0.5)} {-TOP}V{height + 4}" />{/if}
       </g>
     </svg>
   </div>
@@ -103,6 +104,7 @@
 <style>
   div {
     cursor: ew-resize;
+    touch-action: pan-y;
     user-select: none;
   }
   svg {

@@ -10,7 +10,7 @@
   import { branchName } from "../../run/family";
   import { describeBranch, layoutTree, emptyUntil, type BranchRow } from "./branches";
 
-  let { run, ticks }: { run: Run; ticks: number } = $props();
+  let { run }: { run: Run } = $props();
 
   /** Milliseconds between updates while another branch is running. */
   const POLL_INTERVAL = 4_000;
@@ -22,7 +22,7 @@
   const rows = $derived(layoutTree(family));
   const own = $derived(rows.find((row) => row.run.id === run.id));
   const partner = $derived(own && (own.parent === null ? rows.find((row) => row !== own) : rows[own.parent]));
-  const share = (tick: number) => Math.min(1, tick / ticks);
+  const share = (tick: number) => Math.max(0, Math.min(1, run.zoom.shareOf(tick)));
   const isOtherRunning = $derived(family.some((one) => one.id !== run.id && one.state === "running"));
 
   $effect(() => {

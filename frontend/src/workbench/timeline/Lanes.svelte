@@ -1,24 +1,18 @@
 <script lang="ts">
   /** Lanes with marks along the time axis, and a cursor that can be dragged. */
+  import { untrack } from "svelte";
+  import { lastTickOf } from "../../routing/routes";
+  import type { Cursor } from "../../run/cursor.svelte";
   import { roundNumbers } from "../../ui/axis";
   import { scale } from "../../ui/theme.svelte";
+  import { ZOOM_HINT, zoomable } from "../../ui/zoom.svelte";
   import { lanePaths, type LaneView, marksNear } from "./lanes";
 
-  let {
-    lanes,
-    ticks,
-    cursor,
-    live,
-    since = null,
-    onseek,
-  }: {
+  let { lanes, time, since = null }: {
     lanes: readonly LaneView[];
-    ticks: number;
-    cursor: number;
-    live: number;
+    time: Cursor;
     /** First tick of a highlighted range, which lasts to the end; null: none. */
     since?: number | null;
-    onseek: (tick: number) => void;
   } = $props();
 
   let outerWidth = $state(0);
@@ -26,30 +20,43 @@
   let dragging = $state(false);
   let hover: number | null = $state(null);
 
+  const { ticks, zoom, tick: cursor } = $derived(time);
+  const live = $derived(lastTickOf(time.end));
   const width = $derived(outerWidth / scale.value);
   const narrow = $derived(screen <= 760);
-  const LANE = $derived(narrow ? 9 : 16);
+  const LANE = $derived(narrow ? 12 : 16);
   const inner = $derived(Math.max(1, width - 16));
   const height = $derived(lanes.length * LANE + 20);
   const bottom = $derived(lanes.length * LANE);
-  const xOf = $derived((tick: number) => 8 + (tick / ticks) * inner);
-  const hovered = $derived(hover === null ? [] : marksNear(lanes, hover, Math.max(1, (5 * ticks) / inner)));
+  const xOf = $derived((tick: number) => 8 + zoom.shareOf(tick) * inner);
+  const hovered = $derived(hover === null ? [] : marksNear(lanes, hover, Math.max(1, (5 * zoom.span) / inner)));
 
+  const valueAt = (pixels: number) => zoom.valueAt((pixels / scale.value - 8) / inner);
   const tickAt = (event: PointerEvent): number => {
-    const box = (event.currentTarget as Element).getBoundingClientRect();
-    return Math.max(0, Math.min(live, Math.round((((event.clientX - box.left) / scale.value - 8) / inner) * ticks)));
+    const tick = Math.round(valueAt(event.clientX - (event.currentTarget as Element).getBoundingClientRect().left));
+    return Math.min(live, Math.floor(zoom.to), Math.max(Math.ceil(zoom.from), tick));
   };
 
+  $effect(() => {
+    void cursor;
+    untrack(() => zoom.reveal(cursor));
+  });
+
   function down(event: PointerEvent) {
-    if (event.button) return;
+    dragging = event.isPrimary && !event.button; // a second finger zooms
+    if (!dragging) return;
     (event.currentTarget as Element).setPointerCapture(event.pointerId);
-    dragging = true;
-    onseek(tickAt(event));
+    if (event.pointerType !== "touch") time.goToMark(tickAt(event));
+  }
+
+  function up(event: PointerEvent) {
+    if (dragging) time.goToMark(tickAt(event));
+    dragging = false;
   }
 
   function move(event: PointerEvent) {
     hover = tickAt(event);
-    if (dragging) onseek(hover);
+    if (dragging) time.goToMark(hover);
   }
 </script>
 
@@ -71,9 +78,10 @@
     aria-valuetext="tick {cursor} of {ticks}{cursor < live ? `, the run is at ${live}` : ''}"
     bind:clientWidth={outerWidth}
     style:height="{height * scale.value}px"
+    {@attach zoomable(zoom, valueAt, () => cursor)}
     onpointerdown={down}
     onpointermove={move}
-    onpointerup={() => (dragging = false)}
+    onpointerup={up}
     onpointercancel={() => (dragging = false)}
     onpointerleave={() => (hover = null)}
   >
@@ -101,11 +109,11 @@
               fill-opacity={0.25 + 0.6 * Math.min(1, band.share * 2)}
             />
           {/each}
-          {#each lanePaths(lane.marks, (i + 0.5) * LANE, xOf) as [sign, path] (sign)}<path class="marks {sign}" d={path} />{/each}
+          {#each lanePaths(lane.marks.filter(({ tick }) => zoom.shows(tick)), (i + 0.5) * LANE, xOf) as [sign, path] (sign)}<path class="marks {sign}" d={path} />{/each}
         {/each}
-        {#each roundNumbers(0, ticks, (ticks * 80) / inner) as tick (tick)}
+        {#each roundNumbers(zoom.from, zoom.to, (zoom.span * (narrow ? 50 : 80)) / inner) as tick (tick)}
           <path class="base" d="M{xOf(tick)} {bottom}v4" />
-          <text x={xOf(tick)} y={bottom + 15} text-anchor={tick === 0 ? "start" : xOf(tick) > width - 20 ? "end" : "middle"}>{tick}</text>
+          <text x={xOf(tick)} y={bottom + 15} text-anchor={xOf(tick) < 16 ? "start" : xOf(tick) > width - 20 ? "end" : "middle"}>{tick}</text>
         {/each}
         <path class="live" d="M{xOf(live)} 0V{bottom}" />
         {#if hover !== null}<path class="hover" d="M{xOf(hover)} 0V{bottom}" />{/if}
@@ -116,6 +124,7 @@
     {#if hovered.length && hover !== null && !dragging}
       <div class="tip raised stack small" style:left="clamp(0px, {xOf(hover) * scale.value}px - 9.5rem, 100% - 19rem)">
         {#each hovered as mark, i (i)}<p><strong>{mark.tick}</strong> {mark.text}</p>{/each}
+        {#if hovered.length > 1}<p class="quiet">{ZOOM_HINT}</p>{/if}
       </div>
     {/if}
   </div>
@@ -170,13 +179,15 @@
     stroke: var(--failed);
     stroke-width: 2;
   }
+  .marks.expected {
+    stroke-width: 1.5;
+  }
   .marks.diamond {
     fill: var(--suspect);
     stroke: var(--surface);
     stroke-width: 0.5;
   }
   .marks.bar {
-    stroke: var(--accent);
     stroke-width: 1.75;
   }
   .marks.tick {
@@ -184,8 +195,8 @@
     stroke-width: 1.5;
   }
   .marks.triangle {
-    fill: var(--suspect);
-    stroke: var(--text);
+    fill: var(--failed);
+    stroke: var(--surface);
     stroke-width: 0.75;
   }
   .marks.flag {
@@ -197,7 +208,7 @@
     font-size: 13px;
   }
   .live {
-    stroke: var(--alive);
+    stroke: var(--faint);
     stroke-width: 1.5;
   }
   .hover {

@@ -4,9 +4,8 @@
   import type { Cursor } from "../../run/cursor.svelte";
   import Icon, { type IconName } from "../../ui/Icon.svelte";
 
-  let { time, ticks, playing = time.playing, play = "Play", mark = "mark", marks, children }: {
+  let { time, playing = time.playing, play = "Play", mark = "mark", marks, children }: {
     time: Cursor;
-    ticks: number;
     playing?: boolean;
     /** Label of the play button. */
     play?: string;
@@ -34,8 +33,9 @@
     {@render marks?.()}
   </div>
   <p class="tick" data-tick={time.tick}>
-    <span class="quiet">tick</span> <strong>{time.tick}</strong> <span class="quiet rare">/ {ticks - 1}</span>
+    <span class="quiet">tick</span> <strong>{time.tick}</strong> <span class="quiet rare">/ {time.ticks - 1}</span>
   </p>
+  {#if time.zoom.isZoomed}<button class="link small" title="Zoom out (0)" onclick={() => time.zoom.reset()}>Show all ticks</button>{/if}
   {@render children?.()}
 </div>
 

@@ -1,6 +1,5 @@
 <script lang="ts">
   /** The timeline of a run: playback controls, branches and lanes. */
-  import { lastTickOf } from "../../routing/routes";
   import { type LossBand, lossBands, lostPoints, MARK_KINDS, type MarkKind } from "../../run/history";
   import { scenarioLoader } from "../../run/scenarioLoader.svelte";
   import type { Run } from "../../run/run.svelte";
@@ -13,7 +12,6 @@
 
   let { run }: { run: Run } = $props();
 
-  const ticks = $derived(Math.max(1, run.info!.ticks, run.end, ...run.family.map((one) => one.ticks)));
   const lane = (name: string, kinds: Lane[], bands: readonly LossBand[] = []): LaneView => ({
     name,
     marks: run.marks.filter((mark) => kinds.includes(mark.lane)),
@@ -55,7 +53,7 @@
 {/snippet}
 
 <section class="timeline" aria-label="Timeline">
-  <PlaybackControls time={run} {ticks} {marks} playing={run.isMoving} play={isOver ? "Go on" : run.inPast ? "Play from here" : "Play"}>
+  <PlaybackControls time={run} {marks} playing={run.isMoving} play={isOver ? "Go on" : run.inPast ? "Play from here" : "Play"}>
     {#if isOver}
       <p data-finished><strong>The run has finished.</strong></p>
       <button title="Back to the first tick (Home)" onclick={() => run.goTo(0)}>Rewind</button>
@@ -92,8 +90,8 @@
       </select>
     </label>
   </PlaybackControls>
-  <Branches {run} {ticks} />
-  <Lanes {lanes} {ticks} cursor={run.tick} live={lastTickOf(run.end)} onseek={(tick) => run.goToMark(tick)} />
+  <Branches {run} />
+  <Lanes {lanes} time={run} />
 </section>
 
 <style>

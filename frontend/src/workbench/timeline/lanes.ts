@@ -2,12 +2,12 @@
 import type { LossBand } from "../../run/history";
 import type { Lane } from "../../wire";
 
-export type MarkShape = "cross" | "diamond" | "bar" | "tick" | "flag" | "triangle";
+export type MarkShape = "cross" | "expected" | "diamond" | "bar" | "tick" | "flag" | "triangle";
 
 export interface LaneMark {
   readonly tick: number;
   readonly text: string;
-  readonly lane: Lane | "lost";
+  readonly lane: Lane | "lost" | "expected";
 }
 
 export interface LaneView {
@@ -23,6 +23,7 @@ const SHAPES: Record<LaneMark["lane"], MarkShape> = {
   detection: "diamond",
   operation: "bar",
   unserved: "cross",
+  expected: "expected",
   network: "tick",
   property: "triangle",
   lost: "flag",
@@ -32,6 +33,7 @@ const SHAPES: Record<LaneMark["lane"], MarkShape> = {
 
 const SHAPE_PATHS: Record<MarkShape, (x: number, y: number) => string> = {
   cross: (x, y) => `M${x - 3} ${y - 3}l6 6m0-6l-6 6`,
+  expected: (x, y) => SHAPE_PATHS.cross(x, y),
   diamond: (x, y) => `M${x} ${y - 4}l3.5 4l-3.5 4l-3.5-4z`,
   bar: (x, y) => `M${x} ${y - 4}v8`,
   tick: (x, y) => `M${x} ${y - 5}v10`,
@@ -39,17 +41,21 @@ const SHAPE_PATHS: Record<MarkShape, (x: number, y: number) => string> = {
   flag: (x, y) => `M${x} ${y + 5}v-10l6 3l-6 3`,
 };
 
-/** Return one path per shape; marks on the same pixel are drawn once. */
+/** Pixels between the different marks of one tick. */
+const APART = 7;
+
+/** Return one path per shape. Equal marks on one pixel are drawn once, different ones of one tick side by side. */
 export function lanePaths(marks: readonly LaneMark[], y: number, xOf: (tick: number) => number): Map<MarkShape, string> {
   const drawn = new Set<string>();
   const paths = new Map<MarkShape, string>();
-  for (const mark of marks) {
-    const sign = SHAPES[mark.lane];
-    const x = Math.round(xOf(mark.tick) * 2) / 2;
-    if (drawn.has(`${sign}${x}`)) continue;
-    drawn.add(`${sign}${x}`);
-    paths.set(sign, (paths.get(sign) ?? "") + SHAPE_PATHS[sign](x, y));
-  }
+  const byTick = new Map<number, Set<MarkShape>>();
+  for (const { tick, lane } of marks) byTick.set(tick, (byTick.get(tick) ?? new Set<MarkShape>()).add(SHAPES[lane]));
+  for (const [tick, signs] of byTick)
+    [...signs].forEach((sign, i) => {
+      const x = Math.round(xOf(tick) * 2) / 2 + (i - (signs.size - 1) / 2) * APART;
+      if (!drawn.has(`${sign}${x}`)) paths.set(sign, (paths.get(sign) ?? "") + SHAPE_PATHS[sign](x, y));
+      drawn.add(`${sign}${x}`);
+    });
   return paths;
 }
 
