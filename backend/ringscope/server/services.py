@@ -104,6 +104,7 @@ def create_services(
     runtime: Runtime,
     sender: ClientSender,
     offer: FileOffer | None = None,
+    pool: type[WorkerPool] = WorkerPool,
 ) -> Services:
     """Return the services of a new server that stores its data in `folder`.
 
@@ -112,7 +113,7 @@ def create_services(
     storage = Storage(folder)
     files = ServedFiles(offer or FileOffer(), folder / "ringscope.nodes")
     library = ScenarioLibrary(storage, limits, runtime.time_slice, files)
-    workers = WorkerPool(limits, runtime)
+    workers = pool(limits, runtime)
     runs = RunManager(storage, workers, limits, runtime)
     runs.publisher = broadcast = Broadcaster(runs.get_viewable, sender, runtime)
     return Services(

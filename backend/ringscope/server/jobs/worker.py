@@ -10,7 +10,9 @@ import resource
 import signal
 import socket
 import time
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from typing import Any
 
 from ringscope.scenario import ScenarioError
 from ringscope.server.jobs.channel import (
@@ -23,9 +25,9 @@ from ringscope.server.jobs.channel import (
     encode,
     encode_result,
 )
-from ringscope.server.jobs.task import TaskContext
+from ringscope.server.jobs.task import Task, TaskContext
 from ringscope.server.log_format import start_log
-from ringscope.server.problems import INTERNAL_ERROR, ProblemError, invalid
+from ringscope.server.problems import INTERNAL_ERROR, ProblemError, invalid, problem_error
 
 _log = logging.getLogger(__name__)
 
@@ -40,20 +42,28 @@ def work(channel: Channel) -> None:
     while True:
         task = decode_task(channel.receive()[1])
         try:
-            for result in task.results(context):
-                channel.send(RESULT, encode_result(result))
+            with as_problems(task):
+                for result in task.results(context):
+                    channel.send(RESULT, encode_result(result))
             channel.send(END)
         except ProblemError as error:
             channel.send(PROBLEM, encode(error.problem))
-        except ScenarioError as error:  # such as a node that is not deterministic
-            channel.send(PROBLEM, encode(invalid(str(error), "invalid-scenario").problem))
-        except MemoryError:
-            channel.send(PROBLEM, encode(_NO_MEMORY))
-        except (BrokenPipeError, ConnectionResetError):
-            raise
-        except Exception:
-            _log.exception("%s failed", task.function.__name__)
-            channel.send(PROBLEM, encode(INTERNAL_ERROR))
+
+
+@contextmanager
+def as_problems(task: Task[Any]) -> Iterator[None]:
+    """Raise `ProblemError` for whatever `task` raises in the block."""
+    try:
+        yield
+    except (ProblemError, BrokenPipeError, ConnectionResetError):
+        raise
+    except ScenarioError as error:  # such as a node that is not deterministic
+        raise invalid(str(error), "invalid-scenario") from None
+    except MemoryError:
+        raise problem_error(_NO_MEMORY) from None
+    except Exception:
+        _log.exception("%s failed", task.function.__name__)
+        raise problem_error(INTERNAL_ERROR) from None
 
 
 def main() -> None:

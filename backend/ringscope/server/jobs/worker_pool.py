@@ -6,7 +6,7 @@ from contextlib import suppress
 from typing import TypeVar
 
 from ringscope.server.jobs.task import Task, TaskContext
-from ringscope.server.jobs.task_kinds import task_kinds
+from ringscope.server.jobs.task_kinds import TaskKind, task_kinds
 from ringscope.server.jobs.worker_process import ChildProcess, Worker, start_process
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import too_many
@@ -77,7 +77,7 @@ class WorkerPool:
             if not found and len(same_kind) - len(idle) < kind.max_processes:
                 for worker in idle[: max(0, len(same_kind) + 1 - kind.max_processes)]:
                     worker.close()
-                found = [Worker(kind, topic, self._take_spare)]
+                found = [self._new_worker(kind, topic)]
                 self._workers += found
             if found:
                 found[0].users += 1
@@ -96,6 +96,9 @@ class WorkerPool:
         if self._spare is None:
             with suppress(OSError):
                 self._spare = start_process()
+
+    def _new_worker(self, kind: TaskKind, topic: str) -> Worker:
+        return Worker(kind, topic, self._take_spare)
 
     def _take_spare(self) -> ChildProcess:
         spare, self._spare = self._spare, None

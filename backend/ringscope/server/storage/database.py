@@ -1,7 +1,7 @@
 """An open SQLite file that any number of threads can use."""
 
 import sqlite3
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
 from threading import RLock
@@ -22,6 +22,7 @@ class Database:
     """The SQLite file at `path`.
 
     `write_error`: why the last change could not be stored, None if it was.
+    `on_commit`: gets the statements of each transaction, with their values.
     """
 
     def __init__(self, path: Path) -> None:
@@ -30,6 +31,8 @@ class Database:
         )
         self._in_use = RLock()  # Python crashes if a thread closes what another one uses
         self.write_error: str | None = None
+        self.on_commit: Callable[[list[object]], None] = lambda changes: None
+        self._changes: list[object] = []
 
     def close(self) -> None:
         """Close the file, once no other thread uses it."""
@@ -56,10 +59,12 @@ class Database:
     def write(self, change: str, *values: object) -> int:
         """Make a change and return the number of affected rows; raises `StorageFullError`."""
         with self._in_use:
-            if self._connection.in_transaction:
-                return self._connection.execute(change, values).rowcount
-            with self.transaction():
-                return self._connection.execute(change, values).rowcount
+            if not self._connection.in_transaction:
+                with self.transaction():
+                    return self.write(change, *values)
+            count = self._connection.execute(change, values).rowcount
+            self._changes.append((change, values))
+            return count
 
     @contextmanager
     def transaction(self, durable: bool = True) -> Iterator[None]:
@@ -73,10 +78,12 @@ class Database:
                 self._connection.execute("BEGIN IMMEDIATE")
                 yield
                 self._connection.execute("COMMIT")
+                self.on_commit(self._changes)
             except sqlite3.OperationalError as error:
                 self.write_error = _reason(error)
                 raise StorageFullError(self.write_error) from error
             finally:
+                self._changes = []
                 if self._connection.in_transaction:
                     self._connection.execute("ROLLBACK")
             self.write_error = None

@@ -52,7 +52,7 @@ class ServedFiles:
     """
 
     def __init__(self, offer: FileOffer, folder: Path) -> None:
-        self._offer, self._folder = offer, folder.absolute()
+        self._offer, self.folder = offer, folder.absolute()
         self.scenarios: dict[Path, Scenario] = {}
         self.listeners: dict[str, Callable[[ServedFileList], object]] = {}
         self._files: dict[Path, ServedFile] = {}
@@ -60,11 +60,11 @@ class ServedFiles:
         self._origins: dict[tuple[str, str], Path] = {}  # by name and text, of all versions
         self._lock = RLock()
         _check_names(offer.files)
-        for path in self._folder.glob("*.py"):
+        for path in self.folder.glob("*.py"):
             if "@" not in path.stem:  # an earlier server offered it
                 path.unlink()
         self._exit = ExitStack()
-        self._exit.enter_context(offering(self._folder, only=offer.is_public))
+        self._exit.enter_context(offering(self.folder, only=offer.is_public))
         _forget_parsed()
         self.refresh()
 
@@ -103,8 +103,15 @@ class ServedFiles:
 
     def keep(self, code: NodeCode) -> None:
         """Keep this version; raises `ScenarioError` if it cannot be written."""
-        if not (self._folder / f"{code.reference}.py").exists():
+        if not (self.folder / f"{code.reference}.py").exists():
             self._write(code.reference, code)
+
+    def serve(self, path: Path) -> ServedFile:
+        """Serve one more file, or load it again; return its state."""
+        self._offer = self._offer._replace(files=[*dict.fromkeys([*self._offer.files, path])])
+        self._stamps.pop(path, None)
+        self.refresh()
+        return self._files[path]
 
     def refresh(self) -> None:
         """Load the files that have changed, and tell the listeners."""
@@ -181,7 +188,7 @@ class ServedFiles:
 
     def _write(self, stem: str, code: NodeCode) -> None:
         assert code.source is not None
-        write_source(self._folder / f"{stem}.py", code.source)
+        write_source(self.folder / f"{stem}.py", code.source)
 
 
 def _forget_parsed() -> None:

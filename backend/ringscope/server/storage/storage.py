@@ -20,7 +20,7 @@ from msgspec.structs import replace
 
 from ringscope.run_engine import RunGrade
 from ringscope.run_inputs import RunInputs
-from ringscope.server.storage.database import StorageFullError
+from ringscope.server.storage.database import Database, StorageFullError
 from ringscope.server.storage.log_storage import LogStorage
 from ringscope.server.storage.open_database import open_database
 from ringscope.server.storage.schema import MIGRATIONS
@@ -49,6 +49,11 @@ class Storage:
         self._progress: dict[str, StoredRun] = {}  # by run id, not stored yet
         self.logs = LogStorage(self._database)
         self.closed = False
+
+    @property
+    def database(self) -> Database:
+        """The open file."""
+        return self._database
 
     @property
     def write_error(self) -> str | None:

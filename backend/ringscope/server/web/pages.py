@@ -34,6 +34,8 @@ def pages(static: Path = STATIC_DIR) -> Blueprint:
     @blueprint.get("/learn/<path:_path>")
     @blueprint.get("/compare/<path:_path>")
     @blueprint.get("/play")
+    @blueprint.get("/play/")  # as the static site writes them
+    @blueprint.get("/learn/")
     def index(_path: str = "") -> Response:
         built = static / "index.html"
         page = built.read_text(encoding="utf-8") if built.is_file() else _HINT
