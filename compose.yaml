@@ -5,6 +5,7 @@ services:
     command: ["--public-url", "${RINGSCOPE_URL:-http://localhost:5000}", "--log-format", "json"]
     environment:
       RINGSCOPE_TOKEN: ${RINGSCOPE_TOKEN:?choose a token that changes will ask for}
+      RINGSCOPE_GUESTS: ${RINGSCOPE_GUESTS:-yes}
     ports: ["5000:5000"]
     volumes: ["data:/data"]
     restart: unless-stopped

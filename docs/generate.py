@@ -269,6 +269,10 @@ _LIMITS = """
   {grade_peers:,} peers and {grade_seconds:,.0f} s of processor time. Runs of up to {graded} peers
   are graded while they play.
 - **Searches**: {hunts} at once, with {hunt_peers} peers, for {hunt_seconds:.0f} s.
+- **Experiments**: {experiments} at once, each with {experiment_runs:,} runs and
+  {experiment_seconds:.0f} s of processor time.
+- **Lectures**: {phones:,} phones and {polls} questions each; the latest {lectures:,} are stored.
+  {lessons:,} lessons with a short address.
 - **Uploads of logs**: {log_jobs} at once (others wait {log_wait:.0f} s), each with {log_upload:,}
   bytes, {log_files:,} files, {log_sets:,} log sets, {log_unpacked:,} bytes unpacked and
   {log_seconds:.0f} s of processor time, {log_patience:.0f} s per set.

@@ -19,11 +19,12 @@ LAYERS = (
     "compat", "testcases", "kernel", "output", "randomness", "phrasing", "intake",
     "actions", "events",
     "emulnet", "protocol", "nodes", "faults", "scenario", "simulation", "history", "course",
-    "run_inputs", "run_engine", "saved_run", "hunting", "grader", "server", "notebook",
+    "run_inputs", "run_engine", "saved_run", "sweep_runs", "hunting",
+    "grader", "server", "notebook",
     "benchmarks", "cli", "timeline",
 )  # fmt: skip
-#: The packages of the server, in the same way; its single modules but `services` are below them.
-SERVER_LAYERS = ("storage", "jobs", "runs", "services", "commands", "web")
+#: The packages of the server, in the same way; its other single modules are below them.
+SERVER_LAYERS = ("storage", "jobs", "runs", "lectures", "services", "commands", "web")
 #: With these a run is computed, told and graded: no clock, no socket, no other chance.
 PURE = LAYERS[: LAYERS.index("hunting") + 1]
 #: It ends after some time; what it tries and finds is as pure as the rest.

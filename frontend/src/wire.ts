@@ -179,6 +179,119 @@ export interface ServedFileList {
 export interface Done {
 }
 
+/** `status`: "ok", or why nothing can be stored, such as "the disk is full". */
+export interface Health {
+  status: string;
+  version: string;
+}
+
+/**
+ * A scenario. `shipped`: it comes with Ringscope or from a served file, so no client can
+ * change it. `summary`: its first comment, or a sentence made from its settings.
+ */
+export interface ScenarioInfo {
+  name: string;
+  text: string;
+  shipped: boolean;
+  summary: string;
+  group: ScenarioGroup;
+}
+
+/** The result of checking a `.conf`: its errors, or else the run that it describes. */
+export interface CheckedConf {
+  problems: readonly ConfProblem[];
+  run_id: string;
+  peers: number;
+  ticks: number;
+  seed: number;
+}
+
+/** A key or a verb of a `.conf`, to be completed and explained. */
+export interface ConfWord {
+  word: string;
+  kind: "key" | "keyword" | "verb";
+  example: string;
+  meaning: string;
+}
+
+/**
+ * The form of a fault.  Its line is `words`, its `fields`, then `last_words`.
+ *
+ * on: `peers` or `network`; paragraph: what it does, what it stands for, what to watch.
+ * demo: the shipped scenario that shows it.
+ * ends: the line that ends it early, with `{peer}` for the value of that field; may be empty.
+ * does: kind of its effect, which decides how it is drawn.
+ */
+export interface FaultForm {
+  name: string;
+  title: string;
+  on: "network" | "peers";
+  words: string;
+  fields: readonly FaultField[];
+  paragraph: string;
+  demo: string;
+  does: FaultImpact;
+  ends: string;
+  last_words: string;
+}
+
+/** An entry in the list of lessons.  `minutes`: roughly how long it takes. */
+export interface LessonInfo {
+  name: string;
+  title: string;
+  summary: string;
+  minutes: number;
+  steps: number;
+}
+
+/** A lesson.  `conf`: text of its scenario, with a seed. */
+export interface Lesson {
+  name: string;
+  title: string;
+  summary: string;
+  minutes: number;
+  conf: string;
+  steps: readonly LessonStep[];
+  form: "story" | "workbench";
+}
+
+/** A lecture as its presenter sees it. `phones`: how many follow it now. */
+export interface Lecture {
+  code: string;
+  title: string;
+  phones: number;
+  results: readonly PollResult[];
+}
+
+/**
+ * A lecture as one phone sees it.
+ *
+ * `choice`: its vote in `poll`. `because`: the explanation, once revealed. `score`: its right
+ * answers among the `revealed` questions. `over`: the presenter has reached the end.
+ */
+export interface Ballot {
+  title: string;
+  version: number;
+  poll: Poll | null;
+  choice: number | null;
+  because: string;
+  score: number;
+  revealed: number;
+  over: boolean;
+}
+
+/** A lesson that opens at /learn/`code`. */
+export interface SharedLesson {
+  code: string;
+  name: string;
+}
+
+/** The runs that were measured since the last report. `error`: why no more will follow. */
+export interface ExperimentProgress {
+  runs: readonly MeasuredRun[];
+  error: string | null;
+}
+
 /**
  * How run `b` differs from run `a`, up to the last tick that both have reached.
  *
@@ -404,82 +517,6 @@ export interface StepResult {
   tick: number;
   key: string | null;
   operation: number | null;
-}
-
-/** `status`: "ok", or why nothing can be stored, such as "the disk is full". */
-export interface Health {
-  status: string;
-  version: string;
-}
-
-/**
- * A scenario. `shipped`: it comes with Ringscope or from a served file, so no client can
- * change it. `summary`: its first comment, or a sentence made from its settings.
- */
-export interface ScenarioInfo {
-  name: string;
-  text: string;
-  shipped: boolean;
-  summary: string;
-  group: ScenarioGroup;
-}
-
-/** The result of checking a `.conf`: its errors, or else the run that it describes. */
-export interface CheckedConf {
-  problems: readonly ConfProblem[];
-  run_id: string;
-  peers: number;
-  ticks: number;
-  seed: number;
-}
-
-/** A key or a verb of a `.conf`, to be completed and explained. */
-export interface ConfWord {
-  word: string;
-  kind: "key" | "keyword" | "verb";
-  example: string;
-  meaning: string;
-}
-
-/**
- * The form of a fault.  Its line is `words`, its `fields`, then `last_words`.
- *
- * on: `peers` or `network`; paragraph: what it does, what it stands for, what to watch.
- * demo: the shipped scenario that shows it.
- * ends: the line that ends it early, with `{peer}` for the value of that field; may be empty.
- * does: kind of its effect, which decides how it is drawn.
- */
-export interface FaultForm {
-  name: string;
-  title: string;
-  on: "network" | "peers";
-  words: string;
-  fields: readonly FaultField[];
-  paragraph: string;
-  demo: string;
-  does: FaultImpact;
-  ends: string;
-  last_words: string;
-}
-
-/** An entry in the list of lessons.  `minutes`: roughly how long it takes. */
-export interface LessonInfo {
-  name: string;
-  title: string;
-  summary: string;
-  minutes: number;
-  steps: number;
-}
-
-/** A lesson.  `conf`: text of its scenario, with a seed. */
-export interface Lesson {
-  name: string;
-  title: string;
-  summary: string;
-  minutes: number;
-  conf: string;
-  steps: readonly LessonStep[];
-  form: "story" | "workbench";
 }
 
 /**
@@ -830,6 +867,77 @@ export interface ServedFile {
   error: string | null;
 }
 
+/** An error on `line` (from 1) of a `.conf`; null: it concerns the whole file. */
+export interface ConfProblem {
+  line: number | null;
+  message: string;
+}
+
+/**
+ * One field of the form of a fault, in the order of the line.
+ *
+ * The line has `before` and the value, separated by a blank, or neither if it is `optional` and
+ * empty.  The two sides of links (`FROM` and `TO`, `BETWEEN` and `AND`) are given or left out
+ * together.  `kind` decides what may be entered: `peer` a number, `newcomer` the number of a
+ * joining peer, `peers` numbers and ranges such as `1,4-6`, or ALL or OTHERS, `groups` numbers and
+ * ranges separated by `|`, `probability` a number from 0 to 1, `ticks` a number of ticks, `offset`
+ * one that may be negative, `range` one or a range such as `1-4`, `until` a tick, `key` a key,
+ * `count` a number.
+ */
+export interface FaultField {
+  name: string;
+  kind: FieldKind;
+  label: string;
+  before: string;
+  example: string;
+  optional: boolean;
+}
+
+/**
+ * A step: the run plays until `tick` ticks are over, then text and question are shown.
+ *
+ * text: paragraphs, with `*emphasis*` and code between backticks.
+ * question: to be answered before the next step.
+ * chapter: title of the chapter that begins here, else "".
+ * since: a story plays the run from this number of ticks to `tick`; None: it only shows `tick`.
+ * asked: messages and answers of the highlighted operations.
+ * hunt: scenario in which the learner has to find a failure before the question; else None.
+ * wrong: whether it shows a wrong answer or a mistake, in the colour of failure.
+ */
+export interface LessonStep {
+  tick: number;
+  text: string;
+  highlights: readonly Highlight[];
+  question: QuizQuestion | null;
+  chapter: string;
+  since: number | null;
+  asked: readonly OperationTrace[];
+  hunt: string | null;
+  wrong: boolean;
+}
+
+/** A question of `scene`, and the number of votes for each choice. */
+export interface PollResult {
+  scene: number;
+  poll: Poll;
+  votes: readonly number[];
+}
+
+/** A question of a lecture, counted from 0. `right`: index of a choice; null until revealed. */
+export interface Poll {
+  number: number;
+  ask: string;
+  choices: readonly string[];
+  right: number | null;
+}
+
+/** A run of an experiment: its value of each varied setting, its seed, and its measures. */
+export interface MeasuredRun {
+  values: Readonly<Record<string, string>>;
+  seed: number;
+  numbers: Readonly<Record<string, number | number | null>>;
+}
+
 /** An operation that ended otherwise, or that only one run has (the other is None). */
 export interface OperationDifference {
   a: OperationView | null;
@@ -1114,55 +1222,6 @@ export interface ExerciseStep {
   solution: string;
 }
 
-/** An error on `line` (from 1) of a `.conf`; null: it concerns the whole file. */
-export interface ConfProblem {
-  line: number | null;
-  message: string;
-}
-
-/**
- * One field of the form of a fault, in the order of the line.
- *
- * The line has `before` and the value, separated by a blank, or neither if it is `optional` and
- * empty.  The two sides of links (`FROM` and `TO`, `BETWEEN` and `AND`) are given or left out
- * together.  `kind` decides what may be entered: `peer` a number, `newcomer` the number of a
- * joining peer, `peers` numbers and ranges such as `1,4-6`, or ALL or OTHERS, `groups` numbers and
- * ranges separated by `|`, `probability` a number from 0 to 1, `ticks` a number of ticks, `offset`
- * one that may be negative, `range` one or a range such as `1-4`, `until` a tick, `key` a key,
- * `count` a number.
- */
-export interface FaultField {
-  name: string;
-  kind: FieldKind;
-  label: string;
-  before: string;
-  example: string;
-  optional: boolean;
-}
-
-/**
- * A step: the run plays until `tick` ticks are over, then text and question are shown.
- *
- * text: paragraphs, with `*emphasis*` and code between backticks.
- * question: to be answered before the next step.
- * chapter: title of the chapter that begins here, else "".
- * since: a story plays the run from this number of ticks to `tick`; None: it only shows `tick`.
- * asked: messages and answers of the highlighted operations.
- * hunt: scenario in which the learner has to find a failure before the question; else None.
- * wrong: whether it shows a wrong answer or a mistake, in the colour of failure.
- */
-export interface LessonStep {
-  tick: number;
-  text: string;
-  highlights: readonly Highlight[];
-  question: QuizQuestion | null;
-  chapter: string;
-  since: number | null;
-  asked: readonly OperationTrace[];
-  hunt: string | null;
-  wrong: boolean;
-}
-
 /**
  * The result of one rule.
  *
@@ -1182,6 +1241,35 @@ export interface Check {
   evidence: readonly LogEvidence[];
   tick: number | null;
   explanation: LostPoints | null;
+}
+
+/** Something to highlight, such as `peer`, `3`. */
+export interface Highlight {
+  kind: "key" | "observer" | "operation" | "panel" | "peer" | "view";
+  what: string;
+}
+
+/** A question to answer before the run continues; exactly one choice is right. */
+export interface QuizQuestion {
+  ask: string;
+  choices: readonly Choice[];
+}
+
+/**
+ * The round that decided an operation, and all its messages.
+ *
+ * answers: replies that arrived in time; `tick` is the first snapshot after that, `ok` is false if
+ * the copy did not allow the operation.
+ * since: first snapshot of that round.
+ * writes: whether it was a write round.
+ */
+export interface OperationTrace {
+  transaction: number;
+  replicas: readonly number[];
+  answers: readonly ReplicaAnswer[];
+  since: number;
+  writes: boolean;
+  messages: readonly OperationMessage[];
 }
 
 /**
@@ -1247,35 +1335,6 @@ export interface StepTest {
   max_messages: number | null;
 }
 
-/** Something to highlight, such as `peer`, `3`. */
-export interface Highlight {
-  kind: "key" | "observer" | "operation" | "panel" | "peer" | "view";
-  what: string;
-}
-
-/** A question to answer before the run continues; exactly one choice is right. */
-export interface QuizQuestion {
-  ask: string;
-  choices: readonly Choice[];
-}
-
-/**
- * The round that decided an operation, and all its messages.
- *
- * answers: replies that arrived in time; `tick` is the first snapshot after that, `ok` is false if
- * the copy did not allow the operation.
- * since: first snapshot of that round.
- * writes: whether it was a write round.
- */
-export interface OperationTrace {
-  transaction: number;
-  replicas: readonly number[];
-  answers: readonly ReplicaAnswer[];
-  since: number;
-  writes: boolean;
-  messages: readonly OperationMessage[];
-}
-
 /** A line of a log that a check is based on: its number in the file (from 1), tick and text. */
 export interface LogEvidence {
   line: number;
@@ -1304,18 +1363,6 @@ export interface LostPoints {
   more: number;
 }
 
-/**
- * A `condition` of lessons that is true in all ticks from `first` to `last`, or at least
- * `once`.  `otherwise`: what it means if not, in a sentence.
- */
-export interface Expectation {
-  condition: string;
-  first: number;
-  last: number;
-  otherwise: string;
-  once: boolean;
-}
-
 /** A possible answer: whether the simulator did this, and the explanation after answering. */
 export interface Choice {
   text: string;
@@ -1334,6 +1381,63 @@ export interface OperationMessage {
   arrives: number | null;
   source: number;
   target: number;
+}
+
+/**
+ * A `condition` of lessons that is true in all ticks from `first` to `last`, or at least
+ * `once`.  `otherwise`: what it means if not, in a sentence.
+ */
+export interface Expectation {
+  condition: string;
+  first: number;
+  last: number;
+  otherwise: string;
+  once: boolean;
+}
+
+/** Find the errors in a .conf. */
+export interface CheckConfBody {
+  text: string;
+  name?: string;
+}
+
+/** Compute a lesson from its file in the same way, without storing it. */
+export interface PlayLessonBody {
+  text: string;
+  name?: string;
+}
+
+/** Open a lecture, which phones join at /join/CODE. */
+export interface OpenLectureBody {
+  title: string;
+}
+
+/** Show a question on the phones, or none. */
+export interface ShowQuestionBody {
+  scene?: number;
+  question?: QuizQuestion | null;
+  revealed?: boolean;
+  over?: boolean;
+}
+
+/** Vote, or change the vote of this guest key. */
+export interface VoteBody {
+  poll: number;
+  choice: number;
+}
+
+/** Check a lesson, and store it under a short address. */
+export interface ShareLessonBody {
+  text: string;
+  name?: string;
+}
+
+/** Measure every combination of values with every seed; each line has further runs. */
+export interface RunExperimentBody {
+  text: string;
+  vary: Readonly<Record<string, readonly string[]>>;
+  seeds?: number;
+  name?: string;
 }
 
 /** Start a run of a stored scenario, or of the text of a .conf. */
@@ -1393,18 +1497,6 @@ export interface StartHuntBody {
 /** Check the served node of an exercise against one of its steps. */
 export interface CheckExerciseBody {
   step: number;
-}
-
-/** Find the errors in a .conf. */
-export interface CheckConfBody {
-  text: string;
-  name?: string;
-}
-
-/** Compute a lesson from its file in the same way, without storing it. */
-export interface PlayLessonBody {
-  text: string;
-  name?: string;
 }
 
 /** All events of a run. */

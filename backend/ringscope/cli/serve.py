@@ -35,6 +35,13 @@ from ringscope.testcases import find_conf, shipped
     "HOST is not this machine.",
 )
 @click.option(
+    "--guests/--no-guests",
+    envvar="RINGSCOPE_GUESTS",
+    default=True,
+    help="Let visitors without the token take lessons, play runs and have logs graded (default), "
+    "or only watch.",
+)
+@click.option(
     "--public-url",
     metavar="URL",
     help="Address behind a proxy, such as https://host/ringscope.",
@@ -79,6 +86,7 @@ def serve(
     host: str,
     port: int,
     token_file: TextIO | None,
+    guests: bool,
     public_url: str | None,
     embed_from: tuple[str, ...],
     instance: Path | None,
@@ -103,6 +111,7 @@ def serve(
         token=token_file.read().strip()
         if token_file
         else os.environ.get("RINGSCOPE_TOKEN") or None,
+        guests=guests,
         public_url=public_url,
         embed_from=embed_from,
         instance=instance,

@@ -5,29 +5,25 @@ import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor
 from functools import partial
-from itertools import product
 from operator import index
 from os import PathLike
-from typing import Any, TypeAlias, TypeVar
+from typing import Any, TypeVar
 
 from ringscope.compat import same_release
 from ringscope.course.campaign import grade_seed, scenarios_to_grade
 from ringscope.course.official import course_test, grading_note
 from ringscope.events import to_json_value
 from ringscope.history.measures import Measure, Numbers
-from ringscope.history.node_errors import NodeErrors
 from ringscope.notebook.fingerprint import fingerprint
 from ringscope.notebook.run import CHECKS, ScenarioSource, check_row, load
 from ringscope.notebook.tables import table
 from ringscope.output import check_output
-from ringscope.scenario import COURSE_SCENARIOS, Scenario, ScenarioError
+from ringscope.scenario import COURSE_SCENARIOS, ScenarioError
 from ringscope.scenario.run_id import run_id
-from ringscope.simulation.run import deferred_gc, run
+from ringscope.sweep_runs import Job, combinations, measure_run, merge_columns
 
 Item = TypeVar("Item")
 Result = TypeVar("Result")
-#: A run to come: its scenario and its seed.
-Job: TypeAlias = tuple[Scenario, int]
 
 #: Runs given to a process at a time; fewer are computed by this process.
 BATCH = 20
@@ -78,8 +74,7 @@ def sweep_rows(
         seeds = [base.with_(seed=one).seed for one in several]
     lists = {name: _distinct(value) for name, value in values.items() if _is_several(value)}
     chosen, jobs, given = _distinct(map(index, seeds)), list[Job](), list[dict[str, object]]()
-    for combination in product(*lists.values()):
-        tried = dict(zip(lists, combination, strict=True))
+    for tried in combinations(lists):
         combined: dict[str, Any] = values | tried
         varied = load(scenario, **combined)
         if isinstance(node := tried.get("node"), type):
@@ -89,12 +84,12 @@ def sweep_rows(
     ids = [run_id(*job) for job in jobs]
     with SweepResults(measures, resume) as results:
         missing = {run: job for run, job in zip(ids, jobs, strict=True) if run not in results}
-        work = partial(_measured, measures)
+        work = partial(measure_run, measures)
         own = [fingerprint(one) for one in measures if one.__module__ != Measure.__module__]
         measured = map_batches(work, [*missing.values()], executor, code=" ".join(own))
         for run, numbers in zip(missing, measured, strict=True):
             results.add(run, numbers)
-    rows = [_merged([about, results[run]]) for about, run in zip(given, ids, strict=True)]
+    rows = [merge_columns([about, results[run]]) for about, run in zip(given, ids, strict=True)]
     names = _distinct([*lists, "seed", *(name for row in rows for name in row)])
     return names, [[*map(row.get, names)] for row in rows]
 
@@ -106,17 +101,6 @@ def _is_several(value: object) -> bool:
 def _distinct(values: Any) -> list[Any]:
     """Return each value once; those of numpy and pandas as Python's."""
     return [*dict.fromkeys(values.tolist() if hasattr(values, "tolist") else values)]
-
-
-def _merged(parts: Iterable[Mapping[str, Item]]) -> dict[str, Item]:
-    """Return the parts of a row as one; raises `ValueError` if one would hide another."""
-    row: dict[str, Item] = {}
-    for part in parts:
-        for name, value in part.items():
-            if name in row and row[name] != value:
-                raise ValueError(f"two columns are called {name}; rename that of your measure")
-            row[name] = value
-    return row
 
 
 def grade(
@@ -139,17 +123,6 @@ def grade(
     graded = zip(jobs, map_batches(_graded, jobs, executor), strict=True)
     rows = ((job[0].name, job[1], *check) for job, checks in graded for check in checks)
     return table(("scenario", "seed", *CHECKS), rows)
-
-
-def _measured(measures: Sequence[type[Measure]], job: Job) -> Numbers:
-    """Run a scenario with a seed, and measure the run."""
-    scenario, seed = job
-    watching = [measure(scenario) for measure in measures]
-    with deferred_gc():
-        trace, errors = any(one.needs_messages for one in watching), NodeErrors()
-        run(scenario, seed, [*watching, errors], trace=trace)
-    of_node = {"errors": len(errors.events)} if scenario.code else {}
-    return _merged([*(one.result() for one in watching), of_node])
 
 
 def _graded(job: Job) -> list[tuple[object, ...]]:

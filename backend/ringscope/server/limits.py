@@ -78,6 +78,15 @@ class ServerLimits:
     hunt_peers: int = 100
     hunt_seconds: float = 300.0
     hunt_alone: float = 30.0  # then a search ends whose state no client has requested
+    # Experiments
+    experiments: int = 2  # concurrent ones
+    experiment_runs: int = 5_000
+    experiment_seconds: float = 300.0
+    # Classroom
+    lectures: int = 1_000  # stored; the oldest make room
+    phones: int = 1_000  # of a lecture
+    polls: int = 100  # questions of a lecture
+    lessons: int = 1_000  # with a short address
     # Users' nodes
     check_seconds: float = 60.0  # for playing one twice, or for a step of an exercise
     # Uploaded logs

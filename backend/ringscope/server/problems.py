@@ -23,10 +23,12 @@ ProblemKind = Literal[
     "no-code",
     "not-computable",
     "not-done",
+    "not-yours",
     "nothing-to-undo",
     "shipped-scenario",
     "too-large",
     "unknown-grading",
+    "unknown-lecture",
     "unknown-lesson",
     "unknown-log",
     "unknown-plot",
@@ -78,6 +80,11 @@ def no_code() -> ProblemError:
         "as in `ringscope serve store.py`",
         "no-code",
     )
+
+
+def unauthorized(detail: str, kind: ProblemKind | None = None) -> ProblemError:
+    """Return the error for a request that needs the server's token."""
+    return ProblemError(401, "Unauthorized", sentence(detail), kind)
 
 
 def not_found(detail: str, kind: ProblemKind) -> ProblemError:

@@ -4,13 +4,15 @@ import logging
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import NamedTuple
 
+from ringscope.server.access import Caller
+from ringscope.server.jobs.custom_lessons import CustomLessons
 from ringscope.server.jobs.gradings import GradingJobs
 from ringscope.server.jobs.hunts import HuntJobs
 from ringscope.server.jobs.log_gradings import LogGradingJobs
 from ringscope.server.jobs.node_checks import NodeChecks
 from ringscope.server.jobs.worker_pool import WorkerPool
+from ringscope.server.lectures import Lectures
 from ringscope.server.limits import ServerLimits
 from ringscope.server.runs.broadcast import Broadcaster, ClientSender
 from ringscope.server.runs.comparer import Comparer
@@ -25,19 +27,6 @@ _log = logging.getLogger(__name__)
 _MAINTENANCE_SECONDS = 5.0
 #: Between two looks at the served files.
 _WATCH_SECONDS = 0.2
-
-
-class Caller(NamedTuple):
-    """The client that sent a command.
-
-    `client`: id of its socket, empty over REST. `address`: its IP address. `trusted`: it may change
-    something. `is_connected`: returns whether it still waits for the answer.
-    """
-
-    client: str = ""
-    address: str = ""
-    trusted: bool = True
-    is_connected: Callable[[], bool] = lambda: True
 
 
 #: The server itself.
@@ -63,6 +52,8 @@ class Services:
     sender: ClientSender
     files: ServedFiles
     checks: NodeChecks
+    lessons: CustomLessons
+    lectures: Lectures
     caller: Caller = INTERNAL_CALLER
 
     def run_maintenance(self, *more: Callable[[], object]) -> None:
@@ -70,7 +61,7 @@ class Services:
 
         more: functions that are called as well.
         """
-        parts = self.runs, self.gradings, self.workers
+        parts = self.runs, self.gradings, self.workers, self.lectures
         cleanups = (part.cleanup for part in parts)
         self._repeat(_MAINTENANCE_SECONDS, self.storage.retry_writes, *cleanups, *more)
 
@@ -126,10 +117,12 @@ def create_services(
         GradingJobs(storage, library, workers, limits, runtime),
         # This folder is emptied, so it has a name that no folder of the user has.
         LogGradingJobs(storage.logs, library, workers, limits, folder / "ringscope.uploads"),
-        HuntJobs(library, workers, limits, runtime),
+        HuntJobs(workers, limits, runtime),
         Comparer(workers),
         broadcast,
         sender,
         files,
         NodeChecks(workers, limits, runtime),
+        CustomLessons(workers, files, limits),
+        Lectures(storage.lectures, limits, runtime),
     )

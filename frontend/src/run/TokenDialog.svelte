@@ -7,6 +7,17 @@
 
   export const token = (): string | null => sessionStorage.getItem(STORAGE_KEY);
 
+  /** Random key of this browser. What it creates without the token belongs to this key. */
+  export function guestKey(): string {
+    // Not `randomUUID`, which pages without HTTPS lack.
+    const key = localStorage.getItem("guest") ?? crypto.getRandomValues(new Uint32Array(4)).join("-");
+    localStorage.setItem("guest", key);
+    return key;
+  }
+
+  /** The headers that tell the server who asks. */
+  export const credentials = (): Record<string, string> => ({ "Ringscope-Guest": guestKey(), ...(token() ? { Authorization: `Bearer ${token()}` } : {}) });
+
   /** Ask the user for the token; resolves to false if the dialog was closed without one. */
   export function askToken(): Promise<boolean> {
     if (!pending) {
@@ -36,6 +47,7 @@
   let entered = $state("");
 
   function close(with_: boolean) {
+    if (!with_) sessionStorage.removeItem(STORAGE_KEY); // it was wrong, and would bar a guest
     pending?.done(with_);
     pending = null;
     entered = "";
@@ -49,16 +61,13 @@
 </script>
 
 {#if pending}
-  <Modal title="This server needs its token" button="" onclose={() => close(false)}>
-    <p>
-      {token() ? "That token is wrong." : "Without a token you can watch."} To change something you need the token that the server
-      was started with.
-    </p>
+  <Modal title="This needs the server's token" button="" onclose={() => close(false)}>
+    <p>{token() ? "That token is wrong." : "Guests cannot do this here."} Whoever runs the server has the token that it was started with.</p>
     <form class="row" onsubmit={submit}>
       <!-- svelte-ignore a11y_autofocus -->
       <input type="password" aria-label="Token" autocomplete="current-password" required autofocus bind:value={entered} />
       <button class="primary">Continue</button>
-      <button type="button" onclick={() => close(false)}>Watch only</button>
+      <button type="button" onclick={() => close(false)}>Cancel</button>
     </form>
   </Modal>
 {/if}

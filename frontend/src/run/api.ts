@@ -22,7 +22,7 @@ import type {
 } from "../wire";
 import { IS_SITE, ROOT } from "../routing/routes";
 import type { Answers, Topic } from "./source";
-import { askToken, token } from "./TokenDialog.svelte";
+import { askToken, credentials } from "./TokenDialog.svelte";
 import { transport } from "./transport";
 
 export class ApiError extends Error {
@@ -42,9 +42,7 @@ async function call<T>(path: string, init: RequestInit = {}): Promise<T> {
 
 /** Return a successful response; raises `ApiError` for others. */
 async function fetchResponse(path: string, init: RequestInit = {}): Promise<Response> {
-  const secret = token();
-  const headers = new Headers(init.headers);
-  if (secret) headers.set("Authorization", `Bearer ${secret}`);
+  const headers = { ...init.headers, ...credentials() };
   let answer: Response;
   try {
     answer = await transport.fetch(`/api${path}`, { ...init, headers });
@@ -65,7 +63,7 @@ export const UNAUTHORIZED = 401;
 
 /** Replace the server's text about a missing token, which is written for programs. */
 export const userMessage = (answer: Problem): Problem =>
-  answer.status === UNAUTHORIZED ? { ...answer, detail: "This server requires a token, and none was entered." } : answer;
+  answer.status === UNAUTHORIZED ? { ...answer, title: "Not for guests", detail: "This needs the server's token, and none was entered." } : answer;
 
 export const problem = (status: number, title: string, detail: string): Problem => ({
   type: "about:blank",
@@ -191,8 +189,7 @@ export function gradeLogs(
   const request = new XMLHttpRequest();
   request.open("POST", `${ROOT}/api/grade-log`);
   request.responseType = "json";
-  const secret = token();
-  if (secret) request.setRequestHeader("Authorization", `Bearer ${secret}`);
+  for (const header of Object.entries(credentials())) request.setRequestHeader(...header);
   request.upload.onprogress = (event) => onProgress(event.lengthComputable ? event.loaded / event.total : 0);
   request.upload.onload = () => onProgress(1);
   signal.addEventListener("abort", () => request.abort());

@@ -3,7 +3,7 @@ import type { BranchBody, Control, Frame, Lesson, Problem, RunInfo } from "../wi
 import { fetchTopic, branchOff, userMessage, isProblem, problem, readStory, UNAUTHORIZED } from "./api";
 import type { Answers, RunSource, Topic } from "./source";
 import { Run } from "./run.svelte";
-import { askToken, token } from "./TokenDialog.svelte";
+import { askToken, guestKey, token } from "./TokenDialog.svelte";
 import type { ModelUpdate } from "./runModel";
 import { type CommandSocket, transport } from "./transport";
 
@@ -29,7 +29,7 @@ export class SocketSource implements RunSource {
     private readonly run: string,
     private readonly update: (message: ModelUpdate) => void,
   ) {
-    const auth = (greet: (with_: object) => void) => greet({ token: (this.sentToken = token()) });
+    const auth = (greet: (with_: object) => void) => greet({ token: (this.sentToken = token()), guest: guestKey() });
     this.socket = transport.connect({ auth });
     this.socket.on("connect", () => void this.watch());
     this.socket.on("disconnect", () => update({ type: "linked", link: "lost" }));

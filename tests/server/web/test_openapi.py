@@ -55,7 +55,7 @@ def test_a_client_made_from_the_document_grades_a_file(
 def document(tmp_path_factory: pytest.TempPathFactory) -> Iterator[schemathesis.BaseSchema]:
     """The document of an application that starts no long work."""
     checks = {"positive_data_acceptance": {"expected-statuses": EXPECTED}}
-    limits = ServerLimits(jobs=0, hunts=0, log_jobs=1)
+    limits = ServerLimits(jobs=0, hunts=0, experiment_runs=0, log_jobs=1)
     with application(Config(tmp_path_factory.mktemp("api"), limits=limits)) as client:
         config = SchemathesisConfig.from_dict({"checks": checks})
         yield from_wsgi("/openapi/openapi.json", client.application, config=config)

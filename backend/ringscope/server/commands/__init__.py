@@ -1,6 +1,15 @@
 """All commands of a server, over REST and Socket.IO; `table` explains how to add one."""
 
-from ringscope.server.commands import grading, hunting, inspect, nodes, runs, scenarios
+from ringscope.server.commands import (
+    classroom,
+    experiments,
+    grading,
+    hunting,
+    inspect,
+    nodes,
+    runs,
+    scenarios,
+)
 from ringscope.server.commands.table import EVENTS, ROUTES, Command, Route, execute
 
 __all__ = [
@@ -8,7 +17,9 @@ __all__ = [
     "ROUTES",
     "Command",
     "Route",
+    "classroom",
     "execute",
+    "experiments",
     "grading",
     "hunting",
     "inspect",

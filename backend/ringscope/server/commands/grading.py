@@ -91,7 +91,7 @@ def cancel_grading(server: Services, job: GradingId) -> None:
 # --- logs ----------------------------------------------------------------------------------------
 
 
-@rest("POST /api/grade-log", location="/api/grade-log/{id}", upload=LOGS)
+@rest("POST /api/grade-log", location="/api/grade-log/{id}", upload=LOGS, open_to="guests")
 def grade_logs(
     server: Services,
     log: Sequence[Any],
@@ -100,7 +100,7 @@ def grade_logs(
     rubric: Rubric = "both",
 ) -> Annotated[GzippedGrading, LogGrading]:
     """Grade logs, or zips of them."""
-    return server.log_gradings.grade(log, conf, rubric)
+    return server.log_gradings.grade(log, conf, rubric, server.caller.owner)
 
 
 @rest("GET /api/grade-log/<grading>")
@@ -109,7 +109,7 @@ def read_log_grading(server: Services, grading: GradingId) -> Annotated[GzippedG
     return server.log_gradings.find(grading)
 
 
-@rest("DELETE /api/grade-log/<grading>")
+@rest("DELETE /api/grade-log/<grading>", open_to="owner")
 def delete_log_grading(server: Services, grading: GradingId) -> None:
     """Delete graded logs."""
     server.log_gradings.delete(grading)

@@ -5,6 +5,7 @@ from typing import Annotated
 
 from msgspec import Meta
 
+from ringscope.server.access import check_code
 from ringscope.server.commands.runs import Seed
 from ringscope.server.commands.table import rest
 from ringscope.server.services import Services
@@ -13,7 +14,7 @@ from ringscope.server.wire import Hunt
 HuntId = Annotated[str, Meta(description="id of the search")]
 
 
-@rest("POST /api/hunts", status=202, location="/api/hunts/{job}")
+@rest("POST /api/hunts", status=202, location="/api/hunts/{job}", open_to="guests")
 def start_hunt(
     server: Services,
     text: Annotated[str, Meta(description="text of a .conf to search around")],
@@ -30,7 +31,10 @@ def start_hunt(
     ] = None,
 ) -> Hunt:
     """Search for runs that violate a guarantee, by adding random faults and operations."""
-    return server.hunts.start(name, text, seed, faults, promise, seconds, rules)
+    server.library.check_name(name)
+    scenario = server.library.check(text, name)
+    check_code(scenario, server.caller.trusted)
+    return server.hunts.start(scenario, seed, faults, promise, seconds, rules)
 
 
 @rest("GET /api/hunts/<job>")
@@ -39,7 +43,7 @@ def read_hunt(server: Services, job: HuntId) -> Hunt:
     return server.hunts.find(job)
 
 
-@rest("DELETE /api/hunts/<job>")
+@rest("DELETE /api/hunts/<job>", open_to="guests")  # only who started it knows its id
 def cancel_hunt(server: Services, job: HuntId) -> None:
     """Cancel a search."""
     server.hunts.cancel(job)

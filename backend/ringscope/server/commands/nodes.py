@@ -25,7 +25,7 @@ def list_files(server: Services) -> ServedFileList:
     return server.files.all()
 
 
-@event("follow", changes=False)
+@event("follow", open_to="anyone")
 def follow_files(server: Services) -> ServedFileList:
     """Send `files` whenever a served file is saved; the answer is their state now."""
     client = server.caller.client

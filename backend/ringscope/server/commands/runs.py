@@ -30,11 +30,11 @@ Label = Annotated[str, Meta(max_length=MAX_LABEL, description="what to call this
 
 @rest("GET /api/runs")
 def list_runs(server: Services) -> list[RunInfo]:
-    """List runs, newest first."""
-    return server.runs.all()
+    """List runs, newest first, without those of other guests."""
+    return server.runs.all(server.caller.key)
 
 
-@rest("POST /api/runs", status=201, location="/api/runs/{id}")
+@rest("POST /api/runs", status=201, location="/api/runs/{id}", open_to="guests")
 def start(
     server: Services,
     scenario: Annotated[str, Meta(description="name of a stored scenario")] | None = None,
@@ -66,7 +66,7 @@ def start(
     elif text.startswith(RECORDING):
         name, text = _recorded(text)
     inputs = server.library.run_inputs(text, name.removesuffix(".conf"), seed, run_id)
-    run = new_run(inputs, tick, speed, parent, forked_at, label)
+    run = new_run(inputs, tick, speed, parent, forked_at, label, server.caller.owner)
     return server.runs.start(run, paused, server.caller.address).info()
 
 
@@ -83,7 +83,7 @@ def read_run(server: Services, run: RunId) -> RunInfo:
     return server.runs.info(run)
 
 
-@rest("PATCH /api/runs/<run>")
+@rest("PATCH /api/runs/<run>", open_to="owner")
 def relabel(
     server: Services,
     run: RunId,
@@ -93,7 +93,7 @@ def relabel(
     return server.runs.relabel(run, label)
 
 
-@rest("DELETE /api/runs/<run>")
+@rest("DELETE /api/runs/<run>", open_to="owner")
 def delete(server: Services, run: RunId) -> None:
     """Delete a run."""
     server.runs.delete(run)
@@ -102,7 +102,7 @@ def delete(server: Services, run: RunId) -> None:
 # --- driving -------------------------------------------------------------------------------------
 
 
-@rest("POST /api/runs/<run>/pause")
+@rest("POST /api/runs/<run>/pause", open_to="owner")
 def pause(server: Services, run: RunId) -> RunInfo:
     """Pause a run."""
     session = server.runs.find(run)
@@ -110,7 +110,7 @@ def pause(server: Services, run: RunId) -> RunInfo:
     return session.info()
 
 
-@rest("POST /api/runs/<run>/resume")
+@rest("POST /api/runs/<run>/resume", open_to="owner")
 def resume(server: Services, run: RunId) -> RunInfo:
     """Resume a run."""
     session = server.runs.find(run)
@@ -118,7 +118,7 @@ def resume(server: Services, run: RunId) -> RunInfo:
     return session.info()
 
 
-@rest("POST /api/runs/<run>/step")
+@rest("POST /api/runs/<run>/step", open_to="owner")
 def step(
     server: Services, run: RunId, ticks: Annotated[int, Meta(ge=1, le=MAX_STEP)] = 1
 ) -> RunInfo:
@@ -128,7 +128,7 @@ def step(
     return session.info()
 
 
-@rest("POST /api/runs/<run>/speed")
+@rest("POST /api/runs/<run>/speed", open_to="owner")
 def set_speed(server: Services, run: RunId, speed: Speed) -> RunInfo:
     """Set the speed of a run."""
     session = server.runs.find(run)
@@ -136,7 +136,7 @@ def set_speed(server: Services, run: RunId, speed: Speed) -> RunInfo:
     return session.info()
 
 
-@event("control")
+@event("control", open_to="owner")
 def control(
     server: Services,
     run: str,
@@ -161,8 +161,8 @@ def _whole(value: float) -> int:
     return int(value)
 
 
-@event("act")
-@rest("POST /api/runs/<run>/actions")
+@event("act", open_to="owner")
+@rest("POST /api/runs/<run>/actions", open_to="owner")
 def act(server: Services, run: RunId, line: ActionLine) -> RunInfo:
     """Inject an action into the next tick of a run."""
     session = server.runs.find(run)
@@ -170,8 +170,8 @@ def act(server: Services, run: RunId, line: ActionLine) -> RunInfo:
     return session.info()
 
 
-@event("undo")
-@rest("POST /api/runs/<run>/undo")
+@event("undo", open_to="owner")
+@rest("POST /api/runs/<run>/undo", open_to="owner")
 def undo(server: Services, run: RunId) -> RunInfo:
     """Undo the last injected action; 409 if none is pending."""
     session = server.runs.find(run)
@@ -182,7 +182,7 @@ def undo(server: Services, run: RunId) -> RunInfo:
 # --- branches ------------------------------------------------------------------------------------
 
 
-@rest("POST /api/runs/<run>/branches", status=201, location="/api/runs/{id}")
+@rest("POST /api/runs/<run>/branches", status=201, location="/api/runs/{id}", open_to="guests")
 def branch(
     server: Services,
     run: RunId,
@@ -192,13 +192,14 @@ def branch(
     ticks: Annotated[int, Meta(ge=0, description="its least length, to go on past the end")] = 0,
 ) -> RunInfo:
     """Start a run that equals another one up to `tick`, and then gets another action."""
-    return server.runs.branch(run, tick, line, label, server.caller.address, ticks).info()
+    caller = server.caller
+    return server.runs.branch(run, tick, line, label, caller.address, caller.owner, ticks).info()
 
 
 @rest("GET /api/runs/<run>/family")
 def list_family(server: Services, run: RunId) -> list[RunInfo]:
     """List a run with its parents and branches, oldest first."""
-    return server.runs.family(run)
+    return server.runs.family(run, server.caller.key)
 
 
 @rest("GET /api/runs/<run>/compare/<other>")
@@ -215,7 +216,7 @@ def compare(
 # --- watching ------------------------------------------------------------------------------------
 
 
-@event("watch", changes=False)
+@event("watch", open_to="anyone")
 def watch(server: Services, run: str) -> Annotated[bytes, Frame]:
     """Send the frames of `run` from now on; the answer is the first one."""
     _check_reads(server)
@@ -227,14 +228,14 @@ def watch(server: Services, run: str) -> Annotated[bytes, Frame]:
     return server.broadcast.watch(server.caller.client, run)
 
 
-@event("unwatch", changes=False)
+@event("unwatch", open_to="anyone")
 def unwatch(server: Services, run: str) -> Done:
     """Stop sending the frames of `run`."""
     server.broadcast.unwatch(server.caller.client, run)
     return Done()
 
 
-@event("seek", changes=False)
+@event("seek", open_to="anyone")
 def seek(server: Services, run: str, tick: int) -> Frame:
     """Read the state of `run` after `tick` ticks, as a frame."""
     _check_reads(server)

@@ -15,19 +15,20 @@ from typing import Any, NamedTuple, TypeVar, get_origin
 
 import msgspec
 
+from ringscope.server.access import Caller, OpenTo
 from ringscope.server.arguments import arguments_of, call, return_type_of
 from ringscope.server.commands.uploads import Upload
-from ringscope.server.problems import ProblemError
-from ringscope.server.services import Caller, Services
+from ringscope.server.problems import unauthorized
+from ringscope.server.services import Services
 
 F = TypeVar("F", bound=Callable[..., Any])
 
 
 class Command(NamedTuple):
-    """A function that clients can call. `needs_token`: only those with the server's token may."""
+    """A function that clients can call. `open_to`: who may without the server's token."""
 
     function: Callable[..., Any]
-    needs_token: bool
+    open_to: OpenTo
 
     @property
     def arguments(self) -> type[msgspec.Struct]:
@@ -58,6 +59,7 @@ class Route(NamedTuple):
     media: str
     upload: Upload | None
     given: Mapping[str, str]
+    idles: bool
 
     @property
     def in_path(self) -> set[str]:
@@ -95,6 +97,8 @@ def rest(
     media: str = "application/json",
     upload: Upload | None = None,
     given: Mapping[str, str] | None = None,
+    open_to: OpenTo = "nobody",
+    idles: bool = False,
 ) -> Callable[[F], F]:
     """Make a function a command of REST. address: method and path, with arguments in <>.
 
@@ -103,25 +107,29 @@ def rest(
     media: type of an answer that is not JSON.
     upload: how arguments are read from files.
     given: arguments that follow from the path.
+    open_to: who may call it without the token; a GET is open to anyone.
+    idles: it waits without working, so it does not count among the commands of a client.
     """
     method, path = address.split()
 
     def register(function: F) -> F:
-        command = Command(function, needs_token=method != "GET")
-        ROUTES.append(Route(command, method, path, status, location, media, upload, given or {}))
+        command = Command(function, "anyone" if method == "GET" else open_to)
+        ROUTES.append(
+            Route(command, method, path, status, location, media, upload, given or {}, idles)
+        )
         return function
 
     return register
 
 
-def event(name: str, *, changes: bool = True) -> Callable[[F], F]:
+def event(name: str, *, open_to: OpenTo = "nobody") -> Callable[[F], F]:
     """Make a function a command of Socket.IO, for events called `name`.
 
-    changes: whether it changes something, so that it needs the server's token.
+    open_to: who may call it without the token.
     """
 
     def register(function: F) -> F:
-        EVENTS[name] = Command(function, changes)
+        EVENTS[name] = Command(function, open_to)
         return function
 
     return register
@@ -129,6 +137,18 @@ def event(name: str, *, changes: bool = True) -> Callable[[F], F]:
 
 def execute(command: Command, arguments: msgspec.Struct, server: Services, caller: Caller) -> Any:
     """Call a command for `caller`; raises `ProblemError` if it needs the token."""
-    if command.needs_token and not caller.trusted:
-        raise ProblemError(401, "Unauthorized", "This needs the server's token, as auth: {token}.")
+    caller.check(command.open_to)
+    if command.open_to == "owner" and not caller.trusted:
+        _check_owner(arguments, server, caller)
     return call(command.function, replace(server, caller=caller), arguments)
+
+
+def _check_owner(arguments: Any, server: Services, caller: Caller) -> None:
+    """Raise `ProblemError` if the argument `run` or `grading` names what belongs to another."""
+    if hasattr(arguments, "run"):
+        run = server.storage.run(arguments.run)
+        owner = run.owner if run else None
+    else:
+        owner = server.storage.logs.owner(arguments.grading)
+    if owner not in (None, caller.key):  # the command itself says that something does not exist
+        raise unauthorized("this belongs to someone else, so a change needs the token", "not-yours")

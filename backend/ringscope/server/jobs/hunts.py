@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from ringscope.hunting import RandomSchedules, search
 from ringscope.hunting.guarantees import check_property_names
 from ringscope.hunting.schedules import DEFAULT_CLASSES, check_class_names, with_rules
-from ringscope.scenario import ScenarioError, parse_scenario
+from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.server.ids import new_id
 from ringscope.server.jobs.task import Task, TaskContext, task
 from ringscope.server.jobs.worker_pool import WorkerPool
@@ -15,7 +15,6 @@ from ringscope.server.jobs.worker_process import Worker
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, conflict, invalid, not_found
 from ringscope.server.runtime import Runtime
-from ringscope.server.storage.library import ScenarioLibrary
 from ringscope.server.wire import Hunt
 
 #: Searches in memory, with those that have ended.
@@ -50,10 +49,8 @@ def hunt_failures(
 class HuntJobs:
     """Starts, finds and cancels searches. One whose state no client requests is cancelled."""
 
-    def __init__(
-        self, library: ScenarioLibrary, workers: WorkerPool, limits: ServerLimits, runtime: Runtime
-    ) -> None:
-        self._library, self._workers = library, workers
+    def __init__(self, workers: WorkerPool, limits: ServerLimits, runtime: Runtime) -> None:
+        self._workers = workers
         self._limits, self._runtime = limits, runtime
         self._hunts: dict[str, Hunt] = {}
         self._running: dict[str, Worker] = {}
@@ -61,20 +58,18 @@ class HuntJobs:
 
     def start(
         self,
-        name: str,
-        text: str,
+        scenario: Scenario,
         seed: int,
         faults: Sequence[str],
         promise: Sequence[str],
         seconds: float,
         rules: int | None = None,
     ) -> Hunt:
-        """Start a search around the scenario `text`; raises `ProblemError`.
+        """Start a search around a scenario; raises `ProblemError`.
 
         For the other parameters, see `RandomSchedules` and `search`.
         """
-        self._library.check_name(name)
-        scenario = self._library.check(text, name)
+        name = scenario.name
         if scenario.peers > self._limits.hunt_peers:
             raise invalid(
                 f"{name}.conf: this server searches groups of at most {self._limits.hunt_peers} "

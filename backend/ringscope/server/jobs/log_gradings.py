@@ -39,7 +39,7 @@ class LogGradingJobs:
         shutil.rmtree(folder, ignore_errors=True)
 
     def grade(
-        self, files: Sequence[UploadedFile], conf: str | None, rubric: Rubric
+        self, files: Sequence[UploadedFile], conf: str | None, rubric: Rubric, owner: str = ""
     ) -> GzippedGrading:
         """Grade an upload and return the stored grades; raises `ProblemError`.
 
@@ -65,7 +65,7 @@ class LogGradingJobs:
             GzippedGrading(grading, r.grading) for r in results if isinstance(r, GradedUpload)
         ]
         logs = [one for one in results if isinstance(one, ArchivedLog)]
-        self._storage.save(graded, logs, self._limits.log_gradings, self._limits.log_room)
+        self._storage.save(graded, logs, self._limits.log_gradings, self._limits.log_room, owner)
         return graded
 
     def find(self, grading: str) -> GzippedGrading:

@@ -51,6 +51,10 @@ def task_kinds(limits: ServerLimits) -> dict[str, TaskKind]:
             "searched", limits.hunts, "{} search for failures runs already",
             seconds=2 * limits.hunt_seconds,
         ),
+        "experiments": TaskKind(
+            "ran the experiment", limits.experiments, "{} experiments run already",
+            wait=2.0, seconds=limits.experiment_seconds,
+        ),
         "checks": TaskKind("checked the node", 1, "{} node is being checked already", caches=True),
         "logs": TaskKind(
             "graded them", limits.log_jobs, "logs of {} uploads are being graded already",

@@ -15,6 +15,7 @@ from msgspec.structs import replace
 from ringscope.run_engine import RunGrade
 from ringscope.run_inputs import RunInfo, RunState
 from ringscope.scenario import ScenarioError
+from ringscope.server.access import check_code
 from ringscope.server.ids import new_id, now
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import WorkerDiedError
@@ -65,16 +66,16 @@ class RunManager:
 
     # --- reading ---------------------------------------------------------------------------------
 
-    def all(self) -> list[RunInfo]:
-        """Return all runs, newest first, without their texts."""
-        return self._infos(self._storage.runs())
+    def all(self, guest: str = "") -> list[RunInfo]:
+        """Return all runs but those of other guests than `guest`, newest first, without texts."""
+        return self._infos(run for run in self._storage.runs() if run.owner in ("", guest))
 
-    def family(self, run: str) -> list[RunInfo]:
+    def family(self, run: str, guest: str = "") -> list[RunInfo]:
         """Return a run with its relatives, without texts: the root, then all branches by age."""
         if is_replay(run):
             return [self._replays.find(run).info()]
         self._stored(run)
-        return self._infos(family(run, reversed(self._storage.runs())))
+        return self._infos(family(run, reversed(self._storage.runs()), guest))
 
     def _infos(self, runs: Iterable[StoredRun]) -> list[RunInfo]:
         infos, yield_now = [], self._runtime.time_slice()
@@ -139,6 +140,7 @@ class RunManager:
 
     def start(self, run: StoredRun, paused: bool = False, client: str = "") -> Session:
         """Start a new run: compute it up to its tick, and resume it unless `paused`."""
+        check_code(run.inputs.scenario, trusted=not run.owner)
         if run.parent is not None:
             self._check_reached(self._stored(run.parent), run.forked_at)
         session = self._create(run, client)
@@ -151,7 +153,14 @@ class RunManager:
         return session
 
     def branch(
-        self, run: str, tick: int, line: str = "", label: str = "", client: str = "", ticks: int = 0
+        self,
+        run: str,
+        tick: int,
+        line: str = "",
+        label: str = "",
+        client: str = "",
+        owner: str = "",
+        ticks: int = 0,
     ) -> Session:
         """Start a new run that equals `run` up to `tick`, and is paused there.
 
@@ -159,6 +168,7 @@ class RunManager:
         It lasts at least `ticks` ticks.
         """
         parent = self._stored(run)
+        check_code(parent.inputs.scenario, trusted=not owner)
         self._check_reached(parent, tick)
         if ticks > max(self._limits.ticks, parent.inputs.ticks):
             raise invalid(
@@ -170,6 +180,7 @@ class RunManager:
         stored = replace(
             parent, id=new_id(), inputs=inputs, tick=tick, state="paused",
             created=now(), error=None, parent=run, forked_at=tick, label=check_label(label),
+            owner=owner,
         )  # fmt: skip
         if line:
             self._limits.parse_action(stored.inputs, line, tick)  # or an invalid one leaves a run
@@ -259,7 +270,7 @@ class RunManager:
         """Store a new run, and return its session."""
         session = self._open(stored, stored.parent)
         try:
-            self._make_room_in_storage(stored.parent)
+            self._make_room_in_storage(stored)
             self._storage.add_run(stored)
         except StorageFullError:
             session.close()
@@ -296,16 +307,23 @@ class RunManager:
             raise
         return session
 
-    def _make_room_in_storage(self, required: str | None = None) -> None:
-        """Delete idle runs until there is room for one more, but not the run `required`."""
-        stored = [run.id for run in reversed(self._storage.runs())]
-        while len(stored) >= self._limits.stored_runs:
-            runs_of = Counter(self._clients.get(run, "") for run in stored)
-            idle = [run for run in stored if run != required and self._sessions.is_idle(run)]
+    def _make_room_in_storage(self, new: StoredRun) -> None:
+        """Delete idle runs until there is room for a new one, but not its parent.
+
+        Guests have room of their own, so they never displace a run that was started with the token.
+        """
+        clients = {
+            run.id: run.owner or self._clients.get(run.id, "")
+            for run in reversed(self._storage.runs())
+            if bool(run.owner) == bool(new.owner)
+        }
+        while len(clients) >= self._limits.stored_runs:
+            runs_of = Counter(clients.values())
+            idle = [run for run in clients if run != new.parent and self._sessions.is_idle(run)]
             if not idle:
                 return
-            oldest = max(idle, key=lambda run: runs_of[self._clients.get(run, "")])
-            stored.remove(oldest)
+            oldest = max(idle, key=lambda run: runs_of[clients[run]])
+            del clients[oldest]
             self.delete(oldest)
 
     def _check_reached(self, run: StoredRun, tick: int | None) -> None:

@@ -6,9 +6,6 @@ from io import StringIO
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.course.lessons.conditions import LessonError
-from ringscope.course.lessons.lesson_file import parse_lesson
-from ringscope.course.lessons.resolve import resolve_lesson
 from ringscope.course.story.build import build_story, story_to_toml
 from ringscope.events import (
     AnyEvent,
@@ -104,15 +101,6 @@ def write_lesson(context: TaskContext, inputs: RunInputs) -> Iterator[bytes]:
     """Return the story of the whole run as a lesson file."""
     *_, lesson = build_story(_rerun(inputs, inputs.ticks, context))
     yield story_to_toml(replace(lesson, conf=inputs.conf)).encode()
-
-
-@task("inquiries")
-def play_lesson(context: TaskContext, text: str, name: str) -> Iterator[bytes]:
-    """Return the lesson in the lesson file `text` as a `Lesson`, after running its scenario."""
-    try:
-        yield _json(resolve_lesson(parse_lesson(text, name)))
-    except LessonError as error:
-        raise invalid(str(error), "invalid-lesson") from None
 
 
 # --- files ---------------------------------------------------------------------------------------

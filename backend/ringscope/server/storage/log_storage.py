@@ -69,33 +69,39 @@ class LogStorage:
         self._database = database
 
     def save(
-        self, grading: GzippedGrading, logs: Sequence[ArchivedLog], max_gradings: int, room: int
+        self,
+        grading: GzippedGrading,
+        logs: Sequence[ArchivedLog],
+        max_gradings: int,
+        room: int,
+        owner: str = "",
     ) -> None:
         """Store a grading with its logs.
 
         Deletes the oldest others when there are more than `max_gradings`, or more than `room` bytes
-        together.
+        together. Those of guests, which have an `owner`, are counted apart from the others.
         """
         size = len(grading.content) + sum(len(log.replay) for log in logs)
         size += sum(len(chunk.data) for log in logs for chunk in log.chunks)
         write = self._database.write
         with self._database.transaction():
-            new_grading = "INSERT INTO log_gradings (id, grading, size) VALUES (?, ?, ?)"
-            write(new_grading, grading.id, grading.content, size)
+            new_grading = "INSERT INTO log_gradings (id, grading, size, owner) VALUES (?, ?, ?, ?)"
+            write(new_grading, grading.id, grading.content, size, owner)
             for log in logs:
                 write("INSERT INTO logs VALUES (?, ?, ?)", log.id, grading.id, log.replay)
                 for chunk in log.chunks:
                     row = log.id, chunk.first, chunk.lines, chunk.data
                     write("INSERT INTO log_pieces VALUES (?, ?, ?, ?)", *row)
-            self._make_room(max_gradings, room)
+            self._make_room(max_gradings, room, bool(owner))
 
-    def _make_room(self, max_gradings: int, room: int) -> None:
-        sizes = self._database.rows("SELECT number, size FROM log_gradings ORDER BY number DESC")
+    def _make_room(self, max_gradings: int, room: int, of_guests: bool) -> None:
+        alike = "FROM log_gradings WHERE (owner != '') = ?"
+        sizes = self._database.rows(f"SELECT number, size {alike} ORDER BY number DESC", of_guests)
         left = room
         for position, (number, size) in enumerate(sizes):
             left -= size
             if position >= max_gradings or (left < 0 and position > 0):
-                self._database.write("DELETE FROM log_gradings WHERE number <= ?", number)
+                self._database.write(f"DELETE {alike} AND number <= ?", of_guests, number)
                 return
 
     def delete(self, grading: str) -> bool:
@@ -107,6 +113,12 @@ class LogStorage:
         query = "SELECT grading FROM log_gradings WHERE id = ?"
         content: bytes | None = self._database.value(query, grading)
         return None if content is None else GzippedGrading(grading, content)
+
+    def owner(self, grading: str) -> str | None:
+        """Return the owner of a grading, None if it does not exist."""
+        query = "SELECT owner FROM log_gradings WHERE id = ?"
+        owner: str | None = self._database.value(query, grading)
+        return owner
 
     def has(self, log: str) -> bool:
         """Return whether a log is stored."""

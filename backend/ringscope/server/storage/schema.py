@@ -44,6 +44,18 @@ CREATE TABLE IF NOT EXISTS log_pieces (
     lines INTEGER NOT NULL, data BLOB NOT NULL, PRIMARY KEY (log, first)
 );
 """
+_CLASSROOM_TABLES = """
+CREATE TABLE IF NOT EXISTS lessons (
+    code TEXT PRIMARY KEY, name TEXT NOT NULL, text TEXT NOT NULL
+);
+CREATE TABLE IF NOT EXISTS lectures (
+    number INTEGER PRIMARY KEY, code TEXT UNIQUE NOT NULL, lecture BLOB NOT NULL
+);
+CREATE TABLE IF NOT EXISTS votes (
+    lecture TEXT NOT NULL REFERENCES lectures (code) ON DELETE CASCADE, phone TEXT NOT NULL,
+    poll INTEGER NOT NULL, choice INTEGER NOT NULL, PRIMARY KEY (lecture, phone, poll)
+);
+"""
 #: Columns of `runs` that the first releases did not have.
 _COLUMNS_OF_0_6 = {
     "parent": "TEXT",
@@ -54,25 +66,40 @@ _COLUMNS_OF_0_6 = {
 
 def _create_tables(database: Database) -> None:
     """Create the tables of release 0.6, also in files of the releases before it."""
-    for statement in filter(str.strip, _TABLES.split(";")):
-        database.write(statement)
-    _add_to_runs(database, _COLUMNS_OF_0_6)
+    _execute(database, _TABLES)
+    _add_columns(database, "runs", _COLUMNS_OF_0_6)
 
 
 def _name_rules(database: Database) -> None:
     """Give each run the number of its rules; runs before release 0.6 get the oldest ones."""
-    _add_to_runs(database, {"rules": "INTEGER NOT NULL DEFAULT 6"})
+    _add_columns(database, "runs", {"rules": "INTEGER NOT NULL DEFAULT 6"})
 
 
-def _add_to_runs(database: Database, columns: Mapping[str, str]) -> None:
-    """Add the columns that `runs` lacks: release 0.6 may set `user_version` back to 1."""
-    present = {row[1] for row in database.rows("PRAGMA table_info(runs)")}
+def _admit_guests(database: Database) -> None:
+    """Add the classroom, and owners; what exists belongs to those with the token."""
+    _execute(database, _CLASSROOM_TABLES)
+    for table in ("runs", "log_gradings"):
+        _add_columns(database, table, {"owner": "TEXT NOT NULL DEFAULT ''"})
+
+
+def _execute(database: Database, statements: str) -> None:
+    for statement in filter(str.strip, statements.split(";")):
+        database.write(statement)
+
+
+def _add_columns(database: Database, table: str, columns: Mapping[str, str]) -> None:
+    """Add the columns that a table lacks: release 0.6 may set `user_version` back to 1."""
+    present = {row[1] for row in database.rows(f"PRAGMA table_info({table})")}
     for column in columns.keys() - present:
-        database.write(f"ALTER TABLE runs ADD COLUMN {column} {columns[column]}")
+        database.write(f"ALTER TABLE {table} ADD COLUMN {column} {columns[column]}")
 
 
 #: By the number that `user_version` has afterwards.
-MIGRATIONS: dict[int, Callable[[Database], None]] = {1: _create_tables, 2: _name_rules}
+MIGRATIONS: dict[int, Callable[[Database], None]] = {
+    1: _create_tables,
+    2: _name_rules,
+    3: _admit_guests,
+}
 
 
 class NewerFileError(Exception):

@@ -21,9 +21,11 @@ from msgspec.structs import replace
 from ringscope.run_engine import RunGrade
 from ringscope.run_inputs import RunInputs
 from ringscope.server.storage.database import Database, StorageFullError
+from ringscope.server.storage.lecture_storage import LectureStorage
 from ringscope.server.storage.log_storage import LogStorage
 from ringscope.server.storage.open_database import open_database
 from ringscope.server.storage.schema import MIGRATIONS
+from ringscope.server.storage.shared_lessons import SharedLessons
 from ringscope.server.storage.stored_run import StoredRun
 from ringscope.server.wire import Grading
 
@@ -36,7 +38,7 @@ DatabaseRow: TypeAlias = tuple[Any, ...]
 _MAX_GRADINGS = 100
 _SELECT_RUNS = (
     "SELECT id, name, scenario, seed, rules, "
-    "tick, state, speed, created, error, parent, forked_at, label "
+    "tick, state, speed, created, error, parent, forked_at, label, owner "
     "FROM runs "
 )
 
@@ -48,6 +50,8 @@ class Storage:
         self._database = open_database(folder)
         self._progress: dict[str, StoredRun] = {}  # by run id, not stored yet
         self.logs = LogStorage(self._database)
+        self.lessons = SharedLessons(self._database)
+        self.lectures = LectureStorage(self._database)
         self.closed = False
 
     @property
@@ -113,10 +117,11 @@ class Storage:
         with self._database.transaction():
             self._database.write(
                 "INSERT INTO runs (id, name, scenario, seed, rules, tick, state, speed, created, "
-                "error, parent, forked_at, label) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                "error, parent, forked_at, label, owner) "
+                "VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
                 run.id, inputs.name, inputs.text, str(inputs.seed), inputs.rules, run.tick,
                 run.state,
-                run.speed, run.created, run.error, run.parent, run.forked_at, run.label,
+                run.speed, run.created, run.error, run.parent, run.forked_at, run.label, run.owner,
             )  # fmt: skip
             for number, line in enumerate(inputs.lines):
                 self.add_action(run.id, number, line)

@@ -16,7 +16,7 @@ class StoredRun(msgspec.Struct, frozen=True):
     """A run of this server.
 
     `parent`: the run that it branched off after `forked_at` ticks. `label`: its name, given by a
-    user. `error`: why it broke, or why the server paused it.
+    user. `error`: why it broke, or why the server paused it. `owner`: see `Caller.owner`.
     """
 
     id: str
@@ -29,6 +29,7 @@ class StoredRun(msgspec.Struct, frozen=True):
     parent: str | None = None
     forked_at: int | None = None
     label: str = ""
+    owner: str = ""
 
     def info(self, with_text: bool = True) -> RunInfo:
         """Return what the page shows of the run; see `RunInputs.info`."""
@@ -46,25 +47,31 @@ def new_run(
     parent: str | None = None,
     forked_at: int | None = None,
     label: str = "",
+    owner: str = "",
 ) -> StoredRun:
     """Return a new run, to be computed up to `tick` and paused there; raises `ProblemError`."""
     if not 0 <= tick <= inputs.ticks:
         raise invalid(f"tick {tick} is not between 0 and {inputs.ticks}, the end of the run")
     return StoredRun(
         new_id(), inputs, tick, "paused", check_speed(speed), now(), None, parent, forked_at,
-        check_label(label),
+        check_label(label), owner,
     )  # fmt: skip
 
 
-def family(run: str, runs: Iterable[StoredRun]) -> list[StoredRun]:
-    """Return the family of `run` among `runs`, which are sorted by age: the root, then branches."""
+def family(run: str, runs: Iterable[StoredRun], guest: str = "") -> list[StoredRun]:
+    """Return the family of `run` among `runs`, which are sorted by age: the root, then branches.
+
+    Without the branches of other guests than `guest`, unless `run` descends from one of theirs.
+    """
     by_id = {one.id: one for one in runs}
     root = by_id[run]
+    owners = {"", guest, root.owner}
     while root.parent in by_id:
         root = by_id[root.parent]
+        owners.add(root.owner)
     members = {root.id: root}
     for one in by_id.values():  # a branch is younger than its parent
-        if one.parent in members:
+        if one.parent in members and one.owner in owners:
             members[one.id] = one
     return list(members.values())
 

@@ -25,6 +25,7 @@ def serve(
     host: str = "127.0.0.1",
     port: int = 5000,
     token: str | None = None,
+    guests: bool = True,
     public_url: str | None = None,
     embed_from: Sequence[str] = (),
     instance: Path | None = None,
@@ -39,6 +40,7 @@ def serve(
 
     port: 0 for any free one.
     token: required by requests that change something; needed if other machines can reach `host`.
+    guests: whether clients without the token may create runs and gradings of their own.
     public_url: public URL when behind a proxy, else None.
     embed_from: origins that may show the page in a frame; "*" for any.
     instance: folder for the server's data; None: `instance` in the current folder.
@@ -79,7 +81,7 @@ def serve(
     choose_log(log_format, log_level)
     config = Config(
         instance or Path("instance"), host, token, public, embedders, async_mode="eventlet",
-        files=tuple(files), node_folders=tuple(node_folders),
+        files=tuple(files), node_folders=tuple(node_folders), guests=guests,
     )  # fmt: skip
     # What nodes print goes to the log: programs read the address here, and then nothing more.
     say = partial(print, file=sys.stdout, flush=True)
@@ -155,7 +157,7 @@ def _play(server: "Services", name: str) -> str:
     from ringscope.server.storage.stored_run import new_run
 
     for run in server.storage.runs():
-        if run.inputs.name == name and not run.parent and run.state == "paused":
+        if run.inputs.name == name and not (run.parent or run.owner) and run.state == "paused":
             server.runs.resume(server.runs.find(run.id))
             return f"/runs/{run.id}?story=1"
     scenario = server.library.find(name)

@@ -2,7 +2,8 @@
 
 It keeps out three attacks. The page of another site must not control this server (checked by
 Origin). A host name that an attacker controls must not lead to it (Host, against DNS rebinding).
-And where other machines can reach the server, changes need its token.
+And where other machines can reach the server, changes need its token or the key of a guest; what
+a guest may change is up to each command.
 
 A server behind a proxy has a public URL, perhaps with a path; the application sees its requests as
 if they had been sent there directly.
@@ -11,6 +12,7 @@ if they had been sent there directly.
 of Ringscope.
 """
 
+import hashlib
 import hmac
 import ipaddress
 import json
@@ -33,6 +35,10 @@ Wsgi = Callable[[Environ, StartResponse], Iterable[bytes]]
 
 #: Key in the environment of a request for a function: whether its client is still connected.
 IS_CONNECTED = "ringscope.is_connected"
+#: Key in the environment of a request: whether it may change everything.
+IS_TRUSTED = "ringscope.is_trusted"
+#: Shorter keys of guests could be guessed, and count as none.
+_MIN_KEY_LENGTH = 16
 _SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
 #: For this many seconds after a wrong token, each token from the same address waits
 #: `_DELAY_SECONDS` before it is checked.
@@ -71,6 +77,18 @@ def address_of(environ: Environ) -> str:
     return address
 
 
+def key_digest(key: object) -> str:
+    """Return what is stored in place of the key of a guest; empty if `key` is none."""
+    if not isinstance(key, str) or len(key) < _MIN_KEY_LENGTH:
+        return ""
+    return hashlib.sha256(key.encode(errors="replace")).hexdigest()[:32]
+
+
+def key_of(environ: Environ) -> str:
+    """Return the digest of the guest key of a request; empty if it has none."""
+    return key_digest(environ.get("HTTP_RINGSCOPE_GUEST"))
+
+
 class Site(NamedTuple):
     """The address of a site: its `origin`, as browsers send it, and its `path`, often empty."""
 
@@ -105,6 +123,7 @@ class AuthMiddleware:
     public: public URL when behind a proxy, else None.
     embedders: origins that may show the page in a frame; "*" for any.
     sleep: delays an address that sent a wrong token; must yield to other requests.
+    guests: whether clients without the token may create runs and gradings of their own.
     """
 
     host: str = "127.0.0.1"
@@ -113,6 +132,7 @@ class AuthMiddleware:
     embedders: tuple[str, ...] = ()
     now: Callable[[], float] = time.monotonic
     sleep: Callable[[float], object] = time.sleep
+    guests: bool = True
     _suspects: OrderedDict[str, float] = field(default_factory=OrderedDict)  # until when
 
     def is_allowed_host(self, host: str) -> bool:
@@ -160,7 +180,7 @@ class AuthMiddleware:
         return False
 
     def reject_reason(self, environ: Environ) -> tuple[int, str] | None:
-        """Return status and reason if the request is rejected, else None."""
+        """Return status and reason if the request is rejected, else None; sets `IS_TRUSTED`."""
         if not self.is_allowed_host(environ.get("HTTP_HOST", "")):
             return 421, "This server does not go by that Host name; use its address."
         if environ.get("HTTP_TRANSFER_ENCODING", "chunked").lower() != "chunked":
@@ -169,11 +189,10 @@ class AuthMiddleware:
         socket_io = environ.get("PATH_INFO", "").startswith("/socket.io")
         if (changes or socket_io) and self.is_cross_origin(environ):
             return 403, "This request comes from another site's page."
-        if (
-            changes
-            and not socket_io
-            and not self.is_authorized(_bearer_token(environ), address_of(environ))
-        ):
+        guarded = changes and not socket_io
+        token = _bearer_token(environ) if guarded else None
+        environ[IS_TRUSTED] = self.is_authorized(token, address_of(environ))
+        if guarded and not environ[IS_TRUSTED] and (token is not None or not key_of(environ)):
             return 401, "This needs the server's token, as 'Authorization: Bearer <token>'."
         return None
 

@@ -26,7 +26,7 @@ from ringscope.server.web.socket_api import SocketApi, SocketSender, make_socket
 class Config:
     """The configuration of a server.
 
-    `instance`: folder for its data. `host`, `token`, `public` and `embedders`: see
+    `instance`: folder for its data. `host`, `token`, `public`, `embedders` and `guests`: see
     `AuthMiddleware`. `async_mode`: that of Socket.IO, `threading` in tests, `eventlet` when served.
     `static`: the built page. `files` and `node_folders`: see `FileOffer`.
     """
@@ -41,6 +41,7 @@ class Config:
     limits: ServerLimits = field(default_factory=ServerLimits)
     files: tuple[Path, ...] = ()
     node_folders: tuple[Path, ...] = ()
+    guests: bool = True
 
 
 def create_app(config: Config) -> OpenAPI:
@@ -58,7 +59,13 @@ def create_app(config: Config) -> OpenAPI:
     socketio = make_socketio(config.async_mode)
     runtime = Runtime(time.monotonic, socketio.sleep, socketio.start_background_task)
     auth = AuthMiddleware(
-        config.host, config.token, config.public, config.embedders, runtime.now, runtime.sleep
+        config.host,
+        config.token,
+        config.public,
+        config.embedders,
+        runtime.now,
+        runtime.sleep,
+        config.guests,
     )
     path = auth.public.path if auth.public else ""
     app.spec_json = openapi() | {"servers": [{"url": path or "/"}]}  # the library only shows it

@@ -67,7 +67,7 @@ def openapi() -> dict[str, Any]:
         if content := _content(route, fields, request_schemas):
             required = {*fields.get("required", ())} - route.in_path - route.in_query != set()
             operation["requestBody"] = {"content": content, "required": required}
-        if route.command.needs_token:
+        if route.method != "GET":
             operation["security"] = _TOKEN
             operation["responses"]["507"] = problem  # the disk is full
         path = route.path.replace("<", "{").replace(">", "}")

@@ -7,6 +7,7 @@ import errno
 import gzip
 import logging
 from collections.abc import Callable, Iterator
+from contextlib import nullcontext
 from io import BytesIO
 from itertools import chain
 from typing import Any
@@ -15,13 +16,14 @@ import msgspec
 from flask import Flask, Response, request
 from werkzeug.exceptions import HTTPException
 
+from ringscope.server.access import Caller
 from ringscope.server.commands import ROUTES, Route, execute
 from ringscope.server.commands.uploads import content, json_body
 from ringscope.server.problems import INTERNAL_ERROR, ProblemError, bad_request, invalid
-from ringscope.server.services import INTERNAL_CALLER, Caller, Services
+from ringscope.server.services import INTERNAL_CALLER, Services
 from ringscope.server.storage.database import StorageFullError
 from ringscope.server.storage.log_storage import GzippedGrading
-from ringscope.server.web.auth import IS_CONNECTED, AuthMiddleware, address_of
+from ringscope.server.web.auth import IS_CONNECTED, IS_TRUSTED, AuthMiddleware, address_of, key_of
 from ringscope.server.web.clients import RateLimiter
 from ringscope.server.web.payload import parse_payload, parse_texts
 from ringscope.server.wire import Problem
@@ -43,7 +45,8 @@ def serve_rest(app: Flask, server: Services, auth: AuthMiddleware, clients: Rate
     """Add all routes to `app`, and problems, security headers and compression to its answers."""
     for route in ROUTES:
         name = f"{route.method} {route.path}"
-        app.add_url_rule(route.path, name, _handler(route, server, clients), methods=[route.method])
+        handler = _handler(route, server, clients, auth.guests)
+        app.add_url_rule(route.path, name, handler, methods=[route.method])
     app.register_error_handler(ProblemError, lambda error: _problem(error.problem))
     app.register_error_handler(HTTPException, _http_problem)
     app.register_error_handler(OSError, _os_error)
@@ -51,11 +54,13 @@ def serve_rest(app: Flask, server: Services, auth: AuthMiddleware, clients: Rate
     app.after_request(lambda response: _finish(response, auth))
 
 
-def _handler(route: Route, server: Services, clients: RateLimiter) -> Callable[..., Response]:
+def _handler(
+    route: Route, server: Services, clients: RateLimiter, guests: bool
+) -> Callable[..., Response]:
     def handle(**path: str) -> Response:
-        is_connected = request.environ.get(IS_CONNECTED, INTERNAL_CALLER.is_connected)
-        caller = Caller(address=address_of(request.environ), is_connected=is_connected)
-        with clients.pending_command(caller.address):
+        caller = _caller(guests)
+        caller.check(route.command.open_to)  # before an upload is read
+        with nullcontext() if route.idles else clients.pending_command(caller.address):
             payload = {**_query(route), **path, **route.given}
             for name, value in _body(route, server).items():
                 if name in payload:
@@ -65,6 +70,17 @@ def _handler(route: Route, server: Services, clients: RateLimiter) -> Callable[.
             return _reply(route, execute(route.command, arguments, server, caller))
 
     return handle
+
+
+def _caller(guests: bool) -> Caller:
+    environ = request.environ
+    return Caller(
+        address=address_of(environ),
+        trusted=environ[IS_TRUSTED],
+        is_connected=environ.get(IS_CONNECTED, INTERNAL_CALLER.is_connected),
+        key=(key := key_of(environ)),
+        is_guest=guests and bool(key),
+    )
 
 
 def _query(route: Route) -> dict[str, Any]:
@@ -120,6 +136,7 @@ def _plain(route: Route, answer: Any) -> Response:
     if isinstance(answer, Iterator):
         first = next(answer, b"")  # an error is raised here, before the status is sent
         response = Response(chain([first], answer))
+        response.headers["X-Accel-Buffering"] = "no"  # or nginx holds the pieces back
         response.call_on_close(getattr(answer, "close", lambda: None))
     else:
         response = Response(answer if isinstance(answer, bytes | str) else _json(answer))
@@ -143,7 +160,8 @@ def _gzipped(answer: GzippedGrading) -> Response:
 
 
 def _problem(value: Problem) -> Response:
-    return Response(_json(value), value.status, content_type="application/problem+json")
+    headers = {"WWW-Authenticate": "Bearer"} if value.status == 401 else {}
+    return Response(_json(value), value.status, headers, content_type="application/problem+json")
 
 
 def _http_problem(error: HTTPException) -> Response:

@@ -13,10 +13,18 @@ from flask import request
 from flask_socketio import SocketIO
 from socketio.packet import Packet
 
+from ringscope.server.access import Caller
 from ringscope.server.commands import EVENTS, Command, execute
 from ringscope.server.problems import INTERNAL_ERROR, ProblemError, bad_request, too_many
-from ringscope.server.services import Caller, Services
-from ringscope.server.web.auth import AuthMiddleware, Environ, StartResponse, Wsgi, address_of
+from ringscope.server.services import Services
+from ringscope.server.web.auth import (
+    AuthMiddleware,
+    Environ,
+    StartResponse,
+    Wsgi,
+    address_of,
+    key_digest,
+)
 from ringscope.server.web.clients import RateLimiter
 from ringscope.server.web.payload import parse_payload
 
@@ -126,7 +134,7 @@ class SocketApi:
         self._server = server
         self._auth = auth
         self._clients = clients
-        self._trusted: dict[str, bool] = {}  # by client, while it is connected
+        self._callers: dict[str, Caller] = {}  # by client, while it is connected
 
     def register(self, socketio: SocketIO) -> None:
         """Let `socketio` call this object."""
@@ -136,15 +144,22 @@ class SocketApi:
             socketio.on_event(name, self._handler(command))
 
     def connect(self, auth: object = None) -> None:
-        """Accept a client; without the token it may only watch."""
-        token = auth.get("token") if isinstance(auth, dict) else None
-        self._trusted[_client()] = self._auth.is_authorized(
-            token if isinstance(token, str) else None, address_of(request.environ)
+        """Accept a client; without the token or the key of a guest it may only watch."""
+        given = auth if isinstance(auth, dict) else {}
+        token, key = given.get("token"), key_digest(given.get("guest"))
+        client, address = _client(), address_of(request.environ)
+        self._callers[client] = Caller(
+            client,
+            address,
+            trusted=self._auth.is_authorized(token if isinstance(token, str) else None, address),
+            is_connected=lambda: client in self._callers,
+            key=key,
+            is_guest=self._auth.guests and bool(key),
         )
 
     def disconnect(self, reason: object = None) -> None:
         """Remove a client."""
-        self._trusted.pop(_client(), None)
+        self._callers.pop(_client(), None)
         self._server.files.listeners.pop(_client(), None)
         self._server.broadcast.client_disconnected(_client())
 
@@ -172,13 +187,8 @@ class SocketApi:
         return handle
 
     def _caller(self) -> Caller:
-        client = _client()
-        return Caller(
-            client,
-            address_of(request.environ),
-            self._trusted.get(client, False),
-            lambda: client in self._trusted,
-        )
+        gone = Caller(_client(), trusted=False, is_connected=lambda: False)
+        return self._callers.get(gone.client, gone)
 
 
 def _client() -> str:

@@ -1,0 +1,66 @@
+"""Experiments are sweeps."""
+
+import json
+from collections.abc import Iterator
+from functools import partialmethod
+from typing import Any
+
+import pytest
+from flask.testing import FlaskClient
+
+from ringscope.history.measures import COMPARED, staleness
+from ringscope.notebook.sweep import sweep_rows
+from ringscope.server.jobs.experiments import ExperimentProgress
+from ringscope.server.jobs.worker_pool import WorkerPool
+from ringscope.server.problems import invalid
+
+CRASH = "MAX_NNB: 6\nTICKS: 70\nAT 20 CREATE tea green\nAT 30 FAIL 3\n"
+
+
+@pytest.fixture(autouse=True)
+def in_this_process(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(WorkerPool, "results", partialmethod(WorkerPool.results, small=True))
+
+
+def lines(client: FlaskClient, vary: dict[str, list[str]], seeds: int = 2) -> list[Any]:
+    answer = client.post("/api/experiments", json={"text": CRASH, "vary": vary, "seeds": seeds})
+    return [*map(json.loads, answer.text.splitlines())]
+
+
+def test_it_has_the_rows_of_the_sweep_seed_by_seed(shared_client: FlaskClient) -> None:
+    vary = {"T_FAIL": ["3", "8"], "FANOUT": ["1", "2"]}
+    runs = [run for line in lines(shared_client, vary) for run in line["runs"]]
+    values = {name.lower(): some for name, some in vary.items()}
+    _, rows = sweep_rows(CRASH, (*COMPARED, staleness), [1, 2], values, None, None)
+    found = [[*map(run["values"].get, vary), run["seed"], *run["numbers"].values()] for run in runs]
+    assert found == sorted(rows, key=lambda row: row[2])
+
+
+@pytest.mark.parametrize(
+    ("vary", "seeds", "says"),
+    [
+        ({"FANOUT": ["1", "many"]}, 1, "With FANOUT many: FANOUT must be"),
+        ({"FANOUT": ["1\nNODE: raft"]}, 1, "FANOUT must be"),
+        ({"T_FAIL": ["5", "15"], "T_CLEANUP": ["10"]}, 1, "With T_CLEANUP 10 and T_FAIL 15"),
+        ({"NODE": ["raft"]}, 1, "cannot be varied"),
+        ({"TICKS": ["20000"]}, 1, "at most 10000"),
+        ({"FANOUT": ["1", "2"]}, 2501, "5,002 runs"),
+    ],
+)
+def test_an_impossible_one_is_refused_before_any_run(
+    shared_client: FlaskClient, vary: dict[str, list[str]], seeds: int, says: str
+) -> None:
+    [problem] = lines(shared_client, vary, seeds)
+    assert problem["status"] == 422
+    assert says in problem["detail"]
+
+
+def test_one_that_ends_early_says_why(
+    shared_client: FlaskClient, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def dying(*_: object, **__: object) -> Iterator[ExperimentProgress]:
+        yield ExperimentProgress([])
+        raise invalid("memory was short")
+
+    monkeypatch.setattr(WorkerPool, "results", dying)
+    assert [line["error"] for line in lines(shared_client, {})] == [None, "Memory was short."]

@@ -1,0 +1,118 @@
+"""What guests may do on a server with a token."""
+
+from collections.abc import Iterator
+from io import BytesIO
+from pathlib import Path
+from typing import Any
+
+import pytest
+from flask.testing import FlaskClient
+from tests.server.conftest import SMALL, application
+
+from ringscope.server.commands import EVENTS, ROUTES
+from ringscope.server.limits import ServerLimits
+from ringscope.server.storage.log_storage import GzippedGrading
+from ringscope.server.web.factory import Config
+
+STAFF = {"Authorization": "Bearer secret"}
+GUEST, OTHER = ({"Ringscope-Guest": letter * 16} for letter in "ab")
+NODE = "MAX_NNB: 3\nTICKS: 20\nNODE: raft\n"
+
+
+def lesson(scenario: str = SMALL) -> str:
+    head = f'title = "Mine"\nsummary = "S"\nminutes = 1\nseed = 1\nscenario = """{scenario}"""\n'
+    return head + '[[steps]]\nwait = "tick 5"\ntext = "Look."\n'
+
+
+@pytest.fixture
+def client(tmp_path: Path) -> Iterator[FlaskClient]:
+    with application(Config(tmp_path, token="secret", limits=ServerLimits(stored_runs=3))) as made:
+        yield made
+
+
+def start(client: FlaskClient, who: dict[str, str], text: str = SMALL) -> Any:
+    return client.post("/api/runs", json={"text": text, "paused": True}, headers=who).json
+
+
+def ids(client: FlaskClient, who: dict[str, str], path: str = "/api/runs") -> set[str]:
+    return {run["id"] for run in client.get(path, headers=who).json}
+
+
+def test_without_token_or_ownership_only_these_commands_change_something() -> None:
+    commands = [*(route.command for route in ROUTES if route.method != "GET"), *EVENTS.values()]
+    assert {one.function.__name__ for one in commands if one.open_to in ("guests", "anyone")} == {
+        "start", "branch", "check_conf", "play_lesson", "grade_logs", "start_hunt", "cancel_hunt",
+        "run_experiment", "vote", "watch", "unwatch", "seek", "follow_files",
+    }  # fmt: skip
+
+
+def test_a_run_obeys_its_guest_and_the_token_also_after_a_restart(tmp_path: Path) -> None:
+    with application(Config(tmp_path, token="secret")) as client:
+        run, of_staff = start(client, GUEST)["id"], start(client, STAFF)["id"]
+    with application(Config(tmp_path, token="secret")) as client:
+        for who, status in (GUEST, 200), (STAFF, 200), (OTHER, 401), ({}, 401):
+            assert client.post(f"/api/runs/{run}/step", headers=who).status_code == status
+        refused = client.delete(f"/api/runs/{of_staff}", headers=GUEST)
+        assert refused.json["type"].endswith(":not-yours")
+        assert client.delete(f"/api/runs/{run}", headers=GUEST).status_code == 204
+        assert client.delete(f"/api/runs/{run}", headers=GUEST).status_code == 404
+
+
+def test_a_branch_belongs_to_who_made_it_and_others_see_it_only_by_its_link(
+    client: FlaskClient,
+) -> None:
+    root = start(client, STAFF)["id"]
+    branch = client.post(f"/api/runs/{root}/branches", json={"tick": 0}, headers=GUEST).json["id"]
+    assert client.post(f"/api/runs/{branch}/step", headers=GUEST).status_code == 200
+    for path in "/api/runs", f"/api/runs/{root}/family":
+        assert (ids(client, GUEST, path), ids(client, OTHER, path)) == ({root, branch}, {root})
+    assert ids(client, OTHER, f"/api/runs/{branch}/family") == {root, branch}
+
+
+def test_a_busy_guest_displaces_only_their_own_runs(client: FlaskClient) -> None:
+    kept = {start(client, who)["id"] for who in (STAFF, STAFF, STAFF, OTHER)}
+    many = [start(client, GUEST)["id"] for _ in range(5)]
+    assert ids(client, OTHER) == kept
+    assert ids(client, GUEST) - kept == {*many[-2:]}
+
+
+def test_logs_of_guests_never_displace_those_of_staff(client: FlaskClient) -> None:
+    logs = client.application.extensions["ringscope"].storage.logs
+    owners = {"class": "", "first": "guest", "second": "guest"}
+    for name, owner in owners.items():
+        logs.save(GzippedGrading(name, b"x"), [], 1, 1000, owner)
+    assert [name for name in owners if logs.grading(name)] == ["class", "second"]
+
+
+@pytest.mark.slow
+def test_a_guest_has_a_log_graded_and_deletes_it(client: FlaskClient) -> None:
+    log = client.get(f"/api/runs/{start(client, GUEST)['id']}/dbg.log").data
+    form = {"log": (BytesIO(log), "singlefailure.log")}
+    grading = client.post("/api/grade-log", data=form, headers=GUEST).location
+    assert [client.delete(grading, headers=who).status_code for who in (OTHER, GUEST)] == [401, 204]
+
+
+@pytest.mark.slow
+def test_guests_execute_no_node_and_save_nothing_for_all(client: FlaskClient) -> None:
+    for path, body in {
+        "runs": {"text": NODE},
+        f"runs/{start(client, STAFF, NODE)['id']}/branches": {"tick": 0},
+        "hunts": {"text": NODE},
+        "experiments": {"text": NODE, "vary": {}},
+        "lessons": {"text": lesson(NODE)},
+        "scenarios": {"name": "mine", "text": SMALL},
+        "shared-lessons": {"text": lesson()},
+        "lectures": {"title": "Mine"},
+    }.items():
+        assert client.post(f"/api/{path}", json=body, headers=GUEST).status_code == 401, path
+
+
+def test_a_short_key_or_a_wrong_token_makes_no_guest(client: FlaskClient) -> None:
+    for who in {"Ringscope-Guest": "me"}, GUEST | {"Authorization": "Bearer wrong"}:
+        assert start(client, who)["status"] == 401
+
+
+def test_an_operator_can_refuse_guests(tmp_path: Path) -> None:
+    with application(Config(tmp_path, token="secret", guests=False)) as client:
+        assert start(client, GUEST)["status"] == 401
+        assert {start(client, STAFF)["id"]} == ids(client, GUEST)
