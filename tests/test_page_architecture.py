@@ -21,12 +21,14 @@ LAYERS = (
     "editor",  # editor of scenarios
     "workbench",  # page of a run
     "grade",  # graded logs
+    "classroom",  # lectures: the wall and the phones
     "learn",  # stories and lessons
     "compare",  # comparison of runs
+    "experiment",  # sweeps over settings and seeds
     "app",  # start page and routing
 )
 #: Folders that must not import each other.
-APART = {"grade", "learn", "compare"}
+APART = {"grade", "learn", "compare", "experiment"}
 IMPORT = re.compile(r"""(?:\bfrom|\bimport)\s*\(?\s*["'](\.[^"']+)["']""")
 
 

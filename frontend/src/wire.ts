@@ -255,11 +255,12 @@ export interface Lesson {
   form: "story" | "workbench";
 }
 
-/** A lecture as its presenter sees it. `phones`: how many follow it now. */
+/** A lecture as its presenter sees it. `phones`: how many follow it. `shown`: their poll. */
 export interface Lecture {
   code: string;
   title: string;
   phones: number;
+  shown: number | null;
   results: readonly PollResult[];
 }
 
@@ -1418,6 +1419,7 @@ export interface ShowQuestionBody {
   question?: QuizQuestion | null;
   revealed?: boolean;
   over?: boolean;
+  title?: string;
 }
 
 /** Vote, or change the vote of this guest key. */

@@ -35,15 +35,16 @@ def figures(page: Page, measure: str) -> list[str]:
     return row.get_by_role("cell").all_inner_texts()
 
 
-def test_values_of_a_setting_are_compared_by_curves_and_measures(
-    open_page: OpenPage, run_at: RunAt
+def test_three_runs_are_compared_by_curves_and_measures(
+    open_page: OpenPage, post: Callable[..., dict[str, str]]
 ) -> None:
-    page = open_page(run_at(100, CRASH, "crash"))
-    page.get_by_role("tab", name="Scenario").click()
-    page.get_by_label("Setting").select_option("T_FAIL")
-    page.get_by_label("2 to 5 values").fill("5, 10, 15")
-    page.get_by_role("button", name="Compare", exact=True).click()
-    plots = page.get_by_role("region", name="Curves").locator(".js-plotly-plot")
+    how = {"name": "crash", "paused": True, "tick": 150}
+    runs = [
+        post("/runs", how | {"text": f"{CRASH}T_FAIL: {value}\n", "label": f"T_FAIL {value}"})
+        for value in (5, 10, 15)
+    ]
+    page = open_page("/compare/" + "/".join(run["id"] for run in runs))
+    plots = page.get_by_role("region", name="Curves").locator("[data-chart]")
     for letter, value in (("A", 5), ("B", 10), ("C", 15)):
         expect(plots.first).to_contain_text(f"{letter}: T_FAIL {value}")
     noticed = [int(ticks) for ticks in figures(page, "Ticks from a crash to the first suspicion")]

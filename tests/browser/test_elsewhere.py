@@ -29,8 +29,8 @@ def test_it_asks_for_the_token_and_removes_it_from_the_address(
     browser: Browser, site: str, tmp_path: Path
 ) -> None:
     (tmp_path / "token").write_text("secret")
-    options = "--public-url", "http://host/ring", "--embed-from", site, "--token-file"
-    with serving(tmp_path / "instance", *options, str(tmp_path / "token")) as address:
+    options = "--public-url", "http://host/ring", "--embed-from", site, "--no-guests"
+    with serving(tmp_path / "instance", *options, f"--token-file={tmp_path}/token") as address:
         frame = f"<iframe src='{address}/ring/' width=900 height=700></iframe>"
         (tmp_path / "site/index.html").write_text(frame)
         page = browser.new_context().new_page()

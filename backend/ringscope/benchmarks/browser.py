@@ -106,10 +106,13 @@ def started(instance: Path, *options: str) -> Iterator[tuple[str, int]]:
         process.stdout.close()
 
 
-def ask(address: str, body: dict[str, Any] | None = None) -> bytes:
+def ask(
+    address: str, body: dict[str, Any] | None = None, headers: dict[str, str] | None = None
+) -> bytes:
     """Return the server's response to a GET, or to a POST of `body`."""
     data = None if body is None else json.dumps(body).encode()
-    request = urllib.request.Request(address, data, {"Content-Type": "application/json"})
+    headers = {"Content-Type": "application/json", **(headers or {})}
+    request = urllib.request.Request(address, data, headers)
     with urllib.request.urlopen(request, timeout=_PATIENCE) as answer:
         return bytes(answer.read())
 
@@ -309,7 +312,7 @@ _COUNT = """milliseconds => new Promise(done => {
   let frames = 0;
   const look = () => {
     frames += 1;
-    ticks.add(document.querySelector('[data-tick]').dataset.tick);
+    ticks.add(document.querySelector('[data-tick]')?.dataset.tick);
     const passed = performance.now() - began;
     if (passed < milliseconds) requestAnimationFrame(look);
     else done([frames / passed * 1000, ticks.size / passed * 1000]);
@@ -318,10 +321,20 @@ _COUNT = """milliseconds => new Promise(done => {
 })"""
 
 
-def page(bench: Bench) -> None:
-    """How many pictures of a large group a real browser draws in a second, on ring and matrix."""
+def frame_rates(window: Any, seconds: float) -> list[float]:
+    """Watch a page; return the frames that it draws in a second, and the ticks that it shows."""
+    return list(window.evaluate(_COUNT, 1000 * seconds))
+
+
+def check_built() -> None:
+    """Raise `CannotMeasureError` if there is no page."""
     if not (STATIC_DIR / "index.html").is_file():
         raise CannotMeasureError("the page has not been built; make setup builds it")
+
+
+def page(bench: Bench) -> None:
+    """How many pictures of a large group a real browser draws in a second, on ring and matrix."""
+    check_built()
     peers, speed = bench.scale.page_peers, 25  # ticks a second, as many as the server draws
     with browsing() as browser, serving(bench.folder("page")) as address:
         run = start_run(address, peers, 5000, speed=speed)
@@ -331,7 +344,7 @@ def page(bench: Bench) -> None:
         for name, tab in ("ring", "Ring"), ("matrix", "Members"):
             window.get_by_role("tab", name=tab).click()
             window.wait_for_timeout(1_500)
-            samples = [window.evaluate(_COUNT, 1000 * bench.scale.seconds / 3) for _ in range(3)]
+            samples = [frame_rates(window, bench.scale.seconds / 3) for _ in range(3)]
             drawn, shown = ([float(value) for value in one] for one in zip(*samples, strict=True))
             bench.add(f"page.{name}", "frame/s", drawn, f"drawn by the browser, {peers} peers")
             note = f"different ticks shown, {peers} peers, at {speed} ticks/s"

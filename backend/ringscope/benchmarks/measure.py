@@ -24,6 +24,7 @@ AT_LEAST = {
     "node.store": 10_000,
     "node.search": 30,
     "viewers.rate": 19,
+    "lecture.wall": 30,
     "page.ring": 30,
     "page.matrix": 30,
 }
@@ -36,6 +37,8 @@ AT_MOST = {
     "grade.cold": 1.5,
     "help.cold": 0.2,
     "viewers.p95": 100,
+    "lecture.lost": 0,
+    "lecture.p95": 500,
     "abuse.p95": 250,
     "abuse.lost": 0,
     "rewind.10": 100,
@@ -62,6 +65,7 @@ class Scale:
     schedules: int = 140  # ten of each class of faults
     drawn: tuple[int, ...] = (10, 1_000)
     viewers: int = 50
+    phones: int = 200
     users: int = 50
     seconds: float = 10.0
     page_peers: int = 1_000
@@ -73,7 +77,7 @@ FULL = Scale()
 QUICK = Scale(
     repeats=3, turns=2, versus=(10, 100), groups=(10, 100, 300, 1_000), huge=0, whole_run=200,
     operations=(2_000, 20_000), campaign=60, seeds=3, schedules=28, viewers=10, users=10,
-    seconds=3.0, page_peers=100, profiled=(10, 100), triad=64 * 2**20,
+    phones=20, seconds=3.0, page_peers=100, profiled=(10, 100), triad=64 * 2**20,
 )  # fmt: skip
 
 

@@ -10,7 +10,7 @@ from tempfile import TemporaryDirectory
 import numpy as np
 
 from ringscope import __version__
-from ringscope.benchmarks import abuse, browser, membership, simulators, whole_runs
+from ringscope.benchmarks import abuse, browser, lecture, membership, simulators, whole_runs
 from ringscope.benchmarks.measure import FULL, Bench, BenchmarkResults, Machine, Scale
 from ringscope.benchmarks.reference import Reference, ReferenceFailedError
 from ringscope.kernel import COMPILED
@@ -28,6 +28,7 @@ BENCHMARKS: dict[str, tuple[Callable[[Bench], None], str]] = {
     "nodes": (simulators.nodes, "nodes written in Python"),
     "frames": (browser.frames, "frames for the page"),
     "viewers": (browser.viewers, "a server with many viewers"),
+    "lecture": (lecture.lecture, "a lecture with many phones"),
     "abuse": (abuse.abuse, "a server that is misused"),
     "rewind": (browser.rewind, "going through time"),
     "page": (browser.page, "the page in a browser"),

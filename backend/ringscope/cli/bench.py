@@ -55,7 +55,7 @@ def bench(
     """Measure how fast Ringscope is, on its own and against the course's program.
 
     Benchmarks: scenario, store, campaign, membership, operations, grading, logs, search, nodes,
-    frames, viewers, abuse, rewind, page, cold, stages.
+    frames, viewers, lecture, abuse, rewind, page, cold, stages.
     """
     from ringscope.benchmarks.suite import BENCHMARKS, run_suite
 

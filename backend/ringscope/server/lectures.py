@@ -41,11 +41,12 @@ class PollResult(msgspec.Struct, frozen=True):
 
 
 class Lecture(msgspec.Struct, frozen=True):
-    """A lecture as its presenter sees it. `phones`: how many follow it now."""
+    """A lecture as its presenter sees it. `phones`: how many follow it. `shown`: their poll."""
 
     code: str
     title: str
     phones: int
+    shown: int | None
     results: Sequence[PollResult]
 
 
@@ -90,9 +91,10 @@ class Lectures:
             )
             for stored, poll in zip(lecture.polls, _polls(lecture), strict=True)
         ]
-        return Lecture(lecture.code, lecture.title, len(self._seen[lecture.code]), results)
+        phones = len(self._seen[lecture.code])
+        return Lecture(lecture.code, lecture.title, phones, lecture.shown, results)
 
-    def show(self, code: str, poll: StoredPoll | None, over: bool) -> Lecture:
+    def show(self, code: str, poll: StoredPoll | None, over: bool, title: str) -> Lecture:
         """Show a question on the phones, or none. A revealed one stays until the next."""
         lecture = self._find(code)
         if poll is not None:
@@ -100,7 +102,7 @@ class Lectures:
             lecture.polls[lecture.shown].revealed |= poll.revealed
         elif lecture.shown is not None and not lecture.polls[lecture.shown].revealed:
             lecture.shown = None
-        lecture.over = over
+        lecture.over, lecture.title = over, title or lecture.title
         if lecture != self._find(code):
             lecture.version += 1
             with self._changed[lecture.code]:

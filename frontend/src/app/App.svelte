@@ -67,6 +67,8 @@
   {#key `${route.a}/${route.b}`}
     {#await import("../compare/ComparePage.svelte") then { default: ComparePage }}<ComparePage route={route} />{/await}
   {/key}
+{:else if route?.name === "experiment"}
+  {#await import("../experiment/ExperimentPage.svelte") then { default: ExperimentPage }}<ExperimentPage {route} />{/await}
 {:else if route?.name === "play"}
   {#key route.packed}
     {#await import("./SharedRunPage.svelte") then { default: SharedRunPage }}<SharedRunPage encoded={route.packed} />{/await}

@@ -1,5 +1,6 @@
 <script lang="ts">
   /** All differences between the runs: over all ticks, and at the cursor. */
+  import { measureTitle } from "../run/measures";
   import { lastTickOf } from "../routing/routes";
   import Table, { type Column } from "../ui/Table.svelte";
   import { joinWords, plural } from "../run/phrasing";
@@ -45,21 +46,6 @@
     { title: "A", text: ({ a }) => outcome(a), tone: ({ a }) => tone(a) },
     { title: "B", text: ({ b }) => outcome(b), tone: ({ b }) => tone(b) },
   ];
-  /** Labels of the measures. */
-  const MEASURES: Readonly<Record<string, string>> = {
-    suspected: "Ticks from a crash to the first suspicion",
-    removed: "Ticks from a crash to the last removal",
-    missed: "Crashes not noticed by all",
-    false_suspicions: "False suspicions",
-    false_removals: "False removals",
-    messages: "Messages sent",
-    lost: "Messages lost",
-    success: "Operations that succeeded",
-    failure: "Operations that failed",
-    timeout: "Operations that timed out",
-    unanswered: "Operations without an answer",
-    latency: "Ticks to a success",
-  };
   const figure = (value: number | null) => (value === null ? "–" : value.toLocaleString("en", { maximumFractionDigits: 1 }));
   const OF_LISTS = ["suspected", "removed", "missed", "false_suspicions", "false_removals"];
   const hasLists = $derived(pair.runs.some(({ has }) => has.lists));
@@ -67,7 +53,7 @@
   const measures = $derived(pair.measures.filter(({ name, values }) => (hasLists || !OF_LISTS.includes(name)) && (name === "false_suspicions" || values.some(Boolean))));
   const toneOf = ({ values }: MeasureValues) => (values.every((value) => value === values[0]) ? "quiet" : "");
   const MEASURE_COLUMNS: Column<MeasureValues>[] = $derived([
-    { title: "Measure", kind: "head", text: ({ name }) => MEASURES[name] ?? name },
+    { title: "Measure", kind: "head", text: ({ name }) => measureTitle(name) },
     ...pair.runs.map((_, at): Column<MeasureValues> => ({ title: letterOf(at), kind: "number", text: ({ values }) => figure(values[at]!), tone: toneOf })),
   ]);
   const CHECK_COLUMNS: Column<CheckDifference>[] = [

@@ -8,6 +8,7 @@
   import { copy, showToast } from "../ui/toasts.svelte";
   import Icon from "../ui/Icon.svelte";
   import { scenarioLoader } from "../run/scenarioLoader.svelte";
+  import { download } from "../ui/download";
   import type { Run } from "../run/run.svelte";
   import { plural } from "../run/phrasing";
   import type { ScenarioInfo } from "../wire";
@@ -79,14 +80,6 @@
   /** Return a link that contains the scenario. */
   const linkTo = async ({ name, text }: ScenarioInfo): Promise<string> =>
     location.origin + formatUrl({ name: "play", packed: await encodeLink({ name, conf: text, view: "" }) });
-
-  function download() {
-    const link = document.createElement("a");
-    link.href = URL.createObjectURL(new Blob([draft.text], { type: "text/plain" }));
-    link.download = `${runName(draft.name)}.conf`;
-    link.click();
-    setTimeout(() => URL.revokeObjectURL(link.href), 10_000);
-  }
 </script>
 
 <div class="panel" class:wide>
@@ -135,7 +128,7 @@
     {/if}
     <FindFailure name={draft.name} text={draft.text} />
     <button aria-expanded={saving} onclick={openSaveForm}>Save …</button>
-    <button onclick={download}>Download</button>
+    <button onclick={() => download(`${runName(draft.name)}.conf`, new Blob([draft.text], { type: "text/plain" }))}>Download</button>
     <button onclick={() => copy(draft.text, "scenario")}>Copy</button>
   </div>
   {#if saving}

@@ -114,6 +114,18 @@ const GRADE = {
   order: field("sort", (text) => text ?? "name"),
   words: field("find", text),
 };
+const EXPERIMENT = {
+  /** Name of the scenario; empty: that of `run`. */
+  scenario: field("scenario", text),
+  run: field("run", text),
+  /** The setting on the x axis and the one with a curve per value, and their values as they were typed. */
+  x: field("x", text),
+  xValues: field("x-values", text),
+  by: field("by", text),
+  byValues: field("by-values", text),
+  /** null: the form has not been sent. */
+  seeds: field("seeds", integer),
+};
 
 export type Focus = Values<typeof FOCUS>;
 /** `tick`: number of the snapshot shown; null: the newest. */
@@ -128,11 +140,13 @@ export interface CompareRoute {
   readonly more?: readonly string[];
   readonly tick: number | null;
 }
+export type ExperimentRoute = { readonly name: "experiment" } & Values<typeof EXPERIMENT>;
 export type Route =
   | { readonly name: "start" }
   | RunRoute
   | GradeRoute
   | CompareRoute
+  | ExperimentRoute
   /** `lesson`: its name, or the fragment with `#` that contains a custom lesson; null: the list of lessons. */
   | { readonly name: "learn"; readonly lesson: string | null }
   /** A run that is encoded in the URL's fragment. */
@@ -148,6 +162,7 @@ export const DEFAULT_FOCUS: Focus = read(FOCUS, new URLSearchParams());
 export const START: Route = { name: "start" };
 export const LESSONS: Route = { name: "learn", lesson: null };
 export const runRoute = (run: string, some: Partial<RunRoute> = {}): RunRoute => ({ tick: null, ...DEFAULT_FOCUS, ...some, name: "run", run });
+export const experimentRoute = (run = ""): ExperimentRoute => ({ ...read(EXPERIMENT, new URLSearchParams()), name: "experiment", run });
 export const gradeRoute = (grading: string | null, some: Partial<GradeRoute> = {}): GradeRoute => ({
   ...read(GRADE, new URLSearchParams()),
   ...some,
@@ -165,6 +180,7 @@ export function parseUrl(path: string, search: string, hash = ""): Route | null 
   if (other !== null) return null;
   if (kind === "runs") return one === null ? START : { name: "run", run: one, ...read(TICK, query), ...read(FOCUS, query) };
   if (kind === "grade") return { name: "grade", grading: one, ...read(GRADE, query) };
+  if (kind === "experiment" && one === null) return { name: "experiment", ...read(EXPERIMENT, query) };
   if (kind === "learn") return { name: "learn", lesson: one ?? (hash.length > 1 ? hash : null) };
   return kind === "play" && one === null ? { name: "play", packed: hash.replace(/^#/, "") } : null;
 }
@@ -188,6 +204,8 @@ export function formatUrl(route: Route): string {
       return route.grading === null ? `${ROOT}/grade` : buildUrl(["grade", route.grading], GRADE, route);
     case "compare":
       return buildUrl(["compare", route.a, route.b, ...(route.more ?? [])], TICK, route);
+    case "experiment":
+      return buildUrl(["experiment"], EXPERIMENT, route);
     case "learn":
       if (route.lesson?.startsWith("#")) return `${ROOT}/learn${route.lesson}`;
       return buildUrl(route.lesson === null ? ["learn"] : ["learn", route.lesson], {}, route);

@@ -1,5 +1,7 @@
 <script module lang="ts">
   /** The access token of a shared server. It is kept in the tab's session storage. */
+  import { guestHeader } from "./guestKey";
+
   const STORAGE_KEY = "token";
 
   /** The open dialog; all requests that need the token wait for the same one. */
@@ -7,16 +9,8 @@
 
   export const token = (): string | null => sessionStorage.getItem(STORAGE_KEY);
 
-  /** Random key of this browser. What it creates without the token belongs to this key. */
-  export function guestKey(): string {
-    // Not `randomUUID`, which pages without HTTPS lack.
-    const key = localStorage.getItem("guest") ?? crypto.getRandomValues(new Uint32Array(4)).join("-");
-    localStorage.setItem("guest", key);
-    return key;
-  }
-
   /** The headers that tell the server who asks. */
-  export const credentials = (): Record<string, string> => ({ "Ringscope-Guest": guestKey(), ...(token() ? { Authorization: `Bearer ${token()}` } : {}) });
+  export const credentials = (): Record<string, string> => ({ ...guestHeader(), ...(token() ? { Authorization: `Bearer ${token()}` } : {}) });
 
   /** Ask the user for the token; resolves to false if the dialog was closed without one. */
   export function askToken(): Promise<boolean> {

@@ -6,16 +6,21 @@ import type {
   ConfWord,
   Determinism,
   Exercise,
+  ExperimentProgress,
   FaultForm,
   Hunt,
+  Lecture,
   Lesson,
   LessonInfo,
   LogGrading,
   LogLines,
   Problem,
+  RunExperimentBody,
   RunInfo,
   ScenarioInfo,
   ServedFileList,
+  SharedLesson,
+  ShowQuestionBody,
   StartBody,
   StartHuntBody,
   StepResult,
@@ -61,6 +66,9 @@ const problemOf = (status: number, title: string, body: unknown): Problem =>
 /** Status of a request without a valid token. */
 export const UNAUTHORIZED = 401;
 
+/** A guest tried to change what belongs to another. */
+export const isNotYours = ({ type }: Problem): boolean => type.endsWith(":not-yours");
+
 /** Replace the server's text about a missing token, which is written for programs. */
 export const userMessage = (answer: Problem): Problem =>
   answer.status === UNAUTHORIZED ? { ...answer, title: "Not for guests", detail: "This needs the server's token, and none was entered." } : answer;
@@ -76,12 +84,21 @@ const NO_ANSWER = problem(0, "No answer", "The server does not answer. Is it sti
 
 const post = <T>(path: string, body: unknown): Promise<T> => send("POST", path, body);
 
-const send = <T>(method: "POST" | "PATCH", path: string, body: unknown): Promise<T> =>
-  call<T>(path, {
-    method,
-    headers: { "Content-Type": "application/json" },
-    body: JSON.stringify(body),
-  });
+const send = <T>(method: "POST" | "PATCH", path: string, body: unknown): Promise<T> => call<T>(path, withJson(method, body));
+
+const withJson = (method: string, body: unknown): RequestInit => ({ method, headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) });
+
+/** Pass on each line of JSON in an answer as it arrives. */
+async function stream<T>(path: string, init: RequestInit, onLine: (value: T) => void): Promise<void> {
+  const { body } = await fetchResponse(path, init);
+  const reader = body!.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = "";
+  for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
+    const lines = (rest + piece.value).split("\n");
+    rest = lines.pop()!;
+    for (const line of lines) onLine(JSON.parse(line) as T);
+  }
+}
 
 const INPUT = /^\{"event":"(RunStarted|ActionApplied)",/;
 
@@ -137,16 +154,7 @@ export const compareRuns = (a: string, b: string): Promise<Comparison> => call(r
 export const fetchTopic = <T extends Topic>(id: string, topic: T, query = "", signal?: AbortSignal): Promise<Answers[T]> =>
   call(`${runAt(id, topic === "info" ? "" : topic)}${query && `?${query}`}`, signal ? { signal } : {});
 /** Fetch the story of a run. The server sends it several times, each time with more detail. */
-export async function readStory(id: string, onProgress: (story: Lesson) => void, signal: AbortSignal): Promise<void> {
-  const { body } = await fetchResponse(runAt(id, "story"), { signal });
-  const reader = body!.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = "";
-  for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
-    const lines = (rest + piece.value).split("\n");
-    rest = lines.pop()!;
-    for (const line of lines) onProgress(JSON.parse(line) as Lesson);
-  }
-}
+export const readStory = (id: string, onProgress: (story: Lesson) => void, signal: AbortSignal): Promise<void> => stream(runAt(id, "story"), { signal }, onProgress);
 /** Fetch the story of a run as the text of a lesson's file. */
 export const readLessonText = (id: string): Promise<string> => fetchResponse(runAt(id, "lesson.toml")).then((answer) => answer.text());
 /** URL of a file of a run. */
@@ -167,6 +175,16 @@ export const checkStep = (exercise: string, step: number): Promise<StepResult> =
 export const startHunt = (hunt: StartHuntBody): Promise<Hunt> => post("/hunts", hunt);
 export const readHunt = (job: string): Promise<Hunt> => call(`/hunts/${job}`);
 export const endHunt = (job: string): Promise<null> => call(`/hunts/${job}`, { method: "DELETE" });
+
+// --- experiments and the classroom ---
+
+export const runExperiment = (experiment: RunExperimentBody, onProgress: (progress: ExperimentProgress) => void, signal: AbortSignal): Promise<void> =>
+  stream("/experiments", { ...withJson("POST", experiment), signal }, onProgress);
+export const openLecture = (title: string): Promise<Lecture> => post("/lectures", { title });
+export const readLecture = (code: string): Promise<Lecture> => call(`/lectures/${code}`);
+export const showQuestion = (code: string, wall: ShowQuestionBody): Promise<Lecture> => post(`/lectures/${code}/show`, wall);
+/** Store the file of a lesson under a short address. */
+export const shareLesson = (name: string, text: string): Promise<SharedLesson> => post("/shared-lessons", { name, text });
 
 // --- graded logs ---
 

@@ -16,7 +16,7 @@ import type {
   Unknown,
 } from "../wire";
 import { readOnlyReason } from "./peerActions";
-import { fetchTopic, isProblem, problem, readGrading, resumeRun, setSpeed, ApiError } from "./api";
+import { fetchTopic, isNotYours, isProblem, problem, readGrading, resumeRun, setSpeed, ApiError } from "./api";
 import { isRole, tellingNames, type Track, tracksOf } from "./attributes";
 import { Cursor, NORMAL, SPEEDS } from "./cursor.svelte";
 import { continuedRun } from "./family";
@@ -364,8 +364,12 @@ export class Run extends Cursor {
 
   async control(command: "pause" | "resume" | "step" | "speed", value: number | null = null): Promise<void> {
     const answer = await this.source.control(command, value);
-    if (isProblem(answer)) this.showRejection(answer);
-    else this.update({ type: "info", info: answer });
+    if (!isProblem(answer)) return this.update({ type: "info", info: answer });
+    if (!isNotYours(answer)) return this.showRejection(answer);
+    // A guest leaves the run of another as it is: they pause only their view, and play on in a branch.
+    [this.branchOnly, this.isHeld] = [true, false];
+    if (command === "pause") this.seek(this.position - 1);
+    else await this.openBranch({ tick: this.position }, { story: this.focus.story }, command !== "step");
   }
 
   /** Inject an action at the cursor. `line`: a timeline line without `AT <tick>`. Returns whether it was accepted. */
@@ -379,6 +383,7 @@ export class Run extends Cursor {
     if (this.next.pastTick !== null || this.branchOnly) return (await this.branch(this.position, line)) !== null;
     const answer = await this.source.act(line);
     if (isProblem(answer)) {
+      if (isNotYours(answer)) return (await this.branch(this.position, line)) !== null;
       this.showRejection(answer);
       return false;
     }

@@ -1,9 +1,10 @@
 /** A live run as a source: a socket that watches it and reconnects. */
 import type { BranchBody, Control, Frame, Lesson, Problem, RunInfo } from "../wire";
-import { fetchTopic, branchOff, userMessage, isProblem, problem, readStory, UNAUTHORIZED } from "./api";
+import { fetchTopic, branchOff, userMessage, isNotYours, isProblem, problem, readStory, UNAUTHORIZED } from "./api";
 import type { Answers, RunSource, Topic } from "./source";
 import { Run } from "./run.svelte";
-import { askToken, guestKey, token } from "./TokenDialog.svelte";
+import { guestKey } from "./guestKey";
+import { askToken, token } from "./TokenDialog.svelte";
 import type { ModelUpdate } from "./runModel";
 import { type CommandSocket, transport } from "./transport";
 
@@ -114,7 +115,7 @@ export class SocketSource implements RunSource {
   private async send<T>(send: Send<T>): Promise<T | Problem> {
     const timeout = problem(NO_ANSWER, "No answer", "The server did not answer in time; try again.");
     const answer = await new Promise<T | Problem>((resolve) => send((error, value) => resolve(error ? timeout : value)));
-    if (!isProblem(answer)) return answer;
+    if (!isProblem(answer) || (isNotYours(answer) && token() === null)) return answer;
     if (answer.status !== UNAUTHORIZED || (token() === this.sentToken && !(await askToken()))) return userMessage(answer);
     this.socket.disconnect().connect(); // reconnect with the token
     return this.send(send);

@@ -1,4 +1,5 @@
 /** Exports a view as a self-contained SVG, or as PNG. */
+import { download } from "../ui/download";
 
 const SVG = "http://www.w3.org/2000/svg";
 
@@ -143,9 +144,5 @@ async function pngOf(svg: SVGSVGElement, scale = 2): Promise<Blob> {
 export async function saveImage(view: Element, form: "svg" | "png", name: string, caption: string): Promise<void> {
   const image = viewToSvg(view, caption);
   const file = form === "svg" ? new Blob([serializeSvg(image)], { type: "image/svg+xml" }) : await pngOf(image);
-  const link = document.createElement("a");
-  link.href = URL.createObjectURL(file);
-  link.download = `${name}.${form}`;
-  link.click();
-  setTimeout(() => URL.revokeObjectURL(link.href), 10_000);
+  download(`${name}.${form}`, file);
 }

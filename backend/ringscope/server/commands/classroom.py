@@ -14,11 +14,12 @@ from ringscope.server.services import Services
 from ringscope.server.storage.lecture_storage import StoredPoll
 
 ShortCode = Annotated[str, Meta(description="end of the short address")]
+LectureTitle = Annotated[str, Meta(max_length=1000)]
 ListIndex = Annotated[int, Meta(ge=0, le=2**31, description="counted from 0")]
 
 
 @rest("POST /api/lectures", status=201, location="/api/lectures/{code}")
-def open_lecture(server: Services, title: Annotated[str, Meta(max_length=200)]) -> Lecture:
+def open_lecture(server: Services, title: LectureTitle) -> Lecture:
     """Open a lecture, which phones join at /join/CODE."""
     return server.lectures.open(title)
 
@@ -37,10 +38,11 @@ def show_question(
     question: QuizQuestion | None = None,
     revealed: Annotated[bool, Meta(description="end the vote and show the answer")] = False,
     over: Annotated[bool, Meta(description="show each phone its score")] = False,
+    title: LectureTitle = "",
 ) -> Lecture:
     """Show a question on the phones, or none."""
     poll = StoredPoll(scene, question, revealed) if question else None
-    return server.lectures.show(code, poll, over)
+    return server.lectures.show(code, poll, over, title)
 
 
 @rest("GET /api/lectures/<code>/ballot", idles=True)

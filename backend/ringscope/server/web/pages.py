@@ -33,16 +33,21 @@ def pages(static: Path = STATIC_DIR) -> Blueprint:
     @blueprint.get("/learn")
     @blueprint.get("/learn/<path:_path>")
     @blueprint.get("/compare/<path:_path>")
+    @blueprint.get("/experiment")
     @blueprint.get("/play")
     @blueprint.get("/play/")  # as the static site writes them
     @blueprint.get("/learn/")
-    def index(_path: str = "") -> Response:
-        built = static / "index.html"
+    def index(_path: str = "", file: str = "index.html") -> Response:
+        built = static / file
         page = built.read_text(encoding="utf-8") if built.is_file() else _HINT
         rooted = page.replace('"./', f'"{request.script_root}/')
         response = Response(rooted, 503 if page is _HINT else 200, mimetype="text/html")
         response.headers["Cache-Control"] = "no-cache"
         return response
+
+    @blueprint.get("/join/<_code>", strict_slashes=False)
+    def phone(_code: str) -> Response:
+        return index(file="join.html")
 
     @blueprint.get("/assets/<path:name>")
     def asset(name: str) -> Response:

@@ -1,13 +1,14 @@
 <script lang="ts">
-  /** Settings of this run, a comparison of values, and a form to start another run. */
+  /** Settings of this run, the way to an experiment, and a form to start another run. */
   import { onMount, untrack } from "svelte";
+  import { link } from "../../routing/router.svelte";
+  import { experimentRoute } from "../../routing/routes";
   import { fileOf, readScenarios, ApiError } from "../../run/api";
   import { scenarioLoader } from "../../run/scenarioLoader.svelte";
   import type { Run } from "../../run/run.svelte";
   import ChooseFiles from "../../ui/ChooseFiles.svelte";
   import { showToast } from "../../ui/toasts.svelte";
   import type { ScenarioInfo } from "../../wire";
-  import CompareValues from "./CompareValues.svelte";
 
   let { run }: { run: Run } = $props();
 
@@ -46,7 +47,7 @@
   {/if}
   {#if !run.node}<dt>Quorum read, write</dt><dd>{info.read_quorum}, {info.write_quorum} of {info.replicas}</dd>{/if}
 </dl>
-<CompareValues {run} />
+<p><a {...link(experimentRoute(info.id))}>Experiment</a>: vary settings over many seeds.</p>
 <form class="stack" onsubmit={start}>
   <h3>Another run</h3>
   <label>

@@ -1,0 +1,97 @@
+"""A lecture: a real browser presents a question, and simulated phones at one address answer it."""
+
+import json
+import random
+import re
+import time
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import suppress
+from typing import Any
+from urllib.parse import urljoin
+
+import numpy as np
+
+from ringscope.benchmarks.browser import ask, browsing, check_built, frame_rates, serving
+from ringscope.benchmarks.measure import Bench
+
+_TOKEN = "bench"
+
+
+class SimulatedPhone:
+    """Sends the requests of the page at `url`, each over a new connection, as a proxy does."""
+
+    def __init__(self, url: str, number: int) -> None:
+        self._url = url.replace("/join/", "/api/lectures/") + "/ballot"
+        self._headers = {"Ringscope-Guest": f"{number:016}"}
+        for file in re.findall(r'(?:src|href)="([^"]+)"', ask(url).decode()):
+            ask(urljoin(url, file))
+        self._ballot = json.loads(ask(self._url, None, self._headers))
+
+    def wait_for_question(self, revealed: bool) -> None:
+        """Return when the phone shows a question, or its answer."""
+        while not (poll := self._ballot["poll"]) or (revealed and poll["right"] is None):
+            url = f"{self._url}?version={self._ballot['version']}"
+            self._ballot = json.loads(ask(url, None, self._headers))
+
+    def vote(self) -> None:
+        """Answer the question."""
+        poll = self._ballot["poll"]
+        choice = random.randrange(len(poll["choices"]))
+        ask(self._url, {"poll": poll["number"], "choice": choice}, self._headers)
+
+
+def lecture(bench: Bench) -> None:
+    """Measure a lecture on a server with a token, which the phones do not have."""
+    check_built()
+    folder = bench.folder("lecture")
+    (folder / "token").write_text(_TOKEN)
+    with (
+        ThreadPoolExecutor(2 * bench.scale.phones) as pool,  # ends last: phones wait for the server
+        browsing() as browser,
+        serving(folder / "instance", "--token-file", str(folder / "token")) as address,
+    ):
+        _hold(bench, pool, browser.new_page(viewport={"width": 1920, "height": 1080}), address)
+
+
+def press_until(wall: Any, selector: str) -> None:
+    """Press the key of a clicker until the presenting page has such an element."""
+    while True:
+        wall.wait_for_selector(".story:not(.moving)")
+        if wall.locator(selector).count():
+            return
+        wall.keyboard.press("PageDown")
+
+
+def _hold(bench: Bench, pool: ThreadPoolExecutor, wall: Any, address: str) -> None:
+    number, seconds = bench.scale.phones, bench.scale.seconds
+    lesson = json.loads(ask(f"{address}/api/lessons"))[0]["name"]
+    wall.goto(f"{address}/learn/{lesson}#token={_TOKEN}")
+    wall.get_by_role("button", name="Invite the class").click()
+    url = wall.locator("[data-address]").get_attribute("href")
+    phones = [*pool.map(lambda n: SimulatedPhone(url, n), range(number))]
+    waiting: list[Future[None]] = []
+
+    def attend(phone: SimulatedPhone) -> float | None:
+        """Return the milliseconds of its vote; None: it failed, and is missing in the count."""
+        phone.wait_for_question(revealed=False)
+        waiting.append(pool.submit(phone.wait_for_question, revealed=True))
+        time.sleep(random.uniform(0, seconds))
+        with suppress(OSError):
+            return 1000 * bench.time(phone.vote)
+        return None
+
+    votes = pool.map(attend, phones)
+    press_until(wall, ".quiz")
+    frames = [frame_rates(wall, seconds / 3)[0] for _ in range(3)]
+    waited = [one for one in votes if one is not None]
+    began = bench.clock()
+    wall.keyboard.press("PageDown")
+    for phone in waiting:
+        phone.result()
+    revealed = 1000 * (bench.clock() - began)
+    [result] = json.loads(ask(url.replace("/join/", "/api/lectures/")))["results"]
+    note = f"{number} phones answer within {seconds:g} s"
+    bench.add("lecture.lost", "answer", [number - sum(result["votes"])], f"not counted; {note}")
+    bench.add("lecture.p95", "ms", [float(np.percentile(waited, 95))], "until an answer is counted")
+    bench.add("lecture.wall", "frame/s", frames, "drawn by the presenting page while the bars rise")
+    bench.add("lecture.reveal", "ms", [revealed], "until the last phone has the right answer")

@@ -1,0 +1,105 @@
+<script lang="ts">
+  /** Progress of an experiment, a chart for each measure that varies, and all runs as dots. */
+  import { measureTitle } from "../run/measures";
+  import Chart from "../ui/Chart.svelte";
+  import Table, { type Column } from "../ui/Table.svelte";
+  import { hasNoEffect, meanCurves, type RunPoint, scatter, valuesText } from "./curves";
+  import { type Experiment, runCount } from "./experiment.svelte";
+  import { areNumbers, MAX_VALUES } from "./values";
+
+  let { experiment }: { experiment: Experiment } = $props();
+
+  let asTables = $state(false);
+  const { runs, measures, design, isRunning, error, axes } = $derived(experiment);
+  const first = $derived(design.factors[0]!);
+  const total = $derived(runCount(design));
+  const varying = $derived(measures.filter((name) => runs.some(({ numbers }) => numbers[name] !== runs[0]!.numbers[name])));
+  const constant = $derived(measures.filter((name) => !varying.includes(name) && runs[0]!.numbers[name] !== null));
+  const idle = $derived(runs.length === total ? design.factors.filter((factor) => hasNoEffect(runs, factor)) : []);
+  const x = $derived(axes.x || varying[0]!);
+  const y = $derived(axes.y || (varying.indexOf("false_suspicions") > 0 ? "false_suspicions" : varying[1]!));
+
+  const figure = (value: number | null | undefined) => value?.toLocaleString("en", { maximumFractionDigits: 2 }) ?? "–";
+  const onpick = (_: number, { run }: RunPoint) => experiment.open(run);
+  const COLUMNS: Column<RunPoint>[] = [
+    { title: "Values", kind: "head", text: ({ run }) => valuesText(run), open: ({ run }) => experiment.open(run) },
+    { title: "Mean", kind: "number", text: ({ y }) => figure(y) },
+    { title: "From", kind: "number", text: ({ low }) => figure(low) },
+    { title: "To", kind: "number", text: ({ high }) => figure(high) },
+  ];
+</script>
+
+{#snippet axis(label: string, name: "x" | "y", value: string)}
+  <label>
+    {label}
+    <select {value} onchange={(event) => (axes[name] = event.currentTarget.value)}>
+      {#each varying as one (one)}<option value={one}>{measureTitle(one)}</option>{/each}
+    </select>
+  </label>
+{/snippet}
+
+<section class="stack" aria-label="Results">
+  {#if error}<p class="notice bad wrap" role="alert">{error}</p>{/if}
+  {#if runs.length || !error}
+    <div class="apart">
+      <h2 aria-live="polite" aria-busy={isRunning}>
+        {runs.length === total ? "" : `${isRunning ? "" : "Stopped after "}${figure(runs.length)} of `}{figure(total)} runs of {design.name}
+      </h2>
+      <div class="row">
+        {#if isRunning}<progress aria-label="Runs" max={total} value={runs.length}></progress><button onclick={() => experiment.stop()}>Stop</button>{/if}
+        <button aria-pressed={asTables} onclick={() => (asTables = !asTables)}>Tables</button>
+        <button disabled={!runs.length} title="A row for each run, as CSV" onclick={() => experiment.download()}>Download</button>
+      </div>
+    </div>
+    <p class="quiet">Means over the seeds, with 95 % confidence intervals. Click a point to watch the run that is closest to it.</p>
+  {/if}
+  {#each idle as { setting } (setting)}<p class="notice doubtful">In this scenario these values of {setting} change none of the measures.</p>{/each}
+  <div class="charts">
+    {#each varying as name (name)}
+      {@const curves = meanCurves(runs, design.factors, name)}
+      {@const without = runs.filter(({ numbers }) => numbers[name] === null).length}
+      <div class="box chart">
+        {#if asTables}
+          <Table caption={measureTitle(name)} columns={COLUMNS} rows={curves.flatMap(({ points }) => points)} />
+        {:else}
+          <Chart title={measureTitle(name)} {curves} xTitle={first.setting} categories={areNumbers(first.values) ? undefined : first.values} {onpick} />
+        {/if}
+        {#if without}<p class="doubtful small">It never happened in {figure(without)} of the runs, which are left out.</p>{/if}
+      </div>
+    {/each}
+    {#if varying.length > 1 && !asTables}
+      <div class="box chart every">
+        <Chart title="Every run: {measureTitle(y).toLowerCase()}" curves={scatter(runs, design.factors.findLast(({ values }) => values.length <= MAX_VALUES[1]), x, y)} xTitle={measureTitle(x)} {onpick} />
+        <div class="row">{@render axis("Up", "y", y)}{@render axis("Across", "x", x)}</div>
+      </div>
+    {/if}
+  </div>
+  {#if constant.length}
+    <p class="quiet">The same in every run: {constant.map((name) => `${measureTitle(name).toLowerCase()} ${figure(runs[0]!.numbers[name])}`).join(", ")}.</p>
+  {/if}
+</section>
+
+<style>
+  h2 {
+    font-size: 1.125rem;
+  }
+  progress {
+    accent-color: var(--accent);
+  }
+  .charts {
+    display: grid;
+    grid-template-columns: repeat(auto-fit, minmax(min(100%, max(24rem, 30%)), 1fr));
+    gap: 1rem;
+  }
+  .chart {
+    display: grid;
+    grid-template-rows: 1fr;
+    gap: 0.5rem;
+    min-height: 18rem;
+    padding: 0.75rem 1rem;
+  }
+  .every {
+    grid-column: 1 / -1;
+    min-height: 28rem;
+  }
+</style>

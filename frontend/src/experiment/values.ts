@@ -1,0 +1,43 @@
+/** The values of a setting, as people type them. */
+
+/** Of the first and the second setting: more points or curves cannot be told apart. */
+export const MAX_VALUES = [30, 6] as const;
+
+const NUMBER = String.raw`(\d*\.?\d+)`;
+const RANGE = new RegExp(String.raw`${NUMBER}\s*(?:to|\.{2,3}|[-–…])\s*${NUMBER}(?:\s*(?:by|step)\s*${NUMBER})?`, "gi");
+
+/** Return the distinct values of a list such as `1, 2, 4 to 10 by 2`; raises `RangeError` with a sentence. */
+export function parseValues(text: string, most: number): string[] {
+  if (/(?<![\d.,])0,\d+(?![\d.]|,\d)/.test(text)) throw new RangeError("Write a fraction with a point, as in 0.1, and a list with blanks, as in 0, 1.");
+  const listed = text.normalize("NFKC").replace(RANGE, (range, from: string, to: string, by?: string) => {
+    const step = Number(by ?? 1);
+    const count = Math.floor((+to - +from) / step + 1e-9) + 1;
+    if (!step || count < 2) throw new RangeError(`“${range}” is no range; write for example 2 to 10, or 0 to 0.5 by 0.1.`);
+    return Array.from({ length: Math.min(count, most + 1) }, (_, i) => Number((+from + i * step).toPrecision(12))).join(" ");
+  });
+  const words = listed.replace(/\s+%/g, "%").split(/[\s,;[\]]+/).filter(Boolean);
+  const values = [...new Set(words.map((word) => (isNaN(+word) ? word.toUpperCase() : String(+word))))];
+  if (!values.length || values.length > most) throw new RangeError(`Give 1 to ${most} values, such as 2, 4, 8.`);
+  return areNumbers(values) ? values.sort((a, b) => +a - +b) : values;
+}
+
+export const areNumbers = (values: readonly string[]): boolean => values.every((value) => Number.isFinite(+value));
+
+const SUGGESTED: Readonly<Record<string, string>> = {
+  MAX_NNB: "10, 20, 40",
+  SINGLE_FAILURE: "0, 1",
+  DROP_MSG: "0, 1",
+  MSG_DROP_PROB: "0 to 0.6 by 0.2",
+  MEMBERSHIP: "GOSSIP, ALL_TO_ALL",
+  FANOUT: "1 to 3",
+  T_FAIL: "4 to 12 by 2",
+  T_CLEANUP: "15 to 30 by 5",
+  REPLICAS: "2 to 5",
+  VIRTUAL_NODES: "1, 4, 16",
+  READ_QUORUM: "1 to 3",
+  WRITE_QUORUM: "1 to 3",
+  OPERATION_TIMEOUT: "5, 10, 20",
+};
+
+/** Return values to begin with; empty if there are no obvious ones. */
+export const suggestedValues = (setting: string): string => SUGGESTED[setting] ?? "";

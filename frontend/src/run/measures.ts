@@ -1,0 +1,21 @@
+/** The measures of runs, in words. */
+
+const TITLES: Readonly<Record<string, string>> = {
+  suspected: "Ticks from a crash to the first suspicion",
+  removed: "Ticks from a crash to the last removal",
+  missed: "Crashes not noticed by all",
+  false_suspicions: "False suspicions",
+  false_removals: "False removals",
+  messages: "Messages sent",
+  lost: "Messages lost",
+  success: "Operations that succeeded",
+  failure: "Operations that failed",
+  timeout: "Operations that timed out",
+  unanswered: "Operations without an answer",
+  latency: "Ticks to a success",
+  reads: "Reads of written keys",
+  stale: "Stale reads",
+  errors: "Errors of the node",
+};
+
+export const measureTitle = (name: string): string => TITLES[name] ?? name;

@@ -1,0 +1,41 @@
+import { expect, test } from "vitest";
+import { estimate, hasNoEffect, meanCurves } from "../src/experiment/curves";
+import { parseValues } from "../src/experiment/values";
+import { csvFile } from "../src/ui/download";
+
+test.each([
+  ["10, 5;5.0  3,", "3 5 10"],
+  ["[0,1,2]", "0 1 2"],
+  ["1-3, 8", "1 2 3 8"],
+  ["1..3", "1 2 3"],
+  ["0 to 0.3 by 0.1", "0 0.1 0.2 0.3"],
+  ["0,0.5", "0 0.5"],
+  ["gossip, ALL_TO_ALL", "GOSSIP ALL_TO_ALL"],
+])("the values %s are read", (text, values) => expect(parseValues(text, 6).join(" ")).toBe(values));
+
+test.each(["", "5 to 1", "0 to 0.5", "1 to 5 by 0", "1 to 9999999999", "0,1; 0,2"])("the values '%s' are refused", (text) =>
+  expect(() => parseValues(text, 6)).toThrow(RangeError),
+);
+
+test.each([[2, 12.706], [6, 2.571], [20, 2.093], [100, 1.984]])("the interval of %i runs has the t of the tables", (n, t) => {
+  const { y, high } = estimate(Array.from({ length: n }, (_, i) => (i % 2 ? 21 : 19)));
+  expect((high! - y) * Math.sqrt(n - 1)).toBeCloseTo(t, 2);
+});
+
+const FANOUT = { setting: "FANOUT", values: ["1", "4"] };
+const runsOf = (value: string, ...all: (number | null)[]) => all.map((latency, i) => ({ values: { FANOUT: value }, seed: i + 1, numbers: { latency } }));
+
+test("a point is the mean of what was measured, and stands for the closest run", () => {
+  const [many, single] = meanCurves([...runsOf("1", 1, null, 5, 12), ...runsOf("4", 3)], [FANOUT], "latency")[0]!.points;
+  expect(many).toMatchObject({ x: 1, y: 6, run: { seed: 3 }, label: "mean of 3 of 4 runs" });
+  expect([single!.x, single!.low]).toEqual([4, undefined]);
+});
+
+test("a setting has no effect if each seed gives the same numbers", () => {
+  expect(hasNoEffect([...runsOf("1", 1, 2), ...runsOf("4", 1, 2)], FANOUT)).toBe(true);
+  expect(hasNoEffect([...runsOf("1", 1, 2), ...runsOf("4", 2, 1)], FANOUT)).toBe(false);
+});
+
+test("a text stays text in a spreadsheet", async () => {
+  expect(await csvFile([["=1+1", 'a, "b"', null, -1]]).text()).toBe(`'=1+1,"a, ""b""",,-1\n`);
+});
