@@ -11,7 +11,8 @@ from pathlib import Path
 import pytest
 
 from ringscope.grader.log_sets import NO_LOGS, LogSet, find_log_sets, uploaded_log_sets
-from ringscope.grader.log_sources import CannotGradeError, LogFile, ZipLimits
+from ringscope.grader.log_sources import CannotGradeError, LogFile
+from ringscope.intake import ZipLimits
 from ringscope.scenario import load_scenario, parse_scenario, shipped
 
 MP1 = ("singlefailure", "multifailure", "msgdropsinglefailure")
@@ -89,7 +90,7 @@ def test_the_folder_that_ringscope_run_writes_is_a_set(tmp_path: Path) -> None:
         ("012", b"131\n", "mp1", list(MP1)),
         ("0123", b"131\n", "mp2", list(MP2)),
         ("012", STORE_LOG, "mp2", ["create", "delete", "read"]),
-        ("2", b"x" * 99 + b" READ OPERATION KEY: k", "mp2", ["read"]),
+        ("2", b" 1.0.0.0:0 [9] READ OPERATION KEY: k at time: 9", "mp2", ["read"]),
         ("13", b"", "mp2", ["delete", "update"]),
     ],
 )
@@ -129,9 +130,9 @@ def test_zips_in_a_folder_are_submissions(tmp_path: Path) -> None:
     fill(tmp_path, "bob.zip", content=b"PK no zip")
     fill(tmp_path / "eve", *logs(MP2))
     assert found(tmp_path) == [
-        ("eve", "mp2", list(MP2)),
         ("ann.zip", "mp2", ["create"]),
         ("bob.zip", None, ["it is not a zip that can be read: File is not a zip file"]),
+        ("eve", "mp2", list(MP2)),
     ]
 
 
@@ -176,29 +177,28 @@ def test_the_user_can_name_the_scenario_of_a_log(tmp_path: Path) -> None:
     assert found(tmp_path, "multifailure") == [("", "mp1", ["multifailure"])]
     [one] = find_log_sets(tmp_path / "dbg.log")
     assert one.problem
-    assert one.problem.endswith("does not name its scenario; name it, as in --conf read")
+    assert "as in --conf read (it has no line of the course's program)" in one.problem
 
 
 @pytest.mark.parametrize(
     ("log", "hint"),
     [
-        (b" 1.0.0.0:0 [9] READ OPERATION KEY: k VALUE: v at time: 9", "looks like read: name it"),
-        (b" 1.0.0.0:0 [9] CREATE OPERATION KEY: k VALUE: v at time: 9", "looks like create: name"),
-        (b" 1.0.0.0:0 [9] Node failed at time = 9", "looks like multifailure: name it"),
+        (b" 1.0.0.0:0 [9] READ OPERATION KEY: k VALUE: v at time: 9", "graded as read"),
+        (b" 1.0.0.0:0 [9] CREATE OPERATION KEY: k VALUE: v at time: 9", "graded as create"),
+        (b" 1.0.0.0:0 [9] Node failed at time = 9", "graded as multifailure"),
         (
             b" 1.0.0.0:0 [9] Node failed at time=9",
-            "looks like singlefailure or msgdropsinglefailure: name it with --conf singlefailure",
+            "graded as singlefailure, because one peer failed (a log does not show whether",
         ),
     ],
 )
-def test_the_problem_of_an_unnamed_log_suggests_its_likeliest_scenario(
+def test_an_unnamed_log_is_graded_as_its_likeliest_scenario(
     log: bytes, hint: str, tmp_path: Path
 ) -> None:
     fill(tmp_path, "dbg.log", content=log)
     for path in (tmp_path, tmp_path / "dbg.log"):
         [one] = find_log_sets(path)
-        assert one.problem
-        assert hint in one.problem
+        assert hint in one.notes[0]
 
 
 def test_the_name_of_a_file_can_be_its_scenario(tmp_path: Path) -> None:
@@ -274,12 +274,6 @@ def test_backslashes_in_a_zip_separate_folders(in_zip: InZip) -> None:
     member.filename = "ann\\create.log"
     [log_set] = in_zip(zip_of([(member, b"one")]))
     assert (log_set.path, content(log_set.logs["create"])) == ("ann", b"one")
-
-
-def test_zips_inside_a_zip_are_not_opened(in_zip: InZip) -> None:
-    [one] = in_zip(zipped(**{"ann.zip": zipped(**{"create.log": b""})}))
-    assert one.problem
-    assert "zips inside it are not opened" in one.problem
 
 
 def link(name: str) -> zipfile.ZipInfo:

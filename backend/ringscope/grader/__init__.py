@@ -14,12 +14,13 @@ from ringscope.grader.grade import (
     summarize_class,
 )
 from ringscope.grader.log_sets import LogSet, find_log_sets, scenario_assignment, uploaded_log_sets
-from ringscope.grader.log_sources import CannotGradeError, LogFile, ZipLimits
+from ringscope.grader.log_sources import CannotGradeError, LogFile
 from ringscope.grader.logged_run import LoggedRun, logged_run
 from ringscope.grader.programs.batch import Batch, BatchOptions
 from ringscope.grader.programs.program_grade import CheckRate, ProgramGrade, ScenarioRates, Spread
 from ringscope.grader.programs.submissions import find_submissions
 from ringscope.grader.replay import Replay
+from ringscope.intake import ZipLimits
 
 __all__ = [
     "KIND_TITLES",

@@ -20,6 +20,7 @@ from ringscope.grader.course_log import CourseLog
 from ringscope.grader.log_sets import LogSet, open_log
 from ringscope.grader.log_sources import CannotGradeError
 from ringscope.grader.strict import grade_strict
+from ringscope.intake import RestoredLog
 from ringscope.phrasing import escape_undecoded
 from ringscope.scenario import Scenario, load_scenario, shipped
 
@@ -146,6 +147,7 @@ def _grade(log_set: LogSet, rubric: Rubric) -> GradedLogSet:
         sections: dict[Rubric, Section] = {}
         if rubric != "strict":
             sections["official"] = grade_official(log, log_set.scenario)
+            notes += _as_given(log_set, test, sections["official"])
         if rubric != "official":
             sections["strict"] = grade_strict(log)
         for name, section in sections.items():
@@ -164,6 +166,19 @@ def _grade(log_set: LogSet, rubric: Rubric) -> GradedLogSet:
         tuple(missing),
         tuple(map(escape_undecoded, notes)),
     )
+
+
+def _as_given(log_set: LogSet, test: str, within: Section) -> Iterator[str]:
+    """Yield what the official rules make of the file around a restored log, if that differs."""
+    restored = log_set.logs.get(test)
+    if isinstance(restored, RestoredLog):
+        log, _ = open_log(msgspec.structs.replace(log_set, logs={test: restored.given}), test)
+        given = grade_official(log, log_set.scenario)
+        if given.total != within.total:
+            yield (
+                f"{test}: the log within the file has {within.total} of {within.max} points; the "
+                f"course's script would give the file as it is {given.total}"
+            )
 
 
 def _without_explanation(check: Check) -> Check:

@@ -1,12 +1,11 @@
-"""Finds log sets in files, folders, zips and uploads, and the scenario of each log.
+"""Finds log sets in files, folders, archives and uploads, in one way for shell and server.
 
 A log set has the logs of one submission for one assignment, such as create.log, delete.log,
-read.log and update.log.  A folder or zip may contain those of a whole class.
+read.log and update.log.  A folder or archive may contain those of a whole class.
 """
 
-import re
-from collections.abc import Iterator, Mapping
-from pathlib import Path, PurePosixPath
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
 
 import msgspec
 from msgspec.structs import replace
@@ -14,40 +13,43 @@ from msgspec.structs import replace
 from ringscope.course.official import TESTS, Assignment, course_test
 from ringscope.grader.course_log import CourseLog, RunConditions
 from ringscope.grader.log_file import LogExcerpt, read_log_file
-from ringscope.grader.log_sources import (
-    CannotGradeError,
-    DiskLog,
-    LogFile,
-    SourceTree,
+from ringscope.grader.log_scenarios import (
+    ASSIGNMENT_OF,
+    HINTED,
+    IN_FOLDER,
+    FoundLog,
+    UnreadableLog,
+    guess_scenario,
+    has_log_name,
+    identify_logs,
+    owner_of,
+    scenario_of_folder,
+)
+from ringscope.grader.log_sources import CannotGradeError
+from ringscope.intake import (
+    ARCHIVE_ENDING,
+    KIND_BYTES,
+    KIND_NAMES,
+    MAX_RESTORED,
+    DiskFile,
+    FileTree,
+    RestoredLog,
+    UserFile,
     ZipLimits,
-    escapes_folder,
-    folder_tree,
-    looks_like_zip,
-    zip_tree,
+    by_student,
+    head_of,
+    is_log,
+    kind_of,
+    open_tree,
+    parent_of,
+    uploaded_tree,
+    upwards,
 )
-from ringscope.grader.records import (
-    CreatedRecord,
-    FailedRecord,
-    OperationRecord,
-    Records,
-    parse_records,
-)
-from ringscope.phrasing import pluralize
 from ringscope.scenario import Scenario
 
-ASSIGNMENT_OF: Mapping[str, Assignment] = {
-    name: kind for kind, tests in TESTS.items() for name in tests
-}
 NO_LOGS = "there are no logs of the course's scenarios in it, such as create.log"
 #: Stands for a missing log.
 NO_LOG = LogExcerpt([], 0, 0, 0, ())
-#: The name of a log that does not contain its scenario.
-PLAIN_NAME = "dbg.log"
-#: Size of the part of a log that is searched for lines of the store, in bytes.
-_SNIFF_BYTES = 1 << 20
-
-_NUMBERED = re.compile(r"dbg\.([0-3])\.log")
-_STORE = re.compile(rb"APP MP2|OPERATION KEY")
 
 
 class LogSet(msgspec.Struct, frozen=True):
@@ -63,7 +65,7 @@ class LogSet(msgspec.Struct, frozen=True):
 
     path: str
     kind: Assignment | None
-    logs: Mapping[str, LogFile] = {}
+    logs: Mapping[str, UserFile] = {}
     wanted: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
     scenario: Scenario | None = None
@@ -78,24 +80,16 @@ class LogSet(msgspec.Struct, frozen=True):
 def find_log_sets(path: Path, scenario: Scenario | None = None) -> Iterator[LogSet]:
     """Yield the log sets at `path`, in the order of their names.
 
-    scenario: of files called dbg.log.
+    scenario: of a single log, and of logs whose names and content allow it.
     What cannot be graded is a `LogSet` with a problem, so that each submission has a result.
     """
     try:
-        if path.is_dir():
-            tree = folder_tree(path)
-            if tree.logs or not tree.archives:
-                yield from _sets_in(tree, scenario)
-            for archive in tree.archives:
-                yield from find_log_sets(path / archive, scenario)
-        elif not path.exists():
-            yield _without_logs(str(path), "there is no such file or folder")
-        elif not path.is_file():
-            yield _without_logs(str(path), "it is a pipe or device; write it to a file first")
-        elif looks_like_zip(path):
-            yield from _sets_in(zip_tree(path, str(path)), scenario)
+        tree = open_tree(path)
+        if path.is_file() and (file := _only_file(tree, path.name)):
+            yield from _of_file(str(path), file, scenario)
         else:
-            yield _single(str(path), DiskLog(path), path.name, scenario)
+            for one in _of_tree(by_student(tree), scenario):
+                yield replace(one, path=f"{path}/{one.path}" if one.path else str(path))
     except CannotGradeError as error:
         yield _without_logs(str(path), str(error))
     except OSError as error:
@@ -105,39 +99,18 @@ def find_log_sets(path: Path, scenario: Scenario | None = None) -> Iterator[LogS
 def uploaded_log_sets(
     files: Mapping[str, Path], scenario: Scenario | None = None, limits: ZipLimits | None = None
 ) -> list[LogSet]:
-    """Return the log sets in uploaded files and zips, sorted by path.
+    """Return the log sets in uploaded files and archives, as `find_log_sets` does.
 
     files: by the name from the browser, which is never opened as a path.
-    scenario: of files called dbg.log; None: it is guessed from their content.
-    Raises `CannotGradeError` for names and zips that could be harmful.
+    Raises `CannotGradeError` for names and archives that could be harmful.
     """
-    loose: dict[str, LogFile] = {}
-    trees: list[SourceTree] = []
-    for given, path in files.items():
-        if not given or escapes_folder(given):
-            raise CannotGradeError(
-                f"the name {given[:100]!r} of an uploaded file is not a path within a folder"
-            )
-        name = PurePosixPath(given.replace("\\", "/"))
-        is_zip = name.suffix.lower() == ".zip"
-        if not is_zip and not looks_like_zip(path):
-            loose[str(name)] = DiskLog(path)
-            continue
-        try:
-            trees.append(zip_tree(path, str(name.with_suffix("") if is_zip else name), limits))
-        except CannotGradeError as error:
-            raise CannotGradeError(f"the zip {name} cannot be graded: {error}") from None
-    if len(files) == len(loose) == 1:
-        [(file_name, log)] = loose.items()
-        return [_single(file_name, log, PurePosixPath(file_name).name, scenario, guess=True)]
-    if loose:
-        folders = {str(above) for path in loose for above in PurePosixPath(path).parents}
-        trees.append(SourceTree("upload", loose, folders - {"."}))
-    found = [one for tree in trees for one in _sets_in(tree, scenario, guess=True)]
-    if len(trees) == 1:  # its name is in every path
-        within = f"{trees[0].label}/"
-        found = [replace(one, path=one.path.removeprefix(within)) for one in found]
-    return sorted(found, key=lambda one: one.path)
+    tree, label = uploaded_tree(files, limits), "upload"
+    if len(files) == 1:
+        [name] = files
+        if file := _only_file(tree, name):
+            return _of_file(next(iter(tree.files)), file, scenario)
+        label = ARCHIVE_ENDING.sub("", name)
+    return [replace(one, path=one.path or label) for one in _of_tree(by_student(tree), scenario)]
 
 
 def open_log(log_set: LogSet, test: str) -> tuple[CourseLog, LogExcerpt]:
@@ -152,6 +125,7 @@ def open_log(log_set: LogSet, test: str) -> tuple[CourseLog, LogExcerpt]:
         raise CannotGradeError(why) from None
     except CannotGradeError as error:
         raise CannotGradeError(f"{test}: {error}") from None
+    excerpt = excerpt._replace(notes=(*_assumed(log_set.logs.get(test)), *excerpt.notes))
     if log_set.scenario is None:
         return CourseLog(test, excerpt.lines, printed=excerpt.printed), excerpt
     conditions = RunConditions.of(log_set.scenario)
@@ -175,172 +149,204 @@ def _without_logs(path: str, problem: str) -> LogSet:
     return LogSet(path, None, problem=problem)
 
 
-# --- one log --------------------------------------------------------------------------------------
+def _assumed(log: UserFile | None) -> tuple[str, ...]:
+    if isinstance(log, RestoredLog):
+        return log.notes
+    is_large = log is not None and log.size > MAX_RESTORED
+    return (
+        (f"is larger than {MAX_RESTORED >> 20} MiB and was taken as one run",) if is_large else ()
+    )
 
 
-def _single(
-    path: str, log: LogFile, name: str, scenario: Scenario | None, guess: bool = False
-) -> LogSet:
-    """Return the set of one log, with the scenario given by the user or by the file's name.
+# --- one file -------------------------------------------------------------------------------------
 
-    Without both, `guess` decides: the likeliest one is used, or else only named in the problem.
-    """
-    if scenario is not None:
-        wanted = (scenario.name,)
-        return LogSet(
-            path, scenario_assignment(scenario), {scenario.name: log}, wanted, scenario=scenario
-        )
-    stem = name.lower().removesuffix(".log")
-    if stem in ASSIGNMENT_OF:
-        return LogSet(path, ASSIGNMENT_OF[stem], {stem: log}, (stem,))
-    try:
-        with log.open() as file:
-            likely, why = guess_scenarios(parse_records(read_log_file(file).lines))
-    except (CannotGradeError, OSError):
-        likely, why = (), ""
-    if likely and guess:
-        [test, *_] = likely
-        note = f"the log does not name its scenario; graded as {test}, because {why}"
-        return LogSet(path, ASSIGNMENT_OF[test], {test: log}, (test,), (note,))
-    problem = "the log does not name its scenario; "
-    if likely:
-        problem += f"it looks like {' or '.join(likely)}: name it with --conf {likely[0]}"
+
+def _only_file(tree: FileTree, name: str) -> UserFile | None:
+    """Return the file `name`, which `tree` was made of, unless it is an archive of other files."""
+    if len(tree.files) != 1:
+        return None
+    [(path, file)] = tree.files.items()
+    return file if isinstance(file, DiskFile) or path == ARCHIVE_ENDING.sub("", name) else None
+
+
+def _of_file(path: str, file: UserFile, scenario: Scenario | None) -> list[LogSet]:
+    """Return the sets of a file that comes alone: only its own scenarios are wanted."""
+    kind = kind_of(head_of(file, KIND_BYTES))
+    if kind != "log" and kind in KIND_NAMES:
+        return [_without_logs(path, f"it is {KIND_NAMES[kind]}, not the dbg.log of a run")]
+    logs = identify_logs({ARCHIVE_ENDING.sub("", Path(path).as_posix()): file})
+    if scenario is not None and len(logs) == 1:
+        return [_as_scenario(path, logs[0], scenario)]
+    sets = _of_submission(path, logs, scenario)
+    return [replace(one, wanted=tuple(one.logs)) for one in sets]
+
+
+def _as_scenario(path: str, log: FoundLog, scenario: Scenario) -> LogSet:
+    """Return the set of a log whose scenario the user has named."""
+    kind, name = scenario_assignment(scenario), scenario.name
+    guess = log.guess if log.guess.why else guess_scenario(log.file)
+    notes = []
+    if not _may_be_of(log._replace(guess=guess), scenario):
+        notes = [f"graded as {name}, as asked; it looks like {guess.tests[0]}, because {guess.why}"]
+    return LogSet(path, kind, {name: log.file}, (name,), tuple(notes), scenario)
+
+
+def _may_be_of(log: FoundLog, scenario: Scenario) -> bool:
+    # A timeline may add any failure and operation.
+    return bool(scenario.timeline) or log.guess.allows(course_test(scenario))
+
+
+# --- one submission -------------------------------------------------------------------------------
+
+
+def _of_submission(path: str, logs: Sequence[FoundLog], scenario: Scenario | None) -> list[LogSet]:
+    """Return a set for each assignment that there are logs of; notes name all other logs."""
+    asked = []
+    if scenario is not None and not any(log.rank for log in logs):
+        asked = [log for log in logs if _may_be_of(log, scenario)]
+    # Beside logs with telling names, a dbg.log of the other assignment is a leftover.
+    deciding = [log for log in logs if log.rank] or logs
+    kinds = sorted({ASSIGNMENT_OF[log.test] for log in deciding if log.test})
+    if scenario is not None and asked:
+        sets, used = [_as_scenario(path, asked[-1], scenario)], asked[-1:]
+    elif kinds:
+        own = {kind: [log for log in logs if log.test in TESTS[kind]] for kind in kinds}
+        sets = [_log_set(path, kind, own[kind], scenario) for kind in kinds]
+        used = [log for kind in kinds for log in own[kind]]
+    elif isinstance(logs[0].file, UnreadableLog):
+        return [_without_logs(path, logs[0].file.problem)]
     else:
-        problem += "name it, as in --conf read"
-    return _without_logs(path, problem)
-
-
-def guess_scenarios(records: Records) -> tuple[tuple[str, ...], str]:
-    """Return the course's scenarios that a log may be of, the likeliest first, and the reason.
-
-    Every store test begins with creates.  One failure looks the same with and without message loss.
-    """
-    kinds = {operation.kind for operation in records.of(OperationRecord)}
-    for kind in ("update", "read", "delete", "create"):
-        if kind in kinds:
-            return (kind,), f"a client asks to {kind} keys" + (" only" if len(kinds) == 1 else "")
-    failures = records.of(FailedRecord)
-    if not failures or any(created.store for created in records.of(CreatedRecord)):
-        return (), ""
-    failed = len({failure.peer for failure in failures})
-    if failed > 1 or any(failure.group for failure in failures):
-        return ("multifailure",), f"{pluralize(failed, 'peer')} failed"
-    why = "one peer failed (a log does not show whether messages were lost)"
-    return ("singlefailure", "msgdropsinglefailure"), why
-
-
-# --- many logs ------------------------------------------------------------------------------------
-
-
-def _sets_in(tree: SourceTree, scenario: Scenario | None, guess: bool = False) -> Iterator[LogSet]:
-    """Yield the log sets of a folder or zip by path, and a problem for each submission without."""
-    by_folder: dict[str, dict[Assignment, dict[str, list[str]]]] = {}
-    unnamed: dict[str, LogFile] = {}
-    numbered = _numbered_assignments(tree)
-    for path, log in sorted(tree.logs.items()):
-        match = _match(path, numbered, named=scenario is not None)
-        if match is not None:
-            folder, name = match
-            kinds = by_folder.setdefault(folder, {})
-            kinds.setdefault(ASSIGNMENT_OF[name], {}).setdefault(name, []).append(path)
-        elif PurePosixPath(path).name.lower() == PLAIN_NAME:
-            unnamed[_parent(path)] = log
-    found: list[tuple[str, LogSet]] = []
-    for folder, kinds in by_folder.items():
-        for kind in sorted(kinds):
-            found.append((folder, _log_set(_label(tree, folder), kind, kinds[kind], tree)))
-    for folder, log in unnamed.items():
-        if not any(_is_within(folder, other) for other in by_folder):
-            found.append((folder, _single(_label(tree, folder), log, PLAIN_NAME, scenario, guess)))
-    for folder in _submissions(tree):
-        folders = [*(path for path, _ in found), *map(_parent, tree.archives)]
-        if not any(_is_within(path, folder) for path in folders):
-            found.append((folder, _without_logs(_label(tree, folder), NO_LOGS)))
-    if not found:
-        archives = "; zips inside it are not opened" if tree.archives else ""
-        found.append(("", _without_logs(tree.label, NO_LOGS + archives)))
-    yield from (one for _, one in sorted(found, key=lambda pair: pair[0]))
-
-
-def _match(path: str, numbered: Mapping[str, Assignment], named: bool) -> tuple[str, str] | None:
-    """Return the folder of the set that a log belongs to, and its scenario; None: unknown.
-
-    named: whether the user named the scenario of files called dbg.log.
-    """
-    base, folder = PurePosixPath(path).name.lower(), _parent(path)
-    stem, folder_name = base.removesuffix(".log"), PurePosixPath(folder).name
-    if stem in ASSIGNMENT_OF:
-        return folder, stem
-    if base == PLAIN_NAME and not named and folder_name in ASSIGNMENT_OF:
-        return _parent(folder), folder_name
-    if found := _NUMBERED.fullmatch(base):
-        names = TESTS[numbered[folder]]
-        return (folder, names[int(found[1])]) if int(found[1]) < len(names) else None
-    return None
-
-
-def _numbered_assignments(tree: SourceTree) -> dict[str, Assignment]:
-    """Return the assignment of each folder with numbered logs: three for MP1, four for MP2."""
-    folders: dict[str, list[str]] = {}
-    for path in tree.logs:
-        if _NUMBERED.fullmatch(PurePosixPath(path).name.lower()):
-            folders.setdefault(_parent(path), []).append(path)
-    return {
-        folder: "mp2" if any(_is_store_log(path, tree.logs[path]) for path in paths) else "mp1"
-        for folder, paths in folders.items()
-    }
-
-
-def _is_store_log(path: str, log: LogFile) -> bool:
-    if path.lower().endswith(".3.log"):
-        return True
-    try:
-        with log.open() as file:
-            return _STORE.search(file.read(_SNIFF_BYTES)) is not None
-    except (OSError, CannotGradeError):
-        return False  # the grade of the set reports it
+        advice = "the log does not name its scenario; name it, as in --conf read"
+        return [_without_logs(path, f"{advice} ({logs[0].guess.why})")]
+    graded = {log.file for log in used}
+    others = (
+        f"{_called(log)} is not graded: {log.guess.why}" for log in logs if log.file not in graded
+    )
+    return [replace(sets[0], notes=(*sets[0].notes, *others)), *sets[1:]]
 
 
 def _log_set(
-    label: str, kind: Assignment, paths: Mapping[str, list[str]], tree: SourceTree
+    path: str, kind: Assignment, logs: Sequence[FoundLog], asked: Scenario | None
 ) -> LogSet:
-    wanted = TESTS[kind]
-    # A file with the scenario's name goes before dbg.log and numbered ones.
-    chosen = {name: max(paths[name], key=_is_named) for name in wanted if name in paths}
-    notes = tuple(
-        f"{chosen[name]} is graded and {other} is not"
-        for name in chosen
-        for other in paths[name]
-        if other != chosen[name]
-    )
-    return LogSet(label, kind, {name: tree.logs[chosen[name]] for name in chosen}, wanted, notes)
+    """Return the set of these logs.  Of equal ones the last counts, as a new run replaces a log."""
+    best = {log.test: log for log in sorted(logs, key=lambda log: log.rank)}
+    chosen = {test: best[test] for test in TESTS[kind] if test in best}
+    notes = []
+    for test, log in chosen.items():
+        if not log.rank:
+            name = "the log" if len(logs) == 1 else _called(log)
+            other = f" and not as {asked.name}" if asked and not _may_be_of(log, asked) else ""
+            notes.append(
+                f"{name} does not name its scenario; graded as {test}{other}, "
+                f"because {log.guess.why}"
+            )
+        elif log.rank == HINTED and not has_log_name(log.path):
+            notes.append(f"{_called(log)} is graded as {test}")
+        rivals = (one for one in logs if one.test == test and one is not log)
+        notes += (f"{_called(log)} is graded and {_called(rival)} is not" for rival in rivals)
+    is_whole = any(log.rank for log in logs) or len({log.path for log in chosen.values()}) > 1
+    files = {test: log.file for test, log in chosen.items()}
+    return LogSet(path, kind, files, tuple(TESTS[kind] if is_whole else files), tuple(notes))
 
 
-def _is_named(path: str) -> bool:
-    return PurePosixPath(path).stem.lower() in ASSIGNMENT_OF
+def _called(log: FoundLog) -> str:
+    name = "/".join(log.path.split("/")[-2 if log.rank == IN_FOLDER else -1 :])
+    return f"run {log.run} of {name}" if log.run else name
 
 
-def _submissions(tree: SourceTree) -> list[str]:
+# --- a class --------------------------------------------------------------------------------------
+
+
+def _of_tree(tree: FileTree, scenario: Scenario | None) -> list[LogSet]:
+    """Return the log sets by their paths in `tree`, and a problem for each submission without."""
+    folders = _log_files(tree, by_folder=scenario is None)
+    own_runs = _own_runs(folders) if scenario is None else {}
+    found = []
+    for folder, files in folders.items():
+        for path, own in _by_owner(folder, files, folder in tree.students).items():
+            logs = identify_logs(own, by_folder=scenario is None)
+            if scenario and len(folders) == len(files) == len(logs) == 1 and not logs[0].rank:
+                found.append(_as_scenario(path, logs[0], scenario))
+            else:
+                found += _of_submission(path, logs, scenario)
+    closed = _closed_archives(tree, found)
+    found += (_without_logs(path, tree.problems[path]) for path in closed.pop(None, ()))
+    covered = {above for one in found for above in upwards(one.path)}
+    expected = {*_submissions(tree, folders), *tree.students} or {""}
+    found += (_without_logs(folder, NO_LOGS) for folder in expected - covered)
+
+    def notes(path: str) -> Iterator[str]:
+        for student in filter(None, map(tree.students.get, upwards(path))):
+            late = ", late" if student.is_late else ""
+            yield f"submitted by {student.name} ({student.platform} {student.id}){late}"
+        yield from tree.notes_on(path)
+        yield from (f"{one} was not opened: {tree.problems[one]}" for one in closed.get(path, ()))
+        yield from (
+            f"{one} is not graded: no scenario of the course" for one in own_runs.get(path, ())
+        )
+
+    noted = (replace(one, notes=(*notes(one.path), *one.notes)) for one in found)
+    return sorted(noted, key=lambda one: one.path)
+
+
+def _log_files(tree: FileTree, by_folder: bool) -> dict[str, dict[str, UserFile]]:
+    """Return the logs of each folder; read/dbg.log belongs to the folder above, if `by_folder`."""
+    folders: dict[str, dict[str, UserFile]] = {}
+    for path, file in tree.files.items():
+        if has_log_name(path) or is_log(head_of(file, KIND_BYTES)):
+            folder = parent_of(path)
+            is_packed_alone = has_log_name(ARCHIVE_ENDING.sub("", folder))  # read.log.zip
+            if is_packed_alone or (by_folder and scenario_of_folder(path)):
+                folder = parent_of(folder)
+            folders.setdefault(folder, {})[path] = file
+    filled = set(map(parent_of, tree.files))
+    for path in sorted(filter(has_log_name, tree.folders - filled - tree.problems.keys())):
+        problem = f"{path.rpartition('/')[2]} is not a file"
+        folders.setdefault(parent_of(path), {})[path] = UnreadableLog(problem)
+    return folders
+
+
+def _own_runs(folders: dict[str, dict[str, UserFile]]) -> dict[str, list[str]]:
+    """Take out what `ringscope run` wrote for other scenarios beside the course's; return it."""
+    outputs = {folder for folder, files in folders.items() if any(map(scenario_of_folder, files))}
+    taken: dict[str, list[str]] = {}
+    for folder in [folder for folder in folders if folder and parent_of(folder) in outputs]:
+        if list(folders[folder]) == [f"{folder}/dbg.log"]:
+            taken.setdefault(parent_of(folder), []).extend(folders.pop(folder))
+    return taken
+
+
+def _by_owner(
+    folder: str, files: dict[str, UserFile], is_one: bool
+) -> dict[str, dict[str, UserFile]]:
+    """Split a folder with ann_read.log and bob_read.log, unless it `is_one` student's."""
+    owners: dict[str, dict[str, UserFile]] = {}
+    for path, file in files.items():
+        owners.setdefault(f"{folder}/{owner_of(path)}".strip("/"), {})[path] = file
+    return {folder: files} if is_one or len(owners.keys() - {folder}) < 2 else owners
+
+
+def _closed_archives(tree: FileTree, found: Sequence[LogSet]) -> dict[str | None, list[str]]:
+    """Return the archives that stay closed, by the set around each; None: a submission itself."""
+    paths = {one.path for one in found}
+    closed: dict[str | None, list[str]] = {}
+    for path in tree.problems:
+        around = next((above for above in upwards(path) if above and above in paths), None)
+        closed.setdefault(around, []).append(path)
+    return closed
+
+
+def _submissions(tree: FileTree, with_logs: Mapping[str, object]) -> list[str]:
     """Return the folders of single submissions: those in the first folder that has several."""
-    folders, top = set(tree.folders), ""
-    while True:
-        children = sorted(folder for folder in folders if folder and _parent(folder) == top)
-        if any(_parent(path) == top for path in tree.logs):
-            return []
-        if any(PurePosixPath(folder).name in ASSIGNMENT_OF for folder in children):
-            return []  # the folder was written by `ringscope run`
-        if len(children) != 1:
-            return children
-        [top] = children
-
-
-def _is_within(folder: str, other: str) -> bool:
-    return not other or folder == other or folder.startswith(other + "/")
-
-
-def _parent(path: str) -> str:
-    return path.rpartition("/")[0]
-
-
-def _label(tree: SourceTree, folder: str) -> str:
-    return f"{tree.label}/{folder}" if folder else tree.label
+    children: dict[str, list[str]] = {}
+    for folder in tree.folders:
+        children.setdefault(parent_of(folder), []).append(folder)
+    top = ""
+    while top not in with_logs and top not in tree.students:
+        below = children.get(top, [])
+        if any(folder.rpartition("/")[2] in ASSIGNMENT_OF for folder in below):
+            break  # the folder was written by `ringscope run`
+        if len(below) != 1:
+            return below
+        [top] = below
+    return []

@@ -1,30 +1,54 @@
 """The one way in for the files of users, behind shell, REST, page and library.
 
 Text: `read_file` or `decode`, then `unwrap`.  Folders and archives: `open_tree` or `uploaded_tree`,
-then `by_student`.  Each step returns notes that say what it assumed, or raises `IntakeError`.
+then `by_student`.  Logs: `runs_in`.  A file of unknown kind: `kind_of`.
+Each step returns notes that say what it assumed, or raises `IntakeError`.
 """
 
-from ringscope.intake.archives import ZipLimits, is_archive
-from ringscope.intake.decoding import NotedText, decode, read_file
-from ringscope.intake.files import DiskFile, IntakeError, UserFile
+from ringscope.intake.archives import ARCHIVE_ENDING, ZipLimits, is_archive
+from ringscope.intake.decoding import NotedText, decode, open_text, read_file
+from ringscope.intake.files import DiskFile, IntakeError, UserFile, head_of
+from ringscope.intake.log_runs import MAX_RESTORED, RestoredLog, runs_in
+from ringscope.intake.recognition import (
+    KIND_BYTES,
+    KIND_NAMES,
+    FileKind,
+    clean_name,
+    is_log,
+    kind_of,
+)
 from ringscope.intake.students import by_student
-from ringscope.intake.trees import FileTree, Student, open_tree, uploaded_tree
+from ringscope.intake.trees import FileTree, Student, open_tree, parent_of, uploaded_tree, upwards
 from ringscope.intake.unwrapping import normalize, unwrap
 
 __all__ = [
+    "ARCHIVE_ENDING",
+    "KIND_BYTES",
+    "KIND_NAMES",
+    "MAX_RESTORED",
     "DiskFile",
+    "FileKind",
     "FileTree",
     "IntakeError",
     "NotedText",
+    "RestoredLog",
     "Student",
     "UserFile",
     "ZipLimits",
     "by_student",
+    "clean_name",
     "decode",
+    "head_of",
     "is_archive",
+    "is_log",
+    "kind_of",
     "normalize",
+    "open_text",
     "open_tree",
+    "parent_of",
     "read_file",
+    "runs_in",
     "unwrap",
     "uploaded_tree",
+    "upwards",
 ]

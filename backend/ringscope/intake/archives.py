@@ -32,6 +32,7 @@ ARCHIVE_ENDING = re.compile(
 #: The module for each compression; not every Python has all of them.
 _COMPRESSIONS = {"a gzip": "gzip", "a bzip2": "bz2", "an xz": "lzma"}
 _NOT_OPENED = ("a rar", "a 7z", "a zstd")
+ARCHIVE_FORMATS = ("a zip", "a tar", *_COMPRESSIONS, *_NOT_OPENED)
 #: With other methods `zipfile` unpacks a block whole, however large it becomes.
 _METHODS = (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED)
 _ENCRYPTED, _UTF8_NAME, _UNICODE_PATH = 0x1, 0x800, 0x7075
@@ -110,7 +111,7 @@ class ArchiveMember(NamedTuple):
 def is_archive(file: UserFile, name: str) -> bool:
     """Return whether a file begins as an archive, or is called so and has no lines of text."""
     head = head_of(file)
-    if format_of(head) in ("a zip", "a tar", *_COMPRESSIONS, *_NOT_OPENED):
+    if format_of(head) in ARCHIVE_FORMATS:
         return True
     return bool(ARCHIVE_ENDING.search(name)) and (b"\0" in head or b"\n" not in head.strip())
 

@@ -5,8 +5,9 @@ import re
 import unicodedata
 from collections.abc import Sequence
 from contextlib import suppress
+from io import TextIOWrapper
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, TextIO
 
 from ringscope.intake.files import IntakeError, require_text
 
@@ -67,6 +68,23 @@ def decode(data: bytes, charset: str | None = None) -> NotedText:
             "save it as UTF-8"
         )
     return decoded
+
+
+def decode_leniently(data: bytes) -> str:
+    """Return the text in any bytes; those that are not UTF-8 are kept, as surrogates."""
+    wide = wide_encoding(data)
+    text = data.decode(wide, "replace") if wide else data.decode(errors="surrogateescape")
+    return text.removeprefix("\ufeff")
+
+
+def open_text(path: Path) -> TextIO:
+    """Open a file of Unicode text that may be too large to read at once; raises `OSError`."""
+    file = path.open("rb")
+    head = file.peek(8)
+    encoding = wide_encoding(head) or "UTF-8"
+    if head.startswith(mark := "\ufeff".encode(encoding)):
+        file.read(len(mark))
+    return TextIOWrapper(file, encoding)
 
 
 def wide_encoding(head: bytes) -> str | None:

@@ -60,6 +60,7 @@ class FileTree:
 
     def write(self, target: Path, folder: str = "") -> None:
         """Write the files of `folder` as new files in `target`; raises `IntakeError`, `OSError`."""
+        target.mkdir(parents=True, exist_ok=True)
         prefix = folder and f"{folder}/"
         for path, file in self.files.items():
             if path.startswith(prefix):
@@ -134,7 +135,7 @@ def uploaded_tree(files: Mapping[str, Path], limits: ZipLimits | None = None) ->
             try:
                 _unpack(tree, file, name, "", allowance, 1)
             except IntakeError as error:
-                raise IntakeError(f"{name} cannot be opened: {error}") from None
+                raise IntakeError(f"the archive {name} cannot be opened: {error}") from None
     return tree
 
 

@@ -285,7 +285,7 @@ def test_lines_in_all_chunks_of_a_long_log_can_be_read(shared_client: FlaskClien
         b"\0" * 1000,
         b"\xff\xfe" + "no log".encode("utf-16-le"),
         b"x" * 2_000_000,
-        b"\x89PNG\r\n\x1a\n" + bytes(range(256)),
+        b"\x89png\r\n\x1a\n" + bytes(range(256)),
         b"1.0.0.0:0 [999999999] Node 255.255.255.255:0 joined at time 999999999\n",
         b" 1.0.0.0:0 [5] Node 2.0.0.0:0 joined at time 5\r\n" * 50,
         b" 1.0.0.0:0 [9] READ OPERATION KEY: \xff\x9d VALUE: \x00 at time: 9\n",
@@ -335,7 +335,7 @@ def test_a_file_name_that_leaves_the_folder_is_rejected(
 def test_a_harmful_zip_is_rejected(shared_client: FlaskClient, packed: bytes) -> None:
     answer = upload(shared_client, ("class.zip", packed))
     assert answer.status_code == 422
-    assert "zip class.zip cannot be graded" in answer.json["detail"]
+    assert "class.zip cannot be opened" in answer.json["detail"]
 
 
 @pytest.mark.parametrize(

@@ -3,13 +3,13 @@
 import os
 import re
 import stat
-import zipfile
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
 from ringscope.course.official import TESTS, Assignment
-from ringscope.grader.log_sources import CannotGradeError, ZipLimits, read_zip, zip_tree
+from ringscope.grader.log_sources import CannotGradeError
+from ringscope.intake import ZipLimits, open_tree
 from ringscope.phrasing import blank_unprintable
 from ringscope.scenario import COURSE_SCENARIOS, shipped
 
@@ -232,10 +232,8 @@ def unpack(archive: Path, folder: Path, skeleton: Path | None) -> Path:
     """
     limits = ZipLimits(members=MAX_FILES, unpacked=MAX_BYTES)
     try:
-        zip_tree(archive, archive.name, limits)  # checks the name and size of every member
-        with read_zip(archive) as opened:
-            opened.extractall(folder)
-    except (zipfile.BadZipFile, RuntimeError, ValueError, EOFError) as error:
+        open_tree(archive, limits).write(folder)
+    except CannotGradeError as error:
         raise CannotGradeError(f"cannot be unpacked: {error}") from None
     found = submissions_inside(folder, skeleton)
     if len(found) > 1:

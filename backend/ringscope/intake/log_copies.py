@@ -1,0 +1,162 @@
+"""Restores the dbg.log that a program wrote from a copy of it.
+
+The official rules count blanks as `cut` does, so a margin takes all points.  But what a program
+logs wrongly must keep costing points.  So a log is changed only if that restores records that the
+course's framework writes, whose form no solution decides.
+"""
+
+import re
+from collections import Counter
+from collections.abc import Callable
+
+from ringscope.intake.decoding import NotedText
+from ringscope.intake.unwrapping import INVISIBLE, TERMINAL_CODES, taken_off, without_cell_quotes
+
+_ADDRESS = r"-?\d{1,3}(?:\.-?\d{1,3}){3}:\d{1,5}"
+_MEMBERSHIP = rf"APP(?: MP2)?|Node (?:{_ADDRESS} (?:joined|removed)|failed) at time[ =]{{1,3}}\d+"
+_OPERATION = r"[A-Z]+ OPERATION KEY: \w+(?: VALUE: \w+)? at time: \d+"
+_RESULT = r"(?:server|coordinator): \w+ \w+ at time \d+, transID=-?\d+, key="
+#: A record as the framework writes it; key and value of a result are the program's.
+_INTACT = re.compile(
+    rf"^ {_ADDRESS} \[\d+\] (?:{_MEMBERSHIP}|{_OPERATION}|{_RESULT}.*)\r?$",
+    re.MULTILINE,
+)
+#: The end of a line with a whole record.
+_WHOLE = re.compile(rf"\] (?:{_MEMBERSHIP}|{_OPERATION}|{_RESULT}\w+(?:, value=\w+)?) *+$")
+#: Address and tick, anywhere in a line.  The first record of a log has no address.
+HEAD = re.compile(rf"(?<![\d.]){_ADDRESS}\s{{1,20}}\[\d+\]|\[0\](?=\s{{1,20}}APP)")
+_OTHER_LINE = re.compile(rf"\n(?! {_ADDRESS} \[\d+\] | \[0\] |\r?\n|\Z)")
+_BEFORE_END = re.compile(rf"\] (?:{_MEMBERSHIP}|{_OPERATION})(.*)")
+_SPACES = re.compile("[\t\xa0\udca0\u2000-\u200a\u202f\u3000]|&nbsp;")
+_BETWEEN_FIELDS = re.compile(r'(?:"?[,;|]"? ?| )(?=(?:transID|key|value)=)')
+#: The longest margin, in characters.
+_MARGIN = 200
+
+
+def restore_log(text: str) -> NotedText:
+    """Return the log within a copy, with a note; any other text as it is, without one."""
+    if _is_plain(text):
+        return NotedText(text)
+    log, taken = text.replace("\r\n", "\n"), []
+    for what, take_off in _STEPS:
+        if (within := take_off(log)) != log:
+            log = within
+            taken.append(what)
+    if _WRAPS in taken or (taken and _intact(log) > _intact(text)):
+        return NotedText(log, (taken_off(taken),))
+    return NotedText(text)
+
+
+def _is_plain(text: str) -> bool:
+    """Return whether there is nothing to take off; quick, since most logs are so."""
+    begins_well = re.search(rf"\n {_ADDRESS} \[0\] APP\r?\n", text[:200])
+    is_odd = not text.isascii() or "\x1b" in text or "\t" in text or "; key=" in text
+    return bool(begins_well) and not is_odd and not _OTHER_LINE.search(text)
+
+
+def _intact(text: str) -> int:
+    return sum(1 for _ in _INTACT.finditer(text))
+
+
+def _head(line: str) -> re.Match[str] | None:
+    return HEAD.search(line, 0, _MARGIN)
+
+
+def _with_line_ends(log: str) -> str:
+    if log.count("\r") > log.count("\n") // 2:
+        log = re.sub(r"\r\n?", "\n", log)
+    if log.count("\n") < 3 < len(HEAD.findall(log, 0, 1000)):  # a form has made one line of it
+        return re.sub(rf"(?:\\r)?(?:\\n)? {{0,3}}({HEAD.pattern})", r"\n \1", log)
+    return log
+
+
+def _without_cells(log: str) -> str:
+    return "\n".join(map(without_cell_quotes, log.split("\n"))) if '"' in log else log
+
+
+def _without_margin(log: str) -> str:
+    """Take off what stands before the records, and what looks alike before other lines."""
+    lines = log.split("\n")
+    starts = [head.start() if (head := _head(line)) else None for line in lines]
+    margins = [line[:at].strip() for line, at in zip(lines, starts, strict=True) if at is not None]
+    if not any(margins):
+        return log
+    parts = re.findall(r"\d+|\S", margins[len(margins) // 2])
+    shape = "".join(r"\s*+" + (r"\d++" if part.isdigit() else re.escape(part)) for part in parts)
+    alike = re.compile(rf"^{shape}\s?" if shape else "^")
+    return "\n".join(
+        alike.sub("", line, 1) if start is None else " " + line[start:]
+        for line, start in zip(lines, starts, strict=True)
+    )
+
+
+def _without_right_margin(log: str) -> str:
+    """Take off what follows most records, such as the `$` of `cat -A`, or empty cells."""
+    ends = Counter(re.sub(r"\d+", "0", end.strip()) for end in _BEFORE_END.findall(log))
+    [(end, _)] = ends.most_common(1) or [("", 0)]
+    if not end or len(end) > _MARGIN:
+        return log
+    shape = re.escape(end).replace("0", r"\d{1,20}") if end.strip(',;"') else '[,;"]{1,40}'
+    return re.sub(rf" ?{shape} ?$", "", log, flags=re.MULTILINE)
+
+
+def _with_single_blanks(log: str) -> str:
+    def spaced(line: str) -> str:
+        line = " " + " ".join(filter(None, line.split(" ")))
+        return _BETWEEN_FIELDS.sub(", ", line) if "transID=" in line else line
+
+    return "\n".join(spaced(line) if _head(line) else line for line in log.split("\n"))
+
+
+def _without_wraps(log: str) -> str:
+    """Join the lines that a terminal has broken at its edge, or a mail program between words."""
+    lines = log.split("\n")
+    are_records = [bool(_head(line)) for line in lines]
+    places = [place for place, is_record in enumerate(are_records) if is_record]
+    if not places:
+        return log
+    width = max(map(len, lines[places[0] : places[-1] + 1]))
+    groups: list[list[str]] = []
+    for line, is_record in zip(lines, are_records, strict=True):
+        word = "" if is_record else line.strip().partition(" ")[0]
+        if word and groups and len(groups[-1][-1]) + 1 + len(word) >= width:
+            groups[-1].append(line)
+        else:
+            groups.append([line])
+
+    def at_edge(group: list[str]) -> str:
+        return "".join(part + " " * (len(part) < width) for part in group[:-1]) + group[-1]
+
+    def between_words(group: list[str]) -> str:
+        return " ".join([group[0].rstrip(), *map(str.strip, group[1:])])
+
+    broken = [group for group in groups if len(group) > 1]
+    mended = {
+        join: sum(bool(_WHOLE.search(join(group))) for group in broken)
+        for join in (at_edge, between_words)
+    }
+    join = max(mended, key=mended.__getitem__)
+    # One word below the longest record may be anything, such as a greeting.
+    if mended[join] <= (not broken or broken[0][0] is lines[places[-1]]):
+        return log
+    return "\n".join(
+        join(group)
+        if len(group) > 1 and (_WHOLE.search(join(group)) or not _WHOLE.search(group[0]))
+        else "\n".join(group)
+        for group in groups
+    )
+
+
+_WRAPS = "breaks in long lines"
+_STEPS: tuple[tuple[str, Callable[[str], str]], ...] = (
+    ("colour codes", lambda log: TERMINAL_CODES.sub("", log)),
+    ("invisible characters", lambda log: log if log.isascii() else INVISIBLE.sub("", log)),
+    ("changed line ends", _with_line_ends),
+    (_WRAPS, _without_wraps),
+    ("quotes around lines", _without_cells),
+    ("margin (line numbers, time stamps or the like)", _without_margin),
+    ("changed blanks", lambda log: _SPACES.sub(" ", log)),
+    (_WRAPS, _without_wraps),  # those that are older than the margin
+    ("changed blanks", _with_single_blanks),
+    ("marks at the ends of lines", _without_right_margin),
+)

@@ -1,0 +1,79 @@
+"""Tells what a file is by its content; the name counts only where the content does not tell."""
+
+import re
+from typing import Literal
+
+from ringscope.intake.archives import ARCHIVE_FORMATS
+from ringscope.intake.decoding import decode_leniently
+from ringscope.intake.files import format_of
+from ringscope.intake.log_copies import HEAD
+from ringscope.intake.unwrapping import TERMINAL_CODES, normalize
+
+FileKind = Literal["scenario", "lesson", "recording", "node", "log", "counts", "archive", "unknown"]
+#: So many of the first bytes tell the kind of a file.
+KIND_BYTES = 1 << 16
+KIND_NAMES: dict[FileKind, str] = {
+    "scenario": "a scenario",
+    "lesson": "a lesson",
+    "recording": "the recording of a run",
+    "node": "Python code",
+    "log": "a log",
+    "counts": "a msgcount.log",
+}
+
+#: In this order: recordings, nodes and lessons may contain a scenario.
+_SIGNS: dict[FileKind, str] = {
+    "recording": r'\A\s*+\{\s*+"event": ?"',
+    "node": r"^(from [\w.]++ import |import [\w.]++\r?$|class \w++[(:]|def \w++\()",
+    "lesson": r"^[^#\n]{0,20}\[\[ ?steps ?\]\]|^scenario ?= ?[\"']",
+    "counts": r"^node ++\d++ ++(\( *+\d+, *+\d+\)|sent_total)",
+    "scenario": r"(?i)\bMAX_NNB\b|\bCRUD_TEST\b|\bSINGLE_FAILURE\b|^NODES ?:|^AT \d++ [a-z]",
+}
+_ENDINGS: dict[FileKind, str] = {
+    "scenario": "conf|cfg|config",
+    "lesson": "toml",
+    "recording": "jsonl",
+    "node": "py",
+    "log": "log",
+}
+_RECORD = re.compile(r"\d\]\s{1,20}(APP\b|Node\s|[A-Z]+\s+OPERATION|server:|coordinator:)")
+
+
+def kind_of(data: bytes, name: str = "") -> FileKind:
+    """Return the kind of the file that begins with `data`."""
+    if found := format_of(data):
+        return "archive" if found in ARCHIVE_FORMATS else _kind_by_name(name)
+    text = _sample(data)
+    signs = (kind for kind, sign in _SIGNS.items() if re.search(sign, text, re.MULTILINE))
+    return "log" if is_log(data) else next(signs, None) or _kind_by_name(name)
+
+
+def is_log(data: bytes) -> bool:
+    """Return whether a file begins as a dbg.log, and not as a text that quotes a few records."""
+    if format_of(data):
+        return False
+    text = _sample(data)
+    if not _RECORD.search(text):
+        return False
+    lines = [line for line in text.splitlines() if line.strip()]
+    records = [HEAD.search(line) is not None and not line.startswith("#") for line in lines]
+    return 3 * sum(records) >= len(lines) or sum(records[:20]) >= 10
+
+
+def clean_name(name: str) -> str:
+    """Return a valid name for the scenario or lesson in the file `name`."""
+    base = re.split(r"[/\\]", name)[-1]
+    stem = re.sub(rf"(?i)(\.({_ENDINGS['scenario']}|toml|txt)){{1,3}}$", "", base)
+    if re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9_-]{0,63}", stem):
+        return stem
+    return re.sub(r"[^A-Za-z0-9_]+", "-", stem).strip("-_")[:64] or "unnamed"
+
+
+def _sample(data: bytes) -> str:
+    text = TERMINAL_CODES.sub("", decode_leniently(data[:KIND_BYTES]))
+    return normalize(text).replace("\udca0", " ")
+
+
+def _kind_by_name(name: str) -> FileKind:
+    ending = name.lower().removesuffix(".txt").rpartition(".")[2]
+    return next((kind for kind, known in _ENDINGS.items() if ending in known.split("|")), "unknown")

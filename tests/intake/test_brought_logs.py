@@ -1,0 +1,158 @@
+"""Logs as people copy, join, name and pack them get the points of the clean ones."""
+
+import gzip
+import random
+from collections.abc import Mapping
+from pathlib import Path
+
+import pytest
+from tests.intake.forms import (
+    COPIES,
+    ENCODINGS,
+    LOG_COPIES,
+    folded,
+    golden,
+    tarred,
+    written,
+    zipped,
+)
+
+from ringscope.course.official import TESTS
+from ringscope.grader import GradedLogSet, find_log_sets, grade_log_set, uploaded_log_sets
+from ringscope.intake import is_log, log_runs
+from ringscope.intake.log_copies import restore_log
+from ringscope.scenario import load_scenario, shipped
+
+Files = Mapping[str, str | bytes]
+MP1, MP2 = TESTS["mp1"], TESTS["mp2"]
+#: Still full marks, in a tenth of the lines.
+READ = "\n".join(
+    line
+    for line in golden("read").split("\n")
+    if "create" not in line.lower() and "joined" not in line
+)
+
+
+def graded(folder: Path, files: Files, conf: str | None = None) -> list[GradedLogSet]:
+    """Return the grades of an upload, which are those of the same files on the disk."""
+    scenario = load_scenario(shipped()[conf]) if conf else None
+    paths = {name: folder / name for name in files}
+    written(folder, files)
+    on_disk = find_log_sets(folder if len(files) > 1 else folder.joinpath(*files), scenario)
+    uploaded = uploaded_log_sets(paths, scenario)
+    for one, other in zip(on_disk, uploaded, strict=True):
+        assert (one.logs, one.wanted, one.notes) == (other.logs, other.wanted, other.notes)
+    return [*map(grade_log_set, uploaded)]
+
+
+def points(grades: list[GradedLogSet]) -> list[str]:
+    return [one.problem or f"{one.section.total}/{one.section.max}" for one in grades]
+
+
+def records(log: str) -> list[str]:
+    return [line for line in log.splitlines() if "] " in line]
+
+
+@pytest.mark.parametrize("copy", LOG_COPIES)
+def test_a_copy_has_the_records_and_points_of_the_log(copy: str, tmp_path: Path) -> None:
+    for log in (READ, golden("multifailure")):
+        assert records(restore_log(LOG_COPIES[copy](log)).text) == records(log)
+    data = LOG_COPIES[copy](READ).encode(random.Random(copy).choice(ENCODINGS))
+    assert is_log(data)
+    assert points(graded(tmp_path, {"pasted.txt": data})) == ["40/40"]
+
+
+def test_a_terminal_may_have_any_width() -> None:
+    for width in range(30, 100):
+        assert restore_log(folded(width)(READ)).text == READ, width
+
+
+def test_both_results_are_named(tmp_path: Path) -> None:
+    [grade] = graded(tmp_path, {"read.log": COPIES["colours"](READ)})
+    assert grade.notes == (
+        "read: the log was read without its colour codes",
+        "read: the log within the file has 40 of 40 points; the course's script would give the "
+        "file as it is 0",
+    )
+
+
+def test_what_a_program_logs_wrongly_stays_wrong() -> None:
+    chance = random.Random(1)
+    garbage = ["\t", "  ", "\r", "\udca0", "\0", '"', "\n\udc9d", "\n 1.0.0.0:0 [9] \x1b[31ma\n  b"]
+    for _ in range(40):
+        lines = READ.split("\n")
+        log = "\n".join(line + chance.choice(garbage) * ("key=" in line) for line in lines)
+        assert restore_log(log) == (log, ())
+
+
+def test_a_copy_that_is_too_large_is_refused(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(log_runs, "MAX_RESTORED", 1000)
+    [problem] = points(graded(tmp_path, {"read.log": COPIES["cat -n"](READ)}))
+    assert "bring the file that the program wrote" in problem
+
+
+@pytest.mark.parametrize("between", ["", "\n==> next <==\n"])
+def test_joined_runs_are_graded_each_as_its_scenario(between: str, tmp_path: Path) -> None:
+    joined = between.join(map(golden, (*MP2, *MP1)))
+    assert points(graded(tmp_path, {"dbg.log": joined})) == ["90/90", "90/90"]
+
+
+def test_of_two_runs_of_a_scenario_the_last_counts(tmp_path: Path) -> None:
+    [grade] = graded(tmp_path, {"read.log": READ.replace("success", "fail") + READ})
+    assert grade.full_marks
+    assert "run 2 of read.log is graded and run 1 of read.log is not" in grade.notes
+
+
+@pytest.mark.parametrize(
+    "name",
+    ["{1}.log.txt", "ann_{1}.log", "dbg_{1}.log", "{2}/dbg.log", "dbg.{0}.log", "dbg ({0}).log"],
+)
+@pytest.mark.parametrize("tests", [MP1, MP2], ids=["mp1", "mp2"])
+def test_logs_may_have_any_names(name: str, tests: tuple[str, ...], tmp_path: Path) -> None:
+    files = {name.format(n, test, test.upper()): golden(test) for n, test in enumerate(tests, 1)}
+    assert points(graded(tmp_path, files | {"notes.txt": "read"})) == ["90/90"]
+
+
+@pytest.mark.parametrize("conf", [None, "singlefailure"])
+def test_each_log_of_a_class_is_graded_by_its_content(conf: str | None, tmp_path: Path) -> None:
+    grades = graded(tmp_path, {"ann/dbg.log": READ, "bob/dbg.log": golden("singlefailure")}, conf)
+    assert points(grades) == ["40/40", "30/30"]
+    assert ("not as singlefailure" in grades[0].notes[0]) == bool(conf)
+
+
+def test_a_single_log_is_graded_as_asked_with_a_word_if_it_disagrees(tmp_path: Path) -> None:
+    [grade] = graded(tmp_path, {"dbg.log": READ}, "update")
+    assert grade.notes[0].startswith("graded as update, as asked; it looks like read")
+
+
+CLASSES: dict[str, Files] = {
+    "Canvas": {"ann_1234_9876_read.log": READ, "bob_1235_9877_read-1.log": READ},
+    "flat": {"ann_read.log": READ, "BobRead.txt": READ},
+    "dots": {"./ann/read.log": READ, "./bob/read.log.gz": gzip.compress(READ.encode())},
+    "nested": {
+        "ann.zip": zipped({"read.log": READ}),
+        "bob.tar.gz": gzip.compress(tarred({"read.log": READ})),
+    },
+}
+
+
+@pytest.mark.parametrize("form", CLASSES)
+def test_a_class_has_a_grade_for_each_student(form: str, tmp_path: Path) -> None:
+    grades = graded(tmp_path, {"class.zip": zipped(CLASSES[form])})
+    assert {one.path: one.official_of("read").total for one in grades} == {"ann": 40, "bob": 40}
+
+
+@pytest.mark.parametrize(
+    ("content", "cause"),
+    [
+        ("MAX_NNB: 10", "it is a scenario"),
+        ("node   1  (   0,    0)", "it is a msgcount.log"),
+        ("{\\rtf1 131}", "it is rich text"),
+    ],
+)
+def test_what_is_no_log_gets_no_points_but_its_name(
+    content: str, cause: str, tmp_path: Path
+) -> None:
+    assert cause in points(graded(tmp_path, {"read.log": content}))[0]

@@ -1,0 +1,134 @@
+"""Archives within archives are folders, within limits; downloads have a folder for each student."""
+
+import bz2
+import gzip
+import lzma
+import pickle
+import random
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from pathlib import Path
+
+import pytest
+from tests.intake.forms import tarred, written, zipped
+
+from ringscope.intake import FileTree, IntakeError, Student, ZipLimits, by_student, open_tree
+
+Opened = Callable[..., FileTree]
+PACKERS: dict[str, Callable[[Mapping[str, bytes]], bytes]] = {
+    "zip": zipped,
+    "tar": tarred,
+    "tgz": lambda files: gzip.compress(tarred(files), mtime=0),
+    "tar.bz2": lambda files: bz2.compress(tarred(files)),
+    "tar.xz": lambda files: lzma.compress(tarred(files), preset=0),
+}
+
+
+@pytest.fixture
+def opened(tmp_path: Path) -> Opened:
+    def opened(data: bytes, **limits: int) -> FileTree:
+        name = str(len(list(tmp_path.iterdir())))
+        return by_student(open_tree(written(tmp_path, {name: data}) / name, ZipLimits(**limits)))
+
+    return opened
+
+
+def contents(tree: FileTree) -> dict[str, bytes]:
+    read = {}
+    for path, file in pickle.loads(pickle.dumps(tree.files)).items():
+        with file.open() as stream:
+            read[path] = stream.read()
+    return read
+
+
+def test_files_come_out_of_any_nesting_as_they_went_in(opened: Opened) -> None:
+    chance = random.Random(1)
+    for _ in range(30):
+        content = chance.randbytes(chance.randrange(3000))
+        name, data, path = "é.log", content, "é.log"
+        for ending in chance.choices(list(PACKERS), k=chance.randint(1, 4)):
+            data = PACKERS[ending]({chance.choice(["", "./"]) + name: data, ".DS_Store": b""})
+            name, path = f"in.{ending}", f"in/{path}"
+        assert contents(opened(data)) == {path.removeprefix("in/"): content}
+
+
+@pytest.mark.parametrize("packer", ["zip", "tgz", "tar.bz2", "tar.xz"])
+def test_a_damaged_archive_never_gives_other_content(packer: str, opened: Opened) -> None:
+    chance = random.Random(2)
+    for _ in range(40):
+        data = bytearray(PACKERS[packer]({"a.log": b"text\n" * 50}))
+        data[chance.randrange(10, len(data))] = chance.randrange(256)
+        with suppress(IntakeError):
+            assert set(contents(opened(bytes(data))).values()) <= {b"text\n" * 50}
+
+
+def test_an_archive_that_stays_closed_does_not_stop_the_others(opened: Opened) -> None:
+    inner = {
+        "ann.zip": zipped({"a.log.gz": gzip.compress(b"a")}),
+        "bob.rar": b"Rar!\x1a\x07\0",
+        "cyd.tar": tarred({"../a.log": ""}),
+        "eve.gz": gzip.compress(bytes(200_000)),
+    }
+    tree = opened(zipped(inner), unpacked=100_000)
+    assert contents(tree) == {"ann/a.log": b"a"}
+    assert "it is a rar archive" in tree.problems["bob"]
+    assert "leads out of it" in tree.problems["cyd"]
+    assert "more than 100,000" in tree.problems["eve"]
+
+
+def test_limits_hold_for_all_levels_together(opened: Opened) -> None:
+    inner = zipped({"a": bytes(6000)})
+    both = zipped({"1.zip": inner, "2.zip": inner})
+    assert list(opened(both, unpacked=10_000).problems) == ["2"]
+    assert list(opened(both, members=3).problems) == ["2"]
+    assert "levels of archives" in opened(both, depth=1).problems["1"]
+
+
+def test_a_link_in_a_tar_counts_only_if_it_stays_inside(opened: Opened, tmp_path: Path) -> None:
+    outside = written(tmp_path, {"other": "x"}) / "other"
+    tree = opened(tarred({"d/a": "a"}, links={"d/b": "a", "d/c": str(outside)}))
+    assert contents(tree) == {"d/a": b"a", "d/b": b"a"}
+
+
+@pytest.mark.parametrize(
+    ("name", "encoding"),
+    [
+        ("Müller", "CP850"), ("Müller", "Windows-1252"), ("José", "Windows-1252"),
+        ("計算", "Shift-JIS"), ("张伟", "GBK"), ("김민준", "EUC-KR"), ("Иванов", "CP866"),
+    ],
+)  # fmt: skip
+def test_names_in_a_code_page_are_read_with_a_note(
+    name: str, encoding: str, opened: Opened
+) -> None:
+    raw = name.encode(encoding)
+    tree = opened(zipped({"X" * len(raw) + "/a": ""}).replace(b"X" * len(raw), raw))
+    assert list(tree.files) == [f"{name}/a"]
+    assert tree.notes_on(name)[0].endswith(f"read as {encoding}")
+
+
+def test_canvas_keeps_namesakes_apart_and_gives_files_their_own_names(opened: Opened) -> None:
+    names = ["ann_LATE_101_901_MP1Node-2.cpp", "bob_102_902_a.log", "bob_103_903_a.log"]
+    tree = opened(zipped({**dict.fromkeys(names, ""), "eve_104_904_mp.zip": zipped({"a": ""})}))
+    assert set(tree.files) == {"ann/MP1Node.cpp", "bob_102/a.log", "bob_103/a.log", "eve/mp/a"}
+    assert tree.students["ann"] == Student("ann", "101", "Canvas", is_late=True)
+
+
+def test_of_blackboard_the_last_attempt_counts(opened: Opened) -> None:
+    name = "MP_2_{}_attempt_2025-03-0{}-10-00-00_a.log".format
+    tree = opened(zipped({name("a_n", 2): "new", name("a_n", 1): "old", name("bob", 1): ""}))
+    assert contents(tree) == {"a_n/a.log": b"new", "bob/a.log": b""}
+    assert tree.notes_on("a_n") == ["of 2 attempts the last counts, 2025-03-02-10-00-00"]
+
+
+@pytest.mark.parametrize("slash", ["/", ""])
+def test_moodle_is_the_same_with_and_without_folders(slash: str, opened: Opened) -> None:
+    folder = "Ann B_17_assignsubmission_file_"
+    tree = opened(zipped({f"{folder}{slash}a.log": ""}))
+    assert list(tree.files) == [f"{folder}/a.log"]
+    assert tree.students == {folder: Student("Ann B", "17", "Moodle")}
+
+
+def test_gradescope_names_its_students_in_a_file(opened: Opened) -> None:
+    names = "---\nsubmission_7:\n  :submitters:\n  - :name: Ann B\n    :sid: '17'\n  :score: 0\n"
+    tree = opened(zipped({"x/submission_metadata.yml": names, "x/submission_7/a.log": ""}))
+    assert tree.students == {"x/submission_7": Student("Ann B", "17", "Gradescope")}
