@@ -255,6 +255,13 @@ export interface Lesson {
   form: "story" | "workbench";
 }
 
+/** A lesson for an editor: its file as `text` and as values, and what the run makes of it. */
+export interface EditedLesson {
+  text: string;
+  source: LessonSource;
+  lesson: Lesson;
+}
+
 /** A lecture as its presenter sees it. `phones`: how many follow it. `shown`: their poll. */
 export interface Lecture {
   code: string;
@@ -904,6 +911,8 @@ export interface FaultField {
  * asked: messages and answers of the highlighted operations.
  * hunt: scenario in which the learner has to find a failure before the question; else None.
  * wrong: whether it shows a wrong answer or a mistake, in the colour of failure.
+ * suggest: action lines without `AT <tick>`, for the learner to try in a branch from here.
+ * values: peers and the values of their copies of the highlighted key.
  */
 export interface LessonStep {
   tick: number;
@@ -915,6 +924,19 @@ export interface LessonStep {
   asked: readonly OperationTrace[];
   hunt: string | null;
   wrong: boolean;
+  suggest: readonly string[];
+  values: readonly (readonly [number, string])[];
+}
+
+/** The content of a lesson's file.  `scenario`: a text, or the name of a shipped one. */
+export interface LessonSource {
+  title: string;
+  summary: string;
+  minutes: number;
+  scenario: string;
+  steps: readonly StepSource[];
+  seed: number | null;
+  form: "story" | "workbench";
 }
 
 /** A question of `scene`, and the number of votes for each choice. */
@@ -1246,7 +1268,7 @@ export interface Check {
 
 /** Something to highlight, such as `peer`, `3`. */
 export interface Highlight {
-  kind: "key" | "observer" | "operation" | "panel" | "peer" | "view";
+  kind: "key" | "observer" | "operation" | "panel" | "peer" | "property" | "view";
   what: string;
 }
 
@@ -1271,6 +1293,30 @@ export interface OperationTrace {
   since: number;
   writes: boolean;
   messages: readonly OperationMessage[];
+}
+
+/**
+ * A step.
+ *
+ * wait: condition that the run has to reach; "" if there is a `hunt`.
+ * name: for placeholders `{name}` in later texts.
+ * chapter: title of the chapter that begins here.
+ * span: number of ticks that are played before the step.
+ * hunt: name of a store in which the learner has to find a failure.
+ * wrong: the step has the colour of failure.
+ * suggest: action lines without `AT <tick>`; *Try it yourself* begins at this step.
+ */
+export interface StepSource {
+  text: string;
+  wait: string;
+  name: string;
+  chapter: string;
+  span: number;
+  highlight: readonly string[];
+  question: QuestionSource | null;
+  hunt: string;
+  wrong: boolean;
+  suggest: readonly string[];
 }
 
 /**
@@ -1384,6 +1430,13 @@ export interface OperationMessage {
   target: number;
 }
 
+/** A question with choices or, in a step with a `hunt`, with rules: the store lacks one. */
+export interface QuestionSource {
+  ask: string;
+  choices: readonly ChoiceSource[];
+  rules: readonly string[];
+}
+
 /**
  * A `condition` of lessons that is true in all ticks from `first` to `last`, or at least
  * `once`.  `otherwise`: what it means if not, in a sentence.
@@ -1396,6 +1449,13 @@ export interface Expectation {
   once: boolean;
 }
 
+/** A possible answer, right if the prediction `when` comes true. */
+export interface ChoiceSource {
+  text: string;
+  when: string;
+  because: string;
+}
+
 /** Find the errors in a .conf. */
 export interface CheckConfBody {
   text: string;
@@ -1406,6 +1466,12 @@ export interface CheckConfBody {
 export interface PlayLessonBody {
   text: string;
   name?: string;
+}
+
+/** Check a lesson by its run, and return it with its file as text and as values. */
+export interface EditLessonBody {
+  name: string;
+  file?: string | LessonSource | null;
 }
 
 /** Open a lecture, which phones join at /join/CODE. */

@@ -450,13 +450,14 @@ def known_again(case: Case, after: str) -> bool:
 
 @sentence(r"From now on (.*)\.")
 def fault_began(case: Case, what: str) -> bool:
-    faults = [e.fault for e in case.of(FaultBegan, case.step.tick - 4)]
+    ticks = range(case.step.tick - 4, case.step.tick)  # the next scene may cut it short
+    faults = [e.fault for tick in ticks for e in case.of(FaultBegan, tick)]
     return what in [f.format_sentence(f.says) for f in faults if isinstance(f, LastingFault)]
 
 
 @sentence(r"Again (?!there is)(.*)\.")
 def fault_began_again(case: Case, what: str) -> bool:
-    since = case.step.tick - 4
+    since = case.step.tick - 1
     faults = [e.fault for e in case.events if isinstance(e, FaultEnded) and e.tick <= since]
     before = [f.format_sentence(f.says) for f in faults if isinstance(f, LastingFault)]
     return what in before and fault_began(case, what)
@@ -859,7 +860,7 @@ def check(case: Case, sentence: str) -> None:
 
 
 def test_a_story_can_be_edited_as_a_lesson(tmp_path: Path) -> None:
-    text = "MAX_NNB: 6\nTICKS: 110\nSEED: 1\nAT 30 CREATE tea green VIA 1\n"
+    text = "RULES: 7\nMAX_NNB: 6\nTICKS: 110\nSEED: 1\nAT 30 CREATE tea green VIA 1\n"
     *_, story = build_story(run_of(f"{text}AT 50 FAIL REPLICAS 2 tea\nAT 51 READ tea VIA 1\n"))
     file = tmp_path / "test.toml"
     file.write_text(story_to_toml(story).replace("crash at the same moment", "are gone"))
@@ -869,6 +870,23 @@ def test_a_story_can_be_edited_as_a_lesson(tmp_path: Path) -> None:
     ]
     assert [step.asked for step in lesson.steps] == [step.asked for step in story.steps]
     assert [step.question for step in lesson.steps] == [step.question for step in story.steps]
+    for edited, step in zip(lesson.steps, story.steps, strict=True):
+        assert [*edited.suggest] == [*step.suggest]
+        assert {*edited.values} >= {*step.values}
+
+
+@pytest.mark.parametrize(
+    ("lines", "tick", "actions"),
+    [
+        ("", 35, ("FAIL 8", "RESTART 8")),
+        ("AT 40 FAIL 2\nAT 50 FAIL 7\nAT 50 FAIL 8\n", 51, ("FAIL 4", "RESTART 4")),
+        ("AT 50 PARTITION 1-4 | 5-8\n", 51, ("HEAL",)),
+    ],
+)
+def test_the_turning_point_suggests_an_action(lines: str, tick: int, actions: tuple[str]) -> None:
+    text = "MAX_NNB: 8\nTICKS: 70\nAT 30 CREATE dinner pizza VIA 1\n"  # on peers 4, 7 and 8
+    _, story = islice(build_story(run_of(f"{text}{lines}AT 52 READ dinner VIA 1\n")), 2)
+    assert [(step.tick, step.suggest) for step in story.steps if step.suggest] == [(tick, actions)]
 
 
 def test_a_chapter_can_continue_after_another_one() -> None:
@@ -916,6 +934,8 @@ def test_every_sentence_is_true(text: str) -> None:
     rerun = run_of(text)
     story: Lesson
     *_, story = islice(build_story(rerun), 2)  # reasons, which come third, are tested with `why`
+    ticks = [step.tick for step in story.steps]
+    assert ticks == sorted(ticks)
     case = Case(rerun)
     for case.step in story.steps:
         for sentence in re.split(r"(?<=[.]) (?=[A-Z\d])|\n\n", case.step.text):

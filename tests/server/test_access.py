@@ -42,7 +42,7 @@ def test_without_token_or_ownership_only_these_commands_change_something() -> No
     commands = [*(route.command for route in ROUTES if route.method != "GET"), *EVENTS.values()]
     assert {one.function.__name__ for one in commands if one.open_to in ("guests", "anyone")} == {
         "start", "branch", "check_conf", "play_lesson", "grade_logs", "start_hunt", "cancel_hunt",
-        "run_experiment", "vote", "watch", "unwatch", "seek", "follow_files",
+        "run_experiment", "vote", "watch", "unwatch", "seek", "follow_files", "edit_lesson",
     }  # fmt: skip
 
 

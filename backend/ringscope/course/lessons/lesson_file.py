@@ -17,6 +17,7 @@ from ringscope.course.lessons.conditions import (
     parse_prediction,
 )
 from ringscope.history.operation_trace import OperationTrace
+from ringscope.history.properties import PROPERTIES
 from ringscope.protocol.buggy_stores import BUGGY_STORES
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario, shipped
 from ringscope.scenario.rules import OLDEST_RULES
@@ -24,7 +25,7 @@ from ringscope.scenario.rules import OLDEST_RULES
 # --- resolved: the simulator has decided ticks, answers and figures -------------------------------
 
 
-#: How a lesson is shown: beside the workbench, or as one large drawing with a caption at a time.
+#: What the stage shows: also the highlighted views and panels of the workbench, or only the ring.
 LessonForm = Literal["workbench", "story"]
 
 
@@ -46,7 +47,7 @@ class QuizQuestion(msgspec.Struct, frozen=True):
 class Highlight(msgspec.Struct, frozen=True):
     """Something to highlight, such as `peer`, `3`."""
 
-    kind: Literal["peer", "key", "operation", "observer", "view", "panel"]
+    kind: Literal["peer", "key", "operation", "observer", "view", "panel", "property"]
     what: str
 
 
@@ -60,6 +61,8 @@ class LessonStep(msgspec.Struct, frozen=True):
     asked: messages and answers of the highlighted operations.
     hunt: scenario in which the learner has to find a failure before the question; else None.
     wrong: whether it shows a wrong answer or a mistake, in the colour of failure.
+    suggest: action lines without `AT <tick>`, for the learner to try in a branch from here.
+    values: peers and the values of their copies of the highlighted key.
     """
 
     tick: int
@@ -71,6 +74,8 @@ class LessonStep(msgspec.Struct, frozen=True):
     asked: Sequence[OperationTrace] = ()
     hunt: str | None = None
     wrong: bool = False
+    suggest: Sequence[str] = ()
+    values: Sequence[tuple[int, str]] = ()
 
 
 class LessonInfo(msgspec.Struct, frozen=True):
@@ -120,9 +125,10 @@ class StepSource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     wait: condition that the run has to reach; "" if there is a `hunt`.
     name: for placeholders `{name}` in later texts.
     chapter: title of the chapter that begins here.
-    span: in a story, number of ticks that are played before the step.
+    span: number of ticks that are played before the step.
     hunt: name of a store in which the learner has to find a failure.
-    wrong: in a story, the step has the colour of failure.
+    wrong: the step has the colour of failure.
+    suggest: action lines without `AT <tick>`; *Try it yourself* begins at this step.
     """
 
     text: str
@@ -134,6 +140,7 @@ class StepSource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     question: QuestionSource | None = None
     hunt: str = ""
     wrong: bool = False
+    suggest: Sequence[str] = ()
 
 
 class LessonSource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -146,6 +153,14 @@ class LessonSource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     steps: Sequence[StepSource]
     seed: int | None = None
     form: LessonForm = "workbench"
+
+
+class EditedLesson(msgspec.Struct, frozen=True):
+    """A lesson for an editor: its file as `text` and as values, and what the run makes of it."""
+
+    text: str
+    source: LessonSource
+    lesson: Lesson
 
 
 def parse_source(text: str) -> LessonSource:
@@ -179,7 +194,8 @@ def _assignments(table: msgspec.Struct, without: str) -> Iterator[str]:
         text = json.dumps(value, ensure_ascii=False)  # JSON strings and lists are valid in TOML
         if isinstance(value, str) and "\n" in value:
             quotes = '\\"' if '"""' in value or value.endswith('"') else '"'
-            text = text[1:-1].replace("\\n", "\n").replace('\\"', quotes)
+            parts = text[1:-1].split("\\\\")  # the n after an escaped backslash is a letter
+            text = "\\\\".join(part.replace("\\n", "\n").replace('\\"', quotes) for part in parts)
             text = f'"""\n{text}"""'
         yield f"{field.name} = {text}"
 
@@ -345,14 +361,14 @@ def _quoted(names: Iterable[str]) -> str:
 
 def _parse_highlight(text: str) -> Highlight:
     kind, _, name = text.partition(" ")
-    known = {"view": VIEWS, "panel": PANELS}
+    known = {"view": VIEWS, "panel": PANELS, "property": [one.name for one in PROPERTIES]}
     if kind in known and name in known[kind]:
         return Highlight(kind, name)  # type: ignore[arg-type]
     if (kind in ("peer", "observer", "operation") and name.isdecimal()) or (kind == "key" and name):
         return Highlight(kind, name)  # type: ignore[arg-type]
     raise LessonError(
         f"{text!r} cannot be highlighted; write peer 3, observer 3, key coffee, operation 3, "
-        f"view {'|'.join(VIEWS)} or panel {'|'.join(PANELS)}"
+        f"property accuracy, view {'|'.join(VIEWS)} or panel {'|'.join(PANELS)}"
     )
 
 

@@ -29,12 +29,13 @@ from ringscope.course.lessons.lesson_file import (
     StepSource,
     read_lesson,
 )
-from ringscope.events import AnyEvent, TickEnded
+from ringscope.events import AnyEvent, CopyStored, TickEnded
+from ringscope.faults.registry import parse_action
 from ringscope.history.operation_trace import OperationTrace, trace_operations
 from ringscope.history.rerun import Rerun, RerunCache
 from ringscope.phrasing import join_words
 from ringscope.protocol.buggy_stores import BUGGY_STORES, BuggyStore
-from ringscope.scenario import Scenario
+from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.conf_syntax import with_value
 from ringscope.simulation.checkpoints import Checkpoints
 from ringscope.simulation.cluster import Cluster
@@ -136,6 +137,7 @@ class ConditionTracker:
         }
         self.times: dict[str, list[int]] = {text: [] for text in self._conditions}
         self._keys = sorted({key for step in lesson.steps for key in keys_named(step.source)})
+        self._stored: dict[str, list[CopyStored]] = defaultdict(list)
         self._test_conditions()
 
     def on_event(self, event: AnyEvent) -> None:
@@ -143,6 +145,13 @@ class ConditionTracker:
         self.state.on_event(event)
         if isinstance(event, TickEnded):
             self._test_conditions()
+        elif isinstance(event, CopyStored):
+            self._stored[event.key].append(event)
+
+    def values(self, key: str, ticks: int) -> list[tuple[int, str]]:
+        """Return peers and the values of `key` that they stored last in the first `ticks`."""
+        last = {copy.peer: copy.value for copy in self._stored[key] if copy.tick < ticks}
+        return [(peer, value) for peer, value in last.items() if value is not None]
 
     def _test_conditions(self) -> None:
         for text, condition in self._conditions.items():
@@ -163,6 +172,7 @@ def resolve_lesson(lesson: ParsedLesson) -> Lesson:
         ticks = list(_ticks(lesson.steps, tracker, cluster.ticks))
         steps = list(_steps(lesson, tracker, ticks, cluster.ticks))
         _check_highlights(lesson.steps, tracker.state.keys, cluster.size)
+        _check_suggestions(lesson.steps, ticks, cluster.size)
     except LessonError as error:
         raise error.at(f"{lesson.name}.toml") from None
     source = lesson.source
@@ -215,9 +225,11 @@ def _steps(
         hunt = None
         if source.hunt:
             hunt = lesson.scenario.with_(store=source.hunt, rules=lesson.scenario.rules).text
+        key = next((h.what for h in step.highlights if h.kind == "key"), "")
         yield LessonStep(
-            tick, text, step.highlights, question, source.chapter, since, traces, hunt, source.wrong
-        )
+            tick, text, step.highlights, question, source.chapter, since, traces, hunt,
+            source.wrong, source.suggest, tracker.values(key, tick),
+        )  # fmt: skip
 
 
 def _trace(rerun: Rerun, operation: int) -> OperationTrace:
@@ -292,6 +304,15 @@ def _check_highlights(steps: Sequence[ParsedStep], keys: set[str], peers: int) -
                 raise LessonError(f"{step.location}: there is no key {name!r} in this run")
             if kind in ("peer", "observer") and not 1 <= int(name) <= peers:
                 raise LessonError(f"{step.location}: there is no peer {name} in this run")
+
+
+def _check_suggestions(steps: Sequence[ParsedStep], ticks: Sequence[int], peers: int) -> None:
+    for step, tick in zip(steps, ticks, strict=True):
+        for line in step.source.suggest:
+            try:
+                parse_action(line, tick, peers)
+            except ScenarioError as error:
+                raise LessonError(f"{step.location}: cannot suggest {line!r}: {error}") from None
 
 
 # --- the lessons that come with Ringscope ---------------------------------------------------------

@@ -10,6 +10,7 @@ key (`StoryContext`).
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import accumulate
 
 from ringscope.course.lessons.lesson_file import (
     Choice,
@@ -28,6 +29,7 @@ from ringscope.course.story.client_scenes import ClientScenes, TraceOperation, d
 from ringscope.course.story.group_scenes import closing_scene, group_scenes, opening_scene
 from ringscope.course.story.node_scenes import node_scenes
 from ringscope.course.story.scene import Scene, StoryContext
+from ringscope.course.story.suggestion import with_suggestion
 from ringscope.course.story.wrong_scenes import find_mistakes, find_wrong_answers, with_wrong_scenes
 from ringscope.events import AnyEvent, CopyDropped, CopyStored, TickEnded
 from ringscope.history.operation_trace import (
@@ -77,7 +79,7 @@ def build_story(rerun: Rerun) -> Iterator[Lesson]:
     story = StoryContext(run, 0 if scenario.membership == "NODE" else scenario.t_fail, wrong)
     shown = [o for o in story.operations if story.is_followed(o) or o.transaction in story.wrong]
     traces |= trace_operations(rerun, (rerun.cache.operations[one.transaction] for one in shown))
-    scenes = _scenes(story, first, trace)
+    scenes = with_suggestion(story, _scenes(story, first, trace))
     yield lesson(scenes)
     bad = [scene.operations[0].transaction for scene in scenes if _ends_badly(scene)]
     if is_explained and bad:
@@ -116,25 +118,29 @@ def _scenes(
         *group_scenes(story),
         *node_scenes(story),
         *with_wrong_scenes(story, clients.scenes(), checks),
-        closing_scene(story, checks),
     ]
-    return _select(scenes if first is None else [first, *scenes])
+    scenes = [*sorted(scenes, key=lambda scene: scene.order), closing_scene(story, checks)]
+    return [
+        scene._replace(values=(*story.values(scene.tick).items(),))
+        if ("key", story.key) in scene.highlights
+        else scene
+        for scene in _select(scenes if first is None else [first, *scenes])
+    ]
 
 
-def _select(scenes: Iterable[Scene]) -> list[Scene]:
-    """Return the most important scenes in order.  They also mention changes of peers in others."""
-    *others, closing = scenes
-    found = [*sorted(others, key=lambda scene: scene.order), closing]
+def _select(found: Sequence[Scene]) -> list[Scene]:
+    """Return the most important scenes.  They also mention changes of peers in others."""
     kept = [scene for scene in found if scene.weight]
     for weight, most in _MAX_SCENES.items():
         light = [i for i, scene in enumerate(kept) if scene.weight == weight]
         dropped = {*light[::-1][: max(0, len(kept) - most)]}
         kept = [scene for i, scene in enumerate(kept) if i not in dropped]
+    left_out = [scene.change for scene in found if scene.change and scene not in kept]
+    kept = _cut_short(kept)
     mentioned: dict[int, list[GroupChange]] = {}  # by index of the scene that mentions them
-    for scene in found:
-        if scene.change and scene not in kept:
-            i = next(i for i, later in enumerate(kept) if later.tick > scene.change.tick)
-            mentioned.setdefault(i, []).append(scene.change)
+    for change in left_out:
+        i = next(i for i, later in enumerate(kept) if later.tick > change.tick)
+        mentioned.setdefault(i, []).append(change)
     for i, changes in mentioned.items():
         notes = [kept[i].note, _mention(changes)]
         # In the last scene the summary comes last.
@@ -145,6 +151,18 @@ def _select(scenes: Iterable[Scene]) -> list[Scene]:
     return [
         scene if scene.operations else scene._replace(since=min(scene.tick, max(scene.since, end)))
         for scene, end in zip(kept, ends, strict=False)
+    ]
+
+
+def _cut_short(scenes: Sequence[Scene]) -> list[Scene]:
+    """Return the scenes, none ending after the next: a story does not step back in time.
+
+    That concerns the first scene of a chapter.  It loses its note, which is about its end.
+    """
+    ends = [*accumulate((scene.tick for scene in reversed(scenes)), min)][::-1]
+    return [
+        scene if scene.tick == end else scene._replace(tick=end, note="")
+        for scene, end in zip(scenes, ends, strict=True)
     ]
 
 
@@ -221,6 +239,8 @@ def _lesson(name: str, conf: str, scenes: Sequence[Scene], trace: TraceOperation
                 min(scene.since, scene.tick),
                 [trace(one) for one in scene.operations],
                 wrong=scene.is_wrong,
+                suggest=scene.suggest,
+                values=scene.values,
             )
         )
     return Lesson(name, name, "", max(1, len(steps) // 4), conf, steps, "story")
@@ -244,7 +264,18 @@ def story_to_toml(lesson: Lesson) -> str:
         text = re.sub(r" at tick \d+", "", step.text).translate({ord("{"): "(", ord("}"): ")"})
         wait = f"tick {step.tick}"
         steps.append(
-            StepSource(text, wait, "", step.chapter, span, highlights, question, wrong=step.wrong)
+            StepSource(
+                text,
+                wait,
+                "",
+                step.chapter,
+                span,
+                highlights,
+                question,
+                "",
+                step.wrong,
+                step.suggest,
+            )
         )
     summary = "Made from a run. Change what you like."
     return format_source(
@@ -271,7 +302,8 @@ def _question(scene: Scene, following: Scene | None) -> QuizQuestion | None:
         return None
     ask = "What answer will the client get?"
     if one not in scene.operations:
-        ask = f"Next, a client {describe_request(one)}. {ask}"
+        when = "Next" if one.started >= scene.tick else "Meanwhile"
+        ask = f"{when}, a client {describe_request(one)}. {ask}"
     success = f"The value of {quote_names(one.key)}" if one.kind == "read" else "That it is done"
     answers = [success, "That it is not possible", "None in time"]
     choices = [

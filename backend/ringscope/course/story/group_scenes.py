@@ -37,7 +37,7 @@ def opening_scene(run: StoryFacts) -> Scene | None:
     )
     if run.code:
         note = f"A peer is a computer, and each runs `{run.code.name}`. Time passes in ticks."
-    return Scene(max(0, time - 6), time, title, note, 3, "The group")
+    return Scene(time, time, title, note, 3, "The group")
 
 
 def group_scenes(story: StoryContext) -> Iterator[Scene]:

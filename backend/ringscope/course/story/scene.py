@@ -32,6 +32,7 @@ class Scene(NamedTuple):
     operations: those that it is about; reveals_outcome: whether the caption has that of the first.
     change: what happened to peers; a later scene mentions it if this one is left out.
     is_wrong: whether it shows a wrong answer or a mistake.
+    suggest, values: see `LessonStep`.
     """
 
     since: int
@@ -46,18 +47,18 @@ class Scene(NamedTuple):
     change: GroupChange | None = None
     part_of: str = ""
     is_wrong: bool = False
+    suggest: tuple[str, ...] = ()
+    values: tuple[tuple[int, str], ...] = ()
 
     @property
     def order(self) -> tuple[int, int]:
         """The sort key: its end or, if it opens a chapter, its beginning.
 
-        If an operation has two scenes, the second follows the first.  A scene that ends at a time
-        comes before one that begins there.
+        A scene that ends at a time comes before one that begins there.
         """
         if self.operations:
-            is_second = self.since > self.operations[0].started + 1
-            return self.since if is_second else self.tick, 0
-        return (self.since, 1) if self.chapter else (self.tick, 2)
+            return self.tick, 0
+        return (self.since, 2) if self.chapter else (self.tick, 1)
 
 
 class StoryContext:

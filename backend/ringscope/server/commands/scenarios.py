@@ -7,9 +7,18 @@ from msgspec import Meta
 
 from ringscope import __version__
 from ringscope.course.lessons.conditions import LessonError
-from ringscope.course.lessons.lesson_file import MAX_FILE, Lesson, LessonInfo
+from ringscope.course.lessons.lesson_file import (
+    MAX_FILE,
+    EditedLesson,
+    Lesson,
+    LessonInfo,
+    LessonSource,
+    format_source,
+    parse_source,
+)
 from ringscope.course.lessons.resolve import get_lesson, lesson_files, lesson_infos
 from ringscope.faults.palette import FaultForm, palette
+from ringscope.intake import read_file
 from ringscope.scenario.scenario import conf_words
 from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import ONE_CONF
@@ -120,3 +129,23 @@ def play_lesson(
 ) -> Annotated[bytes, Lesson]:
     """Compute a lesson from its file in the same way, without storing it."""
     return server.lessons.play(text, name, server.caller)
+
+
+@rest("POST /api/lessons/edit", open_to="guests")
+def edit_lesson(
+    server: Services,
+    name: LessonName,
+    file: Annotated[
+        str | LessonSource | None,
+        Meta(description="its text or its values; default: the server's lesson of that name"),
+    ] = None,
+) -> EditedLesson:
+    """Check a lesson by its run, and return it with its file as text and as values."""
+    if file is None:
+        read_lesson(server, name)  # raises if there is none, or if it cannot be read
+        file = read_file(lesson_files()[name], MAX_FILE).text
+    text = file if isinstance(file, str) else format_source(file)
+    if len(text) > MAX_FILE:
+        raise invalid(f"a lesson has at most {MAX_FILE} characters; shorten it", "invalid-lesson")
+    lesson = msgspec.json.decode(play_lesson(server, text, name), type=Lesson)
+    return EditedLesson(text, parse_source(text), lesson)
