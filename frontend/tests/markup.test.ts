@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { selectorOf } from "../src/learn/highlight";
+import { splitCaption, suggestionOf } from "../src/learn/scene";
 import { paragraphs } from "../src/learn/Prose.svelte";
 
 describe("the markup of lessons", () => {
@@ -21,12 +21,15 @@ describe("the markup of lessons", () => {
   });
 });
 
-describe("highlights", () => {
-  it("outline peers and panels, but not views", () => {
-    expect(selectorOf({ kind: "peer", what: "3" })).toBe('[data-peer="3"]');
-    expect(selectorOf({ kind: "panel", what: "operations" })).toBe("section.operations");
-    expect(selectorOf({ kind: "panel", what: "nothing" })).toBeNull();
-    expect(selectorOf({ kind: "peer", what: '3"] *' })).toBeNull();
-    expect(selectorOf({ kind: "view", what: "members" })).toBeNull();
+describe("a scene", () => {
+  it("has its first paragraph as the headline, unless a lesson begins with a long one", () => {
+    const long = "word ".repeat(30);
+    expect(splitCaption("One.\n\nTwo.\n\nThree.", "workbench")).toEqual(["One.", "Two.\n\nThree."]);
+    expect(splitCaption(long, "workbench")).toEqual(["", long]);
+    expect(splitCaption(long, "story")).toEqual([long, ""]);
+  });
+
+  it("suggests common actions in words, and others by their line", () => {
+    expect(["FAIL 3", "FAIL REPLICAS 2 tea", "SKEW 1 BY 3"].map((line) => suggestionOf(line).text)).toEqual(["Crash peer 3", "Crash 2 replicas of tea", "SKEW 1 BY 3"]);
   });
 });

@@ -11,7 +11,7 @@
   import LearnPage from "../learn/LearnPage.svelte";
   import LessonPage from "../learn/LessonPage.svelte";
   import { openLesson } from "../learn/customLessons";
-  import Story from "../learn/Story.svelte";
+  import EditableStory from "../learn/EditableStory.svelte";
   import { scenarioLoader } from "../run/scenarioLoader.svelte";
   import TokenDialog from "../run/TokenDialog.svelte";
   import { takeFocus } from "../ui/focus";
@@ -60,7 +60,7 @@
   {#key route.run}
     <Dashboard route={route}>
       {#snippet banner(run)}<BackToLesson {run} /><FollowFile {run} />{/snippet}
-      {#snippet story(run)}<FollowFile {run} /><Story {run} />{/snippet}
+      {#snippet story(run)}<FollowFile {run} /><EditableStory {run} />{/snippet}
     </Dashboard>
   {/key}
 {:else if route?.name === "compare"}

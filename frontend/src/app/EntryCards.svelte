@@ -11,7 +11,7 @@
   import type { LessonInfo, RunInfo } from "../wire";
 
   /** Scenarios for a start: a read that must fail; a partition in which both sides write. */
-  const [FIRST, SECOND] = ["read", "partition"];
+  const [FIRST, SECOND] = ["two-crashes", "double-booking"];
 
   let { playing }: { playing: RunInfo | null } = $props();
 
@@ -52,15 +52,13 @@
   <section class="box" aria-labelledby="explore">
     <h2 id="explore"><a href="#scenarios">Explore</a></h2>
     <p class="quiet">
-      Watch a scenario as a story, then inject more than twenty kinds of faults, rewind, and branch at any tick. To
-      start with: in “{FIRST}” two peers crash, and a client gets no answer; in “{SECOND}” the network splits.
+      Watch a scenario as a story, then inject more than twenty kinds of faults, rewind, and branch at any tick.
     </p>
     <p class="row way">
       {#if playing}
-        <a class="watch button" {...link(runRoute(playing.id))}>
+        <a class="watch button" {...link(runRoute(playing.id, { story: 1 }))}>
           <Icon name="play" size={0.875} /> Watch {playing.label || playing.name}
         </a>
-        <span class="quiet small">tick {playing.tick} of {playing.ticks}</span>
       {:else}
         <button class="watch button" disabled={scenarioLoader.busy} onclick={() => scenarioLoader.scenario(FIRST)}>
           <Icon name="play" size={0.875} /> Play “{FIRST}”

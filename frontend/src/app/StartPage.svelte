@@ -26,7 +26,7 @@
   async function load() {
     problem = null;
     try {
-      [scenarios, runs] = await Promise.all([readScenarios(), readRuns()]);
+      await Promise.all([readScenarios().then((all) => (scenarios = all)), readRuns().then((all) => (runs = all))]);
     } catch (error) {
       if (error instanceof ApiError) problem = error.problem;
     }

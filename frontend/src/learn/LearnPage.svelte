@@ -9,8 +9,10 @@
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import type { LessonInfo, Problem } from "../wire";
   import { openLesson } from "./customLessons";
+  import { readDrafts } from "./lessonDraft.svelte";
   import { readProgress } from "./progress";
 
+  const drafts = readDrafts();
   let lessons = $state.raw<LessonInfo[] | null>(null);
   let exercises = $state.raw<LessonInfo[]>([]);
   let problem = $state.raw<Problem | null>(null);
@@ -83,11 +85,19 @@
     <p class="quiet intro">Write a node in Python, in your own editor. Each step is checked whenever you save.</p>
     <ol class="stack">{#each exercises as exercise, i (exercise.name)}{@render entry(exercise, i)}{/each}</ol>
   {/if}
-  <p class="quiet small">
-    For teachers: a lesson is a text file without code. Start with any run: <em>Share</em>, then <code>lesson.toml</code>.
-    Edit the file and drop it on this page. The address of the page that opens contains your lesson. To add it to this
-    list, put it into the server's folder <code>testcases/lessons</code>.
-  </p>
+  <h2>Make your own</h2>
+  <p class="quiet intro">Press <em>Edit</em> in any story or lesson: change its captions, add questions, and share the link.</p>
+  {#if drafts.length}
+    <ol class="stack" aria-label="Your drafts">
+      {#each drafts as { link: lesson, source }, i (i)}
+        <li>
+          <a class="box" {...link({ name: "learn", lesson })}>
+            <span class="number">{i + 1}</span><strong class="wrap">{source.title}</strong><span class="quiet small state">draft in this browser</span>
+          </a>
+        </li>
+      {/each}
+    </ol>
+  {/if}
   <div><ChooseFiles text="Open a lesson" label="Choose the .toml of a lesson" accept=".toml" onchoose={([file]) => void openLesson(file!)} /></div>
 </main>
 

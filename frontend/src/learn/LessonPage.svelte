@@ -1,16 +1,14 @@
 <script lang="ts">
-  /** Page of a lesson. It has a run of its own, in which every action creates a branch. */
+  /** Page of a lesson. It has a run of its own, and one for each failure that the learner finds. */
   import { untrack } from "svelte";
-  import { LESSONS, type RunRoute, runRoute } from "../routing/routes";
+  import { LESSONS, type RunRoute } from "../routing/routes";
   import { link, router } from "../routing/router.svelte";
   import { readExercises, readLessons, readRun, ApiError, startRun } from "../run/api";
   import Header from "../ui/Header.svelte";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import type { Exercise, Finding, Lesson, LessonInfo, Problem, RunInfo } from "../wire";
-  import Dashboard from "../workbench/Dashboard.svelte";
-  import LessonCard from "./LessonCard.svelte";
   import { loadLesson } from "./customLessons";
-  import Story from "./Story.svelte";
+  import LessonStage from "./LessonStage.svelte";
   import { saveProgress, readProgress } from "./progress";
 
   let { name }: { name: string } = $props();
@@ -20,15 +18,6 @@
   let nextLesson = $state.raw<LessonInfo | null>(null);
   let run = $state.raw<RunInfo | null>(null);
   let problem = $state.raw<Problem | null>(null);
-  /** Route to the step's tick, in the lesson's run or in a found failure. */
-  const route = $derived.by(() => {
-    const progress = readProgress(name);
-    const found = progress?.found[progress.step];
-    const tick = lesson?.steps[progress?.step ?? 0]?.tick ?? 0;
-    const story = lesson?.form === "story" ? (progress?.step ?? 0) + 1 : null;
-    const there = found && found.run === run?.id ? found : runRoute(run?.id ?? "", { tick, story });
-    return { ...there, tick: run && run.tick > there.tick! ? there.tick : null };
-  });
 
   async function load() {
     problem = null;
@@ -56,7 +45,12 @@
   async function readFound(): Promise<RunInfo | null> {
     const progress = readProgress(name);
     const found = progress?.found[progress.step];
-    return found ? readRun(found.run).catch(() => null) : null;
+    if (!found) return null;
+    return readRun(found.run).catch(() => {
+      const { [progress.step]: _, ...others } = progress.found;
+      saveProgress(name, { ...progress, found: others });
+      return null;
+    });
   }
 
   /** Start another run for this lesson, labelled with `what`, and open it. */
@@ -79,10 +73,10 @@
     });
 
   /** Compare the failing run with the same scenario on the correct store. */
-  function compare() {
+  function compare(at: number) {
     const { id, conf, tick } = run!;
     const sound = conf.replace(/^STORE:.*\n/m, "");
-    void show("correct store", sound, tick, (other) => router.go({ name: "compare", a: id, b: other.id, tick: route.tick }));
+    void show("correct store", sound, tick, (other) => router.go({ name: "compare", a: id, b: other.id, tick: at }));
   }
 
   /** Return the run of an earlier visit, if the server still has it and the lesson is unchanged. */
@@ -113,12 +107,7 @@
   {#await import("./ExercisePage.svelte") then { default: ExercisePage }}<ExercisePage {exercise} />{/await}
 {:else if lesson && run && !problem}
   {#key run.id}
-    <Dashboard route={route}>
-      {#snippet card(shown)}
-        <LessonCard run={shown} lesson={lesson!} nextLesson={nextLesson} onfound={openFinding} oncompare={compare} onrunchange={() => open(lesson!)} />
-      {/snippet}
-      {#snippet story(shown)}<Story run={shown} {lesson} />{/snippet}
-    </Dashboard>
+    <LessonStage id={run.id} {lesson} {nextLesson} onfound={openFinding} oncompare={compare} onrunchange={() => open(lesson!)} />
   {/key}
 {:else}
   <Header />

@@ -1,81 +1,138 @@
 <script lang="ts">
-  /** A quiz question, with the right answer and its reason after a choice. */
-  import { tick } from "svelte";
-  import Verdict from "../ui/Verdict.svelte";
+  /** A question as a headline, its numbered choices with the votes of an audience, and then the right one. */
   import type { QuizQuestion } from "../wire";
   import Prose from "./Prose.svelte";
 
-  let { question, answer, onanswer }: { question: QuizQuestion; answer: number | null; onanswer: (choice: number) => void } = $props();
+  let { question, answer, revealed, votes = null, onanswer }: {
+    question: QuizQuestion;
+    answer: number | null;
+    /** Show which choice is right. */
+    revealed: boolean;
+    /** How many have chosen each. */
+    votes?: readonly number[] | null;
+    onanswer: (choice: number) => void;
+  } = $props();
 
-  let selected: number | null = $state(null);
-  const pick = $derived(selected ?? answer);
-  const chosen = $derived(answer === null ? null : (question.choices[answer] ?? null));
-  const name = $props.id();
+  /** A question with more characters than this, choices included, is set smaller. */
+  const LONG = 200;
+  const id = $props.id();
+  const isLong = $derived([question.ask, ...question.choices.map(({ text }) => text)].join("").length > LONG);
+  const voters = $derived(votes?.reduce((sum, some) => sum + some, 0) || 1);
+  const chosen = $derived(answer === null ? undefined : question.choices[answer]);
+  const explained = $derived(chosen ?? question.choices.find(({ right }) => right)!);
 
-  let result: HTMLElement;
-
-  async function submit(event: SubmitEvent) {
-    event.preventDefault();
-    if (pick === null) return;
-    onanswer(pick);
-    await tick();
-    // The button has disappeared: focus the result.
-    result.focus({ preventScroll: true });
-    result.scrollIntoView({ block: "nearest" });
-  }
+  /** Bring a part into view. With the focus there, Space goes on instead of pressing a choice again. */
+  const show = (part: HTMLElement) => {
+    part.focus({ preventScroll: true });
+    part.scrollIntoView({ block: "nearest" });
+  };
 </script>
 
-<form class="stack" onsubmit={submit}>
-  <fieldset class="stack">
-    <legend><Prose text={question.ask} /></legend>
-    {#each question.choices as choice, i (i)}
-      <label class="choice">
-        <input type="radio" {name} value={i} checked={pick === i} onchange={() => (selected = i)} />
-        <span><Prose text={choice.text} /></span>
-        {#if answer === i}<Verdict state={choice.right ? "passed" : "failed"} word={choice.right ? "right" : "wrong"} />{/if}
-      </label>
-    {/each}
-  </fieldset>
-  {#if pick !== answer || answer === null}
-    <button type="submit" disabled={pick === null}>{answer === null ? "Answer" : "Answer again"}</button>
+<div class="quiz" class:long={isLong} role="group" aria-labelledby={id} tabindex="-1" {@attach show}>
+  <h1 {id}><Prose plain text={question.ask.replace(/\s+/g, " ")} /></h1>
+  {#each question.choices as { text, right }, i (i)}
+    {@const verdict = !revealed ? "" : right ? "right" : answer === i ? "wrong" : "other"}
+    <button class={verdict} aria-pressed={answer === i} onclick={() => onanswer(i)}>
+      {#if votes}<i style:width="{(100 * (votes[i] ?? 0)) / voters}%"></i>{/if}
+      <b class="key" aria-hidden="true">{verdict === "right" ? "✓" : verdict === "wrong" ? "✕" : i + 1}</b>
+      <span class="wrap"><Prose plain {text} />{#if verdict === "right"}<span class="visually-hidden"> (right)</span>{/if}</span>
+      {#if votes}<b data-votes>{votes[i] ?? 0}</b>{/if}
+    </button>
+  {/each}
+  {#if revealed}
+    <div class="reason" role="status" tabindex="-1" {@attach show}>
+      {#if chosen}<strong class={chosen.right ? "good" : "bad"}>{chosen.right ? "Right." : "Wrong."}</strong>{/if}
+      <Prose text={explained.because} />
+    </div>
   {/if}
-  <div role="status" tabindex="-1" bind:this={result}>
-    {#if chosen && pick === answer}
-      <div class="notice {chosen.right ? 'good' : 'bad'}">
-        <strong>{chosen.right ? "Right." : "Wrong."}</strong>
-        <Prose text={chosen.because} />
-      </div>
-    {/if}
-  </div>
-</form>
+</div>
 
 <style>
-  form {
-    --gap: 0.75rem;
-    justify-items: start;
-    padding-top: 0.75rem;
-    border-top: 1px solid var(--line);
+  .quiz {
+    display: grid;
+    gap: 0.45em;
+    font-size: 1.4em;
   }
-  fieldset {
-    --gap: 0.375rem;
-    width: 100%;
+  .long {
+    font-size: 1.2em;
   }
-  legend {
-    margin-bottom: 0.5rem;
-    padding: 0;
-    font-weight: 600;
+  .quiz,
+  .reason {
+    outline: none;
+    scroll-margin-bottom: 6rem;
   }
-  .choice {
-    padding: 0.4375rem 0.625rem;
-    border: 1px solid var(--line-strong);
+  h1 {
+    margin-bottom: 0.35em;
+    font-size: 1.55em;
+    font-weight: 640;
+    letter-spacing: -0.02em;
+    line-height: 1.18;
+    overflow-wrap: anywhere;
   }
-  .choice:has(:checked) {
+  .quiz button {
+    position: relative;
+    display: grid;
+    grid-template-columns: auto 1fr auto;
+    gap: 0.6em;
+    padding: 0.55em 0.7em;
+    overflow: hidden;
+    border-radius: 0.5em;
+    color: var(--text);
+    line-height: 1.3;
+    text-align: left;
+    white-space: normal;
+    isolation: isolate;
+  }
+  .right {
+    --accent: var(--alive);
+    --accent-soft: var(--alive-soft);
+  }
+  .wrong {
+    --accent: var(--failed);
+    --accent-soft: var(--failed-soft);
+  }
+  .other {
+    --accent: var(--quiet);
+  }
+  .quiz :is(.right, [aria-pressed="true"]) {
     border-color: var(--accent);
+    background: var(--accent-soft);
+    box-shadow: inset 0 0 0 1px var(--accent);
   }
-  .notice :global(p) {
+  .quiz button:has(i) {
+    background: none;
+  }
+  i {
+    position: absolute;
+    inset: 0 auto 0 0;
+    z-index: -1;
+    background: color-mix(in srgb, var(--accent) 28%, transparent);
+    transition: width 0.3s;
+  }
+  .key {
+    display: grid;
+    place-items: center;
+    width: 1.6em;
+    height: 1.6em;
+    border-radius: 50%;
+    background: var(--sunk);
+  }
+  :is(.right, [aria-pressed="true"]) .key {
+    background: var(--accent);
+    color: var(--surface);
+  }
+  .reason {
+    margin-top: 0.4em;
+  }
+  .reason :global(p:first-of-type) {
     display: inline;
   }
-  [role="status"]:empty {
-    display: none;
+  @media (max-width: 899px) {
+    .quiz {
+      font-size: 1em;
+    }
+    h1 {
+      font-size: 1.3em;
+    }
   }
 </style>

@@ -1,34 +1,41 @@
 <script lang="ts">
-  /** A run as a story: a large ring, one caption per scene, and a pause after each. */
-  import { onDestroy, tick, untrack } from "svelte";
+  /** The stage of stories and lessons: a large picture, one caption or question at a time, and a pause after each. */
+  import { onDestroy, type Snippet, untrack } from "svelte";
   import { START } from "../routing/routes";
   import { link } from "../routing/router.svelte";
-  import { groupsOf } from "../ring/faultShapes";
   import type { Run } from "../run/run.svelte";
   import Header from "../ui/Header.svelte";
   import type { KeyHelp } from "../ui/Help.svelte";
   import { takeFocus } from "../ui/focus";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
-  import type { Lesson, LessonStep } from "../wire";
+  import type { Lesson } from "../wire";
   import Share from "../workbench/Share.svelte";
-  import EditStory from "./EditStory.svelte";
-  import { isCustom } from "./customLessons";
-  import Prose from "./Prose.svelte";
+  import Caption from "./Caption.svelte";
+  import Chapters from "./Chapters.svelte";
   import Quiz from "./Quiz.svelte";
+  import { highlightsOf, selectKeyOf, suggestionOf } from "./scene";
+  import ScenePicture from "./ScenePicture.svelte";
   import ShareLesson from "./ShareLesson.svelte";
-  import StoryRing from "./StoryRing.svelte";
   import { StoryPlayer } from "./storyPlayer.svelte";
 
-  let { run, lesson = null }: {
+  let { run, lesson = null, player = new StoryPlayer(run), editTools, editor, children, onward }: {
     run: Run;
-    /** Lesson to show instead of the run's own story. */
+    /** Lesson that the player shows instead of the run's own story. */
     lesson?: Lesson | null;
+    player?: StoryPlayer;
+    /** Buttons in the header, and what replaces the caption of a draft. */
+    editTools?: Snippet;
+    editor?: Snippet;
+    /** Below the caption. */
+    children?: Snippet;
+    /** Link to what follows a lesson. */
+    onward?: Snippet;
   } = $props();
 
   const KEYS: KeyHelp = [
-    ["→  Space  Page ↓", "next"],
+    ["→  Space  Page ↓", "next; at a question: show the answer"],
     ["←  Page ↑", "back"],
-    ["1 … 9", "chapter"],
+    ["1 … 9", "chapter; at a question: choose"],
     ["Home  End", "first, last scene"],
     ["a", "autoplay on, off"],
     ["g", "guess first"],
@@ -36,18 +43,11 @@
     ["Esc", "end the presentation"],
     ["w", "open the workbench here"],
   ];
-  /** Shown until the story is loaded. */
-  const NOTHING: LessonStep = { tick: 0, text: "", highlights: [], question: null, chapter: "", since: null, asked: [], hunt: null, wrong: false };
-  const player = untrack(() => new StoryPlayer(run, () => lesson ?? run.story.lesson, lesson !== null));
-  const { quizMode, autoplay, moving, step, index } = $derived(player);
-  let presenting = $state(false);
-  let width = $state(innerWidth);
-  let captionBox: HTMLElement | undefined = $state();
-  const isNarrow = $derived(width < 900);
+  const { quizMode, autoplay, moving, step, index, presenting, question, revealed, isOver, draft } = $derived(player);
   const ready = $derived(run.shown !== null && run.info !== null);
-  const [title = "", note = ""] = $derived((step?.text ?? "").split(/\n\s*\n/));
-  /** First sentence of the caption, and the rest, which appears when the scene has been played. */
-  const [done = "", outcome = ""] = $derived(title.split(/(?<=^[^.]*\.) (.*)/s));
+  const isOpenQuestion = $derived(question !== null && !revealed);
+  const nextText = $derived(isOpenQuestion ? "Show the answer" : !isOver || draft ? "Next" : run.isSimulated ? "Try it yourself" : "Open the workbench");
+  let isBranching = false;
 
   // Start with the first version of the story that has the scene; later ones only replace the captions.
   const canBegin = $derived(step !== null && ready);
@@ -60,140 +60,128 @@
   });
   onDestroy(() => player.close());
 
-  /** Maximum number of rings side by side. */
-  const MAX_RINGS = 4;
-  /** Sides of a partition, each with its own ring; empty: one ring. */
-  const sides = $derived.by(() => {
-    const cut = run.faults.filter(({ does }) => does === "cuts");
-    const groups = cut.map(({ links }) => groupsOf(links, run.size)).find((groups) => groups !== null) ?? [];
-    return groups.length > MAX_RINGS ? [] : groups;
-  });
-  const ringScale = $derived(isNarrow ? 1.1 : sides.length > 2 ? 1.35 : sides.length ? 1.65 : 1.6);
-
-  const chapter = $derived(player.chapters.findLastIndex((first) => first <= index));
-
-  // Hide truncated names of chapters; the current one may overlap the next.
-  let names: HTMLElement | undefined = $state();
-  $effect(() => {
-    void [width, player.chapters, chapter];
-    for (const name of names?.querySelectorAll("button") ?? []) name.classList.toggle("cut", name.scrollWidth > name.clientWidth + 1);
-  });
+  /** Each scene begins at the top. */
+  function rewind(caption: HTMLElement) {
+    void index;
+    caption.scrollTo(0, 0);
+    scrollTo(0, 0);
+  }
 
   /** Open the workbench at the same tick and selection. */
   function openWorkbench() {
-    const named = (kind: string) => step?.highlights.find((one) => one.kind === kind)?.what ?? null;
-    if (named("key") !== null) run.selectKey(named("key"), Number(named("operation")) || null);
+    if (step && highlightsOf(step, "key").length) selectKeyOf(step, run);
     run.focus.story = null;
     void takeFocus();
   }
+
+  /** Open a paused branch at the turning point. */
+  async function tryIt() {
+    if (isBranching) return;
+    const turning = player.steps.findLast(({ suggest }) => suggest.length) ?? step!;
+    isBranching = true;
+    run.selectKey(highlightsOf(turning, "key")[0] ?? null);
+    await run.tryAt(turning.tick, turning.suggest.map(suggestionOf));
+    isBranching = false;
+  }
+
   function next() {
-    if (!player.next() && !presenting) openWorkbench();
+    if (!isOver || presenting || draft) player.next();
+    else if (run.isSimulated) void tryIt();
+    else openWorkbench();
   }
 
-  async function present() {
-    presenting = !presenting;
-    if (presenting) await document.documentElement.requestFullscreen?.().catch(() => {});
-    else if (document.fullscreenElement) await document.exitFullscreen();
-  }
-
-  /** While presenting, a click shows the next scene. */
+  /** While presenting, a click goes on. */
   function click({ target }: MouseEvent) {
-    if (presenting && !(target as HTMLElement).closest("button, a, form")) next();
+    if (presenting && !(target as HTMLElement).closest("button, a, dialog, [data-own-keys]")) next();
+  }
+
+  /** A digit chooses an answer, else a chapter. */
+  function choose(number: number) {
+    if (question) player.answer(number);
+    else if (number < player.chapters.length) player.go(player.chapters[number]!);
   }
 
   function key(event: KeyboardEvent) {
     const target = event.target as HTMLElement;
-    if (event.key === "?" || event.ctrlKey || event.metaKey || event.altKey || document.querySelector("dialog[open]")) return;
-    if (target.closest("input, select, textarea") && !["PageDown", "PageUp"].includes(event.key)) return;
-    if ((event.key === " " || event.key === "Enter") && target.closest("button, a")) return event.stopImmediatePropagation();
+    if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector("dialog[open]")) return;
+    if (target.closest("input, select, textarea, [data-own-keys]") && !["PageDown", "PageUp"].includes(event.key)) return;
+    if ((event.key === " " || event.key === "Enter") && target.closest("button, a")) return;
+    const back = () => player.back();
     const does: Record<string, () => void> = {
       ...Object.fromEntries([" ", "ArrowRight", "PageDown", "Enter"].map((name) => [name, next])),
-      ...Object.fromEntries(["ArrowLeft", "PageUp", "Backspace"].map((name) => [name, () => player.back()])),
+      ...Object.fromEntries(["ArrowLeft", "PageUp", "Backspace"].map((name) => [name, back])),
       Home: () => player.go(0),
       End: () => player.go(player.steps.length - 1),
-      a: () => player.toggleAutoplay(),
-      g: () => (player.quizMode = !player.quizMode),
-      p: () => void present(),
-      w: openWorkbench,
-      ...(presenting ? { Escape: () => void present() } : {}),
+      ...(draft ? {} : { a: () => player.toggleAutoplay(), g: () => (player.quizMode = !quizMode), p: () => void player.present(), w: openWorkbench }),
+      // Some clickers send the vertical arrows.
+      ...(presenting ? { Escape: () => void player.present(), ArrowDown: next, ArrowUp: back } : {}),
     };
-    const first = /^[1-9]$/.test(event.key) ? player.chapters[Number(event.key) - 1] : undefined;
-    const act = first === undefined ? does[event.key] : () => player.go(first);
-    event.stopImmediatePropagation(); // not to the workbench's shortcuts
+    const act = /^[1-9]$/.test(event.key) ? () => choose(Number(event.key) - 1) : does[event.key];
     if (!act) return;
+    event.stopImmediatePropagation(); // not to the workbench's shortcuts
     event.preventDefault();
     act();
   }
-
-  async function answer(choice: number) {
-    player.answer(choice);
-    await tick();
-    captionBox?.querySelector<HTMLElement>("[role=status]")?.focus();
-  }
 </script>
 
-<svelte:window bind:innerWidth={width} onkeydowncapture={key} onclick={click} />
-<svelte:document onfullscreenchange={() => !document.fullscreenElement && (presenting = false)} />
+<svelte:window onkeydowncapture={key} onclick={click} />
+<svelte:document onfullscreenchange={() => !document.fullscreenElement && (player.presenting = false)} />
 <div class="story" class:presenting class:moving>
   {#if !presenting}
     <Header home={!run.source.offline} keys={KEYS}>
-      <span class="name one-line">{lesson?.title ?? run.info?.name}</span>
+      <span class="name one-line">{(draft ?? lesson)?.title ?? run.info?.name}</span>
       {#snippet tools()}
-        <button class="bare" aria-pressed={quizMode} title="Answer a question before each turning point (G)" onclick={() => (player.quizMode = !quizMode)}>Guess first</button>
-        <button class="bare wide" title="Full screen, without controls (P)" onclick={present}>Present</button>
-        {#if run.info && !run.source.offline && !run.isReplay && (!lesson || isCustom(lesson.name))}<EditStory {run} custom={lesson?.name ?? null} step={index} />{/if}
-        {#if lesson}<ShareLesson {lesson} />{:else if run.info && !run.source.offline}<Share {run} />{/if}
+        {#if !draft}
+          {#if !lesson}<button class="bare" aria-pressed={quizMode} title="Answer a question before each turning point (G)" onclick={() => (player.quizMode = !quizMode)}>Guess first</button>{/if}
+          <button class="bare wide" title="Full screen, without controls (P)" onclick={() => player.present()}>Present</button>
+        {/if}
+        {@render editTools?.()}
+        {#if !draft}
+          {#if lesson}<ShareLesson {lesson} />{:else if run.info && !run.source.offline}<Share {run} />{/if}
+        {/if}
       {/snippet}
     </Header>
   {/if}
   {#if run.model.problem}
     <main class="message"><ErrorPanel problem={run.model.problem} home={!run.source.offline} /></main>
   {:else}
-    <div class="picture" class:parts={sides.length} class:many={sides.length > 2} role="group" aria-label="State at tick {run.tick}">
-      {#if ready}
-        {#each sides.length ? sides : [null] as side, i (i)}
-          <div class="world"><StoryRing {run} step={step ?? NOTHING} {side} time={player.time} scale={ringScale} /></div>
-        {/each}
-      {/if}
-    </div>
-    <main class="words" bind:this={captionBox}>
-      <p class="when"><b>tick {run.tick}</b> {player.timeSince}</p>
-      <div class="caption" class:asking={player.asking} aria-live="polite">
-        {#if player.asking && step?.question}
-          <Quiz question={step.question} answer={player.answers[index] ?? null} onanswer={answer} />
+    {#if ready}<ScenePicture {player} />{/if}
+    <main class="words">
+      <p class="when">
+        <b>tick {run.tick}</b>
+        {#if step && !moving && run.cursor !== step.tick}
+          <button class="link" onclick={() => run.pauseAt(step.tick)}>Return to this scene</button>
+        {:else}{player.timeSince}{/if}
+      </p>
+      <!-- svelte-ignore a11y_no_noninteractive_tabindex (a lesson's text may scroll) -->
+      <div class="caption" aria-live={draft ? "off" : "polite"} tabindex={lesson ? 0 : undefined} {@attach rewind}>
+        {#if draft}
+          {@render editor?.()}
+        {:else if question}
+          <Quiz {question} answer={player.choice} {revealed} votes={player.votes} onanswer={(choice) => player.answer(choice)} />
         {:else if step}
-          <h1><Prose plain text={done} />{#if !moving && outcome}{" "}<span class:wrong={step.wrong}><Prose plain text={outcome} /></span>{/if}</h1>
-          {#if !moving}<p><Prose plain text={note} /></p>{/if}
+          <Caption lesson={player.lesson!} {step} {moving} />
         {:else if run.story.problem}
           <ErrorPanel problem={run.story.problem} home={false} />
         {:else}
-          <h1 class="quiet">{run.info?.name ?? ""}</h1>
+          <h1 class="quiet when">Computing the story…</h1>
         {/if}
+        {#if !draft && !moving}{@render children?.()}{/if}
       </div>
       <div class="go">
-        <button class="back" disabled={!index} onclick={() => player.back()}>Back</button>
-        <button class="primary next" disabled={!step || (player.asking && player.answers[index] === undefined)} onclick={next}>{!player.last || moving ? "Next" : run.source.offline ? "Open the workbench" : "Try it yourself"}</button>
-        {#if !player.last || moving}
-          <button class="bare auto" aria-pressed={autoplay} onclick={() => player.toggleAutoplay()}>{autoplay ? "Pause" : "Autoplay"}</button>
-        {:else if !lesson && !run.source.offline}
-          <a class="auto" {...link(START)}>Other scenarios</a>
+        <button class="back" disabled={!index && !question} onclick={() => player.back()}>Back</button>
+        <button class="next" class:primary={!isOpenQuestion && !draft} disabled={!step || (isOver && draft !== null)} onclick={next}>{nextText}</button>
+        {#if !draft && !question && !isOver && !lesson}
+          <button class="bare auto wide" aria-pressed={autoplay} onclick={() => player.toggleAutoplay()}>{autoplay ? "Pause" : "Autoplay"}</button>
+        {:else if !draft && isOver && !run.source.offline}
+          {#if onward}{@render onward()}{:else}<a class="wide" {...link(START)}>Other scenarios</a>{/if}
         {/if}
       </div>
     </main>
-    <div class="foot">
-      <nav aria-label="Chapters" bind:this={names}><ol>
-        {#each player.chapters as first, i (first)}
-          {@const many = (player.chapters[i + 1] ?? player.steps.length) - first}
-          <li style:flex-grow={many + 1}>
-            <button class="bare one-line" aria-current={i === chapter ? "step" : undefined} onclick={() => player.go(first)}>{player.steps[first]!.chapter || "Beginning"}</button>
-            <span class="bars" aria-hidden="true">
-              {#each { length: many } as _, k (k)}<i class:done={first + k < index} class:at={first + k === index}></i>{/each}
-            </span>
-          </li>
-        {/each}
-      </ol></nav>
-      <button class="bare bench" class:over={player.last && !moving} title="W" onclick={openWorkbench}>Open the workbench here</button>
-    </div>
+    <footer>
+      <Chapters {player} />
+      {#if !draft}<button class="bare bench wide" title="W" onclick={openWorkbench}>Open the workbench here</button>{/if}
+    </footer>
   {/if}
 </div>
 
@@ -202,52 +190,29 @@
   .story {
     --u: max(13px, min(calc(100vh / 56.25), calc(100vw / 84)));
     display: grid;
-    grid-template: auto minmax(0, 1fr) auto / minmax(0, 1fr) calc(30 * var(--u));
+    grid-template: "head head" auto "picture words" minmax(0, 1fr) "foot foot" auto / minmax(0, 1fr) calc(33 * var(--u));
     height: 100dvh;
     overflow: hidden;
     background: var(--surface);
     font-size: var(--u);
   }
   .story > :global(header) {
-    grid-column: 1 / -1;
+    grid-area: head;
   }
   .name {
     font-weight: 600;
   }
-  .picture {
-    position: relative;
-    grid-row: 2;
-    min-width: 0;
-    min-height: 0;
-  }
-  .world {
-    position: absolute;
-    inset: 0;
-  }
-  /* The gaps between the rings represent the partition. */
-  .parts {
-    display: grid;
-    grid-template-columns: 1fr 1fr;
-    gap: 3px;
-    margin-right: 1.5em;
-    background: var(--failed);
-  }
-  .parts .world {
-    position: relative;
-    min-width: 0;
-    min-height: 0;
-    background: var(--surface);
-  }
-  .many .world:last-child:nth-child(odd) {
-    grid-column: 1 / -1;
-  }
   .words {
     display: flex;
     flex-direction: column;
-    grid-row: 2;
-    grid-column: 2;
+    grid-area: words;
     min-height: 0;
-    padding: 7em 1.5em 3em 1em;
+    padding: 1em 1.5em 1.5em 1em;
+  }
+  /* Room above the words, which a long text takes first. */
+  .words::before {
+    flex: 0 10000 5em;
+    content: "";
   }
   .when {
     margin-bottom: 0.8em;
@@ -261,43 +226,15 @@
   }
   .caption {
     min-height: 0;
+    margin: -4px;
+    padding: 4px;
     overflow: auto;
   }
-  h1 {
-    font-size: 2.5em;
-    font-weight: 640;
-    letter-spacing: -0.02em;
-    line-height: 1.16;
-    text-wrap: balance;
-    overflow-wrap: anywhere;
-  }
-  /* Same style as keys on the ring. */
+  /* Keys and values have no colour of their own: colours say how things went. */
   .caption :global(code) {
-    padding: 0;
-    background: none;
-    color: var(--accent);
+    padding: 0 0.15em;
+    background: color-mix(in srgb, currentcolor 9%, transparent);
     font: inherit;
-  }
-  .wrong {
-    color: var(--failed);
-  }
-  .wrong :global(code) {
-    color: inherit;
-    font-style: italic;
-  }
-  .caption p {
-    margin-top: 0.8em;
-    color: var(--quiet);
-    font-size: 1.4em;
-    line-height: 1.42;
-    text-wrap: pretty;
-  }
-  .caption :global(form) {
-    border: 0;
-    font-size: 1.25em;
-  }
-  .caption :global(:is(.choice, form button)) {
-    font-size: inherit;
   }
   .go {
     display: flex;
@@ -320,141 +257,65 @@
     color: var(--quiet);
     font-weight: 500;
   }
-  .foot {
+  footer {
     display: flex;
     gap: 1.5em;
     align-items: end;
-    grid-row: 3;
-    grid-column: 1 / -1;
+    grid-area: foot;
     padding: 0.5em 1.5em 1em;
-  }
-  nav {
-    flex: 1;
-    min-width: 0;
-  }
-  ol {
-    display: flex;
-    gap: 0.6em;
-    min-width: 0;
-  }
-  li {
-    flex: 1 1 0;
-    min-width: 0;
-  }
-  li button {
-    display: block;
-    width: 100%;
-    min-height: 0;
-    padding: 0.3em 0;
-    color: var(--quiet);
-    text-align: left;
-  }
-  li :global(.cut:not([aria-current])),
-  li:has(:global(.cut[aria-current])) + li button {
-    color: transparent;
-  }
-  li :global(.cut[aria-current]) {
-    overflow: visible;
-  }
-  li button[aria-current] {
-    color: var(--text);
-    font-weight: 600;
-  }
-  .bars {
-    display: flex;
-    gap: 0.2em;
-    align-items: center;
-    height: 0.8em;
-  }
-  .bars i {
-    flex: 1;
-    height: 0.375em;
-    border-radius: 0.2em;
-    background: var(--line);
-  }
-  .bars .done {
-    background: color-mix(in srgb, var(--accent) 45%, var(--surface));
-  }
-  .bars .at {
-    height: 0.75em;
-    background: var(--accent);
   }
   .bench {
     color: var(--accent);
     font-weight: 550;
   }
-  /* The large button opens the workbench, too. */
-  .over {
-    visibility: hidden;
-  }
   .presenting {
-    grid-template-columns: minmax(0, 1fr) calc(31 * var(--u));
+    grid-template-columns: minmax(0, 1fr) calc(39 * var(--u));
+    padding-top: 1.5em;
   }
-  .presenting .picture {
-    margin-top: 1.5em;
+  .presenting .words {
+    font-size: 1.2em;
   }
-  .presenting h1 {
-    font-size: 2.9em;
-  }
-  .presenting .caption p {
-    font-size: 1.75em;
-  }
-  .presenting .when {
-    font-size: 1.5em;
-  }
-  .presenting :is(.go, .bench, li button) {
+  .presenting :is(.go, .bench) {
     display: none;
   }
+  /* The page scrolls under the buttons. */
   @media (max-width: 899px) {
     .story {
       --u: 16px;
-      grid-template: auto minmax(0, 1fr) auto auto auto / minmax(0, 1fr);
+      grid-template: "head" auto "foot" auto "picture" 1fr "words" auto / minmax(0, 1fr);
+      height: auto;
+      min-height: 100dvh;
+      overflow: clip;
     }
     .words {
-      grid-row: 3;
-      grid-column: 1;
       padding: 0 1.25em;
     }
-    .caption {
-      height: max(11.5em, min(14em, 31dvh));
+    .words::before,
+    .story :global(.wide) {
+      display: none;
     }
-    .asking {
-      height: auto;
-      max-height: 55dvh;
+    .caption {
+      min-height: max(11.5em, min(13em, 28dvh));
+      overflow: visible;
     }
     .when {
       margin-bottom: 0.3em;
       font-size: 1em;
     }
-    h1 {
-      font-size: 1.5em;
-    }
-    .caption p {
-      margin-top: 0.4em;
-      font-size: 1.0625em;
-    }
     .go {
-      order: 2;
-      padding: 0.5em 0;
+      position: sticky;
+      bottom: 0;
+      padding: 0.5em 0 0.75em;
+      background: var(--surface);
+    }
+    .go button {
+      padding: 0 1em;
     }
     .go .next {
-      flex: 1;
+      flex: 1 0 auto;
     }
-    .auto,
-    .story :global(.wide),
-    .foot button {
-      display: none;
-    }
-    .foot {
-      grid-row: 4;
-      grid-column: 1;
-      padding: 0.25em 1.25em 0.75em;
-    }
-    .parts {
-      margin: 0;
-    }
-    .parts:not(.many) {
-      grid-template: 1fr 1fr / 1fr;
+    footer {
+      padding: 0.5em 1.25em 0.25em;
     }
   }
 </style>

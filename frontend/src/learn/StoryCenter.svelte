@@ -78,13 +78,12 @@
   });
   const short = (text: string) => (text.length > 11 ? `${text.slice(0, 10)}…` : text);
   const fits = (text: string, wide: number, most: number) => Math.min(most, wide / (0.58 * Math.max(1, text.length)));
-  /** Number of stale copies. */
-  const old = $derived(holders.filter((peer) => key?.stale.includes(peer)).length);
-  const copies = $derived.by(() => {
-    const many = holders.length;
-    if (old === many && old) return plural(old, "old copy", "old copies");
-    return `${plural(many, "copy", "copies")}${old ? `, ${old} old` : ""}`;
+  /** Number of copies that differ from a newer one on this side. */
+  const old = $derived.by(() => {
+    const stale = holders.filter((peer) => key?.stale.includes(peer)).length;
+    return stale < holders.length ? stale : 0;
   });
+  const copies = $derived(`${plural(holders.length, "copy", "copies")}${old ? `, ${plural(old, "differs", "differ")}` : ""}`);
   const operationText = $derived(operation ? `${operation.kind} ${operation.key}` : "");
   const operationSize = $derived(fits(operationText, 1.4 * hub, 1.15 * em));
   /** The text would be illegible; the caption contains it, too. */
@@ -97,7 +96,7 @@
   <text class="quiet" y={1.6 * em}>{words}</text>
 {/snippet}
 
-<svg class="over" viewBox="0 0 {frame.width} {frame.height}" font-size={em} aria-hidden="true">
+<svg class="over" class:wrong={wrong && over} viewBox="0 0 {frame.width} {frame.height}" font-size={em} aria-hidden="true">
   {#each connectors as { peer, state, connector, messages } (peer)}
     <path class="wire {state}" d={connector.path} stroke-width={0.16 * em} stroke-dasharray={state === "silent" ? `0.01 ${0.42 * em}` : null} />
     {#if state === "yes" || state === "no"}<path class="head {state}" d={connector.head(0.75 * em)} />{/if}
@@ -123,7 +122,7 @@
         <circle class="seat" class:yes={answer?.ok} class:no={answer && !answer.ok} cx={x} cy={y} r={seat} />
         {#if answer}<text class="voter" class:yes={answer.ok} {x} {y} dy="0.36em" font-size={fits(String(answer.peer), 1.6 * seat, Math.max(MIN_TEXT, seat))}>{answer.ok ? answer.peer : "✕"}</text>{/if}
       {/each}
-      <text class="result" class:good class:bad={over && !good} y={hub * (seats ? 0.66 : small ? 0.12 : 0.32)} font-size={Math.max(MIN_TEXT, fits(words, 1.5 * hub, Math.min(1.15 * em, 0.38 * hub)))}>{words}</text>
+      <text class="result" class:good class:value={good && operation.kind === "read"} class:bad={over && !good} y={hub * (seats ? 0.66 : small ? 0.12 : 0.32)} font-size={Math.max(MIN_TEXT, fits(words, 1.5 * hub, Math.min(1.15 * em, 0.38 * hub)))}>{words}</text>
     {:else if figure}
       {@render count(figure)}
     {:else if key}
@@ -155,6 +154,10 @@
     /* A separate compositing layer, so that animations do not repaint a ring of a thousand peers. */
     will-change: transform;
     pointer-events: none;
+  }
+  /* The replies that made a wrong answer are not green either. */
+  .wrong {
+    --alive: var(--failed);
   }
   text {
     fill: var(--text);
@@ -228,6 +231,9 @@
   }
   .good {
     fill: var(--alive);
+  }
+  .value {
+    fill: var(--text);
   }
   .bad {
     fill: var(--failed);

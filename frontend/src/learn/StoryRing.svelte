@@ -7,7 +7,8 @@
   import { ageOf, isUp, type PeerAppearance, peerAppearances, describePace, sideAppearances } from "../run/peers";
   import type { Run } from "../run/run.svelte";
   import { roleOf } from "../run/messages";
-  import { type FaultView, type LessonStep, type MessageView, NOT_LISTED, type PeerView } from "../wire";
+  import { type FaultView, type Highlight, type KeyView, type LessonStep, type MessageView, NOT_LISTED, type PeerView } from "../wire";
+  import { highlightsOf } from "./scene";
   import StoryCenter, { type SceneFigure } from "./StoryCenter.svelte";
 
   let { run, step, time, side = null, scale }: {
@@ -21,7 +22,7 @@
   } = $props();
 
   const shown = $derived(run.shown!);
-  const named = (kind: string) => step.highlights.filter((one) => one.kind === kind).map(({ what }) => what);
+  const named = (kind: Highlight["kind"]) => highlightsOf(step, kind);
   const here = (peer: number) => side === null || side.includes(peer);
   const operations = $derived(
     run.operations.filter(({ transaction, coordinator }) => named("operation").includes(String(transaction)) && here(coordinator)),
@@ -101,11 +102,17 @@
     if (appearance.status === "crashed") return "crashed";
     const suspected = suspectedBy(peer);
     if (suspected.length && suspected.length < 4) return suspected.map((one) => `${one}?`).join(" ");
-    if (key && here(peer) && holders.includes(peer)) return key.stale.includes(peer) ? (run.node ? "stale" : "old") : (run.node ? "= " : "") + short(key.value);
+    if (key && here(peer) && holders.includes(peer)) return describeCopy(key, peer);
     if (key?.replicas.includes(peer) && named("peer").includes(String(peer)) && isUp(shown.peers[peer - 1]!)) return "no copy";
     const pace = describePace(shown.peers[peer - 1]!);
     if (pace) return pace;
     return appearance.status === "left" || appearance.status === "joining" || appearance.status === "leaving" ? appearance.status : "";
+  }
+  /** Name a copy by its value: an older version may be just what a client was promised. Snapshots have only the newest. */
+  function describeCopy({ stale, value }: KeyView, peer: number): string {
+    if (run.node) return stale.includes(peer) ? "stale" : `= ${short(value)}`;
+    if (!stale.includes(peer)) return short(value);
+    return shown.tick === step.tick ? short(step.values.find(([one]) => one === peer)?.[1] ?? "") : "";
   }
   const short = (text: string) => (text.length > 8 ? `${text.slice(0, 7)}…` : text);
 

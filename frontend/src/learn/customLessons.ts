@@ -12,7 +12,8 @@ let edited: { readonly name: string; readonly lesson: Lesson } | null = null;
 
 export const isCustom = (name: string): boolean => name.startsWith("#");
 
-const nameOf = async (file: LessonFile): Promise<string> => `#${await encodeLink(file)}`;
+/** Return the name of a custom lesson in routes, which contains its file. */
+export const nameOf = async (file: LessonFile): Promise<string> => `#${await encodeLink(file)}`;
 
 /** Load a lesson by its name in the route; raises `ApiError`. */
 export async function loadLesson(name: string): Promise<Lesson> {
@@ -35,19 +36,9 @@ export async function openLesson(file: File): Promise<void> {
   router.go({ name: "learn", lesson: name });
 }
 
-/** Open an edited lesson at the same step of the same run; raises `ApiError` if it is invalid. */
-export async function openEdited(file: LessonFile, run: string, step: number): Promise<void> {
-  const lesson = await playLesson(file.name, file.toml);
-  const name = await nameOf(file);
+/** Open an edited lesson at the same step of the same run. */
+export function openEdited(name: string, lesson: Lesson, run: string, step: number): void {
   edited = { name, lesson };
-  saveProgress(name, { run, step: Math.min(step, lesson.steps.length - 1), found: {}, answers: {}, done: false });
+  saveProgress(name, { run, step, found: {}, answers: {}, done: false });
   router.go({ name: "learn", lesson: name });
-}
-
-/** Return start and end of a step's caption in the text of a lesson. `step`: from 0. */
-export function captionRange(toml: string, step: number): readonly [from: number, to: number] {
-  const head = [...toml.matchAll(/^\[\[steps\]\]/gm)][step]?.index ?? 0;
-  const found = /^text = ("""\n?|")([^]*?)(?=\n\n|"""|"\n)/m.exec(toml.slice(head));
-  const from = head + (found ? found.index + "text = ".length + found[1]!.length : 0);
-  return [from, from + (found?.[2]!.length ?? 0)];
 }

@@ -1,7 +1,7 @@
-/** Plays a story scene by scene, and pauses after each. */
+/** Plays a story or a lesson scene by scene, and pauses after each. */
 import type { Run } from "../run/run.svelte";
 import { reducedMotion } from "../ui/theme.svelte";
-import type { Lesson, LessonStep } from "../wire";
+import type { Lesson, LessonStep, QuizQuestion } from "../wire";
 
 /** Duration of a scene, and limits of a single tick, in milliseconds. */
 const SCENE_MS = 3000;
@@ -12,6 +12,12 @@ const READING_MS = 1200;
 const WORD_MS = 220;
 /** Gaps of more ticks than this are mentioned. */
 const LONG_GAP = 25;
+/** A lesson's step without a span plays at most this many ticks, in this many milliseconds. */
+const LEAD_IN = 8;
+const LEAD_IN_MS = 1200;
+
+/** Index of the chosen answer, by scene. */
+export type ChosenAnswers = Readonly<Record<number, number>>;
 
 export class StoryPlayer {
   /** Show the questions of scenes. */
@@ -20,16 +26,34 @@ export class StoryPlayer {
   autoplay = $state(false);
   /** The scene's question is shown. */
   asking = $state(false);
-  answers: Readonly<Record<number, number>> = $state.raw({});
+  /** So is its right answer. */
+  revealed = $state(false);
+  /** The answer that is chosen there. */
+  choice: number | null = $state(null);
+  /** How many of an audience have chosen each answer; null: there is none. */
+  votes: readonly number[] | null = $state.raw(null);
+  /** What the learner has answered so far. A presentation neither shows nor changes it. */
+  answers: ChosenAnswers = $state.raw({});
+  /** Full screen, for a clicker. It outlasts a player: a lesson may go on in another run. */
+  presenting = $state(Boolean(document.fullscreenElement));
+  /** An edited lesson, which is played instead. */
+  draft: Lesson | null = $state.raw(null);
   /** In ticks, with fractions between two snapshots. */
   time = $state(0);
 
   readonly steps: readonly LessonStep[] = $derived.by(() => this.lesson?.steps ?? []);
   readonly index = $derived.by(() => Math.max(0, Math.min(this.steps.length, this.run.focus.story ?? 1) - 1));
-  /** A later scene is wanted, and only the opening has arrived. */
-  private readonly isEarly = $derived.by(() => this.run.story.loading && this.steps.length === 1 && this.run.focus.story !== 1);
+  /** Only the first scene has arrived. */
+  private readonly isOpening = $derived.by(() => this.run.story.loading && this.steps.length === 1);
+  /** And a later one is wanted. */
+  private readonly isEarly = $derived.by(() => this.isOpening && this.run.focus.story !== 1);
   readonly step: LessonStep | null = $derived.by(() => (this.isEarly ? null : (this.steps[this.index] ?? null)));
-  readonly last = $derived.by(() => this.index === this.steps.length - 1);
+  readonly last = $derived.by(() => this.index === this.steps.length - 1 && !this.isOpening);
+  /** The question that is shown. */
+  readonly question: QuizQuestion | null = $derived(this.asking ? (this.step?.question ?? null) : null);
+  private readonly hasToAsk = $derived(this.quizMode && !this.draft && Boolean(this.step?.question) && !this.revealed);
+  /** Nothing more follows. */
+  readonly isOver = $derived.by(() => this.last && !this.moving && !this.hasToAsk);
   /** The scene is playing or loading. */
   moving = $state(true);
   /** Time since the scene before; empty for short gaps. */
@@ -49,14 +73,14 @@ export class StoryPlayer {
 
   constructor(
     readonly run: Run,
-    private readonly read: () => Lesson | null,
-    quizMode: boolean,
+    /** Played instead of the run's own story. */
+    private readonly given: Lesson | null = null,
   ) {
-    this.quizMode = quizMode;
+    this.quizMode = given !== null;
   }
 
   get lesson(): Lesson | null {
-    return this.read();
+    return this.draft ?? this.given ?? this.run.story.lesson;
   }
 
   /** Start with the first scene, or with the one in the URL. */
@@ -73,22 +97,41 @@ export class StoryPlayer {
     cancelAnimationFrame(this.frameRequest);
   }
 
-  /** Skip to the end of this scene, to its question, or to the next scene; false: the story is over. */
-  next(): boolean {
+  /** Skip to the end of this scene, else go on: to its question, the right answer, the next scene. */
+  next(): void {
     if (this.moving) void this.show(false);
-    else if (this.step?.question && this.quizMode && this.answers[this.index] === undefined) this.asking = true;
-    else if (this.last) return false;
-    else this.go(this.index + 1);
-    return true;
+    else if (this.hasToAsk && this.asking) this.revealed = true;
+    else if (this.hasToAsk) this.ask();
+    else if (this.isOpening) this.run.focus.story = 2;
+    else if (!this.last) this.go(this.index + 1);
   }
 
   back(): void {
-    if (this.asking && this.answers[this.index] === undefined) this.asking = false;
+    if (this.asking) this.asking = this.revealed = false;
     else if (this.index) this.go(this.index - 1, false);
   }
 
+  private ask(): void {
+    clearTimeout(this.timer);
+    this.asking = true;
+    this.choice = this.presenting ? null : (this.answers[this.index] ?? null);
+    this.revealed = this.choice !== null;
+  }
+
+  /** Choose an answer. A learner sees at once whether it is right, an audience after the next press. */
   answer(choice: number): void {
+    if (!this.question?.choices[choice]) return;
+    this.choice = choice;
+    if (this.presenting || this.revealed) return;
     this.answers = { ...this.answers, [this.index]: choice };
+    this.revealed = true;
+  }
+
+  /** Begin or end the presentation. */
+  async present(presenting = !this.presenting): Promise<void> {
+    this.presenting = presenting;
+    if (presenting) await document.documentElement.requestFullscreen?.().catch(() => {});
+    else if (document.fullscreenElement) await document.exitFullscreen();
   }
 
   go(index: number, play = true): void {
@@ -102,13 +145,15 @@ export class StoryPlayer {
     const request = ++this.request;
     clearTimeout(this.timer);
     cancelAnimationFrame(this.frameRequest);
-    this.asking = false;
+    this.asking = this.revealed = false;
     if (!step) return;
     this.moving = true;
-    const since = step.since ?? step.tick;
-    const first = play && !reducedMotion.matches ? Math.min(since, step.tick) : step.tick;
+    const leadsIn = step.since === null && this.lesson!.form !== "story" && this.index > 0;
+    // The clock never runs back, even if an operation began during the scene before.
+    const since = Math.max(step.since ?? step.tick - (leadsIn ? LEAD_IN : 0), this.steps[this.index - 1]?.tick ?? 0);
+    const first = play && !this.draft && !reducedMotion.matches ? Math.min(since, step.tick) : step.tick;
     await run.pauseAt(first);
-    if (request === this.request) this.animate(request, first, step.tick, Math.max(MIN_TICK_MS, Math.min(MAX_TICK_MS, SCENE_MS / (step.tick - first))));
+    if (request === this.request) this.animate(request, first, step.tick, Math.max(MIN_TICK_MS, Math.min(MAX_TICK_MS, (leadsIn ? LEAD_IN_MS : SCENE_MS) / (step.tick - first))));
   }
 
   /** Wait for snapshot `due`, animate the time to the next one, and continue up to snapshot `until`. */

@@ -5,6 +5,7 @@ import type {
   Comparison,
   ConfWord,
   Determinism,
+  EditedLesson,
   Exercise,
   ExperimentProgress,
   FaultForm,
@@ -12,6 +13,7 @@ import type {
   Lecture,
   Lesson,
   LessonInfo,
+  LessonSource,
   LogGrading,
   LogLines,
   Problem,
@@ -136,6 +138,8 @@ export const readLessons = (): Promise<LessonInfo[]> => call("/lessons");
 export const readLesson = (name: string): Promise<Lesson> => call(`/lessons/${encodeURIComponent(name)}`);
 /** Load a custom lesson from the text of its file. */
 export const playLesson = (name: string, text: string): Promise<Lesson> => post("/lessons", { name, text });
+/** Check a lesson's file, given as text or as values; null: the server's lesson of that name. */
+export const editLesson = (name: string, file: string | LessonSource | null): Promise<EditedLesson> => post("/lessons/edit", { name, file });
 
 // --- runs ---
 

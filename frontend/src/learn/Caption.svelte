@@ -1,0 +1,61 @@
+<script lang="ts">
+  /** The words of a scene. What it leads to appears only when the picture shows it. */
+  import type { Lesson, LessonStep } from "../wire";
+  import Prose from "./Prose.svelte";
+  import { splitCaption } from "./scene";
+
+  let { lesson, step, moving }: { lesson: Lesson; step: LessonStep; moving: boolean } = $props();
+
+  /** A text with more characters than this is set smaller. */
+  const LONG = 300;
+  const [headline, note] = $derived(splitCaption(step.text, lesson.form));
+  const [first = "", outcome = ""] = $derived(headline.split(/(?<=^[^.]*\.) (.*)/s));
+</script>
+
+<div class:long={step.text.length > LONG}>
+  {#if moving && lesson.form !== "story"}
+    <h1 class="quiet">…</h1>
+  {:else}
+    <h1><Prose plain text={first || lesson.title} />{#if !moving && outcome}{" "}<span class:wrong={step.wrong}><Prose plain text={outcome} /></span>{/if}</h1>
+  {/if}
+  {#if !moving}<Prose text={note} />{/if}
+</div>
+
+<style>
+  h1 {
+    font-size: 2.5em;
+    font-weight: 640;
+    letter-spacing: -0.02em;
+    line-height: 1.16;
+    text-wrap: balance;
+    overflow-wrap: anywhere;
+  }
+  .wrong {
+    color: var(--failed);
+  }
+  div :global(p) {
+    margin-top: 0.8em;
+    color: var(--quiet);
+    font-size: 1.4em;
+    line-height: 1.42;
+    text-wrap: pretty;
+  }
+  div :global(p strong) {
+    color: var(--text);
+    font-weight: 600;
+  }
+  @media (min-width: 900px) {
+    .long {
+      font-size: 0.85em;
+    }
+  }
+  @media (max-width: 899px) {
+    h1 {
+      font-size: 1.5em;
+    }
+    div :global(p) {
+      margin-top: 0.4em;
+      font-size: 1.0625em;
+    }
+  }
+</style>

@@ -1,0 +1,104 @@
+<script lang="ts">
+  /** A lesson on the stage, in one of its runs. It keeps the learner's progress. */
+  import { onDestroy, untrack } from "svelte";
+  import FindFailure from "../hunt/FindFailure.svelte";
+  import { link, router } from "../routing/router.svelte";
+  import { LESSONS, type RunRoute } from "../routing/routes";
+  import { followBranches } from "../run/followBranches";
+  import { openRun } from "../run/socketSource";
+  import { hasFailed, whyButtonText, whyOperation } from "../why/questions";
+  import WhyButton from "../why/WhyButton.svelte";
+  import type { Finding, Highlight, Lesson, LessonInfo, LessonStep } from "../wire";
+  import EditableStory from "./EditableStory.svelte";
+  import { readProgress, savePausedLesson, saveProgress } from "./progress";
+  import { highlightsOf, selectKeyOf } from "./scene";
+  import { StoryPlayer } from "./storyPlayer.svelte";
+
+  let { id, lesson, nextLesson, onfound, oncompare, onrunchange }: {
+    /** Of the run: the lesson's, or that of the failure found in the current step. */
+    id: string;
+    lesson: Lesson;
+    nextLesson: LessonInfo | null;
+    /** Opens a finding, in a step with a failure search. */
+    onfound: (finding: Finding, moment: RunRoute) => void;
+    /** Compares the failing run with the correct store. */
+    oncompare: (tick: number) => void;
+    /** Called when the new step belongs to another run. */
+    onrunchange: () => void;
+  } = $props();
+
+  const EVIDENCE: readonly Highlight[] = [{ kind: "panel", what: "properties" }, { kind: "panel", what: "operations" }];
+  const { name, title, steps } = untrack(() => lesson);
+  const run = untrack(() => openRun(id, null));
+  const progress = readProgress(name)!;
+  const found = run.id === progress.run ? undefined : progress.found[progress.step];
+
+  /** Return a step as this run shows it. A search has its question once there is a failure to look at. */
+  function staged(step: LessonStep): LessonStep {
+    if (found) return { ...step, tick: found.tick!, highlights: EVIDENCE };
+    return step.hunt ? { ...step, question: null } : step;
+  }
+
+  const player = untrack(() => new StoryPlayer(run, { ...lesson, steps: steps.map(staged) }));
+  const step = $derived(player.step!);
+  const failed = $derived(run.operations.find((one) => hasFailed(one) && highlightsOf(step, "operation").includes(String(one.transaction))));
+  player.answers = progress.answers;
+  run.focus.story = progress.step + 1;
+  followBranches(run);
+  savePausedLesson({ lesson: name, title, run: run.id });
+  onDestroy(() => run.close());
+
+  $effect(() => {
+    if (run.focus.story === null) return untrack(() => router.go(run.routeAt(run.model.pastTick)));
+    const { index, answers, last, draft } = player;
+    const saved = readProgress(name) ?? progress;
+    if (!draft) saveProgress(name, { ...saved, step: index, answers, done: saved.done || last });
+    if ((saved.found[index]?.run ?? progress.run) !== run.id) untrack(onrunchange);
+    else focusOn(step);
+  });
+
+  /** Apply a step's selection and view. */
+  function focusOn(step: LessonStep) {
+    if (found) return void Object.assign(run.focus, { selection: found.selection, tab: found.tab });
+    selectKeyOf(step, run);
+    Object.assign(run.focus, { tab: highlightsOf(step, "view")[0] ?? null, observer: Number(highlightsOf(step, "observer")[0]) || null, why: null });
+  }
+
+  function repeat() {
+    player.answers = {};
+    player.go(0);
+  }
+</script>
+
+<EditableStory {run} {lesson} {player}>
+  <div class="row tasks">
+    {#if step.hunt && !player.asking}
+      <FindFailure name={title} text={step.hunt} again={found !== undefined} {onfound} />
+    {:else if found && player.revealed}
+      <button onclick={() => oncompare(step.tick)}>Compare with the correct store</button>
+    {:else if failed && !player.asking && lesson.form !== "story"}
+      <WhyButton {run} question={whyOperation(failed.transaction)} text={whyButtonText(failed)} />
+    {/if}
+    {#if player.isOver && !player.presenting}<button class="link" onclick={repeat}>Repeat the lesson</button>{/if}
+  </div>
+  {#snippet onward()}
+    {#if nextLesson}
+      <a title={nextLesson.title} {...link({ name: "learn", lesson: nextLesson.name })}>Next lesson</a>
+    {:else}
+      <a {...link(LESSONS)}>All lessons</a>
+    {/if}
+  {/snippet}
+</EditableStory>
+
+<style>
+  .tasks > :global(button) {
+    margin-top: 1em;
+  }
+  .tasks > :global(button:not(.link)) {
+    padding: 0.5em 1.1em;
+    border-color: var(--accent);
+    border-radius: 2em;
+    font-size: 1.15em;
+    font-weight: 600;
+  }
+</style>

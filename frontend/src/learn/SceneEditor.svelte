@@ -1,0 +1,94 @@
+<script lang="ts">
+  /** A scene of a draft: its caption as fields where it stood, and its question. */
+  import { onMount, untrack } from "svelte";
+  import { showToast } from "../ui/toasts.svelte";
+  import Verdict from "../ui/Verdict.svelte";
+  import type { LessonDraft } from "./lessonDraft.svelte";
+  import Prose from "./Prose.svelte";
+  import QuestionForm from "./QuestionForm.svelte";
+  import { splitCaption } from "./scene";
+
+  let { draft, index }: { draft: LessonDraft; index: number } = $props();
+
+  let headline = $state("");
+  let note = $state("");
+  let asking = $state(false);
+  let first: HTMLElement;
+  const question = $derived(draft.checked.lesson.steps[index]?.question);
+  const typed = () => `${headline}\n\n${note}`.trim();
+
+  // Follow the draft, except for what these fields have just written into it.
+  $effect.pre(() => {
+    const text = draft.source.steps[index]!.text.trim();
+    if (text !== untrack(typed)) [headline, note] = splitCaption(text, draft.source.form);
+  });
+  onMount(() => first.focus());
+
+  const keep = () => draft.keep({ source: draft.withStep(index, { text: typed() }) });
+
+  /** Make a field as high as its text. */
+  function fit(field: HTMLElement) {
+    void [headline, note];
+    field.style.height = "0";
+    field.style.height = `${field.scrollHeight + 2}px`;
+  }
+
+  async function drop() {
+    const [edited, before, dropped] = [draft, draft.source, headline.replaceAll("`", "")];
+    if (await edited.apply(edited.withoutStep(index))) showToast(dropped, "Scene dropped", "good", { name: "Undo", run: () => void edited.apply(before) });
+  }
+</script>
+
+<h1 class="visually-hidden">Edit scene {index + 1}</h1>
+<div class="stack editor" onchange={() => draft.check()}>
+  <textarea class="first" aria-label="Caption" placeholder="Caption" readonly={draft.busy} bind:this={first} bind:value={headline} oninput={keep} {@attach fit}></textarea>
+  <textarea class="quiet" aria-label="Explanation" placeholder="Add an explanation" readonly={draft.busy} bind:value={note} oninput={keep} {@attach fit}></textarea>
+  {#if question}
+    <section class="box stack" aria-label="Question">
+      <strong><Prose plain text={question.ask} /></strong>
+      {#each question.choices as { text, right }, i (i)}
+        <p class="row"><Verdict state={right ? "passed" : "failed"} word={right ? "right" : "wrong"} /><span><Prose plain {text} /></span></p>
+      {/each}
+    </section>
+  {/if}
+  <div class="row">
+    <button onclick={() => (asking = !draft.busy)}>{question ? "Change the question" : "Add a question"}</button>
+    <button disabled={draft.source.steps.length === 1} onclick={() => draft.busy || drop()}>Drop this scene</button>
+  </div>
+  {#if draft.refusal && !asking}<p class="notice bad wrap" role="alert">{draft.refusal}</p>{/if}
+  <label>Title of the lesson <input readonly={draft.busy} bind:value={() => draft.source.title, (title) => draft.keep({ source: { ...draft.source, title } })} /></label>
+  <p class={draft.isKept ? "quiet" : "bad"} role="status">
+    {draft.busy ? "Checking…" : draft.isKept ? "This browser keeps your draft." : "The storage of this browser is full: the draft is not kept."}
+    <em>Done</em> makes it a lesson with a link to share.
+  </p>
+</div>
+{#if asking}<QuestionForm {draft} {index} onclose={() => ((asking = false), draft.busy || void draft.check())} />{/if}
+
+<style>
+  .editor {
+    --gap: 0.75em;
+  }
+  textarea {
+    overflow: hidden;
+    border-style: dashed;
+    font-size: 1.3em;
+    resize: none;
+  }
+  .first {
+    font-size: 2.1em;
+    font-weight: 640;
+    letter-spacing: -0.02em;
+    line-height: 1.16;
+  }
+  section {
+    padding: 0.75em;
+  }
+  section .row {
+    display: grid;
+    grid-template-columns: auto 1fr;
+  }
+  label,
+  input {
+    font-size: inherit;
+  }
+</style>

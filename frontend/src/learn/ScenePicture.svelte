@@ -1,0 +1,153 @@
+<script lang="ts">
+  /** Picture of a scene: the ring, or one for each side of a partition. A lesson may show a view and panels. */
+  import { MediaQuery } from "svelte/reactivity";
+  import { groupsOf } from "../ring/faultShapes";
+  import { propertiesAt, STATUS_TEXTS } from "../run/history";
+  import { viewIn } from "../views";
+  import WhyPanel from "../why/WhyPanel.svelte";
+  import Grade from "../workbench/sidebar/Grade.svelte";
+  import Operations from "../workbench/sidebar/Operations.svelte";
+  import Properties from "../workbench/sidebar/Properties.svelte";
+  import ViewTabs from "../workbench/ViewTabs.svelte";
+  import { highlightsOf, NO_SCENE } from "./scene";
+  import type { StoryPlayer } from "./storyPlayer.svelte";
+  import StoryRing from "./StoryRing.svelte";
+
+  let { player }: { player: StoryPlayer } = $props();
+
+  const TONES = { holds: "good", open: "doubtful", violated: "bad" };
+  const narrow = new MediaQuery("max-width: 899px");
+  const run = $derived(player.run);
+  const step = $derived(player.step ?? NO_SCENE);
+  const isLesson = $derived(player.lesson?.form === "workbench");
+  const view = $derived(isLesson && (viewIn(run).name !== "ring" || run.observer !== null) ? viewIn(run) : null);
+  const panels = $derived(isLesson ? highlightsOf(step, "panel").filter((name) => ["properties", "operations", "grade"].includes(name)) : []);
+  const explains = $derived(isLesson && run.focus.why !== null);
+  const hasAside = $derived(explains || panels.length > 0);
+  const properties = $derived(propertiesAt(run.properties, run.shown!.tick).filter(({ name }) => highlightsOf(step, "property").includes(name)));
+
+  /** Maximum number of rings side by side. */
+  const MAX_RINGS = 4;
+  /** Sides of a partition, each with its own ring; empty: one ring. */
+  const sides = $derived.by(() => {
+    const cut = run.faults.filter(({ does }) => does === "cuts");
+    const groups = cut.map(({ links }) => groupsOf(links, run.size)).find((groups) => groups !== null) ?? [];
+    return groups.length > MAX_RINGS ? [] : groups;
+  });
+  const scale = $derived(narrow.current ? 1.1 : sides.length > 2 || hasAside ? 1.35 : 1.6);
+
+  function closeExplanation() {
+    run.askWhy(null);
+    void run.pauseAt(step.tick);
+  }
+</script>
+
+<section class="picture" aria-label="State at tick {run.tick}">
+  {#if step.hunt && step.question}
+    <div class="view" data-own-keys><ViewTabs {run} /></div>
+  {:else if view}
+    {#key view}<div class="view single" data-own-keys><view.View {run} /></div>{/key}
+  {:else}
+    <div class="rings" class:parts={sides.length} class:many={sides.length > 2}>
+      {#each sides.length ? sides : [null] as side, i (i)}
+        <div class="world"><div><StoryRing {run} {step} {side} time={player.moving ? player.time : run.shown!.tick} {scale} /></div></div>
+      {/each}
+    </div>
+  {/if}
+  {#each properties as { name, title, standing, text } (name)}
+    <p class="notice property {TONES[standing]}" data-property={name}><strong>{title}: {STATUS_TEXTS[standing]}.</strong> {text}</p>
+  {/each}
+  {#if explains}
+    <div class="box aside" data-own-keys><WhyPanel {run} onclose={closeExplanation} /></div>
+  {:else if hasAside}
+    <div class="box aside stack" data-own-keys>
+      {#if panels.includes("operations")}<Operations {run} />{/if}
+      {#if panels.includes("properties")}<h2>Properties</h2><Properties {run} />{/if}
+      {#if panels.includes("grade")}<h2>Grade</h2><Grade {run} />{/if}
+    </div>
+  {/if}
+</section>
+
+<style>
+  .picture {
+    display: grid;
+    grid-area: picture;
+    grid-template: minmax(0, 1fr) / minmax(0, 1fr) auto;
+    min-height: 0;
+  }
+  .view {
+    position: relative;
+    min-height: 0;
+    font-size: var(--body);
+  }
+  .single {
+    margin: 1rem;
+  }
+  .rings {
+    display: grid;
+  }
+  .world {
+    position: relative;
+    background: var(--surface);
+  }
+  .world > div {
+    position: absolute;
+    inset: 0;
+  }
+  /* The gaps between the rings represent the partition. */
+  .parts {
+    grid-template-columns: 1fr 1fr;
+    gap: 3px;
+    margin-right: 1.5em;
+    background: var(--failed);
+  }
+  .many .world:last-child:nth-child(odd) {
+    grid-column: 1 / -1;
+  }
+  .property {
+    grid-column: 1;
+    justify-self: center;
+    margin: 0.25em 1.25em;
+    font-size: 1.15em;
+  }
+  .aside {
+    grid-area: 1 / 2;
+    width: 21rem;
+    margin: 1rem 1rem 1rem 0;
+    overflow: auto;
+    font-size: var(--body);
+  }
+  .aside.stack {
+    padding: 0.75rem;
+  }
+  /* Rings keep their size, and the page scrolls. */
+  @media (max-width: 899px) {
+    .picture {
+      grid-template: 1fr / minmax(0, 1fr);
+      min-height: auto;
+    }
+    .rings {
+      min-height: 19em;
+    }
+    .parts {
+      min-height: 28em;
+      margin: 0;
+    }
+    .parts:not(.many) {
+      grid-template: 1fr 1fr / 1fr;
+    }
+    .single {
+      height: 27rem;
+      margin: 0.5rem 0;
+    }
+    .property {
+      font-size: 0.9em;
+    }
+    .aside {
+      grid-area: auto;
+      width: auto;
+      max-height: 20rem;
+      margin: 0.5rem;
+    }
+  }
+</style>

@@ -1,0 +1,41 @@
+/** Questions that fit a scene, to begin with: about the operations, peers and keys of the scenes that follow. */
+import type { LessonStep, QuestionSource } from "../wire";
+import { highlightsOf, splitCaption } from "./scene";
+
+export interface QuestionTemplate {
+  readonly label: string;
+  readonly question: QuestionSource;
+}
+
+/** `choices`: their texts by the prediction that makes them right. */
+const template = (label: string, ask: string, choices: Record<string, string>): QuestionTemplate => ({
+  label,
+  question: { ask, rules: [], choices: Object.entries(choices).map(([when, text]) => ({ text, when, because: "" })) },
+});
+
+const howSoon = (ask: string, condition: string) =>
+  template(ask.replaceAll("`", ""), ask, {
+    [`${condition} after 1-10 ticks`]: "Within 10 ticks",
+    [`${condition} after 11-9999 ticks`]: "Later",
+    [`never ${condition}`]: "Never",
+  });
+
+export function questionTemplates(steps: readonly LessonStep[], index: number): QuestionTemplate[] {
+  const later = steps.slice(index + 1);
+  const named = (kind: "operation" | "peer" | "key") => [...new Set(later.flatMap((step) => highlightsOf(step, kind)))];
+  const outcome = (operation: string) => {
+    const { text } = later.find((step) => highlightsOf(step, "operation").includes(operation))!;
+    const [request] = splitCaption(text, "story")[0].replaceAll("`", "").split(". ");
+    return template(`Operation ${operation}: ${request}`, "What answer will the client get?", {
+      [`operation ${operation} succeeds`]: "That it is done",
+      [`operation ${operation} fails`]: "That it is not possible",
+      [`operation ${operation} times out`]: "None in time",
+    });
+  };
+  return [
+    ...named("operation").map(outcome),
+    ...named("peer").map((peer) => howSoon(`When will all others have removed peer ${peer}?`, `peer ${peer} removed by all`)),
+    ...named("key").map((key) => howSoon(`When will \`${key}\` have three copies?`, `key ${key} has 3 copies`)),
+    template("False alarms", "Will a live peer be removed?", { "property accuracy is violated": "Yes", "never property accuracy is violated": "No" }),
+  ];
+}
