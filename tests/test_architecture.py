@@ -16,7 +16,8 @@ PACKAGE = Path(ringscope.__file__).parent
 
 #: From the ground up: each may import itself and those before it.
 LAYERS = (
-    "compat", "testcases", "kernel", "output", "randomness", "phrasing", "intake",
+    "compat", "testcases", "kernel", "output", "randomness", "phrasing", "values",
+    "intake",
     "actions", "events",
     "emulnet", "protocol", "nodes", "faults", "scenario", "simulation", "history", "course",
     "run_inputs", "run_engine", "saved_run", "sweep_runs", "hunting",

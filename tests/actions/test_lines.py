@@ -21,7 +21,29 @@ peers = st.integers(1, PEERS)
 #: Anything that can be printed on one line.
 texts = st.text(st.characters(exclude_categories=("Cc", "Cs", "Zl", "Zp")), max_size=20)
 tricky = st.sampled_from(
-    ["VIA", "via", "UNTIL", "#", "a#b", '"', "\\", '\\"', "a b", " ", "|", "é"]
+    [
+        "VIA",
+        "via",
+        "UNTIL",
+        "#",
+        "a#b",
+        '"',
+        "\\",
+        '\\"',
+        "a b",
+        " ",
+        "|",
+        "é",
+        "e\u0301",
+        "“a”",
+        "'a",
+        "b'",
+        "a:",
+        "a;",
+        "=",
+        "//",
+        "\u200b",
+    ]
 )
 
 
@@ -155,7 +177,7 @@ def test_broken_lines_are_refused(line: str) -> None:
             "FLAP needs a number of ticks from 1 to 100000 after DOWN, found '0'",
         ),
         ("CHURN 25", "CHURN needs EVERY and a number of ticks, found '25'; write CHURN EVERY 25"),
-        ("DROP 10%", "DROP needs a probability from 0 to 1, found '10%'; write DROP 0.3"),
+        ("DROP 110%", "DROP needs a probability from 0 to 1, found '110%'; write DROP 0.3"),
         ("DROP 0.1 1 TO 2", "DROP is complete before '1'; write DROP 0.3, DROP 0.3 BETWEEN 3"),
         ("CUT", "CUT needs links such as FROM 1 TO 2, found nothing; write CUT FROM 3 TO OTHERS,"),
         ("CUT 1 TO 2", "CUT needs FROM peers TO peers or BETWEEN peers AND peers, found '1'"),
@@ -169,7 +191,7 @@ def test_broken_lines_are_refused(line: str) -> None:
         ("CUT FROM 1 TO 5-3", "ALL or OTHERS after TO, found '5-3'"),
         ("CUT FROM 1 TO 2,ALL", "ALL or OTHERS after TO, found 'ALL'"),
         ("CUT FROM 1 AND 2", "ALL or OTHERS after FROM, found '1 AND 2'"),
-        ("CUT BETWEEN 1 TO 2", "ALL or OTHERS after BETWEEN, found '1 TO 2'"),
+        ("CUT BETWEEN 1 TO 2", "CUT needs AND and the peers on the other side"),
         ("CUT FROM 1,1 TO 2", "CUT names peer 1 twice; remove one"),
         ("CUT FROM 1-4,3 TO 2", "CUT names peer 3 twice; remove one"),
         ("CUT FROM 3 TO 3", "CUT has peer 3 on both sides, and no peer has a link to itself; name"),
@@ -200,7 +222,7 @@ def test_broken_lines_are_refused(line: str) -> None:
         ("DELAY 100001", "a range of them, found '100001'"),
         (
             "DUPLICATE 2",
-            "DUPLICATE needs a probability from 0 to 1, found '2'; write DUPLICATE 0.3",
+            "DUPLICATE needs a probability from 0 to 1, found '2'; did you mean 0.02?",
         ),
         ("REORDER", "REORDER needs a probability from 0 to 1, found nothing; write REORDER 0.3"),
         ("HEAL 3", "HEAL is complete before '3'; write HEAL"),

@@ -3,11 +3,16 @@
 import re
 import unicodedata
 from collections.abc import Callable
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
+
+from ringscope.values import QUOTES, RANGE_SIGN, UnreadableError, normalize, read_whole, shown
+
+T = TypeVar("T")
 
 #: The longest key or value, in characters.
 MAX_TEXT = 4000
-INTEGER = re.compile(r"[+]?[0-9]{1,18}")
+#: A word that the parser takes without quotes.
+BARE_WORD = re.compile(r'(?!(?i:via)\Z)[^\s"\\#]+')
 
 _WORD = re.compile(r'\s*(?:(#.*)|"((?:[^"\\]|\\.)*)"(?=\s|$)|([^\s"]+)(?=\s|$))', re.DOTALL)
 _ESCAPE = re.compile(r"\\(.)", re.DOTALL)
@@ -17,6 +22,7 @@ class ScenarioError(ValueError):
     """Bad input: one sentence with file, line, what was expected and what to do.
 
     reason: the sentence without its location; line: line number from 1, or None.
+    Further mistakes of the same file follow in the message, a line each.
     """
 
     def __init__(self, reason: str, place: str = "", line: int | None = None) -> None:
@@ -64,11 +70,18 @@ class LineParser:
         self._after = ""  # the keyword before the next value
         self._usage_of = usage_of
 
-    def error(self, expected: str, found: str | None = None) -> ScenarioError:
+    def error(self, expected: str, found: str | None = None, advice: str = "") -> ScenarioError:
         """Return the error that `found` is where `expected` should be."""
-        seen = "nothing" if found is None else repr(found)
-        usage = self._usage_of(self.verb)
-        return ScenarioError(f"{self.verb} needs {expected}, found {seen}; write {usage}")
+        seen = "nothing" if found is None else shown(found)
+        advice = advice or f"write {self._usage_of(self.verb)}"
+        return ScenarioError(f"{self.verb} needs {expected}, found {seen}; {advice}")
+
+    def read(self, text: str, expected: str, reader: Callable[..., T], *bounds: int) -> T:
+        """Return what a reader of `ringscope.values` makes of `text`."""
+        try:
+            return reader(text, *bounds)
+        except UnreadableError as error:
+            raise self.error(expected, error.text, error.advice) from None
 
     def next_is(self, *keywords: str) -> bool:
         """Return whether one of these keywords comes next."""
@@ -88,19 +101,25 @@ class LineParser:
 
     def take_until(self, *keywords: str) -> str:
         """Take all words before one of `keywords` or the end of the line."""
-        taken = []
-        while self.words and not self.next_is(*keywords):
-            taken.append(self.words.pop(0).text)
-        return " ".join(taken)
+        ends = (n for n, word in enumerate(self.words) if any(map(word.is_keyword, keywords)))
+        end = next(ends, len(self.words))
+        taken, self.words = self.words[:end], self.words[end:]
+        return " ".join(word.text for word in taken)
+
+    def take_range(self, expected: str) -> str:
+        """Take a number or a range, which may have blanks around its sign."""
+        text = self.take_token(expected).text
+        if self.words and re.fullmatch(rf"{RANGE_SIGN}\d*", self.words[0].text):
+            text += f" {self.words.pop(0).text}"
+        if self.words and re.search(f"{RANGE_SIGN}$", text):
+            text += f" {self.words.pop(0).text}"
+        return text
 
     def take_int(self, low: int, high: int, what: str) -> int:
         """Take a whole number from `low` to `high`."""
         expected = f"{what} from {low} to {high}{self._after}"
         self._after = ""
-        word = self.take_token(expected).text
-        if not INTEGER.fullmatch(word) or not low <= int(word) <= high:
-            raise self.error(expected, word)
-        return int(word)
+        return self.read(self.take_token(expected).text, expected, read_whole, low, high)
 
     def take_text(self, what: str) -> str:
         """Take a key or value; characters that a log line cannot show are rejected."""
@@ -123,7 +142,7 @@ class LineParser:
         """Refuse what is left over."""
         if self.words:
             raise ScenarioError(
-                f"{self.verb} is complete before {self.words[0].text!r}; "
+                f"{self.verb} is complete before {shown(self.words[0].text)}; "
                 f"write {self._usage_of(self.verb)}"
             )
 
@@ -145,3 +164,21 @@ def tokenize(line: str) -> list[Token]:
         words.append(Token(bare) if quoted is None else Token(_ESCAPE.sub(r"\1", quoted), True))
         position = found.end()
     return words
+
+
+def quote_word(text: str, is_key: bool = False) -> str:
+    """Return a key or value as a word that stands for exactly this text, also when it is typed.
+
+    A backslash keeps a character that would be composed with another, or dropped as invisible.
+    """
+    if normalize(text) != text:
+        return '"' + re.sub(r'["\\]|[^ -~]', r"\\\g<0>", text) + '"'
+    is_bare = BARE_WORD.fullmatch(text) and text[0] not in QUOTES and text != "//"
+    if is_bare and text[-1] not in (",;:." if is_key else ",;"):
+        return text
+    return in_quotes(text)
+
+
+def in_quotes(text: str) -> str:
+    """Return `text` as a quoted word."""
+    return '"' + text.replace("\\", "\\\\").replace('"', '\\"') + '"'

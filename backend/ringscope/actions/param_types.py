@@ -4,19 +4,17 @@
 number field on the page.
 """
 
-import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Annotated, Any, ClassVar, Literal, NamedTuple
 
 import msgspec
 
-from ringscope.actions.line_parser import INTEGER, LineParser, ScenarioError
+from ringscope.actions.line_parser import LineParser, ScenarioError, quote_word
 from ringscope.phrasing import join_words, verb
+from ringscope.values import read_peers, read_probability, read_range, read_whole
 
 #: Limit for the length of a run, and for every duration on a line.
 MAX_TICKS = 100_000
-
-_DECIMAL = re.compile(r"[+]?(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:[eE][+-]?[0-9]+)?")
 
 #: Kind of input field; see `FaultField`.
 FieldKind = Literal[
@@ -135,10 +133,7 @@ class ProbabilityType(ParamType):
     input_kind, example, expected = "probability", "0.3", "a probability from 0 to 1"
 
     def parse(self, line: LineParser) -> float:
-        word = line.take_token(self.expected).text
-        if not _DECIMAL.fullmatch(word) or not 0 <= float(word) <= 1:
-            raise line.error(self.expected, word)
-        return float(word)
+        return abs(line.read(line.take_token(self.expected).text, self.expected, read_probability))
 
     def format(self, value: float) -> str:
         return repr(value).removesuffix(".0")
@@ -174,11 +169,11 @@ class OffsetType(ParamType):
     label = "{name} (ticks)"
 
     def parse(self, line: LineParser) -> int:
-        word = line.take_token(f"{self.expected}, after BY").text
-        size = word.removeprefix("-")
-        if not INTEGER.fullmatch(size) or not 1 <= int(size) <= MAX_TICKS:
-            raise line.error(f"{self.expected}, after BY", word)
-        return int(word)
+        expected = f"{self.expected}, after BY"
+        word = line.take_token(expected).text
+        if not (offset := line.read(word, expected, read_whole, -MAX_TICKS, MAX_TICKS)):
+            raise line.error(expected, word)
+        return offset
 
     def describe(self, value: int) -> str:
         ticks = "1 tick" if abs(value) == 1 else f"{abs(value)} ticks"
@@ -195,11 +190,11 @@ class UntilType(ParamType):
 
     def parse(self, line: LineParser) -> int:
         word = line.take_token("a tick after UNTIL").text
-        if not INTEGER.fullmatch(word) or int(word) <= line.tick:
-            raise line.error(f"an UNTIL later than its own tick {line.tick}", word)
-        if line.ticks is not None and int(word) > line.ticks:
+        later = f"an UNTIL later than its own tick {line.tick}"
+        until = line.read(word, later, read_whole, line.tick + 1)
+        if line.ticks is not None and until > line.ticks:
             raise line.error(f"an UNTIL of at most {line.ticks}, the end of the run", word)
-        return int(word)
+        return until
 
 
 class SpanType(ParamType):
@@ -211,12 +206,9 @@ class SpanType(ParamType):
     label = "Ticks longer"
 
     def parse(self, line: LineParser) -> tuple[int, int]:
-        word = line.take_token(self.expected).text
-        ends = word.split("-")
-        if len(ends) > 2 or not all(INTEGER.fullmatch(end) for end in ends):
-            raise line.error(self.expected, word)
-        least, most = int(ends[0]), int(ends[-1])
-        if not least <= most or not 1 <= most <= MAX_TICKS:
+        word = line.take_range(self.expected)
+        least, most = line.read(word, self.expected, read_range, 0, MAX_TICKS)
+        if not most:
             raise line.error(self.expected, word)
         return least, most
 
@@ -240,10 +232,6 @@ class CountType(ParamType):
         return line.take_int(1, line.peers, self.expected)
 
 
-#: What needs no quotes on a line.
-_PLAIN = re.compile(r'[^\s"\\#]+')
-
-
 class TextType(ParamType):
     input_kind = "key"
 
@@ -258,9 +246,7 @@ class TextType(ParamType):
         return text
 
     def format(self, value: str) -> str:
-        if _PLAIN.fullmatch(value) and value.upper() != "VIA":
-            return value
-        return '"' + value.replace("\\", "\\\\").replace('"', '\\"') + '"'
+        return quote_word(value, is_key=not self._may_be_empty)
 
 
 class FlagType(ParamType):
@@ -420,14 +406,7 @@ def parse_peers(line: LineParser, text: str, expected: str, named: set[int]) -> 
     if not text:
         raise line.error(expected)
     peers: list[int] = []
-    for part in text.split(","):
-        ends = [end.strip() for end in part.split("-")]
-        if len(ends) > 2 or not all(INTEGER.fullmatch(end) for end in ends):
-            raise line.error(expected, part.strip())
-        first, last = int(ends[0]), int(ends[-1])
-        if not 1 <= first <= last <= line.peers:
-            raise line.error(expected, part.strip())
-        some = range(first, last + 1)
+    for some in line.read(text, expected, read_peers, line.peers):
         if twice := named.intersection(some):
             raise ScenarioError(f"{line.verb} names peer {min(twice)} twice; remove one")
         named.update(some)

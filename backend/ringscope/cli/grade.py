@@ -1,6 +1,5 @@
 """`ringscope grade`, by the course's rules over one seed or many, and `ringscope lesson`."""
 
-import re
 import shlex
 from collections import Counter
 from collections.abc import Callable, Generator, Mapping, Sequence
@@ -31,6 +30,7 @@ from ringscope.cli.scenarios import announce, given_node, load
 from ringscope.course.report import Check, Report, Section, wilson_interval
 from ringscope.phrasing import pluralize
 from ringscope.testcases import COURSE_SCENARIOS
+from ringscope.values import UnreadableError, read_range
 
 if TYPE_CHECKING:
     from ringscope.scenario import Scenario
@@ -121,12 +121,10 @@ def common_seed(scenarios: "Sequence[Scenario]") -> int:
 
 def number_range(text: str, option: str = "--seeds") -> range:
     """Return the numbers of `A-B`, both included, or a single one; `option`: named in errors."""
-    found = re.fullmatch(r"\s*(\d{1,19})\s*(?:-\s*(\d{1,19})\s*)?", text)
-    if found is None:
-        raise BadInput(f"{option} must be a range such as 1-200, found {text!r}")
-    first, last = int(found[1]), int(found[2] or found[1])
-    if not first <= last <= MAX_SEED:
-        raise BadInput(f"{option} must rise from its first to its last number, found {text!r}")
+    try:
+        first, last = read_range(text, 0, MAX_SEED)
+    except UnreadableError as error:
+        raise BadInput(f"{option} {error}") from None
     if last - first >= MAX_SEEDS:
         raise BadInput(f"{option} may name at most {MAX_SEEDS} numbers, found {last - first + 1}")
     return range(first, last + 1)

@@ -9,6 +9,7 @@ from typing import Any
 import click
 
 from ringscope import __version__
+from ringscope.cli.option_types import ReadingCommand
 
 #: By command: its module in this package, and its short help.  A module is imported when one of its
 #: commands is called, so that `--help` is fast.
@@ -72,6 +73,8 @@ class Interrupted(click.ClickException):
 
 class LazyGroup(click.Group):
     """Finds commands when they are called, and turns each failure into a sentence and a code."""
+
+    command_class = ReadingCommand
 
     def list_commands(self, ctx: click.Context) -> list[str]:
         """Name all commands."""

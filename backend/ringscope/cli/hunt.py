@@ -40,7 +40,9 @@ SERVER = "http://127.0.0.1:5000"
 @click.option("--promise", metavar="A,B,...", help="Properties that must hold in any case.")
 @click.option("--seed", type=click.IntRange(0, MAX_SEED), default=1, show_default=True,
               help="Seed of the schedules.")  # fmt: skip
-@click.option("--rules", type=int, help="Play by these rules instead of the scenario's.")
+@click.option(
+    "--rules", type=click.IntRange(0), help="Play by these rules instead of the scenario's."
+)
 @click.option("--first", type=click.IntRange(0), default=0, help="Number of the first schedule.")
 @click.option("--schedules", type=click.IntRange(1), default=2000, show_default=True,
               help="Stop after this many.")  # fmt: skip

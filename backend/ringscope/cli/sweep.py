@@ -1,6 +1,7 @@
 """`ringscope sweep`: measure runs over parameters and seeds, as a table."""
 
 import csv
+import re
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -11,6 +12,7 @@ from ringscope.cli.group import BadInput, jobs_option, main, node_option
 from ringscope.cli.parallel import dask_option, open_executor
 from ringscope.cli.scenarios import announce, load
 from ringscope.output import check_output
+from ringscope.values import RANGE_SIGN, UnreadableError, read_choice, read_list
 
 if TYPE_CHECKING:
     from ringscope.history.measures import Measure
@@ -92,12 +94,26 @@ def sweep(
 
 def _values(text: str) -> tuple[str, list[str]]:
     """Return the name that a scenario has for a key, and the values to be tried."""
-    from ringscope.scenario.settings import SETTINGS
+    from ringscope.scenario.settings import OTHER_NAMES, SETTINGS
 
-    name, _, values = text.partition("=")
-    if name not in SETTINGS or not values:
+    usage = f"--vary takes a key and its values as in FANOUT=1,2,3, found {text!r}"
+    name, _, listed = text.replace(":", "=", "=" not in text).partition("=")
+    try:
+        name = read_choice(name, [*SETTINGS, *OTHER_NAMES])
+        words = read_list(listed)
+    except UnreadableError as error:
         raise BadInput(
-            f"--vary takes a key and its values as in FANOUT=1,2,3, found {text!r}; "
-            f"the keys are {', '.join(SETTINGS)}"
-        )
-    return SETTINGS[name].field, [value.strip() for value in values.split(",")]
+            f"{usage}; {error.advice or 'the keys are ' + ', '.join(SETTINGS)}"
+        ) from None
+    if not all(words):
+        raise BadInput(usage)
+    setting, values = SETTINGS[OTHER_NAMES.get(name, name)], list[str]()
+    for word in words:
+        if re.fullmatch(rf"\d+ ?{RANGE_SIGN} ?\d+", word):
+            values += map(str, number_range(word, "--vary"))
+        elif re.fullmatch(r"[0-9.e-]+", word):
+            values.append(word)
+        else:  # the table shows what was understood
+            value = setting.read(word)
+            values.append(str(int(value) if isinstance(value, bool) else value))
+    return setting.field, values

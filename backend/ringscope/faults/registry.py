@@ -5,19 +5,43 @@ and keywords are case-insensitive.  A key or value with blanks, `"`, `\` or `#`,
 needs double quotes.
 """
 
-from difflib import get_close_matches
+import re
 
 from ringscope.actions.action import Action
-from ringscope.actions.line_parser import INTEGER, LineParser, ScenarioError, Token, tokenize
+from ringscope.actions.line_parser import LineParser, ScenarioError, Token, tokenize
 from ringscope.actions.operations import OPERATIONS, ClientOperation
 from ringscope.faults import network, peers
 from ringscope.faults.fault import Fault
+from ringscope.faults.spelling import respell_action
 from ringscope.faults.validation import TimelineValidator
+from ringscope.values import UnreadableError, read_whole, shown, suggest
 
 #: By the words that a line begins with.
 VERBS: dict[str, type[Action]] = {}
-#: What faults are called elsewhere.
-_OTHER_WORDS = {"CRASH": "FAIL", "KILL": "FAIL", "LOSS": "DROP", "JITTER": "DELAY"}
+#: What actions are called elsewhere.
+_SYNONYMS = {
+    word: verb
+    for verb, words in {
+        "FAIL": "CRASH KILL DIE DOWN",
+        "FAIL, LEAVE or PAUSE": "STOP SHUTDOWN",
+        "RESTART": "REBOOT RECOVER REVIVE",
+        "JOIN or RESTART": "START",
+        "PAUSE": "FREEZE SUSPEND SLEEP",
+        "RESUME": "UNPAUSE CONTINUE WAKE",
+        "DROP": "LOSS LOSE",
+        "DELAY": "JITTER LATENCY LAG",
+        "PARTITION": "SPLIT ISOLATE",
+        "CUT": "DISCONNECT BLOCK",
+        "HEAL": "REPAIR RECONNECT UNPARTITION",
+        "CREATE": "INSERT",
+        "CREATE or JOIN": "ADD",
+        "CREATE or UPDATE": "PUT SET WRITE POST",
+        "READ": "GET FETCH LOOKUP",
+        "DELETE": "DEL ERASE",
+        "DELETE or LEAVE": "REMOVE",
+    }.items()
+    for word in words.split()
+}
 #: More peers than any cluster has, for lines that were valid when they took effect.
 ANY_PEER = 1 << 20
 
@@ -77,25 +101,34 @@ def split_tick(line: str) -> tuple[int, list[Token]]:
     words = tokenize(line)
     if not words or not words[0].is_keyword("AT"):
         raise ScenarioError(f"expected AT <tick> VERB ..., found {line[:80]!r}; see AT 120 FAIL 3")
-    if len(words) < 2 or not INTEGER.fullmatch(words[1].text):
-        found = repr(words[1].text) if len(words) > 1 else "nothing"
-        raise ScenarioError(f"AT needs a whole number of ticks, found {found}; see AT 120 FAIL 3")
-    return int(words[1].text), words[2:]
+    try:
+        return read_whole(words[1].text if words[1:] else "", 0), words[2:]
+    except UnreadableError as error:
+        found = shown(error.text) if words[1:] else "nothing"
+        advice = error.advice or "see AT 120 FAIL 3"
+        raise ScenarioError(f"AT needs a whole number of ticks, found {found}; {advice}") from None
 
 
 def parse_line(line: str, peers: int = ANY_PEER, ticks: int | None = None) -> Action:
-    """Return the action of `AT <tick> VERB ...`; for the other parameters see `parse_action`."""
+    """Return the action of `AT <tick> VERB ...` in the plain spelling; see `parse_action`."""
     tick, words = split_tick(line)
     return parse_tokens(words, tick, peers, ticks)
 
 
 def parse_action(line: str, tick: int, peers: int = ANY_PEER, ticks: int | None = None) -> Action:
-    """Return the action of `line`, a timeline line without `AT <tick>`.
+    """Return the action of `line`, a timeline line as it is typed, without `AT <tick>`.
 
     peers: highest number of a peer so far; JOIN may also name the next one.
     ticks: length of the run, None: any.  Raises `ScenarioError`.
     """
-    return parse_tokens(tokenize(line), tick, peers, ticks)
+    if timed := re.match(r"(?i)\s*AT\s+(\d{1,18})[\s,:]+", line):
+        line = line[timed.end() :]
+        if int(timed[1]) != tick:
+            raise ScenarioError(
+                f"this action takes effect at tick {tick}, not {timed[1]}; write {shown(line)} "
+                "without AT, or add the line to the scenario"
+            )
+    return parse_tokens(tokenize(respell_action(line, VERBS)), tick, peers, ticks)
 
 
 def usage(verb: str) -> str:
@@ -122,9 +155,16 @@ def parse_tokens(words: list[Token], tick: int, peers: int, ticks: int | None) -
     raise _unknown_verb(words[0].text)
 
 
+def suggest_verb(word: str) -> str:
+    """Return the verb or verbs that `word` most likely means, or an empty string."""
+    return suggest(word, _first_words(), _SYNONYMS)
+
+
+def _first_words() -> list[str]:
+    return list(dict.fromkeys(verb.split()[0] for verb in VERBS))
+
+
 def _unknown_verb(word: str) -> ScenarioError:
-    verbs = list(dict.fromkeys(verb.split()[0] for verb in VERBS))
-    said = _OTHER_WORDS.get(word.upper(), word.upper())
-    close = get_close_matches(said, verbs, n=1, cutoff=0.6)
-    advice = f"did you mean {close[0]}?" if close else f"the verbs are {', '.join(verbs)}"
-    return ScenarioError(f"unknown verb {word[:40]!r}; {advice}")
+    meant = suggest_verb(word)
+    advice = f"did you mean {meant}?" if meant else f"the verbs are {', '.join(_first_words())}"
+    return ScenarioError(f"unknown verb {shown(word)}; {advice}")

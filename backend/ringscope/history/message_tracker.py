@@ -22,6 +22,7 @@ from ringscope.events import (
     MessagesSent,
     OperationStarted,
 )
+from ringscope.values import folded
 from ringscope.history.rerun import ComputedTick, Rerun
 
 _LETTERS: dict[Layer, str] = {"membership": "m", "store": "s"}
@@ -362,7 +363,10 @@ class _Selection:
         query = self._query
         found = np.full(len(event.kinds), query.layer in (None, event.layer))
         if query.kind is not None:
-            found &= np.array([kind == query.kind for kind in event.kinds], bool)
+            alike = {
+                kind: folded(kind) == folded(query.kind) for kind in dict.fromkeys(event.kinds)
+            }
+            found &= np.array([alike[kind] for kind in event.kinds], bool)
         if (query.peer, query.source, query.target) != (None, None, None):
             sources, targets = np.array(event.sources), np.array(event.targets)
             if query.peer is not None:

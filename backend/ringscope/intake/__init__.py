@@ -19,7 +19,7 @@ from ringscope.intake.recognition import (
 )
 from ringscope.intake.students import by_student
 from ringscope.intake.trees import FileTree, Student, open_tree, parent_of, uploaded_tree, upwards
-from ringscope.intake.unwrapping import normalize, unwrap
+from ringscope.intake.unwrapping import unwrap
 
 __all__ = [
     "ARCHIVE_ENDING",
@@ -42,7 +42,6 @@ __all__ = [
     "is_archive",
     "is_log",
     "kind_of",
-    "normalize",
     "open_text",
     "open_tree",
     "parent_of",

@@ -1,7 +1,6 @@
 """Takes off what a terminal, a chat, a mail or a spreadsheet has put around a text."""
 
 import re
-import unicodedata
 from collections.abc import Callable, Sequence
 from functools import partial
 
@@ -10,11 +9,6 @@ from ringscope.phrasing import join_words
 
 #: Colours, movements of the cursor, and titles of the window.
 TERMINAL_CODES = re.compile(r"\x1b(\[[0-9;?]{0,40}[A-Za-z]|\][^\x07\x1b\n]{0,200}\x07|\(B)")
-#: Joiners and marks of direction have a meaning in emoji and some scripts, but none within ASCII.
-INVISIBLE = re.compile(
-    "[\u200b\u2060\ufeff\xad]"
-    "|(?<![^\0-\x7f])[\u200c-\u200f\u202a-\u202e\u2066-\u2069]++(?![^\0-\x7f])"
-)
 _FENCE = re.compile(r"\s*(```|~~~)[`~]*+ ?\w*\s*")
 #: A prompt alone, or with a command that shows a file.
 _PROMPT = re.compile(
@@ -25,11 +19,6 @@ _NUMBER = re.compile(r"\s*(\d{1,7})(\t|:| *[|│] ?|[.)]? |[.)]?$)")
 _QUOTE = re.compile(r" ?(> ?)+")
 _TIME = re.compile(r"\[?(\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d[\d.,:+Z-]*\]? ?")
 _CELL = re.compile(r'"((?:[^"]|"")*+)"[,;\t]*')
-
-
-def normalize(text: str) -> str:
-    """Return `text` so that what looks alike is equal: composed, without invisible characters."""
-    return text if text.isascii() else unicodedata.normalize("NFC", INVISIBLE.sub("", text))
 
 
 def unwrap(text: str) -> NotedText:

@@ -67,7 +67,7 @@ from ringscope.testcases import find_conf
 #: See `load`.
 ScenarioSource = Scenario | PathLike[str] | str | type
 #: Distinguishes the text of a `.conf` from a name: it begins with a setting, or has several lines.
-_TEXT = re.compile(r"\n|^\s*\w+\s*:\s")
+_TEXT = re.compile(r"\n|^\s*\w+\s*:\s|^\s*(?i:MAX_NNB)\s*[:=]\s*\d+(?![\w./])")
 _CHANGES = (MembersJoined, MembersSuspected, MembersTrusted, MembersRemoved)
 #: Events that other tables cover.
 _COUNTED = (*_CHANGES, NodeChanged, RunStarted, MessagesCounted, TickEnded)

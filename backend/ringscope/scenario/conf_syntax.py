@@ -1,4 +1,4 @@
-"""The syntax of a `.conf`: `KEY: value` pairs and `AT` lines, each with its line number.
+"""The plain syntax of a `.conf`: `KEY: value` pairs and `AT` lines, each with its line number.
 
 The course's program reads its five settings with formatted scans, so the format is free: any white
 space (none, tabs, line ends of any system) may follow the colon, a value may be on the next line,
@@ -8,6 +8,8 @@ be in any order, with `#` comments, blank lines, a byte order mark, and lines th
 The course's program ignores everything after the word that follows `CRUD_TEST:`.  Here other
 settings may follow.  But in a file written for the course (its settings, in its order), text after
 it that looks neither like a setting nor like an `AT` line is ignored, too.
+
+Stored runs depend on this syntax.  Other ways to write a line belong into `spelling`.
 """
 
 import re
@@ -19,11 +21,20 @@ from difflib import get_close_matches
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.scenario.settings import SETTINGS
+from ringscope.values import shown, suggest
 
 #: The course's settings, in the order in which its program reads them.
 COURSE_KEYS = ("MAX_NNB", "SINGLE_FAILURE", "DROP_MSG", "MSG_DROP_PROB", "CRUD_TEST")
-#: Spellings in the assignment's text that its program does not accept.
-_MISPRINTS = {"MSG_DROP": "MSG_DROP_PROB"}
+#: What settings are called elsewhere; the first is in the text of the assignment.
+_SYNONYMS = {
+    "MSGDROP": "MSG_DROP_PROB", "LOSS": "MSG_DROP_PROB", "NODES": "MAX_NNB", "NUMNODES": "MAX_NNB",
+    "MAXNODES": "MAX_NNB", "N": "MAX_NNB or REPLICAS", "R": "READ_QUORUM", "W": "WRITE_QUORUM",
+    "QUORUM": "READ_QUORUM or WRITE_QUORUM", "RF": "REPLICAS", "TREMOVE": "T_CLEANUP",
+    "TIMEOUT": "OPERATION_TIMEOUT or T_FAIL", "DURATION": "TICKS", "TOTALRUNNINGTIME": "TICKS",
+    "VNODES": "VIRTUAL_NODES", "RANDOMSEED": "SEED",
+}  # fmt: skip
+#: After so many mistakes a file is read no further.
+MAX_ERRORS = 100
 
 _NAMES = "|".join(sorted(SETTINGS, key=len, reverse=True))
 _KEY = re.compile(rf"({_NAMES})\s*:")
@@ -41,20 +52,27 @@ yield_hook: ContextVar[Callable[[], object]] = ContextVar("between_lines", defau
 class ErrorCollector:
     """Collects the errors of the file `source`.
 
-    The first one is raised, unless they are to be kept: then `errors` has all of them.
+    The first one is raised, unless they are to be kept: then `errors` has up to `MAX_ERRORS`.
+    notes: by line, what was assumed.
     """
 
     def __init__(self, source: str, keep: bool = False) -> None:
         self.errors: list[ScenarioError] = []
+        self.notes: dict[int, str] = {}
         self._source = source
         self._keep = keep
 
     def add(self, complaint: ScenarioError, line: int | None = None) -> None:
         """Raise or keep `complaint`, with its location."""
         placed = complaint.with_location(self._source, line)
-        if not self._keep:
+        if not self._keep or len(self.errors) == MAX_ERRORS:
             raise placed from None
         self.errors.append(placed)
+
+    def note(self, assumption: str, line: int = 0) -> None:
+        """Keep the first assumption about `line`, or about the file."""
+        place = f"{self._source}, line {line}:" if line else self._source
+        self.notes.setdefault(line, f"{place} {assumption}")
 
     @contextmanager
     def at_line(self, line: int) -> Iterator[None]:
@@ -70,7 +88,7 @@ class ErrorCollector:
 class ConfEntry:
     """One pair, or with `key` None a whole `AT` line; `line` counts from 1.
 
-    start, end: slice of the value in the normalized text.
+    start, end: slice of the value in the normalized text; key_start: where the entry begins.
     """
 
     key: str | None
@@ -78,6 +96,7 @@ class ConfEntry:
     line: int
     start: int
     end: int
+    key_start: int
 
 
 def normalize_text(text: str) -> str:
@@ -102,7 +121,7 @@ def parse_entries(text: str, complaints: ErrorCollector) -> Iterator[ConfEntry]:
             return
         if timeline := _TIMELINE.match(text, position):
             course_style = False
-            yield ConfEntry(None, timeline[0].rstrip(), line, *timeline.span())
+            yield ConfEntry(None, timeline[0].rstrip(), line, *timeline.span(), position)
             position = timeline.end()
         elif key := _KEY.match(text, position):
             name, value = key[1], _value(text, key)
@@ -112,12 +131,14 @@ def parse_entries(text: str, complaints: ErrorCollector) -> Iterator[ConfEntry]:
             elif value is None:
                 complaints.add(_without_value(name), line)
             else:
-                yield ConfEntry(name, value[0], line, *value.span())
+                yield ConfEntry(name, value[0], line, *value.span(), position)
             course_style = course_style and _comes_next(name, first_lines)
             first_lines.setdefault(name, line)
             line += text.count("\n", position, end)
             position = end
         elif course_style and "CRUD_TEST" in first_lines and _is_remark(text, position):
+            remark = text[position : position + 41].partition("\n")[0]
+            complaints.note(f"{shown(remark)} is taken for a remark", line)
             position = _end_of_word(text, position)
         else:
             complaints.add(_stray(text, position), line)
@@ -126,9 +147,14 @@ def parse_entries(text: str, complaints: ErrorCollector) -> Iterator[ConfEntry]:
 
 def suggest_key(name: str) -> str:
     """Return the setting that `name` most likely means, or an empty string."""
-    plain = re.sub(r"[\s-]+", "_", name.strip()).upper()
-    close = get_close_matches(_MISPRINTS.get(plain, plain), SETTINGS, n=1, cutoff=0.7)
-    return close[0] if close else ""
+    return suggest(name, SETTINGS, _SYNONYMS)
+
+
+def unknown_key(name: str) -> ScenarioError:
+    """Return the error for a setting that does not exist."""
+    meant = suggest_key(name)
+    advice = f"did you mean {meant}?" if meant else f"the keys are {', '.join(SETTINGS)}"
+    return ScenarioError(f"unknown key {shown(name)}; {advice}")
 
 
 def _skip_gap(text: str, position: int) -> int:
@@ -163,8 +189,10 @@ def _is_remark(text: str, position: int) -> bool:
     keylike = _KEYLIKE.match(text, position)
     # Remarks of the course's files may speak of rules and nodes; these settings are younger.
     younger = {"RULES", "NODE"}
-    if keylike and (keylike[1].isupper() or suggest_key(keylike[1]) not in ("", *younger)):
-        return False
+    if keylike:  # not by `suggest_key`: better advice must not refuse a stored text
+        name = re.sub(r"[\s-]+", "_", keylike[1]).upper()
+        if keylike[1].isupper() or {*get_close_matches(name, SETTINGS, 1, 0.7)} - younger:
+            return False
     word = _WORD.match(text, position)
     return word is None or word[0].strip(":").upper() not in SETTINGS.keys() - younger
 
@@ -191,25 +219,17 @@ def _stray(text: str, position: int) -> ScenarioError:
         )
     if keylike is None:
         return ScenarioError(
-            f"expected KEY: value or AT <tick> ..., found {_shown(word)}; "
-            "a remark must begin with #"
+            f"expected KEY: value or AT <tick> ..., found {shown(word)}; a remark must begin with #"
         )
     name = keylike[1]
     if name not in SETTINGS and len(name.split()) > 1 and name.split()[-1] in SETTINGS:
         return ScenarioError(
-            f"expected a key, found {_shown(word)} before {name.split()[-1]}; "
+            f"expected a key, found {shown(word)} before {name.split()[-1]}; "
             "give each key one value and begin remarks with #"
         )
-    meant = suggest_key(name)
-    if meant and name.upper() == meant:
-        return ScenarioError(f"unknown key {name}; keys are written in capitals: {meant}")
-    advice = f"did you mean {meant}?" if meant else f"the keys are {', '.join(SETTINGS)}"
-    return ScenarioError(f"unknown key {_shown(name)}; {advice}")
-
-
-def _shown(word: str) -> str:
-    """Quote user input for a message, at a bearable length."""
-    return repr(word if len(word) <= 40 else word[:40] + "…")
+    if name.upper() in SETTINGS:
+        return ScenarioError(f"{name} needs one value; a remark must begin with #")
+    return unknown_key(name)
 
 
 # --- writing --------------------------------------------------------------------------------------
@@ -225,7 +245,7 @@ def with_value(text: str, key: str, value: str | None) -> str:
     )
     text = normalize_text(text)
     if found is not None:
-        start = found.start if value is not None else text.rindex(key, 0, found.start)
+        start = found.start if value is not None else found.key_start
         return with_final_newline(text[:start] + (value or "") + text[found.end :])
     return with_final_newline(text) + (f"{key}: {value}\n" if value is not None else "")
 
@@ -234,8 +254,8 @@ def with_timeline(text: str, lines: Iterable[str]) -> str:
     """Return the valid text of a `.conf` with these `AT` lines instead of its own."""
     mine = [entry for entry in parse_entries(text, ErrorCollector("")) if entry.key is None]
     text = normalize_text(text)
-    for entry in reversed(mine):
-        text = text[: entry.start] + text[entry.end + 1 :]
+    starts, ends = [0, *(one.end + 1 for one in mine)], [*(one.start for one in mine), len(text)]
+    text = "".join(text[start:end] for start, end in zip(starts, ends, strict=True))
     return with_final_newline(text) + "".join(f"{line}\n" for line in lines)
 
 

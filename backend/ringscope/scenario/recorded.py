@@ -13,6 +13,7 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.scenario.rules import NEWEST_RULES, rules_of
 from ringscope.scenario.run_id import run_to_conf
 from ringscope.scenario.scenario import Scenario, parse_scenario, read_conf
+from ringscope.scenario.stored_text import as_stored
 from ringscope.scenario.with_node import NodeSource, node_code, parse_with_node, scenario_of
 from ringscope.testcases import is_node_file
 
@@ -40,7 +41,7 @@ def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
         ) from error
     if rules > NEWEST_RULES:
         raise ScenarioError("was recorded by a newer release of Ringscope; install that one")
-    return name, conf
+    return name, as_stored(conf)
 
 
 def load_run(path: Path | str, node: NodeSource | None = None) -> Scenario:

@@ -14,7 +14,7 @@ from json import dumps
 from zlib import MAX_WBITS, compressobj
 
 from ringscope.actions.action import Action
-from ringscope.actions.line_parser import ScenarioError
+from ringscope.actions.line_parser import BARE_WORD, ScenarioError, in_quotes, tokenize
 from ringscope.faults.registry import parse_action, validate
 from ringscope.faults.validation import INJECTED_LINE
 from ringscope.scenario.conf_syntax import with_value, yield_hook
@@ -65,8 +65,19 @@ def run_id(scenario: Scenario, seed: int, by_hand: Iterable[Action] = ()) -> str
     pause = yield_hook.get()
     for action in actions:
         pause()
-        run.append(str(action))
+        run.append(_hashed_line(action))
     return sha256("\n".join(run).encode()).hexdigest()[:DIGITS]
+
+
+def _hashed_line(action: Action) -> str:
+    """Return the line with only the quotes that the parser needs, as ids have always had it."""
+    line = str(action)
+    if '"' not in line:
+        return line
+    return " ".join(
+        in_quotes(text) if quoted and not BARE_WORD.fullmatch(text) else text
+        for text, quoted in tokenize(line)
+    )
 
 
 def all_actions(scenario: Scenario, by_hand: Iterable[Action]) -> list[Action]:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from dataclasses import InitVar, dataclass, field, fields
-from difflib import get_close_matches
 from functools import lru_cache
 from pathlib import Path
 from typing import Any
@@ -12,12 +12,13 @@ from typing import Any
 from ringscope.actions.action import Action
 from ringscope.actions.line_parser import ScenarioError, Token
 from ringscope.faults.palette import ConfWord, timeline_words
-from ringscope.faults.registry import parse_tokens, split_tick, validate
+from ringscope.faults.registry import parse_line, parse_tokens, split_tick, validate
 from ringscope.faults.validation import TimelineValidator
 from ringscope.nodes.code import NodeCode
 from ringscope.nodes.files import find_node
 from ringscope.protocol.ring import Placement
 from ringscope.scenario.conf_syntax import (
+    MAX_ERRORS,
     ConfEntry,
     ErrorCollector,
     normalize_text,
@@ -27,14 +28,24 @@ from ringscope.scenario.conf_syntax import (
     with_value,
 )
 from ringscope.scenario.rules import NEWEST_RULES
-from ringscope.scenario.settings import MAX_NODE_PEERS, MAX_POSITIONS, SETTINGS, ScenarioSettings
+from ringscope.scenario.settings import (
+    MAX_NODE_PEERS,
+    MAX_PEERS,
+    MAX_POSITIONS,
+    SETTINGS,
+    ScenarioSettings,
+)
+from ringscope.scenario.spelling import respell
 from ringscope.testcases import shipped
+from ringscope.values import suggest
 
 #: The largest file that is read, in bytes.
 MAX_FILE = 1_000_000
 #: Ticks that the course allows for joining, and the tick in which it creates the keys.
 SETTLE_TICKS = 50
 INSERT_TICK = 100
+#: Mistakes that one message lists.
+_LISTED = 20
 
 
 @dataclass(frozen=True)
@@ -42,11 +53,12 @@ class Scenario(ScenarioSettings):
     """One validated scenario: the `text` of a `.conf`, and its content.
 
     It is created from its text only, so that both always agree; to vary it, see `with_`.
+    text: afterwards in the plain spelling; notes: what was assumed in reading it.
     lines: by action of the `timeline`, its line in the text.
     code: of its `node`.  A `NODE` without a digest gets one in `text`, so that it stays that code.
     source: name of the text in errors, `<name>.conf` if None.
     default_rules: those of a text without `RULES`.
-    Raises `ScenarioError`: one sentence with file, line, what was expected and what to do.
+    Raises `ScenarioError`: for each mistake file, line, what was expected and what to do.
     """
 
     text: str
@@ -56,10 +68,12 @@ class Scenario(ScenarioSettings):
     timeline: tuple[Action, ...] = field(default=(), init=False)
     lines: tuple[int, ...] = field(default=(), init=False)
     code: NodeCode | None = field(default=None, init=False, repr=False, compare=False)
+    notes: tuple[str, ...] = field(default=(), init=False, repr=False, compare=False)
 
     def __post_init__(self, source: str | None, default_rules: int) -> None:
         vars(self)["rules"] = default_rules
-        self._read(ErrorCollector(f"{self.name}.conf" if source is None else source))
+        if errors := self._errors(f"{self.name}.conf" if source is None else source):
+            raise _as_one(errors)
         if self.node is not None:
             vars(self)["text"] = with_value(self.text, "NODE", self.node)
 
@@ -143,6 +157,14 @@ class Scenario(ScenarioSettings):
 
     # --- reading -------------------------------------------------------------------------------
 
+    def _errors(self, source: str) -> list[ScenarioError]:
+        """Read the text, and return its mistakes in the order of their lines."""
+        complaints = ErrorCollector(source, keep=True)
+        with suppress(ScenarioError):  # one too many
+            self._read(complaints)
+        vars(self)["notes"] = tuple(note for _, note in sorted(complaints.notes.items()))
+        return sorted(complaints.errors, key=lambda error: error.line or MAX_FILE)
+
     def _read(self, complaints: ErrorCollector) -> None:
         """Set all fields from the text."""
         text = self.text
@@ -154,6 +176,7 @@ class Scenario(ScenarioSettings):
             return complaints.add(
                 ScenarioError("is empty; it needs at least a line such as MAX_NNB: 10")
             )
+        text = vars(self)["text"] = respell(text, complaints)
         found = list(parse_entries(text, complaints))
         values: dict[str, Any] = {}
         lines: dict[str, int] = {}
@@ -163,9 +186,16 @@ class Scenario(ScenarioSettings):
                 lines[key.field] = entry.line
                 with complaints.at_line(entry.line):
                     values[key.field] = key.read(entry.value)
-        if "peers" not in lines:
-            complaints.add(ScenarioError("MAX_NNB is missing; add a line such as MAX_NNB: 10"))
-        if "peers" not in values:
+        if "peers" not in lines and not any(map(_is_about_peers, complaints.errors)):
+            advice = "add a line such as MAX_NNB: 10"
+            if values.get("node", "").isdecimal():
+                advice = f"NODE names a program; did you mean MAX_NNB: {values['node']}?"
+            complaints.add(ScenarioError(f"MAX_NNB is missing; {advice}"))
+        if "peers" not in values or ("ticks" in lines and "ticks" not in values):
+            for entry in found:  # as far as a line can be checked on its own
+                with complaints.at_line(entry.line):
+                    if entry.key is None:
+                        parse_line(entry.value, MAX_PEERS)
             return None
         if "replicas" in values:  # without a line of their own quorums are a majority
             majority = values["replicas"] // 2 + 1
@@ -175,7 +205,8 @@ class Scenario(ScenarioSettings):
             vars(self)["ticks"] = self.ticks + self.schedule_delay
         with complaints.at_line(lines.get("node") or lines.get("membership", 0)):
             vars(self).update(_node_settings(self, "membership" in values))
-        _check_relations(self, lines, complaints)
+        if {"t_fail", "t_cleanup", "replicas"} & {*lines} <= {*values}:  # no default is blamed
+            _check_relations(self, lines, complaints)
         placed = _timeline([entry for entry in found if entry.key is None], self, complaints)
         vars(self)["timeline"] = tuple(action for action, _ in placed)
         vars(self)["lines"] = tuple(line for _, line in placed)
@@ -196,11 +227,22 @@ def parse_scenario(
 
 def find_errors(text: str, name: str) -> list[ScenarioError]:
     """Return everything that is wrong with the text of a `.conf`."""
-    complaints = ErrorCollector(f"{name}.conf", keep=True)
     scenario = object.__new__(Scenario)
     vars(scenario).update({one.name: one.default for one in fields(Scenario)}, text=text, name=name)
-    scenario._read(complaints)
-    return sorted(complaints.errors, key=lambda complaint: complaint.line or 0)
+    return scenario._errors(f"{name}.conf")
+
+
+def _as_one(errors: Sequence[ScenarioError]) -> ScenarioError:
+    """Return the first error, with the others in its message."""
+    lines = [*map(str, errors[:_LISTED])]
+    if more := len(errors[_LISTED:]):
+        lines.append(f"and {'at least ' * (len(errors) == MAX_ERRORS)}{more} more")
+    errors[0].args = ("\n".join(lines),)
+    return errors[0]
+
+
+def _is_about_peers(error: ScenarioError) -> bool:
+    return error.reason.startswith("MAX_NNB") or "did you mean MAX_NNB" in error.reason
 
 
 def conf_words() -> list[ConfWord]:
@@ -240,12 +282,10 @@ def read_conf(path: Path) -> str:
 
 
 def _missing(path: Path) -> ScenarioError:
-    close = get_close_matches(path.stem, shipped(), n=1)
-    neighbours = [other.name for other in path.parent.glob("*.conf")] if path.name else []
-    near = get_close_matches(path.name, neighbours, n=1)
-    if near:
-        return ScenarioError(f"{path}: does not exist; did you mean {path.parent / near[0]}?")
-    advice = f"did you mean {close[0]}?" if close else "check the path"
+    files = sorted(path.parent.glob("*.[cC][oO][nN][fF]*")) if path.name else []
+    known = {name: name for name in shipped()} | {f.name.split(".")[0]: str(f) for f in files}
+    close = suggest(path.name.split(".")[0], known)
+    advice = f"did you mean {known[close]}?" if close else "check the path"
     return ScenarioError(f"{path}: does not exist; {advice}")
 
 

@@ -4,15 +4,14 @@ To add one, write an entry in `ScenarioSettings`: parser, editor, scenario and r
 `docs/scenarios.md` has a table for readers.
 """
 
-import re
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field, fields
-from difflib import get_close_matches
 from typing import Any, NamedTuple
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.actions.param_types import MAX_TICKS
 from ringscope.scenario.rules import NEWEST_RULES, OLDEST_RULES
+from ringscope.values import UnreadableError, read_choice, read_flag, read_probability, read_whole
 
 MAX_PEERS = 30_000
 #: Peers that run a user's node, in plain Python.
@@ -24,20 +23,15 @@ MAX_VIRTUAL_NODES = 256
 MAX_POSITIONS = 10_000
 MAX_SEED = 2**63 - 1
 
-_WHOLE = re.compile(r"[+-]?[0-9]{1,40}")
-_DECIMAL = re.compile(r"[+-]?([0-9]+\.?[0-9]*|\.[0-9]+)([eE][+-]?[0-9]+)?")
-_HEX = "[0-9a-fA-F]"
-#: The course's program accepts hexadecimal probabilities.
-_HEXADECIMAL = re.compile(
-    rf"[+-]?0[xX]({_HEX}{{1,16}}\.?{_HEX}{{0,16}}|\.{_HEX}{{1,16}})([pP][+-]?\d\d?)?", re.ASCII
-)
+#: Other names of settings; some versions of the course's files say `NODES`.
+OTHER_NAMES = {"NODES": "MAX_NNB", "PEERS": "MAX_NNB", "MSG_DROP_PROBABILITY": "MSG_DROP_PROB"}
 
 
 class Setting(NamedTuple):
     """One setting of a `.conf`.
 
-    field: of the scenario; reader: parses a word or raises `_WrongError`; example: a value to begin
-    with.
+    field: of the scenario; reader: parses a word or raises `UnreadableError`; example: a value to
+    begin with.
     """
 
     name: str
@@ -50,58 +44,20 @@ class Setting(NamedTuple):
         """Return the value of `word`; raises `ScenarioError` if it is invalid."""
         try:
             return self.reader(word)
-        except _WrongError as wrong:
-            found = word if len(word) <= 40 else word[:40] + "…"
-            raise ScenarioError(
-                f"{self.name} must be {wrong.expected}, found {found!r}; "
-                f"write for example {self.name}: {wrong.example}"
-            ) from None
+        except UnreadableError as error:
+            advice = "" if error.meant else f"; write for example {self.name}: {self.example}"
+            raise ScenarioError(f"{self.name} {error}{advice}") from None
 
 
 # --- how values are read --------------------------------------------------------------------------
 
 
-class _WrongError(ValueError):
-    def __init__(self, expected: str, example: object) -> None:
-        self.expected, self.example = expected, example
-
-
 def _whole(low: int, high: int) -> Callable[[str], int]:
-    def read(word: str) -> int:
-        if _WHOLE.fullmatch(word) and low <= int(word) <= high:
-            return int(word)
-        number = re.match(r"[+-]?[0-9]{1,18}", word)
-        meant = int(number[0]) if number else 10
-        raise _WrongError(f"a whole number from {low} to {high}", min(max(meant, low), high))
-
-    return read
-
-
-def _flag(word: str) -> bool:
-    if _WHOLE.fullmatch(word) and int(word) in (0, 1):
-        return int(word) == 1
-    yes = word.lower() in ("true", "yes", "on") or word.strip("0") > "0"
-    raise _WrongError("0 (no) or 1 (yes)", int(yes))
-
-
-def _probability(word: str) -> float:
-    if _DECIMAL.fullmatch(word) and 0 <= float(word) <= 1:
-        return float(word)
-    if _HEXADECIMAL.fullmatch(word) and 0 <= float.fromhex(word) <= 1:
-        return float.fromhex(word)
-    percent = re.fullmatch(r"([0-9]{1,2})%?", word)
-    raise _WrongError("a probability from 0 to 1", int(percent[1]) / 100 if percent else 0.1)
+    return lambda word: read_whole(word, low, high)
 
 
 def _one_of(words: Callable[[], Iterable[str]]) -> Callable[[str], str]:
-    def read(word: str) -> str:
-        known = list(words())
-        if word in known:
-            return word
-        close = get_close_matches(word.upper(), known, n=1)
-        raise _WrongError(f"one of {', '.join(known)}", close[0] if close else known[0])
-
-    return read
+    return lambda word: read_choice(word, words())
 
 
 def _protocols() -> Iterable[str]:
@@ -137,13 +93,21 @@ class ScenarioSettings:
 
     peers: int = setting(0, _whole(1, MAX_PEERS), "10", "Number of peers.", "MAX_NNB")
     single_failure: bool | None = setting(
-        None, _flag, "1", "At tick 100 one random peer crashes (1), or half of the group (0)."
+        None, read_flag, "1", "At tick 100 one random peer crashes (1), or half of the group (0)."
     )
     drop_messages: bool = setting(
-        False, _flag, "1", "Messages are lost in ticks 51 to 300 (1), or are not (0).", "DROP_MSG"
+        False,
+        read_flag,
+        "1",
+        "Messages are lost in ticks 51 to 300 (1), or are not (0).",
+        "DROP_MSG",
     )
     drop_probability: float = setting(
-        0.0, _probability, "0.1", "How likely each of them is lost, from 0 to 1.", "MSG_DROP_PROB"
+        0.0,
+        read_probability,
+        "0.1",
+        "How likely each of them is lost, from 0 to 1.",
+        "MSG_DROP_PROB",
     )
     crud_test: str | None = setting(
         None, _one_of(lambda: ("CREATE", "READ", "UPDATE", "DELETE")), "READ",

@@ -7,8 +7,9 @@ from typing import TypeAlias
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.code import NodeCode, from_class
 from ringscope.nodes.files import find_node, load_node
-from ringscope.scenario.conf_syntax import with_value
+from ringscope.scenario.conf_syntax import ErrorCollector, with_value
 from ringscope.scenario.scenario import Scenario, parse_scenario, read_conf
+from ringscope.scenario.spelling import respell
 from ringscope.testcases import COURSE_SCENARIOS, find_conf, is_node_file, shipped
 
 #: A class derived from `Node`, the path of a `.py`, or a name as in `NODE`.
@@ -59,7 +60,7 @@ def course_scenarios(code: NodeCode) -> list[Scenario]:
 def parse_with_node(text: str, name: str, source: str, code: NodeCode) -> Scenario:
     """Return the scenario `text` with all peers running `code`, whatever node it names."""
     try:
-        text = with_value(text, "NODE", code.reference)
+        text = with_value(respell(text, ErrorCollector(source)), "NODE", code.reference)
     except ScenarioError:
         parse_scenario(text, name, source)  # raises it with the name of the file
         raise

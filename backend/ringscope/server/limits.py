@@ -9,6 +9,7 @@ from ringscope.run_inputs import RunInputs
 from ringscope.scenario import MAX_FILE, Scenario, ScenarioError
 from ringscope.scenario.run_id import parse_injected
 from ringscope.server.problems import invalid, too_many
+from ringscope.values import RANGE_SIGN
 
 #: The largest integer that JavaScript represents exactly.
 MAX_WEB_SEED = 2**53 - 1
@@ -23,12 +24,15 @@ MAX_LOCAL_NODES = 16
 _COMMENT_BYTES = 20
 
 #: A range of peers on a timeline line.
-_RANGE = re.compile(r"\b(\d{1,6})\s*-\s*(\d{1,6})\b")
+_RANGE = re.compile(rf"(?<!\d)(\d{{1,6}})\s*{RANGE_SIGN}\s*(\d{{1,6}})\b")
+#: A line that has a tick, in any spelling, and one whose numbers are keys and values.
+_TIMED = re.compile(r"(?i)[^\w#/;]*+(at|tick\b|time\b|t ?=|\d+\W+[a-z]+\s)|[^#]*\s(at\s|@)\d")
+_OPERATION = re.compile(r"(?i)\s*AT\s+\d+\s+(CREATE|READ|UPDATE|DELETE)\s")
 
 
 def timeline_of(text: str) -> list[str]:
     """Return the timeline lines of a scenario, without parsing them."""
-    return [line for line in text.splitlines() if line.lstrip()[:2].upper() == "AT"]
+    return [line for line in text.splitlines() if _TIMED.match(line)]
 
 
 def is_large(inputs: RunInputs) -> bool:
@@ -111,8 +115,10 @@ class ServerLimits:
             raise invalid(f"{name}.conf has more than {self.upload} characters", "too-large")
         timeline = timeline_of(text)
         named = sum(
-            line.count(",") + sum(int(last) - int(first) for first, last in _RANGE.findall(line))
+            line.count(",")
+            + sum(abs(int(last) - int(first)) for first, last in _RANGE.findall(line))
             for line in timeline
+            if not _OPERATION.match(line)
         )
         for found, what, limit in (
             (len(timeline), "has {} lines", self.timeline),

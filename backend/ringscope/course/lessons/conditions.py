@@ -26,6 +26,7 @@ from ringscope.history.properties import (
     PropertyStatus,
 )
 from ringscope.protocol.ring import Placement
+from ringscope.values import RANGE_SIGN, UnreadableError, read_range, read_whole, read_word
 
 
 class LessonError(ValueError):
@@ -101,6 +102,7 @@ class ConditionState:
 
 ConditionTest = Callable[[ConditionState], bool]
 TestFactory = Callable[..., ConditionTest]
+_NUMBER = r"\d++(?:[,._'’]\d++)*+"
 
 
 class Condition(NamedTuple):
@@ -112,19 +114,32 @@ class Condition(NamedTuple):
 
 def parse_condition(text: str) -> Condition:
     """Return the condition in `text`; raises `LessonError` with the possible forms."""
-    facts = [_fact(fact.strip()) for fact in re.split(r"\s+and\s+", text.strip())]
+    facts = [_fact(fact.strip()) for fact in re.split(r"(?<=\s)(?:and|AND)(?=\s)", text.strip())]
     return Condition(text.strip(), lambda state: all(fact(state) for fact in facts))
 
 
 def _fact(text: str) -> ConditionTest:
-    if text.startswith("not "):
-        test = _fact(text.removeprefix("not ").strip())
-        return lambda state: not test(state)
+    if negations := re.match(r"(?i)(?:not\s+)+", text):
+        test, is_negated = _fact(text[negations.end() :]), len(negations[0].split()) % 2 == 1
+        return lambda state: test(state) != is_negated
     for _, pattern, build in _FACTS:
-        if found := re.fullmatch(pattern, text):
-            return build(*found.groups())
-    alike = [form for form in FORMS if form.split()[0] == text.partition(" ")[0]]
+        typed = pattern.replace(" ", r"\s++").replace(r"(\d+)", f"({_NUMBER})")
+        if found := re.fullmatch(f"{typed}[.,;]?", text, re.IGNORECASE):
+            kinds = re.findall(r"\((?!\?)(.*?)\)", pattern)
+            return build(*map(_plain, found.groups(), kinds))
+    alike = [form for form in FORMS if form.split()[0] == text.lower().partition(" ")[0]]
     raise LessonError(f"{text!r} is not a condition; write it like {' or '.join(alike or FORMS)}")
+
+
+def _plain(text: str, pattern: str) -> str:
+    """Return what a group with this pattern has matched, numbers and keywords in one spelling."""
+    if pattern in (".+", r"\S+"):
+        return text
+    try:
+        words = re.sub(_NUMBER, lambda number: str(read_whole(number[0])), text)
+    except UnreadableError as error:
+        raise LessonError(f"a number in a condition {error}") from None
+    return " ".join(words.upper().lower().split())
 
 
 def _tick(number: str) -> ConditionTest:
@@ -192,15 +207,18 @@ def _operation(number: str, what: str) -> ConditionTest:
 
 
 def _returns(number: str, value: str) -> ConditionTest:
+    spellings = (value, read_word(value))
+
     def test(state: ConditionState) -> bool:
         ended = state.ended.get(int(number))
-        return ended is not None and ended.outcome == "success" and ended.value == value
+        return ended is not None and ended.outcome == "success" and ended.value in spellings
 
     return test
 
 
-def _copies(key: str, count: str) -> ConditionTest:
+def _copies(typed: str, count: str) -> ConditionTest:
     def test(state: ConditionState) -> bool:
+        key = typed if typed in state.keys else read_word(typed)
         newest = state.copies.newest(key)
         copies = state.copies.held.get(key, {}).values()
         holders = sum(copy == newest for copy in copies) if newest and newest[1] else 0
@@ -217,7 +235,7 @@ def _property(name: str, status: str) -> ConditionTest:
 def _attribute(count: str, name: str, value: str) -> ConditionTest:
     def test(state: ConditionState) -> bool:
         running = (one for peer, one in state.attributes.items() if state.membership.up[peer - 1])
-        return sum(str(one.get(name)) == value for one in running) == int(count)
+        return sum(str(one.get(name)) in (value, read_word(value)) for one in running) == int(count)
 
     return test
 
@@ -248,7 +266,7 @@ _FACTS: Sequence[tuple[str, str, TestFactory]] = (
         _operation,
     ),
     ("operation 3 returns black", r"operation (\d+) returns (.+)", _returns),
-    ("key coffee has 3 copies", r"key (\S+) has (\d+) cop(?:y|ies)", _copies),
+    ("key coffee has 3 copies", r"key (.+) has (\d+) cop(?:y|ies)", _copies),
     (
         "property agreement holds (is open, is violated)",
         rf"property ({_PROPERTIES}) (holds|is open|is violated)",
@@ -294,14 +312,18 @@ def parse_prediction(text: str) -> Prediction:
     to 12 ticks after the step.  `X before Y`: it does, and Y later or not at all.
     """
     text = text.strip()
-    if text.startswith("never "):
-        never = parse_condition(text.removeprefix("never "))
+    if re.match(r"(?i)never\s", text):
+        never = parse_condition(text[len("never") :])
         return Prediction(
             text, (never,), lambda times, window: window.first_of(times[never.text]) is None
         )
-    if found := re.fullmatch(r"(.+) after (\d+)(?:-(\d+))? ticks?", text):
-        return _after(text, parse_condition(found[1]), int(found[2]), int(found[3] or found[2]))
-    if found := re.fullmatch(r"(.+) before (.+)", text):
+    ticks = rf"{_NUMBER}(?:\s*{RANGE_SIGN}\s*{_NUMBER})?"
+    if found := re.fullmatch(rf"(?is)(.+)\safter\s+({ticks})\s*ticks?\.?", text):
+        try:
+            return _after(text, parse_condition(found[1]), *read_range(found[2]))
+        except UnreadableError as error:
+            raise LessonError(f"{text!r} cannot come true: its ticks {error}") from None
+    if found := re.fullmatch(r"(?s)(.+)\s(?:before|BEFORE)\s(.+)", text):
         return _before(text, parse_condition(found[1]), parse_condition(found[2]))
     plain = parse_condition(text)
     return Prediction(
@@ -310,9 +332,6 @@ def parse_prediction(text: str) -> Prediction:
 
 
 def _after(text: str, condition: Condition, least: int, most: int) -> Prediction:
-    if least > most:
-        raise LessonError(f"{text!r} cannot come true: write the smaller number first")
-
     def comes_true(times: ConditionTimes, window: TickWindow) -> bool:
         tick = window.first_of(times[condition.text])
         return tick is not None and least <= tick - window.first <= most

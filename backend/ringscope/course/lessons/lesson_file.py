@@ -21,6 +21,7 @@ from ringscope.history.properties import PROPERTIES
 from ringscope.protocol.buggy_stores import BUGGY_STORES
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario, shipped
 from ringscope.scenario.rules import OLDEST_RULES
+from ringscope.values import read_word
 
 # --- resolved: the simulator has decided ticks, answers and figures -------------------------------
 
@@ -360,7 +361,9 @@ def _quoted(names: Iterable[str]) -> str:
 
 
 def _parse_highlight(text: str) -> Highlight:
-    kind, _, name = text.partition(" ")
+    kind, name = (*text.split(maxsplit=1), "", "")[:2]
+    kind = kind.lower()
+    name = name if kind == "key" else read_word(name).lower()
     known = {"view": VIEWS, "panel": PANELS, "property": [one.name for one in PROPERTIES]}
     if kind in known and name in known[kind]:
         return Highlight(kind, name)  # type: ignore[arg-type]
@@ -374,8 +377,8 @@ def _parse_highlight(text: str) -> Highlight:
 
 def _scenario(name: str, source: LessonSource) -> Scenario:
     text = source.scenario
-    if "\n" not in text.strip() and ":" not in text:
-        files = shipped()
+    if "\n" not in text.strip() and not re.search("[:=]", text):
+        files, text = shipped(), text.strip().lower().removesuffix(".conf")
         if text not in files:
             raise LessonError(
                 f"there is no shipped scenario {text!r}; name one of {', '.join(files)}, or write "
@@ -384,7 +387,7 @@ def _scenario(name: str, source: LessonSource) -> Scenario:
         name, text = text, files[text].read_text(encoding="utf-8")
     if source.seed is not None:
         text = f"{text.rstrip()}\nSEED: {source.seed}\n"
-    elif not re.search(r"^\s*SEED\s*:", text, re.MULTILINE):
+    elif not re.search(r"(?im)^[^\w#/;%\n]*SEED[^\w#]+\d", text):
         raise LessonError("the scenario has no seed; add a line such as seed = 7 before [[steps]]")
     try:
         # The steps fit one run only, and lessons of release 0.6 do not name its rules.

@@ -1,6 +1,5 @@
 """Grading jobs: scenarios over a range of seeds, run in a worker process."""
 
-import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 
@@ -20,8 +19,8 @@ from ringscope.server.storage.database import StorageFullError
 from ringscope.server.storage.library import ScenarioLibrary
 from ringscope.server.storage.storage import Storage
 from ringscope.server.wire import Grading
+from ringscope.values import UnreadableError, read_range
 
-_SEEDS = re.compile(r"(\d{1,18})(?:-(\d{1,18}))?")
 #: Seconds that a request waits for a small grading by default.
 _DEFAULT_WAIT = 20.0
 _STOPPED = "The server stopped meanwhile; post the grading again."
@@ -192,13 +191,7 @@ def _own_seed(scenarios: Sequence[Scenario]) -> tuple[int, int]:
 
 def parse_seeds(seeds: str) -> tuple[int, int]:
     """Return the first and last seed of "7" or "1-20"; raises `ProblemError`."""
-    match = _SEEDS.fullmatch(seeds)
-    if match is None:
-        raise invalid(f"seeds are one number or a range such as 1-20, not {seeds[:40]!r}")
-    first = int(match[1])
-    last = int(match[2] or match[1])
-    if last > MAX_WEB_SEED:
-        raise invalid(f"the largest seed is {MAX_WEB_SEED}, not {last}")
-    if last < first:
-        raise invalid(f"the range of seeds {seeds} is empty; write the smaller number first")
-    return first, last
+    try:
+        return read_range(seeds, 0, MAX_WEB_SEED)
+    except UnreadableError as error:
+        raise invalid(f"seeds {error}") from None

@@ -3,7 +3,7 @@
 import ast
 import re
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import lru_cache
 from pathlib import Path
 
@@ -16,6 +16,7 @@ from ringscope.scenario.conf_syntax import yield_hook
 from ringscope.scenario.rules import NEWEST_RULES, RULES
 from ringscope.scenario.run_id import run_id
 from ringscope.scenario.scenario import Scenario, find_errors, parse_scenario
+from ringscope.scenario.stored_text import as_stored
 from ringscope.scenario.with_node import scenario_of
 from ringscope.server.limits import ServerLimits, timeline_of
 from ringscope.server.problems import (
@@ -156,12 +157,21 @@ class ScenarioLibrary:
         which it has this id, or the oldest ones, if it was shared before release 0.6.
         """
         self.check_name(name)
-        scenario = self.check(text, name)
-        inputs = RunInputs(name, scenario.text, scenario.seed if seed is None else seed)
         if not shared_id:
-            return inputs
-        played = [replace(inputs, rules=rules) for rules in RULES]  # the oldest rules first
+            return self._inputs(text, name, seed)
+        with self._yielding():
+            self._limits.check_text(text, name)
+            stored = as_stored(text)
+        readings = [self._inputs(stored, name, seed)]
+        if stored != text:
+            with suppress(ProblemError):
+                readings.append(self._inputs(text, name, seed))
+        played = [replace(one, rules=rules) for one in readings for rules in RULES]  # oldest first
         return next((one for one in played if one.run_id == shared_id), played[0])
+
+    def _inputs(self, text: str, name: str, seed: int | None) -> RunInputs:
+        scenario = self.check(text, name)
+        return RunInputs(name, scenario.text, scenario.seed if seed is None else seed)
 
     def validate(self, text: str, name: str) -> CheckedConf:
         """Return all errors in `text` or, without any, which run it is."""

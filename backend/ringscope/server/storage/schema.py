@@ -5,8 +5,11 @@ tables below. A release that changes them adds a migration; none is ever changed
 """
 
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from pathlib import Path
 
+from ringscope.scenario import ScenarioError
+from ringscope.scenario.stored_text import as_stored, stored_line
 from ringscope.server.storage.database import Database
 
 _TABLES = """
@@ -82,6 +85,21 @@ def _admit_guests(database: Database) -> None:
         _add_columns(database, table, {"owner": "TEXT NOT NULL DEFAULT ''"})
 
 
+def _keep_readings(database: Database) -> None:
+    """Rewrite the few texts that would mean something else since release 0.8."""
+    for table, column, rewrite in (
+        ("scenarios", "text", as_stored),
+        ("runs", "scenario", as_stored),
+        ("actions", "line", stored_line),
+    ):
+        for (text,) in database.rows(f"SELECT DISTINCT {column} FROM {table}"):
+            with suppress(ScenarioError):
+                if isinstance(text, str) and (kept := rewrite(text)) != text:
+                    database.write(
+                        f"UPDATE {table} SET {column} = ? WHERE {column} = ?", kept, text
+                    )
+
+
 def _execute(database: Database, statements: str) -> None:
     for statement in filter(str.strip, statements.split(";")):
         database.write(statement)
@@ -99,6 +117,7 @@ MIGRATIONS: dict[int, Callable[[Database], None]] = {
     1: _create_tables,
     2: _name_rules,
     3: _admit_guests,
+    4: _keep_readings,
 }
 
 

@@ -1,0 +1,151 @@
+"""An action as people type it, respelled for the parser: `fail peer 3;` becomes `fail 3`.
+
+A line in the plain spelling stays as it is.  So does one that cannot be understood: the parser says
+what is wrong with it.
+"""
+
+import csv
+import re
+from collections.abc import Iterable, Mapping
+from typing import NamedTuple
+
+from ringscope.actions.action import Action
+from ringscope.actions.line_parser import ScenarioError, quote_word, tokenize
+from ringscope.actions.param_types import TextType
+from ringscope.values import QUOTES, ZERO_WIDTH, normalize, read_word, shown
+
+_VERB = re.compile(rf"\s*([A-Za-z][A-Za-z{ZERO_WIDTH}]*)([:,;.]?)")
+_QUOTED = "|".join(
+    rf"{opening}(?:[^{closing}{opening}]|(?<=\w)['’](?=\w))*[{closing}]"
+    for opening, closing in QUOTES.items()
+)
+_WORD = re.compile(
+    rf'(?P<comment>#.*)|(?:(?P<exact>"(?:[^"\\]|\\.)*")|(?P<quoted>{_QUOTED}))[,;:.]?(?!\S)|\S+',
+    re.DOTALL,
+)
+_NOUN = re.compile(
+    r"\b(?:peers?|nodes?) ?(?=\d)|(?<=until )tick (?=\d)|(?<=\d) ?ticks?\b", re.IGNORECASE
+)
+#: After a key, these belong to the sentence.
+_PUNCTUATION = ",;:"
+
+
+class Habits(NamedTuple):
+    """What the other lines of a file tell about punctuation.
+
+    created, asked: keys as they are spelled where they are created, and read or deleted.
+    line_end: the signs with which its writer ends lines.
+    """
+
+    created: frozenset[str] = frozenset()
+    asked: frozenset[str] = frozenset()
+    line_end: str = ""
+
+    @classmethod
+    def of(cls, lines: Iterable[str]) -> "Habits":
+        """Return the habits of the file with these lines."""
+        keys: dict[str, set[str]] = {verb: set() for verb in ("CREATE", "READ", "UPDATE", "DELETE")}
+        last_words = set()
+        for line in lines:
+            found = re.search(r"(?ai)\d\W{1,40}(CREATE|READ|UPDATE|DELETE)\s+(\S+)", line)
+            verb = found[1].upper() if found else ""
+            if found and not line.lstrip().startswith("#"):
+                keys[verb].add(normalize(found[2]))
+            if verb not in ("CREATE", "UPDATE") and "#" not in line:
+                last_words.update(line.split()[-1:])
+        ends = {word[-1] for word in last_words - keys["CREATE"]}
+        line_end = "".join(sign for sign in ",;" if sign in ends)
+        return cls(frozenset(keys["CREATE"]), frozenset(keys["READ"] | keys["DELETE"]), line_end)
+
+    def key(self, word: str) -> str:
+        """Return the key without punctuation, unless the file treats that as a part of it."""
+        bare = word.rstrip(_PUNCTUATION)
+        if word in self.created:
+            return word if word in self.asked or bare in self.created else bare or word
+        return word[:-1] if word.endswith(".") and word[:-1] in self.created else bare or word
+
+
+def respell_action(
+    line: str, verbs: Mapping[str, type[Action]], habits: Habits | None = None
+) -> str:
+    """Return `line`, an action without its tick, in the plain spelling."""
+    found = _VERB.match(line)
+    if found is None or (verb := normalize(found[1])).upper() not in verbs:
+        return line
+    rest = line[found.end() :]
+    if found[2] in (",", ";") and rest[:1].strip() and rest.isprintable() and len(rest) < 20_000:
+        cells = filter(None, next(csv.reader([rest], delimiter=found[2])))  # of a spreadsheet
+        rest = "".join(f" {cell if cell.isalnum() else quote_word(cell)}" for cell in cells)
+    elif rest[:1].strip():
+        if found[2] != ":" and (found[2] or not rest[0].isdecimal()):
+            return line
+        rest = f" {rest}"
+    longer = " ".join([verb, *rest.split(maxsplit=1)[:1]]).upper()
+    action = verbs.get(longer) or verbs[verb.upper()]
+    first = action.verb().count(" ")
+    texts = {
+        place: parameter.is_optional
+        for place, parameter in enumerate(action.parameters(), first)
+        if isinstance(parameter.kind, TextType)
+    }
+    if texts:
+        return verb + _respell_texts(rest, texts, action, habits or Habits())
+    return verb + _respell_numbers(rest, action)
+
+
+def _respell_numbers(text: str, action: type[Action]) -> str:
+    """Return words among which is no key or value, without nouns and punctuation."""
+    code, *comment = re.split(r"#|//|/\*", text, maxsplit=1)
+    keywords = {word for parameter in action.parameters() for word in parameter.leading_words}
+    typed = " ".join(code.split())
+    if '"' in typed:
+        return text
+    plain = _NOUN.sub(
+        lambda noun: noun[0] * (noun[0].strip().upper() in keywords), normalize(typed)
+    )
+    plain = re.sub(r",(?= [A-Za-z])|(?<=[A-Za-z]):(?= )|(?<=\d) (?=%)", "", plain).rstrip(",;. ")
+    if plain == typed and (not comment or (text[len(code)] == "#" and code[-1:].isspace())):
+        return text
+    return f" {plain}".rstrip() + "".join(f" #{remark}" for remark in comment)
+
+
+def _respell_texts(
+    text: str, texts: Mapping[int, bool], action: type[Action], habits: Habits
+) -> str:
+    """texts: by the place of the key, and of the value, whether it may be left out."""
+    words = list(_WORD.finditer(text))
+    key, plain, end = min(texts), "", 0
+    following = [word[0].upper() for word in words[key + 1 : key + 3] if not word["comment"]]
+    has_sign = len(following) == 2 and following[0] in ("=", ":", "->") and following[1] != "VIA"
+    sign = words.pop(key + 1) if has_sign else None
+    for place, word in enumerate(words[: max(texts) + 1]):
+        is_remark = word[0] == "//" and texts.get(place) and words[place + 1 :]
+        if word["comment"] or word[0].upper() == "VIA" or is_remark:
+            break
+        if place == key + 1 and word[0].endswith(",") and words[key][0].endswith(","):
+            habits = habits._replace(line_end=",")
+        spelled = _respell_word(word, place == key, habits) if place in texts else word[0]
+        plain += text[end : word.start()] + spelled
+        end = sign.end() if sign and place == key else word.end()
+    return plain + _respell_numbers(text[end:], action)
+
+
+def _respell_word(word: re.Match[str], is_key: bool, habits: Habits) -> str:
+    if exact := word["exact"]:
+        [token] = tokenize(exact)
+        is_plain = normalize(token.text) == token.text or exact == quote_word(token.text)
+        return exact if is_plain else quote_word(normalize(token.text), is_key)
+    if word["quoted"]:
+        meant = read_word(word["quoted"])
+        return quote_word(meant.strip() if word[0][0] == "«" else meant, is_key)
+    if '"' in word[0]:
+        return word[0]
+    seen = normalize(word[0])
+    if seen[:1] in ("“", "„") and not re.search("[”“]", word.string[word.start() + 1 :]):
+        raise ScenarioError(f"the quote of {shown(seen)} is not closed; close it, or leave it out")
+    if not seen:
+        return ""
+    meant = habits.key(seen) if is_key else seen.rstrip(habits.line_end) or seen
+    # What stays because of other lines is quoted, since those may be edited.
+    is_plain = meant == word[0] and not (is_key and meant[-1] in _PUNCTUATION)
+    return meant if is_plain else quote_word(meant, is_key)

@@ -1,0 +1,263 @@
+"""A `.conf` as people type it, respelled in the plain syntax: `seed = 7;` becomes `SEED: 7`.
+
+Every line keeps its number, and a text in the plain syntax stays as it is.  Runs, links and
+recordings hold the respelled text, so they show what was understood.  What cannot be understood is
+left to `conf_syntax`, which names it.
+"""
+
+import re
+
+from ringscope.actions.line_parser import ScenarioError
+from ringscope.actions.operations import ClientOperation
+from ringscope.faults.registry import VERBS, suggest_verb
+from ringscope.faults.spelling import Habits, respell_action
+from ringscope.intake import unwrap
+from ringscope.scenario.conf_syntax import (
+    ErrorCollector,
+    normalize_text,
+    suggest_key,
+    unknown_key,
+)
+from ringscope.scenario.settings import OTHER_NAMES, SETTINGS
+from ringscope.values import QUOTES, ZERO_WIDTH, folded, normalize, read_word, shown
+
+#: More lines of prose above the first setting are no title: the file is something else.
+MAX_TITLE = 12
+
+_KEYS = {folded(name): OTHER_NAMES.get(name, name) for name in (*SETTINGS, *OTHER_NAMES)}
+_NAMES = "|".join(sorted((*SETTINGS, *OTHER_NAMES), key=len, reverse=True))
+_NAME = f"(?ai:{_NAMES.replace('_', '[-_ ]?')})"
+_MARKS = "".join(QUOTES) + "」"
+_KEY = re.compile(
+    rf"(?:(?i:export|set) |--)?[{_MARKS}*]{{0,2}}(?P<name>{_NAME})[{_MARKS}*{ZERO_WIDTH}]{{0,2}}"
+    r"(?P<sign>\s*+(?::=|=>|->|:[,;](?!\d*\.)|[:=：＝,;])\s*+|\s++)"
+)
+_VALUE = re.compile(
+    rf"(?P<value>[{_MARKS}][^{_MARKS}]{{1,80}}[{_MARKS}]|\d{{1,3}}(?:[^\S\t]\d{{3}}){{1,6}}\b"
+    rf"|[\d.,]{{1,20}}\s%|(?i:all to all|case \d+)"
+    rf"|[^\s#]{{1,400}}?(?=(?:{_NAMES})\s*:|[,;]{_NAME}[:=]|[,;}}]{{0,40}}(?:\s|$|#|//)))"
+    r"(?:(?<=\d) (?:peers|nodes|ticks|keys)\b(?!\s*[:=\d]))?(?:\s?[,;}]++(?=\s*$)|[,;}]*)"
+)
+_PLAIN_KEY = re.compile(rf"(?:{'|'.join(SETTINGS)})\s*:")
+_PLAIN_TICK = re.compile(r"[Aa][Tt][ \t]+\d+\s+(?=[A-Za-z])")
+_TICK = re.compile(
+    r"(?P<at>(?:at|@)?[\s:,;]*+(?:(?:tick|time|t)[\s:=]*+)?)\[?"
+    r"(?P<tick>\+?\d++(?:[,._'’\s]\d{3}(?!\d))*(?:\.0)?)\]?(?:\sticks?\b)?[\s:：,;>–—-]*+",
+    re.IGNORECASE,
+)
+_TICK_LAST = re.compile(r"\s(?:at\s|@\s?)(?:tick\s)?(\d+)\b", re.IGNORECASE)
+_BULLET = re.compile(r"(?:[-*•>]|\d{1,4}[.)])\s+|\{\s*")
+#: Comments of other languages, fences, sections, rules and empty cells.
+_NO_CONTENT = re.compile(
+    r"//|/\*|;|%|--\s|<!--|```|(?i:rem)\s|\(\D[^:=]*\)\s*$|\[[A-Za-z ]+\]\s*$|[-=_*,.{}\s\x1a]+$"
+)
+_ASSIGNMENT = re.compile(r"([A-Za-z][\w -]{0,40}?)\s*(?:([:=：])\s*\S+|[\s,]\d[\d.]*)\s*(?:#.*)?")
+
+
+def respell(text: str, complaints: ErrorCollector) -> str:
+    """Return `text` in the plain syntax.
+
+    A line that is meant to do something but does not say what is reported, and becomes a comment.
+    """
+    text, wrappers = unwrap(text)
+    for note in wrappers:
+        complaints.note(note)
+    lines = normalize_text(text).split("\n")
+    speller, plain = _Speller(lines, complaints), []
+    for number, line in enumerate(lines, 1):
+        plain.append(f"# {line}")
+        with complaints.at_line(number):
+            plain[-1] = speller.respell(line, number)
+    if speller.has_begun and len(speller.title) <= MAX_TITLE:
+        for number in speller.title:
+            plain[number - 1] = f"# {lines[number - 1]}"
+            complaints.note(f"{shown(lines[number - 1].strip())} is taken for a title", number)
+    return text if plain == lines else "\n".join(plain)
+
+
+class _Speller:
+    """Respells the lines of one file, in order.
+
+    has_begun: whether there was a setting or an action; title: numbers of the lines before it.
+    """
+
+    def __init__(self, lines: list[str], complaints: ErrorCollector) -> None:
+        self.has_begun = False
+        self.title: list[int] = []
+        self._complaints = complaints
+        self._habits = Habits.of(lines)
+        self._last_closing = max((n for n, line in enumerate(lines, 1) if "*/" in line), default=0)
+        self._given: set[str] = set()
+        self._in_comment = self._needs_value = False
+        self._number = 0
+
+    def respell(self, line: str, number: int) -> str:
+        self._number = number
+        text = line.lstrip()
+        indent, text = line[: len(line) - len(text)], text.lstrip(ZERO_WIDTH + " \t")
+        if not text or (text.startswith("#") and not self._in_comment):
+            return indent + text
+        if self._in_comment or text.startswith("/*"):
+            _, closing, rest = text.partition("*/")
+            self._in_comment = not closing and number < self._last_closing
+            if rest.strip():
+                raise ScenarioError(
+                    f"{shown(rest.strip())} follows a comment; give it its own line"
+                )
+            return f"# {line}"
+        if self._needs_value and not _KEY.match(text):
+            self._needs_value = text.strip() == ":"
+            return line
+        self._needs_value = text.strip() in SETTINGS
+        if self._needs_value:
+            self.has_begun = True
+            return line
+        if _NO_CONTENT.match(text):
+            return f"# {line}"
+        for inner in dict.fromkeys((_unwrapped(text), text)):
+            if plain := self._settings(inner) or self._action(inner):
+                self.has_begun = True
+                return indent + plain
+        if text[0] in QUOTES and _unwrapped(text).startswith("#"):
+            return _unwrapped(text)
+        self._check_prose(_unwrapped(text))
+        if not self.has_begun and not _PLAIN_KEY.search(text):
+            self.title.append(number)
+        return line
+
+    def _settings(self, text: str) -> str:
+        """Return a line that begins with settings; nothing for any other."""
+        plain, position = "", 0
+        while key := _KEY.match(text, position):
+            name, is_plain = _KEYS[folded(key["name"])], _PLAIN_KEY.fullmatch(key[0].rstrip())
+            value = None if _PLAIN_KEY.match(text, key.end()) else _VALUE.match(text, key.end())
+            if not is_plain and not self._is_setting(name, key, value):
+                break
+            if key["name"] == "NODES" and name in self._given and value and value[0][0].isalpha():
+                raise ScenarioError(f"NODES is the number of peers; did you mean NODE: {value[0]}?")
+            self._given.add(name)
+            plain += key[0] if is_plain else f"{name}: "
+            position = key.end()
+            if value is None:
+                self._needs_value = text[position : position + 1] in ("", "#")
+                return plain + text[position:]
+            word = _one_word(value["value"])
+            position = value.end()
+            while text[position : position + 1].isspace():
+                position += 1
+            needs_gap = word != value[0] and position < len(text)
+            plain += word + (text[value.end() : position] or " " * needs_gap)
+        rest = text[position:]
+        if not plain or not rest:
+            return plain
+        if rest.startswith("#") or _NO_CONTENT.match(rest):
+            return plain + " " * (not plain[-1].isspace()) + "# " * (rest[0] != "#") + rest
+        if action := self._action(rest):
+            return plain + action
+        self._check_prose(rest)
+        return plain + rest
+
+    def _is_setting(self, name: str, key: re.Match[str], value: re.Match[str] | None) -> bool:
+        """Return whether this is no prose that begins like a setting, such as `node 3 fails`."""
+        if key["name"].isupper() and key["sign"].strip():
+            return True
+        if value is None or (name in self._given and folded(key["name"]) != folded(name)):
+            return False
+        rest = key.string[value.end() : value.end() + 200].strip()
+        if rest and not (rest[0] == "#" or _NO_CONTENT.match(rest) or _KEY.match(rest)):
+            return False
+        word = _one_word(value["value"])
+        if name == "NODE":
+            return bool(key["sign"].strip() or key["name"].isupper()) and not word.isdecimal()
+        try:
+            SETTINGS[name].read(word)
+        except ScenarioError:
+            return word[0].isdecimal() or (bool(key["sign"].strip()) and name != "RULES")
+        return True
+
+    def _action(self, text: str) -> str:
+        """Return a line of the timeline; nothing for any other."""
+        tick, plain = _TICK.match(text), _PLAIN_TICK.match(text)
+        if plain and tick and plain.end() == tick.end():
+            head, action = plain[0], text[plain.end() :]
+        elif tick and _is_action(action := text[tick.end() :], bool(tick["at"])):
+            head = f"AT {_one_word(tick['tick'])} "
+            if not tick["at"] and _is_operation(action) and not action[:4].isupper():
+                raise ScenarioError(
+                    f"{shown(text)} can be an operation or a remark; begin it with AT or with #"
+                )
+        elif (last := _TICK_LAST.search(text)) and _is_action(
+            action := text[: last.start()] + text[last.end() :]
+        ):
+            if _is_operation(action) and not action[:4].isupper():
+                return ""
+            head = f"AT {last[1]} "
+        else:
+            return text if re.match(r"AT(\s|$)|(?i:at)[ \t]+\d", text) else ""
+        respelled = respell_action(action, VERBS, self._habits)
+        if _is_operation(action) and respelled.replace('"', "") != action.replace('"', ""):
+            self._complaints.note(f"is read as {shown(respelled)}", self._number)
+        return head + respelled
+
+    def _check_prose(self, text: str) -> None:
+        """Raise `ScenarioError` unless `text` can be a title or a remark."""
+        is_prose = _is_operation(text) and (
+            not text[:4].isupper() or re.search(r"(?i)\b(test|scenario)", text)
+        )
+        is_short = re.fullmatch(r"[A-Za-z]+ (peer |node )?\d+\s*", text) and self.has_begun
+        is_verb = re.split(r"\s", text, maxsplit=1)[0].upper() in VERBS
+        if not is_prose and (is_verb or is_short) and _is_action(text, bool(is_short)):
+            raise ScenarioError(
+                f"{shown(text.strip())} has no tick; write AT and a tick before it, as in "
+                "AT 120 FAIL 3, or # for a remark"
+            )
+        if _PLAIN_KEY.search(text):
+            return
+        if pair := _ASSIGNMENT.fullmatch(normalize(text[:200])):
+            is_near = suggest_key(pair[1]) not in ("", "NODE", "RULES", *self._given)
+            if (is_near and re.search(r"=|\d", text)) or (pair[2] and pair[1].isupper()):
+                raise unknown_key(pair[1])
+        if inner := re.search(rf"\b({_NAMES}) ?=", text):
+            raise ScenarioError(
+                f"{inner[1]} stands within other text; give it its own line, or begin that with #"
+            )
+
+
+def _unwrapped(text: str) -> str:
+    """Return a line without the bullet of a list, and the quotes of a spreadsheet's cell."""
+    if bullet := _BULLET.match(text):
+        text = text[bullet.end() :]
+    cell = text.rstrip().rstrip(",;")
+    is_quoted = len(cell) > 2 and cell[-1] in QUOTES.get(cell[0], "")
+    if is_quoted and cell[0] not in cell[1:-1].replace('""', ""):
+        return cell[1:-1].replace('""', '"').strip()
+    return text
+
+
+def _one_word(value: str) -> str:
+    """Return a value without quotes and blanks, where that keeps its meaning."""
+    word = re.sub(r"(?<=\d)\s(?=\d{3}\b|%)", "", read_word(value).strip())
+    word = re.sub(r"(?<=[A-Za-z])\s", "-", word)
+    return word if re.fullmatch(rf"[^\s#{_MARKS}][^\s#]*", word) else value
+
+
+def _is_operation(text: str) -> bool:
+    verb = re.match(r"[A-Za-z]*", text)
+    return bool(verb and issubclass(VERBS.get(verb[0].upper(), object), ClientOperation))
+
+
+def _is_action(text: str, has_tick: bool = False) -> bool:
+    """Return whether `text` is meant as an action, unlike `partition of two racks`."""
+    words = re.findall(r"[^\W\d_]+|\d+", re.split("#|//", text[:200])[0])
+    if not words or not text.startswith(words[0]):
+        return False
+    verb = words[0].upper()
+    if verb not in VERBS:
+        return (words[0].isupper() or (has_tick and len(words) < 4)) and bool(suggest_verb(verb))
+    if has_tick or " ".join(words[:2]).upper() in VERBS.keys() - {verb}:
+        return True
+    if _is_operation(text):
+        return len(words) > 1 and (words[0].isupper() or len(words) < 4)
+    if len(words) == 1:
+        return not VERBS[verb].parameters()
+    return any(word.isdecimal() for word in words[1:3]) and (words[0].isupper() or len(words) < 10)

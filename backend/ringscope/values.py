@@ -1,0 +1,238 @@
+"""One reader for each kind of value, as people type it.
+
+Scenarios, options, queries and lessons all use them, so a spelling means the same everywhere.  A
+spelling with one meaning is read; one with two is refused, and both are named.
+"""
+
+import re
+import unicodedata
+from collections.abc import Iterable, Mapping
+from contextlib import suppress
+from decimal import Decimal
+from difflib import get_close_matches
+from math import isfinite
+
+#: By opening quotation mark: those that close it, in the languages of word processors.
+QUOTES = {
+    '"': '"”“', "'": "'’", "`": "`", "“": '”“"', "”": "”", "„": '“”"', "‘": "’‘'", "’": "’",
+    "‚": "‘’", "«": "»", "»": "«", "「": "」",
+}  # fmt: skip
+#: What copying from a web page leaves behind.
+ZERO_WIDTH = "\u200b\u2060\ufeff\xad"
+#: Joiners and marks of direction have a meaning in emoji and some scripts, but none within ASCII.
+INVISIBLE = re.compile(
+    f"[{ZERO_WIDTH}]|(?<![^\0-\x7f])[\u200c-\u200f\u202a-\u202e\u2066-\u2069]++(?![^\0-\x7f])"
+)
+#: Between the ends of a range.
+RANGE_SIGN = r"(?:--?|[‐‑‒–—−－~…]|\.{2,3}|(?i:to|through))"
+
+_ASCII = {
+    **dict.fromkeys(map(ord, "‐‑‒–—−"), "-"),
+    **{code: chr(code - 0xFEE0) for code in range(0xFF01, 0xFF5F)},  # full-width forms
+}
+#: No number that anything here takes has more characters.
+_LONGEST = 400
+_GROUPED = re.compile(r"[+-]?[1-9]\d{0,2}([,.'’ ])\d{3}(?:\1\d{3})*")
+_DECIMAL = re.compile(r"[+-]?(?:\d+(?:[.,]\d*)?|[.,]\d+)(?:[eE][+-]?\d{1,4})?")
+_FLAGS = {
+    **dict.fromkeys(("yes", "y", "true", "on"), True),
+    **dict.fromkeys(("no", "n", "false", "off"), False),
+}
+
+
+class UnreadableError(ValueError):
+    """A text that is no value of its kind.
+
+    expected: the kind, as in `a whole number from 1 to 10`.
+    meant: the value that was likely meant, or the two meanings of the text, or nothing.
+    """
+
+    def __init__(self, expected: str, text: str, *meant: object) -> None:
+        super().__init__(expected, text, *meant)
+        self.expected, self.text, self.meant = expected, text, meant
+
+    @property
+    def advice(self) -> str:
+        """What to write instead; empty if that is not known."""
+        if len(self.meant) == 2:
+            return "that can mean {} or {}".format(*self.meant)
+        return f"did you mean {self.meant[0]}?" if self.meant else ""
+
+    def __str__(self) -> str:
+        """The rest of a sentence that begins with the name of the value."""
+        found = f"must be {self.expected}, found {shown(self.text)}"
+        return f"{found}; {self.advice}" if self.meant else found
+
+
+def shown(text: str) -> str:
+    """Quote input for a message, at a bearable length."""
+    return repr(text if len(text) <= 40 else text[:40] + "…")
+
+
+# --- words ----------------------------------------------------------------------------------------
+
+
+def normalize(text: str) -> str:
+    """Return one form of all texts that look alike: accents composed, nothing invisible."""
+    return text if text.isascii() else unicodedata.normalize("NFC", INVISIBLE.sub("", text))
+
+
+def read_word(text: str) -> str:
+    """Return a key, value or name without the blanks and the quotation marks around it."""
+    text = normalize(text).strip()
+    return text[1:-1] if len(text) > 1 and text[-1] in QUOTES.get(text[0], "") else text
+
+
+def read_choice(text: str, choices: Iterable[str]) -> str:
+    """Return the one of `choices` that `text` names, in any case, with `-`, `_` or blanks."""
+    known = list(choices)
+    if text in known:
+        return text
+    wanted = folded(_bare(text))
+    alike = [choice for choice in known if folded(choice) == wanted]
+    if len(alike) == 1:
+        return alike[0]
+    meant = alike[:2] or filter(None, [suggest(text, known)])
+    raise UnreadableError(f"one of {', '.join(known)}", text, *meant)
+
+
+def folded(name: str) -> str:
+    """Return what all spellings of a name share: `MAXNNB` for `max-nnb`."""
+    return re.sub(r"[\s_-]", "", name).upper()
+
+
+def suggest(text: str, known: Iterable[str], synonyms: Mapping[str, str] | None = None) -> str:
+    """Return the `known` name of which `text` is a synonym or a slip of the finger, or nothing.
+
+    A short word with another first letter is another word: `PUT` is no `CUT`.
+    """
+    word, names = folded(text[:80]), {folded(name): name for name in known}
+    if synonyms and word in synonyms:
+        return synonyms[word]
+    for close in get_close_matches(word, names, cutoff=0.66):
+        if sorted(word) == sorted(close):
+            return names[close]
+        begins_alike = word[0] == close[0] or len(word) > 4
+        if begins_alike and get_close_matches(word, [close], cutoff=0.75):
+            return names[close]
+    return ""
+
+
+def read_flag(text: str) -> bool:
+    """Return yes or no: also `1`, `true`, `on` and their opposites."""
+    with suppress(UnreadableError):
+        return bool(read_whole(text, 0, 1))
+    if (flag := _FLAGS.get(_bare(text).lower())) is None:
+        raise UnreadableError("0 (no) or 1 (yes)", text)
+    return flag
+
+
+# --- numbers --------------------------------------------------------------------------------------
+
+
+def read_whole(text: str, low: int | None = None, high: int | None = None) -> int:
+    """Return a whole number within the bounds: `1000`, `1,000`, `1 000`, `1000.0` or `1e3`."""
+    numbers = _whole_meanings(text)
+    fitting = [n for n in numbers if (low is None or low <= n) and (high is None or n <= high)]
+    if len(numbers) == len(fitting) == 1:
+        return numbers[0]
+    meant = numbers if len(numbers) == 2 else ()
+    raise UnreadableError(f"a whole number{_bounds(low, high)}", text, *meant)
+
+
+def _whole_meanings(text: str) -> list[int]:
+    if len(text) > _LONGEST:
+        return []
+    word = text if text.isdecimal() else _bare(text)
+    with suppress(ValueError):
+        return [int(word)]
+    if grouped := _GROUPED.fullmatch(word):
+        number = int(word.replace(grouped[1], ""))
+        if word.count(".") != 1:
+            return [number]
+        return [number // 1000, number] if number % 1000 == 0 else []
+    # With more digits before its exponent it is a long number that a spreadsheet has rounded.
+    if re.fullmatch(r"[+-]?(\d+(\.0*|,0)|\d+([.,]\d\d?)?[eE]\+?\d\d?)", word):
+        exact = Decimal(word.replace(",", "."))
+        return [int(exact)] if exact == int(exact) else []
+    return []
+
+
+def read_number(text: str) -> float:
+    """Return a number with a decimal point or comma."""
+    word = _bare(text)
+    if (grouped := _GROUPED.fullmatch(word)) and word.count(".") != 1:
+        whole = word.replace(grouped[1], "")
+        if word.count(",") == 1:
+            raise UnreadableError("a number", text, f"{float(word.replace(',', '.')):g}", whole)
+        word = whole
+    with suppress(ValueError):
+        if isfinite(number := float(word.replace(",", "."))) or word.lower().startswith("inf"):
+            return number
+    raise UnreadableError("a number", text)
+
+
+def read_probability(text: str) -> float:
+    """Return a probability: `0.1`, `0,1`, `10 %` or `1/10`."""
+    word, number = _bare(text), -1.0
+    share = re.sub(r" ?(%|per ?cent)$", "", word, flags=re.IGNORECASE)
+    if _DECIMAL.fullmatch(share) and len(share) <= _LONGEST:
+        exact = Decimal(share.replace(",", "."))
+        number = float(exact if share == word else exact / 100)
+        if share == word and 2 <= number <= 100:
+            raise UnreadableError("a probability from 0 to 1", text, f"{number / 100:g}")
+    elif fraction := re.fullmatch(r"(\d{1,18}) ?/ ?([1-9]\d{0,17})", word):
+        number = int(fraction[1]) / int(fraction[2])
+    elif "0x" in word.lower():  # the course's program accepts it
+        with suppress(ValueError, OverflowError):
+            number = float.fromhex(word)
+    if not 0 <= number <= 1:
+        raise UnreadableError("a probability from 0 to 1", text)
+    return number
+
+
+def read_range(text: str, low: int = 0, high: int | None = None) -> tuple[int, int]:
+    """Return the first and last number of `1-5`, `1..5` or `1 to 5`, or a single one twice."""
+    expected, word = f"a number or a range such as 1-20{_bounds(low, high, ',')}", _bare(text)
+    if listed := re.fullmatch(r"([1-9]\d{0,2}),([1-9]\d\d)", word):
+        raise UnreadableError(expected, text, word.replace(",", ""), " and ".join(listed.groups()))
+    try:
+        ends = [read_whole(end, low, high) for end in re.split(RANGE_SIGN, word, maxsplit=1)]
+    except UnreadableError as error:
+        raise UnreadableError(expected, error.text if error.meant else text, *error.meant) from None
+    if ends[0] > ends[-1]:
+        raise UnreadableError("a range with the smaller number first", text, f"{ends[1]}-{ends[0]}")
+    return ends[0], ends[-1]
+
+
+def read_peers(text: str, highest: int) -> list[range]:
+    """Return the numbers and ranges of `1,2,5-8`, which may stand in brackets."""
+    word = _bare(text)
+    if word[:1] + word[-1:] in ("()", "[]", "{}"):
+        word = word[1:-1]
+    ends = (read_range(part.strip(), 1, highest) for part in word.split(","))
+    return [range(first, last + 1) for first, last in ends]
+
+
+def read_list(text: str) -> list[str]:
+    """Return the values of `1,2,3`; those with commas of their own stand between `;` or `, `."""
+    word = _bare(text).removeprefix("[").removesuffix("]")
+    if ";" in word:
+        return [part.strip() for part in word.split(";")]
+    if thousands := re.search(r"(?<![\d.])(\d{1,3}),(0\d\d)\b", word):
+        if ", " in word:
+            return word.split(", ")
+        one, two = "".join(thousands.groups()), f"{thousands[1]} and {int(thousands[2])}"
+        raise UnreadableError("a list such as 1,2,3", thousands[0], one, two)
+    return [part.strip() for part in word.split(",")]
+
+
+def _bare(text: str) -> str:
+    """Return a number or keyword without quotes and closing punctuation, with plain signs."""
+    return " ".join(read_word(text.translate(_ASCII).strip().rstrip(",;")).split())
+
+
+def _bounds(low: int | None, high: int | None, before: str = "") -> str:
+    if high is None:
+        return "" if low is None else f"{before} from {low} up"
+    return f"{before} up to {high}" if low is None else f"{before} from {low} to {high}"

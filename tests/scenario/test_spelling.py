@@ -1,0 +1,134 @@
+"""A scenario as people type it is the run of the clean one, or is refused with the cause."""
+
+from pathlib import Path
+
+import pytest
+
+from ringscope.faults.registry import parse_action
+from ringscope.scenario import ScenarioError, load_scenario, parse_scenario, shipped
+from ringscope.scenario.run_id import run_id
+
+TYPED = Path(__file__).parent / "typed"
+TEN = "MAX_NNB: 10\n"
+COURSE = f"{TEN}CRUD_TEST: READ\n"
+
+#: By plain line: other spellings, separated by ` ¦ `.
+LINES = {
+    "SEED: 7": 'SEED=7 ¦ seed = 7; ¦ SEED,7,, ¦ SEED;7 ¦ SEED 7 ¦ Seed\t7 ¦ SEED：７ ¦ "SEED: 7" ¦ '
+    '"seed": "7", ¦ - SEED: 7 ¦ SEED: 7 // lucky ¦ SEED: 7#lucky ¦ SEED: 7 (lucky) ¦ SEED: 7. ¦ '
+    "export SEED=7 ¦ --seed 7 ¦ \u200bSEED: 7 ¦ SEED: “7” ¦ SEED:,7 ¦ **SEED**: 7 ¦ SEED := 7",
+    "TICKS: 1000": "TICKS: 1,000 ¦ TICKS: 1 000 ¦ ticks=1_000 ¦ TICKS: 1e3 ¦ TICKS: 1000 ticks",
+    "DROP_MSG: 1 MSG_DROP_PROB: 0.1": "DROP MSG: yes, msg-drop-prob: 10 % ¦ "
+    "dropMsg=TRUE;MSG_DROP_PROB=0,1",
+    "STORE: CASE-3": "STORE=CASE-3 ¦ store: case 3",
+    "MEMBERSHIP: ALL_TO_ALL": "membership: all-to-all ¦ MEMBERSHIP: All to all",
+    "AT 120 FAIL 3": "AT120 FAIL 3 ¦ @120 FAIL 3 ¦ 120 FAIL 3 ¦ 120: fail 3 ¦ TICK 120 FAIL 3 ¦ "
+    "At tick 120, fail peer 3. ¦ AT 120: FAIL node 3; ¦ t=120 FAIL 3 ¦ FAIL 3 at tick 120 ¦ "
+    "“AT 120 FAIL 3” ¦ AT,120,FAIL,3, ¦ 1. AT 120 FAIL 3 ¦ AT 120 FAIL 3 // why ¦ [120] FAIL 3",
+    "AT 9 PARTITION 1-5 | 6,7 UNTIL 50": "AT 9 PARTITION 1–5 | 6, 7, until tick 50 ¦ "
+    "AT 9 PARTITION {1..5} | {6,7} UNTIL 50 ¦ AT 9 partition peers 1 to 5|6,7 until 50",
+    "AT 9 DELAY 1-4": "AT 9 DELAY 1 - 4 ticks ¦ AT 9 DELAY 1 to 4",
+    "AT 9 DROP 0.3": "AT 9 DROP 30 % ¦ AT 9 DROP 0,3",
+    "AT 9 SKEW 3 BY -20": "AT 9 SKEW 3 BY −20 ticks",
+    "AT 9 CREATE café noir VIA 3": "AT 9 CREATE 'café' „noir“ via peer 3 ¦ "
+    "AT 9 CREATE café: noir VIA 3 ¦ AT 9 CREATE café, noir, VIA 3 ¦ AT;9;CREATE;café;noir;VIA;3 ¦ "
+    'AT 9 CREATE cafe\u0301 = noir VIA 3; ¦ AT 9 CREATE "cafe\u0301", `noir` VIA 3',
+    'AT 9 READ "Ann\'s key"': "AT 9 READ “Ann's key” ¦ AT 9 READ 'Ann's key' // hers",
+    "AT 9 FAIL REPLICAS 2 k": "AT 9 FAIL REPLICAS 2 ‘k’",
+    "AT 9 CREATE k v\nAT 20 READ k": "AT 9 CREATE k v;\nAT 20 READ k; ¦ "
+    "AT 9 CREATE k v\nAT 20 READ k.",
+    'AT 9 CREATE "a:" "b,"\nAT 20 READ "a:"': "AT 9 CREATE a: b,\nAT 20 READ a:",
+    "": "// SEED: 7 ¦ ; AT 9 FAIL 3 ¦ /*\nSEED: 7\n*/ ¦ ,,, ¦ ----- ¦ [timeline]",
+}
+
+
+def run_of(text: str) -> str:
+    scenario = parse_scenario(text, "my")
+    assert parse_scenario(scenario.text, "again").text == scenario.text
+    return run_id(scenario, scenario.seed)
+
+
+@pytest.mark.parametrize("plain", LINES)
+def test_a_line_means_the_same_in_each_spelling_and_place(plain: str) -> None:
+    for typed in LINES[plain].split(" ¦ "):
+        assert run_of(COURSE + typed) == run_of(COURSE + plain), typed
+        assert run_of(f"{typed}\r\n{TEN}") == run_of(TEN + plain), typed
+
+
+@pytest.mark.parametrize(
+    ("name", "clean"),
+    [
+        ("course-file-plus-lines", f"{COURSE}SEED: 7\nAT 120 FAIL 3"),
+        ("cp1252", f"{TEN}TICKS: 200\nAT 60 CREATE café noir\nAT 100 READ café"),
+        ("smart-quotes", f"{TEN}TICKS: 150\nAT 60 CREATE coffee black\nAT 100 READ coffee"),
+        ("thousands", "MAX_NNB: 1000\nTICKS: 100"),
+        *((name, COURSE) for name in ("nodes", "equals", "title")),
+    ],
+)
+def test_files(name: str, clean: str) -> None:
+    assert run_of(load_scenario(TYPED / f"{name}.conf").text) == run_of(clean)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        f"```\n$ cat read.conf\n{COURSE}```",
+        f"READ TEST\n=========\nAuthor: me\n{COURSE}",
+        "     1\tMAX_NNB: 10\n     2\tCRUD_TEST: READ\n",
+        '{"max_nnb": 10, "crud_test": "read"}',
+        "key,value\nMAX_NNB,10\nCRUD_TEST,READ",
+    ],
+)
+def test_what_surrounds_a_scenario(text: str) -> None:
+    assert run_of(text) == run_of(COURSE)
+
+
+@pytest.mark.parametrize(
+    "remark", ["node 3 fails", "rules: be kind", "at tick 100 one node fails", "read the manual"]
+)
+def test_a_remark_below_a_file_of_the_course_is_passed_over_with_a_note(remark: str) -> None:
+    scenario = parse_scenario(COURSE + remark, "my")
+    assert scenario.text == COURSE + remark
+    assert scenario.notes == (f"my.conf, line 3: {remark!r} is taken for a remark",)
+
+
+def test_a_plain_text_stays_as_it_is() -> None:
+    for path in shipped().values():
+        scenario = load_scenario(path)
+        assert (scenario.text, scenario.notes) == (path.read_text("utf-8"), ())
+
+
+@pytest.mark.parametrize(
+    ("text", "words"),
+    [
+        ((TYPED / "put.conf").read_text(), "did you mean CREATE or UPDATE?"),
+        (f"{COURSE}FAIL 3", "has no tick"),
+        (f"{COURSE}crash 3", "has no tick"),
+        (f"{COURSE}120 crash 3", "did you mean FAIL?"),
+        (f"{COURSE}100 read operations", "can be an operation or a remark"),
+        (f"{COURSE}then try SEED=7", "SEED stands within other text"),
+        (f"sede = 7\n{TEN}", "did you mean SEED?"),
+        (f"{TEN}AT 9 FAIL 3 peers", "complete before 'peers'"),
+        (f"{TEN}AT 1.000 HEAL", "can mean 1 or 1000"),
+        ("NODE: 10", "did you mean MAX_NNB: 10?"),
+        (f"{TEN}NODES: raft", "did you mean NODE: raft?"),
+        (f"{TEN}AT 9 CREATE “my key", "is not closed"),
+    ],
+)
+def test_refusals(text: str, words: str) -> None:
+    with pytest.raises(ScenarioError) as caught:
+        run_of(text)
+    assert words in str(caught.value)
+
+
+def test_all_mistakes_at_once_and_none_that_follows_from_another() -> None:
+    with pytest.raises(ScenarioError) as caught:
+        run_of("MAX_NBB: 10\nTICKS: many\nAT 900 FAIL 3\nAT 5 GET k\nHEAL")
+    places = [line.partition(":")[0] for line in str(caught.value).splitlines()]
+    assert places == [f"my.conf, line {line}" for line in (1, 2, 4, 5)]
+
+
+def test_an_injected_action_may_name_its_own_tick_only() -> None:
+    assert parse_action("AT 120 fail peer 3", 120) == parse_action("FAIL 3", 120)
+    with pytest.raises(ScenarioError, match="takes effect at tick 50, not 120"):
+        parse_action("AT 120 FAIL 3", 50)
