@@ -16,7 +16,7 @@ PACKAGE = Path(ringscope.__file__).parent
 
 #: From the ground up: each may import itself and those before it.
 LAYERS = (
-    "compat", "testcases", "kernel", "output", "randomness", "phrasing", "values",
+    "compat", "testcases", "kernel", "output", "randomness", "phrasing", "values", "typed_values",
     "intake",
     "actions", "events",
     "emulnet", "protocol", "nodes", "faults", "scenario", "simulation", "history", "course",

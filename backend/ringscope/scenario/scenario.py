@@ -11,6 +11,7 @@ from typing import Any
 
 from ringscope.actions.action import Action
 from ringscope.actions.line_parser import ScenarioError, Token
+from ringscope.actions.param_types import MAX_TICKS
 from ringscope.faults.palette import ConfWord, timeline_words
 from ringscope.faults.registry import parse_line, parse_tokens, split_tick, validate
 from ringscope.faults.validation import TimelineValidator
@@ -191,7 +192,7 @@ class Scenario(ScenarioSettings):
             if values.get("node", "").isdecimal():
                 advice = f"NODE names a program; did you mean MAX_NNB: {values['node']}?"
             complaints.add(ScenarioError(f"MAX_NNB is missing; {advice}"))
-        if "peers" not in values or ("ticks" in lines and "ticks" not in values):
+        if "peers" not in values:
             for entry in found:  # as far as a line can be checked on its own
                 with complaints.at_line(entry.line):
                     if entry.key is None:
@@ -201,7 +202,9 @@ class Scenario(ScenarioSettings):
             majority = values["replicas"] // 2 + 1
             values = {"read_quorum": majority, "write_quorum": majority} | values
         vars(self).update(values)
-        if "ticks" not in values:
+        if "ticks" in lines:  # after a mistake in it, no line is too late
+            vars(self)["ticks"] = values.get("ticks", MAX_TICKS)
+        else:
             vars(self)["ticks"] = self.ticks + self.schedule_delay
         with complaints.at_line(lines.get("node") or lines.get("membership", 0)):
             vars(self).update(_node_settings(self, "membership" in values))

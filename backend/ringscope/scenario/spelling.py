@@ -206,7 +206,7 @@ class _Speller:
         )
         is_short = re.fullmatch(r"[A-Za-z]+ (peer |node )?\d+\s*", text) and self.has_begun
         is_verb = re.split(r"\s", text, maxsplit=1)[0].upper() in VERBS
-        if not is_prose and (is_verb or is_short) and _is_action(text, bool(is_short)):
+        if not is_prose and (is_verb or is_short) and _is_action(text):
             raise ScenarioError(
                 f"{shown(text.strip())} has no tick; write AT and a tick before it, as in "
                 "AT 120 FAIL 3, or # for a remark"
@@ -253,7 +253,8 @@ def _is_action(text: str, has_tick: bool = False) -> bool:
         return False
     verb = words[0].upper()
     if verb not in VERBS:
-        return (words[0].isupper() or (has_tick and len(words) < 4)) and bool(suggest_verb(verb))
+        is_short = len(words) < 4 and (has_tick or words[-1].isdecimal())
+        return (words[0].isupper() or is_short) and bool(suggest_verb(verb))
     if has_tick or " ".join(words[:2]).upper() in VERBS.keys() - {verb}:
         return True
     if _is_operation(text):

@@ -3,7 +3,7 @@
 import json
 import re
 import tomllib
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Literal
 
@@ -16,6 +16,7 @@ from ringscope.course.lessons.conditions import (
     parse_condition,
     parse_prediction,
 )
+from ringscope.course.lessons.toml_spelling import read_toml
 from ringscope.history.operation_trace import OperationTrace
 from ringscope.history.properties import PROPERTIES
 from ringscope.protocol.buggy_stores import BUGGY_STORES
@@ -167,7 +168,7 @@ class EditedLesson(msgspec.Struct, frozen=True):
 def parse_source(text: str) -> LessonSource:
     """Return the content of a lesson's file; raises `LessonError` with the line of the mistake."""
     try:
-        return msgspec.convert(tomllib.loads(text), LessonSource)
+        return msgspec.convert(read_toml(text, LessonSource), LessonSource)
     except tomllib.TOMLDecodeError as error:
         raise LessonError(_toml_mistake(text, str(error))) from None
     except msgspec.ValidationError as error:
@@ -318,7 +319,18 @@ def _parse(name: str, text: str) -> ParsedLesson:
     ]
     if source.form == "story" and any(step.hunt for step in source.steps):
         raise LessonError("a story cannot hunt for failures; leave out its form")
-    return ParsedLesson(name, source, _scenario(name, source), steps)
+    scenario = _scenario(name, source)
+    keys = {vars(action).get("key") for action in scenario.timeline}
+    return ParsedLesson(name, source, scenario, [_with_keys(step, keys) for step in steps])
+
+
+def _with_keys(step: ParsedStep, keys: Container[object]) -> ParsedStep:
+    """Return the step with its highlighted keys as the scenario has read them."""
+    highlights = [
+        one if one.what in keys else Highlight(one.kind, read_word(one.what))
+        for one in step.highlights
+    ]
+    return msgspec.structs.replace(step, highlights=highlights)
 
 
 def _parse_step(location: str, source: StepSource) -> ParsedStep:

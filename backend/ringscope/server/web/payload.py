@@ -5,10 +5,10 @@ from collections.abc import Mapping
 from typing import Any, TypeVar
 
 import msgspec
-from msgspec import inspect
 
 from ringscope.server.problems import bad_request
-from ringscope.values import UnreadableError, read_choice, read_flag, read_number, read_whole
+from ringscope.typed_values import read_as
+from ringscope.values import UnreadableError
 
 S = TypeVar("S", bound=msgspec.Struct)
 
@@ -40,23 +40,7 @@ def parse_texts(texts: Mapping[str, str], kind: type[msgspec.Struct]) -> dict[st
 def _parse_text(text: str, kind: Any) -> Any:
     if text.lower() == "null" or (text.isascii() and text.isdecimal() and text[0] != "0"):
         return msgspec.convert(text, kind, strict=False)  # what programs send needs no reader
-    return msgspec.convert(_read(text, inspect.type_info(kind)), kind, strict=False)
-
-
-def _read(text: str, kind: inspect.Type) -> object:
-    """Return what the reader of this kind of value makes of `text`."""
-    match kind:
-        case inspect.Metadata(type=inner) | inspect.UnionType(types=(inner, inspect.NoneType())):
-            return _read(text, inner)
-        case inspect.IntType():
-            return read_whole(text)
-        case inspect.FloatType():
-            return read_number(text)
-        case inspect.BoolType():
-            return read_flag(text)
-        case inspect.LiteralType(values=choices):
-            return read_choice(text, map(str, choices))
-    return text
+    return msgspec.convert(read_as(text, kind), kind, strict=False)
 
 
 def _describe(error: str) -> str:

@@ -1,0 +1,50 @@
+"""The TOML of a lesson as people type it: copied, with curly quotes, or with `wrong = Yes`."""
+
+import re
+import tomllib
+from contextlib import suppress
+
+from ringscope.intake import unwrap
+from ringscope.typed_values import read_as
+from ringscope.values import ZERO_WIDTH, normalize
+
+#: Each repair reads the whole file again; together they read at most so many characters.
+_MAX_READ = 1_000_000
+_ASSIGNMENT = re.compile(r"([\w-]+)\s*[=:]\s*(.*)")
+
+
+def read_toml(text: str, kind: type) -> object:
+    """Return the table in `text`, with the values that `kind` asks for; raises `TOMLDecodeError`.
+
+    Only lines that TOML refuses are respelled, so the texts of a lesson keep their quotes.
+    """
+    with suppress(tomllib.TOMLDecodeError):
+        return read_as(tomllib.loads(text), kind)
+    plain = unwrap(text.rstrip("\x1a")).text
+    lines = re.split(r"\r{0,2}\n|\r", re.sub("[“”„]{3}", '"""', plain))
+    for _ in range(_MAX_READ // len(text)):
+        try:
+            return read_as(tomllib.loads("\n".join(lines)), kind)
+        except tomllib.TOMLDecodeError as error:
+            found = re.search(r"\(at line (\d+), column \d+\)$", str(error))
+            place = int(found[1]) - 1 if found else -1
+            if (line := _respelled(lines[place])) == lines[place]:
+                raise
+            lines[place] = line
+    return read_as(tomllib.loads("\n".join(lines)), kind)
+
+
+def _respelled(line: str) -> str:
+    line = re.sub(r"\s", " ", line).strip(ZERO_WIDTH + " ")
+    if line.startswith("//"):
+        return f"# {line}"
+    if not (found := _ASSIGNMENT.fullmatch(line)):
+        return line
+    value = found[2].rstrip(",;")
+    if re.fullmatch(r"(?i)yes|no|true|false|\d[\d,' ]*", normalize(value)):
+        value = f'"{value}"'
+    elif value.startswith("["):
+        value = re.sub("[“”„]", '"', value)
+    elif quoted := re.fullmatch(r"[“”„‘](.*)[”“’]", value):
+        value = f'"{quoted[1]}"'
+    return f"{found[1]} = {value}"
