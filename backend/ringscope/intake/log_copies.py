@@ -10,7 +10,8 @@ from collections import Counter
 from collections.abc import Callable
 
 from ringscope.intake.decoding import NotedText
-from ringscope.intake.unwrapping import INVISIBLE, TERMINAL_CODES, taken_off, without_cell_quotes
+from ringscope.intake.unwrapping import TERMINAL_CODES, taken_off, without_cell_quotes
+from ringscope.values import INVISIBLE
 
 _ADDRESS = r"-?\d{1,3}(?:\.-?\d{1,3}){3}:\d{1,5}"
 _MEMBERSHIP = rf"APP(?: MP2)?|Node (?:{_ADDRESS} (?:joined|removed)|failed) at time[ =]{{1,3}}\d+"
