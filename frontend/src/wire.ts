@@ -1182,6 +1182,7 @@ export interface AttributeChange {
  * since: tick of the first result that no order explains.
  * misplaced: transactions whose results contradict each other; the last one does not fit `order`.
  * order: transactions in an order that explains all results, or as many as possible.
+ * wrong: transactions with a wrong answer; at most 25, of over 100 operations only the first.
  */
 export interface KeyVerdict {
   key: string;
@@ -1191,6 +1192,7 @@ export interface KeyVerdict {
   since: number | null;
   misplaced: readonly number[];
   order: readonly number[];
+  wrong: readonly number[];
 }
 
 /**

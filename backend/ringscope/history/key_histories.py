@@ -13,10 +13,13 @@ from ringscope.history.incidents import Incident, IncidentKind, IncidentTracker
 from ringscope.history.linearizability import calls_as_of, check_history
 from ringscope.history.linearization import Call
 from ringscope.history.properties import PropertyStatus
+from ringscope.history.wrong_answers import check_answers
 
 #: Limits of an answer.
 KEYS_LISTED = 50
 DISTURBANCES_LISTED = 200
+#: Of a key with more operations only the first wrong answer is found: each takes another check.
+_FULLY_CHECKED = 100
 
 
 # --- disturbances ---------------------------------------------------------------------------------
@@ -81,6 +84,7 @@ class KeyVerdict(msgspec.Struct, frozen=True, gc=False):
     since: tick of the first result that no order explains.
     misplaced: transactions whose results contradict each other; the last one does not fit `order`.
     order: transactions in an order that explains all results, or as many as possible.
+    wrong: transactions with a wrong answer; at most 25, of over 100 operations only the first.
     """
 
     key: str
@@ -90,6 +94,7 @@ class KeyVerdict(msgspec.Struct, frozen=True, gc=False):
     since: int | None
     misplaced: Sequence[int]
     order: Sequence[int]
+    wrong: Sequence[int] = ()
 
 
 class KeyHistories(msgspec.Struct, frozen=True):
@@ -182,6 +187,9 @@ def _verdict(key: str, calls: Sequence[Call]) -> KeyVerdict:
     standing: PropertyStatus = (
         "holds" if since is None else "violated" if history.misplaced else "open"
     )
+    wrong = tuple(history.misplaced[-1:])
+    if wrong and len(calls) <= _FULLY_CHECKED:
+        wrong = tuple(check_answers(calls).wrong)
     return KeyVerdict(
-        key, len(calls), standing, history.text, since, history.misplaced, history.order
+        key, len(calls), standing, history.text, since, history.misplaced, history.order, wrong
     )

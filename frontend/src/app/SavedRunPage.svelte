@@ -12,7 +12,6 @@
   import Toasts from "../ui/Toasts.svelte";
   import { handleRunKey } from "../workbench/shortcuts";
   import Layout from "../workbench/Layout.svelte";
-  import Grade from "../workbench/sidebar/Grade.svelte";
 
   let { saved }: { saved: SavedRun } = $props();
 
@@ -57,14 +56,13 @@
       <span><strong>A saved run{partial}.</strong> It is read-only. To change it, run its scenario in Ringscope.</span>
     </p>
   {/snippet}
-  {#snippet tools()}
+  {#snippet source()}
     <Collapsible name="scenario" title="Scenario">
       <button onclick={() => copy(saved.info.conf, ".conf of this run")}><Icon name="copy" /> Copy the .conf</button>
       <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
       <pre class="small" tabindex="0" aria-label="Scenario">{saved.info.conf || saved.info.scenario}</pre>
     </Collapsible>
   {/snippet}
-  {#snippet grade()}<Collapsible name="grade" title="Grade" folded><Grade {run} /></Collapsible>{/snippet}
 </Layout>
 {/if}
 <Toasts />

@@ -50,7 +50,7 @@
     {#if run.shown && run.node && attributes}
       <Attributes {run} time={pair} />
     {:else if run.shown && info}
-      <div class="ring"><RunRing {run} menus={false} {differs} /></div>
+      <div class="ring"><RunRing {run} {differs} /></div>
       <p class="standing {run.headlines[0]!.tone}">{run.headlines[0]!.text}</p>
     {:else}
       <div class="blank" aria-hidden="true"></div>

@@ -38,6 +38,7 @@
   section {
     display: grid;
     gap: 0.375rem;
+    margin-block: 0.75rem;
     padding: 0.5rem;
     border-left: 3px solid var(--failed);
     border-radius: 0.25rem;

@@ -65,7 +65,7 @@
   {#if run.disabledReason}<p class="small quiet">{run.disabledReason}</p>{/if}
   <div class="row">
     <button class="primary" type="submit" disabled={!isValid || run.disabledReason !== null}>
-      {run.inPast ? "Inject here: new branch" : "Inject"}
+      {run.inPast || run.isOver ? "Inject here: new branch" : "Inject"}
     </button>
     {#if fault.demo && !run.node}
       <button

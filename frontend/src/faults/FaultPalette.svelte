@@ -1,12 +1,11 @@
 <script lang="ts">
   /** List of faults, each with the form that injects it; first only the common ones. */
-  import { onMount, tick } from "svelte";
+  import { onDestroy, onMount, tick } from "svelte";
   import FaultIcon from "../ui/FaultIcon.svelte";
   import { filterFaults, COMMON_FAULTS } from "./formValues";
   import type { Run } from "../run/run.svelte";
   import type { FaultForm } from "../wire";
   import FaultEditor from "./FaultEditor.svelte";
-  import ActiveFaults from "./ActiveFaults.svelte";
   import { palette } from "./palette.svelte";
 
   let { run }: { run: Run } = $props();
@@ -28,6 +27,7 @@
   const tabStop = $derived(hits.find(({ name }) => name === palette.chosen)?.name ?? hits[0]?.name);
 
   onMount(() => void palette.load());
+  onDestroy(() => run.release());
 
   $effect(() => {
     if (palette.revealRequested) void reveal();
@@ -77,7 +77,6 @@
   }
 </script>
 
-<ActiveFaults {run} />
 {#if palette.problem}
   <p class="small">The faults could not be loaded: {palette.problem.detail}</p>
   <button onclick={() => palette.load()}>Try again</button>
@@ -138,12 +137,6 @@
     border-radius: 0.375rem;
     outline: 1px solid var(--line);
     background: var(--raised);
-  }
-  @media (max-width: 760px) {
-    /* Leave room for the sticky timeline. */
-    li {
-      scroll-margin-bottom: 9rem;
-    }
   }
   li > button {
     gap: 0.625rem;

@@ -7,12 +7,7 @@
   import type { PeerView } from "../wire";
   import { palette } from "./palette.svelte";
 
-  let { run, view, onchosen = () => {} }: {
-    run: Run;
-    view: PeerView;
-    /** Called when the user chooses a fault whose form is elsewhere on the page. */
-    onchosen?: () => void;
-  } = $props();
+  let { run, view }: { run: Run; view: PeerView } = $props();
 
   const peer = $derived(view.peer);
   const actions = $derived(run.isSimulated ? peerActions(view, run.disabledReason, run.node !== null) : []);
@@ -30,8 +25,7 @@
   function choose(event: Event & { currentTarget: HTMLSelectElement }) {
     const name = event.currentTarget.value;
     event.currentTarget.value = "";
-    run.selectPeer(peer);
-    onchosen();
+    run.hold();
     palette.show(name);
   }
 </script>
@@ -61,7 +55,7 @@
 </div>
 <p class="quiet small">
   {#if line}
-    <span class="mono">AT {run.cursor} {line}</span>{run.inPast ? ", in a branch" : ""}
+    <span class="mono">AT {run.cursor} {line}</span>{run.inPast || run.isOver ? ", in a branch" : ""}
   {:else}
     {run.disabledReason ?? "No action is possible now."}
   {/if}
@@ -70,7 +64,7 @@
 <style>
   .actions {
     display: grid;
-    grid-template-columns: repeat(auto-fit, minmax(4.5rem, 1fr));
+    grid-template-columns: repeat(3, 1fr);
     gap: 0.375rem;
   }
   .actions > * {

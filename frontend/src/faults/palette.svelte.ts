@@ -1,5 +1,6 @@
 /** State of the fault palette, which other parts of the page can open. */
 import { readFaults, ApiError } from "../run/api";
+import { unfold } from "../ui/Collapsible.svelte";
 import type { FaultForm, Problem } from "../wire";
 
 class Palette {
@@ -22,6 +23,7 @@ class Palette {
   }
 
   show(name: string): void {
+    void unfold("faults");
     this.chosen = name;
     this.revealRequested = true;
   }

@@ -51,6 +51,7 @@
     node = null,
     selected = null,
     operation = null,
+    isWrong = false,
     differs = null,
     scale = 1,
     plain = false,
@@ -76,6 +77,8 @@
     selected?: Selection | null;
     /** Operation whose votes are shown, instead of the key's current replica set. */
     operation?: OperationView | null;
+    /** Its answer is wrong. */
+    isWrong?: boolean;
     differs?: RingDifferences | null;
     /** Scale factor of text and discs. */
     scale?: number;
@@ -236,7 +239,7 @@
           onselect={(key) => onselect({ type: "key", key })}
         />
         {/if}
-        {#if operation}<Votes {operation} {nodes} {frame} shift={drawing.badges.length ? drawing.badges.length + 4 : 0} />{/if}
+        {#if operation}<Votes {operation} {isWrong} {nodes} {frame} shift={drawing.badges.length ? drawing.badges.length + 4 : 0} />{/if}
         <path class="differs" d={differingKeys} />
         <Faults {drawing} {split} {faults} {nodes} {frame} pointed={pointed && "fault" in pointed ? pointed.fault.line : null} />
         <Peers

@@ -5,8 +5,9 @@
   import type { OperationView } from "../wire";
   import { curve, type RingGeometry, type RingNode } from "./ringLayout";
 
-  let { operation, nodes, frame, shift = 0 }: {
+  let { operation, isWrong, nodes, frame, shift = 0 }: {
     operation: OperationView;
+    isWrong: boolean;
     nodes: readonly RingNode[];
     frame: RingGeometry;
     /** Distance below the center of the ring, in em. */
@@ -24,7 +25,7 @@
   );
   const what = $derived(`${operation.kind} ${operation.key.length > 14 ? `${operation.key.slice(0, 13)}…` : operation.key}`);
   const state = $derived(
-    operation.quorum ? `${Math.min(yes, operation.quorum)} of ${operation.quorum} needed${operation.outcome ? `: ${outcomeVerb(operation)}` : ""}` : outcomeVerb(operation),
+    isWrong ? "wrong answer" : operation.quorum ? `${Math.min(yes, operation.quorum)} of ${operation.quorum} needed${operation.outcome ? `: ${outcomeVerb(operation)}` : ""}` : outcomeVerb(operation),
   );
   /** Half the height of the row of seats, in em. */
   const half = $derived(operation.quorum ? 1.25 : 0);
@@ -33,7 +34,7 @@
   const seats = $derived(Array.from({ length: operation.quorum }, (_, i) => ({ x: (i - (operation.quorum - 1) / 2) * 2.6 * em, taken: i < yes })));
 </script>
 
-<g aria-hidden="true" data-operation={operation.transaction}>
+<g aria-hidden="true" style:--alive={isWrong ? "var(--failed)" : null} data-operation={operation.transaction}>
   {#each curves as { peer, vote, path } (peer)}<path class="way {vote}" d={path} />{/each}
   <g transform="translate({frame.cx} {frame.cy + shift * em})">
     <rect x={-width / 2} y={-(2.15 + half) * em} {width} height={2 * (2.15 + half) * em} rx={em} />

@@ -18,6 +18,8 @@ export interface HeadlineInput {
   readonly node: NodeInfo | null;
   /** Name of the attribute that is the role of a peer. */
   readonly role: string | undefined;
+  /** Transactions that the course's test wants to fail. */
+  readonly expected?: ReadonlySet<number>;
 }
 
 export interface Headline {
@@ -47,7 +49,9 @@ export function headlines(input: HeadlineInput): Headline[] {
   const now = input.shown.tick - 1;
   const rows = new Map(propertiesAt(input.properties, input.shown.tick).map((row) => [row.name, row]));
   const wrong = (name: string) => (rows.get(name)?.standing === "violated" ? rows.get(name)! : null);
-  const clients = [...contradiction(wrong("consistency")), ...unanswered(input.operations)];
+  const isExpected = ({ transaction }: OperationView) => input.expected?.has(transaction);
+  const expected = unanswered(input.operations.filter(isExpected)).map((one): Headline => ({ ...one, text: `${one.text} The course's test expects that.`, tone: "doubtful" }));
+  const clients = [...contradiction(wrong("consistency")), ...unanswered(input.operations.filter((one) => !isExpected(one)))];
   const isNews = ({ tick }: Headline) => now - tick! <= RECENT_TICKS;
   const roles = rolesOf(input);
   const found = [
@@ -59,13 +63,14 @@ export function headlines(input: HeadlineInput): Headline[] {
     ...clients.filter(isNews),
     ...split(input.shown, rows.get("agreement")),
     ...(roles?.tone === "doubtful" ? [roles] : []),
+    ...expected.filter(isNews),
     ...down(input.shown.peers),
     ...input.shown.faults.toSorted((a, b) => cutsLinks(b) - cutsLinks(a)).map(({ says, since }): Headline => ({ text: sentence(says), tone: "bad", tick: since })),
     ...missingCopies(input),
     ...joining(input.shown.peers),
   ];
   const calm = roles?.tone === "good" ? ` ${roles.text}` : "";
-  const before = [...clients.filter((one) => !isNews(one)), ...removed(input, calm)];
+  const before = [...clients.filter((one) => !isNews(one)), ...removed(input, calm), ...expected.filter((one) => !isNews(one))];
   const covered = new Set([...found, ...before].flatMap(({ covers = [] }) => covers));
   const rest = [...rows.values()]
     .filter(({ name, standing }) => standing !== "holds" && !covered.has(name))

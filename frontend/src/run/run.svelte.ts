@@ -21,10 +21,11 @@ import { isRole, tellingNames, type Track, tracksOf } from "./attributes";
 import { Cursor, NORMAL, SPEEDS } from "./cursor.svelte";
 import { continuedRun } from "./family";
 import { type Headline, headlines } from "./headline";
-import { type MarkKind, operationIn, operationsAt, ticksOf } from "./history";
+import { type MarkKind, operationIn, operationsAt, propertiesAt, ticksOf } from "./history";
 import { LatestQuery } from "./latestQuery.svelte";
 import { type Concepts, conceptsOf, restrictTo, withAttributes } from "./node";
 import { blockOf, type PeerAppearance, peerAppearances } from "./peers";
+import { expectedFailures, scoreOf } from "./results";
 import type { OpenSource, RunSource, Topic } from "./source";
 import { RunStory } from "./runStory.svelte";
 import { gradeOfReplay, submissionOfReplay } from "./submissions";
@@ -96,7 +97,15 @@ export class Run extends Cursor {
     return this.inPast && !this.isReplay ? (this.grades.answer ?? this.model.grade) : this.model.grade;
   });
   /** The rubrics have checks for its scenario; those of lessons and of nodes rarely do. */
-  readonly isGraded = $derived(this.grade !== null && this.grade.mp1.checks.length + this.grade.mp2.checks.length > 0);
+  readonly isGraded = $derived(scoreOf(this.grade) !== null);
+  /** The verdicts of the properties at the cursor. */
+  readonly verdicts = $derived(propertiesAt(this.properties, this.shown?.tick ?? 0));
+  /** All operations and the grade of the whole run, whatever the cursor shows. */
+  readonly allOperations = $derived(this.model.operations);
+  readonly lastGrade = $derived(this.keptGrade ?? this.model.grade);
+  /** See `Judged`. */
+  readonly expected = $derived(expectedFailures(this.allOperations, this.marks, this.lastGrade));
+  readonly wrong: ReadonlySet<number> = $derived.by(() => new Set(this.histories.answer?.keys.flatMap(({ wrong }) => wrong)));
   /** Why no action can be injected at the cursor; null: it can. In the past it creates a branch. */
   readonly disabledReason: string | null = $derived.by(() => {
     if (this.source.offline) return "This is a saved run: it is read-only.";
@@ -115,8 +124,8 @@ export class Run extends Cursor {
   rejection: Problem | null = $state.raw(null);
   /** The state at the cursor, the worst first. */
   readonly headlines: readonly Headline[] = $derived.by(() => {
-    const { shown, keys, operations, properties, marks, node, role } = this;
-    return shown ? headlines({ shown, keys, operations, properties, marks, node, role }) : [];
+    const { shown, keys, operations, properties, marks, node, role, expected } = this;
+    return shown ? headlines({ shown, keys, operations, properties, marks, node, role, expected }) : [];
   });
   /** The selected operation, as of the cursor. */
   readonly operation: OperationView | null = $derived.by(() => {
@@ -153,6 +162,7 @@ export class Run extends Cursor {
   /** Ticks that are computed or requested. */
   private computed = 0;
   private readonly grades = new LatestQuery((query) => this.source.fetch("grade", query), { interval: 120, cacheSize: 400 });
+  private readonly histories = new LatestQuery((query) => this.source.fetch("consistency", query), { interval: 1000 });
   readonly source: RunSource;
 
   /** `tick`: number of the snapshot to show; null: follow the run. */
@@ -172,10 +182,12 @@ export class Run extends Cursor {
   }
 
   close(): void {
+    this.isHeld = false;
     cancelAnimationFrame(this.frameRequest);
     this.story.close();
     this.playing = false;
     this.grades.close();
+    this.histories.close();
     this.why.close();
     this.source.close();
   }
@@ -271,7 +283,7 @@ export class Run extends Cursor {
   }
 
   protected ticksOf(kind: MarkKind): number[] {
-    return ticksOf(kind, this.model.marks, this.model.grade);
+    return ticksOf(kind, this.marks, this.lastGrade);
   }
 
   seek(tick: number): void {
@@ -460,7 +472,10 @@ export class Run extends Cursor {
   // --- updates of the model ---
 
   private update(message: ModelUpdate): void {
+    const { operations } = this.next;
     this.next = reduce(this.next, message);
+    if (operations !== this.next.operations && this.next.properties.some(({ name, standing }) => name === "consistency" && standing === "violated"))
+      this.histories.request(`tick=${this.next.live!.tick}`);
     if (this.next.missed) void this.source.watch();
     if (message.type === "linked" && message.link === "live") void this.load();
     if (message.type === "frame" && this.next.pastTick !== null && !this.next.past) void this.fetchPast();

@@ -1,31 +1,42 @@
+<script lang="ts" module>
+  import { type Snippet, tick } from "svelte";
+
+  const chosen: Record<string, string> = $state({});
+
+  /** Open or close a section. The choice is kept in the browser. */
+  export async function unfold(name: string, open = true): Promise<void> {
+    localStorage.setItem(`fold.${name}`, (chosen[name] = open ? "open" : "shut"));
+    await tick();
+    if (open) document.querySelector(`[data-fold="${name}"]`)?.scrollIntoView({ block: "nearest" });
+  }
+</script>
+
 <script lang="ts">
-  /** Section that the user can collapse; its state is kept in the browser. */
-  import { type Snippet, untrack } from "svelte";
+  /** Section that the user can collapse to its title and a summary. */
   import Icon from "./Icon.svelte";
 
-  let { name, title, folded = false, children }: {
+  let { name, title, summary = "", tone = "quiet", folded = false, children }: {
     name: string;
     title: string;
-    /** Initial state. */
+    summary?: string;
+    /** CSS class that colours the summary. */
+    tone?: string;
+    /** Until the user chooses. */
     folded?: boolean;
     children: Snippet;
   } = $props();
 
-  let shown = $state(untrack(() => (localStorage.getItem(`fold.${name}`) ?? (folded ? "shut" : "open")) === "open"));
-
-  function toggle() {
-    shown = !shown;
-    localStorage.setItem(`fold.${name}`, shown ? "open" : "shut");
-  }
+  const shown = $derived((chosen[name] ?? localStorage.getItem(`fold.${name}`) ?? (folded ? "shut" : "open")) === "open");
 </script>
 
 <section data-fold={name}>
   <h2>
-    <button class="bare" aria-expanded={shown} onclick={toggle}>
+    <button class="bare" aria-expanded={shown} onclick={() => unfold(name, !shown)}>
       <span class="arrow" class:shown><Icon name="chevron" size={0.75} /></span>{title}
+      <span class="summary small {tone}">{summary}</span>
     </button>
   </h2>
-  {#if shown}<div class="body">{@render children()}</div>{/if}
+  {#if shown}<div class="body stack">{@render children()}</div>{/if}
 </section>
 
 <style>
@@ -33,10 +44,17 @@
     border-top: 1px solid var(--line);
   }
   h2 button {
-    justify-content: start;
-    width: 100%;
-    padding: 0.5rem 0;
+    width: calc(100% + 1rem);
+    margin-inline: -0.5rem;
+    padding: 0.6875rem 0.5rem;
     font-weight: 600;
+    outline-offset: -2px;
+  }
+  .summary {
+    flex: 1;
+    font-weight: 400;
+    text-align: right;
+    white-space: normal;
   }
   .arrow {
     display: inline-flex;
@@ -47,8 +65,7 @@
     rotate: 90deg;
   }
   .body {
-    display: grid;
-    gap: 0.75rem;
+    --gap: 0.75rem;
     padding-bottom: 1rem;
   }
 </style>

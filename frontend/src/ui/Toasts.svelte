@@ -27,13 +27,12 @@
 <style>
   .toasts {
     position: fixed;
-    bottom: calc(var(--below, 0px) + 1.5rem);
-    left: 50%;
+    bottom: calc(var(--below, 0px) + 0.75rem);
+    left: 1rem;
     z-index: 40;
     display: grid;
     gap: 0.5rem;
-    width: min(22rem, calc(100vw - 2rem));
-    translate: -50% 0;
+    max-width: min(22rem, calc(100vw - 2rem));
     pointer-events: none;
   }
   .toast {

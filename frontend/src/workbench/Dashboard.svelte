@@ -9,13 +9,12 @@
   import Collapsible from "../ui/Collapsible.svelte";
   import { handleRunKey } from "./shortcuts";
   import Layout from "./Layout.svelte";
-  import Grade from "./sidebar/Grade.svelte";
   import ReplayPanel from "./sidebar/ReplayPanel.svelte";
-  import ToolTabs from "./sidebar/ToolTabs.svelte";
+  import ScenarioSection from "./sidebar/ScenarioSection.svelte";
 
   let { route, card, banner, story }: {
     route: RunRoute;
-    /** Card of a lesson that uses this run. */
+    /** Card of an exercise that uses this run. */
     card?: Snippet<[Run]>;
     /** Banner above the run. */
     banner?: Snippet<[Run]>;
@@ -72,15 +71,12 @@
       </p>
     {/if}
   {/snippet}
-  {#snippet tools()}
+  {#snippet source()}
     {#if run.isReplay}
       <Collapsible name="log" title="Log"><ReplayPanel {run} /></Collapsible>
     {:else}
-      <ToolTabs {run} />
+      <ScenarioSection {run} />
     {/if}
-  {/snippet}
-  {#snippet grade()}
-    {#if !card || run.isGraded}<Collapsible name={run.isReplay ? "log-grade" : "grade"} title="Grade" folded={!run.isReplay}><Grade {run} /></Collapsible>{/if}
   {/snippet}
 </Layout>
 {/if}

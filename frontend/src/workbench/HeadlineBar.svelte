@@ -3,13 +3,15 @@
   import type { Headline } from "../run/headline";
   import type { Run } from "../run/run.svelte";
   import { plural } from "../run/phrasing";
+  import { sumUp } from "../run/results";
   import Icon from "../ui/Icon.svelte";
   import Verdict from "../ui/Verdict.svelte";
 
   let { run }: { run: Run } = $props();
   let open = $state(false);
 
-  const lines = $derived(run.headlines);
+  const hasEnded = $derived(!run.inPast && run.info!.state === "finished");
+  const lines = $derived(hasEnded ? sumUp(run.headlines, run.grade, run.operations, run, run.verdicts) : run.headlines);
   const suggestion = $derived(run.focus.suggestions[0]);
   const VERDICTS = { good: "passed", doubtful: "pending", bad: "failed" } as const;
   const WORDS = { good: "well", doubtful: "attention", bad: "problem" };
@@ -72,8 +74,8 @@
     display: flex;
     gap: 0.25rem 1.5rem;
     align-items: center;
-    min-height: 3rem;
-    padding: 0.25rem 1rem;
+    min-height: 2.75rem;
+    padding: 0.125rem 1rem;
     border-bottom: 1px solid var(--line);
     background: var(--surface);
   }
@@ -81,6 +83,7 @@
     background: var(--failed-soft);
   }
   .first :global(.sign) {
+    flex: none;
     background: none;
   }
   .doubtful {
@@ -100,17 +103,23 @@
     flex: 1;
   }
   .first > .text {
-    overflow: hidden;
-    font-size: 1.125rem;
+    font-size: 1rem;
     font-weight: 600;
-    text-overflow: ellipsis;
-    white-space: nowrap;
-  }
-  /* Every part of it is needed to mend the code. */
-  .line > .text.error {
-    font-size: var(--body);
+    line-height: 1.2;
     overflow-wrap: anywhere;
-    white-space: normal;
+  }
+  /* Two lines at most, but every part of an error is needed to mend the code. */
+  @media (min-width: 761px) {
+    .text:not(.error, li *) {
+      display: -webkit-box;
+      overflow: hidden;
+      -webkit-box-orient: vertical;
+      -webkit-line-clamp: 2;
+      line-clamp: 2;
+    }
+    .planned {
+      max-width: 50%;
+    }
   }
   button {
     flex: none;
@@ -136,13 +145,11 @@
       padding: 0.375rem 0.5rem;
     }
     .first {
+      flex-basis: 100%;
       flex-wrap: wrap;
     }
     .first > .text {
       flex: 1 1 70%;
-      font-size: 1rem;
-      line-height: 1.3;
-      white-space: normal;
     }
   }
 </style>

@@ -1,28 +1,24 @@
 <script lang="ts">
-  /** Layout of the workbench: sidebars beside the view, the timeline below; stacked on narrow screens. */
+  /** Layout of the workbench: the view, a sidebar, the timeline below; stacked on narrow screens. */
   import type { Snippet } from "svelte";
   import type { Run } from "../run/run.svelte";
-  import Collapsible from "../ui/Collapsible.svelte";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import WhyPanel from "../why/WhyPanel.svelte";
   import HeadlineBar from "./HeadlineBar.svelte";
   import LiveAnnouncer from "./LiveAnnouncer.svelte";
-  import Operations from "./sidebar/Operations.svelte";
-  import Properties from "./sidebar/Properties.svelte";
-  import SelectionPanel from "./sidebar/SelectionPanel.svelte";
+  import Sidebar from "./sidebar/Sidebar.svelte";
   import RunHeader from "./RunHeader.svelte";
   import ViewTabs from "./ViewTabs.svelte";
   import Timeline from "./timeline/Timeline.svelte";
 
-  let { run, top, card, tools, grade }: {
+  let { run, top, card, source }: {
     run: Run;
     /** Banners above everything. */
     top: Snippet;
-    /** Card above the left sidebar, on narrow screens above everything. */
+    /** Card left of the view, on narrow screens above everything. */
     card?: Snippet<[Run]> | undefined;
-    /** Tools below the selection. */
-    tools: Snippet;
-    grade: Snippet;
+    /** The last section of the sidebar: the scenario or log. */
+    source: Snippet;
   } = $props();
 
   const ready = $derived(run.shown !== null && run.info !== null);
@@ -36,35 +32,19 @@
   <div>
     <RunHeader {run} />
     {#if !run.model.problem}
-      {@render top()}
+      <aside aria-label="Notes">{@render top()}</aside>
       {#if ready}<HeadlineBar {run} />{:else}<div class="status"></div>{/if}
     {/if}
   </div>
   {#if run.model.problem}
     <main class="message"><ErrorPanel problem={run.model.problem} home={!run.source.offline} /></main>
   {:else}
-    <main class="desk" class:guided={card}>
+    <main class="desk" class:guided={card} class:asking>
       <h1 class="visually-hidden">{run.info?.name ?? "Run"}</h1>
       {#if card}<div class="card">{#if ready}{@render card(run)}{/if}</div>{/if}
-      <div class="left rail" aria-busy={!ready}>
-        {#if ready}
-          <Collapsible name="selected" title="Selected"><SelectionPanel {run} /></Collapsible>
-          {@render tools()}
-        {/if}
-      </div>
+      {#if ready && asking}<div class="why"><WhyPanel {run} onclose={() => (run.focus.why = null)} /></div>{/if}
       <div class="centre">{#if ready}<ViewTabs {run} />{:else}<div class="blank" aria-hidden="true"></div>{/if}</div>
-      <div class="right rail" class:asking>
-        {#if ready && asking}
-          <WhyPanel {run} onclose={() => (run.focus.why = null)} />
-        {:else if ready}
-          {#if run.isReplay}{@render grade()}{/if}
-          {#if run.has.clients}<Operations {run} />{/if}
-          {#if !run.isReplay}
-            <Collapsible name={run.node ? "node-properties" : "properties"} title="Properties" folded={!run.node}><Properties {run} /></Collapsible>
-            {#if !run.node || run.isGraded}{@render grade()}{/if}
-          {/if}
-        {/if}
-      </div>
+      <div class="sidebar" aria-busy={!ready}>{#if ready}<Sidebar {run} {source} />{/if}</div>
     </main>
     <datalist id="keys">{#each run.keys.slice(0, 200) as { key } (key)}<option value={key}></option>{/each}</datalist>
     <div class="bottom" bind:clientHeight={below}>{#if ready}<Timeline {run} />{/if}</div>
@@ -81,74 +61,44 @@
   }
   .desk {
     display: grid;
-    grid-template-columns: 17.5rem minmax(0, 1fr) 23rem;
+    grid-template: "left centre right" minmax(0, 1fr) / auto minmax(0, 1fr) clamp(21rem, 28vw, 28rem);
     min-height: 0;
+    background: var(--surface);
   }
-  .rail {
+  .card,
+  .why {
     position: relative;
-    min-width: 0;
-    padding: 0 1rem 1rem;
+    grid-area: left;
+    width: 22rem;
     overflow: auto;
-    background: var(--surface);
-  }
-  .left {
-    border-right: 1px solid var(--line);
-  }
-  .left > :global(section:first-child) {
-    border-top: 0;
-  }
-  .right {
-    display: grid;
-    gap: 0.75rem;
-    align-content: start;
-    padding-top: 0.75rem;
-    border-left: 1px solid var(--line);
-  }
-  .right.asking {
-    padding: 0;
-  }
-  .status {
-    min-height: 3rem;
-  }
-  .centre {
-    min-width: 0;
-    min-height: 0;
-    background: var(--surface);
-  }
-  .bottom {
-    min-height: 9rem;
-  }
-  .desk.guided {
-    grid-template-columns: 22rem minmax(0, 1fr) 23rem;
-    grid-template-rows: minmax(0, 1fr) minmax(0, 8rem);
-  }
-  .card {
-    min-height: 0;
     border-right: 1px solid var(--line);
     background: var(--raised);
   }
-  .guided .left {
-    grid-row: 2;
-    grid-column: 1;
-    border-top: 1px solid var(--line-strong);
+  .centre {
+    grid-area: centre;
   }
-  .guided .centre,
-  .guided .right {
-    grid-row: 1 / 3;
+  .sidebar {
+    display: grid;
+    grid-area: right;
+    grid-template: fit-content(65%) minmax(0, 1fr) / minmax(0, 1fr);
+    border-left: 1px solid var(--line);
   }
-  /* The selection and the tools scroll separately, so that both stay visible. */
-  @media (min-width: 1181px) {
-    .desk:not(.guided) .left {
-      display: grid;
-      grid-template-rows: fit-content(50%) minmax(0, 1fr);
-      grid-template-columns: minmax(0, 1fr);
-      padding: 0;
-      overflow: hidden;
-    }
-    .desk:not(.guided) .left > :global(*) {
-      padding-inline: 1rem;
-      overflow: auto;
-    }
+  /* Where there is no room for both, the explanation takes the place of the sidebar. */
+  .guided .why {
+    grid-area: right;
+    width: auto;
+    border-left: 1px solid var(--line);
+  }
+  .guided.asking .sidebar {
+    display: none;
+  }
+  .status {
+    min-height: 2.75rem;
+  }
+  .bottom {
+    display: grid;
+    grid-template-columns: minmax(0, 1fr);
+    min-height: 5rem;
   }
   .blank {
     width: min(60vh, 80%);
@@ -157,47 +107,15 @@
     border: 3px solid var(--line);
     border-radius: 50%;
   }
-  @media (max-width: 1180px) {
-    .desk {
-      grid-template-columns: minmax(0, 1fr) 21rem;
-      grid-template-rows: minmax(0, 3fr) minmax(0, 2fr);
-    }
-    .centre {
-      grid-row: 1 / 3;
-      grid-column: 1;
-    }
-    .right {
-      grid-row: 1;
-      grid-column: 2;
-    }
-    .left {
-      grid-row: 2;
-      grid-column: 2;
-      border-top: 1px solid var(--line-strong);
-      border-left: 1px solid var(--line);
-      border-right: 0;
-    }
-  }
   @media (max-width: 1180px) and (min-width: 761px) {
+    .desk.asking {
+      grid-template-columns: auto minmax(0, 1fr) 0;
+    }
+    .asking .sidebar {
+      display: none;
+    }
     .desk.guided {
-      grid-template-columns: minmax(0, 1fr) 22rem;
-      grid-template-rows: minmax(0, 5fr) minmax(0, 3fr) minmax(0, 3rem);
-    }
-    .guided .card {
-      grid-row: 1;
-      grid-column: 2;
-      border-left: 1px solid var(--line);
-    }
-    .guided .centre {
-      grid-row: 1 / 4;
-    }
-    .guided .right {
-      grid-row: 2;
-      border-top: 1px solid var(--line-strong);
-    }
-    .guided .left {
-      grid-row: 3;
-      grid-column: 2;
+      grid-template: "centre left" minmax(0, 5fr) "centre right" minmax(0, 4fr) / minmax(0, 1fr) 22rem;
     }
   }
   @media (max-width: 760px) {
@@ -210,26 +128,15 @@
       display: flex;
       flex-direction: column;
     }
-    .centre {
-      order: 1;
-    }
-    .right {
-      order: 2;
+    .card,
+    .why,
+    .sidebar {
+      display: block;
+      width: auto;
       border: 0;
     }
-    .right.asking {
-      order: 0;
-    }
-    .left {
-      order: 3;
-      border: 0;
-    }
-    .rail {
-      overflow: visible;
-      padding-inline: 0.75rem;
-    }
-    .right :global(.operations) {
-      overflow-x: auto;
+    .sidebar :global(*) {
+      scroll-margin-bottom: var(--below);
     }
     .bottom {
       position: sticky;
@@ -241,7 +148,7 @@
   /* Landscape phone, or 200 % zoom: only the buttons are sticky. */
   @media (max-width: 760px) and (max-height: 32rem) {
     .bottom {
-      bottom: -6.5rem;
+      bottom: calc(3rem - var(--below));
     }
     .bottom:has(:global([role="slider"]:focus-visible)) {
       bottom: 0;

@@ -1,15 +1,16 @@
 <script lang="ts">
-  /** Header of a run: name, seed, id and state. */
+  /** Header of a run: name, state and points. */
   import type { Run } from "../run/run.svelte";
+  import { scoreOf } from "../run/results";
+  import { unfold } from "../ui/Collapsible.svelte";
   import { takeFocus } from "../ui/focus";
-  import { copy } from "../ui/toasts.svelte";
   import Header from "../ui/Header.svelte";
-  import Icon from "../ui/Icon.svelte";
   import OlderRules from "./OlderRules.svelte";
   import Share from "./Share.svelte";
 
   let { run }: { run: Run } = $props();
   const info = $derived(run.info);
+  const score = $derived(scoreOf(run.grade));
   const saved = $derived(run.source.offline);
   /** CSS class and label of the state. */
   const [state, word] = $derived.by(() => {
@@ -24,21 +25,16 @@
   }
 </script>
 
-{#snippet fact(name: string, value: string, what: string, copied: string)}
-  <button class="bare {name}" title="Copy the {what}" onclick={() => copy(copied, what)}>
-    <span class="quiet">{name}</span>
-    {value}
-    <Icon name="copy" size={0.8} />
-  </button>
-{/snippet}
-
 <Header home={!saved}>
   <div class="facts-of-run">
     {#if info}
       <strong class="one-line">{info.name}</strong>
-      {#if !run.isReplay}{@render fact("seed", String(info.seed), "seed", String(info.seed))}{/if}
-      {@render fact("run", info.id.slice(0, 10), "link to this tick", location.href)}
       <span class="pill small {state}">{word}</span>
+      {#if score}
+        <button class="score" class:full={score.won === score.max} class:lost={score.lost} data-score title="Show the grade" onclick={() => unfold(run.isReplay ? "log-grade" : "grade")}>
+          <b>{score.won}/{score.max}</b> <span class="small">{score.open ? "so far" : "points"}</span>
+        </button>
+      {/if}
       {#if !saved}<OlderRules {info} />{/if}
     {:else}
       <span class="quiet">{word}…</span>
@@ -68,35 +64,30 @@
     color: var(--accent);
     font-weight: 600;
   }
-  button :global(svg) {
-    color: var(--quiet);
+  .score {
+    min-height: 1.625rem;
+    padding: 0 0.625rem;
+    border-radius: 1rem;
+  }
+  .full,
+  .lost {
+    border-color: transparent;
   }
   .pill {
-    margin-left: 0.5rem;
     padding: 0.0625rem 0.5rem;
   }
-  .running {
+  .full {
     background: var(--alive-soft);
-    color: var(--alive);
   }
   .broken,
   .lost {
     background: var(--failed-soft);
     color: var(--failed);
   }
-  @media (max-width: 720px) {
-    .run {
-      display: none;
-    }
-    strong,
-    .pill {
-      margin: 0;
-    }
-  }
   @media (max-width: 480px) {
     /* The playback controls show these states, too. */
-    .pill:not(.lost, .broken):has(+ :global(.older-rules)),
-    .seed {
+    .pill:not(.lost, .broken),
+    .score span {
       display: none;
     }
   }

@@ -69,6 +69,7 @@
     {/await}
     {#if run.info.run_id}
       <CopyField label="Run id: identical runs have the same one on every machine" what="run id" text={run.info.run_id} />
+      <CopyField label="Seed" what="seed" text={String(run.info.seed)} />
     {/if}
     <h3>Files of the whole run</h3>
     <ul>

@@ -4,7 +4,7 @@
   import type { Run } from "../run/run.svelte";
   import Tabs from "../ui/Tabs.svelte";
   import { viewIn, VIEWS, viewsOf } from "../views";
-  import SaveImage from "./SaveImage.svelte";
+  import ViewMenu from "./ViewMenu.svelte";
 
   let { run }: { run: Run } = $props();
   const view = $derived(viewIn(run));
@@ -27,15 +27,10 @@
     <Tabs label="Views" panel="view" {tabs} chosen={view.name} onchoose={(name) => (run.focus.tab = name === VIEWS[0]!.name ? null : name)} />
     <div class="row options">
       {#if view.Options}<view.Options {run} />{/if}
-      {#if run.has.ring && view.canSort?.(run)}
-        <button aria-pressed={run.focus.byRing} onclick={() => (run.focus.byRing = !run.focus.byRing)}>Ring order</button>
-      {/if}
-      <button aria-pressed={run.focus.table} onclick={() => (run.focus.table = !run.focus.table)}>Table</button>
-      <SaveImage {run} />
+      <ViewMenu {run} />
     </div>
   </div>
-  <div class="views" class:past={run.inPast} id="view" role="tabpanel" aria-labelledby="view-{view.name}">
-    <!-- Overlaid, so that banners do not shift the view. -->
+  <div class="views" id="view" role="tabpanel" aria-labelledby="view-{view.name}">
     <div class="banners">
       {#if run.model.link === "lost"}
         <p class="notice bad small" role="alert">The connection is lost; this is the last snapshot received. Reconnecting…</p>
@@ -59,43 +54,24 @@
   }
   .bar {
     --gap: 0.25rem 1rem;
-    min-height: 3rem;
-    padding: 0.25rem 1rem;
+    padding: 0.5rem 0.5rem 0 1rem;
   }
   .options {
-    --gap: 0.5rem;
-  }
-  .options :global(:is(button, select)) {
-    min-height: 1.875rem;
-    font-size: var(--small);
+    --gap: 0.25rem;
+    margin-left: auto;
   }
   .options :global(select) {
-    width: 8rem;
+    border-color: var(--line);
+    font-size: var(--small);
   }
   .views {
     position: relative;
     display: grid;
-    grid-template-columns: minmax(0, 1fr);
+    grid-template: auto minmax(0, 1fr) / minmax(0, 1fr);
     min-height: 0;
   }
-  .views::after {
-    position: absolute;
-    inset: 0;
-    border: 2px solid transparent;
-    content: "";
-    pointer-events: none;
-  }
-  .views.past::after {
-    border-color: var(--accent);
-  }
-  .banners {
-    position: absolute;
-    inset: 0.5rem 0.5rem auto;
-    z-index: 12;
-    display: grid;
-    gap: 0.375rem;
-    justify-items: center;
-    pointer-events: none;
+  .banners p {
+    margin: 0.25rem 1rem;
   }
   .view {
     position: relative;
@@ -107,14 +83,11 @@
       --gap: 0.375rem 0.5rem;
       padding: 0.25rem 0.5rem;
     }
-    .options {
-      --gap: 0.25rem;
-    }
-    .options :global(button) {
-      padding: 0.25rem 0.5rem;
-    }
     .views {
       height: 31rem;
+    }
+    .views:has(:global([data-picture="ring"])) {
+      height: min(31rem, 100vw + 2.5rem);
     }
   }
 </style>

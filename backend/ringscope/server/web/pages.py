@@ -51,7 +51,7 @@ def pages(static: Path = STATIC_DIR) -> Blueprint:
 
     @blueprint.get("/assets/<path:name>")
     def asset(name: str) -> Response:
-        response = send_from_directory(static / "assets", name)
+        response = _send_compressed(static / "assets", name)
         response.headers["Cache-Control"] = "public, max-age=31536000, immutable"
         return response
 
@@ -73,27 +73,33 @@ vendor = Blueprint("vendor", __name__)
 
 @vendor.get("/vendor/plotly.min.js")
 def plotly() -> Response:
-    """Return plotly.js."""
-    packed = request.accept_encodings["gzip"] > 0
-    content = _gzipped_plotly() if packed else _plotly_file().read_bytes()
-    response = Response(content, content_type="text/javascript; charset=utf-8")
-    if packed:
-        response.headers["Content-Encoding"] = "gzip"
-    response.headers["Vary"] = "Accept-Encoding"
+    """Return plotly.js, for programs that draw the figures of REST."""
+    response = _send_compressed(_plotly_folder(), "plotly.min.js")
     response.headers["Cache-Control"] = "public, max-age=86400"
-    response.add_etag()
-    response.make_conditional(request)
     return response
 
 
-def _plotly_file() -> Path:
-    """Return the path of plotly.js in the Python package, without the slow import."""
+def _plotly_folder() -> Path:
+    """Return the folder of plotly.js in the Python package, without the slow import."""
     package = importlib.util.find_spec("plotly")
     assert package is not None
     assert package.origin is not None
-    return Path(package.origin).parent / "package_data" / "plotly.min.js"
+    return Path(package.origin).parent / "package_data"
 
 
-@lru_cache(maxsize=1)
-def _gzipped_plotly() -> bytes:
-    return gzip.compress(_plotly_file().read_bytes(), compresslevel=6, mtime=0)
+def _send_compressed(folder: Path, name: str) -> Response:
+    """Return a file of `folder`, compressed if the client accepts that."""
+    response = send_from_directory(folder, name)
+    response.vary.add("Accept-Encoding")
+    if response.status_code == 200 and request.accept_encodings["gzip"] > 0:
+        version = str(response.get_etag()[0])
+        response.close()
+        response.set_data(_gzipped((folder / name).resolve(), version))
+        response.set_etag(version, weak=True)
+        response.content_encoding = "gzip"
+    return response
+
+
+@lru_cache(maxsize=128)
+def _gzipped(file: Path, _version: str) -> bytes:
+    return gzip.compress(file.read_bytes(), compresslevel=6, mtime=0)

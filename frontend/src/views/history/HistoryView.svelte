@@ -78,7 +78,7 @@
     <div class="message">
       <p><strong>No operations yet.</strong></p>
       <p class="quiet">
-        {run.isSimulated ? "Wait for the scenario's operations, or inject one (Operations, at the left)." : "There are no operations in this run."}
+        {run.isSimulated ? "Wait for the scenario's operations, or inject one under Operations." : "There are no operations in this run."}
       </p>
     </div>
   {:else if consistency.answer}
@@ -86,7 +86,7 @@
       <select aria-label="Key" value={key} onchange={(event) => run.selectKey(event.currentTarget.value)}>
         {#if !verdict}<option value={key}>{key}</option>{/if}
         {#each keys as one (one.key)}<option value={one.key}>{choice(one)}</option>{/each}
-        {#if consistency.answer.more_keys}<option disabled>and {plural(consistency.answer.more_keys, "other key")}: enter one under Selected</option>{/if}
+        {#if consistency.answer.more_keys}<option disabled>and {plural(consistency.answer.more_keys, "other key")}: enter one in the sidebar</option>{/if}
       </select>
       {#if !run.focus.table}
         <button aria-label="Zoom out" title="Narrower bars" disabled={zoom < 0.1} onclick={() => (zoom /= 1.6)}>−</button>

@@ -313,8 +313,8 @@
     font-family: var(--mono);
   }
   .box {
-    fill: var(--accent-soft);
-    stroke: var(--accent);
+    fill: var(--sunk);
+    stroke: var(--text);
     stroke-width: 1.5;
   }
   .read .box {
@@ -371,8 +371,8 @@
     text-anchor: middle;
   }
   .held rect {
-    fill: var(--alive-soft);
-    stroke: var(--alive);
+    fill: var(--rim);
+    stroke: var(--faint);
   }
   .absent rect {
     fill: none;

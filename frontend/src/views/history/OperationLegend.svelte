@@ -23,8 +23,8 @@
   i {
     width: 1.25rem;
     height: 0.625rem;
-    border: 1.5px solid var(--accent);
-    background: var(--accent-soft);
+    border: 1.5px solid var(--text);
+    background: var(--sunk);
   }
   .read {
     border-color: var(--reply);
@@ -38,8 +38,8 @@
     border-right: 3px dotted var(--quiet);
   }
   .copy {
-    border-color: var(--alive);
-    background: var(--alive-soft);
+    border-color: var(--faint);
+    background: var(--rim);
   }
   b {
     display: grid;

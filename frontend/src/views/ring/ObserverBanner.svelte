@@ -9,21 +9,17 @@
 </script>
 
 {#if run.observer !== null}
-  <p class="notice doubtful row" data-banner="belief">
+  <p class="notice row small" data-banner="belief">
     <span>
       <strong>Local view of peer {run.observer}{run.isReplay ? ", from its log lines" : ", not the actual state"}:</strong>
       {count("alive")} {run.unknown.has("ages") ? "listed" : "trusted"}{#if count("suspected")}, {count("suspected")} suspected{/if}{#if count("unlisted")}, {count("unlisted")} not listed{/if}.
     </span>
-    <button class="small" onclick={() => (run.observer = null)}>{run.isReplay ? "Show the whole log" : "Show the actual state"}</button>
+    <button class="link" onclick={() => (run.observer = null)}>{run.isReplay ? "Show the whole log" : "Show the actual state"}</button>
   </p>
 {/if}
 
 <style>
   p {
-    position: absolute;
-    inset: 0.5rem 0.5rem auto;
-    z-index: 5;
-    width: fit-content;
-    margin-inline: auto;
+    margin: 0.5rem 0.5rem 0 1rem;
   }
 </style>

@@ -59,19 +59,20 @@
   i {
     width: 0.5rem;
     height: 0.5rem;
-    margin: 0 0.25rem;
+    margin: 0 0.375rem;
     border-radius: 50%;
   }
   i.gossip,
   i.reply {
     width: 0.375rem;
     height: 0.375rem;
+    margin: 0 0.4375rem;
   }
   /* Lines, since the discs of a node have the same colours. */
   i[class*="hue"] {
     width: 0.875rem;
     height: 0.1875rem;
-    margin: 0;
+    margin: 0 0.1875rem;
     border-radius: 0;
   }
   .held {

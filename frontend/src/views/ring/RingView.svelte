@@ -13,32 +13,50 @@
 {#if run.focus.table}
   <RingTable {run} />
 {:else}
-  {#if run.tracks.length && run.observer === null}<AttributePicker {run} />{/if}
-  <div class="ring" class:own={run.node} data-picture="ring"><RunRing {run} /></div>
-  <ObserverBanner {run} />
-  <div class="below"><RingLegend {run} /></div>
+  <div class="room">
+    <div class="parts">
+      <div class="above">{#if run.tracks.length && run.observer === null}<AttributePicker {run} />{/if}</div>
+      <div class="belief"><ObserverBanner {run} /></div>
+      <div class="ring" data-picture="ring"><RunRing {run} /></div>
+      <div class="below"><RingLegend {run} /></div>
+    </div>
+  </div>
 {/if}
 
 <style>
-  .ring {
+  .room {
     position: absolute;
-    inset: 0 0 2.25rem;
+    inset: 0;
+    container-type: size;
   }
-  /* Room for the attributes, and for a longer legend. */
-  .ring.own {
-    inset: 2.5rem 0 3rem;
+  .parts {
+    display: grid;
+    grid-template: "above" auto "belief" auto "ring" minmax(0, 1fr) "legend" minmax(3.25rem, auto) / minmax(0, 1fr);
+    height: 100%;
+  }
+  .above {
+    grid-area: above;
+  }
+  .belief {
+    grid-area: belief;
+  }
+  .ring {
+    grid-area: ring;
   }
   .below {
-    position: absolute;
-    inset: auto 1rem 0.5rem;
-    pointer-events: none;
+    grid-area: legend;
+    padding: 0.25rem 1rem;
   }
-  @media (max-width: 760px) {
-    .ring {
-      inset: 0 0 3rem;
+  /* Words stand beside the ring, and leave it the whole height. */
+  @container (min-width: 46rem) and (min-aspect-ratio: 7 / 5) {
+    .parts {
+      grid-template: "above above above" auto "belief ring ." auto "legend ring ." minmax(0, 1fr) / 12rem minmax(0, 1fr) 4%;
     }
-    .ring.own {
-      bottom: 4.5rem;
+    .below {
+      padding: 0.75rem 0 0 1rem;
+    }
+    .below :global(ul) {
+      flex-direction: column;
     }
   }
 </style>

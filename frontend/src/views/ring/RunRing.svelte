@@ -5,24 +5,20 @@
   import type { Run } from "../../run/run.svelte";
   import Ring, { type RingDifferences, type RingTarget } from "../../ring/Ring.svelte";
   import { describeKey, describeMessage, describePeer } from "../../run/phrasing";
-  import PeerMenu from "./PeerMenu.svelte";
 
-  let { run, menus = true, differs = null }: {
+  let { run, differs = null }: {
     run: Run;
-    /** A click on a peer opens its menu. */
-    menus?: boolean;
     /** Differences to another run. */
     differs?: RingDifferences | null;
   } = $props();
 
-  let menu: number | null = $state(null);
   const shown = $derived(run.shown!);
   /** Faults, copies and messages belong to the actual state, which no observer knows. */
   const isActual = $derived(run.observer === null);
 
   function tooltip(pointed: RingTarget) {
-    if (menu !== null) return null;
     if ("peer" in pointed) {
+      if (!differs && run.selection?.type === "peer" && run.selection.peer === pointed.peer) return null; // its card says it
       const peer = shown.peers[pointed.peer - 1]!;
       return { title: `Peer ${peer.peer} · ${address(peer.peer)}`, text: describePeer(peer, shown.peers, run.unknown, run.node) };
     }
@@ -31,18 +27,8 @@
     const { kind, source, target, fate } = pointed.flight;
     return { title: kind, text: describeMessage(kind, source, target, fate) };
   }
-
-  function close() {
-    document.querySelector<SVGElement>(`[data-peer="${menu}"]`)?.focus();
-    menu = null;
-  }
 </script>
 
-<svelte:window
-  onpointerdown={(event) => {
-    if (!(event.target as Element).closest?.("[role=dialog],[data-peer],.toasts")) menu = null;
-  }}
-/>
 <Ring
   tick={lastTickOf(shown.tick)}
   peers={shown.peers}
@@ -56,14 +42,8 @@
   messages={isActual ? shown.messages : null}
   selected={isActual || run.selection?.type === "peer" ? run.selection : null}
   operation={isActual ? run.operation : null}
+  isWrong={!!run.operation?.outcome && run.wrong.has(run.operation.transaction)}
   {differs}
   tooltip={tooltip}
-  onselect={(what) => {
-    run.selection = what;
-    menu = menus && what.type === "peer" ? what.peer : null;
-  }}
->
-  {#snippet over({ frame, placeOf })}
-    {#if menu !== null && placeOf(menu)}<PeerMenu {run} peer={menu} at={placeOf(menu)!} {frame} onclose={close} />{/if}
-  {/snippet}
-</Ring>
+  onselect={(what) => (run.selection = what)}
+/>

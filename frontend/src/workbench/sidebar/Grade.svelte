@@ -1,6 +1,7 @@
 <script lang="ts">
   /** Points of the run at the cursor. Each check leads to the tick that decided it. */
   import { ASSIGNMENTS, ASSIGNMENT_IDS } from "../../run/submissions";
+  import { scoreOf } from "../../run/results";
   import type { Run } from "../../run/run.svelte";
   import LostPointsPanel from "../../ui/LostPointsPanel.svelte";
   import VerdictRow from "../../ui/VerdictRow.svelte";
@@ -14,13 +15,12 @@
 
   const grade = $derived(run.grade);
   const sections = $derived(grade ? ASSIGNMENT_IDS.map((kind) => ({ kind, ...grade[kind] })).filter(({ checks }) => checks.length) : []);
-  const sum = (what: "total" | "max") => sections.reduce((points, section) => points + section[what], 0);
-  const pending = $derived(sections.flatMap(({ checks }) => checks).filter(({ passed }) => passed === null));
-  const open = $derived(pending.reduce((points, { max }) => points + max, 0));
+  const score = $derived(scoreOf(grade));
   const asOf = $derived.by(() => {
     if (run.isReplay) return "Whole log";
+    if (grade && grade === run.keptGrade) return `Final since tick ${grade.tick - 1}; later ticks do not count`;
     if (run.inPast) return grade?.tick === run.cursor ? `As of tick ${run.tick}` : "Live run";
-    return pending.length ? "So far" : "Final";
+    return score?.open ? "So far" : "Final";
   });
 
   function toggle(check: Check) {
@@ -31,29 +31,19 @@
 </script>
 
 <section class="grade stack" aria-label="Grade">
-  <div class="apart total">
-    <div>
-      <p class="quiet small">Official rubric</p>
-    </div>
-    {#if sections.length}
-      <p class="points" role="img" aria-label="{sum('total')} of {sum('max')} points">
-        <strong>{sum("total")}</strong> <span class="quiet">/ {sum("max")}</span>
-      </p>
-    {/if}
-  </div>
   {#if !grade}
     <div class="skeleton" aria-hidden="true"></div>
     <p class="visually-hidden">Loading the grade…</p>
-  {:else if !sections.length}
+  {:else if !score}
     <p class="empty">{grade.note || "The official rubrics have no checks for this scenario."}</p>
   {:else}
     <div class="share" aria-hidden="true">
-      {#each [["won", sum("total")], ["lost", sum("max") - sum("total") - open], ["open", open]] as const as [name, points] (name)}
-        {#if points}<i class={name} style:flex-grow={points}></i>{/if}
+      {#each ["won", "lost", "open"] as const as name (name)}
+        {#if score[name]}<i class={name} style:flex-grow={score[name]}></i>{/if}
       {/each}
     </div>
     <p class="quiet small">
-      {asOf}{open ? `; ${plural(open, "point")} not decided yet` : ""}.
+      Official rubric. {asOf}{score.open ? `; ${plural(score.open, "point")} not decided yet` : ""}.
       {grade.note}
     </p>
     {#each sections as { kind, checks, total, max } (kind)}
@@ -97,18 +87,6 @@
 {/snippet}
 
 <style>
-  .total {
-    min-height: 2.5rem;
-  }
-  .points {
-    font-size: 1rem;
-  }
-  .points strong {
-    font-size: 2.25rem;
-    font-weight: 650;
-    letter-spacing: -0.03em;
-    line-height: 1;
-  }
   .share {
     display: flex;
     gap: 2px;

@@ -1,7 +1,7 @@
 <script lang="ts">
   /** The selected key: value, replica set, copies and recent operations. */
   import type { Run } from "../../run/run.svelte";
-  import { describeAbsence, describeKey, outcomeText } from "../../run/phrasing";
+  import { describeAbsence, describeKey, joinWords, outcomeText } from "../../run/phrasing";
 
   let { run, name }: { run: Run; name: string } = $props();
 
@@ -10,6 +10,8 @@
   const recent = $derived(run.operations.filter((operation) => operation.key === name).slice(-6).reverse());
   const isKnown = $derived(!run.unknown.has("keys"));
   const otherHolders = $derived(key ? [...key.holders, ...key.stale].filter((peer) => !key.replicas.includes(peer)) : []);
+  /** The selected operation, if its coordinator took other peers for the replicas. */
+  const misled = $derived(key && isKnown && run.operation?.replicas.some((peer) => !key.replicas.includes(peer)) ? run.operation : null);
 
   function stateOn(peer: number): [words: string, tone: string] {
     if (key!.holders.includes(peer)) return ["has a copy", "good"];
@@ -18,10 +20,11 @@
   }
 </script>
 
-<h3>Key <span class="mono">{name}</span></h3>
+<h2>Key <span class="mono">{name}</span></h2>
 {#if key}
   <p class="small"><span class="quiet">Value</span> <code class="wrap">{key.value}</code></p>
   <p class="quiet small">{describeKey(key, run.unknown)}</p>
+  {#if run.has.ring && isKnown}<h3 class="small">Actual replica set, among the live peers</h3>{/if}
   <ol>
     {#each run.has.ring ? key.replicas : otherHolders as peer, rank (peer)}
       {@const [words, tone] = stateOn(peer)}
@@ -33,6 +36,12 @@
       </li>
     {/each}
   </ol>
+  {#if misled}
+    <p class="notice small">
+      <strong>Peer {misled.coordinator} believed otherwise.</strong>
+      By its member list at tick {misled.started} the replicas were {joinWords(misled.replicas)}, so the {misled.kind} went there.
+    </p>
+  {/if}
   {#if run.has.ring && otherHolders.length}
     <p class="quiet small">Copies also on {otherHolders.map((peer) => `peer ${peer}`).join(", ")}{isKnown && !run.node ? ", until the replica set has them" : ""}.</p>
   {/if}
@@ -43,7 +52,7 @@
 {/if}
 {#if recent.length}
   <div class="apart">
-    <h4 class="small">Operations on it</h4>
+    <h3 class="small">Operations on it</h3>
     {#if run.canAnswer("consistency")}
       <button class="link small" onclick={() => (run.focus.tab = "history")}>Show history</button>
     {/if}
@@ -53,7 +62,7 @@
       <li class="operation">
         <button class="link" onclick={() => run.goToMark(operation.started)}>{operation.started}</button>
         {operation.kind} via {operation.coordinator}
-        <span class="quiet">{outcomeText(operation)}</span>
+        {#if operation.outcome && run.wrong.has(operation.transaction)}<span class="bad">wrong</span>{:else}<span class="quiet">{outcomeText(operation)}</span>{/if}
       </li>
     {/each}
   </ul>

@@ -1,6 +1,6 @@
 <script lang="ts">
   /** Form that injects a client operation. */
-  import { untrack } from "svelte";
+  import { onDestroy, untrack } from "svelte";
   import { operationLine } from "../../run/peerActions";
   import type { Run } from "../../run/run.svelte";
   import type { OperationKind } from "../../wire";
@@ -20,27 +20,32 @@
     if (run.selection?.type === "key") key = run.selection.key;
   });
 
+  onDestroy(() => run.release());
+
   async function submit(event: SubmitEvent) {
     event.preventDefault();
     if (await run.act(line)) run.selectKey(key.trim());
   }
 </script>
 
-<form onsubmit={submit}>
-  <fieldset class="stack" disabled={run.disabledReason !== null}>
-    <div class="pair" onfocusin={() => run.hold()}>
-      <label>
-        Operation
-        <select aria-label="Operation" bind:value={kind}>{#each KINDS as k (k)}<option>{k}</option>{/each}</select>
-      </label>
-      <label>
-        Via peer
-        <input type="number" min="1" max={run.model.live?.peers.length} placeholder="any" bind:value={via} />
-      </label>
-      <label>Key<input required maxlength="200" list="keys" autocomplete="off" bind:value={key} /></label>
-      <label>Value<input required={writes} disabled={!writes} maxlength="1000" bind:value={value} /></label>
-    </div>
-    <button type="submit">Inject</button>
-    <code class="small quiet one-line">AT {run.cursor} {line}</code>
-  </fieldset>
-</form>
+<details ontoggle={(event) => (event.currentTarget.open ? run.hold() : run.release())}>
+  <summary class="more">New operation</summary>
+  <form onsubmit={submit}>
+    <fieldset class="stack" disabled={run.disabledReason !== null}>
+      <div class="pair" onfocusin={() => run.hold()}>
+        <label>
+          Operation
+          <select aria-label="Operation" bind:value={kind}>{#each KINDS as k (k)}<option>{k}</option>{/each}</select>
+        </label>
+        <label>
+          Via peer
+          <input type="number" min="1" max={run.model.live?.peers.length} placeholder="any" bind:value={via} />
+        </label>
+        <label>Key<input required maxlength="200" list="keys" autocomplete="off" bind:value={key} /></label>
+        <label>Value<input required={writes} disabled={!writes} maxlength="1000" bind:value={value} /></label>
+      </div>
+      <button class="primary" type="submit">Inject</button>
+      <code class="small quiet one-line">AT {run.cursor} {line}</code>
+    </fieldset>
+  </form>
+</details>

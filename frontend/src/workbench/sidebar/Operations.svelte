@@ -1,6 +1,7 @@
 <script lang="ts">
   /** List of client operations, with the votes of the replicas and the outcomes. */
   import { BULK, type OperationBatch, groupOperations, matches, votes, describeVotes, voteAction, quorumReason } from "../../run/history";
+  import { operationsResult } from "../../run/results";
   import type { Run } from "../../run/run.svelte";
   import { outcomeText, plural } from "../../run/phrasing";
   import { whyButtonText, hasFailed, whyOperation } from "../../why/questions";
@@ -29,15 +30,6 @@
   const toggle = (name: string) =>
     (opened = opened.includes(name) ? opened.filter((o) => o !== name) : [...opened, name]);
 
-  function summary(bulk: OperationBatch): string {
-    const ended = { success: 0, failure: 0, timeout: 0, lost: 0, running: 0 };
-    for (const operation of bulk.operations) ended[operation.outcome ?? "running"]++;
-    return Object.entries(ended)
-      .filter(([, n]) => n)
-      .map(([outcome, n]) => `${n} ${outcome}`)
-      .join(", ");
-  }
-
   function show(operation: OperationView) {
     run.selectKey(operation.key, operation.transaction);
     run.goToMark(operation.started);
@@ -46,15 +38,17 @@
 
 {#snippet row(operation: OperationView)}
   {@const { transaction, kind, key, started, ended, coordinator, quorum } = operation}
-  {@const outcome = outcomeText(operation)}
-  {@const failed = hasFailed(operation)}
+  {@const isWrong = ended !== null && run.wrong.has(transaction)}
+  {@const expected = ended !== null && !isWrong && run.expected.has(transaction)}
+  {@const outcome = isWrong ? "wrong" : outcomeText(operation)}
+  {@const failed = isWrong || hasFailed(operation)}
   {@const question = whyOperation(transaction)}
   {@const name = `${kind} ${key} at tick ${started}`}
   {@const replicaVotes = votes(operation)}
   {@const yes = replicaVotes.filter((vote) => vote === "yes").length}
   {@const voteText = describeVotes(operation)}
   {@const chosen = (selected?.key === key && (selected.operation ?? transaction) === transaction) || run.focus.why === question}
-  <tr class:chosen class:failed>
+  <tr class:chosen class:failed class:expected>
     <td class="number">{started}</td>
     <td>
       <button class="link" title="Transaction {transaction}: go to tick {started}" onclick={() => show(operation)}>
@@ -80,34 +74,35 @@
     </td>
   </tr>
   {#if failed}
-    <tr class="failed why" class:chosen>
+    <tr class="failed why" class:chosen class:expected>
       <td></td>
       <td colspan={columns - 1}>
         <span>
-          {#if run.node}{NODE_REASONS[outcome]}
+          {#if expected}<strong title="The course's test wants this operation to fail">Expected:</strong>{/if}
+          {#if isWrong}it contradicts an earlier answer
+          {:else if run.node}{NODE_REASONS[outcome]}
           {:else if yes < quorum}{quorumReason(operation)}
           {:else if operation.outcome === "failure"}the newest copy did not allow it
           {:else}a quorum {voteAction(operation)}, but their replies did not arrive
           {/if}
         </span>
-        <WhyButton {run} {question} text={whyButtonText(operation)} about={name} />
+        <WhyButton {run} {question} label="{whyButtonText(operation)} {name}" />
       </td>
     </tr>
   {/if}
 {/snippet}
 
-<section class="operations stack" aria-labelledby="operations-title" bind:clientWidth={width}>
-  <div class="bar">
-    <h2 id="operations-title">Operations <span class="quiet">{run.operations.length}</span></h2>
+<section class="operations stack" aria-label="Operations" bind:clientWidth={width}>
+  {#if run.allOperations.length || words}
     <input class="small" type="search" placeholder="Filter: read, peer3 …" aria-label="Filter operations" bind:value={run.focus.words} />
-  </div>
+  {/if}
   {#if !run.operations.length}
-    <p class="empty">No operations yet. Inject one, or wait for the scenario's.</p>
+    <p class="quiet small">No operations yet. Inject one, or wait for the scenario's.</p>
   {:else}
     {#key wide /* Chromium does not update cells that span added columns */}<table>
       <colgroup>
         <col style:width="2.25rem" /><col style:width="3.5rem" /><col />{#if wide}<col style:width="1.875rem" />{/if}
-        {#if run.has.ring}<col style:width="4.125rem" />{/if}<col style:width="4.25rem" />
+        {#if run.has.ring}<col style:width="4.125rem" />{/if}<col style:width="4.625rem" />
       </colgroup>
       <thead>
         <tr>
@@ -123,7 +118,7 @@
                 <button class="link" aria-expanded={opened.includes(id(one))} onclick={() => toggle(id(one))}>
                   {one.operations.length} {one.kind}s
                 </button>
-                <span class="quiet">{summary(one)}</span>
+                <span class="quiet">{operationsResult(one.operations, run)?.text}</span>
               </td>
             </tr>
             {#if opened.includes(id(one))}
@@ -144,13 +139,6 @@
 </section>
 
 <style>
-  .bar {
-    display: grid;
-    grid-template-columns: auto minmax(0, 12rem);
-    gap: 1rem;
-    align-items: center;
-    justify-content: space-between;
-  }
   table {
     table-layout: fixed;
   }
@@ -162,14 +150,14 @@
     padding-left: 0;
   }
   :is(th, td):last-child {
-    padding-right: 0;
     text-align: right;
   }
   .failed {
     background: var(--failed-soft);
   }
-  .failed td:first-child {
-    box-shadow: inset 3px 0 var(--failed);
+  .expected {
+    --failed: var(--text);
+    background: var(--sunk);
   }
   .failed:not(.why) td {
     border-bottom: 0;
@@ -197,17 +185,16 @@
     letter-spacing: 0.1em;
     white-space: nowrap;
   }
-  .yes,
-  .success {
-    color: var(--alive);
-  }
   .no {
     color: var(--failed);
   }
+  /* Not green: a success may turn out to be a wrong answer. */
+  .yes,
   .waiting,
   .running {
     color: var(--quiet);
   }
+  .wrong,
   .failure,
   .timeout,
   .lost {

@@ -40,10 +40,11 @@
 </script>
 
 {#if view}
-  <h3 class="apart">
+  <h2 class="apart">
     <span>Peer {peer} <span class="quiet mono small">{address(peer)}</span></span>
     <span class="small {TONES[status] ?? 'quiet'}">{status}</span>
-  </h3>
+  </h2>
+  <PeerActions {run} {view} />
   <p class="quiet small">{describePeer(view, shown.peers, run.unknown, run.node)}</p>
   {#if error}
     <p class="notice bad small wrap">
@@ -57,30 +58,31 @@
     </dl>
   {/if}
   <Suspicions {run} {peer} />
-  <PeerActions {run} {view} />
   {#if hasLocalView}
-    <h4 class="small">Local view</h4>
-    {#if members.length}
-      <ul>
-        {#each members as { member, status, age } (member)}
-          <li title={explainAge(peer, member, age, limits, run.unknown)}>
-            <button class="link" onclick={() => run.selectPeer(member)}>{member}</button>
-            {#if !listedOnly}
-              <span class="meter" aria-hidden="true">
-                <i class={status} style:width={share(age)}></i>
-                <i class="limit" style:left={share(limits.t_fail)}></i>
-              </span>
-            {/if}
-            <span class="small {status === 'suspected' ? 'doubtful' : 'quiet'}">{words(status, age)}</span>
-          </li>
-        {/each}
-      </ul>
-      <p class="quiet small">
-        {#if !run.has.gossip}The node keeps this list in <code>members</code>.{:else if listedOnly}A log contains the listed members, not the ages of heartbeats.{:else}Ticks since each heartbeat; the line is T_fail = {limits.t_fail}, the end T_cleanup = {limits.t_cleanup}.{/if}
-      </p>
-    {:else}
-      <p class="quiet small">It trusts every member.</p>
-    {/if}
+    <details>
+      <summary class="more">What it believes: its member list</summary>
+      {#if members.length}
+        <ul>
+          {#each members as { member, status, age } (member)}
+            <li title={explainAge(peer, member, age, limits, run.unknown)}>
+              <button class="link" onclick={() => run.selectPeer(member)}>{member}</button>
+              {#if !listedOnly}
+                <span class="meter" aria-hidden="true">
+                  <i class={status} style:width={share(age)}></i>
+                  <i class="limit" style:left={share(limits.t_fail)}></i>
+                </span>
+              {/if}
+              <span class="small {status === 'suspected' ? 'doubtful' : 'quiet'}">{words(status, age)}</span>
+            </li>
+          {/each}
+        </ul>
+        <p class="quiet small">
+          {#if !run.has.gossip}The node keeps this list in <code>members</code>.{:else if listedOnly}A log contains the listed members, not the ages of heartbeats.{:else}Ticks since each heartbeat; the line is T_fail = {limits.t_fail}, the end T_cleanup = {limits.t_cleanup}.{/if}
+        </p>
+      {:else}
+        <p class="quiet small">It trusts every member.</p>
+      {/if}
+    </details>
   {/if}
 {/if}
 

@@ -1,12 +1,11 @@
 <script lang="ts">
   /** The properties, with their verdicts at the cursor. */
-  import { propertiesAt, type PropertyRow, STATUS_TEXTS } from "../../run/history";
+  import { type PropertyRow, STATUS_TEXTS } from "../../run/history";
   import type { Run } from "../../run/run.svelte";
   import VerdictRow from "../../ui/VerdictRow.svelte";
 
   let { run }: { run: Run } = $props();
 
-  const rows = $derived(propertiesAt(run.properties, run.shown?.tick ?? 0));
   const STYLES = { holds: ["passed", "good"], open: ["pending", "quiet"], violated: ["failed", "bad"] } as const;
 
   /** Show the tick of a verdict, and its key. */
@@ -25,7 +24,7 @@
 
   <section class="properties stack" aria-label="Properties" data-panel="properties">
   <ul>
-    {#each rows as row (row.name)}
+    {#each run.verdicts as row (row.name)}
       {@const [ruling, tone] = STYLES[row.standing]}
       <VerdictRow
         state={ruling}

@@ -1,5 +1,6 @@
 <script lang="ts">
   /** The selected peer or key, and a field to select another one. */
+  import { tick } from "svelte";
   import type { Run } from "../../run/run.svelte";
   import Icon from "../../ui/Icon.svelte";
   import KeyPanel from "./KeyPanel.svelte";
@@ -16,9 +17,33 @@
     else if (text) run.selectKey(text);
     entered = "";
   }
+
+  let card: HTMLElement;
+  /** The peer from which the keyboard came here, and to which Escape leads back. */
+  let opener: SVGElement | null = null;
+  const peerOf = ({ target }: Event) => (target as Element).closest?.<SVGElement>("[data-peer]");
+
+  async function moveFocus(event: KeyboardEvent) {
+    if (event.key === "Escape" && (card.contains(document.activeElement) || document.activeElement === document.body)) {
+      opener?.focus();
+      opener = null;
+    } else if ((event.key === "Enter" || event.key === " ") && peerOf(event)) {
+      opener = peerOf(event);
+      await tick();
+      card.querySelector<HTMLElement>(".actions button:enabled")?.focus();
+    }
+  }
+
+  /** On a phone the card is below the ring. */
+  async function reveal(event: MouseEvent) {
+    if (!peerOf(event)) return;
+    await tick();
+    card.querySelector(".actions")?.scrollIntoView({ block: "nearest" });
+  }
 </script>
 
-<section class="stack" aria-label="Selected">
+<svelte:document onkeydown={moveFocus} onclick={reveal} />
+<section class="stack" bind:this={card} aria-label="Selected">
   <form onsubmit={find}>
     <input list="keys" placeholder="Peer number{run.has.clients ? ' or key' : ''}" aria-label="Select a peer{run.has.clients ? ' or a key' : ''}" autocomplete="off" bind:value={entered} />
     {#if run.selection}
@@ -39,9 +64,6 @@
 </section>
 
 <style>
-  section {
-    min-height: 6.5rem;
-  }
   form {
     display: flex;
     gap: 0.25rem;

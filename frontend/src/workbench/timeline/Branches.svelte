@@ -15,7 +15,7 @@
   /** Milliseconds between updates while another branch is running. */
   const POLL_INTERVAL = 4_000;
   let renaming: string | null = $state(null);
-  let shown = $state((localStorage.getItem("fold.branches") ?? (innerWidth > 760 ? "open" : "shut")) === "open");
+  let shown = $state((localStorage.getItem("fold.branches") ?? (innerWidth > 760 && innerHeight >= 800 ? "open" : "shut")) === "open");
   let list: HTMLElement | undefined = $state();
 
   const family = $derived(run.family.map((one) => (one.id === run.id ? { ...one, tick: run.end, state: run.info!.state } : one)));
@@ -180,7 +180,7 @@
     rotate: 90deg;
   }
   ul {
-    max-height: 7.5rem;
+    max-height: min(7.5rem, 12vh);
     padding: 0.125rem 0;
     overflow: auto;
   }

@@ -24,7 +24,7 @@
   const live = $derived(lastTickOf(time.end));
   const width = $derived(outerWidth / scale.value);
   const narrow = $derived(screen <= 760);
-  const LANE = $derived(narrow ? 12 : 16);
+  const LANE = $derived(narrow ? 12 : Math.max(16, 48 / lanes.length));
   const inner = $derived(Math.max(1, width - 16));
   const height = $derived(lanes.length * LANE + 20);
   const bottom = $derived(lanes.length * LANE);
@@ -128,10 +128,16 @@
       </div>
     {/if}
   </div>
+  {#if zoom.isZoomed}<button class="small" title="Show all ticks (0)" onclick={() => zoom.reset()}>Show all</button>{/if}
 </div>
 
 <style>
+  button {
+    position: absolute;
+    inset: auto auto -0.25rem 0;
+  }
   .lanes {
+    position: relative;
     display: grid;
     grid-template-columns: auto minmax(0, 1fr);
     gap: 0.5rem;

@@ -4,15 +4,13 @@
   import type { Cursor } from "../../run/cursor.svelte";
   import Icon, { type IconName } from "../../ui/Icon.svelte";
 
-  let { time, playing = time.playing, play = "Play", mark = "mark", marks, children }: {
+  let { time, playing = time.playing, play = "Play", mark = "mark", children }: {
     time: Cursor;
     playing?: boolean;
     /** Label of the play button. */
     play?: string;
     /** Name of the marks that the outer buttons jump to. */
     mark?: string;
-    /** Controls beside these buttons. */
-    marks?: Snippet;
     children?: Snippet;
   } = $props();
 </script>
@@ -30,19 +28,17 @@
     </button>
     {@render button("forward", "One tick forward", "→", () => time.move(1))}
     {@render button("next", `Next ${mark}`, "n", () => time.toMark(1), true)}
-    {@render marks?.()}
   </div>
   <p class="tick" data-tick={time.tick}>
     <span class="quiet">tick</span> <strong>{time.tick}</strong> <span class="quiet rare">/ {time.ticks - 1}</span>
   </p>
-  {#if time.zoom.isZoomed}<button class="link small" title="Zoom out (0)" onclick={() => time.zoom.reset()}>Show all ticks</button>{/if}
   {@render children?.()}
 </div>
 
 <style>
   .transport {
     display: flex;
-    gap: 1rem;
+    gap: 0.5rem;
     align-items: center;
   }
   .buttons {

@@ -1,0 +1,40 @@
+<script lang="ts">
+  /** The menu of a view: its table, the order of its peers, and images of it. */
+  import type { Run } from "../run/run.svelte";
+  import Menu from "../ui/Menu.svelte";
+  import { showToast } from "../ui/toasts.svelte";
+  import { viewIn } from "../views";
+  import { imageName, saveImage } from "./imageExport";
+
+  let { run }: { run: Run } = $props();
+
+  const view = $derived(viewIn(run));
+
+  async function save(what: "view" | "timeline", form: "svg" | "png") {
+    const element = document.querySelector(what === "timeline" ? "[data-picture=timeline]" : `#view [data-picture=${view.name}]`);
+    const { name, seed } = run.info!;
+    const { tick } = run;
+    const file = imageName({ run: name, seed, tick, view: what === "timeline" ? what : view.name });
+    const caption = `${name}, seed ${seed}, tick ${tick}${what === "view" && view.caption ? `. ${view.caption}` : ""}`;
+    try {
+      if (!element) throw new Error("There is no diagram here: close the table first.");
+      await saveImage(element, form, file, caption);
+      showToast(`${file}.${form}`, "Saved");
+    } catch (error) {
+      showToast(error instanceof Error && error.message ? error.message : "The image could not be created.", "Not saved", "bad");
+    }
+  }
+</script>
+
+<Menu label="View options">
+  <button class="bare" onclick={() => (run.focus.table = !run.focus.table)}>Show as {run.focus.table ? "picture" : "table"}</button>
+  {#if run.has.ring && view.canSort?.(run)}
+    <button class="bare" aria-pressed={run.focus.byRing} onclick={() => (run.focus.byRing = !run.focus.byRing)}>Ring order</button>
+  {/if}
+  <hr />
+  {#each ["view", "timeline"] as const as what (what)}
+    {#each ["svg", "png"] as const as form (form)}
+      <button class="bare" onclick={() => save(what, form)}>Save {what === "view" ? "this view" : what} as {form.toUpperCase()}</button>
+    {/each}
+  {/each}
+</Menu>
