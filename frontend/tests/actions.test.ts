@@ -40,8 +40,8 @@ describe("actions of a peer", () => {
     expect(possible(state)).toEqual(lines);
   });
 
-  it("are disabled when the run has finished", () => {
-    expect(possible({ state: "member" }, info({ state: "finished" }))).toEqual([]);
+  it("are disabled when the run has broken", () => {
+    expect(possible({ state: "member" }, info({ state: "broken" }))).toEqual([]);
   });
 });
 

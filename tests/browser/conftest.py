@@ -20,7 +20,8 @@ TIMEOUT = 180
 expect.set_options(timeout=TIMEOUT * 1000)
 
 #: Sections that are collapsed by default are open, as for a user who has opened them before.
-UNFOLD = "for (const name of ['grade', 'properties']) localStorage[`fold.${name}`] ??= 'open'"
+UNFOLD = """for (const name of ["faults", "grade", "operations", "properties"])
+    localStorage[`fold.${name}`] ??= 'open'"""
 
 
 @pytest.fixture(scope="session")
@@ -67,12 +68,13 @@ def open_page(browser: Browser, address: str) -> Iterator[Callable[..., Page]]:
     contexts: list[BrowserContext] = []
     errors: list[str] = []
 
-    def open_one(path: str = "/", **options: Any) -> Page:
+    def open_one(path: str = "/", unfolded: bool = True, **options: Any) -> Page:
         options.setdefault("viewport", {"width": 1440, "height": 900})
         context = browser.new_context(**options)
         context.set_default_timeout(TIMEOUT * 1000)
         contexts.append(context)
-        context.add_init_script(UNFOLD)
+        if unfolded:
+            context.add_init_script(UNFOLD)
         page = context.new_page()
         page.on("pageerror", lambda error: errors.append(str(error)))
         page.on(

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 from playwright.sync_api import Locator, Page, expect
+from tests.browser.workbench import option, selected
 
 OpenPage = Callable[..., Page]
 RunAt = Callable[..., str]
@@ -61,20 +62,20 @@ def test_axe_finds_nothing_serious(open_page: OpenPage, run_at: RunAt, theme: st
     expect(page.locator("[data-peer]")).to_have_count(10)
     page.locator("[data-check]").first.click()
     assert serious(page) == []
-    page.get_by_role("button", name="Table").click()
+    option(page, "View", "Show as").click()
     expect(page.get_by_role("region", name="Ring as tables")).to_be_visible()
     assert serious(page, "#view") == []
     page.get_by_role("tab", name="Members").click()
     assert serious(page, "#view") == []
-    page.get_by_role("button", name="Table").click()
+    option(page, "View", "Show as").click()
     assert serious(page, "#view") == []
     page.get_by_role("tab", name="Counts").click()
-    expect(page.locator(".js-plotly-plot .main-svg").first).to_be_visible()
+    expect(page.locator("[data-chart] .drawing svg").first).to_be_visible()
     assert serious(page, "#view") == []
     page.get_by_role("tab", name="Ring").click()
     page.locator('[data-peer="2"]').click()
-    expect(page.get_by_role("dialog", name="Peer 2")).to_be_visible()
-    assert serious(page, "#view [role=dialog]") == []
+    expect(page.get_by_role("heading", name="Peer 2")).to_be_visible()
+    assert serious(page, ".selected") == []
     page.get_by_role("button", name=re.compile("^Help")).click()
     expect(page.get_by_role("dialog", name="Keyboard and glossary")).to_be_visible()
     assert serious(page, "dialog") == []
@@ -149,7 +150,7 @@ def test_what_takes_the_place_of_a_page_has_the_focus(open_page: OpenPage, run_a
     page.get_by_role("button", name="Story", exact=True).press("Enter")
     expect(main).to_be_focused()
     page.keyboard.press("w")
-    page.get_by_role("button", name="Branch from here").press("Enter")
+    option(page, "Time", "Branch from here").press("Enter")
     page.get_by_role("button", name="Compare with small").press("Enter")
     expect(page.get_by_role("heading", name="Two runs compared")).to_have_count(1)
     expect(main).to_be_focused()
@@ -197,13 +198,13 @@ def test_a_run_is_started_and_controlled_by_keyboard(open_page: OpenPage) -> Non
     tab_to(page, page.locator('[data-peer][tabindex="0"]'))
     page.keyboard.press("ArrowRight")
     page.keyboard.press("Enter")
-    menu = page.get_by_role("dialog")
-    expect(menu.get_by_role("button", name="Crash")).to_be_focused()
+    crash = selected(page).get_by_role("button", name="Crash")
+    expect(crash).to_be_focused()
     page.keyboard.press("Enter")
     planned = re.compile(r"planned for tick \d+: FAIL \d+")
     expect(page.get_by_role("region", name="Status")).to_contain_text(planned)
     page.keyboard.press("Escape")
-    expect(menu).to_have_count(0)
+    expect(crash).to_have_count(0)
     expect(page.locator("[data-peer]:focus")).to_have_count(1)
 
     page.keyboard.press("Shift+Tab")

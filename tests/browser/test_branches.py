@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import Page, expect
 from tests.browser.test_access import serious
+from tests.browser.workbench import option
 
 OpenPage = Callable[..., Page]
 RunAt = Callable[..., str]
@@ -56,18 +57,10 @@ def test_an_action_in_the_past_creates_a_branch_with_the_same_view(
 
 def test_a_branch_can_be_created_without_an_action(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(run_at(200, STORY, "story") + "?tick=120")
-    page.get_by_role("button", name="Branch from here").click()
+    option(page, "Time", "Branch from here").click()
     expect_tick(page, 120)
     name = re.compile("^tick 121.*branch of story at tick 121")
     expect(page.get_by_role("link", name=name)).to_have_attribute("aria-current", "page")
-
-
-def test_a_finished_run_allows_actions_in_its_past(open_page: OpenPage, run_at: RunAt) -> None:
-    page = open_page(run_at(300, STORY, "story") + "?peer=3")
-    expect(page.get_by_text("finished", exact=True)).to_be_visible()
-    expect(page.locator(".actions").get_by_role("button", name="Crash")).to_be_disabled()
-    page.locator("body").press("ArrowLeft")
-    expect(page.locator(".actions").get_by_role("button", name="Crash")).to_be_enabled()
 
 
 def test_the_tree_opens_a_branch_at_the_same_tick(

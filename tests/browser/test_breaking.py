@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from playwright.sync_api import Page, expect
+from tests.browser.workbench import section, selected
 
 OpenPage = Callable[..., Page]
 RunAt = Callable[..., str]
@@ -41,7 +42,7 @@ def test_a_crashed_peer_is_suspected_and_removed_and_its_keys_are_replicated_aga
     expect(page.get_by_text("All well: 10 members, 100 keys.")).to_be_visible()
     victim = page.locator('[data-peer="3"]')
     victim.click()
-    page.get_by_role("dialog", name="Peer 3").get_by_role("button", name="Crash").click()
+    selected(page).get_by_role("button", name="Crash").click()
     status = page.get_by_role("region", name="Status")
     expect(status).to_contain_text("planned for tick 130: FAIL 3")
     page.keyboard.press("Escape")
@@ -58,36 +59,19 @@ def test_a_crashed_peer_is_suspected_and_removed_and_its_keys_are_replicated_aga
     expect(page.locator("[data-narrator]")).to_contain_text("peer 3")
 
 
-def expect_escape_closes_the_menu(page: Page) -> None:
-    page.keyboard.press("Escape")
-    expect(page.get_by_role("dialog")).to_have_count(0)
-    expect(page.locator('[data-peer="2"]')).to_be_focused()
-    expect(page.get_by_role("heading", name="Peer 2")).to_be_visible()
-
-
-def test_escape_closes_the_menu_of_a_peer_to_which_nothing_can_be_done(
-    open_page: OpenPage, run_at: RunAt
-) -> None:
-    page = open_page(run_at(30, "MAX_NNB: 3\nTICKS: 30\nAT 20 FAIL 2\n", "ended"))
-    page.locator('[data-peer="2"]').click()
-    menu = page.get_by_role("dialog", name="Peer 2")
-    expect(menu.get_by_role("button", name="Restart")).to_be_disabled()
-    expect(menu).to_be_focused()
-    expect_escape_closes_the_menu(page)
-
-
-def test_escape_closes_the_menu_whose_button_was_disabled_meanwhile(
+def test_escape_returns_to_the_peer_whose_button_was_disabled_meanwhile(
     open_page: OpenPage, run_at: RunAt, post: Post
 ) -> None:
     run = run_at(20, "MAX_NNB: 3\nTICKS: 30\nAT 20 FAIL 2\n", "ending")
     page = open_page(run)
-    page.locator('[data-peer="2"]').click()
-    crash = page.get_by_role("dialog", name="Peer 2").get_by_role("button", name="Crash")
+    page.locator('[data-peer="2"]').press("Enter")
+    crash = selected(page).get_by_role("button", name="Crash")
     expect(crash).to_be_focused()
     post(f"{run}/step", {"ticks": 1})
     expect(crash).to_be_disabled()
     expect(crash).not_to_be_focused()
-    expect_escape_closes_the_menu(page)
+    page.keyboard.press("Escape")
+    expect(page.locator('[data-peer="2"]')).to_be_focused()
 
 
 def test_the_replicas_of_a_key_change_after_a_crash(
@@ -129,7 +113,7 @@ def test_a_click_on_the_rim_selects_the_key_there(open_page: OpenPage, run_at: R
 
 def test_an_operation_is_injected(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(run_at(120))
-    page.get_by_role("tab", name="Operations").click()
+    page.get_by_text("New operation").click()
     page.get_by_label("Operation", exact=True).select_option("create")
     page.get_by_label("Key", exact=True).fill("my key")
     page.get_by_label("Value", exact=True).fill("my value")
@@ -178,7 +162,7 @@ def test_a_key_held_down_acts_once(open_page: OpenPage, run_at: RunAt) -> None:
     for _ in range(3):
         page.keyboard.down("f")
     page.keyboard.up("f")
-    page.get_by_role("tab", name="Scenario").click()
+    section(page, "scenario").click()
     expect(page.locator(".cm-line", has_text="AT 120 FAIL 3")).to_have_count(1)
 
 
@@ -194,15 +178,15 @@ def test_the_page_of_a_deleted_run_links_to_the_start_page(
     expect(page.get_by_role("link", name="Choose a scenario or another run")).to_be_visible()
 
 
-def test_the_menu_says_that_an_action_in_the_past_creates_a_branch(
+def test_the_card_says_that_an_action_in_the_past_creates_a_branch(
     open_page: OpenPage, run_at: RunAt
 ) -> None:
     page = open_page(run_at(120) + "?tick=60")
-    expect(page.get_by_text("This is the past: an action here creates a branch.")).to_be_visible()
+    expect(page.get_by_text("The past: acting starts a branch.")).to_be_visible()
     page.locator('[data-peer="5"]').click()
-    menu = page.get_by_role("dialog", name="Peer 5")
-    expect(menu).to_contain_text("AT 61 FAIL 5, in a branch")
-    menu.get_by_role("button", name="Crash").click()
+    card = selected(page)
+    expect(card).to_contain_text("AT 61 FAIL 5, in a branch")
+    card.get_by_role("button", name="Crash").click()
     expect(page.get_by_role("status")).to_contain_text("New branch at tick 61")
 
 
@@ -233,7 +217,7 @@ def test_a_conf_of_the_course_is_run_and_run_again_from_the_panel(open_page: Ope
     expect(page.locator("[data-peer]")).to_have_count(6)
     first = page.url.split("?")[0]
     page.get_by_role("button", name="Open the workbench here").click()
-    page.get_by_role("tab", name="Scenario").click()
+    section(page, "scenario").click()
     expect(page.get_by_role("combobox", name="Scenario")).to_have_value("")
     page.get_by_role("button", name="Start", exact=True).click()
     expect(page).not_to_have_url(re.compile(re.escape(first)))

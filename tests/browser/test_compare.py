@@ -3,7 +3,6 @@
 import re
 from collections.abc import Callable
 
-import pytest
 from playwright.sync_api import Page, expect
 
 from ringscope.scenario.rules import NEWEST_RULES
@@ -14,18 +13,6 @@ OpenPage = Callable[..., Page]
 RunAt = Callable[..., str]
 
 CRASH = "MAX_NNB: 10\nTICKS: 150\nSEED: 7\nAT 60 FAIL 3\n"
-
-#: Contrast between the text of a Plotly label and its background.
-CONTRAST = """label => {
-    const luminance = colour => {
-        const parts = colour.match(/[\\d.]+/g).slice(0, 3).map(part => part / 255);
-        const [r, g, b] = parts.map(c => (c <= 0.04045 ? c / 12.92 : ((c + 0.055) / 1.055) ** 2.4));
-        return 0.2126 * r + 0.7152 * g + 0.0722 * b;
-    };
-    const fill = element => luminance(getComputedStyle(element).fill);
-    const both = [fill(label.querySelector("text")), fill(label.querySelector("rect"))];
-    return (Math.max(...both) + 0.05) / (Math.min(...both) + 0.05);
-}"""
 
 
 def figures(page: Page, measure: str) -> list[str]:
@@ -68,27 +55,6 @@ def test_two_recent_runs_are_ticked_and_compared(open_page: OpenPage, run_at: Ru
     assert many > 2 * few
     page.get_by_role("button", name="Curves").click()
     expect(page.get_by_role("region", name="Run B")).to_be_visible()
-
-
-@pytest.mark.parametrize("theme", ["light", "dark"])
-def test_plots_share_one_time_axis_and_have_legible_labels(
-    open_page: OpenPage, run_at: RunAt, theme: str
-) -> None:
-    page = open_page(f"{run_at(100, CRASH, 'crash')}?tab=counts", color_scheme=theme)
-    plots = page.locator(".js-plotly-plot")
-    expect(plots).to_have_count(3)
-    axes = page.wait_for_function(
-        """() => {
-            const ranges = [...document.querySelectorAll(".js-plotly-plot")]
-                .map(plot => plot._fullLayout?.xaxis.range.join());
-            return ranges.length === 3 && ranges.every(Boolean) && ranges;
-        }"""
-    )
-    assert set(axes.json_value()) == {"0,150"}
-    plots.first.locator(".nsewdrag").first.hover()
-    label = page.locator(".hoverlayer .legend")
-    expect(label).to_contain_text("sent")
-    assert label.evaluate(CONTRAST) >= 4.5
 
 
 #: By rules 6, the read returns the old value.

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 from playwright.sync_api import Locator, Page, Route, expect
+from tests.browser.workbench import section, selected
 
 from ringscope.scenario.rules import NEWEST_RULES
 
@@ -28,7 +29,7 @@ RUN_CONF = f"{CONF}RULES: {NEWEST_RULES}\n"
 
 def open_text(page: Page) -> Locator:
     """Open the tab with the scenario and wait for the editor."""
-    page.get_by_role("tab", name="Scenario").click()
+    section(page, "scenario").click()
     text = page.get_by_role("textbox", name="Scenario as text")
     expect(text).to_be_visible()
     return text
@@ -74,7 +75,7 @@ def test_the_text_is_that_of_the_run_and_shows_the_cursor(page: Page) -> None:
 def test_an_injected_action_is_added_and_highlighted(page: Page) -> None:
     open_text(page)
     page.locator('[data-peer="5"]').click()
-    page.get_by_role("dialog", name="Peer 5").get_by_role("button", name="Crash").click()
+    selected(page).get_by_role("button", name="Crash").click()
     expect(line(page, "AT 130 FAIL 5")).to_have_class(re.compile("cm-fresh"))
     expect(page.get_by_text("not edited")).to_be_visible()
 
@@ -141,7 +142,7 @@ def test_edits_survive_injected_actions_and_can_be_merged_with_them(page: Page, 
     text = open_text(page)
     append(page, text, "AT 250 FAIL 2")
     page.locator('[data-peer="5"]').click()
-    page.get_by_role("dialog", name="Peer 5").get_by_role("button", name="Crash").click()
+    selected(page).get_by_role("button", name="Crash").click()
     note = page.get_by_role("status").filter(has_text="your edits are kept")
     expect(note).to_contain_text("AT 130 FAIL 5")
     expect(line(page, "AT 250 FAIL 2")).to_be_visible()
@@ -269,7 +270,7 @@ def test_axe_finds_nothing_serious(open_page: OpenPage, run_at: RunAt, theme: st
     append(page, text, "AT 140 FAIL 99 # why not\n")
     expect(page.locator(".verdict")).to_contain_text("1 problem")
     page.get_by_role("button", name="Run", exact=True).first.hover()
-    assert serious(page, ".left") == []
+    assert serious(page, ".sidebar") == []
     page.get_by_role("button", name="Edit in a wide window").click()
     expect(page.get_by_role("dialog").get_by_role("textbox")).to_be_focused()
     assert serious(page, "dialog") == []

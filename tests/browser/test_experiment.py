@@ -4,6 +4,7 @@ import csv
 
 from playwright.sync_api import expect
 from tests.browser.test_access import OpenPage, RunAt, serious
+from tests.browser.workbench import section
 
 from ringscope.history.measures import messages
 from ringscope.notebook.sweep import sweep_rows
@@ -15,7 +16,7 @@ def test_a_point_opens_the_run_that_was_measured(
     open_page: OpenPage, run_at: RunAt, address: str
 ) -> None:
     page = open_page(run_at(10, CRASH, "crash"))
-    page.get_by_role("tab", name="Scenario").click()
+    section(page, "scenario").click()
     page.get_by_role("link", name="Experiment").click()
     page.get_by_label("Values").fill("9 to 3")
     page.keyboard.press("Enter")

@@ -6,6 +6,7 @@ from collections.abc import Callable
 import pytest
 from playwright.sync_api import Locator, Page, expect
 from tests.browser.test_access import serious
+from tests.browser.workbench import option
 
 OpenPage = Callable[..., Page]
 RunAt = Callable[..., str]
@@ -70,7 +71,7 @@ def test_it_is_used_by_keyboard_and_has_a_table(open_page: OpenPage, split: str)
     expect(page).to_have_url(re.compile("operation=3"))
     page.get_by_role("combobox", name="Key", exact=True).select_option("shape")
     expect(page.get_by_text("A single copy could have given all these results")).to_be_visible()
-    page.get_by_role("button", name="Table").click()
+    option(page, "View", "Show as").click()
     table = page.get_by_role("region", name="Operations on shape as a table")
     expect(table.get_by_role("row")).to_have_count(2)
     assert serious(page, "#view") == []

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 from playwright.sync_api import Page, expect
+from tests.browser.workbench import selected
 
 from ringscope.grader.log_sets import TESTS
 from ringscope.history.debug_log import DebugLog
@@ -167,7 +168,7 @@ def test_a_replay_is_read_only_and_shows_what_the_log_lacks(
     expect(page.get_by_role("button", name="Drop messages")).to_have_count(0)
     expect(page.get_by_role("button", name="Inject")).to_have_count(0)
     page.locator('[data-peer="1"]').click()
-    menu = page.get_by_role("dialog", name="Peer 1")
+    menu = selected(page)
     expect(menu).to_contain_text("read-only")
     expect(menu.get_by_role("button", name="Crash")).to_have_count(0)
     page.keyboard.press("Escape")

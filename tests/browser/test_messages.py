@@ -8,6 +8,7 @@ from time import monotonic
 import pytest
 from playwright.sync_api import Locator, Page, expect
 from tests.browser.test_access import serious
+from tests.browser.workbench import option
 
 OpenPage = Callable[..., Page]
 RunAt = Callable[..., str]
@@ -189,14 +190,14 @@ def test_the_wheel_zooms_at_the_pointer_and_does_not_scroll_the_page(
     diagram(page).hover()
     page.mouse.wheel(0, -100)
     expect(ticks).to_have_text(re.compile("22[3-6] – 2(3[89]|40)"))
-    page.get_by_role("button", name="Table").click()
+    option(page, "View", "Show as").click()
     expect(page.get_by_role("region", name="Messages as a table")).to_be_visible()
     assert page.evaluate("document.documentElement.scrollHeight <= innerHeight")
 
 
 def test_the_table_contains_the_same_messages(open_page: OpenPage, read: str) -> None:
     page = open_page(f"{read}?tick=232&tab=messages&messages=show:read")
-    page.get_by_role("button", name="Table").click()
+    option(page, "View", "Show as").click()
     table = page.get_by_role("region", name="Messages as a table")
     expect(table.get_by_role("row")).to_have_count(10)
     expect(table).to_contain_text(f"arrives in tick {STARTED + 1}")
@@ -232,7 +233,7 @@ def test_a_view_is_saved_as_an_image(
 ) -> None:
     page = open_page(f"{read}?tick=240")
     expect(page.get_by_role("group", name="Ring at tick 240", exact=True)).to_be_visible()
-    page.get_by_role("button", name="Save image").click()
+    page.get_by_role("button", name="View options").click()
     with page.expect_download() as saved:
         page.get_by_role("button", name=choice).click()
     assert re.fullmatch(rf"ringscope-read-seed\d+-tick240-{file}", saved.value.suggested_filename)
@@ -251,7 +252,7 @@ def test_messages_and_members_are_saved_as_images(open_page: OpenPage, read: str
     for tab in ("messages", "members"):
         page = open_page(f"{read}?tick=240&tab={tab}")
         expect(page.locator(f"[data-picture={tab}] canvas")).to_be_visible()
-        page.get_by_role("button", name="Save image").click()
+        page.get_by_role("button", name="View options").click()
         with page.expect_download() as saved:
             page.get_by_role("button", name="This view as PNG").click()
         assert saved.value.suggested_filename.endswith(f"{tab}.png")
@@ -262,7 +263,7 @@ def test_axe_finds_nothing_serious(open_page: OpenPage, read: str, theme: str) -
     page = open_page(f"{read}?tick=240&tab=messages&why=operation%3D103", color_scheme=theme)
     expect(explanation(page).get_by_text("root cause").first).to_be_visible()
     assert serious(page, "#view") == []
-    page.get_by_role("button", name="Table").click()
+    option(page, "View", "Show as").click()
     expect(page.get_by_role("region", name="Messages as a table")).to_be_visible()
     assert serious(page, "#view") == []
 

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from playwright.sync_api import Locator, Page, expect
+from tests.browser.workbench import section, selected
 
 from ringscope.benchmarks.browser import ask, serving
 from ringscope.testcases import NODES_DIR
@@ -65,7 +66,7 @@ def test_raft_is_watched_explained_and_saved(
 def test_a_branch_without_the_leader_is_compared(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(run_at(120, RAFT, "raft") + "?tick=65")
     page.get_by_role("button", name=re.compile("alive, leader")).click()
-    page.get_by_role("dialog").get_by_role("button", name="Crash").click()
+    selected(page).get_by_role("button", name="Crash").click()
     expect(status(page)).to_contain_text("planned")
     step(page)
     page.get_by_role("button", name="Compare with raft").click()
@@ -90,7 +91,7 @@ def test_every_fault_of_the_palette_hits_raft(open_page: OpenPage, run_at: RunAt
         expect(status(page)).to_contain_text(line)
         page.keyboard.press("ArrowRight")
         expect(status(page)).not_to_contain_text("planned")
-    expect(page.get_by_role("tab", name=f"Scenario +{len(faults)}")).to_be_visible()
+    expect(page.get_by_role("button", name=f"Scenario +{len(faults)}")).to_be_visible()
 
 
 def test_mistakes_in_raft_are_shown_and_found(open_page: OpenPage, tmp_path: Path) -> None:
@@ -116,7 +117,7 @@ def test_mistakes_in_raft_are_shown_and_found(open_page: OpenPage, tmp_path: Pat
         expect(page).to_have_url(re.compile(f"tick={error[2]}&peer={error[1]}"))
 
         play("forgetful")
-        page.get_by_role("tab", name="Scenario").click()
+        section(page, "scenario").click()
         page.get_by_role("button", name="Find a failure").click()
         page.get_by_role("button", name=re.compile(r"two leaders.*See tick")).first.click()
         expect(status(page)).to_contain_text("“No term has two leaders” is false")

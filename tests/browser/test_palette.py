@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 from playwright.sync_api import Locator, Page, expect
+from tests.browser.workbench import option, section, selected
 
 from .test_access import serious, tab_to
 
@@ -75,7 +76,7 @@ def test_there_are_at_least_fifteen_kinds_each_with_a_demo(broken: Page) -> None
     expect(faults).to_have_count(6)
     broken.get_by_role("button", name="more faults").click()
     assert faults.count() >= 15
-    assert {"Peers", "Network"} <= set(broken.locator(".left h3").all_text_contents())
+    assert {"Peers", "Network"} <= set(broken.locator(".sidebar h3").all_text_contents())
     form = chosen(broken, "loss")
     expect(form).to_contain_text("wireless")
     form.get_by_role("button", name="Play the demo").click()
@@ -145,10 +146,9 @@ def test_a_one_way_cut_is_on_the_ring_in_the_list_and_in_the_text(broken: Page) 
     form.get_by_label("From").fill("3")
     form.get_by_label("To").fill("5")
     form.get_by_role("button", name="Inject").click()
-    broken.get_by_role("tab", name="Scenario +1").click()
+    section(broken, "scenario").click()
     line = broken.locator(".cm-line", has_text="AT 130 CUT FROM 3 TO 5")
     expect(line).to_have_class(re.compile("cm-fresh"))
-    broken.get_by_role("tab", name="Faults").click()
     broken.locator("[data-tick]").click()  # so that the arrow keys move the cursor again
     step(broken)
     expect(broken.locator('svg [data-does="cuts"]')).to_have_count(1)
@@ -205,7 +205,7 @@ def test_paused_and_slow_peers_are_visible_and_end_separately(
     step(page)
     expect(paused).to_have_attribute("data-pace", "1")
     expect(slow).to_have_attribute("data-pace", "4")
-    page.get_by_role("button", name="Table").click()
+    option(page, "View", "Show as").click()
     table = page.get_by_role("table", name=re.compile("^Active faults"))
     expect(table).to_contain_text("AT 130 SLOW 6 EVERY 4")
 
@@ -225,29 +225,13 @@ def test_many_cut_links_are_a_badge_that_marks_their_peers(
     expect(page.locator("svg circle.mark")).to_have_count(140)
 
 
-def test_the_menu_of_a_peer_opens_the_forms_of_its_faults(broken: Page) -> None:
+def test_the_card_of_a_peer_opens_the_forms_of_its_faults(broken: Page) -> None:
     broken.locator('[data-peer="7"]').click()
-    menu = broken.get_by_role("dialog", name="Peer 7")
-    menu.get_by_label("More faults for peer 7").select_option("Flapping peer")
+    card = selected(broken)
+    card.get_by_label("More faults for peer 7").select_option("Flapping peer")
     form = broken.locator('[data-form="flapping-peer"]')
     expect(form.get_by_label("Peer", exact=True)).to_be_focused()
     expect(form.locator("code")).to_have_text("AT 130 FLAP 7 DOWN 12 UP 8")
-
-
-def test_a_fault_opened_from_a_menu_does_not_block_the_other_tabs(
-    open_page: OpenPage, run_at: RunAt
-) -> None:
-    page = open_page(run_at(130) + "?tick=60&peer=3")
-    before = page.url.split("?")[0]
-    page.get_by_label("More faults for peer 3").select_option("pause")
-    expect(page.locator("form[data-form=pause]")).to_be_visible()
-    page.get_by_role("tab", name="Scenario").click()
-    page.locator("[data-tick]").click()
-    page.keyboard.press("f")
-    expect(page).not_to_have_url(re.compile(re.escape(before)))
-    tab = page.get_by_role("tab", name="Scenario +1")
-    expect(tab).to_have_attribute("aria-selected", "true")
-    expect(page.get_by_role("textbox", name="Scenario as text")).to_be_visible()
 
 
 def test_a_fault_in_the_past_creates_a_branch(open_page: OpenPage, run_at: RunAt) -> None:
@@ -280,7 +264,7 @@ def test_axe_finds_nothing_serious(
     form = chosen(page, "cut-link")
     form.get_by_label("Between").fill("99")
     expect(form.locator(".wrong")).to_be_visible()
-    assert serious(page, ".left") == []
+    assert serious(page, ".sidebar") == []
     assert serious(page, "#view") == []
 
 

@@ -141,7 +141,7 @@ def test_a_saved_run_opens_without_a_network(browser: Browser, saved: str, tmp_p
     expect(page.get_by_text("A single copy could have given all these results")).to_be_visible()
     page.get_by_role("tab", name="Counts").click()
     expect(
-        page.get_by_role("img", name="Messages per tick").get_by_text("received")
+        page.get_by_role("figure", name="Messages per tick").get_by_text("received")
     ).to_be_visible()
     expect(page.locator(".operations tbody tr")).to_have_count(2)
     expect(page.get_by_role("heading", name="Properties")).to_be_visible()

@@ -4,6 +4,7 @@ import re
 from collections.abc import Callable
 
 from playwright.sync_api import Page, expect
+from tests.browser.workbench import section
 
 OpenPage = Callable[..., Page]
 RunAt = Callable[..., str]
@@ -25,16 +26,16 @@ def expect_tick(page: Page, wanted: int) -> None:
 
 def test_the_grade_follows_the_cursor(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(run_at(300, READ, "read"))
-    points = page.locator(".grade .total .points strong")
-    expect(points).to_have_text("40")
+    points = section(page, "grade")
+    expect(points).to_have_text("Grade 40 of 40 points")
     page.locator("body").press("Home")
     expect(page.get_by_text("As of tick 0;")).to_be_visible()
-    expect(points).to_have_text("0")
+    expect(points).to_have_text("Grade 0 of 40 points")
     page.goto(page.url.split("?")[0] + "?tick=230")
     expect(page.get_by_text("As of tick 230;")).to_be_visible()
-    expect(points).to_have_text("12")
+    expect(points).to_have_text("Grade 12 of 40 points")
     page.locator("body").press("End")
-    expect(points).to_have_text("40")
+    expect(points).to_have_text("Grade 40 of 40 points")
 
 
 def test_keys_jump_to_marks_by_kind(open_page: OpenPage, run_at: RunAt) -> None:
@@ -52,6 +53,7 @@ def test_keys_jump_to_marks_by_kind(open_page: OpenPage, run_at: RunAt) -> None:
     expect(page.locator("[data-tick]")).not_to_have_attribute("data-tick", "60")
     found = int(page.locator("[data-tick]").get_attribute("data-tick") or 0)
     assert 100 < found < 150, "peer 3 is suspected some ticks after it fails"
+    page.get_by_role("button", name="Time options").click()
     page.get_by_label("Jump to").select_option("operations")
     page.get_by_role("button", name="Next mark").click()
     expect_tick(page, 150)

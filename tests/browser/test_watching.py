@@ -5,6 +5,7 @@ from collections.abc import Callable
 from typing import Any
 
 from playwright.sync_api import Page, expect
+from tests.browser.workbench import option
 
 OpenPage = Callable[..., Page]
 RunAt = Callable[..., str]
@@ -46,21 +47,22 @@ def test_a_scenario_is_started_played_and_graded(open_page: OpenPage) -> None:
     page.get_by_role("button", name="Play", exact=True).click()
     expect(page.get_by_text("finished", exact=True)).to_be_visible()
     expect_snapshot(page, 699)
-    expect(page.get_by_label("40 of 40 points")).to_be_visible()
+    expect(page.get_by_role("button", name="40/40 points")).to_be_visible()
     expect(page.get_by_text("Read a key that does not exist")).to_be_visible()
 
 
 def test_a_finished_run_can_be_rewound_or_run_again(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(run_at(30, "MAX_NNB: 3\nTICKS: 30\nSEED: 7\n", "short"))
-    expect(page.get_by_text("The run has finished.")).to_be_visible()
+    expect(page.get_by_text("The scenario ends here.")).to_be_visible()
     before = page.url
-    page.get_by_role("button", name="Rewind").click()
+    option(page, "Time", "Rewind").click()
     expect_snapshot(page, 0)
-    expect(page.get_by_text("The run has finished.")).to_have_count(0)
+    expect(page.get_by_text("The scenario ends here.")).to_have_count(0)
     page.locator("body").press("End")
-    page.get_by_role("button", name="Run again").click()
+    option(page, "Time", "Run again").click()
     expect(page).not_to_have_url(re.compile(re.escape(before.split("?")[0])))
-    expect(page.get_by_role("button", name="seed 7")).to_be_visible()
+    page.get_by_role("button", name="Share", exact=True).click()
+    expect(page.get_by_label("Seed", exact=True)).to_have_value("7")
 
 
 def test_a_check_explains_itself_and_moves_the_cursor(open_page: OpenPage, run_at: RunAt) -> None:
@@ -86,7 +88,7 @@ def test_an_undecided_check_has_not_passed(open_page: OpenPage, run_at: RunAt) -
     page = open_page(run_at(120, READ, "read"))
     undecided = page.locator("li.pending", has=page.locator("[data-check]"))
     expect(undecided).to_have_count(6)
-    expect(page.get_by_label("0 of 40 points")).to_be_visible()
+    expect(page.get_by_role("button", name="0/40 so far")).to_be_visible()
 
 
 def test_the_cursor_is_dragged_to_the_past_and_back(open_page: OpenPage, run_at: RunAt) -> None:
@@ -164,9 +166,8 @@ def test_invalid_parameters_of_an_address_are_ignored(open_page: OpenPage, run_a
 
 def test_counts_are_plotted(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(run_at(200) + "?tab=counts")
-    expect(page.locator(".js-plotly-plot .main-svg").first).to_be_visible()
-    expect(page.locator(".js-plotly-plot")).to_have_count(3)
-    page.get_by_role("button", name="Table").click()
+    expect(page.locator("[data-chart]")).to_contain_text(["lost 0", "listed 90", "copies 300"])
+    option(page, "View", "Show as").click()
     expect(page.get_by_role("row", name=re.compile("^199 "))).to_be_visible()
 
 
@@ -181,7 +182,7 @@ def test_the_matrix_shows_every_local_view(open_page: OpenPage, run_at: RunAt) -
     tooltip = page.locator(".tip")
     expect(tooltip).to_contain_text("Peer 2 on peer 3")
     expect(tooltip).to_contain_text(re.compile(r"over T_fail = 10, so peer 2 suspects peer 3"))
-    page.get_by_role("button", name="Table").click()
+    option(page, "View", "Show as").click()
     expect(page.get_by_role("row", name=re.compile("^2 "))).to_contain_text("suspected")
 
 
@@ -199,7 +200,7 @@ def test_a_large_cluster_is_usable(open_page: OpenPage, run_at: RunAt) -> None:
     expect(reached).to_have_attribute("aria-label", re.compile(r"^Peer \d+, alive, 0 copies"))
     number = reached.get_attribute("data-peer")
     page.keyboard.press("Enter")
-    expect(page.get_by_role("dialog", name=f"Peer {number}", exact=True)).to_be_visible()
+    expect(page.get_by_role("heading", name=f"Peer {number}")).to_be_visible()
     page.keyboard.press("Escape")
     page.get_by_label("Select a peer or a key").fill("700")
     page.keyboard.press("Enter")
@@ -221,12 +222,14 @@ def test_the_matrix_of_a_large_cluster_explains_its_cells(
     tooltip = page.locator(".tip")
     expect(tooltip).to_contain_text("Oldest of 2 × 2 heartbeats")
     expect(tooltip).to_contain_text("Peers 3 to 4 about peers 5 to 6: the oldest heartbeat is")
-    expect(page.get_by_role("button", name="Ring order")).to_have_count(0)
+    expect(option(page, "View", "Ring order")).to_have_count(0)
 
 
-def test_a_long_headline_does_not_widen_the_page(open_page: OpenPage, post: Post) -> None:
+def test_a_partition_fits_the_page_and_its_wrong_answer_is_named(
+    open_page: OpenPage, post: Post
+) -> None:
     run = post("/runs", {"scenario": "partition", "paused": True, "tick": 331})
     page = open_page(f"/runs/{run['id']}", viewport={"width": 1120, "height": 800})
     expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "330")
-    assert page.locator(".status .first > .text").evaluate("e => e.scrollWidth > e.clientWidth")
     assert page.evaluate("document.documentElement.scrollWidth") == 1120
+    expect(page.locator("tr.failed .outcome").first).to_have_text("wrong")

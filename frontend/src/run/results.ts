@@ -30,16 +30,16 @@ export function scoreOf(grade: RunGrade | null): { won: number; lost: number; op
 }
 
 export function operationsResult(operations: readonly OperationView[], { expected, wrong }: Judged): Headline | null {
-  const counts = { wrong: 0, unanswered: 0, succeeded: 0, refused: 0, "failed as expected": 0, open: 0 };
+  const counts = { "found wrong": 0, unanswered: 0, succeeded: 0, refused: 0, "failed as expected": 0, open: 0 };
   const WORDS = { success: "succeeded", failure: "refused", timeout: "unanswered", lost: "unanswered" } as const;
   for (const { transaction, outcome } of operations)
-    counts[!outcome ? "open" : wrong.has(transaction) ? "wrong" : expected.has(transaction) ? "failed as expected" : WORDS[outcome]]++;
+    counts[!outcome ? "open" : wrong.has(transaction) ? "found wrong" : expected.has(transaction) ? "failed as expected" : WORDS[outcome]]++;
   const text = Object.entries(counts).flatMap(([word, count]) => (count ? `${count} ${word}` : [])).join(", ");
-  return text ? { text, tone: counts.wrong || counts.unanswered ? "bad" : "good" } : null;
+  return text ? { text, tone: counts["found wrong"] || counts.unanswered ? "bad" : "good" } : null;
 }
 
 export function propertiesResult(rows: readonly PropertyRow[]): Headline | null {
-  const names = (some: readonly PropertyRow[]) => joinWords(some.map(({ name }) => name));
+  const names = (some: readonly PropertyRow[]) => (some.length > 2 ? `${some.length} properties` : joinWords(some.map(({ name }) => name)));
   const violated = rows.filter(({ standing, before }) => standing === "violated" || before);
   const open = rows.filter(({ standing }) => standing === "open");
   if (violated.length) return { text: `${names(violated)} violated`, tone: "bad", tick: violated[0]!.changedAt - 1, key: violated[0]!.key };
@@ -47,7 +47,7 @@ export function propertiesResult(rows: readonly PropertyRow[]): Headline | null 
   return rows.length ? { text: "all properties hold", tone: "good" } : null;
 }
 
-/** Return the headlines at the end of a run: its sum, then the problems among `lines`. Mistakes in a user's code stay first. */
+/** Return the headlines at the end of a run: its sum, the worst part first, then `lines`. Mistakes in a user's code stay first. */
 export function sumUp(lines: readonly Headline[], grade: RunGrade | null, operations: readonly OperationView[], judged: Judged, rows: readonly PropertyRow[]): Headline[] {
   const [score, served] = [scoreOf(grade), operationsResult(operations, judged)];
   const parts: Headline[] = [
@@ -55,12 +55,16 @@ export function sumUp(lines: readonly Headline[], grade: RunGrade | null, operat
     propertiesResult(rows),
     served && { ...served, text: `of ${plural(operations.length, "operation")}, ${served.text}` },
   ].filter((part) => part !== null);
+  parts.sort((a, b) => Number(b.tone === "bad") - Number(a.tone === "bad"));
   const problems = lines.filter(({ tone }) => tone === "bad");
   const failed = parts.find(({ tone }) => tone === "bad");
   const tone = failed?.tone ?? parts.find(({ tone }) => tone === "doubtful")?.tone ?? "good";
   const link = failed && (failed.tick === undefined ? problems.find(({ why }) => why?.startsWith("operation")) : failed);
   const sum: Headline = { ...link, tone, text: `Finished: ${parts.map(({ text }) => text).join("; ") || "no operations"}.` };
-  // A sum that looks well must not hide a problem either.
-  const leads = failed && !problems[0]?.covers?.some((name) => name === "code" || name === "invariant");
-  return leads ? [sum, ...problems] : [...problems, sum];
+  const [worst] = problems;
+  // The crashes of a graded run are the course's own.
+  const rest = score ? problems : lines;
+  if (worst?.covers?.some((name) => name === "code" || name === "invariant")) return [...rest, sum];
+  if (worst && !failed) return [{ ...worst, text: `${sum.text} ${worst.text}` }, ...rest.filter((one) => one !== worst)];
+  return [sum, ...rest];
 }

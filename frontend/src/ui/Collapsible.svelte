@@ -55,6 +55,7 @@
     font-weight: 400;
     text-align: right;
     white-space: normal;
+    text-wrap: balance;
   }
   .arrow {
     display: inline-flex;

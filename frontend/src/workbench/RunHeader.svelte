@@ -10,7 +10,7 @@
 
   let { run }: { run: Run } = $props();
   const info = $derived(run.info);
-  const score = $derived(scoreOf(run.grade));
+  const score = $derived(scoreOf(run.lastGrade));
   const saved = $derived(run.source.offline);
   /** CSS class and label of the state. */
   const [state, word] = $derived.by(() => {

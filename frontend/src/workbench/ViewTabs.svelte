@@ -83,6 +83,10 @@
       --gap: 0.375rem 0.5rem;
       padding: 0.25rem 0.5rem;
     }
+    /* The card of a peer leads to its local view, too. */
+    .options :global(label) {
+      display: none;
+    }
     .views {
       height: 31rem;
     }

@@ -52,6 +52,20 @@ def test_a_branch_equals_its_parent_up_to_its_tick(client: FlaskClient, parent: 
     assert read(client, f"/api/runs/{branch['id']}/snapshot") == then
 
 
+def test_a_longer_branch_goes_on_past_the_end(client: FlaskClient) -> None:
+    text = "MAX_NNB: 4\nTICKS: 30\nAT 20 DROP 0.3\nAT 28 CREATE tea green\n"
+    ended = post(client, "/api/runs", {"text": text, "tick": 30})
+    path = f"/api/runs/{ended['id']}"
+    branch = post(client, f"{path}/branches", {"tick": 30, "ticks": 80, "line": "FAIL 2"})
+    assert (branch["ticks"], branch["state"]) == (80, "paused")
+    assert read(client, f"/api/runs/{branch['id']}/snapshot") == read(client, f"{path}/snapshot")
+    assert post(client, "/api/runs", {"text": branch["conf"]})["run_id"] == branch["run_id"]
+    assert read(client, path) == ended
+    assert post(client, f"{path}/branches", {"tick": 5, "ticks": 10})["ticks"] == 30
+    refusal = post(client, f"{path}/branches", {"tick": 30, "ticks": 10**9}, 422)
+    assert "lasts at most" in refusal["detail"]
+
+
 def test_its_action_takes_effect_in_that_tick(client: FlaskClient, parent: Json) -> None:
     branch = post(client, f"/api/runs/{parent['id']}/branches", {"tick": 20, "line": "restart 2"})
     assert branch["actions"] == ["AT 10 FAIL 2", "AT 20 RESTART 2"]

@@ -42,6 +42,8 @@ def test_built_files_can_be_cached_forever(built: FlaskClient) -> None:
     with built.get("/assets/app-1a2b.js") as answer:
         assert answer.text == "ring()"
         assert "immutable" in answer.headers["Cache-Control"]
+    with built.get("/assets/app-1a2b.js", headers={"Accept-Encoding": "gzip"}) as answer:
+        assert (answer.content_encoding, gzip.decompress(answer.data)) == ("gzip", b"ring()")
     with built.get("/favicon.svg") as answer:
         assert answer.mimetype == "image/svg+xml"
 
@@ -63,7 +65,7 @@ def test_without_a_built_page_there_is_a_hint(client: FlaskClient, path: str) ->
 
 
 def test_plotly_comes_from_the_python_package(client: FlaskClient) -> None:
-    plain = client.get("/vendor/plotly.min.js")
+    plain = client.get("/vendor/plotly.min.js", buffered=True)
     gzipped = client.get("/vendor/plotly.min.js", headers={"Accept-Encoding": "gzip"})
     assert plain.mimetype == "text/javascript"
     assert plain.data.lstrip()[:3] == b"/**"
@@ -71,6 +73,7 @@ def test_plotly_comes_from_the_python_package(client: FlaskClient) -> None:
     again = client.get(
         "/vendor/plotly.min.js",
         headers={"Accept-Encoding": "gzip", "If-None-Match": gzipped.headers["ETag"]},
+        buffered=True,
     )
     assert (again.status_code, again.data) == (304, b"")
 
@@ -80,4 +83,5 @@ def test_plotly_comes_from_the_python_package(client: FlaskClient) -> None:
 def test_gzip_is_for_clients_that_accept_it(
     shared_client: FlaskClient, path: str, accepted: str, used: str | None
 ) -> None:
-    assert shared_client.get(path, headers={"Accept-Encoding": accepted}).content_encoding == used
+    with shared_client.get(path, headers={"Accept-Encoding": accepted}) as answer:
+        assert answer.content_encoding == used

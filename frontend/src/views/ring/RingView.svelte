@@ -42,6 +42,7 @@
   }
   .ring {
     grid-area: ring;
+    margin-inline: 0.25rem;
   }
   .below {
     grid-area: legend;

@@ -79,7 +79,7 @@
       <td colspan={columns - 1}>
         <span>
           {#if expected}<strong title="The course's test wants this operation to fail">Expected:</strong>{/if}
-          {#if isWrong}it contradicts an earlier answer
+          {#if isWrong}it contradicts other answers
           {:else if run.node}{NODE_REASONS[outcome]}
           {:else if yes < quorum}{quorumReason(operation)}
           {:else if operation.outcome === "failure"}the newest copy did not allow it

@@ -16,7 +16,7 @@
   /** `source`: the section about the scenario or log. */
   let { run, source }: { run: Run; source: Snippet } = $props();
 
-  /** In a lower window the list would push the other sections out of sight. */
+  /** A lower window has no room for the list of operations. */
   const isTall = innerHeight >= 800;
   const score = $derived(scoreOf(run.grade));
   const told = (result: Headline | null) => ({ summary: result?.text ?? "none yet", tone: result?.tone === "bad" ? "bad" : "quiet" });
@@ -35,12 +35,6 @@
     <ActiveFaults {run} />
     <Collapsible name="faults" title="Faults" summary="crash, slow down, split …" folded><FaultPalette {run} /></Collapsible>
   {/if}
-  {#if run.has.clients}
-    <Collapsible name="operations" title="Operations" {...told(operationsResult(run.operations, run))} folded={!isTall}>
-      {#if run.isSimulated}<OperationForm {run} />{/if}
-      <Operations {run} />
-    </Collapsible>
-  {/if}
   {#if !run.isReplay}
     <Collapsible name={run.node ? "node-properties" : "properties"} title="Properties" {...told(propertiesResult(run.verdicts))} folded={!run.node}>
       <Properties {run} />
@@ -48,6 +42,12 @@
     {#if score || /^\s*(CRUD_TEST|SINGLE_FAILURE)/m.test(run.info!.scenario)}{@render grade()}{/if}
   {/if}
   {@render source()}
+  {#if run.has.clients}
+    <Collapsible name="operations" title="Operations" {...told(operationsResult(run.operations, run))} folded={!isTall}>
+      {#if run.isSimulated}<OperationForm {run} />{/if}
+      <Operations {run} />
+    </Collapsible>
+  {/if}
 </div>
 
 <style>

@@ -1,0 +1,68 @@
+"""The workbench on a small laptop: a large ring, few controls, and a run without an end."""
+
+import re
+from collections.abc import Callable
+from typing import Any
+
+from playwright.sync_api import Page, expect
+from tests.browser.workbench import section, selected
+
+OpenPage = Callable[..., Page]
+Post = Callable[[str, dict[str, Any]], dict[str, Any]]
+
+CONTROLS = ":is(button, a, input, select, summary, [role=slider]):visible"
+#: Of the circle through the peers.
+DIAMETER = """peer => {
+    const [a, b] = [peer, peer.ownerSVGElement].map(one => one.getBoundingClientRect());
+    return Math.hypot(a.left + a.right - b.left - b.right, a.top + a.bottom - b.top - b.bottom);
+}"""
+
+
+def test_a_finished_run_is_summed_up_zoomed_and_goes_on(open_page: OpenPage, post: Post) -> None:
+    run = post("/runs", {"scenario": "read", "paused": True, "tick": 700, "speed": 5})["id"]
+    page = open_page(
+        f"/runs/{run}",
+        unfolded=False,
+        viewport={"width": 1280, "height": 720},
+        has_touch=True,
+        reduced_motion="reduce",
+    )
+    status, peer = page.get_by_role("region", name="Status"), page.locator('[data-peer="8"]')
+    expect(status).to_contain_text(re.compile("well: Finished: 40 of 40 .* 2 failed as expected"))
+    assert page.locator(CONTROLS).count() <= 27
+
+    page.keyboard.press("c")
+    timeline = page.get_by_role("slider", name="Tick")
+    first_tick = page.locator("[data-chart] text.x").first
+    expect(first_tick).to_have_text("0")
+
+    def pinch() -> None:
+        screen = page.context.new_cdp_session(page)
+        for kind, xs in ("Start", (880, 920)), ("Move", (800, 1000)), ("End", ()):
+            fingers = [{"x": x, "y": 670, "id": i} for i, x in enumerate(xs)]
+            touch = {"type": f"touch{kind}", "touchPoints": fingers}
+            screen.send("Input.dispatchTouchEvent", touch)
+
+    timeline.hover()
+    for zoom in lambda: page.mouse.wheel(0, -400), lambda: page.keyboard.press("z"), pinch:
+        zoom()
+        expect(first_tick).not_to_have_text("0")
+        expect(timeline).to_have_attribute("aria-valuenow", "699")
+        page.keyboard.press("0")
+        expect(first_tick).to_have_text("0")
+    page.keyboard.press("r")
+
+    peer.click()
+    selected(page).get_by_role("button", name="Crash").click()
+    expect(peer).not_to_have_attribute("data-status", "alive")
+    expect(page.get_by_text("The graded part ended at tick 699.")).to_be_visible()
+    expect(page.locator("[data-score]")).to_have_text("40/40 points")
+    assert peer.locator(".target").evaluate(DIAMETER) >= 360
+
+    section(page, "faults").click()
+    page.locator("[data-fault=restart-memory-lost]").click()
+    expect(page.get_by_text("paused", exact=True)).to_be_visible()
+    page.get_by_role("button", name="Inject").click()
+    expect(peer).to_have_attribute("data-status", "alive")
+    page.go_back()
+    expect(status).to_contain_text("Finished: 40 of 40")
