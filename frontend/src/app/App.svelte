@@ -4,30 +4,26 @@
   import { link, router } from "../routing/router.svelte";
   import RejectedScenario from "../editor/RejectedScenario.svelte";
   import { droppedFiles, isLesson, isScenario } from "../grade/files";
-  import GradePage from "../grade/GradePage.svelte";
   import UploadDialog from "../grade/UploadDialog.svelte";
   import { upload } from "../grade/upload.svelte";
-  import BackToLesson from "../learn/BackToLesson.svelte";
-  import LearnPage from "../learn/LearnPage.svelte";
-  import LessonPage from "../learn/LessonPage.svelte";
   import { openLesson } from "../learn/customLessons";
-  import EditableStory from "../learn/EditableStory.svelte";
   import { scenarioLoader } from "../run/scenarioLoader.svelte";
   import TokenDialog from "../run/TokenDialog.svelte";
   import { takeFocus } from "../ui/focus";
   import Header from "../ui/Header.svelte";
   import Toasts from "../ui/Toasts.svelte";
-  import Dashboard from "../workbench/Dashboard.svelte";
-  import FollowFile from "../workbench/FollowFile.svelte";
+  import Lazy from "./Lazy.svelte";
   import StartPage from "./StartPage.svelte";
 
   const route = $derived(router.route);
 
-  let opened = false;
+  /** Number of routes so far. The first leaves the focus to the browser. */
+  let opened = 0;
+  const onshown = () => void (opened > 1 && takeFocus());
   $effect(() => {
     void route;
-    if (opened) void takeFocus();
-    opened = true;
+    opened++;
+    onshown();
   });
 
   // --- dropped files ---
@@ -57,28 +53,23 @@
 {#if route?.name === "start"}
   <StartPage />
 {:else if route?.name === "run"}
-  {#key route.run}
-    <Dashboard route={route}>
-      {#snippet banner(run)}<BackToLesson {run} /><FollowFile {run} />{/snippet}
-      {#snippet story(run)}<FollowFile {run} /><EditableStory {run} />{/snippet}
-    </Dashboard>
-  {/key}
+  <Lazy code={import("./RunPage.svelte")} {onshown}>{#snippet children(Page)}<Page {route} />{/snippet}</Lazy>
 {:else if route?.name === "compare"}
   {#key `${route.a}/${route.b}`}
-    {#await import("../compare/ComparePage.svelte") then { default: ComparePage }}<ComparePage route={route} />{/await}
+    <Lazy code={import("../compare/ComparePage.svelte")} {onshown}>{#snippet children(Page)}<Page route={route} />{/snippet}</Lazy>
   {/key}
 {:else if route?.name === "experiment"}
-  {#await import("../experiment/ExperimentPage.svelte") then { default: ExperimentPage }}<ExperimentPage {route} />{/await}
+  <Lazy code={import("../experiment/ExperimentPage.svelte")} {onshown}>{#snippet children(Page)}<Page {route} />{/snippet}</Lazy>
 {:else if route?.name === "play"}
   {#key route.packed}
-    {#await import("./SharedRunPage.svelte") then { default: SharedRunPage }}<SharedRunPage encoded={route.packed} />{/await}
+    <Lazy code={import("./SharedRunPage.svelte")} {onshown}>{#snippet children(Page)}<Page encoded={route.packed} />{/snippet}</Lazy>
   {/key}
 {:else if route?.name === "learn" && route.lesson === null}
-  <LearnPage />
+  <Lazy code={import("../learn/LearnPage.svelte")} {onshown}>{#snippet children(Page)}<Page />{/snippet}</Lazy>
 {:else if route?.name === "learn"}
-  {#key route.lesson}<LessonPage name={route.lesson!} />{/key}
+  {#key route.lesson}<Lazy code={import("../learn/LessonPage.svelte")} {onshown}>{#snippet children(Page)}<Page name={route.lesson!} />{/snippet}</Lazy>{/key}
 {:else if route?.name === "grade"}
-  <GradePage route={route} />
+  <Lazy code={import("../grade/GradePage.svelte")} {onshown}>{#snippet children(Page)}<Page route={route} />{/snippet}</Lazy>
 {:else}
   <Header />
   <main class="message">

@@ -37,7 +37,7 @@
 
 <form onsubmit={act} aria-label={fault.title} data-form={fault.name}>
   <p class="small quiet">{paragraph}</p>
-  <div class="fields" onfocusin={() => run.hold()}>
+  <div class="fields" onfocusin={() => run.hold()} oninput={() => run.hold()}>
     {#each fault.fields as field (field.name)}
       {@const error = errorOf(field)}
       <label class:wide={field.kind === "groups" || field.kind === "key"}>

@@ -1,6 +1,6 @@
 /** Files that the page makes for the user. */
 
-type Cell = string | number | null | undefined;
+type CsvValue = string | number | null | undefined;
 
 export function download(name: string, content: Blob): void {
   const link = Object.assign(document.createElement("a"), { href: URL.createObjectURL(content), download: name });
@@ -8,11 +8,11 @@ export function download(name: string, content: Blob): void {
   setTimeout(() => URL.revokeObjectURL(link.href), 10_000);
 }
 
-function csvCell(cell: Cell): string {
+function csvCell(cell: CsvValue): string {
   if (typeof cell !== "string") return String(cell ?? "");
   const text = /^\s*[=+\-@]/.test(cell) ? `'${cell}` : cell; // or a spreadsheet would compute it
   return /[",;\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
-export const csvFile = (rows: readonly (readonly Cell[])[]): Blob =>
+export const csvFile = (rows: readonly (readonly CsvValue[])[]): Blob =>
   new Blob(rows.map((row) => `${row.map(csvCell).join(",")}\n`), { type: "text/csv" });

@@ -32,7 +32,7 @@
   <summary class="more">New operation</summary>
   <form onsubmit={submit}>
     <fieldset class="stack" disabled={run.disabledReason !== null}>
-      <div class="pair" onfocusin={() => run.hold()}>
+      <div class="pair" onfocusin={() => run.hold()} oninput={() => run.hold()}>
         <label>
           Operation
           <select aria-label="Operation" bind:value={kind}>{#each KINDS as k (k)}<option>{k}</option>{/each}</select>

@@ -1,0 +1,21 @@
+<script lang="ts" generics="Page">
+  /** A page whose code is fetched when it is first opened. */
+  import type { Snippet } from "svelte";
+  import Header from "../ui/Header.svelte";
+
+  let { code, onshown, children }: { code: Promise<{ default: Page }>; onshown: () => void; children: Snippet<[Page]> } = $props();
+</script>
+
+{#await code}
+  <p class="visually-hidden">Loading…</p>
+{:then { default: page }}
+  {@render children(page)}
+  <template {@attach onshown}></template>
+{:catch}
+  <Header />
+  <main class="message">
+    <h1>This page could not be loaded</h1>
+    <p>The server does not answer, or has been updated meanwhile.</p>
+    <button class="primary" onclick={() => location.reload()}>Load it again</button>
+  </main>
+{/await}
