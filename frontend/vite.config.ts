@@ -27,7 +27,9 @@ export default defineConfig({
     target: "es2022",
     modulePreload: { polyfill: false },
     assetsInlineLimit: 0,
-    // Silence warnings about slow plugins.
-    rolldownOptions: { checks: { bundlerTimings: false } },
+    rolldownOptions: {
+      input: { index: "index.html", join: "join.html" }, // phones in a lecture have a light page of their own
+      checks: { bundlerTimings: false }, // no warnings about slow plugins
+    },
   },
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { splitCaption, suggestionOf } from "../src/learn/scene";
-import { paragraphs } from "../src/learn/Prose.svelte";
+import { paragraphs } from "../src/ui/Prose.svelte";
 
 describe("the markup of lessons", () => {
   it("separates paragraphs at empty lines and joins wrapped lines", () => {

@@ -33,6 +33,14 @@ def test_viewers_hold_every_tick() -> None:
     assert 0 < figures["viewers.rate"] <= TICKS_PER_SECOND * 1.5
 
 
+def test_every_phone_of_a_lecture_is_counted(apart: Executor) -> None:
+    results = apart.submit(run_suite, ["lecture"], TINY).result()
+    assert [one.why for one in results.missing] == [LEFT_OUT]
+    figures = {one.name: one.median for one in results.figures}
+    assert figures.pop("lecture.lost") == 0
+    assert min(figures.values()) > 0
+
+
 def test_percentiles_are_over_all_viewers_and_ticks(bench: Bench) -> None:
     browser.report(bench, [0.001 * tick for tick in range(1, 101)] * 2)
     figures = by_name(bench)

@@ -3,11 +3,12 @@
 import csv
 
 from playwright.sync_api import expect
-from tests.browser.test_access import OpenPage, RunAt, serious
-from tests.browser.workbench import section
 
 from ringscope.history.measures import messages
 from ringscope.notebook.sweep import sweep_rows
+
+from .test_access import OpenPage, RunAt, serious
+from .workbench import section
 
 CRASH = "MAX_NNB: 6\nTICKS: 70\nAT 30 FAIL 3\n"
 

@@ -1,6 +1,6 @@
 <script lang="ts">
   /** Three cards: learn, grade, explore. */
-  import { gradeRoute, LESSONS, runRoute } from "../routing/routes";
+  import { experimentRoute, gradeRoute, LESSONS, runRoute } from "../routing/routes";
   import { link } from "../routing/router.svelte";
   import ChooseLogs from "../grade/ChooseLogs.svelte";
   import FindFailure from "../hunt/FindFailure.svelte";
@@ -66,6 +66,7 @@
       {/if}
       <button disabled={scenarioLoader.busy} onclick={() => scenarioLoader.scenario(SECOND)}>Play “{SECOND}”</button>
       <FindFailure name="ten-peers" text={"MAX_NNB: 10\nTICKS: 200\n"} />
+      <a {...link(experimentRoute())}>Experiment</a>
     </p>
   </section>
 </div>

@@ -14,7 +14,9 @@
   const first = $derived(design.factors[0]!);
   const total = $derived(runCount(design));
   const varying = $derived(measures.filter((name) => runs.some(({ numbers }) => numbers[name] !== runs[0]!.numbers[name])));
-  const constant = $derived(measures.filter((name) => !varying.includes(name) && runs[0]!.numbers[name] !== null));
+  const OF_CLIENTS = ["success", "failure", "timeout", "unanswered", "reads", "stale"];
+  const hasClients = $derived(runs.some(({ numbers }) => OF_CLIENTS.some((name) => numbers[name])));
+  const constant = $derived(measures.filter((name) => (hasClients || !OF_CLIENTS.includes(name)) && !varying.includes(name) && runs[0]!.numbers[name] !== null));
   const idle = $derived(runs.length === total ? design.factors.filter((factor) => hasNoEffect(runs, factor)) : []);
   const x = $derived(axes.x || varying[0]!);
   const y = $derived(axes.y || (varying.indexOf("false_suspicions") > 0 ? "false_suspicions" : varying[1]!));
@@ -77,6 +79,7 @@
   {#if constant.length}
     <p class="quiet">The same in every run: {constant.map((name) => `${measureTitle(name).toLowerCase()} ${figure(runs[0]!.numbers[name])}`).join(", ")}.</p>
   {/if}
+  {#if runs.length && !hasClients}<p class="quiet">For latency and outcomes, choose a scenario with operations, such as “read”.</p>{/if}
 </section>
 
 <style>
@@ -101,5 +104,10 @@
   .every {
     grid-column: 1 / -1;
     min-height: 28rem;
+  }
+  /* Here the dots are the subject. */
+  .every :global(path.dots) {
+    stroke-width: 8;
+    opacity: 0.75;
   }
 </style>

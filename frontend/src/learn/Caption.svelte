@@ -1,7 +1,7 @@
 <script lang="ts">
   /** The words of a scene. What it leads to appears only when the picture shows it. */
   import type { Lesson, LessonStep } from "../wire";
-  import Prose from "./Prose.svelte";
+  import Prose from "../ui/Prose.svelte";
   import { splitCaption } from "./scene";
 
   let { lesson, step, moving }: { lesson: Lesson; step: LessonStep; moving: boolean } = $props();

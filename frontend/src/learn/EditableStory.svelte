@@ -1,6 +1,9 @@
 <script lang="ts">
-  /** The stage with *Edit*, whose result is a custom lesson. Saved runs have the stage alone. */
+  /** The stage with *Edit*, whose result is a custom lesson, and with a class. Saved runs have the stage alone. */
   import type { ComponentProps } from "svelte";
+  import Audience from "../classroom/Audience.svelte";
+  import InviteButton from "../classroom/InviteButton.svelte";
+  import { presenter } from "../classroom/presenter.svelte";
   import { ApiError, editLesson, readLessonText } from "../run/api";
   import { takeFocus } from "../ui/focus";
   import { showToast } from "../ui/toasts.svelte";
@@ -17,6 +20,7 @@
   let isOpening = $state(false);
   let showsText = $state(false);
   const origin = $derived(lesson?.name ?? run.info?.run_id ?? "");
+  const title = $derived(lesson?.title ?? run.info?.name ?? "");
   const canEdit = $derived(run.info !== null && run.isSimulated && !lesson?.steps.some(({ hunt }) => hunt));
   const sceneTick = $derived(player.draft && player.step?.tick);
 
@@ -89,6 +93,7 @@
 
 <Story {run} {lesson} {player} {...rest}>
   {#snippet editTools()}
+    {#if !draft}<InviteButton {title} />{/if}
     {#if draft}
       <button class="bare" title="Edit the lesson's file" disabled={draft.busy} onclick={openText}>Text</button>
       <button class="bare" onclick={discard}>Discard</button>
@@ -96,6 +101,9 @@
     {:else if canEdit}
       <button class="bare wide" title="Change captions and questions" onclick={open}>{isOpening ? "Opening…" : findDraft(origin) ? "Edit draft" : "Edit"}</button>
     {/if}
+  {/snippet}
+  {#snippet audience()}
+    {#if presenter.code && !draft}<Audience stage={player} {title} />{/if}
   {/snippet}
   {#snippet editor()}
     {#if draft}<SceneEditor {draft} index={Math.min(player.index, draft.source.steps.length - 1)} />{/if}

@@ -5,7 +5,7 @@
   import { lastTickOf, LESSONS } from "../routing/routes";
   import Verdict, { type VerdictState } from "../ui/Verdict.svelte";
   import type { ExercisePlayer } from "./exercisePlayer.svelte";
-  import Prose from "./Prose.svelte";
+  import Prose from "../ui/Prose.svelte";
 
   let { player }: { player: ExercisePlayer } = $props();
 

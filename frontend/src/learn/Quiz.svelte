@@ -1,7 +1,7 @@
 <script lang="ts">
   /** A question as a headline, its numbered choices with the votes of an audience, and then the right one. */
   import type { QuizQuestion } from "../wire";
-  import Prose from "./Prose.svelte";
+  import Prose from "../ui/Prose.svelte";
 
   let { question, answer, revealed, votes = null, onanswer }: {
     question: QuizQuestion;

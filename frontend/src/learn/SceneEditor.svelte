@@ -4,7 +4,7 @@
   import { showToast } from "../ui/toasts.svelte";
   import Verdict from "../ui/Verdict.svelte";
   import type { LessonDraft } from "./lessonDraft.svelte";
-  import Prose from "./Prose.svelte";
+  import Prose from "../ui/Prose.svelte";
   import QuestionForm from "./QuestionForm.svelte";
   import { splitCaption } from "./scene";
 

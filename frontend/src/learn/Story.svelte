@@ -18,7 +18,7 @@
   import ShareLesson from "./ShareLesson.svelte";
   import { StoryPlayer } from "./storyPlayer.svelte";
 
-  let { run, lesson = null, player = new StoryPlayer(run), editTools, editor, children, onward }: {
+  let { run, lesson = null, player = new StoryPlayer(run), editTools, editor, audience, children, onward }: {
     run: Run;
     /** Lesson that the player shows instead of the run's own story. */
     lesson?: Lesson | null;
@@ -26,6 +26,8 @@
     /** Buttons in the header, and what replaces the caption of a draft. */
     editTools?: Snippet;
     editor?: Snippet;
+    /** Above the caption. */
+    audience?: Snippet;
     /** Below the caption. */
     children?: Snippet;
     /** Link to what follows a lesson. */
@@ -147,6 +149,7 @@
   {:else}
     {#if ready}<ScenePicture {player} />{/if}
     <main class="words">
+      {@render audience?.()}
       <p class="when">
         <b>tick {run.tick}</b>
         {#if step && !moving && run.cursor !== step.tick}

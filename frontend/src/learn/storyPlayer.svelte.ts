@@ -32,6 +32,8 @@ export class StoryPlayer {
   choice: number | null = $state(null);
   /** How many of an audience have chosen each answer; null: there is none. */
   votes: readonly number[] | null = $state.raw(null);
+  /** Shows how a class has done, after the last scene; null: no class is there. */
+  showResults: (() => void) | null = null;
   /** What the learner has answered so far. A presentation neither shows nor changes it. */
   answers: ChosenAnswers = $state.raw({});
   /** Full screen, for a clicker. It outlasts a player: a lesson may go on in another run. */
@@ -104,6 +106,7 @@ export class StoryPlayer {
     else if (this.hasToAsk) this.ask();
     else if (this.isOpening) this.run.focus.story = 2;
     else if (!this.last) this.go(this.index + 1);
+    else this.showResults?.();
   }
 
   back(): void {
@@ -111,10 +114,14 @@ export class StoryPlayer {
     else if (this.index) this.go(this.index - 1, false);
   }
 
+  private get hasAudience(): boolean {
+    return this.presenting || this.showResults !== null;
+  }
+
   private ask(): void {
     clearTimeout(this.timer);
     this.asking = true;
-    this.choice = this.presenting ? null : (this.answers[this.index] ?? null);
+    this.choice = this.hasAudience ? null : (this.answers[this.index] ?? null);
     this.revealed = this.choice !== null;
   }
 
@@ -122,7 +129,7 @@ export class StoryPlayer {
   answer(choice: number): void {
     if (!this.question?.choices[choice]) return;
     this.choice = choice;
-    if (this.presenting || this.revealed) return;
+    if (this.hasAudience || this.revealed) return;
     this.answers = { ...this.answers, [this.index]: choice };
     this.revealed = true;
   }

@@ -143,7 +143,8 @@ def edit_lesson(
     """Check a lesson by its run, and return it with its file as text and as values."""
     if file is None:
         read_lesson(server, name)  # raises if there is none, or if it cannot be read
-        file = read_file(lesson_files()[name], MAX_FILE).text
+        shared = server.storage.lessons.find(name)
+        file = shared[0] if shared else read_file(lesson_files()[name], MAX_FILE).text
     text = file if isinstance(file, str) else format_source(file)
     if len(text) > MAX_FILE:
         raise invalid(f"a lesson has at most {MAX_FILE} characters; shorten it", "invalid-lesson")

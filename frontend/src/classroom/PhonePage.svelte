@@ -1,0 +1,86 @@
+<script lang="ts">
+  /** The page at /join/CODE: the question on the wall, with a button for each choice. */
+  import Prose from "../ui/Prose.svelte";
+  import { Phone } from "./phone.svelte";
+
+  const phone = new Phone(location.pathname.replace(/\/join\/([^/]+)\/?$/, "/api/lectures/$1/ballot"));
+  void phone.follow();
+  const { ballot, pending, refusal, isOffline } = $derived(phone);
+  const poll = $derived(ballot?.poll);
+</script>
+
+<main class="stack">
+  <p class="apart quiet top">
+    <span class="wrap">{ballot?.title ?? "Ringscope"}</span>
+    {#if ballot?.revealed && !ballot.over}<span>{ballot.score} of {ballot.revealed} right</span>{/if}
+  </p>
+  <h1 class="wrap" aria-live="polite">
+    {#if !ballot}{refusal ? "No such lecture" : "Joining…"}
+    {:else if ballot.over}{ballot.revealed ? `You had ${ballot.score} of ${ballot.revealed} right.` : "That was all."}
+    {:else if poll}<Prose plain text={poll.ask} />
+    {:else}You are in.{/if}
+  </h1>
+  {#if ballot && poll && !ballot.over}
+    {@const isOpen = poll.right === null}
+    {@const chosen = isOpen && pending?.poll === poll.number ? pending.choice : ballot.choice}
+    {#each poll.choices as text, i (i)}
+      {@const verdict = i === poll.right ? "right" : !isOpen && i === chosen ? "wrong" : ""}
+      <button class={verdict} aria-pressed={i === chosen} disabled={!isOpen} onclick={() => phone.vote(poll.number, i)}>
+        <b>{i + 1}</b><span class="wrap"><Prose plain {text} /></span><b>{verdict}</b>
+      </button>
+    {/each}
+    <div role="status">
+      {#if isOpen}
+        <p class="quiet">{pending ? "Sending…" : chosen === null ? "Tap your guess." : "Counted. You can still change it."}</p>
+      {:else}
+        <div class="notice" class:good={chosen === poll.right} class:bad={chosen !== null && chosen !== poll.right}>
+          <strong>{chosen === null ? "The vote has ended." : chosen === poll.right ? "Right." : "Wrong."}</strong>
+          <Prose text={ballot.because} />
+        </div>
+      {/if}
+    </div>
+  {:else if ballot}
+    <p class="quiet">{ballot.over ? "If the lecture goes on, its questions appear here." : "Look at the wall. Questions appear here by themselves."}</p>
+  {/if}
+  {#if refusal || isOffline}<p class="notice doubtful" role="alert">{refusal || "No connection. Trying again…"}</p>{/if}
+</main>
+
+<style>
+  main {
+    --gap: 0.75rem;
+    max-width: 34rem;
+    margin: auto;
+    padding: 1.25rem;
+    font-size: 1.125rem;
+  }
+  .top {
+    font-size: 1rem;
+  }
+  h1 {
+    margin: 1.5rem 0 0.75rem;
+    font-size: 1.75rem;
+    letter-spacing: -0.02em;
+    line-height: 1.2;
+  }
+  button {
+    display: grid;
+    grid-template-columns: auto 1fr auto;
+    gap: 0.875rem;
+    min-height: 4rem;
+    padding: 0.75rem 1rem;
+    border-width: 2px;
+    border-radius: 0.75rem;
+    color: var(--text);
+    text-align: left;
+    white-space: normal;
+    touch-action: manipulation;
+  }
+  button.right {
+    border-color: var(--alive);
+    background: var(--alive-soft);
+  }
+  button.wrong {
+    border-color: var(--failed);
+    background: var(--failed-soft);
+  }
+</style>

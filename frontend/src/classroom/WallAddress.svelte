@@ -1,0 +1,32 @@
+<script lang="ts">
+  /** An address for the last row of a hall: to scan, and to type. */
+  import { IS_LOCALHOST, IS_SITE } from "../routing/routes";
+  import QrCode from "./QrCode.svelte";
+
+  let { url }: { url: string } = $props();
+</script>
+
+<div><QrCode {url} /></div>
+<a class="wrap" href={url} target="_blank" data-address>{url.replace(/^https?:\/\//, "")}</a>
+{#if IS_LOCALHOST && !IS_SITE}
+  <p class="notice doubtful">
+    Phones cannot reach {location.hostname}. Start the server with a token and <code>--host 0.0.0.0</code>, then open this page by the
+    address that this computer has in the network.
+  </p>
+{/if}
+
+<style>
+  div {
+    justify-self: center;
+    width: min(100%, 86vh - 19rem);
+    min-width: 10rem;
+  }
+  a {
+    color: var(--text);
+    font-size: clamp(1.125rem, 3vw, 3rem);
+    font-weight: 650;
+    line-height: 1.1;
+    text-align: center;
+    text-decoration: none;
+  }
+</style>

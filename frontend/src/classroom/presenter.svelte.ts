@@ -1,0 +1,72 @@
+/** The lecture that this tab presents. It outlasts a lesson, so that the class joins only once. */
+import { ROOT } from "../routing/routes";
+import { ApiError, openLecture, readLecture, showQuestion } from "../run/api";
+import { showToast } from "../ui/toasts.svelte";
+import type { Lecture, ShowQuestionBody } from "../wire";
+
+const STORAGE_KEY = "lecture";
+
+class Presenter {
+  code: string | null = $state(sessionStorage.getItem(STORAGE_KEY));
+  lecture: Lecture | null = $state.raw(null);
+  dialog: "invitation" | "results" | null = $state(null);
+  isOffline = $state(false);
+  readonly url = $derived(`${location.origin}${ROOT}/join/${this.code}`);
+
+  /** Changes that the server does not have yet. None is skipped: it may reveal an answer. */
+  private unsent: ShowQuestionBody[] = [];
+  private isSyncing = false;
+
+  /** Show the invitation, of a new lecture if there is none. */
+  async invite(title: string): Promise<void> {
+    try {
+      this.code ??= (await openLecture(title)).code;
+      sessionStorage.setItem(STORAGE_KEY, this.code);
+      this.dialog = "invitation";
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      showToast(error.message, "The class was not invited", "bad");
+    }
+  }
+
+  /** Tell the phones what is on the wall. */
+  show(wall: ShowQuestionBody): void {
+    this.unsent.push(wall);
+    void this.sync();
+  }
+
+  /** Send all changes, and fetch the votes. */
+  async sync(): Promise<void> {
+    const { code, unsent } = this;
+    if (!code || this.isSyncing) return;
+    this.isSyncing = true;
+    try {
+      if (!unsent.length) this.lecture = await readLecture(code);
+      for (; unsent[0]; unsent.shift()) this.lecture = await showQuestion(code, unsent[0]);
+      this.isOffline = false;
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      const { status, type } = error.problem;
+      this.isOffline = !status || status >= 500 || type.endsWith(":busy");
+      if (this.isOffline) return;
+      unsent.shift();
+      showToast(error.message, "The phones do not follow", "bad");
+      if (status === 404) this.forget();
+    } finally {
+      this.isSyncing = false;
+    }
+  }
+
+  /** Show each phone its score, and leave the lecture. */
+  end(): void {
+    this.show({ over: true });
+    this.forget();
+  }
+
+  private forget(): void {
+    sessionStorage.removeItem(STORAGE_KEY);
+    [this.code, this.lecture, this.dialog, this.unsent] = [null, null, null, []];
+  }
+}
+
+export const presenter = new Presenter();

@@ -1,0 +1,104 @@
+"""A lecture with three phones and a clicker, on a server whose token only the teacher has."""
+
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import expect
+
+from ringscope.benchmarks.browser import serving
+from ringscope.benchmarks.lecture import press_until
+
+from .test_access import OpenPage, serious
+
+PHONE = {"width": 390, "height": 844}
+LESSON = """
+title = "Who is left?"
+summary = "Two guesses."
+minutes = 1
+seed = 1
+scenario = "MAX_NNB: 4\\nTICKS: 40\\nAT 20 FAIL 3"
+[[steps]]
+wait = "tick 5"
+text = "Four peers run."
+question = { ask = "Will peer 3 crash?", choices = [
+    { text = "Yes", when = "peer 3 is down", because = "It does." },
+    { text = "No", when = "never peer 3 is down", because = "Wait and see." },
+] }
+[[steps]]
+wait = "peer 3 is down"
+text = "It has crashed."
+question = { ask = "Will <b>peer 2</b> crash?", choices = [
+    { text = "Yes", when = "peer 2 is down", because = "Crashes do not spread." },
+    { text = "No", when = "never peer 2 is down", because = "It runs on." },
+] }
+[[steps]]
+wait = "tick 25"
+text = "Three are left."
+"""
+DROP = """text => {
+    const dataTransfer = new DataTransfer();
+    dataTransfer.items.add(new File([text], "left.toml"));
+    dispatchEvent(new DragEvent("drop", { dataTransfer }));
+}"""
+
+
+@pytest.fixture
+def address(tmp_path: Path) -> Iterator[str]:
+    (tmp_path / "token").write_text("secret")
+    with serving(tmp_path / "instance", f"--token-file={tmp_path}/token") as found:
+        yield found
+
+
+def test_a_class_guesses_and_takes_the_lesson_home(open_page: OpenPage, address: str) -> None:
+    wall = open_page("/learn", reduced_motion="reduce")
+    expect(wall.get_by_role("main")).to_be_visible()
+    wall.evaluate(DROP, LESSON)
+    wall.get_by_role("button", name="Invite the class").click()
+    wall.get_by_role("textbox", name="Token").fill("secret")
+    wall.keyboard.press("Enter")
+    path = str(wall.locator("[data-address]").get_attribute("href")).removeprefix(address)
+    phones = [open_page(path, viewport=PHONE) for _ in range(3)]
+    expect(wall.get_by_text("3 phones joined")).to_be_visible()
+
+    for ask, right in ("Will peer 3 crash?", "Yes"), ("Will <b>peer 2</b> crash?", "No"):
+        press_until(wall, f".quiz:has-text('{ask}')")
+        guesses = [*zip(phones, ("Yes", "Yes", "No"), strict=True)]
+        for phone, guess in guesses:
+            expect(phone.get_by_role("heading")).to_have_text(ask)
+            phone.get_by_role("button", name=guess).click()
+        expect(wall.locator(".quiz button")).to_contain_text(
+            [re.compile(r"Yes\s*2"), re.compile(r"No\s*1")]
+        )
+        wall.keyboard.press("PageDown")
+        for phone, guess in guesses:
+            verdict = "Right." if guess == right else "Wrong."
+            expect(phone.get_by_role("status")).to_contain_text(verdict)
+    student = phones[0]
+    student.reload()
+    expect(student.get_by_role("status")).to_contain_text("Crashes do not spread.")
+    assert serious(student) == []
+
+    press_until(wall, "dialog")
+    expect(student.get_by_role("heading")).to_have_text("You had 1 of 2 right.")
+    hardest = wall.get_by_role("dialog").get_by_role("listitem").first
+    expect(hardest).to_contain_text(re.compile("peer 2.*1 of 3 right.*2 guessed “Yes”", re.S))
+    wall.get_by_role("button", name="End the lecture").click()
+
+    wall.keyboard.press("Escape")
+    wall.get_by_role("button", name="Share").click()
+    wall.get_by_role("button", name="Make a short address").click()
+    short = str(wall.locator("[data-address]").get_attribute("href"))
+    assert re.fullmatch(r"/learn/\w{5}", short.removeprefix(address))
+    student.emulate_media(reduced_motion="reduce")
+    student.goto(short)
+    press_until(student, "text=Three are left.")
+
+    # The run of the teacher stays as it is: the student plays on in a branch.
+    how = {"text": "MAX_NNB: 4\nTICKS: 40\n", "paused": True}
+    token = {"Authorization": "Bearer secret"}
+    run = wall.request.post(f"{address}/api/runs", data=how, headers=token).json()["id"]
+    student.goto(f"{address}/runs/{run}?story=1")
+    student.wait_for_selector(".story:not(.moving)")
+    assert wall.request.get(f"{address}/api/runs/{run}").json()["tick"] == 0
