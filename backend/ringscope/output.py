@@ -7,13 +7,15 @@ from pathlib import Path
 
 #: What a file has at its beginning or end that Ringscope wrote, now or in an earlier release.
 _SIGNS: dict[str, bytes] = {
+    "autograder": rb"(?s)\APK.*ringscope autograder\Z",
     "conf": rb"\A# \w+ is violated at tick \d",
     "counts": rb"\Anode +\d+ ",
     "csv": (
         rb"\A(id,tick,layer,kind|transaction,kind,key,value|tick,sent,received,lost"
-        rb"|path,kind,total,max|(\w+,)*seed,"
+        rb"|path,kind,total,max|student,id,late,total,max|(\w+,)*seed,"
         rb"(most|suspected|false_suspicions|messages|success|reads|membership_bytes)),"
     ),
+    "github": rb"::notice title=Autograding report::.*\n\Z",
     "gradescope": rb'(?s)"extra_data": \{\s*"path": \[.*?\],\s*"max_score": \d+\s*\}\s*\}\s*\Z',
     "html": rb"<title>[^<]* \xc2\xb7 Ringscope</title>|>\d+ log sets?, graded by Ringscope<",
     "json": rb'\A\{"path":"(\\.|[^"\\])*","(kind|name)":',
@@ -25,6 +27,7 @@ _SIGNS: dict[str, bytes] = {
         rb"|\A## .*\n\n(Not graded: |.*, (official|strict) rubric: \*\*\d)"
     ),
     "none": rb"(?!)",  # written empty
+    "prairielearn": rb'\A\{\s*"grader": "ringscope",',
     "shiviz": rb"\A\(\?<host>\\S\+\) \(\?<clock>\\\{\[\^\}\]\*\\\}\) \(\?<event>\.\*\)\n",
     "sweep": rb'\A\[\[("[^"\n]*",?)*\](,"[0-9a-f]{16}",|,?("[0-9a-f]*"?)?\Z)',  # or interrupted
     "text": (

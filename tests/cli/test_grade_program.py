@@ -1,15 +1,23 @@
 """``ringscope grade-program``: what it shows and what it refuses."""
 
+import csv
 import json
+import os
 import shutil
+import subprocess
+import sys
+import zipfile
 from functools import partial
 from pathlib import Path
 
 import pytest
+from click.testing import CliRunner
 from tests.cli.conftest import Invoke
 from tests.grader.programs.conftest import MAKEFILE, PERFECT
 
+from ringscope.cli import main
 from ringscope.scenario import COURSE_SCENARIOS
+from ringscope.testcases import NODES_DIR
 
 GOLDEN = Path(__file__).parent.parent / "golden"
 needs_make = pytest.mark.skipif(shutil.which("make") is None, reason="make is not installed")
@@ -25,7 +33,7 @@ def hand_in(name: str, script: str = PERFECT, makefile: str = MAKEFILE) -> None:
     (folder / "golden").mkdir(parents=True)
     for scenario in COURSE_SCENARIOS:
         shutil.copy(GOLDEN / f"{scenario}.log", folder / "golden")
-    (folder / "MP2Node.cpp").touch()
+    (folder / ("MP1Node.cpp" if name.endswith("mp1") else "MP2Node.cpp")).touch()
     (folder / "Makefile").write_text(makefile)
     (folder / "program.sh").write_text("#!/bin/sh\n" + script)
 
@@ -62,7 +70,17 @@ def test_json_has_a_line_for_each_submission(invoke: Invoke) -> None:
     hand_in("ann", PERFECT + "kill -SEGV $$\n")
     hand_in("bob", makefile="all:\n\techo no; exit 1\nclean:\n")
     result = invoke(
-        "class", "--runs", "1", "--format", "json", "--out", "results/all.jsonl", "--keep", "kept"
+        "class",
+        "--runs",
+        "1",
+        "--format",
+        "json",
+        "--out",
+        "results/all.jsonl",
+        "--keep",
+        "kept",
+        "--edition",
+        "2015",
     )
     assert (result.exit_code, result.output) == (1, "")
     ann, bob = map(json.loads, Path("results/all.jsonl").read_text().splitlines())
@@ -123,3 +141,144 @@ def test_windows_is_told_in_a_sentence(invoke: Invoke, monkeypatch: pytest.Monke
     result = invoke(".")
     assert result.exit_code == 2
     assert "use WSL" in result.output
+
+
+# --- the grade book -------------------------------------------------------------------------------
+
+BROKEN = "all:\n\t@echo 'MP2Node.cpp:3: error: <b>'; exit 1\nclean:\n"
+#: A delete test that `PERFECT` knows no log for, and a read test that `PERFECT_TOO` does.
+TESTS = """
+[[test]]
+conf = "secret.conf"
+points = 6
+[[test]]
+conf = "again.conf"
+points = 4
+hidden = false
+"""
+PERFECT_TOO = "cp golden/read.log golden/again.log\n" + PERFECT
+
+
+def write_tests() -> None:
+    Path("tests.toml").write_text(TESTS)
+    Path("secret.conf").write_text("MAX_NNB: 17\nCRUD_TEST: DELETE\n")
+    Path("again.conf").write_text("MAX_NNB: 10\nCRUD_TEST: READ\n")
+
+
+def rows(*columns: str) -> list[tuple[str, ...]]:
+    table = csv.DictReader(Path("class-grades/grades.csv").read_text().splitlines())
+    return [tuple(row[column] for column in columns) for row in table]
+
+
+@needs_make
+@pytest.mark.slow
+def test_a_download_becomes_a_grade_book_and_only_changes_are_regraded(invoke: Invoke) -> None:
+    hand_in("Ann Lee_11_assignsubmission_file_/mp1")
+    hand_in("Ann Lee_11_assignsubmission_file_/mp2")
+    hand_in("=Bob_12_assignsubmission_file_", makefile=BROKEN)
+    Path("class/Cid_13_assignsubmission_file_essay.txt").write_text("sorry")
+    shutil.make_archive("class", "zip", "class")
+    assert "The median of 1 run counts" in invoke("class.zip", "--runs", "1").output
+    assert rows("student", "id", "mp1", "mp2", "total") == [
+        ("'=Bob", "12", "", "0", "0"),
+        ("Ann Lee", "11", "90", "90", "180"),
+        ("Cid", "13", "", "", "0"),
+    ]
+    assert rows("error")[0] == ("MP2Node.cpp:3: error: <b>",)
+    page = Path("class-grades/students/_Bob_12.html").read_text()
+    assert ("error: &lt;b&gt;" in page, "Ann" in page) == (True, False)
+    results = json.loads(Path("class-grades/gradescope/_Bob_12/results.json").read_text())
+    assert (results["score"], sum(test["max_score"] for test in results["tests"])) == (0, 90)
+    assert 'errors="2"' in Path("class-grades/junit.xml").read_text()
+
+    Path("class/=Bob_12_assignsubmission_file_/Makefile").write_text(MAKEFILE)
+    Path("class/Cid_13_assignsubmission_file_essay.txt").unlink()
+    assert "2 unchanged" in invoke("class", "--runs", "1", "--count", "best").output
+    assert rows("total", "counted") == [("90", "best of 1"), ("180", "best of 1")]
+    assert len([*Path("class-grades/students").iterdir()]) == 2
+
+    with open("class-grades/grades.csv", "a") as table:
+        table.write("a remark of the staff")
+    assert "grades.csv: exists already" in invoke("class", "--runs", "1").output
+
+
+@needs_make
+def test_a_solution_in_the_skeleton_is_not_graded_for_a_student(invoke: Invoke) -> None:
+    hand_in("staff")
+    Path("MP1Node.cpp").touch()
+    grade = json.loads(
+        invoke("MP1Node.cpp", "--skeleton", "class/staff", "--format", "json").output
+    )
+    assert (grade["points"], grade["reason"]) == (0, "MP2Node.cpp was not handed in")
+
+
+@needs_make
+def test_platforms_get_the_error_of_the_compiler(invoke: Invoke) -> None:
+    hand_in("ann", makefile=BROKEN)
+    results = json.loads(invoke("class", "--format", "prairielearn").output)
+    assert (results["gradable"], results["format_errors"]) == (False, ["MP2Node.cpp:3: error: <b>"])
+    warning, _, report = invoke("class", "--format", "github").output.splitlines()
+    assert warning.startswith("::warning title=Ringscope::MP2Node.cpp:3: error: <b>%0A")
+    assert report == '::notice title=Autograding report::{"totalPoints":0,"maxPoints":90}'
+
+
+@needs_make
+@pytest.mark.parametrize(("file", "text", "complaint"), [
+    ("secret.conf", "MAX_NNB: 10\nCRUD_TEST: READ\nAT 9 FAIL 2", "add nodes = true"),
+    ("secret.conf", "MAX_NNB: 10\nCRUD_TEST: READ\nKEYS: 5", "add nodes = true"),
+    ("tests.toml", TESTS.replace("points", "point"), "unknown field `point`"),
+    ("tests.toml", TESTS.replace("again", "read"), "of another name"),
+    ("tests.toml", TESTS.replace("again", "gone"), "gone.conf: "),
+])  # fmt: skip
+def test_own_tests_that_would_not_run_as_written_are_refused(
+    invoke: Invoke, file: str, text: str, complaint: str
+) -> None:
+    write_tests()
+    Path(file).write_text(text)
+    result = invoke(".", "--tests", "tests.toml")
+    assert (result.exit_code, complaint in result.output) == (2, True), result.output
+
+
+@needs_make
+@pytest.mark.slow
+def test_nodes_are_graded_like_programs(invoke: Invoke) -> None:
+    Path("class").mkdir()
+    Path("class/ann.py").write_text(store := (NODES_DIR / "store.py").read_text())
+    Path("class/bob.py").write_text(f"1 / 0\n{store}")
+    Path("short.conf").write_text("MAX_NNB: 4\nTICKS: 50\nAT 20 CREATE a b\nAT 30 READ a\n")
+    Path("tests.toml").write_text(
+        'official = false\n[[test]]\nconf = "short.conf"\npoints = 7\nnodes = true'
+    )
+    invoke("class", "--tests", "tests.toml", "--runs", "1")
+    ann, bob = rows("student", "total", "error")
+    assert (ann, bob[1]) == (("ann", "7", ""), "0")
+    assert "bob.py:1: ZeroDivisionError" in bob[2]
+
+
+@needs_make
+@pytest.mark.slow
+def test_the_autograder_grades_with_only_its_own_files_and_requirements() -> None:
+    hand_in("staff", PERFECT_TOO)
+    write_tests()
+    options = ["--skeleton", "class/staff", "--tests", "tests.toml", "--runs", "1"]
+    assert "hidden = false" in CliRunner().invoke(main, ["autograder", "github", *options]).output
+    assert CliRunner().invoke(main, ["autograder", *options]).exit_code == 0
+    with zipfile.ZipFile("autograder.zip") as package:
+        assert package.getinfo("run_autograder").external_attr >> 16 == 0o100755
+        package.extractall("source")
+    shutil.unpack_archive("source/ringscope.zip", "installed")
+    shutil.rmtree("class")
+    for absent in "eventlet", "flask", "numba", "plotly":
+        Path("installed", f"{absent}.py").write_text("raise ImportError")
+    Path("MP2Node.cpp").touch()
+    command = ["bash", "source/grade.sh", "MP2Node.cpp", "--format=gradescope", "--book=book"]
+    setting = os.environ | {"RINGSCOPE_PYTHON": sys.executable, "PYTHONPATH": "installed"}
+    results = json.loads(subprocess.run(command, env=setting, stdout=subprocess.PIPE).stdout)
+    *_, secret, again = results["tests"]
+    assert (results["score"], secret["visibility"], again["visibility"]) == (
+        94,
+        "after_published",
+        "visible",
+    )
+    assert "The log is empty" in secret["output"]
+    assert "The log is empty" not in Path("book/students/submission.html").read_text()

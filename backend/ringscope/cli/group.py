@@ -14,11 +14,12 @@ from ringscope.cli.option_types import ReadingCommand
 #: By command: its module in this package, and its short help.  A module is imported when one of its
 #: commands is called, so that `--help` is fast.
 COMMANDS = {
+    "autograder": ("grade_program", "Write the package with which a platform grades."),
     "bench": ("bench", "Measure how fast Ringscope is."),
     "export": ("why_export", "Export a run in the format of another tool."),
     "grade": ("grade", "Grade scenarios by the course's official rules."),
     "grade-log": ("grade_submissions", "Grade logs that any program wrote."),
-    "grade-program": ("grade_submissions", "Build C++ submissions and run them many times."),
+    "grade-program": ("grade_program", "Build and run submissions, and write a grade book."),
     "hunt": ("hunt", "Search for a run that violates a guarantee, and shrink it."),
     "lesson": ("grade", "Check lessons by playing them."),
     "new": ("new", "Write the skeleton of a node of your own."),
@@ -57,6 +58,14 @@ jobs_option = click.option(
     show_default="one per core",
     help="Number of parallel processes.",
 )
+
+
+def edition_option(default: str) -> Any:
+    """Return the option that chooses among the course's grading scripts."""
+    from ringscope.course.editions import EDITIONS
+
+    editions, words = click.Choice([*EDITIONS]), "Edition of the course's grading scripts."
+    return click.option("--edition", type=editions, default=default, help=words)
 
 
 class BadInput(click.ClickException):

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Literal, cast
 
+from ringscope.course.editions import EDITIONS, NEWEST_EDITION, EditionName
 from ringscope.course.official_mp1 import JOIN_TICK, MEMBERSHIP_TESTS, grade_membership
 from ringscope.course.official_mp2 import STORE_TESTS, grade_store
 from ringscope.course.report import Check, Report, Section
@@ -64,14 +65,18 @@ def grade_run(
     return (EMPTY, section) if scenario.single_failure is None else (section, EMPTY)
 
 
-def evaluate_rules(scenario: Scenario, lines: Sequence[LogLine]) -> list[OfficialResult]:
+def evaluate_rules(
+    scenario: Scenario, lines: Sequence[LogLine], edition: EditionName = NEWEST_EDITION
+) -> list[OfficialResult]:
     """Return the results of the course's rules for the dbg.log of a finished run."""
     test = course_test(scenario)
     if test is None:
         return []
     if test in MEMBERSHIP_TESTS:
         join_tick = JOIN_TICK + scenario.schedule_delay
-        return grade_membership(MEMBERSHIP_TESTS[test], lines, scenario.peers, join_tick)
+        return grade_membership(
+            MEMBERSHIP_TESTS[test], lines, scenario.peers, join_tick, EDITIONS[edition]
+        )
     return grade_store(cast(OperationKind, test), lines, scenario.operation_timeout)
 
 

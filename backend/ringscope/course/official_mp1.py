@@ -8,8 +8,10 @@ substring of `11.0.0.0:0`.
 import re
 from collections import Counter
 from collections.abc import Mapping, Sequence
+from itertools import groupby
 from typing import Literal
 
+from ringscope.course.editions import EDITIONS, NEWEST_EDITION, Edition
 from ringscope.course.rules import OfficialResult, official_result, ticks_of
 from ringscope.course.shell import (
     Matcher,
@@ -47,33 +49,39 @@ def grade_membership(
     lines: Sequence[LogLine],
     peers: int = COURSE_PEERS,
     join_tick: int = JOIN_TICK,
+    edition: Edition = EDITIONS[NEWEST_EDITION],
 ) -> list[OfficialResult]:
     """Apply the official rules to a dbg.log.
 
     peers: their number; join_tick: tick by which all should have joined.
     """
     lines = before_binary_data(lines)
-    removals = _sort_unique(grep_file(grep("removed"), lines))
-    failures = _sort_unique(grep_file(grep("Node failed at time"), lines))
+    unique = _sort_unique if edition.sorts else _uniq
+    removals = unique(grep_file(grep("removed"), lines))
+    failures = unique(grep_file(grep(edition.failure), lines))
     failed = _addresses(failures)
-    join = _join(test, lines, peers, join_tick)
+    join = _join(test, lines, peers, join_tick, edition)
     if test == "multi":
         return [
             join,
-            _multi_completeness(failed, removals, peers),
-            _multi_accuracy(failures, removals, peers),
+            _multi_completeness(failed, removals, peers, edition.is_capped),
+            _multi_accuracy(failures, removals, peers, edition.is_capped),
         ]
     results = [join, _completeness(test, failed, removals, peers)]
-    if test == "single":  # under message loss the grader does not check accuracy
-        results.append(_accuracy(failures, removals, peers))
+    if test == "single":
+        return [*results, _accuracy(test, failures, removals, peers)]
+    results = [result.worth(edition.drop_points) for result in results]
+    if edition.drop_accuracy:  # this check was never changed to look for the whole phrase
+        results.append(_accuracy(test, unique(grep_file(grep("failed"), lines)), removals, peers))
     return results
 
 
 def _join(
-    test: MembershipTest, lines: Sequence[LogLine], peers: int, decided: int
+    test: MembershipTest, lines: Sequence[LogLine], peers: int, decided: int, edition: Edition
 ) -> OfficialResult:
     joins = grep_file(grep("joined"), lines)
-    pairs = {cut_fields(line.text, _LOGGER_AND_MESSAGE) for line in joins}
+    logged = [cut_fields(line.text, _LOGGER_AND_MESSAGE) for line in joins]
+    pairs = set(logged) if edition.sorts else [pair for pair, _ in groupby(logged)]
     expected = peers * peers
     if len(pairs) == expected:
         reason = (
@@ -81,6 +89,9 @@ def _join(
             f"pairs{ticks_of(joins)}."
         )
         return official_result(f"{test}.join", True, reason, joins[-1:], decided=decided)
+    if edition.needs_own_join:
+        lost = f"exactly {expected} joins, each peer's own among them", str(len(pairs))
+        return official_result(f"{test}.join", False, lost, joins[-5:], decided=decided)
     others = _others_by_logger(joins, peers)
     complete = sum(1 for seen in others.values() if seen == peers - 1)
     if complete == peers:
@@ -133,7 +144,7 @@ def _completeness(
 
 
 def _accuracy(
-    failures: Sequence[LogLine], removals: Sequence[LogLine], peers: int
+    test: MembershipTest, failures: Sequence[LogLine], removals: Sequence[LogLine], peers: int
 ) -> OfficialResult:
     failed = _addresses(failures)
     mentions_failed = _address_matcher(failed, peers)
@@ -158,13 +169,15 @@ def _accuracy(
         reason = f"Only the failed peer {failed} was removed, in {pluralize(seen, 'line')}."
         reason += "" if passed else " The rule wants at least one."
     evidence = _by_tick(false) or [*failures, *_by_tick(removals)]
-    return official_result("single.accuracy", passed, reason, evidence, decided=None)
+    return official_result(f"{test}.accuracy", passed, reason, evidence, decided=None)
 
 
-def _multi_completeness(failed: str, removals: Sequence[LogLine], peers: int) -> OfficialResult:
+def _multi_completeness(
+    failed: str, removals: Sequence[LogLine], peers: int, is_capped: bool
+) -> OfficialResult:
     """Give two points, with ten peers, for each failed peer that all survivors removed."""
     expected, survivors = peers // 2, peers - peers // 2
-    victims = split_words(failed)[: expected + 1]  # the grader counts up to six peers, not five
+    victims = split_words(failed)[: expected + 1 if is_capped else None]  # six peers, not five
     counts = _lines_with(victims, removals, peers)
     good = sum(1 for victim in victims if counts[victim] >= survivors)
     lacking = [f"{victim} by {seen}" for victim, seen in counts.items() if seen < survivors]
@@ -183,7 +196,7 @@ def _multi_completeness(failed: str, removals: Sequence[LogLine], peers: int) ->
 
 
 def _multi_accuracy(
-    failures: Sequence[LogLine], removals: Sequence[LogLine], peers: int
+    failures: Sequence[LogLine], removals: Sequence[LogLine], peers: int, is_capped: bool
 ) -> OfficialResult:
     """Give two points, with ten peers, for each one that the right number of lines do not name."""
     failed = _addresses(failures)
@@ -196,7 +209,7 @@ def _multi_accuracy(
         good += others[victim] == wanted
         if others[victim] != wanted:
             wrong.append(f"{others[victim]} for {victim}")
-        if good == expected:
+        if is_capped and good == expected:
             break
     false = _unrelated_lines(split_words(failed), removals, peers)
     reason = (
@@ -226,6 +239,11 @@ def _address_matcher(addresses: str, peers: int) -> Matcher:
 def _sort_unique(lines: Sequence[LogLine]) -> list[LogLine]:
     """Return the lines without repetitions, in the order of their text, as `sort -u` does."""
     return list({line.text: line for line in sorted(lines, key=lambda line: line.text)}.values())
+
+
+def _uniq(lines: Sequence[LogLine]) -> list[LogLine]:
+    """Return the lines that differ from the one before, as `uniq` does."""
+    return [next(equal) for _, equal in groupby(lines, key=lambda line: line.text)]
 
 
 def _lines_with(victims: Sequence[str], removals: Sequence[LogLine], peers: int) -> dict[str, int]:

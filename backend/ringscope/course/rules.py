@@ -124,6 +124,12 @@ RULES: Mapping[str, OfficialRule] = {
     **_steps("read"),
     **_steps("update"),
 }
+_OF_ANY_EDITION = {
+    **RULES,
+    "drop.accuracy": RULES["single.accuracy"]._replace(
+        title="One failure under message loss: no other peer is removed"
+    ),
+}
 
 
 class OfficialResult(NamedTuple):
@@ -137,12 +143,17 @@ class OfficialResult(NamedTuple):
     expected: str
     seen: str
 
+    def worth(self, points: int) -> "OfficialResult":
+        """Return the result with `points` as its maximum."""
+        earned = self.check.points * points // self.check.max
+        return self._replace(check=replace(self.check, points=earned, max=points))
+
     @property
     def with_explanation(self) -> Check:
         """The check; if it lost points, with an explanation that has no causes yet."""
         if self.check.passed:
             return self.check
-        explanation = LostPoints(RULES[self.check.id].text, self.expected, self.seen)
+        explanation = LostPoints(_OF_ANY_EDITION[self.check.id].text, self.expected, self.seen)
         return replace(self.check, explanation=explanation)
 
 
@@ -161,7 +172,7 @@ def official_result(
     evidence: lines of the log; the check keeps the first `MAX_EVIDENCE`, and the tick of the last.
     decided: see `OfficialResult.decided_at`.
     """
-    max_points, title, text = RULES[check_id]
+    max_points, title, text = _OF_ANY_EDITION[check_id]
     points = max_points * points if isinstance(points, bool) else points
     if isinstance(reason, str):
         expected, seen = text.removeprefix("The grader wants "), reason

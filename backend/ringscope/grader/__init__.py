@@ -2,9 +2,10 @@
 
 `cli` and `server` import only from this module, and no other package imports the grader.
 Logs: `find_log_sets` or `uploaded_log_sets`, then `grade_log_set`, or `logged_run` and `Replay`.
-Programs: `find_submissions`, then `Batch`.
+Programs: `find_submissions`, then `Batch`, then `GradeBook`.
 """
 
+from ringscope.grader.autograder import PLATFORMS, autograder_zip
 from ringscope.grader.grade import (
     KIND_TITLES,
     RUBRICS,
@@ -16,34 +17,87 @@ from ringscope.grader.grade import (
 from ringscope.grader.log_sets import LogSet, find_log_sets, scenario_assignment, uploaded_log_sets
 from ringscope.grader.log_sources import CannotGradeError, LogFile
 from ringscope.grader.logged_run import LoggedRun, logged_run
-from ringscope.grader.programs.batch import Batch, BatchOptions
-from ringscope.grader.programs.program_grade import CheckRate, ProgramGrade, ScenarioRates, Spread
-from ringscope.grader.programs.submissions import find_submissions
+from ringscope.grader.programs.batch import Batch, BatchOptions, log_path
+from ringscope.grader.programs.own_tests import OwnTests, read_own_tests
+from ringscope.grader.programs.program_grade import (
+    CheckRate,
+    CountedRun,
+    ProgramGrade,
+    ScenarioRates,
+    Spread,
+)
+from ringscope.grader.programs.submissions import (
+    Submission,
+    find_submissions,
+    read_skeleton,
+    submissions_in,
+)
 from ringscope.grader.replay import Replay
+from ringscope.grader.reports.book_folder import BookFolder
+from ringscope.grader.reports.formats import (
+    kind_title,
+    outcome,
+    rubrics_of,
+    write_csv,
+    write_html,
+    write_json,
+    write_junit,
+    write_markdown,
+)
+from ringscope.grader.reports.grade_book import BOOK_FORMATS, GradeBook, conceal
+from ringscope.grader.reports.platforms import (
+    GRADESCOPE_FILE,
+    write_gradescope,
+    write_gradescope_folders,
+)
 from ringscope.intake import ZipLimits
 
 __all__ = [
+    "BOOK_FORMATS",
+    "GRADESCOPE_FILE",
     "KIND_TITLES",
+    "PLATFORMS",
     "RUBRICS",
     "Batch",
     "BatchOptions",
+    "BookFolder",
     "CannotGradeError",
     "CheckRate",
+    "CountedRun",
+    "GradeBook",
     "GradedLogSet",
     "LogFile",
     "LogSet",
     "LoggedRun",
+    "OwnTests",
     "ProgramGrade",
     "Replay",
     "Rubric",
     "ScenarioRates",
     "Spread",
+    "Submission",
     "ZipLimits",
+    "autograder_zip",
+    "conceal",
     "find_log_sets",
     "find_submissions",
     "grade_log_set",
+    "kind_title",
+    "log_path",
     "logged_run",
+    "outcome",
+    "read_own_tests",
+    "read_skeleton",
+    "rubrics_of",
     "scenario_assignment",
+    "submissions_in",
     "summarize_class",
     "uploaded_log_sets",
+    "write_csv",
+    "write_gradescope",
+    "write_gradescope_folders",
+    "write_html",
+    "write_json",
+    "write_junit",
+    "write_markdown",
 ]

@@ -12,16 +12,17 @@ from typing import Literal, NamedTuple
 
 import msgspec
 
+from ringscope.course.editions import EDITION_OF_LOGS, EDITIONS, EditionName
 from ringscope.course.official import Assignment, evaluate_rules
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
-from ringscope.course.report import Check, LogEvidence, Section
+from ringscope.course.report import Check, LogEvidence, LostPoints, Section
 from ringscope.grader.causes.explain import explain_section
 from ringscope.grader.course_log import CourseLog
 from ringscope.grader.log_sets import LogSet, open_log
 from ringscope.grader.log_sources import CannotGradeError
 from ringscope.grader.strict import grade_strict
 from ringscope.intake import RestoredLog
-from ringscope.phrasing import escape_undecoded
+from ringscope.phrasing import capitalize, escape_undecoded
 from ringscope.scenario import Scenario, load_scenario, shipped
 
 Rubric = Literal["official", "strict", "both"]
@@ -90,7 +91,10 @@ class GradedLogSet(msgspec.Struct, frozen=True):
 
 
 def grade_log_set(
-    log_set: LogSet, rubric: Rubric = "official", seconds: float = TIME_LIMIT
+    log_set: LogSet,
+    rubric: Rubric = "official",
+    seconds: float = TIME_LIMIT,
+    edition: EditionName = EDITION_OF_LOGS,
 ) -> GradedLogSet:
     """Return the grade of a log set; raises nothing, errors become its `problem`.
 
@@ -101,7 +105,7 @@ def grade_log_set(
         if log_set.problem is not None:
             raise CannotGradeError(log_set.problem)
         with _alarm(seconds):
-            return _grade(log_set, rubric)
+            return _grade(log_set, rubric, edition)
     except CannotGradeError as error:
         problem = str(error)
     except _TimeLimitError:
@@ -117,13 +121,35 @@ def grade_log_set(
     )
 
 
-def grade_official(log: CourseLog, scenario: Scenario | None = None) -> Section:
+def grade_official(
+    log: CourseLog, scenario: Scenario | None = None, edition: EditionName = EDITION_OF_LOGS
+) -> Section:
     """Return the official checks of a log; `scenario`: None for the course's scenario of its test.
 
     The explanations of lost points have no causes yet; `explain_section` adds them.
     """
-    results = evaluate_rules(scenario or _course_scenario(log.test), log.printed)
+    results = evaluate_rules(scenario or _course_scenario(log.test), log.printed, edition)
     return Section.of([result.with_explanation for result in results])
+
+
+def explained(section: Section, log: CourseLog) -> Section:
+    """Return the section with printable texts, and with causes unless the log is too long."""
+    if len(log.lines) > MAX_EXPLAINED:
+        return Section.of([_printable(_without_explanation(check)) for check in section.checks])
+    return Section.of([_printable(check) for check in explain_section(section, log).checks])
+
+
+def without_points(
+    checks: Iterable[Check], expected: str, seen: str, causes: Sequence[str] = ()
+) -> Section:
+    """Return the checks for a run whose log does not count."""
+    why = LostPoints(
+        f"Points need {expected}.", expected, seen, causes=causes, specific=bool(causes)
+    )
+    reason = capitalize(f"{seen}, so there are no points.")
+    return Section.of(
+        [Check(c.id, c.title, 0, c.max, False, reason, explanation=why) for c in checks]
+    )
 
 
 @cache
@@ -131,33 +157,30 @@ def _course_scenario(test: str) -> Scenario:
     return load_scenario(shipped()[test])
 
 
-def _grade(log_set: LogSet, rubric: Rubric) -> GradedLogSet:
+def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSet:
     checks: dict[Rubric, list[Check]] = {"official": [], "strict": []}
     notes = [*log_set.notes]
     missing = [test for test in log_set.wanted if test not in log_set.logs]
+    needs_log = log_set.kind == "mp2" and EDITIONS[edition].punishes_crash
     for test in log_set.wanted:
         log, excerpt = open_log(log_set, test)
         notes += (f"{test}: the log {note}" for note in excerpt.notes)
-        explain = len(log.lines) <= MAX_EXPLAINED
-        if not explain:
+        if len(log.lines) > MAX_EXPLAINED:
             notes.append(
                 f"{test}: {len(log.lines):,} lines about members and operations are too many to "
                 "explain; a run of the course has about 1,000"
             )
         sections: dict[Rubric, Section] = {}
         if rubric != "strict":
-            sections["official"] = grade_official(log, log_set.scenario)
-            notes += _as_given(log_set, test, sections["official"])
+            sections["official"] = grade_official(log, log_set.scenario, edition)
+            notes += _as_given(log_set, test, sections["official"], edition)
         if rubric != "official":
             sections["strict"] = grade_strict(log)
         for name, section in sections.items():
-            graded = (
-                explain_section(section, log).checks
-                if explain
-                else map(_without_explanation, section.checks)
-            )
-            checks[name] += map(_printable, graded)
-    notes += (f"{test}: no log, which counts as an empty one" for test in missing)
+            if test in missing and needs_log:
+                section = without_points(section.checks, "a log", "there is no log")
+            checks[name] += explained(section, log).checks
+    notes += (f"{test}: no log, which counts as an empty one" for test in missing if not needs_log)
     return GradedLogSet(
         escape_undecoded(log_set.path),
         log_set.kind,
@@ -168,12 +191,12 @@ def _grade(log_set: LogSet, rubric: Rubric) -> GradedLogSet:
     )
 
 
-def _as_given(log_set: LogSet, test: str, within: Section) -> Iterator[str]:
+def _as_given(log_set: LogSet, test: str, within: Section, edition: EditionName) -> Iterator[str]:
     """Yield what the official rules make of the file around a restored log, if that differs."""
     restored = log_set.logs.get(test)
     if isinstance(restored, RestoredLog):
         log, _ = open_log(msgspec.structs.replace(log_set, logs={test: restored.given}), test)
-        given = grade_official(log, log_set.scenario)
+        given = grade_official(log, log_set.scenario, edition)
         if given.total != within.total:
             yield (
                 f"{test}: the log within the file has {within.total} of {within.max} points; the "

@@ -20,7 +20,7 @@ DISRUPTIVE = {
     "crash": (PERFECT + "kill -SEGV $$\n", 90),
     "fifo": ("mkfifo dbg.log\n", 0),
     "flood": ("exec yes > dbg.log\n", 0),
-    "loud": (PERFECT + "exec yes\n", 0),
+    "loud": (PERFECT + "head -c 9000000 /dev/zero; head -c 2000000 /dev/zero >&2\n", 90),
     "nothing": ("", 0),
     "reads": (PERFECT + "cat\n", 90),
     "vandal": (PERFECT + "rm -f Application; chmod 000 testcases golden\n", 90),
@@ -68,7 +68,7 @@ def test_disruptive_programs_do_not_stop_the_batch(
     assert not grades.pop("compiles-not").built
     points = {name: one.total.median for name, one in grades.items()}
     assert points == {name: points for name, (_, points) in DISRUPTIVE.items()}
-    assert ended(grades["flood"]) == ended(grades["loud"]) == {"stopped: output"}
+    assert ended(grades["flood"]) == {"stopped: output"}
 
 
 def test_endless_programs_are_stopped(submission: MakeSubmission, tmp_path: Path) -> None:

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 from tests.grader.programs.conftest import GOLDEN, LIMITS, MAKEFILE
 
+from ringscope.course.editions import EditionName
 from ringscope.grader import log_file
 from ringscope.grader.programs.program import (
     Build,
@@ -17,6 +18,7 @@ from ringscope.grader.programs.program import (
     log_of,
     run_scenario,
 )
+from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.grader.programs.sandbox import CommandResult, Sandboxes, SandboxLimits, new_sandbox
 from ringscope.phrasing import blank_unprintable
 from ringscope.scenario import load_scenario, shipped
@@ -45,11 +47,17 @@ def test_a_program_is_built(sandboxes: Sandboxes, folder: Path) -> None:
     assert (folder / "work" / "Application").is_file()
 
 
-def test_the_last_lines_of_the_compiler_are_kept(sandboxes: Sandboxes, folder: Path) -> None:
-    makefile = "all:\n\t@echo MP1Node.cpp:7: error: expected ';'\n\t@exit 1\nclean:\n"
-    result = built(sandboxes, folder, makefile.replace("';'", "semicolon"))
+@pytest.mark.parametrize(
+    "error", ["MP1Node.cpp:7:2: error: expected ;", "MP1Node.cpp:9: undefined reference to f"]
+)
+def test_the_first_error_is_found_among_warnings(
+    sandboxes: Sandboxes, folder: Path, error: str
+) -> None:
+    warnings = 'a.cpp:1: warning: unused\n    1 | puts("error: none");\n' * 20
+    (folder / "work" / "said").write_text(f"{warnings}{error}\n{warnings}b.cpp:1: error: later\n")
+    result = built(sandboxes, folder, "all:\n\t@cat said; exit 1\nclean:\n")
     assert result.reason == "make failed with exit code 2"
-    assert "MP1Node.cpp:7: error: expected semicolon" in result.last_lines
+    assert result.error == result.last_lines[0] == error
 
 
 def test_a_build_that_never_ends_is_stopped(sandboxes: Sandboxes, folder: Path) -> None:
@@ -95,6 +103,7 @@ def run_as(
     log: bytes | None,
     scenario: str = "read",
     output: str = "",
+    edition: EditionName = "2023",
 ) -> ProgramRun:
     """Run a program that writes `log`, prints `output` and ends with `outcome`."""
     built = tmp_path / "built"
@@ -106,15 +115,16 @@ def run_as(
         command: Sequence[str], sandbox: Path, limits: SandboxLimits, printed: Path
     ) -> CommandResult:
         work = sandbox / "work"
-        assert command == ["./Application", f"testcases/{scenario}.conf"]
+        assert command[-2:] == ["./Application", f"testcases/{scenario}.conf"]
         assert {path.name for path in work.iterdir()} == {"Application", "data", "testcases"}
-        assert (work / command[1]).read_bytes() == shipped()[scenario].read_bytes()
+        assert (work / command[-1]).read_bytes() == shipped()[scenario].read_bytes()
         printed.write_text(output)
         if log is not None:
             (work / "dbg.log").write_bytes(log)
         return outcome
 
-    return run_scenario(load_scenario(shipped()[scenario]), built, tmp_path / "run", run, LIMITS)
+    test = ProgramTest(load_scenario(shipped()[scenario]), edition)
+    return run_scenario(test, built, tmp_path / "run", run, LIMITS)
 
 
 def golden(scenario: str) -> bytes:
@@ -130,9 +140,27 @@ def test_the_log_is_graded_by_its_assignments_rules(
     assert (result.ended, result.stopped) == ("exit code 0", False)
 
 
-def test_a_crash_after_a_complete_log_costs_nothing(tmp_path: Path) -> None:
-    result = run_as(tmp_path, CRASHED, golden("read"))
-    assert (result.section.total, result.ended) == (40, "SIGSEGV")
+@pytest.mark.parametrize(("edition", "scenario", "code", "points"), [
+    ("2023", "read", -11, 0),
+    ("2023", "read", 255, 0),
+    ("2023", "read", 1, 40),
+    ("2023", "multifailure", -11, 30),
+    ("2015", "read", -11, 40),
+])  # fmt: skip
+def test_a_crash_after_a_complete_log_costs_what_the_script_takes(
+    tmp_path: Path, edition: EditionName, scenario: str, code: int, points: int
+) -> None:
+    result = run_as(tmp_path, FINE._replace(code=code), golden(scenario), scenario, edition=edition)
+    assert result.section.total == points
+
+
+@pytest.mark.parametrize(
+    ("edition", "log", "points"), [("2023", None, 0), ("2023", b"", 3), ("2015", None, 3)]
+)
+def test_only_the_newest_script_tells_a_missing_log_from_an_empty_one(
+    tmp_path: Path, edition: EditionName, log: bytes | None, points: int
+) -> None:
+    assert run_as(tmp_path, FINE, log, "create", edition=edition).section.total == points
 
 
 def test_a_program_without_a_log_gets_no_points(tmp_path: Path) -> None:

@@ -1,22 +1,34 @@
 """The grade of several runs: pass, fail or lucky."""
 
+from pathlib import Path
+
 import pytest
 
 from ringscope.course.report import Check, Section
 from ringscope.grader.programs.program import Build, ProgramRun
 from ringscope.grader.programs.program_grade import (
+    CountedRun,
     ProgramGrade,
+    ProgramResults,
     Spread,
     overall,
     summarize_runs,
     summarize_submission,
 )
+from ringscope.grader.programs.submissions import Submission
+from ringscope.intake import Student
 
+ANN = Submission("ann", Path("ann"), Student("ann", "", ""), {})
 BUILT = Build(True, "", (), 1.0)
 
 
-def grade_of(results: dict[str, list[ProgramRun]], runs: int, built: Build = BUILT) -> ProgramGrade:
-    return summarize_submission("ann", "/ann", "mp2", built, results, runs, {})
+def grade_of(
+    results: dict[str, list[ProgramRun]],
+    runs: int,
+    built: Build = BUILT,
+    count: CountedRun = "median",
+) -> ProgramGrade:
+    return summarize_submission(ANN, ProgramResults("mp2", built, results), runs, count, {})
 
 
 def run(*points: int, ended: str = "exit code 0", digest: str = "a") -> ProgramRun:
@@ -77,3 +89,14 @@ def test_a_program_that_is_not_built_has_no_points() -> None:
     grade = grade_of({}, 2, failed)
     assert (grade.built, grade.passed, grade.verdict) == (False, False, "fail")
     assert (grade.totals, grade.reason) == ((0, 0), "make failed with exit code 2")
+
+
+@pytest.mark.parametrize(
+    ("count", "number", "points"), [("median", 4, 1), ("worst", 2, 0), ("best", 3, 3)]
+)
+def test_the_run_that_counts_is_one_that_took_place(
+    count: CountedRun, number: int, points: int
+) -> None:
+    grade = grade_of({"read": [run(2), run(0), run(3), run(1)]}, 4, count=count)
+    assert (grade.counted_run, grade.points, grade.checks[0].points) == (number, points, points)
+    assert grade.notes == (f"The runs had 2, 0, 3 and 1 points; the {count} counts, run {number}.",)

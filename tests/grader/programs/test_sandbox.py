@@ -13,6 +13,7 @@ from tests.grader.programs.conftest import LIMITS
 
 from ringscope.grader.log_sources import CannotGradeError
 from ringscope.grader.programs.sandbox import (
+    KEPT_OUTPUT,
     CommandResult,
     Sandboxes,
     disk_usage,
@@ -116,9 +117,15 @@ def test_processor_time_is_limited(shell: Shell) -> None:
     assert (outcome.code, outcome.stopped) == (-24, "")  # SIGXCPU
 
 
-def test_output_is_limited(shell: Shell, printed: Path) -> None:
-    shell("exec yes")
-    assert printed.stat().st_size == LIMITS.output
+def test_of_any_amount_of_output_both_ends_are_kept(shell: Shell, printed: Path) -> None:
+    assert shell(f"echo first; head -c {2 * LIMITS.space} /dev/zero; echo last").code == 0
+    kept = printed.read_bytes()
+    assert (len(kept), kept.replace(b"\0", b"")) == (2 * KEPT_OUTPUT, b"first\nlast\n")
+
+
+def test_a_link_in_place_of_the_folder_is_not_followed(shell: Shell, sandbox: Path) -> None:
+    assert shell("cd ..; mv work other; touch other/file; ln -s other work").code == 0
+    assert [*(sandbox / "work").iterdir()] == []
 
 
 def test_the_size_of_a_file_is_limited(shell: Shell, sandbox: Path) -> None:
@@ -267,6 +274,6 @@ def test_empty_files_count_and_links_are_not_followed(tmp_path: Path) -> None:
 
 def test_a_bubblewrap_that_fails_is_quoted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     refusing = ["/bin/sh", "-c", "echo 'bwrap: Permission denied'; exit 1"]
-    monkeypatch.setattr("ringscope.grader.programs.sandbox._bubblewrap", lambda _: refusing)
+    monkeypatch.setattr("ringscope.grader.programs.sandbox._bubblewrap", lambda *_: refusing)
     monkeypatch.setattr(shutil, "which", lambda name: name == "bwrap")
     assert "failed (bwrap: Permission denied)" in Sandboxes(tmp_path).protections()["network"]

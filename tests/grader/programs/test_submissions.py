@@ -7,14 +7,9 @@ from pathlib import Path
 import pytest
 
 from ringscope.grader.log_sources import CannotGradeError
-from ringscope.grader.programs import submissions
-from ringscope.grader.programs.submissions import (
-    assignment_of,
-    copy_submission,
-    find_submissions,
-    unpack,
-)
-from ringscope.scenario import COURSE_SCENARIOS, shipped
+from ringscope.grader.programs import workspace
+from ringscope.grader.programs.submissions import Submission, find_submissions, read_skeleton
+from ringscope.grader.programs.workspace import files_to_build, write_files
 
 
 def put(*files: Path) -> None:
@@ -25,6 +20,49 @@ def put(*files: Path) -> None:
 
 def names(*folders: Path, skeleton: Path | None = None) -> list[str]:
     return [one.name for one in find_submissions(folders, skeleton)]
+
+
+def only(path: Path, skeleton: Path | None = None) -> Submission:
+    [found] = find_submissions([path], skeleton, "ann")
+    return found
+
+
+def copy_submission(folder: Path, skeleton: Path | None, target: Path) -> None:
+    write_files(
+        files_to_build(only(folder, skeleton).files, "mp1", read_skeleton(skeleton)), target
+    )
+
+
+@pytest.mark.parametrize(("programs", "students"), [
+    ("mp1 mp2", "top top"),
+    ("ann/mp1 ann/mp2 bob/work/mp2", "ann ann bob"),
+    ("download/ann/mp1 download/bob/mp2", "ann bob"),
+    ("mp1/ann mp1/bob mp2/ann mp2/bob", "ann bob ann bob"),
+    ("mp1-ann mp1-bob", "mp1-ann mp1-bob"),
+    ("early/ann early/bob late/ann late/cid", "early/ann early/bob late/ann late/cid"),
+    ("Ann_7_assignsubmission_file_/new Ann_7_assignsubmission_file_/old", "Ann Ann"),
+    ("ann_LATE_101_555_mp1 ann_LATE_101_556_mp2 bob_102_557_mp1", "ann ann bob"),
+])  # fmt: skip
+def test_each_program_has_its_student(tmp_path: Path, programs: str, students: str) -> None:
+    for program in programs.split():
+        source = "MP2Node.cpp" if "mp2" in program else "MP1Node.cpp"
+        put(tmp_path / "top" / program / "Makefile", tmp_path / "top" / program / source)
+    found = find_submissions([tmp_path / "top"], None)
+    assert [one.student.name for one in found] == students.split()
+
+
+def test_namesakes_with_the_same_assignment_stay_apart(tmp_path: Path) -> None:
+    folders = [tmp_path / section / "ann" for section in "ab"]
+    put(*(folder / "Makefile" for folder in folders))
+    assert [one.student.name for one in find_submissions(folders, None)] == ["ann", "ann-2"]
+
+
+def test_one_folder_serves_both_assignments_of_a_skeleton(tmp_path: Path) -> None:
+    for kind in "MP1", "MP2":
+        put(*(tmp_path / "given" / kind / name for name in ("Makefile", f"{kind}Node.cpp")))
+        put(tmp_path / "ann" / f"{kind}Node.cpp")
+    found = find_submissions([tmp_path / "ann"], tmp_path / "given")
+    assert [(one.student.name, one.kind) for one in found] == [("ann", "mp1"), ("ann", "mp2")]
 
 
 def test_a_folder_with_a_makefile_is_a_submission(tmp_path: Path) -> None:
@@ -60,7 +98,7 @@ def test_zips_are_submissions_unless_their_folder_can_be_built(tmp_path: Path) -
     put(tmp_path / "ann" / "Makefile", tmp_path / "ann" / "notes.zip")
     put(tmp_path / "bob.zip", tmp_path / "cid" / "late" / "mp1.ZIP")
     put(tmp_path / "dan" / "mp1" / "Makefile", tmp_path / "dan" / "old.zip")
-    assert names(tmp_path) == ["ann", "bob", "cid/late/mp1", "dan/mp1"]
+    assert names(tmp_path) == ["ann", "bob", "cid", "dan/mp1"]
     assert names(tmp_path / "bob.zip") == ["bob"]
 
 
@@ -75,7 +113,7 @@ def test_equal_names_get_numbers(tmp_path: Path) -> None:
 
 def test_a_folder_without_submissions_is_an_error(tmp_path: Path) -> None:
     put(tmp_path / "MP1Node.cpp")
-    with pytest.raises(CannotGradeError, match=r"has a Makefile; name .*--skeleton"):
+    with pytest.raises(CannotGradeError, match=r"has a Makefile .*; name .*--skeleton"):
         find_submissions([tmp_path], None)
 
 
@@ -93,9 +131,9 @@ def test_a_skeleton_needs_a_makefile(tmp_path: Path) -> None:
 
 def test_the_sources_decide_the_assignment(tmp_path: Path) -> None:
     put(tmp_path / "MP1Node.h")
-    assert assignment_of(tmp_path) == "mp1"
+    assert only(tmp_path).kind == "mp1"
     put(tmp_path / "MP2Node.cpp")
-    assert assignment_of(tmp_path) == "mp2"
+    assert only(tmp_path).kind == "mp2"
 
 
 @pytest.mark.parametrize(("conf", "kind"), [("multifailure", "mp1"), ("delete", "mp2")])
@@ -103,22 +141,14 @@ def test_without_sources_the_scenarios_decide_the_assignment(
     tmp_path: Path, conf: str, kind: str
 ) -> None:
     put(tmp_path / "testcases" / f"{conf}.conf")
-    assert assignment_of(tmp_path) == kind
+    assert only(tmp_path).kind == kind
 
 
 def test_an_ambiguous_assignment_is_an_error(tmp_path: Path) -> None:
     put(tmp_path / "testcases" / "read.conf", tmp_path / "testcases" / "multifailure.conf")
+    put(tmp_path / "Makefile")
     with pytest.raises(CannotGradeError, match="--kind"):
-        assignment_of(tmp_path)
-
-
-def test_scenarios_are_replaced_by_the_courses_own(tmp_path: Path) -> None:
-    put(tmp_path / "ann" / "Makefile", tmp_path / "ann" / "testcases" / "read.conf")
-    (tmp_path / "copy").mkdir()
-    copy_submission(tmp_path / "ann", None, tmp_path / "copy")
-    for name in COURSE_SCENARIOS:
-        copied = tmp_path / "copy" / "testcases" / f"{name}.conf"
-        assert copied.read_bytes() == shipped()[name].read_bytes()
+        files_to_build(only(tmp_path).files, only(tmp_path).kind, {})
 
 
 def test_only_submitted_files_replace_those_of_the_skeleton(tmp_path: Path) -> None:
@@ -133,7 +163,7 @@ def test_only_submitted_files_replace_those_of_the_skeleton(tmp_path: Path) -> N
 def test_only_plain_files_within_the_folder_are_copied(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(submissions, "MAX_FILE", 1000)
+    monkeypatch.setattr(workspace, "MAX_FILE", 1000)
     ann, copy = tmp_path / "ann", tmp_path / "copy"
     put(ann / "Makefile", ann / "sub" / "data", ann / ".git" / "HEAD", tmp_path / "secret")
     (ann / "huge").write_bytes(bytes(2000))
@@ -144,7 +174,7 @@ def test_only_plain_files_within_the_folder_are_copied(
     (ann / "nowhere").symlink_to("missing")
     copy.mkdir()
     copy_submission(ann, None, copy)
-    assert {path.name for path in copy.iterdir()} == {"Makefile", "sub", "inside", "testcases"}
+    assert {path.name for path in copy.iterdir()} == {"Makefile", "sub", "inside"}
     assert not (copy / "inside").is_symlink()
     assert (copy / "sub" / "data").read_text() == "of sub"
 
@@ -152,7 +182,7 @@ def test_only_plain_files_within_the_folder_are_copied(
 def test_a_submission_that_is_too_large_is_an_error(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(submissions, "MAX_FILES", 2)
+    monkeypatch.setattr(workspace, "MAX_FILES", 2)
     put(*(tmp_path / "ann" / name for name in ("Makefile", "a", "b")))
     (tmp_path / "copy").mkdir()
     with pytest.raises(CannotGradeError, match="too much for a submission"):
@@ -178,49 +208,23 @@ def packed(folder: Path, *members: str) -> Path:
 
 def test_the_folder_with_the_makefile_is_found_in_a_zip(tmp_path: Path) -> None:
     archive = packed(tmp_path, "ann/mp1/Makefile", "ann/mp1/MP1Node.cpp", "ann/README")
-    found = unpack(archive, tmp_path / "new", None)
-    assert found == tmp_path / "new" / "ann" / "mp1"
-    assert (found / "MP1Node.cpp").read_text() == "this is ann/mp1/MP1Node.cpp"
+    found = only(archive)
+    assert (found.name, [*found.files]) == ("ann", ["Makefile", "MP1Node.cpp"])
 
 
-def test_a_zip_of_the_courses_submit_script_has_no_folders(tmp_path: Path) -> None:
-    archive = packed(tmp_path, "MP1Node.cpp", "MP1Node.h")
-    assert unpack(archive, tmp_path / "new", tmp_path / "skeleton") == tmp_path / "new"
-
-
-def test_a_zip_without_a_makefile_is_one_submission(tmp_path: Path) -> None:
-    assert unpack(packed(tmp_path, "essay.txt"), tmp_path / "new", None) == tmp_path / "new"
-
-
-def test_a_zip_with_several_submissions_is_an_error(tmp_path: Path) -> None:
-    with pytest.raises(CannotGradeError, match="holds 2 submissions"):
-        unpack(packed(tmp_path, "mp1/Makefile", "mp2/Makefile"), tmp_path / "new", None)
+def test_a_zip_may_have_both_assignments(tmp_path: Path) -> None:
+    assert names(packed(tmp_path, "mp1/Makefile", "mp2/Makefile")) == ["mp1", "mp2"]
 
 
 @pytest.mark.parametrize("member", ["../Makefile", "/etc/Makefile"])
-def test_a_path_that_leads_out_of_a_zip_is_an_error(tmp_path: Path, member: str) -> None:
-    with pytest.raises(CannotGradeError, match="leads out of it"):
-        unpack(packed(tmp_path, member), tmp_path / "new", None)
-    assert not (tmp_path / "new").exists()
-
-
-@pytest.mark.slow
-def test_a_zip_bomb_is_an_error(tmp_path: Path) -> None:
-    with zipfile.ZipFile(tmp_path / "ann.zip", "w", zipfile.ZIP_DEFLATED) as archive:
-        archive.writestr("MP1Node.cpp", bytes(100 << 20))
-    with pytest.raises(CannotGradeError, match="as a zip bomb does"):
-        unpack(tmp_path / "ann.zip", tmp_path / "new", None)
-
-
-@pytest.mark.parametrize("damage", ["no zip", "cut", "altered"])
-def test_a_damaged_zip_is_an_error(tmp_path: Path, damage: str) -> None:
-    archive = packed(tmp_path, "Makefile")
-    whole = archive.read_bytes()
-    broken = {
-        "no zip": b"text",
-        "cut": whole[: len(whole) // 2],
-        "altered": whole.replace(b"this is", b"that is", 1),
-    }
-    archive.write_bytes(broken[damage])
-    with pytest.raises(CannotGradeError, match="cannot be unpacked"):
-        unpack(archive, tmp_path / "new", None)
+def test_a_zip_that_cannot_be_opened_is_the_problem_of_its_student(
+    tmp_path: Path, member: str
+) -> None:
+    put(tmp_path / "bob" / "Makefile")
+    archive = packed(tmp_path, member)
+    for found in (
+        find_submissions([tmp_path], None),
+        find_submissions([archive, tmp_path / "bob"], None),
+    ):
+        ann, bob = found
+        assert (ann.name, "leads out of it" in ann.problem, bob.problem) == ("ann", True, "")

@@ -12,9 +12,9 @@ from pathlib import Path, PurePosixPath
 import msgspec
 
 from ringscope.grader.log_sources import CannotGradeError
-from ringscope.grader.programs.program import PROGRAM, Runner, build
-from ringscope.grader.programs.sandbox import SandboxLimits, new_sandbox
-from ringscope.grader.programs.submissions import copy_tree
+from ringscope.grader.programs.program import PROGRAM, build
+from ringscope.grader.programs.sandbox import Runner, SandboxLimits, new_sandbox
+from ringscope.grader.programs.workspace import copy_tree
 from ringscope.phrasing import blank_unprintable
 
 #: The sources of the course's framework.  A crash in them is charged to the line that called them.

@@ -2,54 +2,60 @@
 
 import hashlib
 import os
+import re
 import signal
 import stat
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from io import BufferedReader, BytesIO
 from pathlib import Path
-from threading import Lock
-from typing import BinaryIO, NamedTuple
+from typing import NamedTuple
 
-from ringscope.course.official import grade_run
-from ringscope.course.report import Check, Section
-from ringscope.grader.log_file import read_log_file
-from ringscope.grader.log_sources import CannotGradeError
-from ringscope.grader.programs.sandbox import CommandResult, SandboxLimits, new_sandbox
-from ringscope.grader.programs.submissions import copy_tree, install_scenarios
-from ringscope.history.debug_log import LogLine
-from ringscope.phrasing import blank_unprintable, capitalize
-from ringscope.scenario import Scenario
+from ringscope.course.official import TESTS, Assignment
+from ringscope.course.report import Section
+from ringscope.grader.programs.object_cache import ObjectCache
+from ringscope.grader.programs.run_grade import ProgramTest
+from ringscope.grader.programs.sandbox import CommandResult, Runner, SandboxLimits, new_sandbox
+from ringscope.grader.programs.workspace import copy_tree, install_scenarios
+from ringscope.phrasing import blank_unprintable
 
-#: The name of the program that the course's Makefile builds.
-PROGRAM = "Application"
+#: The name of the program that the course's Makefile builds, and its name in the edition in C.
+PROGRAM, _PROGRAM_IN_C = "Application", "app"
 #: Files of earlier builds and runs on the student's machine; they are deleted before the build.
-_STALE = (PROGRAM, "*.o", "dbg.log", "stats.log", "msgcount.log")
+_STALE = (PROGRAM, _PROGRAM_IN_C, "*.o", "dbg.log", "stats.log", "msgcount.log")
 
 #: Endings of files that are not copied for a run.
 _WITHOUT = (".o", ".a", ".d", ".cpp", ".cc", ".h", ".hpp", ".pdf")
-#: The shown part of a program's output: lines, characters of each, and bytes that are read for it.
-_LINES, _CHARACTERS, _TAIL = 15, 300, 1 << 16
-#: Logs are graded one at a time: each may take much memory, and threads would not be faster.
-_GRADING_LOCK = Lock()
-
-#: Runs a command in the folder `work` of a sandbox, with limits; its output goes to a file.
-Runner = Callable[[Sequence[str], Path, SandboxLimits, Path], CommandResult]
+#: The shown part of a program's output: lines, and characters of each.
+_LINES, _CHARACTERS = 15, 300
+#: An error of compiler, linker or make.  Lines that quote the source begin with a blank.
+_ERROR = re.compile(
+    r"(?! )(?!.*\bwarning: ).*(\berror(\[\w+])?: |undefined reference|multiple definition"
+    r"|cannot find -l|: No such file or directory|: (command )?not found|\*\*\* (?!\[))"
+)
+#: The course's scripts throw standard output away, so it costs no time either.
+_QUIET = ("/bin/sh", "-c", 'exec "$@" >/dev/null', "sh")
 
 
 # --- building -------------------------------------------------------------------------------------
 
 
 class Build(NamedTuple):
-    """The result of a build.  Without a program: the reason, and the last lines of the output."""
+    """The result of a build.  Without a program: the reason, and lines of the output.
+
+    last_lines: from the first `error` on; the last ones if no error is recognised.
+    """
 
     built: bool
     reason: str
     last_lines: tuple[str, ...]
     seconds: float
+    error: str = ""
 
 
-def build(sandbox: Path, run: Runner, limits: SandboxLimits) -> Build:
+def build(
+    sandbox: Path, run: Runner, limits: SandboxLimits, objects: ObjectCache | None = None
+) -> Build:
     """Build the submission in `work` of a sandbox with its Makefile: `make clean`, then `make`.
 
     Errors are part of the result.
@@ -61,13 +67,41 @@ def build(sandbox: Path, run: Runner, limits: SandboxLimits) -> Build:
                 stale.unlink()
     seconds = 0.0
     for target in ["clean"], []:
+        if objects and not target:
+            objects.supply(sandbox, run, limits)
         outcome = run(["/usr/bin/env", "make", *target], sandbox, limits, printed)
         seconds += outcome.seconds
         if outcome.stopped:
             break
-    lines = last_lines(printed)
-    reason = _failure(outcome, work / PROGRAM)
-    return Build(not reason, reason, () if not reason else lines, seconds)
+    with suppress(OSError):
+        if not (work / PROGRAM).exists():
+            (work / _PROGRAM_IN_C).rename(work / PROGRAM)
+    return _build_result(_failure(outcome, work / PROGRAM), printed, seconds)
+
+
+def build_node(
+    command: Sequence[str], sandbox: Path, run: Runner, limits: SandboxLimits
+) -> tuple[Build, list[Assignment]]:
+    """Load a node with `command`; return the result, and the assignments that it solves."""
+    printed = sandbox.with_suffix(".txt")
+    outcome = run([*_QUIET, *command], sandbox, limits, printed)
+    with log_of(sandbox) as log:
+        written = log.read(_CHARACTERS)
+    kinds = [kind for kind in TESTS if kind.encode() in written]
+    reason = "" if kinds else "the node neither sets self.members nor handles an operation"
+    if outcome.code:
+        reason = "the node cannot be loaded"
+    return _build_result(reason, printed, outcome.seconds), kinds
+
+
+def _build_result(reason: str, printed: Path, seconds: float) -> Build:
+    if not reason:
+        return Build(True, "", (), seconds)
+    lines = _lines(printed)
+    for first, line in enumerate(lines):
+        if _ERROR.match(line):
+            return Build(False, reason, lines[first : first + _LINES], seconds, line)
+    return Build(False, reason, lines[-_LINES:], seconds)
 
 
 def _failure(outcome: CommandResult, program: Path) -> str:
@@ -92,7 +126,8 @@ class ProgramRun(NamedTuple):
     ended: in words, such as "exit code 0", "SIGSEGV" or "stopped: time".
     stopped: whether it exceeded a limit; then it has no points.
     digest: hash of the log, "" if there is none.
-    last_lines: of its output.
+    last_lines: of its standard error.
+    crashed: as the course's tester sees it: by a signal, or with an exit code above 128.
     """
 
     ended: str
@@ -101,33 +136,57 @@ class ProgramRun(NamedTuple):
     section: Section
     digest: str
     last_lines: tuple[str, ...]
+    crashed: bool = False
 
 
 def run_scenario(
-    scenario: Scenario, built: Path, sandbox: Path, run: Runner, limits: SandboxLimits
+    test: ProgramTest,
+    built: Path,
+    sandbox: Path,
+    run: Runner,
+    limits: SandboxLimits,
+    program: Sequence[str] = (),
 ) -> ProgramRun:
-    """Run the program in `built` once with `scenario`, in the new folder `sandbox`.
+    """Run the program in `built` once, in the new folder `sandbox`.
 
+    program: the command that takes the scenario, if it is not the course's.
     Raises `CannotGradeError` or `OSError` if it cannot be started.
     """
     work, printed = new_sandbox(sandbox), sandbox.with_suffix(".txt")
-    copy_tree(built, work, _WITHOUT)
-    install_scenarios(work)
-    command = [f"./{PROGRAM}", f"testcases/{scenario.name}.conf"]
-    outcome = run(command, sandbox, limits, printed)
+    copy_tree(built, work, (*_WITHOUT, "dbg.log"))
+    install_scenarios(work, [test.scenario])
+    command = [*(program or [f"./{PROGRAM}"]), f"testcases/{test.scenario.name}.conf"]
+    outcome = run([*_QUIET, *command], sandbox, limits, printed)
     output = last_lines(printed)
     printed.unlink(missing_ok=True)
     with log_of(sandbox) as log:
         digest = hashlib.file_digest(log, "sha256").hexdigest()
         size = log.tell()
+        log.seek(0)
         stopped = _stopped(outcome, limits, size)
-        section = _grade(scenario, log)
+        ended = f"stopped: {stopped}" if stopped else describe_exit(outcome.code, output)
+        crashed = not stopped and not 0 <= outcome.code <= 128
         if stopped:
-            reason = f"The run was stopped because it took too much {stopped}, so it has no points."
-            section = _without_points(scenario, reason)
-    ended = f"stopped: {stopped}" if stopped else describe_exit(outcome.code, output)
+            section = test.without_points("a run within the limits", _excess(stopped, limits))
+        elif crashed and test.punishes_crash:
+            words = [f"Its last words were: {' '.join(output[-2:])}"] if output else []
+            seen = f"the program crashed ({ended})"
+            section = test.without_points("a run without a crash", seen, words)
+        elif isinstance(log, BytesIO) and test.punishes_crash:
+            section = test.without_points("a log", f"the program left no dbg.log ({ended})")
+        else:
+            section = test.grade(log)
     return ProgramRun(
-        ended, bool(stopped), outcome.seconds, section, digest if size else "", output
+        ended, bool(stopped), outcome.seconds, section, digest if size else "", output, crashed
+    )
+
+
+def _excess(limit: str, limits: SandboxLimits) -> str:
+    if limit == "output":
+        return f"the run was stopped for too much output into files ({limits.output >> 20} MB each)"
+    return (
+        f"the run was stopped after {limits.cpu:g} s of processor time or {limits.wall:g} s in all "
+        "(an endless loop?)"
     )
 
 
@@ -164,33 +223,13 @@ def _stopped(outcome: CommandResult, limits: SandboxLimits, logged: int) -> str:
     return "output" if outcome.code == -signal.SIGXFSZ or logged >= limits.output else ""
 
 
-def _grade(scenario: Scenario, log: BinaryIO) -> Section:
-    log.seek(0)
-    with _GRADING_LOCK:
-        try:
-            text = read_log_file(log)
-        except CannotGradeError as error:
-            return _without_points(scenario, capitalize(f"{error}."))
-        return _section(scenario, text.lines[: text.printed])
-
-
-def _without_points(scenario: Scenario, reason: str) -> Section:
-    checks = _section(scenario, []).checks
-    return Section.of([Check(one.id, one.title, 0, one.max, False, reason) for one in checks])
-
-
-def _section(scenario: Scenario, lines: Sequence[LogLine]) -> Section:
-    mp1, mp2 = grade_run(scenario, lines)
-    return mp1 if mp1.checks else mp2
-
-
 def last_lines(printed: Path) -> tuple[str, ...]:
     """Return the last lines of a program's output, each cut to a readable length."""
-    with suppress(OSError), open(printed, "rb") as file:
-        file.seek(0, 2)
-        file.seek(max(0, file.tell() - _TAIL))
-        lines = file.read().decode(errors="replace").split("\n")
-        return tuple(blank_unprintable(line)[:_CHARACTERS] for line in lines if line.strip())[
-            -_LINES:
-        ]
+    return _lines(printed)[-_LINES:]
+
+
+def _lines(printed: Path) -> tuple[str, ...]:
+    with suppress(OSError):
+        lines = printed.read_bytes().decode(errors="replace").split("\n")
+        return tuple(blank_unprintable(line[:_CHARACTERS]) for line in lines if line.strip())
     return ()

@@ -1,18 +1,23 @@
 """The grade of a submission's program, summed up over several runs: pass, fail, or lucky."""
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
-from statistics import median
+from collections.abc import Iterator, Mapping, Sequence
+from statistics import median, median_low
 from typing import Literal
 
 import msgspec
+from msgspec.structs import replace
 
 from ringscope.course.official import Assignment
-from ringscope.course.report import Check, wilson_interval
+from ringscope.course.report import Check, Section, wilson_interval
+from ringscope.grader.programs.own_tests import HIDDEN
 from ringscope.grader.programs.program import Build, ProgramRun
-from ringscope.phrasing import blank_unprintable
+from ringscope.grader.programs.submissions import Submission
+from ringscope.phrasing import blank_unprintable, join_words
 
 PassVerdict = Literal["pass", "fail", "lucky"]
+#: Which run counts.  Of an even number, the median is the lower of the two in the middle.
+CountedRun = Literal["median", "worst", "best"]
 #: Points of a whole assignment.
 FULL_MARKS = 90
 
@@ -71,12 +76,29 @@ class ScenarioRates(msgspec.Struct, frozen=True):
     said: tuple[str, ...]
 
 
+class ProgramResults(msgspec.Struct, frozen=True):
+    """All that building and running a submission showed for one assignment.
+
+    runs: by scenario, empty if the program was not built.
+    crashes: by scenario, a sentence about the line at which it crashes.
+    unbuilt: its checks if it was not built.
+    """
+
+    kind: Assignment | None
+    build: Build
+    runs: Mapping[str, Sequence[ProgramRun]] = {}
+    crashes: Mapping[str, str] = {}
+    unbuilt: Sequence[Check] = ()
+    notes: Sequence[str] = ()
+
+
 class ProgramGrade(msgspec.Struct, frozen=True):
     """The grade of a submission's program; one line in the JSON output.
 
-    reason, compiler: why it was not built, and the compiler's last lines.
+    reason, error, compiler: why it was not built, the first error, and the lines from there on.
     passed: whether all checks passed in all runs.
     totals: official points of the first runs of all scenarios together, of the second ones, ….
+    counted, counted_run, points, checks: which run counts, its number from 1, and its results.
     """
 
     path: str
@@ -93,21 +115,26 @@ class ProgramGrade(msgspec.Struct, frozen=True):
     verdict: PassVerdict
     scenarios: tuple[ScenarioRates, ...]
     protections: dict[str, str]
+    student: str
+    student_id: str
+    is_late: bool
+    error: str
+    counted: CountedRun
+    counted_run: int
+    points: int
+    checks: tuple[Check, ...]
+    notes: tuple[str, ...]
 
 
 def summarize_submission(
-    name: str,
-    path: str,
-    kind: Assignment | None,
-    built: Build,
-    results: Mapping[str, Sequence[ProgramRun]],
+    submission: Submission,
+    found: ProgramResults,
     runs: int,
+    count: CountedRun,
     protections: dict[str, str],
 ) -> ProgramGrade:
-    """Return the grade of a submission.
-
-    results: by scenario, empty if the program was not built; runs: planned number for each.
-    """
+    """Return the grade of a submission.  `runs`: planned number for each scenario."""
+    built, results = found.build, found.runs
     scenarios = tuple(summarize_runs(scenario, done) for scenario, done in results.items())
     totals = tuple(
         sum(done[run].section.total for done in results.values() if run < len(done))
@@ -116,22 +143,63 @@ def summarize_submission(
     verdict = overall([check.verdict for one in scenarios for check in one.checks])
     if not scenarios:
         verdict = "fail"
+    points = {"median": median_low(totals), "worst": min(totals), "best": max(totals)}[count]
+    counted = totals.index(points)
+    checks = (*found.unbuilt, *_checks_of_run(found, counted))
+    luck = f"The runs had {join_words(totals, 20)} points; the {count} counts, run {counted + 1}."
+    notes = [*submission.notes, *found.notes, *_crash_notes(found)]
+    if len({*totals}) > 1:
+        has_hidden = any(check.id.startswith(HIDDEN) for check in checks)
+        notes.append(f"The runs differ; the {count} counts." if has_hidden else luck)
     return ProgramGrade(
-        path=path,
-        name=name,
-        kind=kind,
+        path=blank_unprintable(str(submission.folder)),
+        name=submission.name,
+        kind=found.kind,
         built=built.built,
         reason=built.reason,
         compiler=built.last_lines,
         build_seconds=built.seconds,
         passed=verdict == "pass",
-        max=sum(one.max for one in scenarios) or FULL_MARKS,
+        max=Section.of(checks).max or FULL_MARKS,
         total=Spread.of(totals),
         totals=totals,
         verdict=verdict,
         scenarios=scenarios,
         protections=protections,
+        student=submission.student.name,
+        student_id=submission.student.id,
+        is_late=submission.student.is_late,
+        error=built.error,
+        counted=count,
+        counted_run=counted + 1,
+        points=points,
+        checks=checks,
+        notes=tuple(notes),
     )
+
+
+def _checks_of_run(found: ProgramResults, number: int) -> Iterator[Check]:
+    for scenario, done in found.runs.items():
+        run = done[min(number, len(done) - 1)]  # runs are skipped only after a stopped one
+        for check in run.section.checks:
+            why = check.explanation
+            if why and run.crashed and scenario in found.crashes:
+                causes = found.crashes[scenario], *(why.causes if why.specific else ())
+                why = replace(why, causes=causes, specific=True)
+            yield replace(check, explanation=why)
+
+
+def _crash_notes(found: ProgramResults) -> Iterator[str]:
+    """Tell of crashes, also of those that cost no points, but not of those in hidden tests."""
+    scenarios: dict[str, list[str]] = {}
+    for scenario, done in found.runs.items():
+        crashed = [run for run in done if run.crashed]
+        if crashed and not crashed[0].section.checks[0].id.startswith(HIDDEN):
+            site = found.crashes.get(scenario) or " ".join(crashed[0].last_lines[-2:])
+            times = f"{scenario} ({len(crashed)} of {len(done)} runs)"
+            scenarios.setdefault(f"{crashed[0].ended}. {site}".strip(), []).append(times)
+    for how, names in scenarios.items():
+        yield f"The program crashed in {join_words(names)}: {how}"
 
 
 def overall(verdicts: Sequence[PassVerdict]) -> PassVerdict:

@@ -5,11 +5,12 @@ always apply.  This does not stop a determined attacker; see docs/grade-program.
 """
 
 import os
+import select
 import shutil
 import signal
 import subprocess
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
 from threading import Lock
@@ -27,10 +28,12 @@ REAP_SECONDS = 5.0
 _FIRST_USER, _BLOCKS, _BLOCK_SIZE = 60600, 32, 16
 #: Folders of the system that are visible, read-only: those of compilers and their libraries.
 _SYSTEM = ("bin", "sbin", "lib", "lib32", "lib64", "libx32", "usr", "etc", "opt", "nix", "gnu")
-#: Path of the sandbox for commands under bubblewrap.
-_INSIDE = Path("/sandbox")
+#: Paths under bubblewrap: of the sandbox, and of the folders that all commands may read.
+_INSIDE, _SHARED = Path("/sandbox"), Path("/shared")
 #: Each file counts with at least this size, in bytes, so that many empty files reach the limit.
 _MIN_FILE_SIZE = 4096
+#: Bytes that are kept of the beginning of what a command prints, and of its end.
+KEPT_OUTPUT = 1 << 18
 
 
 class SandboxLimits(NamedTuple):
@@ -62,10 +65,15 @@ class CommandResult(NamedTuple):
     seconds: float
 
 
+#: Runs a command in the folder `work` of a sandbox, with limits; its output goes to a file.
+Runner = Callable[[Sequence[str], Path, SandboxLimits, Path], CommandResult]
+
+
 def new_sandbox(folder: Path) -> Path:
     """Create a sandbox with the folders `work` and `tmp`; return `work`."""
     work = folder / "work"
-    work.mkdir(parents=True)
+    folder.mkdir(0o700, parents=True, exist_ok=True)
+    work.mkdir()
     (folder / "tmp").mkdir()
     return work
 
@@ -82,6 +90,7 @@ class Sandboxes:
         self._running: set[subprocess.Popen[bytes]] = set()
         self._lock = Lock()
         self.stopped = False
+        self._shared: list[Path] = []
         self._refusal = ""  # of a bubblewrap that is installed and does not work
         base.chmod(0o711)
         self.bubblewrap = self._test_bubblewrap() if bubblewrap is None else bubblewrap
@@ -114,7 +123,8 @@ class Sandboxes:
     ) -> CommandResult:
         """Run `command` in the folder `work` of `sandbox`; write its output to `printed`.
 
-        When it ends, all processes that it started are killed.
+        It may print any amount; the beginning and the end are kept.  When it ends, all processes
+        that it started are killed.
         """
         sandbox.chmod(0o700)
         user = None
@@ -123,9 +133,9 @@ class Sandboxes:
             if sandbox.stat().st_uid != user:  # only before the first command, not what it made
                 _change_owner(sandbox, user)
         inside = _INSIDE if self.bubblewrap else sandbox
-        wrapped = [*_bubblewrap(sandbox), *command] if self.bubblewrap else command
+        wrapped = [*_bubblewrap(sandbox, self._shared), *command] if self.bubblewrap else command
         private = str(inside / "tmp")
-        with open(printed, "wb") as out, self._lock:
+        with self._lock:
             began = time.monotonic()
             process = subprocess.Popen(
                 [*_limited(limits, user is not None), *wrapped],
@@ -137,7 +147,7 @@ class Sandboxes:
                     "LC_ALL": "C.UTF-8",
                 },
                 stdin=subprocess.DEVNULL,
-                stdout=out,
+                stdout=subprocess.PIPE,
                 stderr=subprocess.STDOUT,
                 start_new_session=True,
                 umask=0o022,
@@ -148,8 +158,10 @@ class Sandboxes:
             self._running.add(process)
             if self.stopped:
                 _kill(process)
+        assert process.stdout is not None
+        output = _Output(process.stdout.fileno())
         try:
-            stopped = _watch(process, sandbox, limits, began)
+            stopped = _watch(process, output, sandbox, limits, began)
         finally:
             _kill(process)
             if user is not None and not self.bubblewrap:  # children may have left the process group
@@ -157,11 +169,24 @@ class Sandboxes:
                 _wait_until_reaped(user)
             with self._lock:
                 self._running.discard(process)
+            output.read(0)
+            process.stdout.close()
         code = process.wait()
+        printed.touch(0o600)  # other programs must not read it
+        printed.write_bytes(output.kept)
+        sandbox.chmod(0o700)
+        if (work := sandbox / "work").is_symlink():  # the grader must not follow it
+            work.unlink()
+            work.mkdir()
         if self.bubblewrap and 128 < code < 128 + signal.NSIG:  # a signal, reported as by a shell
             code = 128 - code
         interrupted = "interrupted" if self.stopped else ""
         return CommandResult(code, stopped or interrupted, time.monotonic() - began)
+
+    def share(self, folder: Path) -> Path:
+        """Let all commands read a folder; return the path at which they find it."""
+        self._shared.append(folder)
+        return _SHARED / folder.name if self.bubblewrap else folder
 
     def stop(self) -> None:
         """Kill all running commands, and from now on each new one immediately."""
@@ -193,7 +218,25 @@ class Sandboxes:
         raise CannotGradeError("make does not run here; install make and a C++ compiler")
 
 
-def _bubblewrap(sandbox: Path) -> list[str]:
+class _Output:
+    """The beginning and the end of what comes through a pipe."""
+
+    def __init__(self, pipe: int) -> None:
+        self._pipe, self._poll = pipe, select.poll()
+        self._poll.register(pipe, select.POLLIN)
+        self.kept = bytearray()
+
+    def read(self, seconds: float) -> bool:
+        """Wait this long for more, and read it; return whether the pipe is still open."""
+        if not self._poll.poll(1000 * seconds):
+            return True
+        more = os.read(self._pipe, KEPT_OUTPUT)
+        self.kept += more
+        del self.kept[KEPT_OUTPUT:-KEPT_OUTPUT]
+        return bool(more)
+
+
+def _bubblewrap(sandbox: Path, shared: Sequence[Path]) -> list[str]:
     """Return the command that runs another one with access to `sandbox` and a read-only system."""
     options = ["--unshare-all", "--die-with-parent", "--as-pid-1", "--proc", "/proc"]
     for path in (Path("/", name) for name in _SYSTEM):
@@ -203,6 +246,8 @@ def _bubblewrap(sandbox: Path) -> list[str]:
             options += ["--ro-bind", str(path), str(path)]
     options += ["--dev", "/dev", "--remount-ro", "/dev"]
     options += ["--bind", str(sandbox), str(_INSIDE), "--symlink", str(_INSIDE / "tmp"), "/tmp"]
+    for path in shared:
+        options += ["--ro-bind", str(path), str(_SHARED / path.name)]
     options += ["--remount-ro", "/", "--chdir", str(_INSIDE / "work")]
     # The shell is the first process of the sandbox: when it ends, the kernel kills all others.
     return ["bwrap", *options, "--", "/bin/sh", "-c", '"$@"; exit $?', "sh"]
@@ -237,15 +282,23 @@ def _count_tasks() -> int:
 
 
 def _watch(
-    process: subprocess.Popen[bytes], sandbox: Path, limits: SandboxLimits, began: float
+    process: subprocess.Popen[bytes],
+    output: _Output,
+    sandbox: Path,
+    limits: SandboxLimits,
+    began: float,
 ) -> str:
     """Wait until the program ends; return "", or the limit that it exceeds: "output" or "time"."""
+    measured = began
     while (left := began + limits.wall - time.monotonic()) > 0:
+        pause = min(POLL_SECONDS, left)
         with suppress(subprocess.TimeoutExpired):
-            process.wait(min(POLL_SECONDS, left))
+            process.wait(0 if output.read(pause) else pause)
             return ""
-        if disk_usage(sandbox, limits.space) > limits.space:
-            return "output"
+        if time.monotonic() - measured >= POLL_SECONDS:
+            if disk_usage(sandbox, limits.space) > limits.space:
+                return "output"
+            measured = time.monotonic()
     return "time"
 
 

@@ -1,0 +1,133 @@
+"""The grades of programs on a terminal."""
+
+from collections import Counter
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, TextIO
+
+import msgspec
+from rich.console import Console
+from rich.markup import escape
+from rich.table import Table
+
+from ringscope.cli.grade import Rate
+from ringscope.phrasing import escape_unprintable, pluralize
+
+if TYPE_CHECKING:
+    from ringscope.grader import (
+        CheckRate,
+        GradeBook,
+        ProgramGrade,
+        ScenarioRates,
+        Spread,
+    )
+
+COLOURS = {"pass": "green", "fail": "red", "lucky": "yellow"}
+#: The most similar pairs that are printed; the grade book has all.
+_PAIRS = 10
+
+
+def _console(file: TextIO) -> Console:
+    return Console(file=file, width=None if file.isatty() else 120, highlight=False, emoji=False)
+
+
+def print_summary(book: "GradeBook", file: TextIO) -> None:
+    """Print the class, which run counts, and how programs were isolated."""
+    console = _console(file)
+    if len(book.grades) > 1:
+        _show_class(console, book.grades)
+    for pair in book.similar[:_PAIRS]:
+        console.print(escape(f"Similar ({pair.share:.0%}): {pair.first} and {pair.second}"))
+    if more := book.similar[_PAIRS:]:
+        console.print(f"The HTML report has {pluralize(len(more), 'more similar pair')}.")
+    console.print(book.rules)
+    words = "; ".join(f"{what}: {how}" for what, how in book.grades[0].protections.items())
+    console.print(f"Kept apart. {escape(words)}. No protection from an attacker.")
+
+
+def print_grade(grade: "ProgramGrade", file: TextIO, in_detail: bool) -> None:
+    """Print a line; `in_detail`: and its runs, its checks, and the causes of lost points."""
+    console = _console(file)
+    kind = f" ({grade.kind.upper()})" if grade.kind else ""
+    console.print(f"[bold]{escape(grade.name)}[/bold]{kind}: {_verdict(grade)}")
+    if not in_detail:
+        return
+    if not grade.built:
+        for line in grade.compiler:
+            console.print(f"    {escape(line)}", soft_wrap=True)
+        console.print()
+        return
+    console.print(_scenario_table(grade.scenarios))
+    console.print(_check_table([check for one in grade.scenarios for check in one.checks]))
+    for one in grade.scenarios:
+        if one.said:
+            console.print(f"  last words in the worst run of {one.name}: {escape(one.said[-1])}")
+    causes: dict[str, list[str]] = {}
+    for check in grade.checks:
+        for cause in check.explanation.causes[:2] if check.explanation else ():
+            causes.setdefault(cause, []).append(check.id)
+    lines = (f"{', '.join(checks)}: {cause}" for cause, checks in causes.items())
+    for line in (*lines, *grade.notes):
+        console.print(f"  {escape(escape_unprintable(line))}", soft_wrap=True)
+    console.print()
+
+
+def _verdict(grade: "ProgramGrade") -> str:
+    if not grade.built:
+        return f"[red]not graded[/red]: {escape(grade.reason)}"
+    colour = COLOURS[grade.verdict]
+    points = f"{_points(grade)} of {grade.max} points"
+    return (
+        f"[{colour}]{grade.verdict}[/{colour}], {points} in {pluralize(len(grade.totals), 'run')}"
+    )
+
+
+def _scenario_table(scenarios: "Sequence[ScenarioRates]") -> Table:
+    table = Table("Scenario", "Runs", "Points", "Ended with", "Different logs", "Seconds")
+    for one in scenarios:
+        ended = ", ".join(f"{how} ({times}×)" for how, times in one.ended.items())
+        points = f"{_spread(one.points)} of {one.max}"
+        logs, seconds = str(one.distinct_logs), _spread(one.seconds)
+        table.add_row(one.name, str(one.runs), points, escape(ended), logs, seconds)
+    return table
+
+
+def _check_table(checks: "Sequence[CheckRate]") -> Table:
+    table = Table("Check", "Max", "Passed (95 % interval)", "", "First loss")
+    for check in checks:
+        colour = COLOURS[check.verdict]
+        loss = f"run {check.lost_in}: {check.reason}" if check.lost_in else ""
+        rate = str(Rate(check.passed, check.runs))
+        verdict = f"[{colour}]{check.verdict}[/{colour}]"
+        table.add_row(check.id, str(check.max), rate, verdict, escape(loss))
+    return table
+
+
+def _show_class(console: Console, grades: "Sequence[ProgramGrade]") -> None:
+    table = Table("Submission", "Verdict", "Points", "Lucky or failed checks", title="All")
+    for grade in grades:
+        checks = [c for one in grade.scenarios for c in one.checks if c.verdict != "pass"]
+        shown = ", ".join(f"{c.id} ({c.passed}/{c.runs})" for c in checks)
+        colour = COLOURS[grade.verdict]
+        verdict = grade.verdict if grade.built else "not built"
+        row = (
+            f"[{colour}]{verdict}[/{colour}]",
+            _points(grade),
+            shown or grade.error or grade.reason,
+        )
+        table.add_row(escape(grade.name), *row[:2], escape(row[2]))
+    console.print(table)
+    counts = Counter(grade.points for grade in grades)
+    spread = ", ".join(f"{points:g} ({n}×)" for points, n in sorted(counts.items(), reverse=True))
+    built = sum(grade.built for grade in grades)
+    counted = grades[0].counted.capitalize()
+    console.print(f"{len(grades)} submissions, {built} of them built. {counted} points: {spread}")
+
+
+def _points(grade: "ProgramGrade") -> str:
+    return _spread(msgspec.structs.replace(grade.total, median=grade.points))
+
+
+def _spread(spread: "Spread") -> str:
+    if spread.min == spread.max:
+        return f"{spread.median:g}"
+    return f"{spread.median:g} ({spread.min:g} to {spread.max:g})"

@@ -1,0 +1,22 @@
+name: Autograding Tests
+on: [push, repository_dispatch, workflow_dispatch]
+permissions:
+  contents: read
+jobs:
+  run-autograding-tests:
+    if: github.actor != 'github-classroom[bot]'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - name: Install Ringscope
+        run: sudo bash .ringscope/setup.sh
+      - name: Grade
+        run: sudo bash .ringscope/grade.sh . --format github --book "$RUNNER_TEMP/grades"
+      - uses: actions/upload-artifact@v4
+        if: ${{ !cancelled() }}
+        with:
+          name: grade
+          path: ${{ runner.temp }}/grades/index.html

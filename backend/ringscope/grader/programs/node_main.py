@@ -1,0 +1,46 @@
+"""Plays a student's node as if it were the course's program; runs only in a sandbox.
+
+node_main NODE              writes the node's assignments to dbg.log
+node_main NODE SEED CONF    writes the log of a run; without a test of the course, its checks
+"""
+
+import sys
+from pathlib import Path
+
+import msgspec
+
+from ringscope.course.campaign import grade_seed, has_test
+from ringscope.history.debug_log import DebugLog
+from ringscope.history.node_errors import NodeErrors
+from ringscope.nodes.files import load_node
+from ringscope.scenario import ScenarioError
+from ringscope.scenario.with_node import parse_with_node
+from ringscope.simulation.run import run
+
+#: The exit code after an error in the node; the course's tester takes it for a crash.
+_CRASHED = 255
+
+
+def play(node: str, seed: str = "", conf: str = "") -> None:
+    """Write dbg.log; raises `ScenarioError` for an error in the node."""
+    code, written = load_node(Path(node)), Path("dbg.log")
+    if not conf:
+        written.write_text("mp1 " * code.keeps_members + "mp2" * bool(code.operations))
+        return
+    scenario = parse_with_node(Path(conf).read_text("utf-8"), Path(conf).stem, conf, code)
+    if not has_test(scenario):
+        written.write_bytes(msgspec.json.encode(grade_seed([scenario], int(seed)).properties))
+        return
+    log, errors = DebugLog(store=scenario.crud_test is not None), NodeErrors()
+    run(scenario, int(seed), [log, errors], trace=False)
+    written.write_text(log.text, "utf-8")
+    if errors.events:
+        raise ScenarioError(errors.text)
+
+
+if __name__ == "__main__":
+    try:
+        play(*sys.argv[1:])
+    except ScenarioError as error:
+        print("error:", *str(error).split(), file=sys.stderr)
+        sys.exit(_CRASHED)

@@ -1,0 +1,64 @@
+"""A Python for the sandbox, with Ringscope and only what it needs to play a node.
+
+The grader's own one is often in a home folder, which programs must not see and may not read.
+"""
+
+import os
+import shutil
+import stat
+import sys
+import sysconfig
+from importlib.util import find_spec
+from pathlib import Path
+
+import ringscope
+from ringscope.grader.programs.sandbox import Sandboxes
+from ringscope.testcases import COURSE_SCENARIOS, shipped
+
+#: Without numba, since each sandbox would have to compile the kernels anew.
+_PACKAGES = ("cloudpickle", "mmh3", "msgspec", "numpy", "typing_extensions")
+_UNUSED = shutil.ignore_patterns(
+    "site-packages", "test", "tests", "config-*", "idlelib", "ensurepip", "*.opt-?.pyc", "*.a"
+)
+
+
+def copy_ringscope(folder: Path, *without: str) -> None:
+    """Copy this package into `folder`, without the page and the examples, which are solutions."""
+    target = folder / "ringscope"
+    left_out = shutil.ignore_patterns("static", "testcases", "kernels", *without)
+    shutil.copytree(Path(ringscope.__file__).parent, target, ignore=left_out)
+    (target / "testcases").mkdir()
+    for name in COURSE_SCENARIOS:
+        shutil.copy(shipped()[name], target / "testcases")
+
+
+def install_python(folder: Path, sandboxes: Sandboxes) -> list[str]:
+    """Fill the new `folder`; return the command that runs `node_main` in `sandboxes`."""
+    packages = folder / "packages"
+    copy_ringscope(packages)
+    for spec in filter(None, map(find_spec, _PACKAGES)):
+        origin = Path(str(spec.origin))
+        path = origin.parent if spec.submodule_search_locations else origin
+        for part in (path, *path.parent.glob(f"{spec.name}.libs")):
+            _copy(part, packages / part.name)
+    home = Path(sys.base_prefix).resolve()
+    program = Path("bin", f"python{sysconfig.get_python_version()}")
+    is_private = not all(one.stat().st_mode & stat.S_IXOTH for one in (home, *home.parents))
+    if is_private and os.geteuid() == 0:
+        for part in (home / program, *home.glob(f"lib*/{program.name}"), *home.glob("lib/*.so*")):
+            _copy(part, folder / "python" / part.relative_to(home))
+        home = folder / "python"
+    home, packages = sandboxes.share(home), sandboxes.share(packages)
+    return [
+        "/usr/bin/env", f"PYTHONPATH={packages}", f"LD_LIBRARY_PATH={home}/lib",
+        "OPENBLAS_NUM_THREADS=1",
+        str(home / program), "-S", "-P", "-m", "ringscope.grader.programs.node_main",
+    ]  # fmt: skip
+
+
+def _copy(source: Path, target: Path) -> None:
+    target.parent.mkdir(parents=True, exist_ok=True)
+    if source.is_dir():
+        shutil.copytree(source, target, ignore=_UNUSED, ignore_dangling_symlinks=True)
+    elif source.exists():
+        shutil.copy2(source, target)

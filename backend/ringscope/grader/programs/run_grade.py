@@ -1,0 +1,80 @@
+"""The tests of an assignment, and the points of one run in one of them."""
+
+from collections.abc import Sequence
+from threading import Lock
+from typing import BinaryIO, NamedTuple
+
+import msgspec
+
+from ringscope.course.editions import EDITIONS, NEWEST_EDITION, EditionName
+from ringscope.course.official import TESTS, Assignment, course_test
+from ringscope.course.report import Check, Section
+from ringscope.grader.course_log import CourseLog, RunConditions
+from ringscope.grader.grade import explained, grade_official, without_points
+from ringscope.grader.log_file import read_log_file
+from ringscope.grader.log_sources import CannotGradeError
+from ringscope.grader.programs.own_tests import OwnTest, OwnTests
+from ringscope.grader.strict import grade_strict
+from ringscope.history.debug_log import LogLine
+from ringscope.scenario import Scenario, load_scenario, parse_scenario, shipped
+
+#: Logs are graded one at a time: each may take much memory, and threads would not be faster.
+_GRADING_LOCK = Lock()
+
+
+class ProgramTest(NamedTuple):
+    """A scenario and its rules.  `own`: None for one of the course's seven."""
+
+    scenario: Scenario
+    edition: EditionName = NEWEST_EDITION
+    own: OwnTest | None = None
+
+    @property
+    def punishes_crash(self) -> bool:
+        """Whether a run that crashes, or leaves no log, has no points."""
+        is_mp2 = self.scenario.single_failure is None
+        return self.own is not None or (is_mp2 and EDITIONS[self.edition].punishes_crash)
+
+    def grade(self, log: BinaryIO) -> Section:
+        """Return the checks of a run's log, with the causes of lost points."""
+        with _GRADING_LOCK:
+            try:
+                if course_test(self.scenario) is None:
+                    section = _of_properties(log)
+                else:
+                    text = read_log_file(log)
+                    section = self._of_lines(text.lines, text.printed)
+            except (CannotGradeError, msgspec.DecodeError) as error:
+                return self.without_points("a log that can be graded", str(error))
+        return section if self.own is None else Section.of([self.own.check(section)])
+
+    def without_points(self, expected: str, seen: str, causes: Sequence[str] = ()) -> Section:
+        """Return its checks for a run whose log does not count."""
+        checks = [self.own.check(Section(0, 1, ()))] if self.own else self._of_lines([], 0).checks
+        return without_points(checks, expected, seen, causes)
+
+    def _of_lines(self, lines: Sequence[LogLine], printed: int | None) -> Section:
+        conditions = RunConditions.of(self.scenario) if self.own else None
+        log = CourseLog(str(course_test(self.scenario)), lines, conditions, printed)
+        if self.own and self.own.rubric == "strict":
+            return explained(grade_strict(log), log)
+        return explained(grade_official(log, self.scenario, self.edition), log)
+
+
+def program_tests(
+    kind: Assignment | None, is_node: bool, edition: EditionName, own: OwnTests
+) -> list[ProgramTest]:
+    """Return the tests of an assignment: the official ones, then the course's own."""
+    names = TESTS[kind] if kind and own.official else ()
+    return [ProgramTest(load_scenario(shipped()[name]), edition) for name in names] + [
+        ProgramTest(parse_scenario(test.text, test.name), edition, test)
+        for test in own.test
+        if test.assignment == kind and (is_node or not test.nodes)
+    ]
+
+
+def _of_properties(written: BinaryIO) -> Section:
+    """Return one point if all properties of a node's run hold at its end."""
+    checks = msgspec.json.decode(written.read(), type=list[Check])
+    broken = " ".join(f"{check.title}: {check.reason}" for check in checks if not check.passed)
+    return Section.of([Check("", "", int(not broken), 1, not broken, broken)])

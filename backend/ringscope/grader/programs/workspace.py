@@ -1,0 +1,120 @@
+"""Fills the folder in which a submission is built or run; only plain files get there."""
+
+import os
+import stat
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+
+from ringscope.course.official import Assignment
+from ringscope.grader.log_sources import CannotGradeError
+from ringscope.grader.programs.submissions import (
+    MAKEFILES,
+    SOLUTION,
+    SUBMITTED_FILES,
+    Files,
+    Skeleton,
+)
+from ringscope.intake import DiskFile, FileTree, UserFile
+from ringscope.scenario import Scenario
+
+#: Larger files are not copied.  Submissions beyond the other limits cannot be graded.
+MAX_FILE = 50 << 20
+MAX_BYTES = 200 << 20
+MAX_FILES = 10_000
+
+
+def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> Files:
+    """Return a submission's files; with a skeleton, its `SUBMITTED_FILES` among those of that.
+
+    Raises `CannotGradeError` if something is missing: the skeleton may hold a solution, which must
+    not be graded instead of the student's.
+    """
+    own = _plain(own)
+    if not skeleton and not any(name in own for name in MAKEFILES):
+        raise CannotGradeError("there is no Makefile; --skeleton adds the assignment's own files")
+    if kind is None:
+        raise CannotGradeError(
+            "neither MP1Node.cpp nor MP2Node.cpp nor the scenarios of one assignment are there; "
+            "name the assignment with --kind"
+        )
+    if not skeleton:
+        return own
+    if SOLUTION[kind] not in own:
+        raise CannotGradeError(f"{SOLUTION[kind]} was not handed in")
+    given = skeleton.get(kind) or next(iter(skeleton.values()))
+    return _plain(given) | {name: own[name] for name in SUBMITTED_FILES if name in own}
+
+
+def write_files(files: Files, target: Path) -> None:
+    """Write files into the empty folder `target`; raises `CannotGradeError` and `OSError`."""
+    files = _plain(files)
+    _check_size(len(files), sum(file.size for file in files.values()))
+    FileTree(files).write(target)
+
+
+def _plain(files: Files) -> dict[str, UserFile]:
+    """Return the files without links that lead out, devices, pipes and those above `MAX_FILE`."""
+    return {
+        path: file
+        for path, file in files.items()
+        if file.size <= MAX_FILE
+        and (not isinstance(file, DiskFile) or (_is_file(file.path) and not file.is_outside))
+    }
+
+
+def _check_size(files: int, size: int) -> None:
+    if size > MAX_BYTES or files > MAX_FILES:
+        raise CannotGradeError(
+            f"holds more than {MAX_FILES} files or {MAX_BYTES >> 20} MB, too much for a submission"
+        )
+
+
+def install_scenarios(folder: Path, scenarios: Iterable[Scenario]) -> None:
+    """Write scenarios into `folder`/testcases, where no program has run yet."""
+    testcases = folder / "testcases"
+    if testcases.exists() and not testcases.is_dir():
+        testcases.unlink()
+    testcases.mkdir(exist_ok=True)
+    for scenario in scenarios:
+        (testcases / f"{scenario.name}.conf").write_bytes(scenario.text.encode())
+
+
+def copy_tree(source: Path, target: Path, without: Sequence[str] = ()) -> None:
+    """Copy a folder, without links out of it, devices, pipes, and files above `MAX_FILE`.
+
+    without: endings of names that are not copied.
+    Raises `CannotGradeError` for more than `MAX_FILES` files or `MAX_BYTES` bytes.
+    """
+    origin = source.resolve()
+    size = files = 0
+    for folder, subfolders, names in os.walk(source):  # does not follow links to folders
+        subfolders[:] = [one for one in subfolders if not one.startswith(".") and one != "__MACOSX"]
+        here = target / Path(folder).relative_to(source)
+        here.mkdir(exist_ok=True)
+        for name in names:
+            path = Path(folder, name)
+            if path.name.endswith(tuple(without)) or not _is_copied(path, origin):
+                continue
+            size += path.stat().st_size
+            files += 1
+            _check_size(files, size)
+            _copy_file(path, here / name)
+
+
+def _is_copied(path: Path, origin: Path) -> bool:
+    """Return whether `path` is a plain file of at most `MAX_FILE` bytes within `origin`."""
+    if path.is_symlink() and not path.resolve().is_relative_to(origin):
+        return False
+    return _is_file(path) and path.stat().st_size <= MAX_FILE
+
+
+def _copy_file(source: Path, target: Path) -> None:
+    target.write_bytes(source.read_bytes())
+    target.chmod(0o755 if source.stat().st_mode & stat.S_IXUSR else 0o644)
+
+
+def _is_file(path: Path) -> bool:
+    try:
+        return stat.S_ISREG(path.stat().st_mode)
+    except OSError:
+        return False

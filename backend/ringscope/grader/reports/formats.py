@@ -1,0 +1,200 @@
+"""Graded logs as JSON, CSV, JUnit, Markdown and HTML.
+
+Everything that comes from a log is untrusted until it is escaped for the format.
+"""
+
+import base64
+import csv
+import hashlib
+from collections.abc import Iterable, Iterator, Sequence
+from functools import cache
+from pathlib import Path
+from typing import TYPE_CHECKING, TextIO
+
+import msgspec
+
+from ringscope.course.junit import Suite, junit
+from ringscope.course.report import Check, Section, check_details
+from ringscope.grader.grade import KIND_TITLES, GradedLogSet, Rubric, summarize_class
+from ringscope.phrasing import escape_unprintable
+
+if TYPE_CHECKING:
+    from jinja2 import Environment
+
+
+def kind_title(grade: GradedLogSet) -> str:
+    """Return which assignment a set is of, in words."""
+    return "unknown" if grade.kind is None else KIND_TITLES[grade.kind]
+
+
+def rubrics_of(grades: Iterable[GradedLogSet]) -> list[Rubric]:
+    """Return the rubrics that were graded."""
+    return list(dict.fromkeys(rubric for grade in grades for rubric in grade.sections))
+
+
+def outcome(grade: GradedLogSet) -> str:
+    """Return the first checks that lost points, or why there are none."""
+    if grade.problem is not None:
+        return f"not graded: {grade.problem}"
+    named = " ".join(check.id for check in grade.lost[:10])
+    return f"{named} and {len(grade.lost) - 10} more" if len(grade.lost) > 10 else named
+
+
+# --- For machines ---------------------------------------------------------------------------------
+
+
+def write_json(grades: Iterable[GradedLogSet], out: TextIO) -> None:
+    """Write an object for each set on a line of its own, as soon as it is graded."""
+    for grade in grades:
+        out.write(msgspec.json.encode(_grade_value(grade)).decode() + "\n")
+        out.flush()
+
+
+def _grade_value(grade: GradedLogSet) -> dict[str, object]:
+    """Return the JSON value of a grade, with the strict section beside the official one."""
+    section = grade.section
+    whole: dict[str, object] = {"path": grade.path, "kind": grade.kind, **_section_value(section)}
+    whole["rubric"] = "strict" if grade.strict is section else "official"
+    if grade.official is not None and grade.strict is not None:
+        whole["strict"] = _section_value(grade.strict)
+    whole |= {"missing": grade.missing, "notes": grade.notes}
+    if grade.problem is not None:
+        whole["error"] = grade.problem
+    return whole
+
+
+def _section_value(section: Section) -> dict[str, object]:
+    checks = [_check_value(check) for check in section.checks]
+    return {"total": section.total, "max": section.max, "checks": checks}
+
+
+def _check_value(check: Check) -> dict[str, object]:
+    fields = {name: getattr(check, name) for name in ("id", "points", "max", "passed", "reason")}
+    fields["evidence"] = [{"line": line.line, "text": line.text} for line in check.evidence]
+    fields |= {"title": check.title, "tick": check.tick}
+    if check.explanation is not None:
+        fields["explanation"] = check.explanation
+    return fields
+
+
+def write_csv(grades: Iterable[GradedLogSet], out: TextIO) -> None:
+    """Write a row for each log set and a column for each check, empty if a set does not have it."""
+    rows = list(grades)
+    ordered = sorted(rows, key=lambda grade: grade.kind or "")  # the checks of MP1 first
+    columns = list(dict.fromkeys(check.id for grade in ordered for check in grade.checks))
+    table = csv.writer(out, lineterminator="\n")
+    table.writerow(["path", "kind", "total", "max", *columns, "missing", "notes", "error"])
+    for grade in rows:
+        points = {check.id: check.points for check in grade.checks}
+        totals = ("", "") if grade.problem else (grade.section.total, grade.section.max)
+        texts = " ".join(grade.missing), "; ".join(grade.notes), grade.problem or ""
+        checks = (points.get(name, "") for name in columns)
+        table.writerow([csv_cell(grade.path), grade.kind, *totals, *checks, *map(csv_cell, texts)])
+
+
+def csv_cell(text: str) -> str:
+    """Return a text that no spreadsheet takes for a formula."""
+    return ("'" if text.startswith(("=", "+", "-", "@", "\t", "\r")) else "") + escape_unprintable(
+        text
+    )
+
+
+def write_junit(grades: Iterable[GradedLogSet], out: TextIO, command: str = "grade-log") -> None:
+    """Write JUnit's XML: a suite for each set."""
+    suites = (
+        Suite(
+            f"{grade.path} ({grade.kind or 'unknown'})",
+            () if grade.problem else grade.checks,
+            grade.notes,
+            grade.problem,
+        )
+        for grade in grades
+    )
+    out.write(junit(f"ringscope {command}", suites))
+
+
+# --- For people elsewhere -------------------------------------------------------------------------
+
+#: Characters with a meaning in Markdown, or in the HTML that it passes through.
+_SPECIAL = {ord(sign): "\\" + sign for sign in r"\`*_{}[]()#|~!@"}
+_SPECIAL |= {ord("<"): "&lt;", ord(">"): "&gt;", ord("&"): "&amp;"}
+
+
+def write_markdown(grades: Iterable[GradedLogSet], out: TextIO) -> None:
+    """Write a table of all sets with a summary, if there are several, and each set's checks."""
+    whole = list(grades)
+    lines = [*(_class_lines(whole) if len(whole) > 1 else ())]
+    for grade in whole:
+        lines += _set_lines(grade)
+    out.writelines(f"{line}\n" for line in lines)
+
+
+def _class_lines(grades: Sequence[GradedLogSet]) -> Iterator[str]:
+    yield f"# {len(grades)} log sets\n"
+    yield "| submission | kind | points | lost points in |"
+    yield "|---|---|---|---|"
+    for grade in grades:
+        points = ", ".join(f"{s.total}/{s.max} {name}" for name, s in grade.sections.items())
+        first = f"| {_markdown(grade.path)} | {grade.kind or '?'} | {points or '–'}"
+        yield f"{first} | {_markdown(outcome(grade))} |"
+    for points_of_kind in summarize_class(grades):
+        yield f"\n**{points_of_kind.title}**: {points_of_kind.figures}.\n"
+        for lost in points_of_kind.lost:
+            what = f"{_markdown(lost.check)} {_markdown(lost.title)}"
+            yield f"- {what}: points lost in {lost.sets} of {lost.of}"
+    yield ""
+
+
+def _set_lines(grade: GradedLogSet) -> Iterator[str]:
+    yield f"## {_markdown(grade.path)}\n"
+    if grade.problem is not None:
+        yield f"Not graded: {_markdown(grade.problem)}\n"
+    for rubric, section in grade.sections.items():
+        yield f"{kind_title(grade)}, {rubric} rubric: **{section.total}/{section.max}**\n"
+        yield "| check | points | reason |"
+        yield "|---|---|---|"
+        for check in section.checks:
+            reason = _markdown(check.reason)
+            yield f"| {_markdown(check.id)} | {check.points}/{check.max} | {reason} |"
+        yield ""
+        for check in section.checks:
+            if check.points < check.max:
+                yield f"**{_markdown(check.id)}** {_markdown(check.title)}\n"
+                yield from (f"- {_markdown(line)}" for line in check_details(check))
+                yield ""
+    yield from (f"- Note: {_markdown(note)}" for note in grade.notes)
+    yield ""
+
+
+def _markdown(plain: str) -> str:
+    """Return a text that Markdown shows as it is, without links."""
+    return escape_unprintable(plain).translate(_SPECIAL).replace("://", ":\\//")
+
+
+def write_html(
+    grades: Iterable[GradedLogSet], out: TextIO, template: str = "report.html", **more: object
+) -> None:
+    """Write one self-contained page: the class, then each submission check by check."""
+    page, whole = _templates().get_template(template), list(grades)
+    values = {"grades": whole, "summaries": summarize_class(whole), "rubrics": rubrics_of(whole)}
+    alone = len({grade.path for grade in whole}) == 1
+    out.writelines(
+        page.generate(values, alone=alone, kind_title=kind_title, outcome=outcome, **more)
+    )
+
+
+@cache
+def _templates() -> "Environment":
+    from jinja2 import Environment, FileSystemLoader
+
+    environment = Environment(
+        loader=FileSystemLoader(Path(__file__).parent),
+        autoescape=True,
+        trim_blocks=True,
+        lstrip_blocks=True,
+        finalize=lambda value: escape_unprintable(value) if type(value) is str else value,
+    )
+    environment.filters["digest"] = lambda text: base64.b64encode(
+        hashlib.sha256(text.encode()).digest()
+    ).decode()
+    return environment

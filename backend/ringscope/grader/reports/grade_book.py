@@ -1,0 +1,205 @@
+"""The grades of a class's programs: a row for each student, and the formats made of these."""
+
+import csv
+from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple, TextIO
+
+import msgspec
+from msgspec.structs import replace
+
+from ringscope.course.editions import EditionName
+from ringscope.course.official import TESTS, Assignment
+from ringscope.course.report import Check, Section
+from ringscope.grader.grade import GradedLogSet
+from ringscope.grader.programs.batch import BatchOptions
+from ringscope.grader.programs.own_tests import HIDDEN
+from ringscope.grader.programs.program_grade import CountedRun, ProgramGrade
+from ringscope.grader.programs.similarity import SimilarPair, fingerprint, similar_pairs
+from ringscope.grader.programs.submissions import (
+    SOLUTION,
+    Files,
+    Submission,
+    read_skeleton,
+    unique_name,
+)
+from ringscope.grader.reports.formats import csv_cell, write_html, write_junit, write_markdown
+from ringscope.grader.reports.platforms import write_github, write_gradescope, write_prairielearn
+from ringscope.intake.files import head_of
+from ringscope.phrasing import pluralize
+
+#: Bytes of a solution that are compared with others.
+_COMPARED = 1 << 18
+
+
+class StudentRow(NamedTuple):
+    """A student, and the grade that counts for each assignment.  `label`: unique in the book."""
+
+    label: str
+    grades: dict[Assignment | None, ProgramGrade]
+
+    @property
+    def first(self) -> ProgramGrade:
+        """One of the grades; all name the student."""
+        return next(iter(self.grades.values()))
+
+    @property
+    def points(self) -> int:
+        """Those of all assignments."""
+        return sum(grade.points for grade in self.grades.values())
+
+    @property
+    def is_late(self) -> bool:
+        """Whether the platform marks a submission as late."""
+        return any(grade.is_late for grade in self.grades.values())
+
+    @property
+    def sets(self) -> list[GradedLogSet]:
+        """The runs that count, as graded logs."""
+        return [
+            GradedLogSet(
+                self.label,
+                grade.kind,
+                Section(grade.points, grade.max, grade.checks),
+                notes=(*grade.notes, *grade.compiler),
+                problem=None if grade.built else grade.error or grade.reason,
+            )
+            for grade in self.grades.values()
+        ]
+
+
+class GradeBook(msgspec.Struct, frozen=True):
+    """The grades of programs, by the scripts of `edition`; of `runs`, the `counted` one counts.
+
+    `similar`: solutions of different students that share most of their code.
+    """
+
+    edition: EditionName
+    runs: int
+    counted: CountedRun
+    grades: Sequence[ProgramGrade]
+    similar: Sequence[SimilarPair] = ()
+
+    @classmethod
+    def of(
+        cls,
+        grades: Sequence[ProgramGrade],
+        submissions: Sequence[Submission],
+        options: BatchOptions,
+    ) -> "GradeBook":
+        """Return the book of a batch."""
+        similar = [*_similar(submissions, options)] if len(submissions) > 1 else []
+        return cls(options.edition, options.runs, options.count, grades, similar)
+
+    @property
+    def rules(self) -> str:
+        """How the points came about, in a sentence."""
+        runs = pluralize(self.runs, "run")
+        return f"The {self.counted} of {runs} counts, by the scripts of edition {self.edition}."
+
+    @property
+    def maxima(self) -> dict[Assignment, int]:
+        """The full marks of each assignment that someone handed in."""
+        each = {kind: [one.max for one in self.grades if one.kind == kind] for kind in TESTS}
+        return {kind: max(found) for kind, found in each.items() if found}
+
+    @property
+    def rows(self) -> list[StudentRow]:
+        """A row for each student."""
+        students: dict[tuple[str, str], dict[Assignment | None, list[ProgramGrade]]] = {}
+        for grade in self.grades:
+            own = students.setdefault((grade.student, grade.student_id), {})
+            own.setdefault(grade.kind, []).append(grade)
+        taken: set[str] = set()
+        return [
+            StudentRow(
+                unique_name(f"{name} ({known_as})" if known_as not in ("", name) else name, taken),
+                {kind: _best(own[kind]) for kind in (*TESTS, None) if kind in own},
+            )
+            for (name, known_as), own in students.items()
+        ]
+
+    @property
+    def sets(self) -> list[GradedLogSet]:
+        """The runs that count, of all students."""
+        return [one for row in self.rows for one in row.sets]
+
+    def of_student(self, row: StudentRow) -> "GradeBook":
+        """Return the book with nothing about the other students."""
+        return replace(self, grades=[*row.grades.values()], similar=())
+
+    def without_secrets(self) -> "GradeBook":
+        """Return the book with only the points of hidden tests."""
+        grades = [
+            replace(grade, checks=tuple(map(conceal, grade.checks)), scenarios=())
+            for grade in self.grades
+        ]
+        return replace(self, grades=grades)
+
+
+def conceal(check: Check) -> Check:
+    """Return a check as a student may see it."""
+    if not check.id.startswith(HIDDEN):
+        return check
+    return replace(check, reason="This test is hidden.", evidence=(), tick=None, explanation=None)
+
+
+def _best(grades: Sequence[ProgramGrade]) -> ProgramGrade:
+    best = max(grades, key=lambda grade: (grade.points, grade.built))
+    note = f"Of {len(grades)} programs for this assignment the best counts, {best.name}."
+    return best if len(grades) == 1 else replace(best, notes=(note, *best.notes))
+
+
+def _similar(submissions: Sequence[Submission], options: BatchOptions) -> Iterator[SimilarPair]:
+    def of(files: Files, name: str) -> frozenset[int]:
+        source = head_of(files[name], _COMPARED) if name in files else b""
+        return fingerprint(source.decode(errors="replace"))
+
+    skeleton = read_skeleton(options.skeleton)
+    students = {one.name: one.student[:2] for one in submissions}
+    for kind, name in SOLUTION.items():
+        own = (one for one in submissions if one.kind == kind and name in one.files)
+        solutions = {one.name: of(one.files, name) for one in own}
+        for pair in similar_pairs(solutions, of(skeleton.get(kind, {}), name)):
+            if students[pair.first] != students[pair.second]:
+                yield pair
+
+
+def _write_csv(book: GradeBook, out: TextIO) -> None:
+    """Write a row for each student; a cell is empty if the assignment was not handed in."""
+    maxima, ordered = book.maxima, sorted(book.grades, key=lambda grade: grade.kind or "")
+    checks = list(dict.fromkeys(check.id for grade in ordered for check in grade.checks))
+    table = csv.writer(out, lineterminator="\n")
+    table.writerow(
+        ["student", "id", "late", "total", "max", *maxima, "counted", "error", "notes", *checks]
+    )
+    for row in book.rows:
+        grades = row.grades.values()
+        points = {check.id: check.points for grade in grades for check in grade.checks}
+        table.writerow([
+            csv_cell(row.first.student), csv_cell(row.first.student_id), "late" * row.is_late,
+            row.points, sum(maxima.values()) or row.first.max,
+            *(row.grades[kind].points if kind in row.grades else "" for kind in maxima),
+            f"{book.counted} of {book.runs}",
+            csv_cell("; ".join(one.problem for one in row.sets if one.problem)),
+            csv_cell(" ".join(note for grade in grades for note in grade.notes)),
+            *(points.get(check, "") for check in checks),
+        ])  # fmt: skip
+
+
+def _write_json(book: GradeBook, out: TextIO) -> None:
+    out.writelines(msgspec.json.encode(grade).decode() + "\n" for grade in book.grades)
+
+
+#: Every format of a grade book by name.
+BOOK_FORMATS: dict[str, Callable[[GradeBook, TextIO], None]] = {
+    "json": _write_json,
+    "csv": _write_csv,
+    "html": lambda book, out: write_html(book.sets, out, "grade_book.html", book=book),
+    "junit": lambda book, out: write_junit(book.sets, out, "grade-program"),
+    "markdown": lambda book, out: write_markdown(book.sets, out),
+    "gradescope": lambda book, out: write_gradescope(book.sets, out, book.rules),
+    "prairielearn": lambda book, out: write_prairielearn(
+        book.without_secrets().sets, out, book.rules
+    ),
+    "github": lambda book, out: write_github(book.sets, out),
+}

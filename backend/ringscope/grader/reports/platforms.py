@@ -1,0 +1,151 @@
+"""The grade of one student as Gradescope, PrairieLearn and GitHub Classroom read it."""
+
+import re
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+from posixpath import commonpath
+from typing import TextIO
+
+import msgspec
+
+from ringscope.course.report import Check, Section, check_details
+from ringscope.grader.grade import GradedLogSet
+from ringscope.grader.programs.own_tests import HIDDEN
+from ringscope.grader.programs.submissions import unique_name
+from ringscope.grader.reports.formats import kind_title
+from ringscope.output import check_output
+from ringscope.phrasing import escape_unprintable
+
+GRADESCOPE_FILE = "results.json"
+
+
+def write_gradescope(grades: Iterable[GradedLogSet], out: TextIO, *remarks: str) -> None:
+    """Write the results of one submission; several are an error.
+
+    If both rubrics were graded, the official points count and the strict checks have no weight.
+    """
+    sets = list(grades)
+    tests = [
+        _test(grade, rubric, check, weighs=section is grade.section)
+        for grade in sets
+        for rubric, section in grade.sections.items()
+        for check in section.checks
+    ]
+    results = {
+        "score": sum(grade.section.total for grade in sets),
+        "output": "\n".join([*remarks, *_notes(sets)]),
+        "output_format": "text",
+        "visibility": "visible",
+        "stdout_visibility": "hidden",
+        "tests": tests,
+        "extra_data": {
+            "path": [escape_unprintable(grade.path) for grade in sets],
+            "max_score": sum(grade.section.max for grade in sets),
+        },
+    }
+    _write_results(results, out)
+
+
+def _test(grade: GradedLogSet, rubric: str, check: Check, weighs: bool) -> dict[str, object]:
+    passed = check.points >= check.max
+    points = "" if weighs else f" ({check.points}/{check.max})"
+    return {
+        "name": f"{kind_title(grade)}, {rubric}: {check.id} {check.title}{points}",
+        "number": check.id,
+        "score": check.points if weighs else 0,
+        "max_score": check.max if weighs else 0,
+        "status": "passed" if passed else "failed",
+        "output": _details(check),
+        "output_format": "text",
+        "visibility": "after_published" if check.id.startswith(HIDDEN) else "visible",
+        "tags": [str(grade.kind), rubric],
+    }
+
+
+def write_gradescope_folders(grades: Iterable[GradedLogSet], folder: Path) -> None:
+    """Write `folder/<submission>/results.json` for each submission."""
+    submissions: dict[str, list[GradedLogSet]] = {}
+    for grade in grades:
+        submissions.setdefault(grade.path, []).append(grade)
+    try:  # the folder that all of them lie in says nothing about any
+        common = commonpath({path.rpartition("/")[0] for path in submissions}) + "/"
+    except ValueError:  # some are absolute and some are not
+        common = ""
+    taken: set[str] = set()
+    for path, sets in submissions.items():
+        name = unique_name(folder_name(path.removeprefix(common)), taken)
+        (folder / name).mkdir(parents=True, exist_ok=True)
+        check_output(results := folder / name / GRADESCOPE_FILE, "gradescope")
+        with open(results, "w", encoding="utf-8", newline="\n") as file:
+            write_gradescope(sets, file)
+
+
+def folder_name(path: str) -> str:
+    """Return a name for a folder that no system has trouble with."""
+    parts = [part for part in path.replace("\\", "/").split("/") if part not in ("", ".", "..")]
+    return re.sub(r"[^\w.-]", "_", "_".join(parts)[-150:]) or "submission"
+
+
+def write_prairielearn(sets: Sequence[GradedLogSet], out: TextIO, message: str) -> None:
+    """Write the results of an external grader.  A program that is not built costs no attempt."""
+    whole = _whole(sets)
+    tests = [
+        {
+            "name": check.id,
+            "description": check.title,
+            "points": check.points,
+            "max_points": check.max,
+            "output": _details(check),
+        }
+        for check in whole.checks
+    ]
+    results: dict[str, object] = {
+        "grader": "ringscope",
+        "gradable": not all(grade.problem for grade in sets),
+        "score": min(1.0, whole.total / whole.max),
+        "message": message,
+        "output": "\n".join(_notes(sets)),
+        "tests": tests,
+    }
+    if not results["gradable"]:
+        results["format_errors"] = [grade.problem for grade in sets]
+    _write_results(results, out)
+
+
+def write_github(sets: Sequence[GradedLogSet], out: TextIO) -> None:
+    """Write annotations as commands of a workflow; Classroom finds the points in the last two.
+
+    Each text of a student is the message of a command, so it cannot be a command itself.
+    """
+    whole = _whole(sets)
+    points = {"totalPoints": whole.total, "maxPoints": whole.max}
+    lost = [check for grade in sets if not grade.problem for check in grade.lost]
+    annotations = [
+        ("warning", "Ringscope", "\n".join(_notes(sets))),
+        *(("error", f"{one.id} ({one.points}/{one.max})", _details(one)) for one in lost),
+        ("notice", "Autograding complete", f"Points {whole.total}/{whole.max}"),
+        ("notice", "Autograding report", msgspec.json.encode(points).decode()),
+    ]
+    for level, title, text in annotations:
+        if message := text.replace("%", "%25").replace("\n", "%0A"):
+            out.write(f"::{level} title={title}::{message}\n")
+
+
+def _whole(sets: Sequence[GradedLogSet]) -> Section:
+    whole = Section.of([check for grade in sets for check in grade.section.checks])
+    return whole if whole.checks else sets[0].section
+
+
+def _notes(sets: Sequence[GradedLogSet]) -> list[str]:
+    notes = [note for grade in sets for note in grade.notes]
+    notes += (one.problem for one in sets if one.problem and one.problem not in one.notes)
+    return list(map(escape_unprintable, notes))
+
+
+def _details(check: Check) -> str:
+    lines = [check.reason] if check.points >= check.max else check_details(check)
+    return "\n".join(map(escape_unprintable, lines))
+
+
+def _write_results(results: object, out: TextIO) -> None:
+    out.write(msgspec.json.format(msgspec.json.encode(results), indent=2).decode() + "\n")

@@ -1,0 +1,1 @@
+"""Actions: client operations and faults, each one class and one line of the timeline."""

@@ -1,0 +1,147 @@
+"""Parse the words of a timeline line from left to right."""
+
+import re
+import unicodedata
+from collections.abc import Callable
+from typing import NamedTuple
+
+#: The longest key or value, in characters.
+MAX_TEXT = 4000
+INTEGER = re.compile(r"[+]?[0-9]{1,18}")
+
+_WORD = re.compile(r'\s*(?:(#.*)|"((?:[^"\\]|\\.)*)"(?=\s|$)|([^\s"]+)(?=\s|$))', re.DOTALL)
+_ESCAPE = re.compile(r"\\(.)", re.DOTALL)
+
+
+class ScenarioError(ValueError):
+    """Bad input: one sentence with file, line, what was expected and what to do.
+
+    reason: the sentence without its location; line: line number from 1, or None.
+    """
+
+    def __init__(self, reason: str, place: str = "", line: int | None = None) -> None:
+        super().__init__(f"{place}: {reason}" if place else reason)
+        self.reason = reason
+        self.line = line
+
+    def with_location(self, source: str, line: int | None = None) -> "ScenarioError":
+        """Return the same error with the location of the input."""
+        place = source if line is None else f"{source}, line {line}"
+        return ScenarioError(self.reason, place, line)
+
+    at = with_location  # its name in release 0.6
+
+
+class Token(NamedTuple):
+    """One word of a line; a quoted word is never a keyword."""
+
+    text: str
+    quoted: bool = False
+
+    def is_keyword(self, word: str) -> bool:
+        """Return whether this is the keyword `word`."""
+        return not self.quoted and self.text.upper() == word
+
+
+class LineParser:
+    """Parser for the `words` after a `verb`.
+
+    usage_of: returns examples of the verb's line for error messages.
+    tick: of the line; ticks: length of the run (None: any); peers: highest number of a peer.
+    """
+
+    def __init__(
+        self,
+        verb: str,
+        usage_of: Callable[[str], str],
+        words: list[Token],
+        tick: int,
+        peers: int,
+        ticks: int | None,
+    ) -> None:
+        self.verb, self.words = verb, words
+        self.tick, self.peers, self.ticks = tick, peers, ticks
+        self._after = ""  # the keyword before the next value
+        self._usage_of = usage_of
+
+    def error(self, expected: str, found: str | None = None) -> ScenarioError:
+        """Return the error that `found` is where `expected` should be."""
+        seen = "nothing" if found is None else repr(found)
+        usage = self._usage_of(self.verb)
+        return ScenarioError(f"{self.verb} needs {expected}, found {seen}; write {usage}")
+
+    def next_is(self, *keywords: str) -> bool:
+        """Return whether one of these keywords comes next."""
+        return bool(self.words) and any(map(self.words[0].is_keyword, keywords))
+
+    def take_token(self, expected: str) -> Token:
+        """Take the next word; `expected` names it in the error if there is none."""
+        if not self.words:
+            raise self.error(expected)
+        return self.words.pop(0)
+
+    def expect_keyword(self, keyword: str, before: str) -> None:
+        """Take `keyword`, which must come next; `before` names what follows it."""
+        if not self.next_is(keyword):
+            raise self.error(f"{keyword} and {before}", self.words[0].text if self.words else None)
+        self._after = f" after {self.words.pop(0).text.upper()}"
+
+    def take_until(self, *keywords: str) -> str:
+        """Take all words before one of `keywords` or the end of the line."""
+        taken = []
+        while self.words and not self.next_is(*keywords):
+            taken.append(self.words.pop(0).text)
+        return " ".join(taken)
+
+    def take_int(self, low: int, high: int, what: str) -> int:
+        """Take a whole number from `low` to `high`."""
+        expected = f"{what} from {low} to {high}{self._after}"
+        self._after = ""
+        word = self.take_token(expected).text
+        if not INTEGER.fullmatch(word) or not low <= int(word) <= high:
+            raise self.error(expected, word)
+        return int(word)
+
+    def take_text(self, what: str) -> str:
+        """Take a key or value; characters that a log line cannot show are rejected."""
+        word = self.take_token(what)
+        if word.is_keyword("VIA"):
+            raise self.error(f"{what} before VIA", word.text)
+        for character in word.text:
+            if unicodedata.category(character) in ("Cc", "Cs", "Zl", "Zp"):
+                raise ScenarioError(
+                    f"{what} of {self.verb} contains the control character {character!a}; "
+                    "use printable characters only"
+                )
+        if len(word.text) > MAX_TEXT:
+            raise ScenarioError(
+                f"{what} of {self.verb} has {len(word.text)} characters; {MAX_TEXT} is the most"
+            )
+        return word.text
+
+    def expect_end(self) -> None:
+        """Refuse what is left over."""
+        if self.words:
+            raise ScenarioError(
+                f"{self.verb} is complete before {self.words[0].text!r}; "
+                f"write {self._usage_of(self.verb)}"
+            )
+
+
+def tokenize(line: str) -> list[Token]:
+    """Split a line at blanks, keeping what is quoted together and leaving out its comment."""
+    words: list[Token] = []
+    text, position = line.strip(), 0
+    while position < len(text):
+        found = _WORD.match(text, position)
+        if found is None:
+            raise ScenarioError(
+                f"a double quote is not closed or stands inside a word in {text[:80]!r}; "
+                'write keys and values with blanks as "my key"'
+            )
+        comment, quoted, bare = found.groups()
+        if comment is not None:
+            break
+        words.append(Token(bare) if quoted is None else Token(_ESCAPE.sub(r"\1", quoted), True))
+        position = found.end()
+    return words

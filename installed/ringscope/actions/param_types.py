@@ -1,0 +1,480 @@
+"""Types of values on a line: an annotated field is parsed, formatted, described and shown in forms.
+
+`every: Ticks` is parsed from `EVERY 4`, formatted the same way, described as "4 ticks", and has a
+number field on the page.
+"""
+
+import re
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import Annotated, Any, ClassVar, Literal, NamedTuple
+
+import msgspec
+
+from ringscope.actions.line_parser import INTEGER, LineParser, ScenarioError
+from ringscope.phrasing import join_words, verb
+
+#: Limit for the length of a run, and for every duration on a line.
+MAX_TICKS = 100_000
+
+_DECIMAL = re.compile(r"[+]?(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:[eE][+-]?[0-9]+)?")
+
+#: Kind of input field; see `FaultField`.
+FieldKind = Literal[
+    "peer",
+    "newcomer",
+    "peers",
+    "groups",
+    "probability",
+    "ticks",
+    "offset",
+    "range",
+    "until",
+    "key",
+    "count",
+]
+
+
+class FaultField(msgspec.Struct, frozen=True):
+    """One field of the form of a fault, in the order of the line.
+
+    The line has `before` and the value, separated by a blank, or neither if it is `optional` and
+    empty.  The two sides of links (`FROM` and `TO`, `BETWEEN` and `AND`) are given or left out
+    together.  `kind` decides what may be entered: `peer` a number, `newcomer` the number of a
+    joining peer, `peers` numbers and ranges such as `1,4-6`, or ALL or OTHERS, `groups` numbers and
+    ranges separated by `|`, `probability` a number from 0 to 1, `ticks` a number of ticks, `offset`
+    one that may be negative, `range` one or a range such as `1-4`, `until` a tick, `key` a key,
+    `count` a number.
+    """
+
+    name: str
+    kind: FieldKind
+    label: str
+    before: str = ""
+    example: str = ""
+    optional: bool = False
+
+
+class ParamType:
+    """How one type of value is parsed, formatted, described and asked for.
+
+    expected: its name in error messages; input_kind: its field in a form.
+    keyword: whether the name of the parameter precedes it, as in `UNTIL 300`.  Otherwise
+    `leading_words` has the words of which one must come first, if any.
+    meaning: of that keyword; words: keywords inside the value, with their meaning.
+    """
+
+    input_kind: FieldKind | None = None
+    example: str
+    expected: str
+    label = "{name}"
+    keyword = False
+    meaning = ""
+    leading_words: tuple[str, ...] = ()
+    words: ClassVar[Mapping[str, str]] = {}
+
+    def parse(self, line: LineParser) -> Any:
+        """Take the value from `line`; raises `ScenarioError` if another word is there."""
+        raise NotImplementedError
+
+    def format(self, value: Any) -> str:
+        """Return the words for a value that `read` understands."""
+        return str(value)
+
+    def describe(self, value: Any) -> str:
+        """Return the words for a value in a sentence."""
+        return self.format(value)
+
+    def short_label(self, value: Any) -> str:
+        """Return the amount in as few characters as possible; empty if the value is no amount."""
+        return ""
+
+    def peers_in(self, value: Any) -> Iterable[int]:
+        """Return the peers that a value names, which must be there."""
+        return ()
+
+    def rename_peers(self, value: Any, names: Mapping[int, int]) -> Any:
+        """Return the same value with other peers in place of these."""
+        return value
+
+    def form_fields(self, name: str, value: Any, optional: bool) -> Iterator[FaultField]:
+        """Yield its form fields; `value`: an example, None for the default one."""
+        if self.input_kind is not None:
+            label = self.label.format(name=name).capitalize()
+            before = name.upper() if self.keyword else ""
+            example = self.example if value is None else self.format(value)
+            yield FaultField(name, self.input_kind, label, before, example, optional)
+
+
+class PeerType(ParamType):
+    input_kind, example, expected = "peer", "3", "a peer"
+
+    def __init__(self, keyword: bool = False) -> None:
+        self.keyword = keyword
+
+    def parse(self, line: LineParser) -> int:
+        return line.take_int(1, line.peers, self.expected)
+
+    def peers_in(self, value: int) -> Iterable[int]:
+        return (value,)
+
+    def rename_peers(self, value: int, names: Mapping[int, int]) -> int:
+        return names.get(value, value)
+
+
+class NewcomerType(ParamType):
+    input_kind, example, expected = "newcomer", "11", "a peer"
+
+    def parse(self, line: LineParser) -> int:
+        return line.take_int(1, line.peers + 1, self.expected)
+
+    def rename_peers(self, value: int, names: Mapping[int, int]) -> int:
+        return names.get(value, value)
+
+
+class ProbabilityType(ParamType):
+    input_kind, example, expected = "probability", "0.3", "a probability from 0 to 1"
+
+    def parse(self, line: LineParser) -> float:
+        word = line.take_token(self.expected).text
+        if not _DECIMAL.fullmatch(word) or not 0 <= float(word) <= 1:
+            raise line.error(self.expected, word)
+        return float(word)
+
+    def format(self, value: float) -> str:
+        return repr(value).removesuffix(".0")
+
+    def describe(self, value: float) -> str:
+        return f"{100 * value:.4g} %"
+
+    short_label = describe
+
+
+class TicksType(ParamType):
+    input_kind, example, expected, keyword = "ticks", "4", "a number of ticks", True
+    label = "{name} (ticks)"
+    meaning = "So many ticks."
+
+    def __init__(self, least: int = 1) -> None:
+        self.least = least
+
+    def parse(self, line: LineParser) -> int:
+        return line.take_int(self.least, MAX_TICKS, self.expected)
+
+    def describe(self, value: int) -> str:
+        return "1 tick" if value == 1 else f"{value} ticks"
+
+
+class OffsetType(ParamType):
+    input_kind, example, expected, keyword = (
+        "offset",
+        "-20",
+        "a number of ticks, negative if behind",
+        True,
+    )
+    label = "{name} (ticks)"
+
+    def parse(self, line: LineParser) -> int:
+        word = line.take_token(f"{self.expected}, after BY").text
+        size = word.removeprefix("-")
+        if not INTEGER.fullmatch(size) or not 1 <= int(size) <= MAX_TICKS:
+            raise line.error(f"{self.expected}, after BY", word)
+        return int(word)
+
+    def describe(self, value: int) -> str:
+        ticks = "1 tick" if abs(value) == 1 else f"{abs(value)} ticks"
+        return f"{ticks} {'ahead' if value > 0 else 'behind'}"
+
+    def short_label(self, value: int) -> str:
+        return f"{value:+}"
+
+
+class UntilType(ParamType):
+    input_kind, example, expected, keyword = "until", "200", "a tick", True
+    label = "Until tick"
+    meaning = "First tick in which it is over; without it, to the end."
+
+    def parse(self, line: LineParser) -> int:
+        word = line.take_token("a tick after UNTIL").text
+        if not INTEGER.fullmatch(word) or int(word) <= line.tick:
+            raise line.error(f"an UNTIL later than its own tick {line.tick}", word)
+        if line.ticks is not None and int(word) > line.ticks:
+            raise line.error(f"an UNTIL of at most {line.ticks}, the end of the run", word)
+        return int(word)
+
+
+class SpanType(ParamType):
+    input_kind, example, expected = (
+        "range",
+        "1-4",
+        f"ticks from 1 to {MAX_TICKS} or a range of them",
+    )
+    label = "Ticks longer"
+
+    def parse(self, line: LineParser) -> tuple[int, int]:
+        word = line.take_token(self.expected).text
+        ends = word.split("-")
+        if len(ends) > 2 or not all(INTEGER.fullmatch(end) for end in ends):
+            raise line.error(self.expected, word)
+        least, most = int(ends[0]), int(ends[-1])
+        if not least <= most or not 1 <= most <= MAX_TICKS:
+            raise line.error(self.expected, word)
+        return least, most
+
+    def format(self, value: tuple[int, int]) -> str:
+        return str(value[0]) if value[0] == value[1] else f"{value[0]}-{value[1]}"
+
+    def describe(self, value: tuple[int, int]) -> str:
+        least, most = value
+        some = f"{least} to {most}" if least < most else str(most)
+        return f"{some} {verb(most, 'tick', 'ticks')}"
+
+    def short_label(self, value: tuple[int, int]) -> str:
+        return f"+{self.format(value)}"
+
+
+class CountType(ParamType):
+    input_kind, example, expected = "count", "2", "a number of replicas"
+    label = "How many"
+
+    def parse(self, line: LineParser) -> int:
+        return line.take_int(1, line.peers, self.expected)
+
+
+#: What needs no quotes on a line.
+_PLAIN = re.compile(r'[^\s"\\#]+')
+
+
+class TextType(ParamType):
+    input_kind = "key"
+
+    def __init__(self, example: str, may_be_empty: bool = False) -> None:
+        self.expected, self.example = f"a {example}", example
+        self._may_be_empty = may_be_empty
+
+    def parse(self, line: LineParser) -> str:
+        text = line.take_text(self.expected)
+        if not text and not self._may_be_empty:
+            raise line.error(f"{self.expected} that is not empty", text)
+        return text
+
+    def format(self, value: str) -> str:
+        if _PLAIN.fullmatch(value) and value.upper() != "VIA":
+            return value
+        return '"' + value.replace("\\", "\\\\").replace('"', '\\"') + '"'
+
+
+class FlagType(ParamType):
+    example, expected, keyword = "", "", True
+
+    def parse(self, line: LineParser) -> bool:
+        return True
+
+    def format(self, value: bool) -> str:
+        return ""
+
+
+# --- peers ----------------------------------------------------------------------------------------
+
+
+class LinkSet(NamedTuple):
+    """The links from one of `sources` to one of `targets`; with `both` also those back.
+
+    None means all peers or, on the side named by `others`, all peers that the other side does not
+    name.  They are not listed by number, since peers may join later.
+    """
+
+    sources: tuple[int, ...] | None
+    targets: tuple[int, ...] | None
+    both: bool = False
+    others: Literal["sources", "targets"] | None = None
+
+    def __str__(self) -> str:
+        first, between = self.keywords
+        here, there = self.format_sides(peer_ranges, "ALL", "OTHERS")
+        return f"{first} {here} {between} {there}"
+
+    @property
+    def keywords(self) -> tuple[str, str]:
+        """The words before the one side and before the other."""
+        return ("BETWEEN", "AND") if self.both else ("FROM", "TO")
+
+    def format_sides(
+        self, name: Callable[[Sequence[int]], str], all_peers: str, others: str
+    ) -> tuple[str, str]:
+        """Return the words for both sides."""
+        here, there = self.sources, self.targets
+        return (
+            name(here) if here else others if self.others == "sources" else all_peers,
+            name(there) if there else others if self.others == "targets" else all_peers,
+        )
+
+
+class LinksType(ParamType):
+    example, expected, leading_words = (
+        "FROM 3 TO OTHERS",
+        "links such as FROM 1 TO 2",
+        ("FROM", "BETWEEN"),
+    )
+    words: ClassVar[Mapping[str, str]] = {
+        "FROM": "Links in one direction: from these peers.",
+        "TO": "Links in one direction: to these peers.",
+        "BETWEEN": "Links in both directions: one side.",
+        "AND": "Links in both directions: the other side.",
+        "ALL": "All peers.",
+        "OTHERS": "All peers that are not on the other side.",
+    }
+    _usual = LinkSet((3,), None, others="targets")
+
+    def parse(self, line: LineParser) -> LinkSet:
+        word = line.take_token(self.expected)
+        if not any(map(word.is_keyword, self.leading_words)):
+            raise line.error("FROM peers TO peers or BETWEEN peers AND peers", word.text)
+        first = word.text.upper()
+        between = "TO" if first == "FROM" else "AND"
+        here = self._side(line, first, between)
+        line.expect_keyword(between, "the peers on the other side")
+        there = self._side(line, between, "UNTIL")
+        self._must_have_links(line, here, there)
+        sources, targets = (None if isinstance(side, str) else side for side in (here, there))
+        others: Any = "sources" if here == "OTHERS" else "targets" if there == "OTHERS" else None
+        return LinkSet(sources, targets, first == "BETWEEN", others)
+
+    @staticmethod
+    def _side(line: LineParser, after: str, before: str) -> tuple[int, ...] | str:
+        words = line.take_until(before)
+        if words.upper() in ("ALL", "OTHERS"):
+            return words.upper()
+        expected = f"peers from 1 to {line.peers}, ALL or OTHERS after {after}"
+        return parse_peers(line, words, expected, set())
+
+    @staticmethod
+    def _must_have_links(
+        line: LineParser, here: Sequence[int] | str, there: Sequence[int] | str
+    ) -> None:
+        if here == there == "OTHERS":
+            raise ScenarioError(
+                f"{line.verb} has OTHERS on both sides; name peers on one of them, as in "
+                "FROM 1 TO OTHERS"
+            )
+        if "OTHERS" in (here, there):
+            named = there if here == "OTHERS" else here
+            if named == "ALL" or len(named) == line.peers:
+                raise ScenarioError(
+                    f"{line.verb} names all peers on one side, so OTHERS is empty; "
+                    "write ALL on both sides or name fewer peers"
+                )
+        if here == there and len(here) == 1:
+            raise ScenarioError(
+                f"{line.verb} has peer {here[0]} on both sides, and no peer has a link to itself; "
+                "name another peer on one of them"
+            )
+
+    def describe(self, value: LinkSet | None) -> str:
+        if value is None:
+            return ""
+        here, there = value.format_sides(describe_peers, "all peers", "all others")
+        return f" between {here} and {there}" if value.both else f" from {here} to {there}"
+
+    def peers_in(self, value: LinkSet) -> Iterable[int]:
+        return (*(value.sources or ()), *(value.targets or ()))
+
+    def form_fields(self, name: str, value: LinkSet | None, optional: bool) -> Iterator[FaultField]:
+        links = value or self._usual
+        sides = zip(
+            ("sources", "targets"),
+            links.keywords,
+            links.format_sides(peer_ranges, "ALL", "OTHERS"),
+            strict=True,
+        )
+        for side, word, example in sides:
+            yield FaultField(side, "peers", word.capitalize(), word, example, optional)
+
+    def rename_peers(self, value: LinkSet, names: Mapping[int, int]) -> LinkSet:
+        sources, targets = (side and _renamed(side, names) for side in value[:2])
+        return value._replace(sources=sources, targets=targets)
+
+
+class GroupsType(ParamType):
+    input_kind, example, expected = "groups", "1-3 | 4,5", "at least one group of peers"
+
+    def parse(self, line: LineParser) -> tuple[tuple[int, ...], ...]:
+        words = line.take_until("UNTIL")
+        if not words:
+            raise line.error(self.expected)
+        named: set[int] = set()  # a peer can be in one group only
+        expected = f"groups of peers from 1 to {line.peers}"
+        return tuple(parse_peers(line, part, expected, named) for part in words.split("|"))
+
+    def format(self, value: Sequence[Sequence[int]]) -> str:
+        return " | ".join(map(peer_ranges, value))
+
+    def peers_in(self, value: Sequence[Sequence[int]]) -> Iterable[int]:
+        return (peer for group in value for peer in group)
+
+    def rename_peers(self, value: Any, names: Mapping[int, int]) -> tuple[tuple[int, ...], ...]:
+        return tuple(_renamed(group, names) for group in value)
+
+
+def parse_peers(line: LineParser, text: str, expected: str, named: set[int]) -> tuple[int, ...]:
+    """Return the peers of `1,2,5-8`; raises `ScenarioError` if one is in `named` already."""
+    if not text:
+        raise line.error(expected)
+    peers: list[int] = []
+    for part in text.split(","):
+        ends = [end.strip() for end in part.split("-")]
+        if len(ends) > 2 or not all(INTEGER.fullmatch(end) for end in ends):
+            raise line.error(expected, part.strip())
+        first, last = int(ends[0]), int(ends[-1])
+        if not 1 <= first <= last <= line.peers:
+            raise line.error(expected, part.strip())
+        some = range(first, last + 1)
+        if twice := named.intersection(some):
+            raise ScenarioError(f"{line.verb} names peer {min(twice)} twice; remove one")
+        named.update(some)
+        peers.extend(some)
+    return tuple(peers)
+
+
+def _renamed(peers: Iterable[int], names: Mapping[int, int]) -> tuple[int, ...]:
+    return tuple(sorted(names.get(peer, peer) for peer in peers))
+
+
+def format_ranges(peers: Sequence[int], least: int) -> list[str]:
+    """Return a list of peers as words; `least` or more consecutive ones become a range."""
+    found: list[list[int]] = []
+    for peer in peers:
+        if found and peer == found[-1][-1] + 1:
+            found[-1].append(peer)
+        else:
+            found.append([peer])
+    words: list[str] = []
+    for run in found:
+        words += [f"{run[0]}-{run[-1]}"] if len(run) >= least else map(str, run)
+    return words
+
+
+def peer_ranges(peers: Sequence[int]) -> str:
+    """Return peers as on a line: `1,2,5-8`."""
+    return ",".join(format_ranges(peers, 3))
+
+
+def describe_peers(peers: Sequence[int]) -> str:
+    """Return peers as in a sentence: `peers 1-3, 7 and 9`."""
+    return f"{verb(len(peers), 'peer', 'peers')} {join_words(format_ranges(sorted(peers), 3))}"
+
+
+Peer = Annotated[int, PeerType()]
+Newcomer = Annotated[int, NewcomerType()]
+Via = Annotated[int, PeerType(keyword=True)]
+Probability = Annotated[float, ProbabilityType()]
+Ticks = Annotated[int, TicksType()]
+TicksFromTwo = Annotated[int, TicksType(2)]
+Offset = Annotated[int, OffsetType()]
+Until = Annotated[int | None, UntilType()]
+Span = Annotated[tuple[int, int], SpanType()]
+Count = Annotated[int, CountType()]
+Key = Annotated[str, TextType("key")]
+Text = Annotated[str, TextType("value", may_be_empty=True)]
+Flag = Annotated[bool, FlagType()]
+Links = Annotated[LinkSet, LinksType()]
+Groups = Annotated[tuple[tuple[int, ...], ...], GroupsType()]

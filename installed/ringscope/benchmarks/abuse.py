@@ -1,0 +1,221 @@
+"""Response times and data of ordinary users while other clients misuse the server.
+
+Each user starts a run, watches it and clicks.  Meanwhile a process floods the server over a socket
+and over HTTP, with texts that take long to parse, and holds idle connections; for some time the
+disk is full.  The misuse comes from other addresses of this machine.
+"""
+
+import json
+import random
+import resource
+import select
+import socket
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, field
+from http.client import HTTPConnection
+from threading import Thread
+from typing import IO, Any, TypeVar
+from urllib.error import HTTPError
+from urllib.parse import urlsplit
+
+from ringscope.benchmarks.browser import Viewer, ask, start_run, started
+from ringscope.benchmarks.measure import Bench
+
+T = TypeVar("T")
+
+_ELSEWHERE, _FURTHER = "127.0.0.2", "127.0.0.3"
+#: Threads that send requests without a pause.
+_HASTY = 20
+#: Seconds from one click of a user to the next, on average.
+PAUSE = 1.0
+_FULL = 507
+
+
+# --- ordinary users -------------------------------------------------------------------------------
+
+
+@dataclass
+class User:
+    """Starts a run, watches it and clicks; `waited`: the seconds until each response."""
+
+    address: str
+    number: int
+    waited: list[float] = field(default_factory=list)
+    run: str = ""
+    saved: list[str] = field(default_factory=list)  # lines that the server has confirmed
+    refused: int = 0  # because the disk was full
+
+    def work(self, clicks: int, pause: float = PAUSE) -> "User":
+        """Click `clicks` times."""
+        chance = random.Random(self.number)
+        time.sleep(chance.uniform(0, 2 * pause))  # users differ in speed
+        while not self.run:
+            with self._refusable():
+                self.run = self._timed(start_run, self.address, 10, 10_000, seed=self.number)
+        viewer = Viewer(self.address)
+        self._timed(_answer, viewer, "watch", run=self.run)
+        for _ in range(clicks):
+            _look_on(viewer, chance.uniform(0, 2 * pause))
+            line = f"CREATE mine{len(self.saved) + self.refused} {self.number}"
+            info = self._timed(_answer, viewer, "act", run=self.run, line=line)
+            if info.get("status") == _FULL:
+                self.refused += 1
+            else:
+                self.saved.append(info["actions"][-1])
+            self._timed(_answer, viewer, "seek", run=self.run, tick=1)
+            self._timed(ask, f"{self.address}/api/runs/{self.run}")
+        viewer.socket.close()
+        return self
+
+    def _timed(self, work: Callable[..., T], *what: Any, **more: Any) -> T:
+        began = time.perf_counter()
+        try:
+            return work(*what, **more)
+        finally:
+            self.waited.append(time.perf_counter() - began)
+
+    @contextmanager
+    def _refusable(self) -> Iterator[None]:
+        try:
+            yield
+        except HTTPError as error:
+            if error.code != _FULL:
+                raise
+            self.refused += 1
+            time.sleep(PAUSE / 4)
+
+
+def _answer(viewer: Viewer, event: str, **payload: Any) -> dict[str, Any]:
+    viewer.send(event, **payload)
+    answer: dict[str, Any] = json.loads(viewer.receive("430")[3:])[0]
+    return answer
+
+
+def _look_on(viewer: Viewer, seconds: float) -> None:
+    """Read what the server sends for `seconds` seconds."""
+    until = time.perf_counter() + seconds
+    while (left := until - time.perf_counter()) > 0:
+        if select.select([viewer.socket], [], [], left)[0]:
+            viewer.receive()
+
+
+# --- misuse ---------------------------------------------------------------------------------------
+
+
+@contextmanager
+def misused(address: str, idle: int, hasty: int = _HASTY) -> Iterator[IO[bytes]]:
+    """Return a context in which the server at `address` is misused, also by `idle` connections.
+
+    Its value is a file with a line for each time that the flooding socket was disconnected.
+    """
+    program = f"from ringscope.benchmarks import abuse; abuse.misuse({address!r}, {idle}, {hasty})"
+    process = subprocess.Popen([sys.executable, "-c", program], stdout=subprocess.PIPE)
+    assert process.stdout is not None
+    try:
+        process.stdout.readline()
+        yield process.stdout
+    finally:
+        process.kill()
+        process.wait()
+        process.stdout.close()
+
+
+def misuse(address: str, idle: int, hasty: int) -> None:
+    """Misuse the server without end; prints a line when it has begun."""
+    files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
+    port = urlsplit(address).port or 80
+    held = [_connect(port) for _ in range(idle)]
+    for flood in (_flood_socket, *[_flood_requests, _flood_texts] * hasty):
+        Thread(target=flood, args=(address, port), daemon=True).start()
+    print("begun", flush=True)
+    while held:
+        time.sleep(1)
+
+
+def _connect(port: int) -> socket.socket:
+    return socket.create_connection(("127.0.0.1", port), 60, (_ELSEWHERE, 0))
+
+
+def _flood_socket(address: str, port: int) -> None:
+    """Send commands over a socket and never wait for an answer."""
+    while True:
+        with suppress(Exception):
+            viewer = Viewer(address, _connect(port))
+            try:
+                while True:
+                    viewer.send("act", run="unknown", line="FAIL 1")
+            finally:
+                print("disconnected", flush=True)
+
+
+def _flood_requests(_: str, port: int) -> None:
+    """Send one request after the other."""
+    while True:
+        with suppress(Exception):
+            connection = HTTPConnection("127.0.0.1", port, source_address=(_ELSEWHERE, 0))
+            while True:
+                connection.request("GET", "/api/scenarios")
+                connection.getresponse().read()
+
+
+def _flood_texts(_: str, port: int) -> None:
+    """Have one long timeline after the other checked."""
+    lines = "".join(f"AT {tick} DROP 0.1 FROM 1-24 TO 25-48\n" for tick in range(1, 1990))
+    while True:
+        with suppress(Exception):
+            connection = HTTPConnection("127.0.0.1", port, source_address=(_FURTHER, 0))
+            while True:
+                text = f"MAX_NNB: 5000\nTICKS: 2000\nSEED: {random.randrange(10**9)}\n{lines}"
+                body, kind = json.dumps({"text": text}), {"Content-Type": "application/json"}
+                connection.request("POST", "/api/scenarios/check", body, kind)
+                connection.getresponse().read()
+
+
+@contextmanager
+def full_disk(process: int) -> Iterator[None]:
+    """Return a context in which no file of a process can grow."""
+    before = resource.prlimit(process, resource.RLIMIT_FSIZE)
+    resource.prlimit(process, resource.RLIMIT_FSIZE, (0, before[1]))
+    try:
+        yield
+    finally:
+        resource.prlimit(process, resource.RLIMIT_FSIZE, before)
+
+
+# --- what comes of it -----------------------------------------------------------------------------
+
+
+def abuse(bench: Bench) -> None:
+    """How long ordinary users wait for answers, and how much of their work is lost."""
+    number, seconds = bench.scale.users, bench.scale.seconds
+    with started(bench.folder("abuse")) as (address, process), misused(address, 40 * number):
+        with ThreadPoolExecutor(number) as pool:
+            clicks = int(seconds / PAUSE)
+            users = [User(address, one) for one in range(number)]
+            working = [pool.submit(user.work, clicks) for user in users]
+            time.sleep(seconds / 3)
+            with full_disk(process):
+                time.sleep(seconds / 3)
+            for one in working:
+                one.result()
+        lost = sum(len(missing(user)) for user in users)
+    waited = sorted(1000 * one for user in users for one in user.waited)
+    note = f"{number} users while the server is misused, {len(waited)} answers"
+    for name, share in ("p50", 0.5), ("p95", 0.95), ("longest", 1.0):
+        bench.add(f"abuse.{name}", "ms", [waited[int(share * (len(waited) - 1))]], note)
+    refused = sum(user.refused for user in users)
+    saved = sum(len(user.saved) for user in users)
+    note = f"of {saved} clicks that were saved; {refused} were refused while the disk was full"
+    bench.add("abuse.lost", "click", [lost], note)
+
+
+def missing(user: User) -> set[str]:
+    """Return what the server has lost of a user's run although it had confirmed it."""
+    info = json.loads(ask(f"{user.address}/api/runs/{user.run}"))
+    return set(user.saved) - set(info["actions"])

@@ -1,0 +1,338 @@
+"""Live runs: frames, viewers, seeking, and the page in a real browser.
+
+All but `frames` use a real server on a free port, with a process and a folder of its own.
+"""
+
+import json
+import os
+import random
+import re
+import select
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import urllib.request
+from collections import defaultdict
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from ringscope.benchmarks.measure import Bench, nothing_collected
+from ringscope.benchmarks.whole_runs import SEED, create
+from ringscope.history.run_history import HistoryBuilder
+from ringscope.saved_run import STATIC_DIR
+from ringscope.server.runs.frames import FrameBuilder
+from ringscope.simulation.cluster import Cluster
+
+#: Seconds that an answer of the server may take.
+_PATIENCE = 60
+
+
+class CannotMeasureError(Exception):
+    """There is no server or no browser to measure with; the text says why."""
+
+
+def frames(bench: Bench) -> None:
+    """A tick's events folded, drawn as a frame, and encoded; the simulation is not counted."""
+    ticks = 50  # in a sample; the first sample is a warm-up
+    for peers in bench.scale.drawn:
+        scenario = create(peers, f"STARTS_PER_TICK: {peers}\n")
+        cluster, historian = (
+            Cluster(scenario, seed=SEED, trace=False),
+            HistoryBuilder(scenario.placement),
+        )
+        drawing = FrameBuilder("bench", cluster, historian)
+        encode = msgspec.json.Encoder().encode
+        rates, size = [], 0
+        with nothing_collected():
+            for sample in range(bench.scale.repeats + 1):
+                seconds = 0.0
+                for tick in range(ticks):
+                    events = cluster.step()
+                    began = bench.clock()
+                    for event in events:
+                        historian.on_event(event)
+                    frame = encode(drawing.changes("running", (sample * ticks + tick) / 25))
+                    seconds += bench.clock() - began
+                    size = max(size, len(frame)) if sample else 0
+                rates.append(ticks / seconds)
+        note = f"the largest has {size / 1e3:.1f} KB of JSON"
+        bench.add(f"frames.{peers}", "frame/s", rates[1:], note)
+
+
+# --- A server -------------------------------------------------------------------------------------
+
+
+@contextmanager
+def serving(instance: Path, *options: str) -> Iterator[str]:
+    """Start a server; its address is the value."""
+    with started(instance, *options) as (address, _):
+        yield address
+
+
+@contextmanager
+def started(instance: Path, *options: str) -> Iterator[tuple[str, int]]:
+    """Start a server; its address and the number of its process are the value."""
+    command = [sys.executable, "-m", "ringscope.cli", "serve", "--port", "0"]
+    process = subprocess.Popen(
+        [*command, "--instance", str(instance), *options],
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        env={**os.environ, "PYTHONUNBUFFERED": "1"},
+    )
+    assert process.stdout is not None
+    said = ""
+    try:
+        while (found := re.search(r"http://127\.0\.0\.1:\d+", said)) is None:
+            if not (line := process.stdout.readline()):
+                raise CannotMeasureError(f"the server did not start: {said}")
+            said += line
+        yield found.group(), process.pid
+    finally:
+        process.send_signal(signal.SIGINT)
+        try:
+            process.wait(10)
+        except subprocess.TimeoutExpired:
+            process.kill()
+            process.wait()
+        process.stdout.close()
+
+
+def ask(address: str, body: dict[str, Any] | None = None) -> bytes:
+    """Return the server's response to a GET, or to a POST of `body`."""
+    data = None if body is None else json.dumps(body).encode()
+    request = urllib.request.Request(address, data, {"Content-Type": "application/json"})
+    with urllib.request.urlopen(request, timeout=_PATIENCE) as answer:
+        return bytes(answer.read())
+
+
+def start_run(address: str, peers: int, ticks: int, **options: Any) -> str:
+    """Start a run of `peers` peers with creates and reads; return its id."""
+    text = f"MAX_NNB: {peers}\nTICKS: {ticks}\nCRUD_TEST: READ\nSTARTS_PER_TICK: {peers}\n"
+    answer = ask(f"{address}/api/runs", {"text": text, "name": "bench", **options})
+    return str(json.loads(answer)["id"])
+
+
+def rewind(bench: Bench) -> None:
+    """Going through time: how long until the state of any tick of a computed run is there.
+
+    The ticks are drawn to and fro, the same ones in every call of the benchmark.  Then the smallest
+    run is saved as one HTML file.
+    """
+    ticks = bench.scale.ticks
+    with serving(bench.folder("rewind")) as address:
+        for peers in bench.scale.drawn:
+            run = f"{address}/api/runs/{start_run(address, peers, ticks, tick=ticks, paused=True)}"
+            order = random.Random(7)
+            ask(f"{run}/snapshot?tick={ticks - 1}")  # the first one may have to start a process
+            waited = []
+            for _ in range(30):
+                look = partial(ask, f"{run}/snapshot?tick={order.randrange(ticks)}")
+                waited.append(1000 * bench.time(look))
+            note = f"from asking for the state of any of {ticks} ticks to having it, {peers} peers"
+            bench.add(f"rewind.{peers}", "ms", waited, note)
+            if peers == min(bench.scale.drawn):
+                size = len(ask(f"{run}/run.html")) / 1000
+                note = f"{peers} peers and {ticks} ticks as one HTML file"
+                bench.add(f"rewind.{peers}.saved", "kB", [size], note)
+
+
+# --- Viewers --------------------------------------------------------------------------------------
+
+TICKS_PER_SECOND = 20
+_WARM_UP_TICKS = 20
+
+
+class Viewer:
+    """A Socket.IO client that does as little as possible, so that the server is measured."""
+
+    def __init__(self, address: str, connected: socket.socket | None = None) -> None:
+        try:
+            from websocket import create_connection
+        except ImportError:
+            raise CannotMeasureError("the Socket.IO client of the tests is not installed") from None
+        url = address.replace("http", "ws", 1) + "/socket.io/?EIO=4&transport=websocket"
+        # Its check of the encoding, in Python, would take longer than all the rest.
+        self.socket = create_connection(
+            url, timeout=_PATIENCE, skip_utf8_validation=True, socket=connected
+        )
+        self.receive("0")
+        self.socket.send("40")
+        self.receive("40")
+
+    def send(self, name: str, **payload: Any) -> None:
+        """Send an event and request an acknowledgement."""
+        self.socket.send("420" + json.dumps([name, payload]))
+
+    def receive(self, beginning: str = "") -> str:
+        """Return the next message that begins so."""
+        while True:
+            text = str(self.socket.recv())
+            if text == "2":  # the server checks that the client is still connected
+                self.socket.send("3")
+            if text.startswith(beginning):
+                return text
+
+
+class _Snapshot(msgspec.Struct):
+    tick: int
+
+
+class _Frame(msgspec.Struct):
+    snapshot: _Snapshot
+
+
+_decode = msgspec.json.Decoder(tuple[str, _Frame]).decode
+
+
+def viewers(bench: Bench) -> None:
+    """Measure the time from a tick of a live run until fifty viewers have its frame, all in one
+    thread.
+
+    The run is paused and stepped: a tick begins when it is requested, a moment known to both sides,
+    so each figure is an upper bound that includes the request.
+    """
+    number, seconds = bench.scale.viewers, bench.scale.seconds
+    with serving(bench.folder("viewers")) as address:
+        run = start_run(address, 10, 2000, paused=True)
+        driver, *watching = (Viewer(address) for _ in range(number + 1))
+        for viewer in watching:
+            viewer.send("watch", run=run)
+            viewer.receive("430")
+        delays = _watched(bench.clock, driver, watching, run, seconds)
+        for viewer in (driver, *watching):
+            viewer.socket.close()
+    report(
+        bench, [delay for tick, seen in delays.items() if tick > _WARM_UP_TICKS for delay in seen]
+    )
+
+
+def _watched(
+    clock: Callable[[], float], driver: Viewer, watching: list[Viewer], run: str, seconds: float
+) -> dict[int, list[float]]:
+    """Step the run in even time; return for each tick the seconds until each viewer had it."""
+    by_socket: dict[Any, Viewer] = {viewer.socket.sock: viewer for viewer in (driver, *watching)}
+    began: dict[int, float] = {}
+    delays: dict[int, list[float]] = defaultdict(list)
+    first, last = clock(), _WARM_UP_TICKS + int(seconds * TICKS_PER_SECOND)
+    for tick in range(1, last + 2):
+        until = first + tick / TICKS_PER_SECOND if tick <= last else clock() + 1
+        while (left := until - clock()) > 0:
+            for sock in select.select(by_socket, [], [], left)[0]:
+                text = by_socket[sock].receive()
+                if text.startswith('42["frame"'):
+                    shown = _decode(text.removeprefix("42"))[1].snapshot.tick
+                    if shown in began:
+                        delays[shown].append(clock() - began[shown])
+        if tick <= last:
+            began[tick] = clock()
+            driver.send("control", run=run, command="step", value=1)
+    return delays
+
+
+def report(bench: Bench, delays: list[float]) -> None:
+    """Report percentiles over all viewers and ticks, and frames a second."""
+    if not delays:
+        bench.miss("viewers", "no frame arrived")
+        return
+    number = bench.scale.viewers
+    waited = sorted(1000 * delay for delay in delays)
+    note = f"from asking for a tick to its frame, {number} viewers, {TICKS_PER_SECOND} ticks/s"
+    for name, share in ("p50", 0.5), ("p95", 0.95):
+        bench.add(f"viewers.{name}", "ms", [waited[int(share * (len(waited) - 1))]], note)
+    rate = len(waited) / number / bench.scale.seconds
+    bench.add("viewers.rate", "frame/s", [rate], f"for each of {number} viewers")
+
+
+# --- A browser ------------------------------------------------------------------------------------
+
+#: Switches off what no test needs, and every request to other servers.
+FLAGS = (
+    "--no-sandbox",
+    "--disable-gpu",
+    "--disable-dev-shm-usage",
+    "--disable-background-networking",
+    "--host-resolver-rules=MAP * ~NOTFOUND , EXCLUDE 127.0.0.1 , EXCLUDE localhost",
+    # The first two are pages of their own behind the address bar, which each new window loads and
+    # never shows, and which take nearly as long as the page.  The others are what Playwright
+    # disables for good reasons: of two lists, Chromium reads the last.
+    "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,"
+    "AvoidUnnecessaryBeforeUnloadCheckSync,DestroyProfileOnBrowserClose,HttpsUpgrades,MediaRouter,OptimizationHints,PaintHolding,"
+    "ThirdPartyStoragePartitioning",
+)
+_NAMES = ("chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome")
+
+
+def find_chromium() -> str | None:
+    """Return the path of a Chromium: the chosen one, the system's, or Playwright's own."""
+    try:
+        from playwright.sync_api import sync_playwright
+    except ImportError:
+        raise CannotMeasureError("Playwright is not installed; it comes with the tests") from None
+    if chosen := os.environ.get("RINGSCOPE_CHROMIUM"):
+        return shutil.which(chosen)
+    if found := next(filter(None, map(shutil.which, _NAMES)), None):
+        return found
+    with sync_playwright() as playwright:
+        own: str = playwright.chromium.executable_path
+    return own if Path(own).is_file() else None
+
+
+@contextmanager
+def browsing() -> Iterator[Any]:
+    """Return a context with Chromium, started by Playwright; raises `CannotMeasureError` if there
+    is none.
+    """
+    if (path := find_chromium()) is None:
+        raise CannotMeasureError("no Chromium was found; set RINGSCOPE_CHROMIUM to one")
+    from playwright.sync_api import sync_playwright
+
+    with sync_playwright() as playwright:
+        browser = playwright.chromium.launch(executable_path=path, args=list(FLAGS))
+        try:
+            yield browser
+        finally:
+            browser.close()
+
+
+#: Counts the browser's own frames, and the different ticks shown in them.
+_COUNT = """milliseconds => new Promise(done => {
+  const began = performance.now(), ticks = new Set();
+  let frames = 0;
+  const look = () => {
+    frames += 1;
+    ticks.add(document.querySelector('[data-tick]').dataset.tick);
+    const passed = performance.now() - began;
+    if (passed < milliseconds) requestAnimationFrame(look);
+    else done([frames / passed * 1000, ticks.size / passed * 1000]);
+  };
+  requestAnimationFrame(look);
+})"""
+
+
+def page(bench: Bench) -> None:
+    """How many pictures of a large group a real browser draws in a second, on ring and matrix."""
+    if not (STATIC_DIR / "index.html").is_file():
+        raise CannotMeasureError("the page has not been built; make setup builds it")
+    peers, speed = bench.scale.page_peers, 25  # ticks a second, as many as the server draws
+    with browsing() as browser, serving(bench.folder("page")) as address:
+        run = start_run(address, peers, 5000, speed=speed)
+        window = browser.new_page(viewport={"width": 1440, "height": 900})
+        window.goto(f"{address}/runs/{run}")
+        window.wait_for_selector("[data-tick]")
+        for name, tab in ("ring", "Ring"), ("matrix", "Members"):
+            window.get_by_role("tab", name=tab).click()
+            window.wait_for_timeout(1_500)
+            samples = [window.evaluate(_COUNT, 1000 * bench.scale.seconds / 3) for _ in range(3)]
+            drawn, shown = ([float(value) for value in one] for one in zip(*samples, strict=True))
+            bench.add(f"page.{name}", "frame/s", drawn, f"drawn by the browser, {peers} peers")
+            note = f"different ticks shown, {peers} peers, at {speed} ticks/s"
+            bench.add(f"page.{name}.ticks", "tick/s", shown, note)

@@ -1,0 +1,193 @@
+"""What every benchmark gets and reports: medians with their range, and targets."""
+
+import gc
+import time
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from pathlib import Path
+from statistics import median
+
+import msgspec
+
+from ringscope.benchmarks.reference import Reference
+
+#: The targets of the project, by the name of the figure and in its unit.
+AT_LEAST = {
+    "ratio.scenario.10": 5,
+    "ratio.scenario.100": 30,
+    "ratio.scenario.160": 50,
+    "ratio.store.9000": 0.75,  # a create takes two rounds of messages, the reference's takes one
+    "ratio.campaign": 3,
+    "store.linear": 0.8,
+    "search.cores": 200,
+    "node.store": 10_000,
+    "node.search": 30,
+    "viewers.rate": 19,
+    "page.ring": 30,
+    "page.matrix": 30,
+}
+AT_MOST = {
+    "scenario.1000.default": 3,
+    "membership.10000.default": 500,
+    "membership.10000.memory": 2,
+    "membership.10000.bound": 4,
+    "store.lost": 0,
+    "grade.cold": 1.5,
+    "help.cold": 0.2,
+    "viewers.p95": 100,
+    "abuse.p95": 250,
+    "abuse.lost": 0,
+    "rewind.10": 100,
+    "rewind.10.saved": 1000,
+    "rewind.1000": 1000,
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Scale:
+    """How much is measured.  repeats: of quick benchmarks; turns: against the reference."""
+
+    repeats: int = 7
+    turns: int = 5
+    versus: tuple[int, ...] = (10, 100, 160)
+    inserts: int = 9_000
+    groups: tuple[int, ...] = (10, 100, 160, 300, 1_000, 3_000, 10_000)
+    huge: int = 30_000
+    whole_run: int = 1_000
+    ticks: int = 700
+    operations: tuple[int, ...] = (10_000, 1_000_000)
+    campaign: int = 1_000
+    seeds: int = 20
+    schedules: int = 140  # ten of each class of faults
+    drawn: tuple[int, ...] = (10, 1_000)
+    viewers: int = 50
+    users: int = 50
+    seconds: float = 10.0
+    page_peers: int = 1_000
+    profiled: tuple[int, ...] = (10, 100, 1_000)
+    triad: int = 256 * 2**20  # bytes of each of three arrays
+
+
+FULL = Scale()
+QUICK = Scale(
+    repeats=3, turns=2, versus=(10, 100), groups=(10, 100, 300, 1_000), huge=0, whole_run=200,
+    operations=(2_000, 20_000), campaign=60, seeds=3, schedules=28, viewers=10, users=10,
+    seconds=3.0, page_peers=100, profiled=(10, 100), triad=64 * 2**20,
+)  # fmt: skip
+
+
+class Measurement(msgspec.Struct, frozen=True):
+    """One measured quantity: median, lowest and highest value of `repeats`.
+
+    target, met: None if there is no target.
+    """
+
+    name: str
+    unit: str
+    median: float
+    low: float
+    high: float
+    repeats: int
+    note: str = ""
+    target: str | None = None
+    met: bool | None = None
+
+
+class Missing(msgspec.Struct, frozen=True):
+    """What was not measured, and why."""
+
+    name: str
+    why: str
+
+
+class Machine(msgspec.Struct, frozen=True):
+    """The machine of the measurement.  memory: in GB; compiled: whether the kernels were."""
+
+    cores: int
+    memory: float
+    processor: str
+    system: str
+    python: str
+    numpy: str
+    compiled: bool
+
+
+class BenchmarkResults(msgspec.Struct, frozen=True):
+    """Everything one call measured.  A ratio above 1 means that Ringscope is faster."""
+
+    ratios: dict[str, float]
+    figures: list[Measurement]
+    machine: Machine
+    missing: list[Missing]
+    quick: bool
+    ringscope: str
+
+
+@dataclass(slots=True)
+class Bench:
+    """Passed to a benchmark, which reports its results to it.
+
+    reference: the course's program, if there is one; reference_9000: the same, built for 9,000
+    creates.
+    clock: returns seconds since some fixed moment.
+    """
+
+    scale: Scale
+    scratch: Path
+    reference: Reference | None = None
+    reference_9000: Reference | None = None
+    clock: Callable[[], float] = time.perf_counter
+    figures: list[Measurement] = field(default_factory=list)
+    missing: list[Missing] = field(default_factory=list)
+
+    def add(self, name: str, unit: str, values: Sequence[float], note: str = "") -> None:
+        """Report a measurement; `values`: at least one, measured one after the other."""
+        self.figures.append(figure(name, unit, values, note))
+
+    def miss(self, name: str, why: str) -> None:
+        """Report what cannot be measured, and why."""
+        self.missing.append(Missing(name, why))
+
+    def folder(self, name: str) -> Path:
+        """Return an empty folder of that name for scratch files."""
+        folder = self.scratch / name
+        folder.mkdir(parents=True)
+        return folder
+
+    def time(self, work: Callable[[], object]) -> float:
+        """Return the seconds that `work` takes."""
+        began = self.clock()
+        work()
+        return self.clock() - began
+
+    def times(self, work: Callable[[], object], repeats: int) -> list[float]:
+        """Return the seconds of each of `repeats` calls."""
+        return [self.time(work) for _ in range(repeats)]
+
+
+def figure(name: str, unit: str, values: Sequence[float], note: str = "") -> Measurement:
+    """Summarise `values`, rounded to four digits."""
+    middle, low, high = (float(f"{f(values):.4g}") for f in (median, min, max))
+    target, met = None, None
+    if name in AT_LEAST:
+        target, met = f"at least {AT_LEAST[name]:g}", middle >= AT_LEAST[name]
+    elif name in AT_MOST:
+        target, met = f"at most {AT_MOST[name]:g}", middle <= AT_MOST[name]
+    return Measurement(name, unit, middle, low, high, len(values), note, target, met)
+
+
+def number(value: float, digits: int = 4) -> str:
+    """Return `value` with thousands separators and no more digits than are meaningful."""
+    return f"{value:,.0f}" if abs(value) >= 10 ** (digits - 1) else f"{value:.{digits}g}"
+
+
+@contextmanager
+def nothing_collected() -> Iterator[None]:
+    """Return a context in which Python's garbage collector skips what earlier benchmarks left."""
+    gc.collect()
+    gc.freeze()
+    try:
+        yield
+    finally:
+        gc.unfreeze()

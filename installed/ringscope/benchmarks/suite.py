@@ -1,0 +1,105 @@
+"""All benchmarks.  To add one, write a function that takes a `Bench`, and a line in the table."""
+
+import os
+import platform
+import sysconfig
+from collections.abc import Callable, Iterable
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import numpy as np
+
+from ringscope import __version__
+from ringscope.benchmarks import abuse, browser, membership, simulators, whole_runs
+from ringscope.benchmarks.measure import FULL, Bench, BenchmarkResults, Machine, Scale
+from ringscope.benchmarks.reference import Reference, ReferenceFailedError
+from ringscope.kernel import COMPILED
+
+#: Benchmarks by name in the order in which they run, each with its subject.
+BENCHMARKS: dict[str, tuple[Callable[[Bench], None], str]] = {
+    "scenario": (whole_runs.scenario, "whole runs of create.conf"),
+    "store": (whole_runs.store, "the store, against the reference's"),
+    "campaign": (whole_runs.campaign, "a campaign on all cores"),
+    "membership": (membership.membership, "membership, by size of the group"),
+    "operations": (whole_runs.operations, "the store, operations per second"),
+    "grading": (whole_runs.grading, "grading over seeds"),
+    "logs": (whole_runs.logs, "grading logs"),
+    "search": (simulators.search, "the search for failures"),
+    "nodes": (simulators.nodes, "nodes written in Python"),
+    "frames": (browser.frames, "frames for the page"),
+    "viewers": (browser.viewers, "a server with many viewers"),
+    "abuse": (abuse.abuse, "a server that is misused"),
+    "rewind": (browser.rewind, "going through time"),
+    "page": (browser.page, "the page in a browser"),
+    "cold": (whole_runs.cold, "starting from a cold shell"),
+    "stages": (whole_runs.stages, "where the time of a run goes"),
+}
+LEFT_OUT = "left out by --only"
+NO_REFERENCE = "no --reference was given; name the course's Application that you have built"
+
+
+def run_suite(
+    names: Iterable[str],
+    scale: Scale,
+    reference: Reference | None = None,
+    reference_9000: Reference | None = None,
+    announce: Callable[[str], object] = lambda about: None,
+) -> BenchmarkResults:
+    """Run the named benchmarks; `announce` is called with the subject of each before it runs."""
+    with TemporaryDirectory(prefix="ringscope-bench-") as scratch:
+        bench = Bench(scale, Path(scratch), reference, reference_9000)
+        chosen = set(names)
+        if left_out := [name for name in BENCHMARKS if name not in chosen]:
+            bench.miss(", ".join(left_out), LEFT_OUT)
+        if reference is None and chosen & {"scenario", "store", "campaign"}:
+            bench.miss("ratios", NO_REFERENCE)
+        for name, (measure, about) in BENCHMARKS.items():
+            if name in chosen:
+                announce(about)
+                try:
+                    measure(bench)
+                except (ReferenceFailedError, browser.CannotMeasureError) as failure:
+                    bench.miss(name, str(failure))
+                except (
+                    Exception
+                ) as failure:  # such as a crashed browser: the other benchmarks continue
+                    bench.miss(name, f"{type(failure).__name__}: {failure}".splitlines()[0])
+    ratios = {
+        one.name.removeprefix("ratio."): one.median
+        for one in bench.figures
+        if one.name.startswith("ratio.")
+    }
+    return BenchmarkResults(
+        ratios, bench.figures, machine(), bench.missing, scale != FULL, __version__
+    )
+
+
+def machine() -> Machine:
+    """Return a description of this machine."""
+    try:
+        lines = Path("/proc/cpuinfo").read_text().splitlines()
+    except OSError:
+        lines = []
+    names = (line.partition(":")[2].strip() for line in lines if line.startswith("model name"))
+    return Machine(
+        cores=os.cpu_count() or 1,
+        memory=round(membership.total_memory() / 1e9, 1),
+        processor=next(names, platform.processor() or platform.machine()),
+        system=platform.system(),
+        python=interpreter(),
+        numpy=np.__version__,
+        compiled=COMPILED,
+    )
+
+
+def interpreter() -> str:
+    """Return Python's version, and which optimisations it was built with.
+
+    Profile-guided and link-time optimisation make the store a fifth to a third faster.
+    """
+    version, arguments = platform.python_version(), sysconfig.get_config_var("CONFIG_ARGS")
+    if arguments is None:  # Windows does not tell
+        return version
+    flags = {"PGO": "--enable-optimizations", "LTO": "--with-lto"}
+    built = [name for name, flag in flags.items() if flag in arguments]
+    return f"{version} with {' and '.join(built)}" if built else f"{version} without PGO and LTO"

@@ -1,0 +1,352 @@
+"""Whole runs, the store, grading, start-up, and the time spent in each module.
+
+The reference, if there is one, is timed as a whole process, as the course uses it; Ringscope in one
+process after warm-up, as campaigns and the server use it.  The start of Python is measured
+separately (`cold`).  Both write their logs to a folder of their own, and their runs alternate, so
+that a slow period of the machine affects both.
+"""
+
+import cProfile
+import os
+import pstats
+import subprocess
+import sys
+import time
+from collections import Counter
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+from itertools import count
+from pathlib import Path
+
+import ringscope
+from ringscope.actions.operations import ClientOperation, Create, Read, Update
+from ringscope.benchmarks.measure import Bench, nothing_collected
+from ringscope.benchmarks.reference import (
+    INSERTS,
+    Reference,
+    ReferenceFailedError,
+    conf,
+    rebuild,
+)
+from ringscope.course.campaign import grade_seed
+from ringscope.course.official import combine, grade_run, read_log
+from ringscope.events import AnyEvent, OperationEnded, TickEnded
+from ringscope.history.debug_log import DebugLog
+from ringscope.history.run_folder import write_run
+from ringscope.scenario import COURSE_SCENARIOS, Scenario, load_scenario, parse_scenario, shipped
+from ringscope.simulation.run import run
+
+SEED = 425
+
+
+def create(peers: int, extra: str = "FANOUT: 1\n") -> Scenario:
+    """Return create.conf for `peers` peers; at fan-out 1, as the reference gossips."""
+    return parse_scenario(conf(peers) + extra, "create")
+
+
+def _ours(bench: Bench, scenario: Scenario, folder: str) -> Callable[[], float]:
+    """Return a function that runs `scenario` with a new seed each time and returns the seconds."""
+    place, seeds = bench.folder(folder), count(SEED)
+    return lambda: bench.time(partial(write_run, scenario, next(seeds), place, recorded=False))
+
+
+def _theirs(bench: Bench, reference: Reference, peers: int) -> Callable[[], float]:
+    """Return a function that runs the reference and returns the seconds."""
+    return partial(reference.run, peers, _log_of(bench, reference, peers), bench.clock)
+
+
+def _log_of(bench: Bench, reference: Reference, peers: int) -> Path:
+    return bench.scratch / f"reference-{reference.inserts}-{peers}"
+
+
+def scenario(bench: Bench) -> None:
+    """Whole runs of create.conf: every tick, every log line, every message counted."""
+    for peers in bench.scale.versus:
+        _versus(bench, peers)
+    ticks = bench.scale.ticks
+    for peers in dict.fromkeys((*bench.scale.versus, bench.scale.whole_run)):
+        folder = bench.folder(f"scenario-{peers}-default")
+        work = partial(write_run, create(peers, ""), SEED, folder, recorded=False, until=ticks)
+        work()
+        with nothing_collected():
+            seconds = bench.times(work, max(2, bench.scale.repeats // 2))
+        note = f"default fan-out, {ticks} ticks, logs written"
+        bench.add(f"scenario.{peers}.default", "s", seconds, note)
+
+
+def _versus(bench: Bench, peers: int) -> None:
+    name = f"scenario.{peers}"
+    ours = _ours(bench, create(peers), name)
+    turns = bench.scale.turns * (3 if peers <= 50 else 1)  # small ones take hundredths of a second
+    pairs: list[tuple[float, float]] = []
+    ours()
+    with nothing_collected():
+        if bench.reference is not None:
+            theirs = _theirs(bench, bench.reference, peers)
+            try:
+                theirs()
+                pairs = [(ours(), theirs()) for _ in range(turns)]
+            except ReferenceFailedError as failure:
+                bench.miss(f"ratio.{name}", str(failure))
+        seconds = [our for our, _ in pairs] or [ours() for _ in range(turns)]
+    bench.add(name, "s", seconds, "fan-out 1, logs written")
+    if pairs:
+        bench.add(f"reference.{name}", "s", [its for _, its in pairs], "whole process")
+        bench.add(f"ratio.{name}", "times", [its / our for our, its in pairs])
+
+
+def store(bench: Bench) -> None:
+    """The store compared with the reference's: the cost of 9,000 creates beyond the first 100.
+
+    Both run create.conf with 10 peers, once with 100 creates and once with 9,000, all at one tick;
+    the difference is the cost of the operations, without start-up, gossip and ending.  The
+    reference's number of creates is a constant of its source, so it is built again, or given with
+    `--reference-9000`.
+    """
+    if bench.reference is None:
+        return
+    peers, many = 10, bench.scale.inserts
+    name, numbers = f"store.{many}", (INSERTS, many)
+    try:
+        few, large = (
+            rebuild(bench.reference.program, numbers, bench.scratch / "rebuilt")
+            if bench.reference_9000 is None
+            else (bench.reference, bench.reference_9000)
+        )
+        ours = [
+            _ours(bench, create(peers, f"FANOUT: 1\nKEYS: {n}\n"), f"store-{n}") for n in numbers
+        ]
+        theirs = [_theirs(bench, one, peers) for one in (few, large)]
+        for warm_up in (*ours, *theirs):
+            warm_up()
+        done = large.created(_log_of(bench, large, peers))
+        with nothing_collected():
+            turns = [(_more(ours), _more(theirs)) for _ in range(bench.scale.turns)]
+    except ReferenceFailedError as failure:
+        bench.miss(f"ratio.{name}", str(failure))
+        return
+    more, theirs_more = many - INSERTS, max(1, done - INSERTS)
+    rates = [(more / our, theirs_more / its) for our, its in turns if our > 0 and its > 0]
+    if not rates:
+        why = f"the machine was too noisy: {many} creates took no longer than {INSERTS}"
+        bench.miss(f"ratio.{name}", why)
+        return
+    lost = f"{many - done} of {many} were lost" if done < many else f"all {many} succeeded"
+    bench.add(f"{name}.rate", "op/s", [our for our, _ in rates], "creates, logged")
+    bench.add(f"reference.{name}.rate", "op/s", [its for _, its in rates], lost)
+    bench.add(f"ratio.{name}", "times", [our / its for our, its in rates], f"the reference: {lost}")
+
+
+def _more(few_and_many: Sequence[Callable[[], float]]) -> float:
+    """Return how much longer the second one takes."""
+    few, many = (run() for run in few_and_many)
+    return many - few
+
+
+def campaign(bench: Bench) -> None:
+    """create.conf over many seeds, graded, as a whole command on all cores.
+
+    The reference runs as many processes one after the other, as a shell loop would, and again with
+    one per core at a time.
+    """
+    runs, cores = bench.scale.campaign, os.cpu_count() or 1
+    ours = bench.time(partial(_command, "grade", "create", "--seeds", f"1-{runs}", "--json"))
+    note = f"{runs} runs of create.conf, graded, on {cores} cores, whole command"
+    bench.add("campaign", "run/s", [runs / ours], note)
+    if bench.reference is None:
+        return
+    in_a_row, at_once = (_processes(bench, bench.reference, runs, lanes) for lanes in (1, cores))
+    bench.add("reference.campaign", "run/s", [runs / in_a_row], "one after another")
+    bench.add("ratio.campaign", "times", [in_a_row / ours], "its processes in a row")
+    note = f"{cores} of its processes at a time"
+    bench.add("ratio.campaign.parallel", "times", [at_once / ours], note)
+
+
+def _processes(bench: Bench, reference: Reference, runs: int, lanes: int) -> float:
+    """Return the seconds of `runs` processes of the reference, `lanes` at a time."""
+
+    def some(lane: int) -> None:
+        for _ in range(lane, runs, lanes):
+            reference.run(10, bench.scratch / f"campaign-{lane}", bench.clock)
+
+    with ThreadPoolExecutor(lanes) as pool:
+        return bench.time(lambda: list(pool.map(some, range(lanes))))
+
+
+def _command(*arguments: str) -> None:
+    command = [sys.executable, "-m", "ringscope.cli", *arguments]
+    subprocess.run(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False)
+
+
+#: Whole commands as a person waits for them.
+COLD = {
+    "help.cold": ("--help", "ringscope --help"),
+    "grade.cold": ("grade", "ringscope grade: the seven scenarios run and graded"),
+}
+
+
+def cold(bench: Bench) -> None:
+    """Whole commands, after one run before, so that files are cached and kernels compiled."""
+    for name, (argument, note) in COLD.items():
+        _command(argument)
+        seconds = bench.times(partial(_command, argument), bench.scale.repeats)
+        bench.add(name, "s", seconds, note)
+
+
+# --- The store by itself --------------------------------------------------------------------------
+
+#: The group has settled when the operations begin, and a thousand are handed in each tick.
+BEGIN, PER_TICK = 50, 1_000
+#: Ticks from the creation of a key to its read, and to its update.
+LATER = 10
+KINDS: tuple[type[ClientOperation], ...] = (Create, Read, Update)
+
+
+class Successes:
+    """Counts the operations that succeeded, and records when the cluster had settled."""
+
+    def __init__(self, clock: Callable[[], float]) -> None:
+        self.count, self.began = 0, 0.0
+        self.handlers = {OperationEnded: self.on_event, TickEnded: self.on_event}
+        self._clock = clock
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Record the end of an operation, or of the tick before the first one."""
+        if isinstance(event, OperationEnded):
+            self.count += event.outcome == "success"
+        elif event.tick == BEGIN - 1:
+            self.began = self._clock()
+
+
+def operations(bench: Bench) -> None:
+    """The store alone: operations a second of 10 peers, every log line written, none lost."""
+    rates, lost, numbers = [], 0, bench.scale.operations
+    for number in numbers:
+        scenario = operations_of(number)
+        with nothing_collected():
+            timed = [
+                _operate(bench, scenario)
+                for _ in range(bench.scale.repeats if number <= 100_000 else 1)
+            ]
+        worst = min(done for done, _ in timed)
+        lost += sum(number - done for done, _ in timed)
+        note = "none lost" if worst == number else f"only {worst} succeeded"
+        bench.add(f"store.{number}", "op/s", [number / seconds for _, seconds in timed], note)
+        rates.append(bench.figures[-1].median)
+    bench.add("store.lost", "operations", [lost], "of all the above")
+    note = f"speed at {numbers[-1]} operations over that at {numbers[0]}; 1 is linear"
+    bench.add("store.linear", "times", [rates[-1] / rates[0]], note)
+
+
+def _operate(bench: Bench, scenario: Scenario) -> tuple[int, float]:
+    """Run ``scenario``; return its successes, and the seconds from its first operation on."""
+    successes = Successes(bench.clock)
+    with open(os.devnull, "w", encoding="utf-8") as nowhere:
+        run(scenario, SEED, [DebugLog(True, nowhere), successes], trace=False)
+    return successes.count, bench.clock() - successes.began
+
+
+def operations_of(number: int) -> Scenario:
+    """Return a scenario with `number` operations: keys are created, later read, then updated."""
+    timeline = []
+    for place in range(number):
+        key, kind = divmod(place, len(KINDS))
+        tick = BEGIN + place // PER_TICK + kind * LATER
+        timeline.append(KINDS[kind](tick, f"key{key}", f"value{place}"))
+    timeline.sort(key=lambda one: one.tick)
+    text = f"MAX_NNB: 10\nTICKS: {timeline[-1].tick + 30}\n"  # long enough for the last to end
+    return parse_scenario(text + "".join(f"{action}\n" for action in timeline), "store")
+
+
+# --- Grading --------------------------------------------------------------------------------------
+
+
+def course(bench: Bench, name: str) -> list[Scenario]:
+    """Return the seven scenarios; none, and `name` reported as missing, if one is not installed."""
+    files = shipped()
+    if absent := [one for one in COURSE_SCENARIOS if one not in files]:
+        bench.miss(name, f"{absent[0]}.conf of the course is not installed")
+        return []
+    return [load_scenario(files[one]) for one in COURSE_SCENARIOS]
+
+
+def grading(bench: Bench) -> None:
+    """The seven scenarios run and graded, seed by seed, in one process."""
+    if not (scenarios := course(bench, "grade.seed")):
+        return
+    grade_seed(scenarios, 0)
+    seconds, full = [], 0
+    for seed in range(1, bench.scale.seeds + 1):
+        began = bench.clock()
+        report = grade_seed(scenarios, seed)
+        seconds.append(bench.clock() - began)
+        full += (report.mp1.total, report.mp2.total) == (report.mp1.max, report.mp2.max)
+    note = f"seven scenarios run and graded; full marks for {full} of {len(seconds)} seeds"
+    bench.add("grade.seed", "s", seconds, note)
+
+
+def logs(bench: Bench) -> None:
+    """Seven dbg.log of a submission, read and judged by the official rubric."""
+    if not (scenarios := course(bench, "grade.logs")):
+        return
+    paths = [bench.folder(f"logs/{one.name}") / "dbg.log" for one in scenarios]
+    for one, path in zip(scenarios, paths, strict=True):
+        write_run(one, SEED, path.parent, recorded=False)
+
+    def grade() -> None:
+        texts = (path.read_text(encoding="utf-8") for path in paths)
+        combine(SEED, map(grade_run, scenarios, map(read_log, texts)))
+
+    grade()
+    seconds = bench.times(grade, bench.scale.repeats)
+    size = sum(path.stat().st_size for path in paths)
+    note = f"seven logs, {size / 1e3:.0f} KB, read from disk and graded"
+    bench.add("grade.logs", "ms", [1000 * one for one in seconds], note)
+
+
+# --- Where the time of a run goes -----------------------------------------------------------------
+
+_PACKAGE = Path(ringscope.__file__).parent
+
+
+def stages(bench: Bench) -> None:
+    """The share of each module in create.conf, by Python's own profiler.
+
+    It slows calls down, so that parts of many small functions look a little larger than they are;
+    compiled kernels count for the function that calls them, functions of C for theirs.
+    """
+    for peers in bench.scale.profiled:
+        folder = bench.folder(f"stages-{peers}")
+        run = partial(
+            write_run, create(peers, ""), SEED, folder, recorded=False, until=bench.scale.ticks
+        )
+        run()
+        began = time.process_time()
+        run()
+        cpu = time.process_time() - began
+        bench.add(f"cpu.{peers}", "s", [cpu], "CPU time of a run that is not profiled")
+        profile = cProfile.Profile()
+        for _ in range(1 + int(0.5 / max(cpu, 0.02))):  # one short run alone says little
+            profile.runcall(run)
+        seconds: Counter[str] = Counter()
+        functions = pstats.Stats(profile).stats  # type: ignore[attr-defined]
+        for (file, _, _), (_, _, own, _, callers) in functions.items():
+            if file == "~" and callers:
+                for (caller, _, _), (_, _, spent, _) in callers.items():
+                    seconds[_module_of(caller)] += spent
+            else:
+                seconds[_module_of(file)] += own
+        whole = seconds.total()
+        small = sum(spent for spent in seconds.values() if spent < whole / 50)
+        for module, spent in seconds.most_common():
+            if spent >= whole / 50:
+                bench.add(f"stage.{peers}.{module}", "%", [100 * spent / whole])
+        bench.add(f"stage.{peers}.others", "%", [100 * small / whole])
+
+
+def _module_of(file: str) -> str:
+    path = Path(file)
+    if not path.is_relative_to(_PACKAGE):
+        return "Python"
+    return path.relative_to(_PACKAGE).with_suffix("").as_posix()

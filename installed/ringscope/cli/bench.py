@@ -1,0 +1,142 @@
+"""`ringscope bench`: run the benchmarks and print tables or JSON."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from time import perf_counter
+
+import click
+import msgspec
+from rich.box import SIMPLE_HEAD
+from rich.console import Console
+from rich.markup import escape
+from rich.table import Table
+
+from ringscope.benchmarks.measure import FULL, QUICK, BenchmarkResults, Measurement, number
+from ringscope.benchmarks.reference import INSERTS, Reference, ReferenceFailedError, recognise
+from ringscope.cli.group import BadInput, main
+
+
+@main.command()
+@click.option(
+    "--reference",
+    metavar="PATH",
+    type=click.Path(path_type=Path),
+    help="The course's C++ program that you have built; runs alternate with it.",
+)
+@click.option(
+    "--reference-9000",
+    metavar="PATH",
+    type=click.Path(path_type=Path),
+    help="The same with NUMBER_OF_INSERTS 9000; not needed if its sources are beside it.",
+)
+@click.option("--only", metavar="NAME", multiple=True, help="Run only this benchmark; repeatable.")
+@click.option("--quick", is_flag=True, help="Small sizes, less than a minute; unreliable.")
+@click.option("--repeat", type=click.IntRange(1, 1000), help="Samples per figure.")
+@click.option("--turns", type=click.IntRange(1, 1000), help="Turns against the reference.")
+@click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
+@click.option(
+    "--plots",
+    metavar="FOLDER",
+    type=click.Path(file_okay=False, path_type=Path),
+    help="Draw the results into this folder.",
+)
+def bench(
+    reference: Path | None,
+    reference_9000: Path | None,
+    only: tuple[str, ...],
+    quick: bool,
+    repeat: int | None,
+    turns: int | None,
+    as_json: bool,
+    plots: Path | None,
+) -> None:
+    """Measure how fast Ringscope is, on its own and against the course's program.
+
+    Benchmarks: scenario, store, campaign, membership, operations, grading, logs, search, nodes,
+    frames, viewers, abuse, rewind, page, cold, stages.
+    """
+    from ringscope.benchmarks.suite import BENCHMARKS, run_suite
+
+    if unknown := [name for name in only if name not in BENCHMARKS]:
+        known = ", ".join(BENCHMARKS)
+        raise click.UsageError(f"there is no benchmark {unknown[0]}; there are {known}")
+    try:
+        programs = references(reference, reference_9000)
+    except ReferenceFailedError as failure:
+        raise BadInput(str(failure)) from None
+    scale = QUICK if quick else FULL
+    scale = replace(scale, repeats=repeat or scale.repeats, turns=turns or scale.turns)
+    stderr = Console(stderr=True, highlight=False, markup=False)
+
+    def announce(about: str) -> None:
+        """Print what is measured now; no animation, which would disturb the measurement."""
+        if stderr.is_terminal:
+            stderr.print(f"measuring {about} ...", style="dim")
+
+    results = run_suite(only or BENCHMARKS, scale, *programs, announce)
+    if as_json:
+        click.echo(msgspec.json.encode(results))
+    else:
+        print_results(results)
+    if plots is not None:
+        from ringscope.benchmarks.document import draw
+
+        for path in draw(results, plots):
+            stderr.print(str(path), soft_wrap=True)
+
+
+def references(
+    program: Path | None, with_9000: Path | None
+) -> tuple[Reference | None, Reference | None]:
+    """Return the C++ programs to compare with; raises `ReferenceFailedError` if one fails."""
+    with TemporaryDirectory(prefix="ringscope-bench-") as scratch:
+        folder = Path(scratch)
+        known = None if program is None else recognise(program, folder / "100", perf_counter)
+        if with_9000 is None:
+            return known, None
+        large = recognise(with_9000, folder / "9000", perf_counter)
+        if (done := large.created(folder / "9000")) <= INSERTS:
+            raise ReferenceFailedError(
+                f"{with_9000} has logged only {done} creates, so it was not built with "
+                f"{FULL.inserts}"
+            )
+        return known, replace(large, inserts=FULL.inserts)
+
+
+def print_results(results: BenchmarkResults) -> None:
+    """Show ratios, figures, the machine, and what is missing."""
+    console = Console(highlight=False)
+    if not console.is_terminal:
+        console.width = 150  # wide enough for the notes
+    ratios = [one for one in results.figures if one.name.startswith("ratio.")]
+    others = [one for one in results.figures if not one.name.startswith("ratio.")]
+    for title, figures in ("Times as fast as the reference", ratios), ("Figures", others):
+        if figures:
+            console.print(_table(title, figures))
+    machine = results.machine
+    kernels = "compiled kernels" if machine.compiled else "kernels not compiled"
+    console.print(
+        f"{machine.cores} cores, {machine.memory:g} GB, {machine.processor}; "
+        f"Python {machine.python}, numpy {machine.numpy}, {kernels}",
+        markup=False,
+    )
+    for one in results.missing:
+        console.print(f"Not measured: {one.name}: {one.why}", markup=False)
+
+
+def _table(title: str, figures: Sequence[Measurement]) -> Table:
+    table = Table(title=title, title_justify="left", box=SIMPLE_HEAD, pad_edge=False)
+    table.add_column("Name", no_wrap=True)
+    table.add_column("Median", justify="right", no_wrap=True)
+    table.add_column("Lowest to highest", no_wrap=True)
+    table.add_column("Target", no_wrap=True)
+    table.add_column("Note")
+    for one in figures:
+        colour = {True: "green", False: "red", None: "default"}[one.met]
+        median = f"[{colour}]{number(one.median)} {one.unit}[/]"
+        spread = f"{number(one.low, 3)} to {number(one.high, 3)}" if one.repeats > 1 else "once"
+        target = f"[{colour}]{one.target or ''}[/]"
+        table.add_row(one.name, median, spread, target, escape(one.note))
+    return table

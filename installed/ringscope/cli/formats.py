@@ -1,0 +1,104 @@
+"""Output formats of `grade-log`: tables on a terminal, and those of `ringscope.grader.reports`.
+
+Everything that comes from a log is untrusted until it is escaped for the format.
+"""
+
+from collections.abc import Callable, Iterable, Sequence
+from itertools import islice
+from typing import TextIO
+
+from rich.console import Console
+from rich.markup import escape
+from rich.table import Table
+
+from ringscope.cli.grade import checks_table
+from ringscope.course.report import check_details
+from ringscope.grader import (
+    GradedLogSet,
+    kind_title,
+    outcome,
+    rubrics_of,
+    summarize_class,
+    write_csv,
+    write_gradescope,
+    write_html,
+    write_json,
+    write_junit,
+    write_markdown,
+)
+from ringscope.phrasing import escape_unprintable
+
+
+def write_text(grades: Iterable[GradedLogSet], out: TextIO) -> None:
+    """Write up to three sets check by check, more as a row each with a summary."""
+    console = Console(file=out, width=None if out.isatty() else 120, highlight=False)
+    rest = iter(grades)
+    first = list(islice(rest, 4))
+    if len(first) == 4:
+        _print_class(console, [*first, *rest])
+        return
+    for grade in first:
+        if grade.problem is None:  # otherwise it is printed to stderr
+            _print_set(console, grade)
+
+
+def _print_set(console: Console, grade: GradedLogSet) -> None:
+    console.print(f"[bold]{_safe(grade.path)}[/]", soft_wrap=True)
+    for rubric, section in grade.sections.items():
+        title = f"{kind_title(grade)}, {rubric} rubric"
+        console.print(checks_table(title, section, _safe))
+    for note in grade.notes:
+        console.print(f"Note: {_safe(note)}", soft_wrap=True)
+    for rubric, section in grade.sections.items():
+        for check in section.checks:
+            if check.points < check.max:
+                console.print(f"\n[bold]{check.id}[/] ({rubric}) {_safe(check.title)}")
+                for line in islice(check_details(check), 12):
+                    console.print(f"  {_safe(line)}", soft_wrap=True)
+    console.print()
+
+
+def _print_class(console: Console, grades: Sequence[GradedLogSet]) -> None:
+    table = Table(title=f"{len(grades)} log sets", title_justify="left")
+    table.add_column("Submission", overflow="fold")
+    table.add_column("Kind")
+    rubrics = rubrics_of(grades)
+    for rubric in rubrics:
+        table.add_column(rubric.capitalize(), justify="right")
+    table.add_column("Lost points in")
+    for grade in grades:
+        sections = (grade.sections.get(rubric) for rubric in rubrics)
+        points = ("-" if one is None else _coloured(one.total, one.max) for one in sections)
+        table.add_row(_safe(grade.path), grade.kind or "?", *points, _safe(outcome(grade)))
+    console.print(table)
+    for points_of_kind in summarize_class(grades):
+        title = f"[bold]{points_of_kind.title}[/]"
+        console.print(f"\n{title}: {points_of_kind.figures}", soft_wrap=True)
+        highest = max(one.sets for one in points_of_kind.bins)
+        for one in points_of_kind.bins:
+            label = str(one.low) if one.high <= one.low else f"{one.low}-{one.high}"
+            bar = "█" * round(40 * one.sets / highest)
+            console.print(f"  {label:>6} {one.sets:>4} {bar}".rstrip())
+        for lost in points_of_kind.lost[:8]:
+            where = f"{lost.sets} of {lost.of}: {lost.title}"
+            console.print(f"  {lost.check} lost points in {where}", soft_wrap=True)
+
+
+def _coloured(points: int, maximum: int) -> str:
+    return f"[{'green' if points >= maximum else 'red'}]{points}/{maximum}[/]"
+
+
+def _safe(text: str) -> str:
+    return escape(escape_unprintable(text))
+
+
+#: Every format by name.
+FORMATS: dict[str, Callable[[Iterable[GradedLogSet], TextIO], None]] = {
+    "text": write_text,
+    "json": write_json,
+    "csv": write_csv,
+    "junit": write_junit,
+    "gradescope": write_gradescope,
+    "markdown": write_markdown,
+    "html": write_html,
+}

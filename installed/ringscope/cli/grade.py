@@ -1,0 +1,298 @@
+"""`ringscope grade`, by the course's rules over one seed or many, and `ringscope lesson`."""
+
+import re
+import shlex
+from collections import Counter
+from collections.abc import Callable, Generator, Mapping, Sequence
+from contextlib import closing
+from functools import partial
+from pathlib import Path
+from textwrap import shorten
+from typing import TYPE_CHECKING, NamedTuple
+
+import click
+import msgspec
+from rich.console import Console
+from rich.markup import escape
+from rich.table import Table
+
+from ringscope.cli.group import (
+    FAILED,
+    MAX_SEED,
+    PASSED,
+    BadInput,
+    jobs_option,
+    main,
+    node_option,
+    seed_option,
+)
+from ringscope.cli.parallel import dask_option, map_parallel, progress
+from ringscope.cli.scenarios import announce, given_node, load
+from ringscope.course.report import Check, Report, Section, wilson_interval
+from ringscope.phrasing import pluralize
+from ringscope.testcases import COURSE_SCENARIOS
+
+if TYPE_CHECKING:
+    from ringscope.scenario import Scenario
+
+MAX_SEEDS = 1_000_000
+#: Below this many runs starting further processes costs more than it saves.
+WORTH_PROCESSES = 40
+
+
+@main.command()
+@click.argument("confs", metavar="[CONF...]", nargs=-1)
+@seed_option
+@node_option
+@click.option("--seeds", metavar="A-B", help="Grade each of these seeds, and summarize.")
+@click.option("--json", "as_json", is_flag=True, help="Print one JSON object per seed.")
+@jobs_option
+@dask_option
+@click.pass_context
+def grade(
+    context: click.Context,
+    confs: tuple[str, ...],
+    seed: int | None,
+    seeds: str | None,
+    as_json: bool,
+    jobs: int,
+    dask: str | None,
+) -> None:
+    """Grade scenarios by the course's official rules.
+
+    Without CONF the seven scenarios of the course, 90 points for each assignment. A node gets
+    those of the assignments that it implements.
+    """
+    from ringscope.course.campaign import scenarios_to_grade
+
+    if seed is not None and seeds is not None:
+        raise click.UsageError("give either --seed or --seeds, not both")
+    node = given_node()
+    scenarios = scenarios_to_grade(load(confs or ([node] if node else COURSE_SCENARIOS)))
+    for scenario in scenarios:
+        if scenario.single_failure is None and scenario.crud_test is None:
+            raise BadInput(
+                f"{scenario.name} has neither SINGLE_FAILURE nor CRUD_TEST, so the course's rules "
+                f"have nothing to grade; see it with ringscope run {scenario.name}"
+            )
+    if seed is None and seeds is None:
+        seed = common_seed(scenarios)
+    chosen = number_range(str(seed) if seeds is None else seeds)
+    announce(scenarios, processes_for(scenarios, chosen, jobs), graded=True)
+    reports = []
+    with (
+        progress("grading", len(chosen), shown=len(chosen) > 1) as advance,
+        closing(grade_seeds(scenarios, chosen, jobs, dask)) as graded,
+    ):
+        for report in graded:
+            advance()
+            reports.append(report)
+            if as_json:
+                click.echo(report_json(report, run_ids(scenarios, report.seed)))
+    if not as_json:
+        if len(chosen) == 1:
+            print_report(reports[0])
+            for name, run in run_ids(scenarios, chosen[0]).items():
+                click.echo(f"{name} is run {run}")
+            if (code := scenarios[0].code) and scenarios[0].name in COURSE_SCENARIOS:
+                file = node or next((conf for conf in confs if conf.endswith(".py")), code.name)
+                words = [scenarios[0].name, "--node", file, "--seed", str(chosen[0])]
+                click.echo(f"To run, export or ask why, name a run like this: {shlex.join(words)}")
+        else:
+            again = ["ringscope", "grade", *confs, *(["--node", node] if node else [])]
+            print_summary(reports, shlex.join(again))
+    if failed := next((report for report in reports if report.properties), None):
+        error = failed.properties[0]
+        click.secho(f"{error.title}, seed {failed.seed}: {error.reason}", fg="red", err=True)
+    context.exit(PASSED if all(map(full_marks, reports)) and not failed else FAILED)
+
+
+def common_seed(scenarios: "Sequence[Scenario]") -> int:
+    """Return the seed that all scenarios agree on."""
+    seeds = {scenario.seed: scenario.name for scenario in scenarios}
+    if len(seeds) > 1:
+        (one, first), (other, second) = list(seeds.items())[:2]
+        raise BadInput(
+            f"{first}.conf has seed {one} and {second}.conf has seed {other}; "
+            "say which one to grade with --seed"
+        )
+    return next(iter(seeds))
+
+
+def number_range(text: str, option: str = "--seeds") -> range:
+    """Return the numbers of `A-B`, both included, or a single one; `option`: named in errors."""
+    found = re.fullmatch(r"\s*(\d{1,19})\s*(?:-\s*(\d{1,19})\s*)?", text)
+    if found is None:
+        raise BadInput(f"{option} must be a range such as 1-200, found {text!r}")
+    first, last = int(found[1]), int(found[2] or found[1])
+    if not first <= last <= MAX_SEED:
+        raise BadInput(f"{option} must rise from its first to its last number, found {text!r}")
+    if last - first >= MAX_SEEDS:
+        raise BadInput(f"{option} may name at most {MAX_SEEDS} numbers, found {last - first + 1}")
+    return range(first, last + 1)
+
+
+def processes_for(scenarios: "Sequence[Scenario]", seeds: Sequence[int], jobs: int) -> int:
+    """Return how many of up to `jobs` processes are worth starting."""
+    return min(jobs, len(seeds)) if len(seeds) * len(scenarios) >= WORTH_PROCESSES else 1
+
+
+def grade_seeds(
+    scenarios: "Sequence[Scenario]", seeds: Sequence[int], jobs: int, dask: str | None = None
+) -> Generator[Report, None, None]:
+    """Yield the report of every seed, in order, computed by up to `jobs` processes or by `dask`.
+
+    A caller that stops early must close the generator, which ends the processes.
+    """
+    from ringscope.course.campaign import grade_seed
+
+    work, chunk = partial(grade_seed, tuple(scenarios)), max(1, min(4, len(seeds) // (4 * jobs)))
+    return map_parallel(work, seeds, processes_for(scenarios, seeds, jobs), chunk, dask)
+
+
+def full_marks(report: Report) -> bool:
+    """Return whether no point was lost."""
+    return all(check.passed for check in (*report.mp1.checks, *report.mp2.checks))
+
+
+def run_ids(scenarios: "Sequence[Scenario]", seed: int) -> dict[str, str]:
+    """Return the id of the run of each scenario with this seed, by name."""
+    from ringscope.scenario.run_id import run_id
+
+    return {scenario.name: run_id(scenario, seed) for scenario in scenarios}
+
+
+def report_json(report: Report, runs: Mapping[str, str]) -> str:
+    """Return a report as one line of JSON; `runs`: the id of each run."""
+    fields = ("id", "points", "max", "passed", "reason")
+    value: dict[str, object] = {"seed": report.seed}
+    for name, section in ("mp1", report.mp1), ("mp2", report.mp2):
+        checks = [{field: getattr(check, field) for field in fields} for check in section.checks]
+        value[name] = {"total": section.total, "max": section.max, "checks": checks}
+    return msgspec.json.encode(value | {"runs": runs}).decode()
+
+
+# --- grades on a terminal -------------------------------------------------------------------------
+
+
+class Rate(NamedTuple):
+    """How often something passed, with its 95 % interval after Wilson."""
+
+    passed: int
+    total: int
+
+    def __str__(self) -> str:
+        low, high = wilson_interval(self.passed, self.total)
+        share = self.passed / self.total if self.total else 0.0
+        return f"{self.passed}/{self.total} = {share:.1%} ({low:.1%} to {high:.1%})"
+
+
+def print_report(report: Report) -> None:
+    """Show the checks of one seed with points and reasons."""
+    console = Console()
+    console.print(f"Seed {report.seed}", highlight=False)
+    titles = ("MP1 membership", report.mp1), ("MP2 key-value store", report.mp2)
+    for title, section in titles:
+        if section.checks:
+            console.print(checks_table(title, section))
+
+
+def checks_table(title: str, section: Section, safe: Callable[[str], str] = escape) -> Table:
+    """Return a table of checks; `safe` makes a reason harmless for a terminal."""
+    table = Table(title=title, title_justify="left", show_footer=True)
+    table.add_column("Check", footer="Total", no_wrap=True)
+    table.add_column("Points", footer=f"{section.total}/{section.max}", justify="right")
+    table.add_column("Reason")
+    for check in section.checks:
+        colour = "green" if check.points >= check.max else "red"
+        table.add_row(check.id, f"[{colour}]{check.points}/{check.max}[/]", safe(check.reason))
+    return table
+
+
+def print_summary(reports: Sequence[Report], command: str) -> None:
+    """Print how often each check passed, and a command that repeats the worst seed.
+
+    command: grades the same files; the seed is appended.
+    """
+    console = Console()
+    table = Table(title=f"{len(reports)} seeds", title_justify="left")
+    table.add_column("Check", no_wrap=True)
+    table.add_column("Max", justify="right")
+    table.add_column("Passed (95 % interval)")
+    table.add_column("First loss")
+    for name, results in by_check(reports).items():
+        lost = [(seed, check) for seed, check in results if not check.passed]
+        rate = Rate(len(results) - len(lost), len(results))
+        colour, loss = "green", ""
+        if lost:
+            colour, loss = "red", f"seed {lost[0][0]}: {lost[0][1].reason}"
+        table.add_row(name, str(results[0][1].max), f"[{colour}]{rate}[/]", escape(loss))
+    console.print(table)
+    full = sum(map(full_marks, reports))
+    console.print(f"Full marks: {Rate(full, len(reports))}", highlight=False)
+    if full < len(reports):
+        worst = min(reports, key=lambda report: report.mp1.total + report.mp2.total)
+        sections = ("MP1", worst.mp1), ("MP2", worst.mp2)
+        totals = " and ".join(f"{name} {s.total}/{s.max}" for name, s in sections if s.checks)
+        console.print(f"Worst seed: {worst.seed} with {totals}", highlight=False)
+        again = f"See it again: {escape(command)} --seed {worst.seed}"
+        console.print(again, highlight=False, soft_wrap=True)
+
+
+def by_check(reports: Sequence[Report]) -> dict[str, list[tuple[int, Check]]]:
+    """Return seed and result of every check, numbering equal ids within a report."""
+    results: dict[str, list[tuple[int, Check]]] = {}
+    for report in reports:
+        seen: Counter[str] = Counter()
+        for check in (*report.mp1.checks, *report.mp2.checks):
+            seen[check.id] += 1
+            name = check.id if seen[check.id] == 1 else f"{check.id} ({seen[check.id]})"
+            results.setdefault(name, []).append((report.seed, check))
+    return results
+
+
+# --- Lessons --------------------------------------------------------------------------------------
+
+
+@main.command()
+@click.argument(
+    "files", metavar="FILE...", nargs=-1, required=True, type=click.Path(path_type=Path)
+)
+def lesson(files: tuple[Path, ...]) -> None:
+    """Check lessons by playing them.
+
+    Prints the tick of each step and the choice that is right in the simulation; for a step that
+    searches for a failure, how soon one is found.  docs/lessons.md explains how to write a lesson.
+    """
+    from ringscope.course.lessons.conditions import LessonError
+    from ringscope.course.lessons.lesson_file import read_lesson
+    from ringscope.course.lessons.resolve import resolve_lesson
+
+    for path in files:
+        try:
+            played = resolve_lesson(read_lesson(path))
+        except LessonError as error:
+            raise BadInput(str(error)) from None
+        click.echo(f"{played.title}: {len(played.steps)} steps, about {played.minutes} minutes")
+        for number, step in enumerate(played.steps, start=1):
+            click.echo(
+                f"{number:3}. tick {step.tick:4}  {shorten(step.text, 72, placeholder=' …')}"
+            )
+            if step.hunt:
+                click.echo(f"              hunt: {_failure_of(step.hunt, path.name, number)}")
+            if step.question:
+                right = next(choice.text for choice in step.question.choices if choice.right)
+                click.echo(f"               asks: {step.question.ask}")
+                click.echo(f"              right: {right}")
+
+
+def _failure_of(conf: str, file: str, step: int) -> str:
+    """Return after how many schedules the page would find a failure of the scenario."""
+    from ringscope.hunting import RandomSchedules, search
+    from ringscope.scenario import parse_scenario
+
+    for tried in search(RandomSchedules(parse_scenario(conf, "hunt")), findings=0):
+        if tried.broken:
+            first = min(numbers[0] for numbers in tried.broken.values()) + 1
+            return f"a failure is found within {pluralize(first, 'schedule')}"
+    raise BadInput(f"{file}: step {step}: no failure was found; change the scenario or the store")

@@ -1,0 +1,266 @@
+"""`ringscope grade-program`, and `ringscope autograder`, which lets a platform run it."""
+
+import os
+import shutil
+import sys
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing, contextmanager
+from itertools import product
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, TextIO
+
+import click
+import msgspec
+
+from ringscope.cli.group import FAILED, PASSED, BadInput, edition_option, jobs_option, main
+from ringscope.cli.parallel import progress
+from ringscope.cli.program_tables import print_grade, print_summary
+from ringscope.course.editions import NEWEST_EDITION
+from ringscope.output import check_output
+
+if TYPE_CHECKING:
+    from ringscope.grader import (
+        BatchOptions,
+        BookFolder,
+        GradeBook,
+        Submission,
+    )
+
+#: Formats with the grade of one student.
+_OF_ONE = ("gradescope", "prairielearn", "github")
+_RULES = (
+    click.option(
+        "--kind", type=click.Choice(["mp1", "mp2", "auto"]), default="auto", help="Assignment."
+    ),
+    click.option(
+        "--skeleton",
+        type=click.Path(exists=True, path_type=Path),
+        help="The assignment's own files; only MP1Node and MP2Node (.cpp, .h) are the student's.",
+    ),
+    click.option(
+        "--tests",
+        type=click.Path(exists=True, dir_okay=False, path_type=Path),
+        help="TOML file with the course's own scenarios and their points.",
+    ),
+    edition_option(NEWEST_EDITION),
+    click.option("--runs", type=click.IntRange(1, 1000), default=5, help="Runs per scenario."),
+    click.option(
+        "--count",
+        type=click.Choice(["median", "worst", "best"]),
+        default="median",
+        help="The run that counts.",
+    ),
+    click.option(
+        "--time",
+        "seconds",
+        type=click.FloatRange(0.1),
+        default=30,
+        help="Processor seconds per process.",
+    ),
+    click.option(
+        "--memory", type=click.IntRange(0), default=1024, help="MB per process; 0: no limit."
+    ),
+    click.option("--output", type=click.IntRange(1), default=64, help="MB per file of a run."),
+    click.option(
+        "--processes", type=click.IntRange(1), default=32, help="Concurrent processes per run."
+    ),
+)
+
+
+def _rules_options(command: Callable[..., None]) -> Callable[..., None]:
+    """Add the options that decide points."""
+    for option in reversed(_RULES):
+        command = option(command)
+    return command
+
+
+def _batch_options(
+    kind: Any, count: Any, edition: Any, tests: Path | None, keep: Path | None = None, **rest: Any
+) -> "BatchOptions":
+    from ringscope.grader import BatchOptions, OwnTests, read_own_tests
+
+    options = BatchOptions.of(None if kind == "auto" else kind, keep=keep, **rest)
+    own = read_own_tests(tests) if tests else OwnTests()
+    return options._replace(count=count, edition=edition, tests=own)
+
+
+@contextmanager
+def _refusing() -> Iterator[None]:
+    from ringscope.grader import CannotGradeError
+
+    try:
+        yield
+    except CannotGradeError as error:
+        raise BadInput(str(error)) from None
+
+
+@main.command("grade-program")
+@click.argument(
+    "folders",
+    metavar="DIR...",
+    nargs=-1,
+    required=True,
+    type=click.Path(exists=True, path_type=Path),
+)
+@_rules_options
+@jobs_option
+@click.option(
+    "--rubric",
+    type=click.Choice(["official"]),
+    default="official",
+    expose_value=False,
+    help="Rubric.",
+)
+@click.option("--student", metavar="NAME", help="Take all of DIR for the work of this student.")
+@click.option(
+    "--book",
+    type=click.Path(file_okay=False, path_type=Path),
+    help="Folder for the grade book; for a class without --format and --out: DIR-grades.",
+)
+@click.option("--regrade", is_flag=True, help="Run unchanged submissions of the book again.")
+@click.option(
+    "--format",
+    "form",
+    type=click.Choice(["text", "json", "csv", "html", "junit", "markdown", *_OF_ONE]),
+    help="Output format; default: text.",
+)
+@click.option("--out", type=click.Path(dir_okay=False, path_type=Path), help="Output file.")
+@click.option(
+    "--keep",
+    type=click.Path(file_okay=False, path_type=Path),
+    help="Folder for the log of each scenario's worst run; replaces logs in it.",
+)
+@click.pass_context
+def grade_program(
+    context: click.Context,
+    /,
+    folders: Sequence[Path],
+    jobs: int,
+    student: str | None,
+    book: Path | None,
+    regrade: bool,
+    form: str | None,
+    out: Path | None,
+    **rules: Any,
+) -> None:
+    """Build submissions, run each scenario several times, and explain every lost point.
+
+    DIR is a submission or a class: a folder, an archive, or the download of a learning platform.
+    Programs run in copies, with limits and isolated as far as this machine can; that is no
+    protection from an attacker.
+    """
+    if sys.platform == "win32":
+        raise BadInput("grade-program needs make and limits that Windows has not; use WSL or Linux")
+    if shutil.which("make") is None:
+        raise click.UsageError("there is no make on this machine; install make and a C++ compiler")
+    from ringscope.grader import BookFolder, find_submissions
+
+    with _refusing():
+        options = _batch_options(**rules)
+        submissions = find_submissions(folders, options.skeleton, student)
+        students = len({one.student[:2] for one in submissions})
+        if form in _OF_ONE and students > 1:
+            raise BadInput(
+                f"--format {form} is for one student, and these are {students}; use --book FOLDER "
+                "for a class, or --student NAME if all is the work of one"
+            )
+        if students > 1 and not (book or form or out) and os.access(".", os.W_OK):
+            book = Path(f"{folders[0].resolve().stem}-grades")
+        _check_kept_logs(submissions, options)
+        folder = BookFolder(book) if book else None
+        if folder and regrade:
+            folder.forget()
+        with _opened(out, form or "text") as file:
+            graded = _grade(submissions, options, jobs, folder, form or "text", file)
+    context.exit(PASSED if all(grade.passed for grade in graded.grades) else FAILED)
+
+
+def _check_kept_logs(submissions: "Sequence[Submission]", options: "BatchOptions") -> None:
+    from ringscope.scenario import COURSE_SCENARIOS
+
+    if options.keep is not None:
+        options.keep.mkdir(parents=True, exist_ok=True)
+        scenarios = [*COURSE_SCENARIOS, *(test.name for test in options.tests.test)]
+        for submission, scenario in product(submissions, scenarios):
+            check_output(options.keep / submission.name / f"{scenario}.log", "log")
+
+
+def _grade(
+    submissions: "Sequence[Submission]",
+    options: "BatchOptions",
+    jobs: int,
+    folder: "BookFolder | None",
+    form: str,
+    file: TextIO,
+) -> "GradeBook":
+    """Grade and write; text and JSON appear as soon as a grade is known."""
+    from ringscope.grader import BOOK_FORMATS, Batch, GradeBook
+
+    batch = Batch(submissions, options._replace(results=folder.results if folder else None), jobs)
+    grades = []
+    with (
+        progress("grading", len(submissions)) as advance,
+        closing(batch.grades()) as coming,  # in any case, so that no program outlives this command
+    ):
+        for grade in coming:
+            grades.append(grade)
+            if form == "text":
+                print_grade(grade, file, in_detail=folder is None or len(submissions) <= 3)
+            elif form == "json":
+                print(msgspec.json.encode(grade).decode(), file=file, flush=True)
+            advance()
+    book = GradeBook.of(grades, submissions, options)
+    if form != "json":
+        (BOOK_FORMATS | {"text": print_summary})[form](book, file)
+    if folder:
+        folder.write(book)
+        kept = f"; {len(batch.unchanged)} unchanged kept their runs" if batch.unchanged else ""
+        click.echo(f"Grade book: {folder.folder / 'index.html'}{kept}", err=True)
+    return book
+
+
+@contextmanager
+def _opened(out: Path | None, form: str) -> Iterator[TextIO]:
+    if out is None:
+        yield sys.stdout
+        return
+    out.parent.mkdir(parents=True, exist_ok=True)
+    check_output(out, form)
+    with open(out, "w", encoding="utf-8") as file:
+        yield file
+
+
+@main.command()
+@click.argument(
+    "platform",
+    type=click.Choice(["gradescope", "github", "gitlab", "prairielearn"]),
+    default="gradescope",
+)
+@_rules_options
+@click.option(
+    "--out",
+    type=click.Path(dir_okay=False, path_type=Path),
+    default="autograder.zip",
+    help="Output file.",
+)
+def autograder(platform: str, out: Path, **rules: Any) -> None:
+    """Write the zip with which a platform grades submissions; without a name, for Gradescope.
+
+    It runs grade-program with these options.
+    """
+    from ringscope.grader import PLATFORMS, autograder_zip, read_skeleton
+
+    check_output(out, "autograder")
+    place = PLATFORMS[platform]
+    passed_on = sorted(rules.keys() - {"skeleton", "tests"})
+    words = [f"--{'time' if name == 'seconds' else name}={rules[name]}" for name in passed_on]
+    with _refusing():
+        options = _batch_options(**rules)
+        out.write_bytes(
+            autograder_zip(place, words, read_skeleton(options.skeleton), options.tests)
+        )
+    click.echo(f"Wrote {out}. {place.next_step}")
+    if options.skeleton is None:
+        click.echo("Students hand in their whole folder; --skeleton fixes the framework's files.")
+    elif place.is_public:
+        click.echo("Students can read the skeleton, so it must hold no solution.")

@@ -1,0 +1,149 @@
+"""The group of commands; turns each failure into one sentence and an exit code."""
+
+import os
+import sys
+from importlib import import_module
+from io import TextIOWrapper
+from typing import Any
+
+import click
+
+from ringscope import __version__
+
+#: By command: its module in this package, and its short help.  A module is imported when one of its
+#: commands is called, so that `--help` is fast.
+COMMANDS = {
+    "autograder": ("grade_program", "Write the package with which a platform grades."),
+    "bench": ("bench", "Measure how fast Ringscope is."),
+    "export": ("why_export", "Export a run in the format of another tool."),
+    "grade": ("grade", "Grade scenarios by the course's official rules."),
+    "grade-log": ("grade_submissions", "Grade logs that any program wrote."),
+    "grade-program": ("grade_program", "Build and run submissions, and write a grade book."),
+    "hunt": ("hunt", "Search for a run that violates a guarantee, and shrink it."),
+    "lesson": ("grade", "Check lessons by playing them."),
+    "new": ("new", "Write the skeleton of a node of your own."),
+    "run": ("run", "Run scenarios and write their logs."),
+    "serve": ("serve", "Serve the dashboard, its REST interface and live updates."),
+    "sweep": ("sweep", "Measure many runs, over parameters and seeds."),
+    "verify": ("run", "Check that a scenario runs exactly the same twice."),
+    "why": ("why_export", "Explain why something happened in a run."),
+}
+PASSED, FAILED = 0, 1
+MAX_JOBS = 256
+MAX_SEED = 2**63 - 1
+
+
+def _usable_cores() -> int:
+    from loky import cpu_count  # unlike `os`, it knows the share of a container or a batch job
+
+    return min(int(cpu_count()), MAX_JOBS)
+
+
+seed_option = click.option(
+    "--seed", type=click.IntRange(0, MAX_SEED), help="Seed, instead of the scenario's own."
+)
+#: `scenarios.load` applies it.
+node_option = click.option(
+    "--node",
+    metavar="FILE",
+    expose_value=False,
+    callback=lambda context, _, value: context.meta.update(node=value),
+    help="Let all peers run the node of this .py file.",
+)
+jobs_option = click.option(
+    "--jobs",
+    type=click.IntRange(1, MAX_JOBS),
+    default=_usable_cores,
+    show_default="one per core",
+    help="Number of parallel processes.",
+)
+
+
+def edition_option(default: str) -> Any:
+    """Return the option that chooses among the course's grading scripts."""
+    from ringscope.course.editions import EDITIONS
+
+    editions, words = click.Choice([*EDITIONS]), "Edition of the course's grading scripts."
+    return click.option("--edition", type=editions, default=default, help=words)
+
+
+class BadInput(click.ClickException):
+    """Invalid input of the user, described in one sentence."""
+
+    exit_code = 2
+
+
+class Interrupted(click.ClickException):
+    """The user pressed Ctrl-C."""
+
+    exit_code = 130
+
+
+class LazyGroup(click.Group):
+    """Finds commands when they are called, and turns each failure into a sentence and a code."""
+
+    def list_commands(self, ctx: click.Context) -> list[str]:
+        """Name all commands."""
+        return list(COMMANDS)
+
+    def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
+        """Return a command, which its module adds to this group."""
+        if cmd_name in COMMANDS:
+            import_module(f"ringscope.cli.{COMMANDS[cmd_name][0]}")
+        return super().get_command(ctx, cmd_name)
+
+    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """Write the list of commands without importing them."""
+        with formatter.section("Commands"):
+            formatter.write_dl([(name, words) for name, (_, words) in COMMANDS.items()])
+
+    def invoke(self, ctx: click.Context) -> Any:
+        """Run the command."""
+        if sys.stdout is None:  # closed by the parent process
+            sys.stdout = open(os.devnull, "w", encoding="utf-8")  # noqa: SIM115  to the very end
+        if isinstance(sys.stdout, TextIOWrapper):
+            # On Windows, redirected output has a code page; JSON and XML must be UTF-8.
+            if sys.stdout.isatty():
+                sys.stdout.reconfigure(errors="replace")
+            else:
+                sys.stdout.reconfigure(encoding="utf-8", errors=sys.stdout.errors)
+        try:
+            return super().invoke(ctx)
+        except (click.ClickException, click.exceptions.Exit, click.Abort):
+            raise
+        except KeyboardInterrupt:
+            raise Interrupted("stopped by Ctrl-C; what is written so far is incomplete") from None
+        except (
+            BrokenPipeError
+        ):  # the reader of the output has gone; without this, Python would complain at exit
+            os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+            ctx.exit(FAILED)
+        except OSError as error:
+            name = f"{error.filename}: " if error.filename else ""
+            raise BadInput(f"{name}{error.strerror or error}") from None
+        except MemoryError:
+            raise BadInput(
+                "the group is too large for this machine's memory; lower MAX_NNB"
+            ) from None
+        except Exception as error:
+            from ringscope.compat import ReleaseError
+            from ringscope.scenario import ScenarioError
+
+            if isinstance(error, ScenarioError | ReleaseError):
+                raise BadInput(str(error)) from None
+            if os.environ.get("RINGSCOPE_TRACEBACK"):
+                raise
+            raise BadInput(
+                f"this is a bug in Ringscope ({type(error).__name__}: {error}); "
+                "set RINGSCOPE_TRACEBACK=1 to see where"
+            ) from None
+
+
+@click.group(cls=LazyGroup, context_settings={"help_option_names": ["-h", "--help"]})
+@click.version_option(__version__, prog_name="ringscope")
+def main() -> None:
+    """A fault-tolerant key-value store that you can watch, break, rewind and grade.
+
+    CONF is a .conf file, the .py file of a node, or the name of one that comes with Ringscope, such
+    as read or raft.
+    """

@@ -1,0 +1,204 @@
+"""`ringscope hunt`: the failure search."""
+
+import shlex
+from collections.abc import Iterator
+from contextlib import contextmanager, nullcontext
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+import msgspec
+from rich.console import Console
+from rich.markup import escape
+from rich.table import Table
+
+from ringscope.cli.grade import number_range
+from ringscope.cli.group import FAILED, MAX_SEED, PASSED, BadInput, jobs_option, main, node_option
+from ringscope.cli.parallel import pool
+from ringscope.cli.scenarios import announce, given_node, load
+from ringscope.output import check_output
+from ringscope.testcases import find_conf, is_node_file
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from ringscope.hunting import ExhaustiveSchedules, Finding, RandomSchedules, SearchProgress
+
+#: Default address of a local server.
+SERVER = "http://127.0.0.1:5000"
+
+
+@main.command()
+@click.argument("conf", required=False)
+@click.option("--faults", metavar="A,B,...", help="Use only these classes of faults, or verbs.")
+@click.option("--every", metavar="FAULT", help="Try one fault at each tick instead, such as FAIL.")
+@click.option("--ticks", metavar="A-B", help="With --every: from tick A to tick B.")
+@click.option(
+    "--operations", type=click.IntRange(0, 10_000), default=50, show_default=True,
+    help="Operations added to each schedule.",
+)  # fmt: skip
+@click.option("--promise", metavar="A,B,...", help="Properties that must hold in any case.")
+@click.option("--seed", type=click.IntRange(0, MAX_SEED), default=1, show_default=True,
+              help="Seed of the schedules.")  # fmt: skip
+@click.option("--rules", type=int, help="Play by these rules instead of the scenario's.")
+@click.option("--first", type=click.IntRange(0), default=0, help="Number of the first schedule.")
+@click.option("--schedules", type=click.IntRange(1), default=2000, show_default=True,
+              help="Stop after this many.")  # fmt: skip
+@click.option("--seconds", type=click.FloatRange(0), help="Stop after this time.")
+@click.option("--findings", type=click.IntRange(1), default=1, show_default=True,
+              help="Stop after this many.")  # fmt: skip
+@click.option("--count", is_flag=True, help="Only count schedules that violate a guarantee.")
+@click.option("--out", type=click.Path(file_okay=False, path_type=Path), default="findings",
+              show_default=True, help="Folder for the findings.")  # fmt: skip
+@click.option("--json", "as_json", is_flag=True, help="Print one JSON object per finding.")
+@node_option
+@jobs_option
+@click.pass_context
+def hunt(
+    context: click.Context,
+    conf: str | None,
+    faults: str | None,
+    every: str | None,
+    ticks: str | None,
+    operations: int,
+    promise: str | None,
+    seed: int,
+    rules: int | None,
+    first: int,
+    schedules: int,
+    seconds: float | None,
+    findings: int,
+    count: bool,
+    out: Path,
+    as_json: bool,
+    jobs: int,
+) -> None:
+    """Search for a run that violates a guarantee, and shrink it.
+
+    Random faults and contending clients are added to CONF, or to a quiet cluster of up to 10 peers.
+    Each finding is saved as the smallest .conf that shows it.
+
+    \b
+    ringscope hunt --faults loss,crash         # only these classes of faults
+    ringscope hunt read --every FAIL           # one crash, of each peer at each tick
+    ringscope hunt raft.py                     # your own node
+    ringscope hunt --schedules 20000 --count   # how many violate a guarantee
+
+    docs/hunting.md explains the classes, and what counts as a violation.
+    """
+    from ringscope.hunting import SearchProgress, search
+    from ringscope.hunting.guarantees import check_property_names
+
+    node = given_node() or (conf if conf and is_node_file(find_conf(conf)) else None)
+    plan = _plan(conf or node, faults, every, ticks, operations, seed, rules)
+    chosen = promise.lower().split(",") if promise else []
+    check_property_names(chosen, plan.scenario)
+    tried, told = SearchProgress(), 0
+    with pool(jobs) if jobs > 1 else nullcontext() as executor, _progress() as show:
+        try:
+            for tried in search(
+                plan, 0 if count else findings, schedules, seconds, first, chosen, executor
+            ):
+                show(tried)
+                for finding in tried.findings[told:]:
+                    _tell(finding, out, as_json, node)
+                told = len(tried.findings)
+        except KeyboardInterrupt:
+            click.echo("stopped by Ctrl-C", err=True)
+    click.echo(f"{tried.schedules.total():,} schedules in {tried.seconds:.0f} s", err=as_json)
+    Console(stderr=as_json).print(_table(tried))
+    context.exit(FAILED if tried.broken else PASSED)
+
+
+def _plan(
+    conf: str | None,
+    faults: str | None,
+    every: str | None,
+    ticks: str | None,
+    operations: int,
+    seed: int,
+    rules: int | None,
+) -> "RandomSchedules | ExhaustiveSchedules":
+    from ringscope.hunting import ExhaustiveSchedules, RandomSchedules, quiet_scenario
+    from ringscope.hunting.schedules import DEFAULT_CLASSES, check_class_names, with_rules
+
+    scenario = with_rules(load([conf])[0] if conf else quiet_scenario(), rules)
+    announce([scenario])
+    if every is None:
+        if ticks is not None:
+            raise BadInput("--ticks says at which ticks to try a fault; add --every FAIL")
+        classes = faults.lower().split(",") if faults else DEFAULT_CLASSES
+        check_class_names(classes)
+        return RandomSchedules(scenario, seed, classes, operations)
+    if faults is not None:
+        raise BadInput("give either --faults or --every, not both")
+    within = number_range(ticks, "--ticks") if ticks else range(scenario.ticks)
+    if within[0] >= scenario.ticks:
+        raise BadInput(f"{scenario.name} ends at tick {scenario.ticks - 1}; choose earlier --ticks")
+    plan = ExhaustiveSchedules(scenario, every, within[0], within[-1])
+    plan.schedule(0)
+    return plan
+
+
+def _tell(finding: "Finding", out: Path, as_json: bool, node: str | None) -> None:
+    """Print a finding and save it to a file; `node`: as the user named it."""
+    from ringscope.scenario.run_id import run_link
+
+    name = f"{finding.broken.property}-{finding.schedule}"
+    out.mkdir(parents=True, exist_ok=True)
+    path = _writable(out, name, finding.conf)
+    path.write_text(finding.conf, encoding="utf-8")
+    link = SERVER + run_link(name, finding.conf, finding.broken.tick, finding.run)
+    if as_json:
+        said = msgspec.to_builtins(finding) | {"file": str(path), "link": link}
+        click.echo(msgspec.json.encode(said))
+        return
+    click.echo(finding.conf)
+    option = f" --node {shlex.quote(node)}" if node else ""
+    click.echo(f"Written to {path}; see it with ringscope run {path}{option} --properties")
+    click.echo(f"or, on a running server: {link}\n")
+
+
+def _writable(folder: Path, name: str, conf: str) -> Path:
+    """Return the file for a finding; one of the user with its name is kept, and no search lost."""
+    path = folder / f"{name}.conf"
+    try:
+        check_output(path, "conf", conf)
+    except FileExistsError:
+        return _writable(folder, f"{name}-2", conf)
+    return path
+
+
+@contextmanager
+def _progress() -> "Iterator[Callable[[SearchProgress], None]]":
+    """Give a function that shows what has been tried, if stderr is a terminal."""
+    console = Console(stderr=True)
+    with console.status("starting") if console.is_terminal else nullcontext() as status:
+
+        def show(tried: "SearchProgress") -> None:
+            if status is not None:
+                count, broken = tried.schedules.total(), sum(map(len, tried.broken.values()))
+                rate = f", {count / tried.seconds:.0f} a second" if tried.seconds else ""
+                doing = "; making one small" if tried.shrinking else ""
+                status.update(f"{count:,} schedules tried{rate}, {broken:,} broke a promise{doing}")
+
+        yield show
+
+
+def _table(tried: "SearchProgress") -> Table:
+    """Return a table of violations by class of faults."""
+    properties = dict.fromkeys(name for _, name in tried.broken)
+    table = Table(expand=False, show_footer=True)
+    table.add_column("Faults", footer="all", no_wrap=True)
+    table.add_column("Tried", footer=f"{tried.schedules.total():,}", justify="right")
+    for name in properties:
+        total = sum(len(which) for (_, one), which in tried.broken.items() if one == name)
+        table.add_column(f"Broke {name}", footer=f"{total:,}", justify="right")
+    if properties:
+        table.add_column("First")
+    for faults, count in tried.schedules.items():
+        which = [tried.broken.get((faults, name), ()) for name in properties]
+        first = min((numbers[0] for numbers in which if numbers), default="")
+        counts = (str(len(numbers) or "") for numbers in which)
+        table.add_row(escape(faults), f"{count:,}", *counts, *([str(first)] if properties else []))
+    return table

@@ -1,0 +1,343 @@
+"""`ringscope run` and `ringscope verify`."""
+
+import os
+import subprocess
+import sys
+from collections import Counter
+from collections.abc import Callable, Sequence
+from contextlib import closing
+from functools import partial
+from itertools import zip_longest
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import TYPE_CHECKING
+
+import click
+import msgspec
+from rich.console import Console
+from rich.markup import escape
+from rich.table import Table
+
+from ringscope.cli.grade import Rate, number_range, processes_for
+from ringscope.cli.group import (
+    FAILED,
+    PASSED,
+    BadInput,
+    jobs_option,
+    main,
+    node_option,
+    seed_option,
+)
+from ringscope.cli.parallel import map_parallel, progress
+from ringscope.cli.scenarios import announce, given_node, load
+from ringscope.events import AnyEvent, TickEnded
+from ringscope.testcases import find_conf
+
+if TYPE_CHECKING:
+    from ringscope.history.properties import PropertySummary
+    from ringscope.scenario import Scenario
+
+
+class JudgedRun(msgspec.Struct, frozen=True):
+    """The verdicts on the properties of a run; `run`: its id."""
+
+    name: str
+    seed: int
+    run: str
+    properties: "Sequence[PropertySummary]"
+
+
+@main.command()
+@click.argument("confs", metavar="CONF...", nargs=-1, required=True)
+@seed_option
+@node_option
+@click.option(
+    "--out",
+    type=click.Path(file_okay=False, path_type=Path),
+    default="runs",
+    show_default=True,
+    help="Folder for the results, with a subfolder per scenario.",
+)
+@click.option(
+    "--recording/--no-recording",
+    "recorded",
+    default=True,
+    help="Write events.jsonl; large clusters run much faster without.",
+)
+@click.option(
+    "--properties",
+    is_flag=True,
+    help="Judge the properties; exit with 1 if one is violated at the end.",
+)
+@click.option("--json", "in_json", is_flag=True, help="With --properties: print JSON.")
+@click.option(
+    "--seeds",
+    metavar="A-B",
+    help="With --properties: judge each of these seeds, and write no logs.",
+)
+@jobs_option
+@click.pass_context
+def run(
+    context: click.Context,
+    confs: tuple[str, ...],
+    seed: int | None,
+    out: Path,
+    recorded: bool,
+    properties: bool,
+    in_json: bool,
+    seeds: str | None,
+    jobs: int,
+) -> None:
+    """Run scenarios and write their logs.
+
+    Writes dbg.log, stats.log and msgcount.log, as the course's program does, and events.jsonl, the
+    complete recording, to OUT/SCENARIO.
+    """
+    from ringscope.history.node_errors import NodeErrors
+    from ringscope.history.properties import summarize_properties
+    from ringscope.history.run_folder import write_run
+    from ringscope.history.run_history import HistoryBuilder
+    from ringscope.scenario.run_id import run_id
+
+    if in_json and not properties:
+        raise BadInput("--json prints properties; add --properties")
+    if seeds is not None:
+        if not properties:
+            raise BadInput("--seeds judges many runs by their properties; add --properties")
+        if seed is not None:
+            raise BadInput("give either --seed or --seeds, not both")
+        context.exit(judge_seeds(load(confs), number_range(seeds), jobs, in_json))
+    scenarios = load(confs)
+    for name, times in Counter(scenario.name for scenario in scenarios).items():
+        if times > 1:
+            raise BadInput(
+                f"{times} of the files are called {name}.conf and would be written to one folder; "
+                "rename one or run them with different --out"
+            )
+    announce(scenarios)
+    judged, has_errors = [], False
+    for scenario in scenarios:
+        used = scenario.seed if seed is None else seed
+        folder, which = out / scenario.name, run_id(scenario, used)
+        click.echo(
+            f"{scenario.name}: seed {used}, run {which}, writing to {folder}{os.sep}", err=in_json
+        )
+        watching = [HistoryBuilder(scenario.placement)] if properties else []
+        errors = NodeErrors()
+        with progress(scenario.name, scenario.ticks) as advance:
+            write_run(scenario, used, folder, [TickCounter(advance), errors, *watching], recorded)
+        if errors.events:
+            has_errors = True
+            click.secho(errors.text, fg="red", err=True)
+        for history in watching:
+            found = summarize_properties(history.full().properties)
+            judged.append(JudgedRun(scenario.name, used, which, found))
+    if in_json:
+        click.echo(msgspec.json.format(msgspec.json.encode(judged)))
+    else:
+        for one in judged:
+            Console().print(_table(one))
+    if has_errors or not all(found.kept for one in judged for found in one.properties):
+        context.exit(FAILED)
+
+
+# --- Many runs ------------------------------------------------------------------------------------
+
+
+def judge_seeds(
+    scenarios: "Sequence[Scenario]", seeds: Sequence[int], jobs: int, in_json: bool
+) -> int:
+    """Run each scenario with each of `seeds` and print the verdicts; return the exit code.
+
+    in_json: one line for each run instead of a summary.
+    """
+    processes = processes_for(scenarios, seeds, jobs)
+    announce(scenarios, processes)
+    kept = True
+    for scenario in scenarios:
+        runs = []
+        with (
+            progress(scenario.name, len(seeds)) as advance,
+            closing(
+                map_parallel(partial(judge_seed, scenario), seeds, processes, chunk=4)
+            ) as judged,
+        ):
+            for one in judged:
+                advance()
+                runs.append(one)
+                if in_json:
+                    click.echo(msgspec.json.encode(one))
+        kept = kept and not any(map(violated, runs))
+        if not in_json:
+            _print_summary(scenario.name, runs)
+    return PASSED if kept else FAILED
+
+
+def judge_seed(scenario: "Scenario", seed: int) -> JudgedRun:
+    """Run `scenario` with `seed` and return the verdicts."""
+    from ringscope.history.properties import judge_run
+    from ringscope.scenario.run_id import run_id
+
+    return JudgedRun(scenario.name, seed, run_id(scenario, seed), judge_run(scenario, seed))
+
+
+def violated(run: JudgedRun) -> "list[PropertySummary]":
+    """Return the properties that are violated in the end, the first one first."""
+    found = [one for one in run.properties if not one.kept]
+    return sorted(found, key=lambda one: one.violated_at or 0)
+
+
+def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
+    """Print how many runs kept each property, and which run was the worst."""
+    console = Console()
+    table = Table(title=f"{name}, {len(runs)} seeds", title_justify="left")
+    table.add_column("Property", no_wrap=True)
+    table.add_column("Kept (95 % interval)")
+    table.add_column("First violation")
+    for column in zip(*(run.properties for run in runs), strict=True):
+        lost = [(run.seed, one) for run, one in zip(runs, column, strict=True) if not one.kept]
+        rate = Rate(len(runs) - len(lost), len(runs))
+        colour, what = ("red", f"seed {lost[0][0]}: {lost[0][1].text}") if lost else ("green", "")
+        table.add_row(column[0].name, f"[{colour}]{rate}[/]", escape(what))
+    console.print(table)
+    worst = max(runs, key=lambda run: len(violated(run)))
+    if found := violated(worst):
+        names = ", ".join(one.name for one in found)
+        console.print(f"Worst seed: {worst.seed} violates {names}", highlight=False)
+        console.print(escape(found[0].text), highlight=False)
+        again = f"See it again with --seed {worst.seed} instead of --seeds"
+        console.print(again, highlight=False)
+
+
+# --- One run --------------------------------------------------------------------------------------
+
+
+class TickCounter:
+    """Calls `advance` after every tick."""
+
+    def __init__(self, advance: Callable[[], object]) -> None:
+        self.handlers = {TickEnded: self.on_event}
+        self._advance = advance
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Count the end of a tick."""
+        self._advance()
+
+
+def _table(judged: JudgedRun) -> Table:
+    """Return a table of the properties at the end, and when each was first violated."""
+    table = Table(title=f"{judged.name}, seed {judged.seed}", title_justify="left", expand=False)
+    table.add_column("Property", no_wrap=True)
+    table.add_column("At the end", no_wrap=True)
+    table.add_column("First violated", justify="right", no_wrap=True)
+    table.add_column("What is so")
+    shown = {
+        "holds": "[green]holds[/]",
+        "open": "[yellow]not yet decided[/]",
+        "violated": "[red]violated[/]",
+    }
+    for one in judged.properties:
+        tick = "never" if one.violated_at is None else f"tick {one.violated_at}"
+        table.add_row(one.name, shown[one.standing], tick, escape(one.text))
+    return table
+
+
+# --- The same run twice ---------------------------------------------------------------------------
+
+FILES = ("events.jsonl", "dbg.log", "msgcount.log")
+
+
+@main.command()
+@click.argument("conf")
+@seed_option
+@node_option
+@click.pass_context
+def verify(context: click.Context, conf: str, seed: int | None) -> None:
+    """Check that a scenario runs exactly the same twice.
+
+    Runs it in two processes with different hash seeds, compares the recordings and logs byte by
+    byte, and names the first event that differs.
+    """
+    from ringscope.scenario.recorded import load_run
+    from ringscope.simulation.determinism import ADVICE, find_nondeterminism
+
+    scenario = load_run(find_conf(conf), given_node())
+    used = scenario.seed if seed is None else seed
+    announce([scenario], at_once=2)
+    difference = find_nondeterminism(scenario)
+    if difference is None:
+        with TemporaryDirectory(prefix="ringscope-") as scratch:
+            folders = run_twice(find_conf(conf), used, Path(scratch))
+            difference = first_difference(*(folder / scenario.name for folder in folders))
+        if difference and scenario.code:
+            difference += f"; {ADVICE}"
+    if difference is None:
+        click.echo(f"{scenario.name}, seed {used}: both runs are the same, byte by byte")
+        return
+    click.secho(f"{scenario.name}, seed {used}: {difference}", fg="red")
+    context.exit(FAILED)
+
+
+def run_twice(conf: Path, seed: int, scratch: Path) -> list[Path]:
+    """Run `conf` in two processes at the same time; return the folder of each.
+
+    Their hash seeds differ, which reveals any dependence on the order of a set, on `hash`, on
+    memory or on the clock.
+    """
+    folders = [scratch / "1", scratch / "2"]
+    command = [sys.executable, "-m", "ringscope.cli", "run", "--seed", str(seed)]
+    if node := given_node():
+        command += ["--node", node]
+    children = [
+        subprocess.Popen(
+            [*command, "--out", str(folder), "--", str(conf)],
+            env={**os.environ, "PYTHONHASHSEED": folder.name},
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.PIPE,
+        )
+        for folder in folders
+    ]
+    try:
+        for child, folder in zip(children, folders, strict=True):
+            _, complaint = child.communicate()
+            is_complete = any(folder.glob("*/msgcount.log"))  # also if a node has raised an error
+            if child.returncode != PASSED and not is_complete:
+                said = complaint.decode(errors="replace").strip() or "no reason given"
+                raise BadInput(f"{conf.stem} could not be run: {said.splitlines()[-1]}")
+    finally:
+        for child in children:
+            child.kill()
+            child.wait()
+    return folders
+
+
+def first_difference(one: Path, other: Path) -> str | None:
+    """Return where two folders of one run first differ, recordings first; None: nowhere."""
+    for name in FILES:
+        whole = [(folder / name).read_bytes() for folder in (one, other)]
+        if whole[0] == whole[1]:
+            continue
+        lines = zip_longest(*(text.split(b"\n") for text in whole), fillvalue=b"")
+        for number, (first, second) in enumerate(lines, start=1):
+            if first != second:
+                event = _event(first or second) if name == "events.jsonl" else ""
+                return (
+                    f"{name} differs first on line {number}{event}: "
+                    f"{_shown(first)} in one run, {_shown(second)} in the other"
+                )
+    return None
+
+
+def _event(line: bytes) -> str:
+    """Return the event on a line of a recording, as in ` (ReplicaAnswered at tick 151)`."""
+    try:
+        event = msgspec.json.decode(line, type=dict[str, object])
+    except (msgspec.DecodeError, UnicodeDecodeError):
+        return ""
+    return f" ({event.get('event')} at tick {event.get('tick')})"
+
+
+def _shown(line: bytes) -> str:
+    text = line.decode(errors="replace")
+    return repr(text if len(text) <= 160 else text[:160] + "…") if text else "nothing"

@@ -1,0 +1,82 @@
+"""Load the scenarios named in a command, and warn early about memory and speed."""
+
+import os
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+import click
+
+from ringscope.cli.group import BadInput
+from ringscope.testcases import find_conf
+
+if TYPE_CHECKING:
+    from ringscope.scenario import Scenario
+
+#: Groups of more peers are announced with the memory they take.
+LARGE = 2_000
+#: A log of a membership scenario that is kept to be graded, per pair of peers: both of them join,
+#: a quarter is removed, and each line takes some 370 bytes, its text and its part in the rules.
+GRADED_LOG_BYTES = 450
+
+
+def given_node() -> str | None:
+    """Return the value of `--node`."""
+    context = click.get_current_context(silent=True)
+    return context.meta.get("node") if context else None
+
+
+def load(confs: Sequence[str]) -> "list[Scenario]":
+    """Load and validate all of them before anything runs; raises `ScenarioError`."""
+    from ringscope.scenario.recorded import load_run
+
+    scenarios = [load_run(find_conf(conf), given_node()) for conf in confs]
+    for scenario in scenarios:
+        if scenario.code is not None:
+            from ringscope.simulation.determinism import check_determinism
+
+            check_determinism(scenario)
+    return scenarios
+
+
+def announce(scenarios: "Sequence[Scenario]", at_once: int = 1, graded: bool = False) -> None:
+    """Print what a large cluster needs, and a notice if kernels are not compiled.
+
+    at_once: processes that each run one; graded: the log is kept in memory.  Raises `BadInput` if
+    the memory of this machine is too small.
+    """
+    from ringscope.kernel import uncompiled_notice
+
+    if notice := uncompiled_notice():
+        click.echo(notice, err=True)
+    largest = max(scenarios, key=lambda scenario: scenario.peers)
+    if largest.peers <= LARGE:
+        return
+    needed, there = memory_of(largest, graded) * at_once, physical_memory()
+    use = "the member lists and the log" if graded else "the member lists"
+    if at_once > 1:
+        use += f", in {at_once} processes together"
+    need = f"about {needed / 1e9:.1f} GB of memory for {use}"
+    machine = "" if there is None else f"this machine has {there / 1e9:.1f} GB"
+    if there is not None and needed > there:
+        fewer = " or --jobs" if at_once > 1 and graded else ""
+        raise BadInput(
+            f"{largest.name}: {largest.peers:,} peers need {need}, and {machine}; "
+            f"lower MAX_NNB{fewer}"
+        )
+    click.echo(f"{largest.peers:,} peers: {'; '.join(filter(None, (need, machine)))}", err=True)
+
+
+def memory_of(scenario: "Scenario", graded: bool) -> int:
+    """Return the approximate number of bytes that a run of `scenario` takes."""
+    from ringscope.simulation.member_lists import memory_needed
+
+    log = GRADED_LOG_BYTES * scenario.peers**2 if graded else 0
+    return memory_needed(scenario.peers, scenario.ticks) + log
+
+
+def physical_memory() -> int | None:
+    """Return the memory of this machine in bytes; None if unknown."""
+    try:
+        return os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
+    except (AttributeError, OSError, ValueError):
+        return None

@@ -1,0 +1,123 @@
+"""`ringscope serve`."""
+
+import os
+from pathlib import Path
+from typing import Literal, TextIO
+
+import click
+
+from ringscope.cli.group import BadInput, main
+from ringscope.testcases import find_conf, shipped
+
+
+@main.command()
+@click.argument("files", nargs=-1)
+@click.option(
+    "--nodes",
+    metavar="FOLDER",
+    envvar="RINGSCOPE_NODES",
+    multiple=True,
+    type=click.Path(exists=True, file_okay=False, path_type=Path),
+    help="Offer the nodes in this folder; their code runs with the rights of the server.",
+)
+@click.option("--host", default="127.0.0.1", show_default=True, help="Address to listen on.")
+@click.option(
+    "--port",
+    type=click.IntRange(0, 65535),
+    default=5000,
+    show_default=True,
+    help="0: any free port.",
+)
+@click.option(
+    "--token-file",
+    type=click.File(encoding="utf-8"),
+    help="File with the token that changes require, unless RINGSCOPE_TOKEN holds it; needed if "
+    "HOST is not this machine.",
+)
+@click.option(
+    "--guests/--no-guests",
+    envvar="RINGSCOPE_GUESTS",
+    default=True,
+    help="Let visitors without the token take lessons, play runs and have logs graded (default), "
+    "or only watch.",
+)
+@click.option(
+    "--public-url",
+    metavar="URL",
+    help="Address behind a proxy, such as https://host/ringscope.",
+)
+@click.option(
+    "--embed-from",
+    metavar="ORIGIN",
+    multiple=True,
+    help="Site that may show the dashboard in a frame, such as https://course.example; '*': any.",
+)
+@click.option(
+    "--instance",
+    type=click.Path(file_okay=False, path_type=Path),
+    help="Folder of the database.",
+)
+@click.option(
+    "--demo",
+    metavar="[NAME]",
+    is_flag=False,
+    flag_value="read",
+    help="Play a shipped scenario; default: read.",
+)
+@click.option(
+    "--log-format",
+    envvar="RINGSCOPE_LOG_FORMAT",
+    type=click.Choice(["text", "json"]),
+    default="text",
+    show_default=True,
+    help="Lines of text, or of JSON.",
+)
+@click.option(
+    "--log-level",
+    envvar="RINGSCOPE_LOG_LEVEL",
+    type=click.Choice(["warning", "info"]),
+    default="warning",
+    show_default=True,
+    help="info: also log requests.",
+)
+def serve(
+    files: tuple[str, ...],
+    nodes: tuple[Path, ...],
+    host: str,
+    port: int,
+    token_file: TextIO | None,
+    guests: bool,
+    public_url: str | None,
+    embed_from: tuple[str, ...],
+    instance: Path | None,
+    demo: str | None,
+    log_format: Literal["text", "json"],
+    log_level: Literal["warning", "info"],
+) -> None:
+    """Serve the dashboard, its REST interface and live updates.
+
+    FILES are nodes (.py) and scenarios (.conf), which are played anew whenever they are saved.  A
+    scenario that names no node is played with the first one.
+    """
+    if demo is not None and files:
+        raise BadInput("--demo plays a shipped scenario; leave it out to play your files")
+    if demo is not None and demo not in shipped():
+        raise BadInput(f"there is no scenario {demo}; there are {', '.join(shipped())}")
+    from ringscope.server.web import app  # loads Flask
+
+    app.serve(
+        host=host,
+        port=port,
+        token=token_file.read().strip()
+        if token_file
+        else os.environ.get("RINGSCOPE_TOKEN") or None,
+        guests=guests,
+        public_url=public_url,
+        embed_from=embed_from,
+        instance=instance,
+        play=demo,
+        files=[find_conf(file) for file in files],
+        node_folders=nodes,
+        log_format=log_format,
+        log_level=log_level,
+    )

@@ -1,0 +1,103 @@
+"""`ringscope sweep`: measure runs over parameters and seeds, as a table."""
+
+import csv
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from ringscope.cli.grade import number_range
+from ringscope.cli.group import BadInput, jobs_option, main, node_option
+from ringscope.cli.parallel import dask_option, open_executor
+from ringscope.cli.scenarios import announce, load
+from ringscope.output import check_output
+
+if TYPE_CHECKING:
+    from ringscope.history.measures import Measure
+
+#: Listed here so that `--help` need not load the simulation; a test compares them.
+MEASURES = (
+    "balance", "detection", "false_alarms", "messages", "outcomes", "staleness", "traffic",
+)  # fmt: skip
+
+
+@main.command()
+@click.argument("conf")
+@click.option(
+    "--measure",
+    "measures",
+    type=click.Choice(MEASURES),
+    multiple=True,
+    required=True,
+    help="What to measure; repeatable.",
+)
+@click.option(
+    "--vary",
+    "varied",
+    metavar="KEY=A,B",
+    multiple=True,
+    help="Values of a setting, such as FANOUT=1,2,3; repeatable, for all combinations.",
+)
+@click.option("--seeds", metavar="A-B", help="Seeds of each combination; default: 1-100.")
+@click.option(
+    "--out",
+    type=click.File("w", lazy=True),
+    default="-",
+    help="Output file; default: standard output.",
+)
+@click.option(
+    "--resume",
+    metavar="FILE",
+    type=click.Path(dir_okay=False, path_type=Path),
+    help="Save finished runs in FILE, and continue from it.",
+)
+@jobs_option
+@node_option
+@dask_option
+def sweep(
+    conf: str,
+    measures: tuple[str, ...],
+    varied: tuple[str, ...],
+    seeds: str | None,
+    out: Any,
+    resume: Path | None,
+    jobs: int,
+    dask: str | None,
+) -> None:
+    """Run a scenario with many parameters and seeds, and measure each run.
+
+    Writes comma-separated values, a row for each run.
+
+    \b
+    ringscope sweep singlefailure --measure detection --vary FANOUT=1,2,3 --vary T_FAIL=5,10
+    """
+    from ringscope.history import measures as known
+    from ringscope.notebook.sweep import DEFAULT_SEEDS, sweep_rows
+
+    if out.name != "-":
+        check_output(out.name, "csv")
+    [scenario] = load([conf])
+    announce([scenario], jobs)
+    chosen: list[type[Measure]] = [getattr(known, name) for name in measures]
+    values: dict[str, list[str]] = {}
+    for name, some in map(_values, varied):
+        values.setdefault(name, []).extend(some)
+    tried = DEFAULT_SEEDS if seeds is None else number_range(seeds)
+    with open_executor(jobs, dask) as executor:
+        columns, found = sweep_rows(scenario, chosen, tried, values, executor, resume)
+    table = csv.writer(out, lineterminator="\n")
+    table.writerow(columns)
+    table.writerows(found)
+
+
+def _values(text: str) -> tuple[str, list[str]]:
+    """Return the name that a scenario has for a key, and the values to be tried."""
+    from ringscope.scenario.settings import SETTINGS
+
+    name, _, values = text.partition("=")
+    if name not in SETTINGS or not values:
+        raise BadInput(
+            f"--vary takes a key and its values as in FANOUT=1,2,3, found {text!r}; "
+            f"the keys are {', '.join(SETTINGS)}"
+        )
+    return SETTINGS[name].field, [value.strip() for value in values.split(",")]

@@ -1,0 +1,209 @@
+"""`ringscope why` and `ringscope export`: explain and export a run."""
+
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import click
+import msgspec
+
+from ringscope.cli.group import BadInput, main, node_option, seed_option
+from ringscope.cli.scenarios import announce, load
+from ringscope.events import OperationEnded
+from ringscope.output import check_output
+
+if TYPE_CHECKING:
+    from ringscope.scenario import Scenario
+
+
+def cluster_factory(scenario: "Scenario", seed: int) -> Callable[[], Any]:
+    """Return a function that creates the cluster of a run in its first state."""
+    from ringscope.simulation.cluster import Cluster
+
+    return lambda: Cluster(scenario, seed=seed, trace=False)
+
+
+def _loaded(conf: str, seed: int | None) -> "tuple[Scenario, int]":
+    """Load the scenario and print what its run needs; return it with the seed to use."""
+    [scenario] = load([conf])
+    announce([scenario])
+    return scenario, scenario.seed if seed is None else seed
+
+
+@main.command()
+@click.argument("conf")
+@click.option(
+    "--suspect",
+    metavar="PEER",
+    type=click.IntRange(1),
+    help="Explain why this peer was suspected by --by.",
+)
+@click.option(
+    "--removed",
+    metavar="PEER",
+    type=click.IntRange(1),
+    help="Explain why this peer was removed by --by.",
+)
+@click.option(
+    "--by",
+    metavar="PEER",
+    type=click.IntRange(1),
+    help="Peer that suspected or removed the other one.",
+)
+@click.option(
+    "--before",
+    metavar="TICK",
+    type=click.IntRange(0),
+    help="With --by: the last time before this tick.",
+)
+@click.option(
+    "--operation",
+    metavar="NUMBER",
+    type=click.IntRange(1),
+    help="Explain the outcome of this operation.",
+)
+@click.option("--message", metavar="ID", help="Explain this message, such as 100m5.")
+@click.option("--failed", is_flag=True, help="Explain every operation without success.")
+@seed_option
+@node_option
+@click.option("--json", "as_json", is_flag=True, help="Print one JSON object per explanation.")
+def why(
+    conf: str,
+    suspect: int | None,
+    removed: int | None,
+    by: int | None,
+    before: int | None,
+    operation: int | None,
+    message: str | None,
+    failed: bool,
+    seed: int | None,
+    as_json: bool,
+) -> None:
+    """Run a scenario and explain why something happened, step by step.
+
+    Steps are marked with * (root cause: without it, this does not happen), x (it should have
+    happened) and > (the event in question).  In brackets are messages that --message explains.
+
+    \b
+    ringscope why read --failed
+    ringscope why singlefailure --suspect 10 --by 7
+    """
+    from ringscope.history.rerun import QueryError, Rerun, RerunCache
+    from ringscope.history.why.explanation import Explanation
+    from ringscope.history.why.queries import Query, WhyDetection, WhyMessage, WhyOperation
+    from ringscope.simulation.checkpoints import Checkpoints
+
+    questions: list[Query] = []
+    if (suspect or removed) and not by:
+        raise click.UsageError("say by whom, for example --by 7")
+    if suspect and by:
+        questions.append(WhyDetection("suspect", by, suspect, before))
+    if removed and by:
+        questions.append(WhyDetection("remove", by, removed, before))
+    if operation is not None:
+        questions.append(WhyOperation(operation))
+    if message is not None:
+        questions.append(WhyMessage(message))
+    if not questions and not failed:
+        raise click.UsageError(
+            "ask something: --suspect PEER --by PEER, --removed PEER --by PEER, "
+            "--operation NUMBER, --message ID or --failed"
+        )
+    make = cluster_factory(*_loaded(conf, seed))
+    rerun = Rerun(make, make().ticks, cache=RerunCache(Checkpoints()))
+    if failed:
+        questions += [
+            WhyOperation(event.transaction)
+            for tick in rerun.ticks()
+            for event in tick.events
+            if isinstance(event, OperationEnded) and event.outcome != "success"
+        ]
+    if not questions:
+        click.echo("Every operation that ended succeeded.", err=as_json)
+    for number, question in enumerate(questions):
+        try:
+            answer = question.answer(rerun)
+        except QueryError as error:
+            raise BadInput(str(error)) from None
+        assert isinstance(answer, Explanation)
+        if as_json:
+            click.echo(msgspec.json.encode(answer))
+        else:
+            click.echo(("\n" if number else "") + str(answer))
+
+
+#: Listed here so that `--help` need not load the simulation; a test compares them.
+EXPORT_FORMATS = (
+    "jsonl", "messages-csv", "operations-csv", "series-csv", "shiviz", "trace", "conf", "html",
+)  # fmt: skip
+
+
+@main.command()
+@click.argument("conf")
+@click.option(
+    "--format", "form", type=click.Choice(EXPORT_FORMATS), required=True, help="Output format."
+)
+@seed_option
+@node_option
+@click.option(
+    "--from", "first", metavar="TICK", type=click.IntRange(0), default=0, help="First tick."
+)
+@click.option("--to", metavar="TICK", type=click.IntRange(0), help="Tick after the last one.")
+@click.option(
+    "--out",
+    metavar="FILE",
+    type=click.Path(dir_okay=False, path_type=Path),
+    help="Output file; default: standard output.",
+)
+def export(
+    conf: str, form: str, seed: int | None, first: int, to: int | None, out: Path | None
+) -> None:
+    """Run a scenario and write it in the form of another tool.
+
+    jsonl has every event, one per line; messages-csv, operations-csv and series-csv are tables;
+    shiviz is a log with vector clocks, trace a file for ui.perfetto.dev, conf the scenario with its
+    seed, and html the run as one page.  The last two always contain the whole run.
+    """
+    from ringscope.history.traces import ExportTooLargeError
+
+    pieces = _pieces(*_loaded(conf, seed), form, first, to)
+    try:
+        begun = next(pieces, b"")  # errors come before a file is replaced
+        if out is not None:
+            check_output(out, form.rpartition("-")[2], begun.decode() if form == "conf" else "")
+        with click.open_file(out or "-", "wb") as file:
+            file.write(begun)
+            file.writelines(pieces)
+            file.flush()
+    except ExportTooLargeError as error:
+        raise BadInput(str(error)) from None
+
+
+def _pieces(
+    scenario: "Scenario", seed: int, form: str, first: int, to: int | None
+) -> Iterator[bytes]:
+    if form == "conf":
+        from ringscope.scenario.run_id import run_to_conf
+
+        yield run_to_conf(scenario.text, seed, scenario.rules).encode()
+        return
+    if form == "html":
+        from ringscope.saved_run import SaveError, scenario_page
+
+        try:
+            yield scenario_page(scenario, seed).encode()
+        except SaveError as error:
+            raise BadInput(str(error)) from None
+        return
+    from ringscope.history.exports import FORMATS
+    from ringscope.history.rerun import Rerun
+
+    make = cluster_factory(scenario, seed)
+    until = make().ticks
+    last = until if to is None else min(to, until)
+    if first > last:
+        raise BadInput(
+            f"{scenario.name} has {until} ticks, and none from {first} to {to or last}; "
+            "choose --from and --to accordingly"
+        )
+    yield from FORMATS[form].write(Rerun(make, until), range(first, last))

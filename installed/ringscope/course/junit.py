@@ -1,0 +1,74 @@
+"""Grades as JUnit XML, which CI systems display: one suite per grade, one test case per check.
+
+Lost points and violated properties are failures.  A grade that could not be computed is an error.
+"""
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
+from xml.etree import ElementTree
+
+from ringscope.course.report import Check, check_details
+from ringscope.phrasing import escape_unprintable
+
+
+class Suite(NamedTuple):
+    """One grade.  `error`: why there is none, else None."""
+
+    name: str
+    checks: Sequence[Check]
+    notes: Sequence[str] = ()
+    error: str | None = None
+
+
+def junit(name: str, suites: Iterable[Suite]) -> str:
+    """Return the XML document with all `suites`; `name` is that of its root element."""
+    root = ElementTree.Element("testsuites", name=name)
+    root.extend(map(_element, suites))
+    for count in ("tests", "failures", "errors"):
+        root.set(count, str(sum(int(suite.get(count, 0)) for suite in root)))
+    ElementTree.indent(root)
+    text = ElementTree.tostring(root, encoding="unicode")
+    return f'<?xml version="1.0" encoding="UTF-8"?>\n{text}\n'
+
+
+def _element(suite: Suite) -> ElementTree.Element:
+    name = escape_unprintable(suite.name)
+    element = ElementTree.Element("testsuite", name=name)
+    failures = sum(map(_has_failed, suite.checks))
+    counts = {
+        "tests": len(suite.checks) or 1,
+        "failures": failures,
+        "errors": int(bool(suite.error)),
+    }
+    for count, number in counts.items():
+        element.set(count, str(number))
+    if suite.error:
+        case = ElementTree.SubElement(element, "testcase", classname=name, name="grading")
+        ElementTree.SubElement(case, "error", message=escape_unprintable(suite.error))
+    for check, case_name in zip(suite.checks, _case_names(suite.checks), strict=True):
+        case = ElementTree.SubElement(element, "testcase", classname=name, name=case_name)
+        if _has_failed(check):
+            points = f"{check.points}/{check.max}: " if check.max else ""
+            message = escape_unprintable(points + check.reason)
+            failure = ElementTree.SubElement(case, "failure", message=message)
+            failure.text = "\n".join(map(escape_unprintable, check_details(check)))
+        elif check.passed is None:
+            ElementTree.SubElement(case, "skipped", message=escape_unprintable(check.reason))
+    if suite.notes:
+        notes = ElementTree.SubElement(element, "system-out")
+        notes.text = "\n".join(map(escape_unprintable, suite.notes))
+    return element
+
+
+def _case_names(checks: Sequence[Check]) -> Iterator[str]:
+    """Yield a different name for each check: GitLab ignores a case whose name it has seen."""
+    counts, seen = Counter(check.id for check in checks), Counter[str]()
+    for check in checks:
+        seen[check.id] += 1
+        ending = f" #{seen[check.id]}: {check.title}" if counts[check.id] > 1 else ""
+        yield escape_unprintable(check.id + ending)
+
+
+def _has_failed(check: Check) -> bool:
+    return check.points < check.max or check.passed is False

@@ -1,0 +1,1 @@
+"""Lessons: TOML files whose steps are resolved by a run of the simulator."""

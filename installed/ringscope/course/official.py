@@ -1,0 +1,147 @@
+"""The official grade: selects the course's rules for a run, and combines the grades of runs."""
+
+import re
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Literal, cast
+
+from ringscope.course.editions import EDITIONS, NEWEST_EDITION, EditionName
+from ringscope.course.official_mp1 import JOIN_TICK, MEMBERSHIP_TESTS, grade_membership
+from ringscope.course.official_mp2 import STORE_TESTS, grade_store
+from ringscope.course.report import Check, Report, Section
+from ringscope.course.rules import RULES, OfficialResult
+from ringscope.events import OperationKind
+from ringscope.history.debug_log import LogLine
+from ringscope.scenario import Scenario
+from ringscope.scenario.course_driver import TEST_TICKS
+from ringscope.scenario.scenario import INSERT_TICK
+
+Assignment = Literal["mp1", "mp2"]
+
+#: The course's scenarios by assignment, in the order of its graders.
+TESTS: Mapping[Assignment, tuple[str, ...]] = {"mp1": tuple(MEMBERSHIP_TESTS), "mp2": STORE_TESTS}
+#: The section of an assignment that does not apply.
+EMPTY = Section.of(())
+
+
+def course_test(scenario: Scenario) -> str | None:
+    """Return the one of the course's seven tests that grades a scenario, None if none does."""
+    if scenario.single_failure is None:
+        return None if scenario.crud_test is None else scenario.crud_test.lower()
+    if scenario.drop_messages:
+        return "msgdropsinglefailure"
+    return "singlefailure" if scenario.single_failure else "multifailure"
+
+
+def grading_note(scenario: Scenario) -> str:
+    """Return a sentence on how the course's rules apply to a scenario, "" if they simply do."""
+    if course_test(scenario) is None:
+        return (
+            "The course's rules do not cover this scenario: it has neither SINGLE_FAILURE nor "
+            "CRUD_TEST."
+        )
+    if scenario.single_failure is not None and scenario.crud_test is not None:
+        return (
+            "This scenario has both a failure and a CRUD test; the course grades it as a "
+            "membership scenario only."
+        )
+    if scenario.peers != 10:
+        return (
+            "The course's rules are made for 10 peers; for other numbers of peers they are scaled."
+        )
+    return ""
+
+
+def grade_run(
+    scenario: Scenario, lines: Sequence[LogLine], tick: int | None = None
+) -> tuple[Section, Section]:
+    """Grade the dbg.log of a run of `scenario` by the course's rules; return (MP1, MP2).
+
+    The section that does not apply has no checks.
+    tick: number of ticks computed so far; None: the run has ended.  Checks that depend on later
+    ticks are pending: `passed` is None, and they have no points.
+    """
+    results = evaluate_rules(scenario, lines)
+    section = Section.of([_check_after(tick, result, scenario) for result in results])
+    return (EMPTY, section) if scenario.single_failure is None else (section, EMPTY)
+
+
+def evaluate_rules(
+    scenario: Scenario, lines: Sequence[LogLine], edition: EditionName = NEWEST_EDITION
+) -> list[OfficialResult]:
+    """Return the results of the course's rules for the dbg.log of a finished run."""
+    test = course_test(scenario)
+    if test is None:
+        return []
+    if test in MEMBERSHIP_TESTS:
+        join_tick = JOIN_TICK + scenario.schedule_delay
+        return grade_membership(
+            MEMBERSHIP_TESTS[test], lines, scenario.peers, join_tick, EDITIONS[edition]
+        )
+    return grade_store(cast(OperationKind, test), lines, scenario.operation_timeout)
+
+
+def combine(seed: int, sections: Iterable[tuple[Section, Section]]) -> Report:
+    """Return one report of the sections of several runs with the same seed, in official order."""
+    pairs = list(sections)
+    return Report(seed, _merge(mp1 for mp1, _ in pairs), _merge(mp2 for _, mp2 in pairs))
+
+
+def _merge(sections: Iterable[Section]) -> Section:
+    checks = [check for section in sections for check in section.checks]
+    order = list(RULES)
+    return Section.of(sorted(checks, key=lambda check: order.index(check.id)))
+
+
+def _check_after(tick: int | None, result: OfficialResult, scenario: Scenario) -> Check:
+    """Return the check after `tick` ticks: pending until the tick that decides it."""
+    check = result.check
+    last_tick = scenario.ticks - 1
+    due = last_tick if result.decided_at is None else min(result.decided_at, last_tick)
+    if tick is None or tick > due:
+        return check
+    scheduled = _scheduled_tick(check.id, scenario)
+    if result.decided_at is None and scheduled is not None and tick <= scheduled:
+        due = min(scheduled, last_tick)
+    reason = f"Not decided before tick {due}."
+    return Check(check.id, check.title, 0, check.max, None, reason, (), due)
+
+
+def _scheduled_tick(check_id: str, scenario: Scenario) -> int | None:
+    """Return the tick by which the course's schedule decides a check; None: at the end of the run.
+
+    The rules compute it from the operations in the log, so not before these are there.
+    """
+    test, _, step = check_id.partition(".")
+    delay = scenario.schedule_delay
+    one, two, three, repaired, last = (tick + delay for tick in TEST_TICKS)
+    end = last + scenario.operation_timeout + 1
+    if test in ("read", "update"):
+        return {"1": two, "2": three, "3.1": repaired, "3.2": last, "4": end, "5": end}[step]
+    tested = {"create": INSERT_TICK + delay, "delete": one}.get(test)
+    return tested + scenario.operation_timeout + 1 if tested is not None else None
+
+
+_TICK = re.compile(r"\[(\d{1,9})\]")
+
+
+def read_log(text: str) -> list[LogLine]:
+    """Return the lines of any program's log, each with its number (from 1) and bracketed tick.
+
+    A line without a bracketed tick has that of the line before: it continues that record.
+
+    Decode files with `data.decode(errors="surrogateescape")`, which keeps bytes that are not UTF-8.
+    Only a newline ends a line, as for grep.
+    """
+    lines: list[LogLine] = []
+    tick = 0
+    for number, line in enumerate(text.split("\n"), start=1):
+        own = tick_in(line)
+        tick = tick if own is None else own
+        lines.append(LogLine(number, tick, line))
+    return lines[:-1] if lines and not lines[-1].text else lines
+
+
+def tick_in(line: str) -> int | None:
+    """Return the bracketed tick at the beginning of a line, None if there is none."""
+    found = _TICK.search(line[:200])
+    return int(found[1]) if found else None

@@ -1,0 +1,292 @@
+"""The official rubric of the membership assignment (MP1), with the oddities of its shell script.
+
+The script expects ten peers.  For other numbers its rules are scaled: every other peer removes the
+failed one, or half of the peers fail.  Then addresses match as a whole, since `1.0.0.0:0` is a
+substring of `11.0.0.0:0`.
+"""
+
+import re
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from itertools import groupby
+from typing import Literal
+
+from ringscope.course.editions import EDITIONS, NEWEST_EDITION, Edition
+from ringscope.course.rules import OfficialResult, official_result, ticks_of
+from ringscope.course.shell import (
+    Matcher,
+    before_binary_data,
+    cut,
+    cut_fields,
+    grep,
+    grep_file,
+    grep_unquoted,
+    grep_unquoted_inverted,
+    split_words,
+)
+from ringscope.history.debug_log import LogLine
+from ringscope.phrasing import pluralize
+
+MembershipTest = Literal["single", "multi", "drop"]
+#: The scenarios of this assignment, in the order of its grader, with their names in check ids.
+MEMBERSHIP_TESTS: Mapping[str, MembershipTest] = {
+    "singlefailure": "single",
+    "multifailure": "multi",
+    "msgdropsinglefailure": "drop",
+}
+
+COURSE_PEERS = 10
+#: Tick of the first failure, by which all peers should have joined; later with many peers.
+JOIN_TICK = 100
+_ADDRESS = re.compile(r"\d+\.\d+\.\d+\.\d+:\d+")
+#: Fields of a log line that are separated by spaces, from 1.
+_LOGGER_AND_MESSAGE = (2, 4, 5, 6, 7)
+_MESSAGE = (4, 5, 6, 7)
+
+
+def grade_membership(
+    test: MembershipTest,
+    lines: Sequence[LogLine],
+    peers: int = COURSE_PEERS,
+    join_tick: int = JOIN_TICK,
+    edition: Edition = EDITIONS[NEWEST_EDITION],
+) -> list[OfficialResult]:
+    """Apply the official rules to a dbg.log.
+
+    peers: their number; join_tick: tick by which all should have joined.
+    """
+    lines = before_binary_data(lines)
+    unique = _sort_unique if edition.sorts else _uniq
+    removals = unique(grep_file(grep("removed"), lines))
+    failures = unique(grep_file(grep(edition.failure), lines))
+    failed = _addresses(failures)
+    join = _join(test, lines, peers, join_tick, edition)
+    if test == "multi":
+        return [
+            join,
+            _multi_completeness(failed, removals, peers, edition.is_capped),
+            _multi_accuracy(failures, removals, peers, edition.is_capped),
+        ]
+    results = [join, _completeness(test, failed, removals, peers)]
+    if test == "single":
+        return [*results, _accuracy(test, failures, removals, peers)]
+    results = [result.worth(edition.drop_points) for result in results]
+    if edition.drop_accuracy:  # this check was never changed to look for the whole phrase
+        results.append(_accuracy(test, unique(grep_file(grep("failed"), lines)), removals, peers))
+    return results
+
+
+def _join(
+    test: MembershipTest, lines: Sequence[LogLine], peers: int, decided: int, edition: Edition
+) -> OfficialResult:
+    joins = grep_file(grep("joined"), lines)
+    logged = [cut_fields(line.text, _LOGGER_AND_MESSAGE) for line in joins]
+    pairs = set(logged) if edition.sorts else [pair for pair, _ in groupby(logged)]
+    expected = peers * peers
+    if len(pairs) == expected:
+        reason = (
+            f"Each of the {peers} peers logged that each of them joined: {expected} different "
+            f"pairs{ticks_of(joins)}."
+        )
+        return official_result(f"{test}.join", True, reason, joins[-1:], decided=decided)
+    if edition.needs_own_join:
+        lost = f"exactly {expected} joins, each peer's own among them", str(len(pairs))
+        return official_result(f"{test}.join", False, lost, joins[-5:], decided=decided)
+    others = _others_by_logger(joins, peers)
+    complete = sum(1 for seen in others.values() if seen == peers - 1)
+    if complete == peers:
+        reason = f"Each of the {peers} peers logged that the {peers - 1} others joined."
+        return official_result(f"{test}.join", True, reason, joins[-1:], decided=decided)
+    lacking = [f"{logger} logged {seen}" for logger, seen in others.items() if seen != peers - 1]
+    detail = f"; {', '.join(lacking[:3])}" if lacking else ""
+    lost = (
+        f"{expected} different pairs of a peer and a member that joined (or exactly {peers - 1} "
+        f"others from each of {peers} peers)",
+        f"{len(pairs)} pairs and {pluralize(complete, 'such peer')}{detail}",
+    )
+    return official_result(f"{test}.join", False, lost, joins[-5:], decided=decided)
+
+
+def _others_by_logger(joins: Sequence[LogLine], peers: int) -> dict[str, int]:
+    """Return the number of different members, without itself, that each peer logged as joined."""
+    by_logger: dict[str, set[str]] = {}
+    for line in joins:
+        by_logger.setdefault(cut(line.text, 2), set()).add(cut_fields(line.text, _MESSAGE))
+    loggers = sorted({word for logger in by_logger for word in split_words(logger)})
+    if peers == COURSE_PEERS:
+        return {logger: _others_found_by_grep(logger, joins) for logger in loggers}
+    return {
+        logger: sum(1 for message in by_logger.get(logger, ()) if logger not in message.split())
+        for logger in loggers
+    }
+
+
+def _others_found_by_grep(logger: str, joins: Sequence[LogLine]) -> int:
+    own_lines, others = grep(f"^ {logger}"), grep_unquoted_inverted(logger)
+    messages = {cut_fields(line.text, _MESSAGE) for line in joins if own_lines(line.text)}
+    return sum(map(others, messages))
+
+
+def _completeness(
+    test: MembershipTest, failed: str, removals: Sequence[LogLine], peers: int
+) -> OfficialResult:
+    mentions_failed = _address_matcher(failed, peers)
+    seen = [line for line in removals if mentions_failed(line.text)]
+    passed = len(seen) >= peers - 1 and bool(failed)
+    expected = f"at least {peers - 1} lines that remove the failed peer"
+    reason: str | tuple[str, str] = f"{expected} {failed}", f"{len(seen)}{ticks_of(seen)}"
+    if len(split_words(failed)) != 1:
+        named = _failed_count(failed)
+        reason = f"Expected {expected}, but the log names {named}; the rule needs exactly one."
+    decided = max((line.tick for line in seen), default=None) if passed else None
+    seen = _by_tick(seen)
+    return official_result(f"{test}.completeness", passed, reason, seen, decided=decided)
+
+
+def _accuracy(
+    test: MembershipTest, failures: Sequence[LogLine], removals: Sequence[LogLine], peers: int
+) -> OfficialResult:
+    failed = _addresses(failures)
+    mentions_failed = _address_matcher(failed, peers)
+    named = len(split_words(failed)) == 1
+    false = [line for line in removals if named and not mentions_failed(line.text)]
+    seen = sum(1 for line in removals if mentions_failed(line.text))
+    passed = named and not false and (seen > 0 or peers == 1)
+    reason: str | tuple[str, str]
+    if not named:
+        seen_failed = _failed_count(failed)
+        reason = (
+            "one failed peer in the log",
+            f"{seen_failed}, so the rule cannot distinguish right from wrong removals",
+        )
+    elif false:
+        first = _by_tick(false)[0].text.strip()
+        reason = (
+            f"no removal but that of {failed}",
+            f"{pluralize(len(false), 'other')}{ticks_of(false)}, first {first!r}",
+        )
+    else:
+        reason = f"Only the failed peer {failed} was removed, in {pluralize(seen, 'line')}."
+        reason += "" if passed else " The rule wants at least one."
+    evidence = _by_tick(false) or [*failures, *_by_tick(removals)]
+    return official_result(f"{test}.accuracy", passed, reason, evidence, decided=None)
+
+
+def _multi_completeness(
+    failed: str, removals: Sequence[LogLine], peers: int, is_capped: bool
+) -> OfficialResult:
+    """Give two points, with ten peers, for each failed peer that all survivors removed."""
+    expected, survivors = peers // 2, peers - peers // 2
+    victims = split_words(failed)[: expected + 1 if is_capped else None]  # six peers, not five
+    counts = _lines_with(victims, removals, peers)
+    good = sum(1 for victim in victims if counts[victim] >= survivors)
+    lacking = [f"{victim} by {seen}" for victim, seen in counts.items() if seen < survivors]
+    reason = (
+        f"each of {pluralize(expected, 'failed peer')} to be removed in at least "
+        f"{pluralize(survivors, 'line')}",
+        f"that for {good}"
+        + (f"; removed too rarely: {', '.join(lacking[:5])}" if lacking else "")
+        + ("" if failed else "; the log names no failed peer"),
+    )
+    points = _share(good, expected)
+    decided = max((line.tick for line in removals), default=None) if points >= 10 else None
+    return official_result(
+        "multi.completeness", points, reason, _by_tick(removals), decided=decided
+    )
+
+
+def _multi_accuracy(
+    failures: Sequence[LogLine], removals: Sequence[LogLine], peers: int, is_capped: bool
+) -> OfficialResult:
+    """Give two points, with ten peers, for each one that the right number of lines do not name."""
+    failed = _addresses(failures)
+    expected, survivors = peers // 2, peers - peers // 2
+    wanted = survivors * (expected - 1)
+    others = _lines_without(split_words(failed), removals, peers)
+    good = 0
+    wrong = []
+    for victim in split_words(failed):
+        good += others[victim] == wanted
+        if others[victim] != wanted:
+            wrong.append(f"{others[victim]} for {victim}")
+        if is_capped and good == expected:
+            break
+    false = _unrelated_lines(split_words(failed), removals, peers)
+    reason = (
+        f"exactly {pluralize(wanted, 'removal')} of other peers for each failed peer",
+        f"that for {good} of {expected}"
+        + (f"; {', '.join(wrong[:5])}" if wrong else "")
+        + (f"; false removal {false[0].text.strip()!r}" if false else ""),
+    )
+    points = _share(good, expected) if expected else 10 * (not removals)
+    evidence = _by_tick(false) or [*failures, *_by_tick(removals)]
+    return official_result("multi.accuracy", points, reason, evidence, decided=None)
+
+
+def _share(good: int, expected: int) -> int:
+    """Return the points for `good` of `expected` failed peers, of 10."""
+    return 10 * good // expected if expected else 10
+
+
+def _address_matcher(addresses: str, peers: int) -> Matcher:
+    """Return the test for lines that name an address, as a whole unless there are ten peers."""
+    if peers == COURSE_PEERS or len(split_words(addresses)) != 1:
+        return grep_unquoted(addresses)
+    whole = re.compile(rf"(?<![0-9.]){re.escape(addresses)}(?![0-9])")
+    return lambda line: whole.search(line) is not None
+
+
+def _sort_unique(lines: Sequence[LogLine]) -> list[LogLine]:
+    """Return the lines without repetitions, in the order of their text, as `sort -u` does."""
+    return list({line.text: line for line in sorted(lines, key=lambda line: line.text)}.values())
+
+
+def _uniq(lines: Sequence[LogLine]) -> list[LogLine]:
+    """Return the lines that differ from the one before, as `uniq` does."""
+    return [next(equal) for _, equal in groupby(lines, key=lambda line: line.text)]
+
+
+def _lines_with(victims: Sequence[str], removals: Sequence[LogLine], peers: int) -> dict[str, int]:
+    """Return the number of lines that name each address."""
+    if peers == COURSE_PEERS:
+        return {
+            victim: sum(map(grep_unquoted(victim), (line.text for line in removals)))
+            for victim in victims
+        }
+    mentioned = Counter(name for line in removals for name in set(_ADDRESS.findall(line.text)))
+    return {victim: mentioned[victim] for victim in victims}
+
+
+def _lines_without(
+    victims: Sequence[str], removals: Sequence[LogLine], peers: int
+) -> dict[str, int]:
+    """Return the number of lines that do not name each address."""
+    if peers == COURSE_PEERS:
+        texts = [line.text for line in removals]
+        return {victim: sum(map(grep_unquoted_inverted(victim), texts)) for victim in victims}
+    counts = _lines_with(victims, removals, peers)
+    return {victim: len(removals) - counts[victim] for victim in victims}
+
+
+def _unrelated_lines(
+    victims: Sequence[str], removals: Sequence[LogLine], peers: int
+) -> list[LogLine]:
+    """Return the lines that name none of the addresses."""
+    if peers == COURSE_PEERS:
+        tests = [grep_unquoted(victim) for victim in victims]
+        return [line for line in removals if not any(test(line.text) for test in tests)]
+    names = set(victims)
+    return [line for line in removals if names.isdisjoint(_ADDRESS.findall(line.text))]
+
+
+def _by_tick(lines: Sequence[LogLine]) -> list[LogLine]:
+    return sorted(lines, key=lambda line: line.tick)
+
+
+def _addresses(failures: Sequence[LogLine]) -> str:
+    """Return the first words of the failure lines, separated by spaces."""
+    return " ".join(split_words(line.text)[0] for line in failures)
+
+
+def _failed_count(failed: str) -> str:
+    return pluralize(len(split_words(failed)), "failed peer")

@@ -1,0 +1,120 @@
+"""The results of grading: checks with points, verdict, reason and evidence."""
+
+from collections.abc import Iterator, Sequence
+from math import sqrt
+from statistics import NormalDist
+
+import msgspec
+
+#: The most log lines that a check has as evidence.
+MAX_EVIDENCE = 20
+
+
+class LogEvidence(msgspec.Struct, frozen=True, gc=False):
+    """A line of a log that a check is based on: its number in the file (from 1), tick and text."""
+
+    line: int
+    tick: int
+    text: str
+
+
+class LostPoints(msgspec.Struct, frozen=True, gc=False):
+    """Explains to a student why a check lost points.
+
+    rule: what the check requires, in a sentence.
+    expected, seen: in figures.
+    peers, keys: those involved, as far as the log shows.
+    causes: sentences, the most specific first.  If `specific`, each is based on lines of the log;
+    else there is one, a hint where to look.
+    more: number of further lines that support them, beyond the check's evidence.
+    """
+
+    rule: str
+    expected: str
+    seen: str
+    peers: Sequence[int] = ()
+    keys: Sequence[str] = ()
+    causes: Sequence[str] = ()
+    specific: bool = False
+    more: int = 0
+
+
+class Check(msgspec.Struct, frozen=True, gc=False):
+    """The result of one rule.
+
+    id: stable name such as `read.3.1`.
+    passed: None while the run has not reached the tick that decides the check.
+    reason: one sentence with what was expected and what was seen.
+    tick: when it happened, None if there is no such tick.
+    explanation: of lost points; None if there are none, or if none was requested.
+    """
+
+    id: str
+    title: str
+    points: int
+    max: int
+    passed: bool | None
+    reason: str
+    evidence: Sequence[LogEvidence] = ()
+    tick: int | None = None
+    explanation: LostPoints | None = None
+
+
+class Section(msgspec.Struct, frozen=True, gc=False):
+    """The checks of one assignment, in the official order, and their sum."""
+
+    total: int
+    max: int
+    checks: Sequence[Check]
+
+    @classmethod
+    def of(cls, checks: Sequence[Check]) -> "Section":
+        """Return the section of `checks`, with the sums of their points."""
+        return cls(sum(c.points for c in checks), sum(c.max for c in checks), tuple(checks))
+
+
+class Report(msgspec.Struct, frozen=True):
+    """The grade of one seed: both assignments.
+
+    properties: checks without points, of the scenarios that have no test of the course.  `passed`
+    is None if the run ended before the property was decided.
+    """
+
+    seed: int
+    mp1: Section
+    mp2: Section
+    properties: Sequence[Check] = ()
+
+
+def wilson_interval(passed: int, total: int, confidence: float = 0.95) -> tuple[float, float]:
+    """Return the ends of the score interval (Wilson, 1927) for the rate of runs that pass.
+
+    passed, total: runs of the sample.  Raises ValueError for impossible counts.
+    Unlike the normal approximation, the interval stays within 0 and 1, and does not shrink to a
+    point when all runs passed.
+    """
+    if not 0 <= passed <= total:
+        raise ValueError(f"{passed} of {total} cannot have passed")
+    if not 0 < confidence < 1:
+        raise ValueError(f"a confidence lies between 0 and 1, not {confidence}")
+    if total == 0:
+        return 0.0, 1.0
+    z = NormalDist().inv_cdf((1 + confidence) / 2)
+    share = passed / total
+    centre = share + z * z / (2 * total)
+    spread = z * sqrt(share * (1 - share) / total + z * z / (4 * total * total))
+    scale = 1 + z * z / total
+    low, high = (centre - spread) / scale, (centre + spread) / scale
+    return (0.0 if passed == 0 else low), (1.0 if passed == total else high)
+
+
+def check_details(check: Check) -> Iterator[str]:
+    """Yield the details of a check as lines of text: reason, rule, causes, and evidence."""
+    yield check.reason
+    explanation = check.explanation
+    if explanation is not None:
+        yield f"Rule: {explanation.rule}"
+        yield from (f"Likely cause: {cause}" for cause in explanation.causes)
+    yield from (f"line {line.line}: {line.text.strip()}" for line in check.evidence)
+    if explanation is not None and explanation.more:
+        yield f"and {explanation.more} more lines"

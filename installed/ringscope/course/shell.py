@@ -1,0 +1,274 @@
+"""The Unix tools that the course's graders use, with the same results for the same text.
+
+The official graders are two shell scripts.  Their oddities (an unquoted variable, a key used as a
+regular expression) decide points, so the official rubrics are written with these functions.
+"""
+
+import re
+from bisect import bisect_right
+from collections.abc import Callable, Iterable, Sequence
+from functools import lru_cache
+from itertools import accumulate
+
+from ringscope.history.debug_log import LogLine
+
+Matcher = Callable[[str], bool]
+
+#: Above this number of comparisons of a word with a line, `count_matches` looks words up instead.
+MANY_COMPARISONS = 1_000_000
+#: Size of the buffer with which grep reads a file, in bytes.
+GREP_BUFFER = 96 * 1024
+#: The longest argument of a command on Linux, in bytes.
+MAX_ARGUMENT = 128 * 1024 - 1
+
+_PLAIN = re.compile(r"[\w:,=/ ]*")
+#: Bytes that are not UTF-8, as Python's `surrogateescape` decodes them.
+_INVALID = re.compile("[\ud800-\udfff]")
+#: Letters beyond ASCII that `grep -i` equates with ASCII ones: long s, dotless i.
+_FOLDED_TO_ASCII = {0x17F: "s", 0x131: "i"}
+_INTEGER = re.compile(r"\s*[+-]?0*[0-9]{1,19}[ \t]*")
+_ESCAPE = re.compile(r"\\(.)")
+
+
+def grep(pattern: str) -> Matcher:
+    """Return a function that tests whether `grep "pattern"` finds a line.
+
+    Each line of `pattern` is an alternative.  A pattern that is invalid, begins like an option, or
+    is too long for a command line matches nothing.
+    """
+    if (pattern.startswith("-") and pattern != "-") or _size(pattern) > MAX_ARGUMENT:
+        return _matches_nothing
+    if "\n" not in pattern and _PLAIN.fullmatch(pattern):
+        return lambda line: pattern in line
+    try:
+        return _matches_any(tuple(basic_expression(part) for part in pattern.split("\n")))
+    except re.error:
+        return _matches_nothing
+
+
+def count_matches(patterns: Iterable[str], lines: Sequence[str]) -> dict[str, int]:
+    """Return the number of lines that `grep` finds for each pattern.
+
+    For many plain words in many lines, each substring of a line is looked up among the words: that
+    takes time in proportion to the lines alone.
+    """
+    words = set(patterns)
+    plain = {word for word in words if word and word[0] != "-" and _PLAIN.fullmatch(word)}
+    counts = {word: sum(map(grep(word), lines)) for word in words - plain}
+    if len(words) * len(lines) <= MANY_COMPARISONS:
+        return counts | {word: len([1 for line in lines if word in line]) for word in plain}
+    counts |= dict.fromkeys(plain, 0)
+    for length in {len(word) for word in plain}:
+        for line in lines:
+            substrings = {line[start : start + length] for start in range(len(line) - length + 1)}
+            for word in substrings & plain:
+                counts[word] += 1
+    return counts
+
+
+def grep_unquoted(words: str) -> Matcher:
+    """Return the test of `grep $words` in a pipe, where words after the first are names of files.
+
+    These files do not exist, so grep finds something only if there is exactly one word.
+    """
+    split = split_words(words)
+    return grep(split[0]) if len(split) == 1 else _matches_nothing
+
+
+def grep_unquoted_inverted(words: str) -> Matcher:
+    """Return the test of `grep -v $words` in a pipe; when grep fails, it prints no lines."""
+    found = grep_unquoted(words)
+    return _matches_nothing if found is _matches_nothing else lambda line: not found(line)
+
+
+def grep_file(found: Matcher, lines: Iterable[LogLine]) -> list[LogLine]:
+    """Return the lines of a file that `grep` prints in a UTF-8 locale.
+
+    It also finds lines that are not valid UTF-8, but does not print them, since it considers them
+    binary data.  `lines` have been decoded with Python's `surrogateescape`.
+    """
+    return [line for line in lines if found(line.text) and not _INVALID.search(line.text)]
+
+
+def containing(phrase: str) -> Matcher:
+    """Return the test of `grep -i`; `phrase` has lower-case letters and no special characters."""
+    return lambda line: (
+        phrase in (line.lower() if line.isascii() else line.lower().translate(_FOLDED_TO_ASCII))
+    )
+
+
+def before_binary_data(lines: Sequence[LogLine]) -> Sequence[LogLine]:
+    """Return the lines that `grep` can print: those before the first buffer with a NUL byte.
+
+    Not exact if a line of several thousand bytes crosses the end of a buffer.
+    """
+    first = next((index for index, line in enumerate(lines) if "\0" in line.text), None)
+    if first is None:
+        return lines
+    ends = list(accumulate(_size(line.text) + 1 for line in lines[: first + 1]))
+    nul = ends[first] - 1 - _size(lines[first].text[lines[first].text.index("\0") :])
+    buffer = nul // GREP_BUFFER * GREP_BUFFER
+    return lines[: bisect_right(ends, buffer)]
+
+
+def split_words(text: str) -> list[str]:
+    """Split `text` at spaces, tabs and newlines only, as the shell and awk do."""
+    return [word for word in re.split(r"[ \t\n]+", text) if word]
+
+
+def cut(line: str, field: int) -> str:
+    """Return the output of `cut -d" " -f<field>`; a line without spaces comes back whole."""
+    if " " not in line:
+        return line
+    fields = line.split(" ", field)
+    return fields[field - 1] if len(fields) >= field else ""
+
+
+def cut_fields(line: str, fields: Sequence[int]) -> str:
+    """Return the output of `cut -d" "` for several fields."""
+    if " " not in line:
+        return line
+    parts = line.split(" ")
+    return " ".join(parts[field - 1] for field in fields if field <= len(parts))
+
+
+def without_brackets(text: str) -> str:
+    """Replace brackets by single spaces, as two calls of `tr -s` do."""
+    return re.sub(r"[\[ ]+", " ", re.sub(r"[\] ]+", " ", text))
+
+
+def read_lines(lines: Sequence[LogLine]) -> list[tuple[LogLine, str]]:
+    """Return the lines as a `while read` loop sees them: trimmed, with backslashes as escapes.
+
+    A backslash at the end of a line joins it to the next one.  If the last line ends in one, the
+    loop skips it.
+    """
+    read: list[tuple[LogLine, str]] = []
+    joined: list[str] = []
+    for line in lines:
+        joined.append(line.text)
+        if _ends_in_backslash(line.text):
+            joined[-1] = line.text[:-1]
+            continue
+        read.append((line, _trim_and_unescape("".join(joined))))
+        joined = []
+    return read
+
+
+def number(text: str | None) -> int | None:
+    """Return the integer that `[ ... -ge ... ]` reads, None if that is an error."""
+    if text is None or not _INTEGER.fullmatch(text):
+        return None
+    value = int(text)
+    return value if -(2**63) <= value < 2**63 else None
+
+
+def between(low: int | None, tick: int | None, high: int | None) -> bool:
+    """Return whether low <= tick < high; False if one of them is None."""
+    return None not in (low, tick, high) and low <= tick < high  # type: ignore[operator]
+
+
+def _matches_nothing(line: str) -> bool:
+    return False
+
+
+def _matches_any(expressions: tuple[re.Pattern[str], ...]) -> Matcher:
+    return lambda line: any(expression.search(line) for expression in expressions)
+
+
+def _trim_and_unescape(text: str) -> str:
+    trimmed = text.strip(" \t")
+    if _ends_in_backslash(trimmed):
+        # An escaped space at the end stays.
+        trimmed += text.lstrip(" \t")[len(trimmed) : len(trimmed) + 1]
+    return _ESCAPE.sub(r"\1", trimmed)
+
+
+def _ends_in_backslash(text: str) -> bool:
+    """Return whether `text` ends in a backslash that is not itself escaped."""
+    return (len(text) - len(text.rstrip("\\"))) % 2 == 1
+
+
+def _size(text: str) -> int:
+    return len(text.encode(errors="surrogateescape"))
+
+
+# --- GNU grep's basic regular expressions, translated to Python's ---------------------------------
+
+
+_GNU_ESCAPES = {"w": r"\w", "W": r"\W", "b": r"\b", "B": r"\B", "s": r"\s", "S": r"\S"}
+_GNU_ESCAPES |= {"<": r"\b(?=\w)", ">": r"\b(?<=\w)"}
+_REPEATS = ("*", "+", "?")
+#: Ordinary characters in a bracket expression of grep, but special in Python's, now or in future.
+_SPECIAL_IN_SETS = re.compile(r"\[:(\w+):\]|[\\\[&~|]|-(?=-)")
+#: Classes such as `[:digit:]`, for ASCII; beyond it they depend on the grader's locale.
+_CLASSES = {
+    "alnum": "0-9A-Za-z", "alpha": "A-Za-z", "blank": r" \t", "cntrl": r"\0-\x1f\x7f",
+    "digit": "0-9", "graph": "!-~", "lower": "a-z", "print": " -~", "punct": r"!-/:-@\[-`{-~",
+    "space": r" \t-\r", "upper": "A-Z", "xdigit": "0-9A-Fa-f",
+}  # fmt: skip
+
+
+@lru_cache(maxsize=4096)
+def basic_expression(pattern: str) -> re.Pattern[str]:
+    """Translate a pattern of grep; raises `re.error` for one that grep rejects."""
+    out: list[str] = []
+    position = 0
+    while position < len(pattern):
+        taken, piece = _translate_element(pattern, position, out)
+        if piece not in _REPEATS or not out or out[-1] not in _REPEATS:
+            out.append(piece)
+        elif piece != out[-1]:
+            out[-1] = "*"  # `a+?` matches what `a*` does
+        position += taken
+    return re.compile("".join(out))
+
+
+def _translate_element(pattern: str, position: int, before: Sequence[str]) -> tuple[int, str]:
+    """Return the length of the element at `position`, and its translation."""
+    character, rest = pattern[position], pattern[position + 1 :]
+    opening = not before or before[-1] in ("(", "|")
+    repeatable = not opening and before[-1] != "^"
+    if character == "\\":
+        if not rest:
+            raise re.error("trailing backslash")
+        return _translate_escape(rest, repeatable)
+    if character == "[":
+        inside = re.match(r"\^?\]?(?:\[:\w+:\]|[^\]])*\]", rest)
+        if inside is None:
+            raise re.error("unmatched [")
+        if re.fullmatch(r"\^?:\w+:\]", inside[0]):
+            raise re.error("a class needs two pairs of brackets")
+        return 1 + inside.end(), "[" + _SPECIAL_IN_SETS.sub(_translate_in_set, inside[0])
+    if character == "." or (character == "*" and repeatable):
+        return 1, character
+    if character == "^" and opening:
+        return 1, character
+    if character == "$" and (not rest or rest.startswith((r"\)", r"\|"))):
+        return 1, r"\Z"
+    return 1, re.escape(character)
+
+
+def _translate_in_set(special: re.Match[str]) -> str:
+    if special[1] is None:
+        return "\\" + special[0]
+    if special[1] not in _CLASSES:
+        raise re.error("invalid character class")
+    return _CLASSES[special[1]]
+
+
+def _translate_escape(rest: str, repeatable: bool) -> tuple[int, str]:
+    """Return the length of an escape (a backslash and `rest`), and its translation."""
+    if rest[0] in "+?{" and not repeatable:
+        return 2, re.escape(rest[0])
+    if rest[0] in "+?":
+        return 2, rest[0]
+    if rest[0] == "{":
+        interval = re.match(r"(\d*)(,?)(\d*)\\\}", rest[1:])
+        if interval is None or not (interval[1] or interval[2]):
+            raise re.error("invalid interval")
+        low, comma, high = interval.groups()
+        return 2 + interval.end(), "{" + (low or "0") + comma + high + "}"
+    if rest[0] in "()|" or rest[0] in "123456789":
+        return 2, rest[0] if rest[0] in "()|" else f"(?:\\{rest[0]})"
+    return 2, _GNU_ESCAPES.get(rest[0], re.escape(rest[0]))

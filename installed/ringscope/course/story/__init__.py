@@ -1,0 +1,1 @@
+"""Stories: runs told as a sequence of scenes."""

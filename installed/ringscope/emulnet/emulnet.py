@@ -1,0 +1,137 @@
+"""The emulated network: a message sent in one tick arrives in the next, unless a fault affects it.
+
+The effects of all active faults decide the fate of each message when it is sent.  Membership
+messages, of which there may be millions, travel as packed integers (`codes`), store messages as
+envelopes; both layers obey the same effects.  Number and size of messages are not limited.
+Messages arrive in sending order.  Messages to oneself never enter the network and cannot be lost.
+
+While faults only stop messages, all others simply arrive in the next tick.  Messages that may
+arrive later, or whose target takes no turn, are held in a `layer_queue` until `deliver_membership`
+and `deliver_store` return them.
+"""
+
+from collections.abc import Callable, Sequence
+from typing import Any
+
+import numpy as np
+
+from ringscope.emulnet.codes import PEER_BITS, PEER_MASK, Codes
+from ringscope.emulnet.effect import IN_FLIGHT
+from ringscope.emulnet.layer_queue import Delivery, LayerQueue, PeerMask
+from ringscope.emulnet.message import Envelope
+from ringscope.emulnet.rules import ORIGINAL, SENT, CompiledEffects
+from ringscope.emulnet.traffic import MessageColumns, membership_traffic, store_traffic
+
+
+class EmulNet:
+    """The network between `size` peers.
+
+    kinds: names of the kinds of membership messages.
+    rules: the compiled effects of active faults; None: every message arrives.
+    store_in_flight: store messages that arrive in the next tick.
+    store_sent: all store messages of the last tick.
+    envelopes: by tick, the store messages of ticks of which some are still held.
+    """
+
+    def __init__(self, size: int, kinds: Sequence[str]) -> None:
+        self.rules: CompiledEffects | None = None
+        self.membership, self.store = LayerQueue(0), LayerQueue(1)
+        self.store_in_flight: list[Envelope[Any]] = []
+        self.envelopes: dict[int, list[Envelope[Any]]] = {}
+        self._size = size
+        self._kinds = kinds
+        self._posted: list[Envelope[Any]] = []
+        #: Takes a store message (peers numbered from 1); it is sent at the end of this tick.
+        self.post: Callable[[Envelope[Any]], None] = self._posted.append
+        self.store_sent: list[Envelope[Any]] = []
+
+    def grow(self, size: int) -> None:
+        """Make room for `size` peers."""
+        self._size = size
+
+    def state_for_hash(self) -> object:
+        """Return the state that `state_hash` covers."""
+        queues = [
+            (queue.codes, queue.fates, queue.held, queue.needs_delivery(None))
+            for queue in (self.membership, self.store)
+        ]
+        return queues, self.store_sent, self.envelopes
+
+    # --- sending ----------------------------------------------------------------------------
+
+    def send_membership(self, now: int, codes: Codes) -> None:
+        """Send these membership messages."""
+        self.membership.send(now, codes, self.rules)
+
+    def send_store(self, now: int) -> None:
+        """Send the store messages posted in this tick; call after `send_membership`."""
+        self.store_sent = posted = self._posted.copy()
+        self._posted.clear()
+        ends = [((source - 1) << PEER_BITS) | (target - 1) for source, target, _ in posted]
+        self.store.send(now, np.array(ends, np.int64), self.rules)
+        self.store_in_flight = posted
+        if len(self.store.in_flight) < len(posted):
+            arriving = np.flatnonzero(self.store.fates[: len(posted)] == IN_FLIGHT).tolist()
+            self.store_in_flight = [posted[number] for number in arriving]
+
+    # --- arriving ---------------------------------------------------------------------------
+
+    def deliver_membership(self, now: int, resting: PeerMask | None) -> Delivery:
+        """Return the membership messages that arrive in this tick."""
+        return self.membership.deliver(now, resting, self.rules)
+
+    def deliver_store(
+        self, now: int, resting: PeerMask | None
+    ) -> tuple[Delivery, list[Envelope[Any]]]:
+        """Return the store messages that arrive in this tick, with the envelopes delivered."""
+        self.envelopes[now - 1] = self.store_sent
+        arrival = self.store.deliver(now, resting, self.rules)
+        taken = zip(
+            arrival.delivered[SENT].tolist(), arrival.delivered[ORIGINAL].tolist(), strict=True
+        )
+        envelopes = [self.envelopes[sent][number] for sent, number in taken]
+        needed = set(self.store.held[SENT].tolist())
+        self.envelopes = {tick: sent for tick, sent in self.envelopes.items() if tick in needed}
+        return arrival, envelopes
+
+    def drop_waiting(self, now: int, peer: int) -> None:
+        """Drop the messages that wait for a peer (numbered from 1) which has crashed."""
+        for queue in (self.membership, self.store):
+            queue.drop_waiting(now, peer - 1)
+
+    @property
+    def has_store_traffic(self) -> bool:
+        """Whether there are store messages, whether posted, sent last or held."""
+        return bool(self._posted or self.store_sent) or self.store.held.size > 0
+
+    # --- what was sent last -----------------------------------------------------------------
+
+    @property
+    def sent(self) -> int:
+        """Number of messages sent in the last tick and not lost."""
+        return self.membership.sent + self.store.sent
+
+    @property
+    def lost(self) -> int:
+        """Number of messages of the last tick that were lost or cut."""
+        return self.membership.lost + self.store.lost
+
+    def membership_traffic(self) -> MessageColumns:
+        """Return all membership messages of the last tick, in sending order."""
+        queue = self.membership
+        codes = np.concatenate((queue.codes, queue.codes[queue.copies]))
+        return membership_traffic(self._kinds, codes, *_columns(queue))
+
+    def store_traffic(self) -> MessageColumns:
+        """Return all store messages of the last tick, in sending order."""
+        return store_traffic(self.store_sent, *_columns(self.store))
+
+    def sent_by_peer(self, queue: LayerQueue) -> list[int]:
+        """Return by peer how many messages of the last tick entered the network."""
+        sources = (queue.in_flight >> PEER_BITS) & PEER_MASK
+        by_peer: list[int] = np.bincount(sources, minlength=self._size).tolist()
+        return by_peer
+
+
+def _columns(queue: LayerQueue) -> tuple[list[int], list[int], list[int]]:
+    return queue.fates.tolist(), queue.arrivals(), queue.copies.tolist()

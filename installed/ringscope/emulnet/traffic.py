@@ -1,0 +1,74 @@
+"""The messages of one tick in columns, for events and snapshots."""
+
+from collections.abc import Iterator, Sequence
+from typing import Any, NamedTuple, TypeAlias
+
+from ringscope.emulnet.codes import Codes, decode
+from ringscope.emulnet.layer_queue import Delivery
+from ringscope.emulnet.message import Envelope
+from ringscope.emulnet.rules import NUMBER, SENT, Messages
+from ringscope.events import Layer, MessagesHeld, MessagesReleased
+
+Keys: TypeAlias = tuple[str, ...]
+
+
+class MessageColumns(NamedTuple):
+    """Messages of one tick in columns; see `events.MessagesSent`."""
+
+    kinds: list[str]
+    sources: list[int]
+    targets: list[int]
+    fates: list[int]
+    arrivals: list[int]
+    keys: list[Keys]
+    transactions: list[int]
+    copies: list[int]
+
+
+def membership_traffic(
+    names: Sequence[str], codes: Codes, fates: list[int], arrivals: list[int], copies: list[int]
+) -> MessageColumns:
+    """Return the columns of membership messages, copies last.
+
+    names: of their kinds, by number.
+    """
+    kinds, sources, targets = decode(codes)
+    return MessageColumns(
+        [names[kind] for kind in kinds.tolist()],
+        (sources + 1).tolist(),
+        (targets + 1).tolist(),
+        fates,
+        arrivals,
+        [],
+        [],
+        copies,
+    )
+
+
+def store_traffic(
+    sent: Sequence[Envelope[Any]], fates: list[int], arrivals: list[int], copies: list[int]
+) -> MessageColumns:
+    """Return the columns of store messages, copies last; `sent` has the originals only."""
+    if not sent:
+        return MessageColumns([], [], [], [], [], [], [], [])
+    everything = [*sent, *(sent[original] for original in copies)] if copies else sent
+    sources, targets, messages = map(list, zip(*everything, strict=True))
+    kinds = [message.kind for message in messages]
+    keys = [message.keys for message in messages]
+    transactions = [message.transaction for message in messages]
+    return MessageColumns(kinds, sources, targets, fates, arrivals, keys, transactions, copies)
+
+
+def hold_events(
+    now: int, layer: Layer, arrival: Delivery
+) -> Iterator[MessagesHeld | MessagesReleased]:
+    """Yield the events for messages that begin to wait in this tick and for those released."""
+    if arrival.waiting.size:
+        yield MessagesHeld(now, layer, *_named(arrival.waiting))
+    released = arrival.released(now)
+    if released.size:
+        yield MessagesReleased(now, layer, *_named(released))
+
+
+def _named(messages: Messages) -> tuple[list[int], list[int]]:
+    return messages[SENT].tolist(), messages[NUMBER].tolist()

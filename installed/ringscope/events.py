@@ -1,0 +1,377 @@
+"""Every observable fact of a run, typed and frozen.
+
+An event says what happened, in the past tense, at a tick.  Everything that a person sees (dbg.log,
+recording, grade, page, plot) is computed from these events, so no two views can disagree.  Events
+do not depend on their consumers, and refer to nothing that can still change.
+
+Peers are numbered from 1 to N, as in their address `id.0.0.0:0`.  Membership and message events are
+one per tick, with columns of equal length (a join of N peers is N² facts).
+"""
+
+from collections.abc import Mapping, Sequence
+from typing import Literal
+
+import msgspec
+
+from ringscope.actions.action import Action
+from ringscope.actions.operations import OperationKind as OperationKind
+
+Layer = Literal["membership", "store"]
+Outcome = Literal["success", "failure", "timeout", "lost"]
+
+
+class Event(msgspec.Struct, frozen=True, gc=False, tag_field="event", tag=True):
+    """A fact.  `tick`: when it happened, in ticks since the start of the run."""
+
+    tick: int
+
+
+class RunStarted(Event, frozen=True, gc=False, tag=True):
+    """The first event of every run: all inputs needed to compute it again.
+
+    scenario: the text of the `.conf`; engine: the rules that the run is played by.
+    """
+
+    name: str
+    scenario: str
+    seed: int
+    peers: int
+    ticks: int
+    engine: str
+
+
+class ActionApplied(Event, frozen=True, gc=False, tag=True):
+    """An action took effect; recorded as its `line`, for example `AT 120 FAIL 3`.
+
+    injected: a person added it while the run played; otherwise it is part of the scenario.
+    """
+
+    action: Action = msgspec.field(name="line")
+    injected: bool
+
+
+class ActionRejected(Event, frozen=True, gc=False, tag=True):
+    """An action could not take effect; `reason` is one sentence.  The run continues."""
+
+    action: Action = msgspec.field(name="line")
+    reason: str
+
+
+# --- peers -------------------------------------------------------------------------------------
+
+
+class PeerStarted(Event, frozen=True, gc=False, tag=True):
+    """A peer started.
+
+    starts_group: it is the first member and does not ask to join.
+    keeps_store: it restarted with the copies on its disk (`CopyStored` lists them).
+    """
+
+    peer: int
+    starts_group: bool
+    keeps_store: bool = False
+
+
+class PeerFailed(Event, frozen=True, gc=False, tag=True):
+    """A peer crashed and lost its memory.
+
+    group_failure: one of the course's "half the group", whose log line is spelt differently.
+    """
+
+    peer: int
+    group_failure: bool
+
+
+class PeerLeaving(Event, frozen=True, gc=False, tag=True):
+    """A peer announced that it leaves, and hands over its keys."""
+
+    peer: int
+
+
+class PeerLeft(Event, frozen=True, gc=False, tag=True):
+    """A leaving peer has stopped."""
+
+    peer: int
+
+
+# --- membership: changes of member lists --------------------------------------------------------
+
+
+class MembersJoined(Event, frozen=True, gc=False, tag=True):
+    """`observers[i]` added `members[i]` to its member list."""
+
+    observers: Sequence[int]
+    members: Sequence[int]
+
+
+class MembersSuspected(Event, frozen=True, gc=False, tag=True):
+    """`observers[i]` has seen no newer heartbeat of `members[i]` for more than T_FAIL ticks."""
+
+    observers: Sequence[int]
+    members: Sequence[int]
+
+
+class MembersTrusted(Event, frozen=True, gc=False, tag=True):
+    """`observers[i]` suspected `members[i]` and has now seen a newer heartbeat."""
+
+    observers: Sequence[int]
+    members: Sequence[int]
+
+
+class MembersRemoved(Event, frozen=True, gc=False, tag=True):
+    """`observers[i]` removed `members[i]`: silent for more than T_CLEANUP ticks, or it left."""
+
+    observers: Sequence[int]
+    members: Sequence[int]
+
+
+#: Changes of member lists.
+MembershipEvent = MembersJoined | MembersTrusted | MembersSuspected | MembersRemoved
+
+
+# --- network -----------------------------------------------------------------------------------
+
+
+class FaultBegan(Event, frozen=True, gc=False, tag=True):
+    """A fault is active from this tick on; recorded as its `line`.
+
+    live: the live members at that moment, among whom some partitions are drawn.
+    """
+
+    fault: Action = msgspec.field(name="line")
+    live: Sequence[int]
+
+
+class FaultEnded(Event, frozen=True, gc=False, tag=True):
+    """A fault, reported by `FaultBegan`, is no longer active from this tick on."""
+
+    fault: Action = msgspec.field(name="line")
+
+
+class MessagesSent(Event, frozen=True, gc=False, tag=True):
+    """All messages of one layer sent in this tick, in sending order.
+
+    fates[i]: 0: message i arrives in the next tick; 1: lost by chance; 2: cut off; 3: held back.
+    arrivals[i]: its tick of arrival; 0: never; -1: not known yet, `MessagesReleased` reports it.
+    keys[i], transactions[i]: keys and client operation of a store message (0: none); empty in the
+    membership layer.
+    copies: the last `len(copies)` messages are copies made by faults; this has the numbers of their
+    originals.
+    """
+
+    layer: Layer
+    kinds: Sequence[str]
+    sources: Sequence[int]
+    targets: Sequence[int]
+    fates: Sequence[int]
+    arrivals: Sequence[int] = ()
+    keys: Sequence[Sequence[str]] = ()
+    transactions: Sequence[int] = ()
+    copies: Sequence[int] = ()
+
+
+class MessagesHeld(Event, frozen=True, gc=False, tag=True):
+    """Messages that reached peers which take no turn now, and wait there.
+
+    Message i was sent in tick `ticks[i]` and is number `numbers[i]` of that tick and layer.  If its
+    target crashes meanwhile, it is dropped without an event.
+    """
+
+    layer: Layer
+    ticks: Sequence[int]
+    numbers: Sequence[int]
+
+
+class MessagesReleased(Event, frozen=True, gc=False, tag=True):
+    """Messages that arrive in this tick, which had not been announced; columns as in
+    `MessagesHeld`.
+    """
+
+    layer: Layer
+    ticks: Sequence[int]
+    numbers: Sequence[int]
+
+
+class MessagesCounted(Event, frozen=True, gc=False, tag=True):
+    """Messages of one layer sent and received by each peer in this tick; entry i is peer i + 1."""
+
+    layer: Layer
+    sent: Sequence[int]
+    received: Sequence[int]
+
+
+class TickEnded(Event, frozen=True, gc=False, tag=True):
+    """The last event of every tick: message counts over all peers and both layers.
+
+    sent: without the `lost` ones, as the course's program counts.
+    """
+
+    sent: int
+    received: int
+    lost: int
+
+
+# --- store -------------------------------------------------------------------------------------
+
+
+class OperationStarted(Event, frozen=True, gc=False, tag=True):
+    """A client sent an operation to `coordinator`.
+
+    value: the value to write; for a read or delete of the course's driver, the expected one.
+    transaction: number of the operation, from 1 over the whole run.
+    """
+
+    transaction: int
+    kind: OperationKind
+    key: str
+    value: str | None
+    coordinator: int
+    replicas: Sequence[int]
+    quorum: int
+
+
+class ReplicaAnswered(Event, frozen=True, gc=False, tag=True):
+    """`peer` carried out its part of a client operation (`ok`), or could not.
+
+    A replica may report both: its own copy did not allow a write, but the newest one did.
+    """
+
+    transaction: int
+    kind: OperationKind
+    key: str
+    value: str | None
+    peer: int
+    ok: bool
+
+
+class OperationEnded(Event, frozen=True, gc=False, tag=True):
+    """The end of a client operation; there is at most one.
+
+    success: a quorum holds the copy that was written or read.
+    failure: the newest copy does not allow the operation, and nothing was written.
+    timeout: too few replicas answered in time, so a write may or may not take effect.
+    lost: the coordinator went down, so the client gets no answer.
+
+    An operation still pending when the run ends has no end.
+    """
+
+    transaction: int
+    kind: OperationKind
+    key: str
+    value: str | None
+    coordinator: int
+    outcome: Outcome
+    accepted: int
+    answered: int
+
+
+class CopyStored(Event, frozen=True, gc=False, tag=True):
+    """`peer` stored this version of `key`; a `value` of None is a tombstone.
+
+    cause: a client's `write`, a read `repair`, `stabilisation`, or the `disk` that survived a
+    crash.
+    """
+
+    peer: int
+    key: str
+    value: str | None
+    version: tuple[int, int, int]
+    cause: Literal["write", "repair", "stabilisation", "disk"]
+
+
+class CopyDropped(Event, frozen=True, gc=False, tag=True):
+    """`peer` removed its copy: it left the replica set of the key, whose members all have one."""
+
+    peer: int
+    key: str
+
+
+# --- users' nodes ------------------------------------------------------------------------------
+
+AttributeValue = str | int | float | bool | None
+
+
+class NodeChanged(Event, frozen=True, gc=False, tag=True):
+    """These attributes of a user's node have new values; a container `log` counts as `len(log)`."""
+
+    peer: int
+    attributes: Mapping[str, AttributeValue]
+
+
+class NodeFailed(Event, frozen=True, gc=False, tag=True):
+    """A `handler` of a user's node raised `error`, so its peer crashes in this tick.
+
+    handled: the message or client operation that it was called for, if any.
+    """
+
+    peer: int
+    file: str
+    line: int
+    handler: str
+    handled: str
+    error: str
+
+    @property
+    def text(self) -> str:
+        """All of it in two sentences."""
+        handled = f", while it handled {self.handled}" if self.handled else ""
+        error = self.error if self.error.endswith((".", "?")) else f"{self.error}."
+        crash = f"Peer {self.peer} crashed in {self.handler} at tick {self.tick}{handled}."
+        return f"{self.file}:{self.line}: {error} {crash}"
+
+
+class InvariantViolated(Event, frozen=True, gc=False, tag=True):
+    """An `invariant` of a user's node was false for the first time, or raised `error`."""
+
+    invariant: str
+    error: str = ""
+
+    @property
+    def text(self) -> str:
+        """All of it in a sentence."""
+        what = (
+            f"failed at tick {self.tick}: {self.error}"
+            if self.error
+            else f"is false at tick {self.tick}"
+        )
+        return f"“{self.invariant.removesuffix('.')}” {what}."
+
+
+def to_json_value(value: object) -> object:
+    """Return the JSON form of a value that has none: an action as its line, columns as lists."""
+    if isinstance(value, Action):
+        return str(value)
+    tolist = getattr(value, "tolist", None)  # of arrays and of their elements
+    if tolist is None:
+        raise NotImplementedError(f"{value!r} has no place in JSON")
+    return tolist()
+
+
+AnyEvent = (
+    RunStarted
+    | ActionApplied
+    | ActionRejected
+    | PeerStarted
+    | PeerFailed
+    | PeerLeaving
+    | PeerLeft
+    | MembersJoined
+    | MembersSuspected
+    | MembersTrusted
+    | MembersRemoved
+    | FaultBegan
+    | FaultEnded
+    | MessagesSent
+    | MessagesHeld
+    | MessagesReleased
+    | MessagesCounted
+    | TickEnded
+    | OperationStarted
+    | ReplicaAnswered
+    | OperationEnded
+    | CopyStored
+    | CopyDropped
+    | NodeChanged
+    | NodeFailed
+    | InvariantViolated
+)

@@ -1,0 +1,130 @@
+r"""All verbs of the timeline, and the way from `AT <tick> VERB ...` to an action.
+
+`.conf` files, REST and the page's buttons all use it, so a line has one meaning everywhere.  Verbs
+and keywords are case-insensitive.  A key or value with blanks, `"`, `\` or `#`, or equal to VIA,
+needs double quotes.
+"""
+
+from difflib import get_close_matches
+
+from ringscope.actions.action import Action
+from ringscope.actions.line_parser import INTEGER, LineParser, ScenarioError, Token, tokenize
+from ringscope.actions.operations import OPERATIONS, ClientOperation
+from ringscope.faults import network, peers
+from ringscope.faults.fault import Fault
+from ringscope.faults.validation import TimelineValidator
+
+#: By the words that a line begins with.
+VERBS: dict[str, type[Action]] = {}
+#: What faults are called elsewhere.
+_OTHER_WORDS = {"CRASH": "FAIL", "KILL": "FAIL", "LOSS": "DROP", "JITTER": "DELAY"}
+#: More peers than any cluster has, for lines that were valid when they took effect.
+ANY_PEER = 1 << 20
+
+
+def register(action: type[Action]) -> None:
+    """Add the class of an action to the verbs; a fault also gets its form and manual entry."""
+    VERBS[action.verb()] = action
+
+
+# The order is that of the palette.
+register(peers.Fail)
+register(peers.FailRandom)
+register(peers.FailHalf)
+register(peers.FailReplicas)
+register(peers.FailBystander)
+register(peers.Restart)
+register(peers.Leave)
+register(peers.Join)
+register(peers.Pause)
+register(peers.Slow)
+register(peers.Resume)
+register(peers.Skew)
+register(peers.Churn)
+register(network.Drop)
+register(network.Cut)
+register(network.Partition)
+register(network.PartitionHalves)
+register(network.PartitionMajority)
+register(network.PartitionBridge)
+register(network.PartitionRing)
+register(network.Delay)
+register(network.Duplicate)
+register(network.Reorder)
+register(network.Clog)
+register(network.Flap)
+register(network.Heal)
+for _operation in OPERATIONS:
+    register(_operation)
+
+
+def all_faults() -> list[type[Fault]]:
+    """Return every kind of fault, in the order of the palette."""
+    return [action for action in VERBS.values() if issubclass(action, Fault)]
+
+
+def validate(cluster: TimelineValidator, action: Action, line: int) -> None:
+    """Check the next action, which is on `line`, against those before; raises `ScenarioError`."""
+    if isinstance(action, Fault):
+        cluster.accept(action, line, action.validate)
+    elif isinstance(action, ClientOperation) and action.via is not None:
+        via = action.via
+        cluster.accept(action, line, lambda cluster: cluster.require_running(via))
+
+
+def split_tick(line: str) -> tuple[int, list[Token]]:
+    """Return the tick of `AT <tick> ...`, and the other words."""
+    words = tokenize(line)
+    if not words or not words[0].is_keyword("AT"):
+        raise ScenarioError(f"expected AT <tick> VERB ..., found {line[:80]!r}; see AT 120 FAIL 3")
+    if len(words) < 2 or not INTEGER.fullmatch(words[1].text):
+        found = repr(words[1].text) if len(words) > 1 else "nothing"
+        raise ScenarioError(f"AT needs a whole number of ticks, found {found}; see AT 120 FAIL 3")
+    return int(words[1].text), words[2:]
+
+
+def parse_line(line: str, peers: int = ANY_PEER, ticks: int | None = None) -> Action:
+    """Return the action of `AT <tick> VERB ...`; for the other parameters see `parse_action`."""
+    tick, words = split_tick(line)
+    return parse_tokens(words, tick, peers, ticks)
+
+
+def parse_action(line: str, tick: int, peers: int = ANY_PEER, ticks: int | None = None) -> Action:
+    """Return the action of `line`, a timeline line without `AT <tick>`.
+
+    peers: highest number of a peer so far; JOIN may also name the next one.
+    ticks: length of the run, None: any.  Raises `ScenarioError`.
+    """
+    return parse_tokens(tokenize(line), tick, peers, ticks)
+
+
+def usage(verb: str) -> str:
+    """Return examples of a verb, and the shortest one of each that begins with it."""
+    own = VERBS[verb].usage() if verb in VERBS else ()
+    longer = [action.usage()[0] for other, action in VERBS.items() if other.startswith(f"{verb} ")]
+    *first, last = [*own, *longer]
+    return f"{', '.join(first)} or {last}" if first else last
+
+
+def parse_tokens(words: list[Token], tick: int, peers: int, ticks: int | None) -> Action:
+    """Return the action of the words after `AT <tick>`; see `parse_action`."""
+    if ticks is not None and not 0 <= tick < ticks:
+        raise ScenarioError(
+            f"tick {tick} is not in this run, which has ticks 0 to {ticks - 1}; "
+            "choose an earlier tick or raise TICKS"
+        )
+    if not words:
+        raise ScenarioError(f"expected what to do at tick {tick}; write AT {tick} FAIL 3")
+    for length in range(min(len(words), 3), 0, -1):
+        verb = " ".join(word.text.upper() for word in words[:length] if not word.quoted)
+        if verb in VERBS and len(verb.split()) == length:
+            return VERBS[verb].parse(LineParser(verb, usage, words[length:], tick, peers, ticks))
+    raise _unknown_verb(words[0].text)
+
+
+def _unknown_verb(word: str) -> ScenarioError:
+    verbs = list(dict.fromkeys(verb.split()[0] for verb in VERBS))
+    said = _OTHER_WORDS.get(word.upper(), word.upper())
+    close = get_close_matches(said, verbs, n=1, cutoff=0.6)
+    advice = f"did you mean {close[0]}?" if close else f"the verbs are {', '.join(verbs)}"
+    return ScenarioError(f"unknown verb {word[:40]!r}; {advice}")

@@ -1,0 +1,120 @@
+"""The files that make a platform grade with Ringscope; the scripts are templates in this folder.
+
+They bring this release of Ringscope with them, so grades do not change during a term.
+"""
+
+import shlex
+import tempfile
+import zipfile
+from collections.abc import Mapping, Sequence
+from importlib.metadata import version
+from io import BytesIO
+from pathlib import Path
+from typing import NamedTuple
+
+import msgspec
+
+from ringscope.grader.log_sources import CannotGradeError
+from ringscope.grader.programs.node_python import copy_ringscope
+from ringscope.grader.programs.own_tests import OwnTests
+from ringscope.grader.programs.submissions import Skeleton
+from ringscope.grader.programs.workspace import write_files
+
+#: All that `grade-program` imports.
+REQUIREMENTS = ("click", "cloudpickle", "jinja2", "loky", "mmh3", "msgspec", "numpy", "rich")
+#: Marks a zip as one that Ringscope may replace.
+_ZIP_COMMENT = b"ringscope autograder"
+
+
+class Platform(NamedTuple):
+    """A place where courses grade.
+
+    scripts: its own templates, by the path that they get.
+    folder: of the files that all platforms have.
+    is_public: students can read all of it.
+    """
+
+    scripts: Mapping[str, str]
+    next_step: str
+    folder: str = ""
+    is_public: bool = False
+
+
+PLATFORMS = {
+    "gradescope": Platform(
+        {"run_autograder": "gradescope.sh"},
+        "Upload it to a programming assignment, under Configure Autograder.",
+    ),
+    "github": Platform(
+        {".github/workflows/classroom.yml": "github.yml"},
+        "Unpack it in the template repository, and make .github and .ringscope protected paths.",
+        ".ringscope",
+        is_public=True,
+    ),
+    "gitlab": Platform(
+        {".gitlab-ci.yml": "gitlab.yml"},
+        "Unpack it in the project that students fork.",
+        ".ringscope",
+        is_public=True,
+    ),
+    "prairielearn": Platform(
+        {"Dockerfile": "prairielearn.docker", "run_autograder": "prairielearn.sh"},
+        "Unpack it, build its Dockerfile, and name the image in externalGradingOptions.",
+    ),
+}
+
+
+def autograder_zip(
+    platform: Platform, options: Sequence[str], skeleton: Skeleton, tests: OwnTests
+) -> bytes:
+    """Return the package.  `options`: for `grade-program`.  Raises `CannotGradeError`."""
+    if platform.is_public and any(test.hidden for test in tests.test):
+        raise CannotGradeError(
+            "students can read all files of their repository; give each test hidden = false, or "
+            "grade the hidden ones with grade-program after the deadline"
+        )
+    with tempfile.TemporaryDirectory() as temporary:
+        root, library = Path(temporary, "package"), Path(temporary, "library")
+        folder, words = root / platform.folder, shlex.join(options)
+        folder.mkdir(parents=True)
+        copy_ringscope(library, "__pycache__")
+        (folder / "ringscope.zip").write_bytes(_zip(library))
+        # Not pinned exactly: the platform's Python may be too old for the release that is here.
+        bounds = (f"{name}<={version(name)}\n" for name in REQUIREMENTS)
+        (folder / "requirements.txt").write_text("".join(bounds))
+        for kind, files in skeleton.items():
+            write_files(files, folder / "skeleton" / (kind or "any"))
+        if skeleton:
+            words += ' --skeleton "$here/skeleton"'
+        if tests.test:
+            (folder / "tests.toml").write_bytes(_toml(tests))
+            words += ' --tests "$here/tests.toml"'
+        common = {str(folder / name): name for name in ("setup.sh", "grade.sh")}
+        for path, template in {**common, **platform.scripts}.items():
+            text = Path(__file__).with_name(template).read_text("utf-8").replace("OPTIONS", words)
+            (root / path).parent.mkdir(parents=True, exist_ok=True)
+            (root / path).write_bytes(text.encode())
+        return _zip(root)
+
+
+def _toml(tests: OwnTests) -> bytes:
+    """Return the file of these tests, with their scenarios in it.  JSON's values are TOML's."""
+    lines = [b"official = " + msgspec.json.encode(tests.official)]
+    for test in tests.test:
+        fields = msgspec.structs.asdict(test).items()
+        lines += [b"[[test]]", *(f"{k} = ".encode() + msgspec.json.encode(v) for k, v in fields)]
+    return b"\n".join(lines)
+
+
+def _zip(folder: Path) -> bytes:
+    with zipfile.ZipFile(packed := BytesIO(), "w") as archive:
+        archive.comment = _ZIP_COMMENT
+        for path in sorted(filter(Path.is_file, folder.rglob("*"))):
+            member, content = (
+                zipfile.ZipInfo(path.relative_to(folder).as_posix()),
+                path.read_bytes(),
+            )
+            member.create_system = 3  # Unix, for the permissions
+            member.external_attr = (0o100755 if content.startswith(b"#!") else 0o100644) << 16
+            archive.writestr(member, content, zipfile.ZIP_DEFLATED)
+    return packed.getvalue()

@@ -1,0 +1,12 @@
+grade:
+  image: debian:12-slim
+  timeout: 20 minutes
+  script:
+    - bash .ringscope/setup.sh
+    - bash .ringscope/grade.sh . --book ringscope-grades --regrade
+  artifacts:
+    when: always
+    expose_as: grade
+    paths: [ringscope-grades/index.html]
+    reports:
+      junit: ringscope-grades/junit.xml

@@ -1,0 +1,277 @@
+"""Explains lost points: finds the causes in the log, and adds the lines that show them."""
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+
+import msgspec
+
+from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
+from ringscope.course.official_mp2 import INVALID_KEY, RESULT_LINES
+from ringscope.course.report import MAX_EVIDENCE, Check, LogEvidence, Section
+from ringscope.grader.causes import members, requests, store_log
+from ringscope.grader.causes.lost_check import (
+    Detector,
+    DetectorRegistry,
+    LossCause,
+    LostCheck,
+    causes_of_requests,
+)
+from ringscope.grader.course_log import CourseLog, LoggedRequest
+from ringscope.grader.records import AbortRecord, at_lines, quote_line
+from ringscope.grader.strict.mp2 import coordinator_mistake
+from ringscope.history.debug_log import TIME_LINE_INTERVAL
+from ringscope.phrasing import pluralize, verb
+
+#: The most causes of a check, and the most peers and keys in its explanation.
+MAX_CAUSES, MAX_NAMED = 6, 20
+#: The number of lines of each cause that come before all others as evidence.
+LINES_PER_CAUSE = 6
+
+
+def explain_section(section: Section, log: CourseLog) -> Section:
+    """Return the section with causes in the explanation of each check that lost points.
+
+    The evidence of these checks becomes the lines that show the causes, then the previous ones.
+    Checks without an explanation stay as they are.
+    """
+    return Section.of([_explain(LostCheck.of(log, check)) for check in section.checks])
+
+
+def _explain(lost: LostCheck) -> Check:
+    check, known = lost.check, lost.check.explanation
+    if known is None:
+        return check
+    causes = list({cause.text: cause for cause in _find_causes(lost)}.values())[:MAX_CAUSES]
+    shown, more = _evidence(causes, check.evidence)
+    first = next((line for cause in causes for line in cause.lines), None)
+    peers = dict.fromkeys([*known.peers, *(peer for cause in causes for peer in cause.peers)])
+    keys = dict.fromkeys([*known.keys, *(key for cause in causes for key in cause.keys)])
+    explanation = msgspec.structs.replace(
+        known,
+        peers=tuple(peers)[:MAX_NAMED],
+        keys=tuple(keys)[:MAX_NAMED],
+        causes=tuple(cause.text for cause in causes) or (hint_for(lost),),
+        specific=bool(causes),
+        more=known.more + more,
+    )
+    return msgspec.structs.replace(
+        check,
+        evidence=shown,
+        tick=check.tick if first is None else first.tick,
+        explanation=explanation,
+    )
+
+
+def _evidence(
+    causes: Sequence[LossCause], others: Sequence[LogEvidence]
+) -> tuple[tuple[LogEvidence, ...], int]:
+    """Return at most `MAX_EVIDENCE` lines in the order of the file, and the number of others."""
+    first = [line for cause in causes for line in cause.lines[:LINES_PER_CAUSE]]
+    rest = [line for cause in causes for line in cause.lines[LINES_PER_CAUSE:]]
+    wanted = [*first, *((e.line, e.tick, e.text) for e in others), *rest]
+    found = {line[0]: LogEvidence(*line) for line in reversed(wanted)}
+    order = list(dict.fromkeys(line[0] for line in wanted))
+    shown = sorted(order[:MAX_EVIDENCE])
+    return tuple(found[number] for number in shown), len(order) - len(shown)
+
+
+# --- causes of any check --------------------------------------------------------------------------
+
+#: Bytes that are not UTF-8, as Python's `surrogateescape` decodes them.
+_NOT_UTF8 = re.compile("[\ud800-\udfff]")
+explains = DetectorRegistry[Detector]()
+
+
+@explains()
+def nothing_logged(lost: LostCheck) -> Iterator[LossCause]:
+    """The log is empty or missing, or not a dbg.log."""
+    records = lost.log.records
+    if records.last is None:
+        yield LossCause(
+            "The log is empty or missing: the program stopped before it logged anything, was not "
+            "built, or wrote its log elsewhere."
+        )
+    elif next(iter(records), None) is None:
+        yield LossCause(
+            f"No line of the log is a record of the course's logger; it begins with "
+            f"{quote_line(records.samples[0]) if records.samples else 'nothing but a first line'}. "
+            "Is it a dbg.log?"
+        )
+
+
+@explains()
+def aborted(lost: LostCheck) -> Iterator[LossCause]:
+    """The course's framework logged why it aborted."""
+    aborts = lost.log.records.of(AbortRecord)
+    if aborts:
+        first = aborts[0]
+        yield LossCause(
+            f"At tick {first.tick} the program aborted: {first.message!r}{at_lines(aborts)}.",
+            aborts,
+        )
+
+
+@explains()
+def stopped(lost: LostCheck) -> Iterator[LossCause]:
+    """The log ends before the scenario does, so the program stopped early."""
+    log = lost.log
+    end = log.stopped_at
+    if end is not None and log.records.last is not None and not log.records.of(AbortRecord):
+        last = log.records.last
+        missing = log.next_event
+        before = f", before {missing}" if missing else ""
+        if not missing and log.time_is_due:
+            before = f", and the time line of tick {TIME_LINE_INTERVAL} is missing"
+        yield LossCause(
+            f"Your program stopped at tick {end} (a crash or an endless loop?): the log ends there "
+            f"with {quote_line(last)} (line {last.number}){before}.",
+            [last],
+        )
+
+
+@explains()
+def not_utf8(lost: LostCheck) -> Iterator[LossCause]:
+    """Relevant lines have bytes that are not UTF-8, so grep does not print them."""
+    binary = [
+        line
+        for line in lost.lines
+        if _NOT_UTF8.search(line.text) and any(word in line.text for word in _phrases(lost))
+    ]
+    if lost.is_official and binary:
+        yield LossCause(
+            f"{pluralize(len(binary), 'line')}{at_lines(binary)} "
+            f"{verb(len(binary), 'contains', 'contain')} bytes that are not text (is an "
+            "uninitialised or freed string logged?); grep does not print such lines, so the grader "
+            "does not count them.",
+            binary,
+        )
+
+
+def _phrases(lost: LostCheck) -> tuple[str, ...]:
+    if lost.log.test in MEMBERSHIP_TESTS:
+        return ("joined", "removed", "failed")
+    return (f"{lost.log.test} success", f"{lost.log.test} fail", lost.log.test.upper())
+
+
+# --- the causes for each check --------------------------------------------------------------------
+
+
+def _find_causes(lost: LostCheck) -> Iterator[LossCause]:
+    """Yield the causes of a lost check, the most specific first."""
+    log, part = lost.log, lost.part
+    yield from _run(explains.of(), lost)
+    if log.test in MEMBERSHIP_TESTS:
+        if not _stopped_before(lost, log.conditions.crash_tick):
+            yield from _run(members.explains.of(part), lost)
+    elif part in ("end", "silence"):
+        yield from _run([store_log.no_operations, members.lines_after_failure], lost)
+    else:
+        if log.test in ("read", "update"):
+            yield from _run(store_log.explains_steps.of(), lost)
+        yield from _run(store_log.explains.of(part), lost)
+        yield from _causes_in_requests(lost)
+        yield from _run(store_log.explains_last.of(), lost)
+
+
+def _run(detectors: Iterable[Detector], lost: LostCheck) -> Iterator[LossCause]:
+    for detector in detectors:
+        yield from detector(lost)
+
+
+def _causes_in_requests(lost: LostCheck) -> Iterator[LossCause]:
+    """Yield causes in the requests that cost points; for unfinished ones only wrong values."""
+    finished: list[tuple[LoggedRequest, str]] = []
+    unfinished: list[tuple[LoggedRequest, str]] = []
+    for request, name in _requests_of(lost):
+        if _costs_points(lost, request):
+            cut_off = _stopped_before(lost, request.tick + 2)
+            (unfinished if cut_off else finished).append((request, name))
+    yield from causes_of_requests(lost, unfinished, [requests.wrong_value])
+    yield from causes_of_requests(
+        lost, finished, requests.explains.of(None if lost.is_official else lost.part)
+    )
+    if lost.part in ("3.2", "4", "repair", "value", "stabilisation"):
+        for detector in requests.explains_repair.of():
+            yield from causes_of_requests(lost, finished, [detector])
+
+
+def _stopped_before(lost: LostCheck, tick: int) -> bool:
+    return lost.log.stopped_at is not None and lost.log.stopped_at < tick
+
+
+def _costs_points(lost: LostCheck, request: LoggedRequest) -> bool:
+    """Return whether a request is one of those for which the check lost points."""
+    log = lost.log
+    successes = [result for result in (*request.replies, *request.results) if result.ok]
+    if lost.is_official and log.test in ("create", "delete"):
+        return len(successes) != RESULT_LINES or request.key == INVALID_KEY
+    if lost.part in ("value", "stored"):
+        written = request.operation.value
+        return not request.successes or any(result.value != written for result in successes)
+    if lost.part == "coordinator":
+        unsuccessful = log.test in ("create", "delete") and not request.successes
+        return unsuccessful or coordinator_mistake(log, request) is not None
+    return True
+
+
+#: By strict check: the steps that it is about.  The part of an official check is its step.
+_STEPS = {
+    "value": ("1", "2", "3.2", "4"),
+    "replicas": ("1", "2"),
+    "repair": ("3.2", "4"),
+    "stabilisation": ("3.2", "4"),
+    "coordinator": ("1", "2", "3.1", "3.2", "4", "5"),
+    "must-fail": ("3.1",),
+    "invalid": ("5",),
+    "stored": ("1", "2", "3.2", "4"),
+}
+
+
+def _requests_of(lost: LostCheck) -> Iterator[tuple[LoggedRequest, str]]:
+    """Yield the requests that a check is about, each with its name for sentences."""
+    log = lost.log
+    if log.test in ("read", "update"):
+        for step in _STEPS.get(lost.part, (lost.part,)):
+            request = log.steps[step]
+            if request is not None:
+                yield request, f"step {step} ({_name(request)})"
+        return
+    invalid = lost.part in ("2", "invalid.replicas", "invalid.coordinator")
+    for request in log.requests.of(log.operation_kind or "create"):
+        if (request.key == INVALID_KEY) == invalid:
+            yield request, _name(request)
+
+
+def _name(request: LoggedRequest) -> str:
+    return f"the {request.operation.kind} of {request.key} at tick {request.tick}"
+
+
+# --- hints for checks whose causes the log does not show ------------------------------------------
+
+_COMPARE = (
+    "Compare the 'removed' lines with the 'Node failed' lines: which peer removed which, and when."
+)
+_WINDOW = (
+    "Look at the lines about the key of this step from its operation to the next one: three "
+    "replicas and the coordinator should log one line each."
+)
+_BALANCE = "Count the success lines of each key: three replicas and the coordinator, once each."
+_INVALID = (
+    "Look at the lines about invalidKey: each replica that is asked, and the coordinator, must log "
+    "a fail."
+)
+_HINTS = {
+    "join": "Compare, peer by peer, the 'joined' lines with the list of all peers.",
+    **dict.fromkeys(("completeness", "accuracy", "latency", "once"), _COMPARE),
+    "silence": "Look for lines of a peer after its 'Node failed' line.",
+    "end": "Look at the last lines of the log and at what the program printed when it ended.",
+    "stored": "Look at every line with the value of an updated key, also those of stabilisation.",
+    **dict.fromkeys(("invalid", "invalid.replicas", "invalid.coordinator", "5"), _INVALID),
+}
+
+
+def hint_for(lost: LostCheck) -> str:
+    """Return a hint for a check without causes: which lines of the log to read."""
+    if lost.log.test in ("create", "delete") and lost.part not in _HINTS:
+        return _INVALID if lost.check.id == "delete.2" else _BALANCE
+    return _HINTS.get(lost.part, _WINDOW)

@@ -1,0 +1,178 @@
+"""A check that lost points, the causes of that, and registries of functions that find them."""
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import Generic, NamedTuple, TypeVar
+
+from ringscope.course.report import Check
+from ringscope.course.shell import containing
+from ringscope.grader.course_log import CourseLog, LoggedRequest
+from ringscope.grader.records import (
+    UNNAMED,
+    AnyRecord,
+    OperationRecord,
+    Record,
+    ResultRecord,
+    at_lines,
+    parse_line,
+    quote_line,
+)
+from ringscope.history.debug_log import LogLine
+from ringscope.phrasing import pluralize, verb
+
+#: A coordinator with this many server lines for one request did not log them for itself: its
+#: replicas log with the wrong address.
+MANY_OWN_LINES = 2
+
+
+class LossCause:
+    """A cause of lost points: a sentence, and the log lines that show it.
+
+    peers, keys: those involved; None: those of the evidence.
+    """
+
+    def __init__(
+        self,
+        text: str,
+        evidence: Sequence[Record | LogLine] = (),
+        peers: Iterable[int] | None = None,
+        keys: Iterable[str] | None = None,
+    ) -> None:
+        self.text = text
+        self.lines = [one.line if isinstance(one, Record) else one for one in evidence]
+        if peers is None:
+            peers = sorted(
+                {o.peer for o in evidence if isinstance(o, Record) and o.peer != UNNAMED}
+            )
+        if keys is None:
+            keys = dict.fromkeys(
+                o.key for o in evidence if isinstance(o, ResultRecord | OperationRecord)
+            )
+        self.peers, self.keys = list(peers), list(keys)
+
+
+class LostCheck(NamedTuple):
+    """A check that lost points, and its log.  `part`: its id without the test (`join`, `3.2`)."""
+
+    log: CourseLog
+    check: Check
+    is_official: bool
+    part: str
+
+    @classmethod
+    def of(cls, log: CourseLog, check: Check) -> "LostCheck":
+        """Return the lost check, with its rubric and part from the id of `check`."""
+        is_official = not check.id.startswith("strict.")
+        part = check.id.split(".", 1 if is_official else 2)[-1]
+        return cls(log, check, is_official, part)
+
+    @property
+    def lines(self) -> Sequence[LogLine]:
+        """The lines that its rubric reads."""
+        return self.log.printed if self.is_official else self.log.lines
+
+    def lines_containing(self, phrase: str) -> list[LogLine]:
+        """Return the lines with a phrase, which is in lower case; capitals do not matter."""
+        found = containing(phrase)
+        return [line for line in self.lines if found(line.text)]
+
+    def stray_lines(self, phrase: str, *types: type[AnyRecord]) -> list[LogLine]:
+        """Return the lines with a phrase that are not records of the given types."""
+        return [
+            line
+            for line in self.lines_containing(phrase)
+            if not isinstance(parse_line(line), types)
+        ]
+
+
+Detector = Callable[[LostCheck], Iterator[LossCause]]
+#: Finds what is wrong with one request; the text is the name of the request in sentences.
+RequestDetector = Callable[[LostCheck, LoggedRequest, str], Iterator[LossCause]]
+
+
+D = TypeVar("D", Detector, RequestDetector)
+
+
+class DetectorRegistry(Generic[D]):
+    """Decorator and list of functions that each find one cause, in the order of definition.
+
+    `@registry("join")` registers a function for checks with this `part`, `@registry()` for all.
+    """
+
+    def __init__(self) -> None:
+        self._all: list[tuple[D, tuple[str, ...]]] = []
+
+    def __call__(self, *parts: str) -> Callable[[D], D]:
+        """Return a decorator that registers a function."""
+
+        def add(detector: D) -> D:
+            self._all.append((detector, parts))
+            return detector
+
+        return add
+
+    def of(self, part: str | None = None) -> list[D]:
+        """Return the functions for a part, or all."""
+        return [one for one, parts in self._all if part is None or not parts or part in parts]
+
+
+def misread_lines(
+    lost: LostCheck, phrase: str, what: str, *types: type[AnyRecord]
+) -> Iterator[LossCause]:
+    """Yield a cause if lines that are not records of these types contain the grader's phrase."""
+    strays = lost.stray_lines(phrase, *types)
+    if lost.is_official and strays:
+        words, them = ("words", "them") if " " in phrase else ("word", "that word")
+        yield LossCause(
+            f"{pluralize(len(strays), 'line')} with the {words} '{phrase}' "
+            f"{verb(len(strays), 'is', 'are')} no {what}, such as {quote_line(strays[0])}"
+            f"{at_lines(strays)}, but the grader counts every line with {them}: use other words in "
+            "your debug output.",
+            strays,
+        )
+
+
+def causes_of_requests(
+    lost: LostCheck,
+    requests: Iterable[tuple[LoggedRequest, str]],
+    detectors: Iterable[RequestDetector],
+) -> Iterator[LossCause]:
+    """Yield the causes that detectors find in requests, each with its name for sentences.
+
+    Each detector yields at most one cause, worded for the first of its requests.  A request for
+    which it finds something is not passed to later detectors: these would find consequences.
+    """
+    left = list(requests)
+    for detector in detectors:
+        found = [(one, cause) for one, name in left for cause in detector(lost, one, name)]
+        if not found:
+            continue
+        explained = {id(one) for one, _ in found}
+        left = [(one, name) for one, name in left if id(one) not in explained]
+        yield _merge([cause for _, cause in found])
+
+
+def _merge(causes: Sequence[LossCause]) -> LossCause:
+    first, *others = causes
+    text = first.text
+    if others:
+        what = "operation" if len(others) == 1 else "operations"
+        text += f" The same goes for {len(others)} more {what}."
+    return LossCause(
+        text,
+        [line for cause in causes for line in cause.lines],
+        sorted({peer for cause in causes for peer in cause.peers}),
+        dict.fromkeys(key for cause in causes for key in cause.keys),
+    )
+
+
+def request_cause(
+    request: LoggedRequest, text: str, peers: Iterable[int] | None = None
+) -> LossCause:
+    """Return a cause with all lines of a request as evidence; `peers`: None for its coordinator."""
+    return LossCause(text, request.lines(), [request.coordinator] if peers is None else peers)
+
+
+def has_one_address(request: LoggedRequest) -> bool:
+    """Return whether the replicas' lines, several, all have the coordinator's address."""
+    own = [reply for reply in request.replies if reply.peer == request.coordinator]
+    return len(own) >= MANY_OWN_LINES and len(own) == len(request.replies)

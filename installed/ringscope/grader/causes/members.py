@@ -1,0 +1,434 @@
+"""Causes in the members that peers added and removed, the most specific first."""
+
+from collections import Counter
+from collections.abc import Iterator
+from itertools import islice
+
+from ringscope.course.official_mp1 import COURSE_PEERS
+from ringscope.course.rules import ticks_of
+from ringscope.grader.causes.lost_check import (
+    Detector,
+    DetectorRegistry,
+    LossCause,
+    LostCheck,
+    misread_lines,
+)
+from ringscope.grader.records import (
+    UNNAMED,
+    CreatedRecord,
+    FailedRecord,
+    JoinedRecord,
+    RemovedRecord,
+    StartedRecord,
+    at_lines,
+    quote_line,
+)
+from ringscope.history.debug_log import LogLine
+from ringscope.phrasing import capitalize, join_words, peer_set, pluralize, pronoun, verb
+
+#: The peer that all others ask to join.
+INTRODUCER = 1
+#: The most failed peers for which the cause names the survivors that did not remove them.
+MAX_UNNOTICED = 3
+
+#: Parts of checks that lose points for the same causes.
+REMOVALS = ("completeness", "accuracy", "latency", "once")
+#: `@explains(...)` names the checks, official and strict, that a function explains.
+explains = DetectorRegistry[Detector]()
+
+
+@explains(*REMOVALS, "join")
+def other_number_of_peers(lost: LostCheck) -> Iterator[LossCause]:
+    """The course's grader is made for ten peers."""
+    peers = lost.log.group.peers
+    created = lost.log.records.of(CreatedRecord)
+    if lost.is_official and created and peers != COURSE_PEERS and lost.log.conditions.peers is None:
+        yield LossCause(
+            f"The log is of {peers} peers; the course's grader expects {COURSE_PEERS}, so run the "
+            "scenario with MAX_NNB: 10."
+        )
+
+
+@explains("join")
+def lost_beginning(lost: LostCheck) -> Iterator[LossCause]:
+    """The log was reopened during the run, which deleted its beginning."""
+    records = lost.log.records
+    first = next(iter(records), None)
+    if first is not None and not records.of(CreatedRecord) and first.tick > 0:
+        yield LossCause(
+            f"The log begins at tick {first.tick} (line {first.line.number}), without the APP "
+            "lines of the start: the log file was opened again, which deleted all lines before. "
+            "Some old frameworks do that when a log line overruns its buffer.",
+            [first.line],
+        )
+
+
+@explains("join")
+def no_joins(lost: LostCheck) -> Iterator[LossCause]:
+    """No peer logs any join."""
+    log = lost.log
+    if log.group.peers > 1 and not log.records.of(JoinedRecord) and log.records.last is not None:
+        yield LossCause(
+            "No peer ever logged that another joined: logNodeAdd must be called whenever a member "
+            "is added to the list, also when it comes with a JOINREP or with gossip."
+        )
+
+
+@explains("join")
+def unnamed_observers(lost: LostCheck) -> Iterator[LossCause]:
+    """Join lines have no address in front, because the log was reopened."""
+    unnamed = [joined for joined in lost.log.records.of(JoinedRecord) if joined.peer == UNNAMED]
+    if unnamed:
+        yield LossCause(
+            f"{pluralize(len(unnamed), 'join line')}{at_lines(unnamed)} "
+            f"{verb(len(unnamed), 'names', 'name')} no peer that logged it: only the very first "
+            "record of a log has no address, so the log file was opened again.",
+            unnamed,
+        )
+
+
+@explains("join")
+def unknown_members(lost: LostCheck) -> Iterator[LossCause]:
+    """Members were added whose address no peer has."""
+    group = lost.log.group
+    unknown = [r for r in lost.log.records.of(JoinedRecord) if r.member not in group.members]
+    if unknown:
+        yield LossCause(
+            f"{capitalize(peer_set(r.peer for r in unknown))} added an address that no peer has, "
+            f"{quote_line(unknown[0].line)}{at_lines(unknown)}: is it uninitialised or copied "
+            "wrongly (the id takes four bytes, the port two)?",
+            unknown,
+        )
+
+
+@explains("join")
+def peers_without_members(lost: LostCheck) -> Iterator[LossCause]:
+    """Some peers never added another one, although others did."""
+    group = lost.log.group
+    joins = group.joins
+    lonely = [peer for peer in group.members if not set(joins.get(peer, {})) - {peer}]
+    if not lonely or len(lonely) == group.peers:
+        return
+    added = {m for observer, members in joins.items() for m in members if m != observer}
+    known = [peer for peer in lonely if peer in added]
+    starts = [s for s in lost.log.records.of(StartedRecord) if s.peer in lonely]
+    text = f"{capitalize(peer_set(lonely))} never logged that another peer joined"
+    if known == lonely:
+        text += f", although other peers added {pronoun(lonely)}"
+        if set(lonely) == set(group.members) - {INTRODUCER}:
+            text = f"Only the introducer, peer {INTRODUCER}, logged that other peers joined"
+        text += ": the JOINREQ arrived, so check what happens to the JOINREP and the gossip"
+    elif not known:
+        text += (
+            f", and no other peer added {pronoun(lonely)}: the JOINREQ did not arrive or was not "
+            "understood"
+        )
+    yield LossCause(f"{text}.", starts, lonely)
+
+
+@explains("join")
+def missing_pairs(lost: LostCheck) -> Iterator[LossCause]:
+    """Peers added some of the others, but not all."""
+    group = lost.log.group
+    known = {
+        peer: {member for member in added if member in group.members} | {peer}
+        for peer, added in sorted(group.joins.items())
+        if peer in group.members and set(added) - {peer}
+    }
+    incomplete = {peer: added for peer, added in known.items() if len(added) < group.peers}
+    if not incomplete:
+        return
+    all_peers = set(group.members)
+    examples = list(incomplete)[:4]
+    pairs = join_words(f"peer {p} of {peer_set(all_peers - incomplete[p], 4)}" for p in examples)
+    text = f"Some joins were never logged: {pairs}"
+    text += f", and so on for {len(incomplete)} peers." if len(incomplete) > 4 else "."
+    absent = all_peers.difference(*incomplete.values())
+    if absent and len(incomplete) > 1:
+        text += f" All of these lack {peer_set(absent)}."
+    yield LossCause(text, _last_joins(lost, list(incomplete)), list(incomplete))
+
+
+def _last_joins(lost: LostCheck, observers: list[int]) -> list[LogLine]:
+    wanted = set(observers)
+    last = {r.peer: r for r in lost.log.records.of(JoinedRecord) if r.peer in wanted}
+    return [record.line for record in last.values()]
+
+
+@explains("join")
+def late_joins(lost: LostCheck) -> Iterator[LossCause]:
+    """Members were added only after the first failure."""
+    group = lost.log.group
+    first = min(
+        (failure.tick for failure in group.failures), default=lost.log.conditions.crash_tick
+    )
+    late = [
+        joined
+        for added in group.joins.values()
+        for member, joined in added.items()
+        if joined.tick > first and member in group.members and joined.peer != UNNAMED
+    ]
+    if late and not lost.is_official:
+        yield LossCause(
+            f"{pluralize(len(late), 'join')} {verb(len(late), 'was', 'were')} logged only after "
+            f"the failure at tick {first}{at_lines(late)}.",
+            late,
+        )
+
+
+@explains("join")
+def debug_joins(lost: LostCheck) -> Iterator[LossCause]:
+    """Debug output contains the grader's word for joins."""
+    return misread_lines(lost, "joined", "join", JoinedRecord)
+
+
+@explains(*REMOVALS, "silence")
+def no_failure(lost: LostCheck) -> Iterator[LossCause]:
+    """No peer failed in the log."""
+    log = lost.log
+    if not log.records.of(FailedRecord) and log.records.last_tick >= log.conditions.crash_tick:
+        yield LossCause(
+            "No peer failed in this run (there is no line 'Node failed at time'): it was another "
+            "scenario than that of this test, or the failures were switched off."
+        )
+
+
+@explains(*REMOVALS)
+def many_failures(lost: LostCheck) -> Iterator[LossCause]:
+    """Several peers failed where the grader expects one."""
+    failed = lost.log.records.of(FailedRecord)
+    if lost.is_official and lost.log.test != "multifailure" and len(failed) > 1:
+        yield LossCause(
+            f"{pluralize(len(failed), 'peer')} failed{at_lines(failed)}; the grader of this "
+            "scenario can count the removals of one failed peer only.",
+            failed,
+        )
+
+
+@explains(*REMOVALS)
+def no_removals(lost: LostCheck) -> Iterator[LossCause]:
+    """No peer removed another one."""
+    log = lost.log
+    if log.group.failures and not log.records.of(RemovedRecord):
+        end = log.conditions.ticks - 1 if log.stopped_at is None else log.stopped_at
+        lasted = end - log.group.failures[0].tick
+        yield LossCause(
+            f"No peer removed another one in the {lasted} ticks after the failure: logNodeRemove "
+            "was never called. Is a member's timestamp compared with the current time, and is it "
+            "renewed only when a newer heartbeat arrives?",
+            log.group.failures,
+        )
+
+
+@explains("latency")
+def late_removals(lost: LostCheck) -> Iterator[LossCause]:
+    """Failed peers were removed after the limit."""
+    log = lost.log
+    failed = log.group.failed
+    late = [
+        r
+        for r in log.records.of(RemovedRecord)
+        if r.member in failed and r.tick - failed[r.member].tick > log.conditions.detection_limit
+    ]
+    if late:
+        slowest = max(late, key=lambda r: r.tick)
+        delay = slowest.tick - failed[slowest.member].tick
+        yield LossCause(
+            f"Peer {slowest.peer} removed peer {slowest.member} only {delay} ticks after its "
+            f"failure{at_lines([slowest])} ({pluralize(len(late), 'late removal')} in all): the "
+            "entry's timestamp was renewed again and again, although its heartbeat cannot have "
+            "increased.",
+            late,
+        )
+
+
+@explains(*REMOVALS)
+def early_removals(lost: LostCheck) -> Iterator[LossCause]:
+    """Peers were removed before they failed."""
+    failed = lost.log.group.failed
+    early = [
+        r
+        for r in lost.log.records.of(RemovedRecord)
+        if r.member in failed and r.tick < failed[r.member].tick
+    ]
+    if early:
+        yield LossCause(
+            f"{capitalize(peer_set(r.peer for r in early))} removed "
+            f"{peer_set(r.member for r in early)}{ticks_of([r.line for r in early])}"
+            f"{at_lines(early)}, before the failure at "
+            f"tick {failed[early[0].member].tick}: it was still alive then.",
+            early,
+            sorted({r.peer for r in early} | {r.member for r in early}),
+        )
+
+
+@explains("accuracy")
+def false_removals(lost: LostCheck) -> Iterator[LossCause]:
+    """Members were removed that never failed."""
+    group = lost.log.group
+    failed = group.failed
+    false = [r for r in group.false_removals if r.member not in failed]
+    if not false:
+        return
+    victims, observers = Counter(r.member for r in false), Counter(r.peer for r in false)
+    first = min(false, key=lambda r: (r.tick, r.line))
+    pairs = {(r.peer, r.member) for r in false}
+    text = (
+        f"Peer {first.peer} removed peer {first.member} at tick {first.tick}"
+        f"{at_lines([first])}, although it never failed"
+    )
+    others = group.peers - 1
+    if len(pairs) > 1:
+        text = (
+            f"{pluralize(len(pairs), 'removal')} of members that never failed; first "
+            f"{text[0].lower()}{text[1:]}"
+        )
+    logged = [r.tick for r in lost.log.records if r.peer == first.member and r.tick > first.tick]
+    if len(pairs) == 1 and logged:
+        text += f" and still logged a line at tick {max(logged)}"
+    pattern = _pattern(len(pairs), victims, observers, others)
+    yield LossCause(f"{text}. {pattern}", false, sorted(victims))
+
+
+def _pattern(pairs: int, victims: Counter[int], observers: Counter[int], others: int) -> str:
+    """Return a sentence on what the false removals have in common."""
+    observer, removed = observers.most_common(1)[0]
+    victim, removed_by = victims.most_common(1)[0]
+    if len(observers) == 1 and removed >= max(2, others // 2):
+        return (
+            f"Peer {observer} did all of them: it removed {removed} of the {others} others, as if "
+            "no gossip had reached it for a while. Which peers gossip to it, and how often?"
+        )
+    if len(victims) == 1 and removed_by >= max(2, others // 2):
+        return (
+            f"All are removals of peer {victim}, as if no newer heartbeat of it had arrived. Does "
+            "it increase its own heartbeat, and does it send gossip?"
+        )
+    if pairs > 2 * others:
+        return (
+            "Most peers remove each other. Is the time before a removal long enough for how often, "
+            "and to how many peers, you gossip?"
+        )
+    return (
+        "Either no newer heartbeat arrived for too long (gossip more often, or to more peers, or "
+        "wait longer), or the entry's timestamp was not renewed when one arrived."
+    )
+
+
+@explains("accuracy")
+def debug_removals(lost: LostCheck) -> Iterator[LossCause]:
+    """Debug output contains the grader's word for removals."""
+    return misread_lines(lost, "removed", "removal", RemovedRecord)
+
+
+@explains("accuracy", "once")
+def added_again(lost: LostCheck) -> Iterator[LossCause]:
+    """A failed peer was removed and then added again."""
+    group = lost.log.group
+    removals = group.removals
+    back = [
+        joined
+        for joined in lost.log.records.of(JoinedRecord)
+        if (removed := removals.get(joined.peer, {}).get(joined.member)) is not None
+        and removed.line < joined.line
+        and joined.member in group.failed
+    ]
+    if not back:
+        return
+    first = back[0]
+    removed = removals[first.peer][first.member]
+    yield LossCause(
+        f"Peer {first.peer} removed the failed peer {first.member} at tick {removed.tick} and "
+        f"added it again at tick {first.tick}{at_lines([removed, first])}"
+        + (f" ({pluralize(len(back), 'time')} in all)" if len(back) > 1 else "")
+        + ": other peers still gossip the failed peer's entry. Do not gossip entries that have "
+        "timed out, and ignore the entry of a removed peer until no other peer has it.",
+        [r for j in back for r in (removals[j.peer][j.member], j)],
+        sorted({joined.peer for joined in back} | {joined.member for joined in back}),
+    )
+
+
+@explains("accuracy", "once")
+def removed_twice(lost: LostCheck) -> Iterator[LossCause]:
+    """A peer removed the same member several times."""
+    seen: dict[tuple[int, int], list[RemovedRecord]] = {}
+    for removed in lost.log.records.of(RemovedRecord):
+        seen.setdefault((removed.peer, removed.member), []).append(removed)
+    twice = [records for records in seen.values() if len({r.tick for r in records}) > 1]
+    if twice and (lost.is_official or lost.part == "once"):
+        first = twice[0]
+        yield LossCause(
+            f"Peer {first[0].peer} removed peer {first[0].member} more than once"
+            f"{ticks_of([r.line for r in first])}{at_lines(first)}"
+            + (f"; {pluralize(len(twice), 'such pair')} in all" if len(twice) > 1 else "")
+            + (": the grader counts each of these lines." if lost.is_official else "."),
+            [record for records in twice for record in records],
+        )
+
+
+@explains("accuracy")
+def uneven_removals(lost: LostCheck) -> Iterator[LossCause]:
+    """Missing removals of one failed peer cost points for the others, too."""
+    log = lost.log
+    removed = {(r.peer, r.member) for r in log.records.of(RemovedRecord)}
+    failed, survivors = sorted(log.group.failed), log.group.survivors
+    about = {member: sum(1 for _, m in removed if m == member) for member in failed}
+    short = {member: seen for member, seen in about.items() if seen < len(survivors)}
+    if lost.is_official and log.test == "multifailure" and short and removed:
+        counts = join_words((f"peer {m} by {n}" for m, n in short.items()), 6)
+        wanted = len(survivors) * (len(failed) - 1)
+        yield LossCause(
+            "For each failed peer the grader counts the removals of the other ones and wants "
+            f"exactly {wanted}. Other numbers result if a failed peer is removed by fewer "
+            f"than {pluralize(len(survivors), 'survivor')}: {counts}.",
+            log.records.of(RemovedRecord),
+            sorted(short),
+        )
+
+
+@explains("silence")
+def lines_after_failure(lost: LostCheck) -> Iterator[LossCause]:
+    """Peers logged lines after they had failed."""
+    lines = lost.log.group.after_failure
+    if lines:
+        first = lines[0]
+        yield LossCause(
+            f"Peer {first.peer} logged {quote_line(first.line)}{at_lines([first])} after it had "
+            "failed: is the right address passed to the log, and does a failed peer still run?",
+            lines,
+        )
+
+
+@explains("completeness", "accuracy", "latency")
+def unnoticed(lost: LostCheck) -> Iterator[LossCause]:
+    """Some survivors did not remove a failed peer."""
+    group = lost.log.group
+    if not lost.log.records.of(RemovedRecord):
+        return
+    found = (
+        (failure, [p for p in group.survivors if failure.peer not in group.removals.get(p, {})])
+        for failure in group.failed.values()
+    )
+    for failure, missing in islice((one for one in found if one[1]), MAX_UNNOTICED):
+        yield _unnoticed(lost, failure, missing)
+
+
+def _unnoticed(lost: LostCheck, failure: FailedRecord, missing: list[int]) -> LossCause:
+    group = lost.log.group
+    joins, removals = group.joins, group.removals
+    done = [r for table in removals.values() for m, r in table.items() if m == failure.peer]
+    text = (
+        f"{capitalize(peer_set(missing))} never removed peer {failure.peer}, which failed at tick "
+        f"{failure.tick}{at_lines([failure])}; "
+    )
+    text += (
+        f"{pluralize(len(done), 'other')} did{ticks_of([r.line for r in done])}"
+        if done
+        else "no peer did"
+    )
+    unknown = [peer for peer in missing if failure.peer not in joins.get(peer, {})]
+    if unknown:
+        text += f". {capitalize(peer_set(unknown))} had never logged that it joined"
+    elif not any(peer in removals for peer in missing):
+        text += f". {verb(len(missing), 'It', 'They')} removed no peer in the whole run"
+    return LossCause(f"{text}.", [failure, *done], [failure.peer, *missing])

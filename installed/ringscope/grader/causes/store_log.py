@@ -1,0 +1,209 @@
+"""Causes in the log of a store test as a whole, the most specific first."""
+
+from collections.abc import Iterator
+
+from ringscope.course.official_mp2 import INVALID_KEY
+from ringscope.course.shell import cut, without_brackets
+from ringscope.grader.causes.lost_check import (
+    Detector,
+    DetectorRegistry,
+    LossCause,
+    LostCheck,
+    has_one_address,
+    misread_lines,
+)
+from ringscope.grader.course_log import STEPS
+from ringscope.grader.records import OperationRecord, ResultRecord, at_lines, quote_line
+from ringscope.phrasing import capitalize, join_words, peer_set, pluralize, verb
+
+#: `@explains(...)` names the strict checks that a function explains; without names, all checks.
+explains = DetectorRegistry[Detector]()
+#: Causes in the six operations of the read and update tests.
+explains_steps = DetectorRegistry[Detector]()
+#: Causes that come after those in single requests.
+explains_last = DetectorRegistry[Detector]()
+
+
+@explains()
+def no_operations(lost: LostCheck) -> Iterator[LossCause]:
+    """The log has no operations of the test's kind."""
+    log = lost.log
+    if log.stopped_at is not None:
+        return  # the early end is the cause
+    if not any(request.operation.kind == log.test for request in log.requests.all):
+        others = sorted({str(request.operation.kind) for request in log.requests.all})
+        instead = f"; it has only {join_words(others)} operations" if others else ""
+        yield LossCause(f"The log has no {log.test} operations{instead}.")
+
+
+@explains()
+def never_created(lost: LostCheck) -> Iterator[LossCause]:
+    """The keys of the test were never stored."""
+    log = lost.log
+    about = [a for a in log.requests.of(log.operation_kind or "create") if a.key != INVALID_KEY]
+    missing = [a for a in about if not log.requests.creators(a.key)]
+    if missing and log.test != "create":
+        keys = tuple(dict.fromkeys(a.key for a in missing))
+        yield LossCause(
+            f"No replica ever logged that it stored {'key' if len(keys) == 1 else 'keys'} "
+            f"{join_words(keys, 4)}, so there is nothing to {log.test}: correct the creates first.",
+            [
+                line
+                for key in keys
+                for one in log.requests.for_key("create", key)
+                for line in one.lines()
+            ],
+            (),
+            keys[:20],
+        )
+
+
+@explains_steps()
+def too_few_operations(lost: LostCheck) -> Iterator[LossCause]:
+    """The log has fewer than six operations, so the grader does not know its windows."""
+    log = lost.log
+    requests = [one for one in log.requests.all if one.operation.kind == log.test]
+    if log.stopped_at is not None and (not lost.is_official or log.steps[lost.part] is None):
+        return  # the early end is the cause
+    if requests and len(requests) < len(STEPS):
+        last = requests[-1].operation
+        yield LossCause(
+            f"Only {len(requests)} of the six {log.test} operations are in the log, the last at "
+            f"tick {last.tick}{at_lines([last])}"
+            + (
+                ": the grader needs all six to know where its time windows begin and end."
+                if lost.is_official
+                else "."
+            ),
+            [one.operation.line for one in requests],
+        )
+
+
+@explains_steps()
+def too_many_operations(lost: LostCheck) -> Iterator[LossCause]:
+    """More than six operations, or debug output that looks like them, move the windows."""
+    lines = lost.lines_containing(f"{lost.log.test} operation")
+    if lost.is_official and len(lines) > len(STEPS):
+        yield LossCause(
+            f"The grader counts {len(lines)} lines as {lost.log.test} operations and expects six; "
+            f"the others move its time windows{at_lines(lines)}.",
+            lines,
+        )
+
+
+@explains_steps()
+def sorted_as_text(lost: LostCheck) -> Iterator[LossCause]:
+    """The grader sorts ticks as text, so different numbers of digits change their order."""
+    if not lost.is_official:
+        return
+    ticks = [one.tick for one in lost.log.requests.all if one.operation.kind == lost.log.test]
+    if sorted(ticks) != sorted(ticks, key=str):
+        yield LossCause(
+            "The grader sorts the ticks of the operations as text, so the order of "
+            f"{join_words(sorted(ticks), 7)} becomes {join_words(sorted(ticks, key=str), 7)}: all "
+            "need the same number of digits.",
+            [o.line for o in lost.log.records.of(OperationRecord) if o.kind == lost.log.test],
+        )
+
+
+@explains_steps()
+def misread_times(lost: LostCheck) -> Iterator[LossCause]:
+    """A key or value contains the digits of a tick by which the grader finds operations."""
+    lines = lost.lines_containing(f"{lost.log.test} operation")
+    times = sorted(without_brackets(cut(line.text, 3)).strip() for line in lines)
+    if not lost.is_official or not times or not times[0].isdigit():
+        return
+    # The grader takes the key of most checks from the lines of step 1, and that of 3.1 from 3.1.
+    index = 2 if lost.part == "3.1" else 0
+    if index >= len(times):
+        return
+    same = [line for line in lines if times[index] in line.text]
+    other = [line for line in same if f"[{times[index]}]" not in line.text]
+    if other:
+        yield LossCause(
+            f"The grader searches the digits {times[index]} of a tick in whole operation lines, "
+            f"and also finds them in a key or value, {quote_line(other[0])}{at_lines(other)}. So "
+            "it reads several keys as one, which no line contains. Run the test again: keys are "
+            "random.",
+            other,
+        )
+
+
+@explains("stabilisation")
+def redundant_copies(lost: LostCheck) -> Iterator[LossCause]:
+    """Stabilisation made copies that were not missing."""
+    log = lost.log
+    copies = [a for a in log.requests.unmatched if a.kind == "create" and a.role == "server"]
+    if not copies or not log.group.failures:
+        return
+    _, redundant = log.requests.redundant_copies(log.group, log.conditions.replicas)
+    if redundant:
+        first = redundant[0]
+        yield LossCause(
+            f"{len(redundant)} of the {len(copies)} copies that were logged after the failures "
+            "were not needed, because the peer already had the key or enough others did; the first "
+            f"by peer {first.peer} at tick {first.tick}{at_lines([first])}. One holder of a key "
+            "should make only the missing copies.",
+            redundant,
+        )
+
+
+@explains("stored")
+def stale_copies(lost: LostCheck) -> Iterator[LossCause]:
+    """Copies or reads of an updated key have the old value."""
+    found = lost.log.requests.stale_results()
+    if found:
+        update, first = found[0]
+        stale = [result for _, result in found]
+        yield LossCause(
+            f"{capitalize(peer_set(a.peer for a in stale))} stored or read {first.value!r} for key "
+            f"{first.key}, first at tick {first.tick}{at_lines(stale)}, after its update "
+            f"to {update.value!r} had succeeded: stabilisation copies an old value.",
+            [update, *stale],
+            sorted({answer.peer for answer in stale}),
+            (first.key,),
+        )
+
+
+@explains("replicas")
+def misaddressed_creates(lost: LostCheck) -> Iterator[LossCause]:
+    """The holders of keys are unknown, since replicas log with the coordinator's address."""
+    log = lost.log
+    if lost.is_official or log.test == "create":
+        return
+    keys = dict.fromkeys(request.key for request in log.requests.of(log.operation_kind or "create"))
+    creates = [one for key in keys for one in log.requests.for_key("create", key)]
+    wrong = [one for one in creates if has_one_address(one)]
+    if wrong:
+        first = wrong[0]
+        yield LossCause(
+            f"The log does not show which peers stored {join_words((o.key for o in wrong), 4)}: "
+            "all server lines of the create have the address of the coordinator, peer "
+            f"{first.coordinator}{at_lines(first.replies)}. A replica must log with its own "
+            "address.",
+            [reply for one in wrong for reply in one.replies],
+        )
+
+
+@explains_last()
+def debug_lines(lost: LostCheck) -> Iterator[LossCause]:
+    """Debug output contains the grader's phrases for operations and results."""
+    for what in ("operation", "success", "fail"):
+        yield from misread_lines(
+            lost, f"{lost.log.test} {what}", "record", OperationRecord, ResultRecord
+        )
+
+
+@explains_last()
+def results_without_request(lost: LostCheck) -> Iterator[LossCause]:
+    """Results belong to no client operation, such as those of stabilisation."""
+    log = lost.log
+    unmatched = [result for result in log.requests.unmatched if result.kind == log.test]
+    if unmatched and log.test in ("create", "delete"):
+        yield LossCause(
+            f"{pluralize(len(unmatched), 'line')} about {log.test}s "
+            f"{verb(len(unmatched), 'belongs', 'belong')} to no {log.test} of a client, first "
+            f"{quote_line(unmatched[0].line)}{at_lines(unmatched)}: copies that stabilisation "
+            "makes must not be logged like client operations.",
+            unmatched,
+        )

@@ -1,0 +1,327 @@
+"""Grades many submissions concurrently, each with several runs: pass, fail, or lucky."""
+
+import hashlib
+import queue
+import shutil
+import tempfile
+import time
+from collections.abc import Callable, Generator, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager, suppress
+from functools import partial
+from pathlib import Path
+from threading import Lock
+from typing import NamedTuple
+
+import msgspec
+
+from ringscope import __version__
+from ringscope.course.editions import NEWEST_EDITION, EditionName
+from ringscope.course.official import Assignment
+from ringscope.grader.log_sources import CannotGradeError
+from ringscope.grader.programs.crash import find_crash
+from ringscope.grader.programs.node_python import install_python
+from ringscope.grader.programs.object_cache import ObjectCache
+from ringscope.grader.programs.own_tests import OwnTests
+from ringscope.grader.programs.program import (
+    Build,
+    ProgramRun,
+    build,
+    build_node,
+    log_of,
+    run_scenario,
+)
+from ringscope.grader.programs.program_grade import (
+    CountedRun,
+    ProgramGrade,
+    ProgramResults,
+    summarize_submission,
+)
+from ringscope.grader.programs.run_grade import ProgramTest, program_tests
+from ringscope.grader.programs.sandbox import (
+    MEGABYTE,
+    Runner,
+    Sandboxes,
+    SandboxLimits,
+    new_sandbox,
+    remove,
+)
+from ringscope.grader.programs.submissions import SUBMITTED_FILES, Files, Submission, read_skeleton
+from ringscope.grader.programs.workspace import files_to_build, install_scenarios, write_files
+from ringscope.phrasing import blank_unprintable, join_words
+
+#: Factors for time limits: from processor time to wall-clock time, and from a run to a build.
+WALL_FACTOR, BUILD_FACTOR = 3, 10
+#: Lower bounds for the limits of a build: memory in megabytes, and processes.
+BUILD_MEMORY, BUILD_PROCESSES = 2048, 128
+#: Disk space for the files of a build, and for those of a run beside its output, in megabytes.
+BUILD_SPACE, RUN_SPACE = 1024, 64
+#: The remaining runs of a scenario are skipped after this number of stopped ones.
+MAX_STOPPED = 2
+
+
+class BatchOptions(NamedTuple):
+    """How to grade submissions.
+
+    kind: the assignment, None: decided by the files of each submission.
+    runs: number of runs for each scenario.
+    skeleton: folder with the assignment's original files, which the submissions replace; or None.
+    keep: folder for the log with the fewest points of each scenario; or None.
+    results: folder that remembers the results, so that only changed submissions run; or None.
+    logs: folder for the logs of all runs, see `log_path`; or None.
+    """
+
+    kind: Assignment | None
+    runs: int
+    limits: SandboxLimits
+    build_limits: SandboxLimits
+    skeleton: Path | None = None
+    keep: Path | None = None
+    count: CountedRun = "median"
+    edition: EditionName = NEWEST_EDITION
+    tests: OwnTests = OwnTests()
+    results: Path | None = None
+    logs: Path | None = None
+
+    @classmethod
+    def of(
+        cls,
+        kind: Assignment | None,
+        runs: int,
+        skeleton: Path | None,
+        keep: Path | None,
+        *,
+        seconds: float,
+        memory: int,
+        output: int,
+        processes: int,
+    ) -> "BatchOptions":
+        """Return options with limits for runs, sizes in megabytes; those for builds are higher."""
+        run = SandboxLimits(
+            cpu=seconds,
+            wall=WALL_FACTOR * seconds,
+            memory=memory * MEGABYTE,
+            output=output * MEGABYTE,
+            space=(2 * output + RUN_SPACE) * MEGABYTE,
+            processes=processes,
+        )
+        building = SandboxLimits(
+            cpu=BUILD_FACTOR * seconds,
+            wall=BUILD_FACTOR * WALL_FACTOR * seconds,
+            memory=memory and max(memory, BUILD_MEMORY) * MEGABYTE,
+            output=max(output, BUILD_SPACE // 4) * MEGABYTE,
+            space=BUILD_SPACE * MEGABYTE,
+            processes=max(processes, BUILD_PROCESSES),
+        )
+        return cls(kind, runs, run, building, skeleton, keep)
+
+
+def log_path(logs: Path, submission: str, scenario: str, run: int) -> Path:
+    """Return the place of the log of a run, counted from 1, in `BatchOptions.logs`."""
+    return logs / hashlib.sha256(submission.encode()).hexdigest() / f"{scenario}-{run}.log"
+
+
+def wait_for_next_second(scenario: str) -> None:
+    """Sleep until the clock shows another second, so that a program gets another seed.
+
+    It takes 20 ms more, since a system's clock for seconds may lag behind its precise one.
+    """
+    now = time.time()
+    time.sleep(int(now) + 1.02 - now)
+
+
+class Batch:
+    """Grades submissions, with at most `jobs` commands at a time.
+
+    Programs take their seed from the clock, in seconds.  So `wait`, called with the name of a
+    scenario, must return in a new second before its next run; meanwhile, other scenarios run.
+    bubblewrap: see `Sandboxes`.
+    unchanged: the names of the submissions whose remembered results were used.
+    """
+
+    def __init__(
+        self,
+        submissions: Sequence[Submission],
+        options: BatchOptions,
+        jobs: int,
+        bubblewrap: bool | None = None,
+        wait: Callable[[str], None] = wait_for_next_second,
+    ) -> None:
+        self._submissions, self._options, self._jobs, self._wait = submissions, options, jobs, wait
+        self._skeleton = read_skeleton(options.skeleton)
+        self.unchanged: list[str] = []
+        self._python: list[str] = []
+        self._python_lock = Lock()
+        self.base = Path(tempfile.mkdtemp(prefix="ringscope-"))
+        try:
+            self._sandboxes = Sandboxes(self.base, bubblewrap)
+        except BaseException:
+            remove(self.base)
+            raise
+        self.is_isolated = self._sandboxes.bubblewrap
+        self._objects = ObjectCache(self.base / "objects") if len(submissions) > 1 else None
+        self._slots: queue.Queue[int] = queue.Queue()  # each running command has one
+        for slot in range(jobs):
+            self._slots.put(slot)
+
+    def grades(self) -> Generator[ProgramGrade, None, None]:
+        """Yield the grades in the order of the submissions, each as soon as it is known.
+
+        A node that solves both assignments has two.
+        """
+        try:
+            with ThreadPoolExecutor(2 * self._jobs + 2) as pool:
+                try:
+                    for grades in pool.map(self._grade, range(len(self._submissions))):
+                        yield from grades
+                finally:
+                    self._sandboxes.stop()
+                    pool.shutdown(cancel_futures=True)
+        finally:
+            remove(self.base)
+
+    def _grade(self, number: int) -> list[ProgramGrade]:
+        submission, options = self._submissions[number], self._options
+        submission = submission._replace(kind=options.kind or submission.kind)
+        folder = self.base / str(number)
+        try:
+            found = self._results(submission, folder)
+        except (CannotGradeError, OSError) as error:
+            reason = (
+                f"cannot be read: {error.strerror}" if isinstance(error, OSError) else str(error)
+            )
+            found = [self._unbuilt(submission, Build(False, blank_unprintable(reason), (), 0.0))]
+        finally:
+            remove(folder)
+        protections = self._sandboxes.protections()
+        return [
+            summarize_submission(submission, one, options.runs, options.count, protections)
+            for one in found
+        ]
+
+    def _results(self, submission: Submission, folder: Path) -> list[ProgramResults]:
+        """Return the remembered results of a submission, or else new ones."""
+        if submission.problem:
+            raise CannotGradeError(submission.problem)
+        files = submission.files
+        if not submission.is_node:
+            files = files_to_build(files, submission.kind, self._skeleton)
+        work = new_sandbox(folder / "build")
+        folder.chmod(0o711)
+        write_files(files, work)
+        results = self._options.results
+        stored = results / self._key(submission, work) if results else None
+        if stored and not self._options.keep:
+            with suppress(OSError, msgspec.DecodeError):
+                found = msgspec.json.decode(stored.read_bytes(), type=list[ProgramResults])
+                self.unchanged.append(submission.name)
+                return found
+        if submission.is_node:
+            found = self._try_node(submission, folder)
+        else:
+            found = [self._try_program(submission, files, folder)]
+        if stored and not self._sandboxes.stopped:
+            with suppress(OSError):
+                stored.write_bytes(msgspec.json.encode(found))
+        return found
+
+    def _key(self, submission: Submission, work: Path) -> str:
+        """Return a hash of all that the results depend on, except for chance."""
+        options = self._options
+        rules = __version__, options.runs, options.limits, options.edition, options.tests
+        digest = hashlib.sha256(repr((rules, submission.student[:2], submission.kind)).encode())
+        for path in sorted(filter(Path.is_file, work.rglob("*"))):
+            digest.update(repr((path.relative_to(work), path.stat().st_size)).encode())
+            digest.update(path.read_bytes())
+        return digest.hexdigest()
+
+    def _try_program(self, submission: Submission, files: Files, folder: Path) -> ProgramResults:
+        options = self._options
+        with self._runner() as run:
+            built = build(folder / "build", run, options.build_limits, self._objects)
+        if not built.built:
+            return self._unbuilt(submission, built)
+        runs, crashes = self._run_tests(submission, folder), {}
+        scenarios = (test.scenario for test in self._tests(submission) if test.own is None)
+        if crashed := [one for one in scenarios if any(run.crashed for run in runs[one.name])]:
+            write_files(files, sources := new_sandbox(folder / "sources"))
+            install_scenarios(sources, crashed)
+            names, limits = [one.name for one in crashed], (options.build_limits, options.limits)
+            with self._runner() as run:
+                sites = find_crash(sources, folder / "sanitized", names, run, *limits)
+            crashes = {name: site.text for name, site in sites.items()}
+        lent = [name for name in SUBMITTED_FILES if name in files and name not in submission.files]
+        notes = [f"Not handed in, and taken from the skeleton: {join_words(lent)}."] if lent else []
+        return ProgramResults(submission.kind, built, runs, crashes, notes=notes)
+
+    def _try_node(self, submission: Submission, folder: Path) -> list[ProgramResults]:
+        with self._python_lock:
+            self._python = self._python or install_python(self.base / "python", self._sandboxes)
+        with self._runner() as run:
+            command = [*self._python, *submission.files]
+            built, kinds = build_node(command, folder / "build", run, self._options.limits)
+        if not built.built:
+            return [self._unbuilt(submission, built)]
+        each = [submission._replace(kind=kind) for kind in kinds]
+        each = [submission] if submission.kind else [*filter(self._tests, each)] or each
+        return [ProgramResults(one.kind, built, self._run_tests(one, folder)) for one in each]
+
+    def _unbuilt(self, submission: Submission, built: Build) -> ProgramResults:
+        why = "a program", "the program was not built", [built.error or built.reason]
+        sections = [test.without_points(*why) for test in self._tests(submission)]
+        checks = [check for section in sections for check in section.checks]
+        return ProgramResults(submission.kind, built, unbuilt=checks)
+
+    def _tests(self, submission: Submission) -> list[ProgramTest]:
+        options = self._options
+        return program_tests(submission.kind, submission.is_node, options.edition, options.tests)
+
+    def _run_tests(self, submission: Submission, folder: Path) -> dict[str, list[ProgramRun]]:
+        tests = self._tests(submission)
+        if not tests:
+            raise CannotGradeError("the course has no test for this kind of program")
+        with ThreadPoolExecutor(min(len(tests), 4 * self._jobs)) as pool:
+            runs = pool.map(partial(self._run_test, submission, folder), tests)
+            return {test.scenario.name: done for test, done in zip(tests, runs, strict=True)}
+
+    def _run_test(
+        self, submission: Submission, folder: Path, test: ProgramTest
+    ) -> list[ProgramRun]:
+        """Return the runs of a scenario; fewer than planned if `MAX_STOPPED` exceed a limit."""
+        options, done, name = self._options, list[ProgramRun](), test.scenario.name
+        while len(done) < options.runs and sum(one.stopped for one in done) < MAX_STOPPED:
+            number = len(done) + 1
+            node = [*self._python, *submission.files, str(number)] if submission.is_node else []
+            if done and not node:
+                self._wait(name)
+            sandbox = folder / f"{name}-{number}"
+            try:
+                with self._runner() as run:
+                    work = folder / "build" / "work"
+                    result = run_scenario(test, work, sandbox, run, options.limits, node)
+                worst = min((one.section.total for one in done), default=float("inf"))
+                if options.keep is not None and result.section.total < worst:
+                    _save_log(sandbox, options.keep / submission.name / f"{name}.log")
+                if options.logs is not None and test.own is None and not result.stopped:
+                    _save_log(sandbox, log_path(options.logs, submission.name, name, number))
+            finally:
+                remove(sandbox)
+            done.append(result)
+            if self._sandboxes.stopped:
+                break
+        return done
+
+    @contextmanager
+    def _runner(self) -> Iterator[Runner]:
+        """Wait for a free slot; yield a function that runs a command in it."""
+        slot = self._slots.get()
+        try:
+            yield partial(self._sandboxes.run, slot=slot)
+        finally:
+            self._slots.put(slot)
+
+
+def _save_log(sandbox: Path, path: Path) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    with log_of(sandbox) as log, open(path, "wb") as kept:
+        shutil.copyfileobj(log, kept)

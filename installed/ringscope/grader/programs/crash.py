@@ -1,0 +1,180 @@
+"""Finds the line of a student's code at which a program crashes, by a build with sanitizers.
+
+The course's framework, and many solutions with full marks, have memory errors that do no harm.  So
+the program runs on after an error, and the first report is not taken for the cause.
+"""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from pathlib import Path, PurePosixPath
+
+import msgspec
+
+from ringscope.grader.log_sources import CannotGradeError
+from ringscope.grader.programs.program import PROGRAM, build
+from ringscope.grader.programs.sandbox import Runner, SandboxLimits, new_sandbox
+from ringscope.grader.programs.workspace import copy_tree
+from ringscope.phrasing import blank_unprintable
+
+#: The sources of the course's framework.  A crash in them is charged to the line that called them.
+_FRAMEWORK = re.compile(
+    "Application|EmulNet|Entry|HashTable|Log|Member|Message|Node|Params|Queue|Trace"
+)
+#: The most characters that are quoted of a line, and the most bytes that are read of reports.
+_QUOTED, _REPORTS = 160, 60_000
+
+#: Stands in for a compiler, since Makefiles name theirs and its flags in many ways.  The template
+#: itself lacks `return` statements, which is fatal only in optimised code.
+_COMPILER = """#!/bin/sh
+case " $*" in *" -O"[123sf\\ ]*) more=,return ;; esac
+PATH=${PATH#*:}
+exec "${0##*/}" "$@" -w -g1 -O0 -fsanitize=address$more -fsanitize-recover=address
+"""
+_COMPILERS = ("g++", "c++", "clang++", "gcc", "cc", "clang")
+_WITH_COMPILERS = ("/bin/sh", "-c", 'PATH="$PWD/../bin:$PATH"; exec "$@"', "sh")
+_OPTIONS = (
+    "log_path=../tmp/report:halt_on_error=0:handle_abort=1:handle_sigill=1:print_stacktrace=1"
+    ":detect_leaks=0:alloc_dealloc_mismatch=0:new_delete_type_mismatch=0:quarantine_size_mb=64"
+    ":print_legend=0:stack_trace_format='@%s@%l@%f'"
+)
+#: Prints the program's last words, and then the reports.
+_RUN = f"""rm -f ../tmp/report.*
+ASAN_OPTIONS=$2 UBSAN_OPTIONS=$2 ./{PROGRAM} "$1" 2>&1 >/dev/null | tail -c 2000
+echo; cat ../tmp/report.* | grep -v '^@/usr/' | cut -c -300 | tail -c {_REPORTS - 2001}
+"""
+
+_REPORT = re.compile(r"ERROR: AddressSanitizer: (?:attempting )?|runtime error: ")
+_FRAME = re.compile(r"^@([^@\n]+)@(\d{1,9})@([^(\[\n]*)", re.MULTILINE)
+#: By the beginning of a report: what a line does that ends the program.
+_FATAL = {
+    "SEGV.*zero page": "uses a null pointer, or an element of an empty container",
+    "SEGV|BUS": "uses an invalid pointer, index or iterator",
+    "FPE": "divides by zero, with / or %",
+    "stack-overflow": "overflows the stack, by endless recursion or a huge local variable",
+    "ILL|execution reached": "belongs to a function that ends without returning its value",
+    "requested allocation|allocator is out": "asks for more memory than there is",
+    "ABRT": "aborts the program",
+}
+#: The same for errors that damage memory, so that a program without sanitizers crashes later.
+_DAMAGING = {
+    "double-free": "frees memory that was already freed",
+    "free on address": "frees memory that did not come from malloc or new",
+    "heap-use-after-free": "uses memory that was already freed",
+    "negative-size-param": "copies a negative number of bytes, or erases at an invalid iterator",
+    r"(heap|stack|dynamic-stack)-buffer-\w+[^\n]*\nWRITE": "writes outside of a buffer",
+}
+
+
+class CrashSite(msgspec.Struct, frozen=True):
+    """A line of the student's code.
+
+    error: what it does, the end of a sentence.
+    source: its text.
+    certain: whether the second run ended there; else it only damaged memory there.
+    """
+
+    error: str
+    file: str
+    line: int
+    function: str
+    source: str
+    certain: bool = True
+
+    @property
+    def text(self) -> str:
+        """The sentence for the student."""
+        found = "crashed" if self.certain else "found a possible cause of the crash"
+        return (
+            f"A second run, with sanitizers, {found} at {self.file}:{self.line} in "
+            f"{self.function}: `{self.source}` {self.error}."
+        )
+
+
+def find_crash(
+    sources: Path,
+    sandbox: Path,
+    confs: Sequence[str],
+    run: Runner,
+    build_limits: SandboxLimits,
+    limits: SandboxLimits,
+) -> dict[str, CrashSite]:
+    """Build `sources` again in the new folder `sandbox`; return where each scenario crashes.
+
+    confs: names of files in `testcases`, without `.conf`.  One is left out if no line of the
+    student is found: the build may fail, and a crash may depend on the seed.
+    """
+    found = {}
+    with suppress(OSError, CannotGradeError):
+        work, printed = new_sandbox(sandbox), sandbox.with_suffix(".txt")
+        copy_tree(sources, work, (".o",))
+        code = _own_code(work)  # before a Makefile can replace files with links
+        if not _build_with_sanitizers(sandbox, run, build_limits):
+            return {}
+        # The sanitizer reserves terabytes of address space, so it has to limit memory itself.
+        options = f"{_OPTIONS}:hard_rss_limit_mb={2 * limits.memory >> 20}"
+        for conf in confs:
+            command = ["/bin/sh", "-c", _RUN, "sh", f"testcases/{conf}.conf", options]
+            run(command, sandbox, limits._replace(memory=0), printed)
+            with printed.open(encoding="utf-8", errors="replace") as output:
+                if site := read_crash(output.read(_REPORTS), code):
+                    found[conf] = site
+    return found
+
+
+def _own_code(work: Path) -> dict[str, bytes]:
+    return {
+        path.name: path.read_bytes()
+        for path in work.rglob("*")
+        if path.suffix in (".cpp", ".cc", ".c", ".h", ".hpp")
+        and not _FRAMEWORK.fullmatch(path.stem)
+        and (path.parent == work or not (work / path.name).exists())
+    }
+
+
+def _build_with_sanitizers(sandbox: Path, run: Runner, limits: SandboxLimits) -> bool:
+    (sandbox / "bin").mkdir()
+    for name in _COMPILERS:
+        (sandbox / "bin" / name).write_text(_COMPILER)
+        (sandbox / "bin" / name).chmod(0o755)
+    return build(sandbox, lambda make, *rest: run([*_WITH_COMPILERS, *make], *rest), limits).built
+
+
+def read_crash(output: str, code: Mapping[str, bytes]) -> CrashSite | None:
+    """Return the line in the sanitizers' reports that explains a crash, None if none does.
+
+    code: the student's files by name.
+    """
+    last_words, *reports = _REPORT.split(output)
+    for site in _sites(reports[-1:], _FATAL, code):
+        return msgspec.structs.replace(site, error=_abort_reason(last_words) or site.error)
+    for site in _sites(reports, _DAMAGING, code):
+        return msgspec.structs.replace(site, certain=False)
+    return None
+
+
+def _sites(
+    reports: Sequence[str], errors: Mapping[str, str], code: Mapping[str, bytes]
+) -> Iterator[CrashSite]:
+    """Yield the student's lines in the reports of these errors, the innermost call first."""
+    for report in reports:
+        stack = report.partition("\n\n")[0]  # later ones show where the memory came from
+        error = next((errors[kind] for kind in errors if re.match(kind, stack, re.DOTALL)), "")
+        for path, number, function in _FRAME.findall(stack) if error else ():
+            name, line = PurePosixPath(path).name, int(number)
+            for text in code.get(name, b"").splitlines()[line - 1 : line]:
+                source = text.decode(errors="replace")
+                yield CrashSite(error, _quote(name), line, _quote(function), _quote(source))
+
+
+def _abort_reason(last_words: str) -> str:
+    if thrown := re.search(r"throwing an instance of '(.*)'(?:\s+what\(\): +(.*))?", last_words):
+        detail = f" ({_quote(thrown[2])})" if thrown[2] else ""
+        return f"throws {_quote(thrown[1])}{detail}, which nothing catches"
+    if failed := re.search("Assertion [`'](.*)' failed", last_words):
+        return f"fails the assertion {_quote(failed[1])}"
+    return ""
+
+
+def _quote(text: str) -> str:
+    return blank_unprintable(text.strip()[:_QUOTED])

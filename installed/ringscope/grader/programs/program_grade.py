@@ -1,0 +1,248 @@
+"""The grade of a submission's program, summed up over several runs: pass, fail, or lucky."""
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from statistics import median, median_low
+from typing import Literal
+
+import msgspec
+from msgspec.structs import replace
+
+from ringscope.course.official import Assignment
+from ringscope.course.report import Check, Section, wilson_interval
+from ringscope.grader.programs.own_tests import HIDDEN
+from ringscope.grader.programs.program import Build, ProgramRun
+from ringscope.grader.programs.submissions import Submission
+from ringscope.phrasing import blank_unprintable, join_words
+
+PassVerdict = Literal["pass", "fail", "lucky"]
+#: Which run counts.  Of an even number, the median is the lower of the two in the middle.
+CountedRun = Literal["median", "worst", "best"]
+#: Points of a whole assignment.
+FULL_MARKS = 90
+
+
+class Spread(msgspec.Struct, frozen=True):
+    """Median, minimum and maximum of a sample."""
+
+    median: float
+    min: float
+    max: float
+
+    @classmethod
+    def of(cls, sample: Sequence[float]) -> "Spread":
+        """Return the spread of a sample, which must not be empty."""
+        return cls(median(sample), min(sample), max(sample))
+
+
+class CheckRate(msgspec.Struct, frozen=True):
+    """How often a check got full points.
+
+    passed, runs: number of runs with full points, and of all.
+    low, high: 95 % interval for their rate (Wilson).
+    verdict: "pass" or "fail" if all runs agree, else "lucky".
+    lost_in: first run that lost points, from 1; None: none did.  `reason`: why it did.
+    """
+
+    id: str
+    title: str
+    max: int
+    passed: int
+    runs: int
+    low: float
+    high: float
+    verdict: PassVerdict
+    points: Spread
+    lost_in: int | None
+    reason: str
+
+
+class ScenarioRates(msgspec.Struct, frozen=True):
+    """All runs of one scenario.
+
+    ended: number of runs by how they ended.
+    distinct_logs: number of different logs; programs with different seeds may write the same one.
+    said: last output lines of the run with the fewest points, unless it ended with exit code 0.
+    """
+
+    name: str
+    runs: int
+    ended: dict[str, int]
+    points: Spread
+    max: int
+    distinct_logs: int
+    seconds: Spread
+    checks: tuple[CheckRate, ...]
+    said: tuple[str, ...]
+
+
+class ProgramResults(msgspec.Struct, frozen=True):
+    """All that building and running a submission showed for one assignment.
+
+    runs: by scenario, empty if the program was not built.
+    crashes: by scenario, a sentence about the line at which it crashes.
+    unbuilt: its checks if it was not built.
+    """
+
+    kind: Assignment | None
+    build: Build
+    runs: Mapping[str, Sequence[ProgramRun]] = {}
+    crashes: Mapping[str, str] = {}
+    unbuilt: Sequence[Check] = ()
+    notes: Sequence[str] = ()
+
+
+class ProgramGrade(msgspec.Struct, frozen=True):
+    """The grade of a submission's program; one line in the JSON output.
+
+    reason, error, compiler: why it was not built, the first error, and the lines from there on.
+    passed: whether all checks passed in all runs.
+    totals: official points of the first runs of all scenarios together, of the second ones, ….
+    counted, counted_run, points, checks: which run counts, its number from 1, and its results.
+    """
+
+    path: str
+    name: str
+    kind: Assignment | None
+    built: bool
+    reason: str
+    compiler: tuple[str, ...]
+    build_seconds: float
+    passed: bool
+    max: int
+    total: Spread
+    totals: tuple[int, ...]
+    verdict: PassVerdict
+    scenarios: tuple[ScenarioRates, ...]
+    protections: dict[str, str]
+    student: str
+    student_id: str
+    is_late: bool
+    error: str
+    counted: CountedRun
+    counted_run: int
+    points: int
+    checks: tuple[Check, ...]
+    notes: tuple[str, ...]
+
+
+def summarize_submission(
+    submission: Submission,
+    found: ProgramResults,
+    runs: int,
+    count: CountedRun,
+    protections: dict[str, str],
+) -> ProgramGrade:
+    """Return the grade of a submission.  `runs`: planned number for each scenario."""
+    built, results = found.build, found.runs
+    scenarios = tuple(summarize_runs(scenario, done) for scenario, done in results.items())
+    totals = tuple(
+        sum(done[run].section.total for done in results.values() if run < len(done))
+        for run in range(runs)
+    )
+    verdict = overall([check.verdict for one in scenarios for check in one.checks])
+    if not scenarios:
+        verdict = "fail"
+    points = {"median": median_low(totals), "worst": min(totals), "best": max(totals)}[count]
+    counted = totals.index(points)
+    checks = (*found.unbuilt, *_checks_of_run(found, counted))
+    luck = f"The runs had {join_words(totals, 20)} points; the {count} counts, run {counted + 1}."
+    notes = [*submission.notes, *found.notes, *_crash_notes(found)]
+    if len({*totals}) > 1:
+        has_hidden = any(check.id.startswith(HIDDEN) for check in checks)
+        notes.append(f"The runs differ; the {count} counts." if has_hidden else luck)
+    return ProgramGrade(
+        path=blank_unprintable(str(submission.folder)),
+        name=submission.name,
+        kind=found.kind,
+        built=built.built,
+        reason=built.reason,
+        compiler=built.last_lines,
+        build_seconds=built.seconds,
+        passed=verdict == "pass",
+        max=Section.of(checks).max or FULL_MARKS,
+        total=Spread.of(totals),
+        totals=totals,
+        verdict=verdict,
+        scenarios=scenarios,
+        protections=protections,
+        student=submission.student.name,
+        student_id=submission.student.id,
+        is_late=submission.student.is_late,
+        error=built.error,
+        counted=count,
+        counted_run=counted + 1,
+        points=points,
+        checks=checks,
+        notes=tuple(notes),
+    )
+
+
+def _checks_of_run(found: ProgramResults, number: int) -> Iterator[Check]:
+    for scenario, done in found.runs.items():
+        run = done[min(number, len(done) - 1)]  # runs are skipped only after a stopped one
+        for check in run.section.checks:
+            why = check.explanation
+            if why and run.crashed and scenario in found.crashes:
+                causes = found.crashes[scenario], *(why.causes if why.specific else ())
+                why = replace(why, causes=causes, specific=True)
+            yield replace(check, explanation=why)
+
+
+def _crash_notes(found: ProgramResults) -> Iterator[str]:
+    """Tell of crashes, also of those that cost no points, but not of those in hidden tests."""
+    scenarios: dict[str, list[str]] = {}
+    for scenario, done in found.runs.items():
+        crashed = [run for run in done if run.crashed]
+        if crashed and not crashed[0].section.checks[0].id.startswith(HIDDEN):
+            site = found.crashes.get(scenario) or " ".join(crashed[0].last_lines[-2:])
+            times = f"{scenario} ({len(crashed)} of {len(done)} runs)"
+            scenarios.setdefault(f"{crashed[0].ended}. {site}".strip(), []).append(times)
+    for how, names in scenarios.items():
+        yield f"The program crashed in {join_words(names)}: {how}"
+
+
+def overall(verdicts: Sequence[PassVerdict]) -> PassVerdict:
+    """Return the verdict on several checks: "fail" goes before "lucky", and that before "pass"."""
+    if "fail" in verdicts:
+        return "fail"
+    return "lucky" if "lucky" in verdicts else "pass"
+
+
+def summarize_runs(scenario: str, runs: Sequence[ProgramRun]) -> ScenarioRates:
+    """Return the rates of one scenario, which has at least one run."""
+    worst = min(runs, key=lambda run: run.section.total)
+    columns = zip(*(run.section.checks for run in runs), strict=True)
+    return ScenarioRates(
+        name=scenario,
+        runs=len(runs),
+        ended=dict(Counter(run.ended for run in runs).most_common()),
+        points=Spread.of([run.section.total for run in runs]),
+        max=runs[0].section.max,
+        distinct_logs=len({run.digest for run in runs if run.digest}),
+        seconds=Spread.of([round(run.seconds, 3) for run in runs]),
+        checks=tuple(check_rate(column) for column in columns),
+        said=() if worst.ended == "exit code 0" else worst.last_lines,
+    )
+
+
+def check_rate(checks: Sequence[Check]) -> CheckRate:
+    """Return the rate of one check; `checks`: its results in all runs of the scenario."""
+    first, runs = checks[0], len(checks)
+    lost = [(run, check) for run, check in enumerate(checks, start=1) if not check.passed]
+    passed = runs - len(lost)
+    low, high = wilson_interval(passed, runs)
+    verdict: PassVerdict = "lucky" if 0 < passed < runs else "fail" if lost else "pass"
+    return CheckRate(
+        id=first.id,
+        title=first.title,
+        max=first.max,
+        passed=passed,
+        runs=runs,
+        low=low,
+        high=high,
+        verdict=verdict,
+        points=Spread.of([check.points for check in checks]),
+        lost_in=lost[0][0] if lost else None,
+        reason=blank_unprintable(lost[0][1].reason) if lost else "",
+    )

@@ -1,0 +1,365 @@
+"""Runs untrusted commands in a folder, isolated as far as this machine allows.
+
+Bubblewrap isolates them if it is installed and works.  Limits of time, memory, output and processes
+always apply.  This does not stop a determined attacker; see docs/grade-program.md.
+"""
+
+import os
+import select
+import shutil
+import signal
+import subprocess
+import time
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from pathlib import Path
+from threading import Lock
+from typing import NamedTuple
+
+from ringscope.grader.log_sources import CannotGradeError
+
+MEGABYTE = 1 << 20
+#: Time between two measurements of the space that a program uses, in seconds.
+POLL_SECONDS = 0.2
+#: The longest time to wait for the kernel to remove killed processes, in seconds.
+REAP_SECONDS = 5.0
+#: As root, each slot runs its commands as a separate user.  The range is unused according to
+#: systemd's list of user ids.  Each Ringscope process has a block of ids, chosen by its own id.
+_FIRST_USER, _BLOCKS, _BLOCK_SIZE = 60600, 32, 16
+#: Folders of the system that are visible, read-only: those of compilers and their libraries.
+_SYSTEM = ("bin", "sbin", "lib", "lib32", "lib64", "libx32", "usr", "etc", "opt", "nix", "gnu")
+#: Paths under bubblewrap: of the sandbox, and of the folders that all commands may read.
+_INSIDE, _SHARED = Path("/sandbox"), Path("/shared")
+#: Each file counts with at least this size, in bytes, so that many empty files reach the limit.
+_MIN_FILE_SIZE = 4096
+#: Bytes that are kept of the beginning of what a command prints, and of its end.
+KEPT_OUTPUT = 1 << 18
+
+
+class SandboxLimits(NamedTuple):
+    """Limits for one command, in seconds and bytes.
+
+    cpu, memory: for each process; memory is address space, 0: no limit.
+    wall: for the command.
+    output: for each file; space: for the whole folder.
+    processes: at the same time.
+    """
+
+    cpu: float
+    wall: float
+    memory: int
+    output: int
+    space: int
+    processes: int
+
+
+class CommandResult(NamedTuple):
+    """How a command ended.
+
+    code: exit code, or minus the number of the signal that ended it.
+    stopped: why the sandbox stopped it ("time", "output" or "interrupted"), else "".
+    """
+
+    code: int
+    stopped: str
+    seconds: float
+
+
+#: Runs a command in the folder `work` of a sandbox, with limits; its output goes to a file.
+Runner = Callable[[Sequence[str], Path, SandboxLimits, Path], CommandResult]
+
+
+def new_sandbox(folder: Path) -> Path:
+    """Create a sandbox with the folders `work` and `tmp`; return `work`."""
+    work = folder / "work"
+    folder.mkdir(0o700, parents=True, exist_ok=True)
+    work.mkdir()
+    (folder / "tmp").mkdir()
+    return work
+
+
+class Sandboxes:
+    """Runs commands in folders under `base`, isolated from each other and from the grader.
+
+    bubblewrap: whether to use it; None: if it works on this machine.
+    Thread-safe if each thread uses another `slot`.  `base` becomes accessible to other users.
+    """
+
+    def __init__(self, base: Path, bubblewrap: bool | None = None) -> None:
+        self._base = base
+        self._running: set[subprocess.Popen[bytes]] = set()
+        self._lock = Lock()
+        self.stopped = False
+        self._shared: list[Path] = []
+        self._refusal = ""  # of a bubblewrap that is installed and does not work
+        base.chmod(0o711)
+        self.bubblewrap = self._test_bubblewrap() if bubblewrap is None else bubblewrap
+
+    def protections(self) -> dict[str, str]:
+        """Return in words what commands can access, for network, files, processes and user."""
+        is_root = os.geteuid() == 0
+        user = "an unprivileged user of its own" if is_root else "the user who runs this"
+        if self.bubblewrap:
+            return {
+                "network": "blocked",
+                "files": "own folder; the system read-only; nothing else is seen",
+                "processes": "sees and reaches only its own",
+                "user": user,
+            }
+        return {
+            "network": f"not blocked on this machine{self._refusal}",
+            "files": "whatever its user may read and write on this machine",
+            "processes": "sees those of this machine",
+            "user": user,
+        }
+
+    def run(
+        self,
+        command: Sequence[str],
+        sandbox: Path,
+        limits: SandboxLimits,
+        printed: Path,
+        slot: int = 0,
+    ) -> CommandResult:
+        """Run `command` in the folder `work` of `sandbox`; write its output to `printed`.
+
+        It may print any amount; the beginning and the end are kept.  When it ends, all processes
+        that it started are killed.
+        """
+        sandbox.chmod(0o700)
+        user = None
+        if os.geteuid() == 0:
+            user = _FIRST_USER + os.getpid() % _BLOCKS * _BLOCK_SIZE + slot % _BLOCK_SIZE
+            if sandbox.stat().st_uid != user:  # only before the first command, not what it made
+                _change_owner(sandbox, user)
+        inside = _INSIDE if self.bubblewrap else sandbox
+        wrapped = [*_bubblewrap(sandbox, self._shared), *command] if self.bubblewrap else command
+        private = str(inside / "tmp")
+        with self._lock:
+            began = time.monotonic()
+            process = subprocess.Popen(
+                [*_limited(limits, user is not None), *wrapped],
+                cwd=sandbox / "work",
+                env={
+                    "PATH": os.environ.get("PATH", os.defpath),
+                    "HOME": private,
+                    "TMPDIR": private,
+                    "LC_ALL": "C.UTF-8",
+                },
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.STDOUT,
+                start_new_session=True,
+                umask=0o022,
+                user=user,
+                group=user,
+                extra_groups=None if user is None else [],
+            )
+            self._running.add(process)
+            if self.stopped:
+                _kill(process)
+        assert process.stdout is not None
+        output = _Output(process.stdout.fileno())
+        try:
+            stopped = _watch(process, output, sandbox, limits, began)
+        finally:
+            _kill(process)
+            if user is not None and not self.bubblewrap:  # children may have left the process group
+                subprocess.run(["/bin/sh", "-c", "kill -9 -1"], user=user, group=user, check=False)
+                _wait_until_reaped(user)
+            with self._lock:
+                self._running.discard(process)
+            output.read(0)
+            process.stdout.close()
+        code = process.wait()
+        printed.touch(0o600)  # other programs must not read it
+        printed.write_bytes(output.kept)
+        sandbox.chmod(0o700)
+        if (work := sandbox / "work").is_symlink():  # the grader must not follow it
+            work.unlink()
+            work.mkdir()
+        if self.bubblewrap and 128 < code < 128 + signal.NSIG:  # a signal, reported as by a shell
+            code = 128 - code
+        interrupted = "interrupted" if self.stopped else ""
+        return CommandResult(code, stopped or interrupted, time.monotonic() - began)
+
+    def share(self, folder: Path) -> Path:
+        """Let all commands read a folder; return the path at which they find it."""
+        self._shared.append(folder)
+        return _SHARED / folder.name if self.bubblewrap else folder
+
+    def stop(self) -> None:
+        """Kill all running commands, and from now on each new one immediately."""
+        with self._lock:
+            self.stopped = True
+            for process in self._running:
+                _kill(process)
+
+    def _test_bubblewrap(self) -> bool:
+        """Return whether make and the compiler work under bubblewrap.
+
+        Raises `CannotGradeError` if they do not work without it either.
+        """
+        limits = SandboxLimits(10, 30, 0, MEGABYTE, 10 * MEGABYTE, 16)
+        # A compiler outside the visible folders works only without bubblewrap.
+        compiler = "g++ --version" if shutil.which("g++") else "true"
+        command = ["/bin/sh", "-c", f"make --version && {compiler} && touch made"]
+        sandbox, printed = self._base / "probe", self._base / "probed"
+        for self.bubblewrap in (True, False) if shutil.which("bwrap") else (False,):
+            work = new_sandbox(sandbox)
+            try:
+                outcome = self.run(command, sandbox, limits, printed)
+                if outcome.code == 0 and (work / "made").is_file():
+                    return self.bubblewrap
+                said = printed.read_text("utf-8", "replace").strip().rpartition("\n")[2]
+                self._refusal = f", since bubblewrap failed ({said or outcome.code})"
+            finally:
+                remove(sandbox)
+        raise CannotGradeError("make does not run here; install make and a C++ compiler")
+
+
+class _Output:
+    """The beginning and the end of what comes through a pipe."""
+
+    def __init__(self, pipe: int) -> None:
+        self._pipe, self._poll = pipe, select.poll()
+        self._poll.register(pipe, select.POLLIN)
+        self.kept = bytearray()
+
+    def read(self, seconds: float) -> bool:
+        """Wait this long for more, and read it; return whether the pipe is still open."""
+        if not self._poll.poll(1000 * seconds):
+            return True
+        more = os.read(self._pipe, KEPT_OUTPUT)
+        self.kept += more
+        del self.kept[KEPT_OUTPUT:-KEPT_OUTPUT]
+        return bool(more)
+
+
+def _bubblewrap(sandbox: Path, shared: Sequence[Path]) -> list[str]:
+    """Return the command that runs another one with access to `sandbox` and a read-only system."""
+    options = ["--unshare-all", "--die-with-parent", "--as-pid-1", "--proc", "/proc"]
+    for path in (Path("/", name) for name in _SYSTEM):
+        if path.is_symlink():
+            options += ["--symlink", os.readlink(path), str(path)]
+        elif path.is_dir():
+            options += ["--ro-bind", str(path), str(path)]
+    options += ["--dev", "/dev", "--remount-ro", "/dev"]
+    options += ["--bind", str(sandbox), str(_INSIDE), "--symlink", str(_INSIDE / "tmp"), "/tmp"]
+    for path in shared:
+        options += ["--ro-bind", str(path), str(_SHARED / path.name)]
+    options += ["--remount-ro", "/", "--chdir", str(_INSIDE / "work")]
+    # The shell is the first process of the sandbox: when it ends, the kernel kills all others.
+    return ["bwrap", *options, "--", "/bin/sh", "-c", '"$@"; exit $?', "sh"]
+
+
+def _limited(limits: SandboxLimits, own_user: bool) -> list[str]:
+    """Return the command that runs another one with limits, and without new privileges."""
+    seconds = max(1, -int(-limits.cpu // 1))
+    # The kernel counts all processes of the user, which may be the one who runs the grader.
+    processes = limits.processes + (2 if own_user else _count_tasks())
+    wanted = [
+        "-c 0",
+        "-n 256",
+        f"-f {limits.output // 512}",
+        f"-S -t {seconds}",
+        f"-H -t {seconds + 1}",
+        f"-u {processes}",  # in bash
+        f"-p {processes}",  # in other shells
+    ]
+    if limits.memory:
+        wanted.append(f"-v {limits.memory // 1024}")
+    script = "".join(f"ulimit {one} 2>/dev/null; " for one in wanted)
+    unprivileged = ["setpriv", "--no-new-privs"] if shutil.which("setpriv") else []
+    return ["/bin/sh", "-c", f'{script}exec "$@"', "sh", *unprivileged]
+
+
+def _count_tasks() -> int:
+    """Return the number of processes and threads on this machine, 10,000 if it is unknown."""
+    with suppress(OSError):
+        return int(Path("/proc/loadavg").read_text().split("/")[1].split()[0])
+    return 10_000
+
+
+def _watch(
+    process: subprocess.Popen[bytes],
+    output: _Output,
+    sandbox: Path,
+    limits: SandboxLimits,
+    began: float,
+) -> str:
+    """Wait until the program ends; return "", or the limit that it exceeds: "output" or "time"."""
+    measured = began
+    while (left := began + limits.wall - time.monotonic()) > 0:
+        pause = min(POLL_SECONDS, left)
+        with suppress(subprocess.TimeoutExpired):
+            process.wait(0 if output.read(pause) else pause)
+            return ""
+        if time.monotonic() - measured >= POLL_SECONDS:
+            if disk_usage(sandbox, limits.space) > limits.space:
+                return "output"
+            measured = time.monotonic()
+    return "time"
+
+
+def _kill(process: subprocess.Popen[bytes]) -> None:
+    """Kill a process group; under bubblewrap this kills all processes of the sandbox.
+
+    Safe if the process has already ended: the kernel assigns ids in turn, so its id is still free.
+    """
+    with suppress(ProcessLookupError, PermissionError):
+        os.killpg(process.pid, signal.SIGKILL)
+
+
+def _wait_until_reaped(user: int) -> None:
+    """Wait until the killed processes of `user` are gone, at most `REAP_SECONDS`.
+
+    Until then they count for the limit of the next program that runs as the same user.
+    """
+    deadline = time.monotonic() + REAP_SECONDS
+    while _has_processes(user) and time.monotonic() < deadline:
+        time.sleep(POLL_SECONDS / 10)
+
+
+def _has_processes(user: int) -> bool:
+    with suppress(OSError), os.scandir("/proc") as entries:
+        for entry in entries:
+            with suppress(OSError):
+                if entry.name.isdigit() and entry.stat().st_uid == user:
+                    return True
+    return False
+
+
+def disk_usage(folder: Path, enough: int) -> int:
+    """Return the disk space of `folder` in bytes; stops counting beyond `enough`."""
+    used = 0
+    folders = [folder]
+    while folders and used <= enough:
+        with suppress(OSError), os.scandir(folders.pop()) as entries:
+            for entry in entries:
+                with suppress(OSError):
+                    if entry.is_dir(follow_symlinks=False):
+                        folders.append(Path(entry.path))
+                    used += max(_MIN_FILE_SIZE, entry.stat(follow_symlinks=False).st_blocks * 512)
+                if used > enough:
+                    break
+    return used
+
+
+def remove(folder: Path) -> None:
+    """Remove a folder, even if a program took away the permissions of its subfolders."""
+    with suppress(OSError):
+        folder.chmod(0o700)
+    for place, folders, _ in os.walk(folder):
+        for name in folders:  # before the walk comes to them
+            path = Path(place, name)
+            with suppress(OSError):
+                if not path.is_symlink():
+                    path.chmod(0o700)
+    shutil.rmtree(folder, ignore_errors=True)
+
+
+def _change_owner(folder: Path, user: int) -> None:
+    for place, _, names in os.walk(folder):
+        for path in (Path(place), *(Path(place, name) for name in names)):
+            os.chown(path, user, user, follow_symlinks=False)

@@ -1,0 +1,90 @@
+"""A grade book on the disk: all its formats, a page for each student, and results for regrading."""
+
+import hashlib
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
+from io import StringIO
+from pathlib import Path
+
+from ringscope.grader.log_sources import CannotGradeError
+from ringscope.grader.programs.submissions import BOOK_STATE, unique_name
+from ringscope.grader.reports.grade_book import BOOK_FORMATS, GradeBook
+from ringscope.grader.reports.platforms import GRADESCOPE_FILE, folder_name
+
+_FOR_STAFF = {
+    "index.html": "html",
+    "grades.csv": "csv",
+    "grades.jsonl": "json",
+    "junit.xml": "junit",
+}
+
+
+class BookFolder:
+    """The grade book in `folder`.  `results`: for `BatchOptions`.
+
+    Staff add to a spreadsheet of grades, so a file is replaced only if it is exactly as it was
+    written; else `CannotGradeError` is raised.
+    """
+
+    def __init__(self, folder: Path) -> None:
+        self.folder, self.results = folder, folder / BOOK_STATE
+        self._journal = self.results / "written"
+        self._written: set[str] = set()
+        with suppress(FileNotFoundError):
+            self._written = {*self._journal.read_text("utf-8").splitlines()}
+        self._check(_FOR_STAFF)
+        self.results.mkdir(0o700, parents=True, exist_ok=True)
+
+    def forget(self) -> None:
+        """Delete the remembered results."""
+        for path in self.results.iterdir():
+            if path != self._journal:
+                path.unlink()
+
+    def write(self, book: GradeBook) -> None:
+        """Write all files, and delete those of students who are no longer in the book."""
+        files = {name: _content(part, form) for name, part, form in _files(book)}
+        self._check(files)
+        with self._journal.open("a", encoding="utf-8") as journal:
+            entries = {_entry(name, content) for name, content in files.items()}
+            journal.writelines(f"{entry}\n" for entry in entries - self._written)
+        self._written |= entries
+        for name, content in files.items():
+            (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.folder / name).write_bytes(content)
+        for name in {entry.partition(" ")[2] for entry in self._written} - files.keys():
+            with suppress(OSError):
+                if self._is_ours(name):
+                    (self.folder / name).unlink()
+                    (self.folder / name).parent.rmdir()
+
+    def _is_ours(self, name: str) -> bool:
+        return _entry(name, (self.folder / name).read_bytes()) in self._written
+
+    def _check(self, names: Iterable[str]) -> None:
+        for name in names:
+            if (self.folder / name).exists() and not self._is_ours(name):
+                raise CannotGradeError(
+                    f"{self.folder / name}: exists already, and is not as Ringscope wrote it; "
+                    "rename it, or choose another folder with --book"
+                )
+
+
+def _files(book: GradeBook) -> Iterator[tuple[str, GradeBook, str]]:
+    """Yield the path of each file, what it shows, and its format."""
+    yield from ((name, book, form) for name, form in _FOR_STAFF.items())
+    taken: set[str] = set()
+    for row in book.rows:
+        own, who = book.of_student(row), f"{row.first.student} {row.first.student_id}".strip()
+        name = unique_name(folder_name(who), taken)
+        yield f"students/{name}.html", own.without_secrets(), "html"
+        yield f"gradescope/{name}/{GRADESCOPE_FILE}", own, "gradescope"
+
+
+def _content(book: GradeBook, form: str) -> bytes:
+    BOOK_FORMATS[form](book, text := StringIO())
+    return text.getvalue().encode()
+
+
+def _entry(name: str, content: bytes) -> str:
+    return f"{hashlib.sha256(content).hexdigest()} {name}"

@@ -1,0 +1,185 @@
+"""The strict rules of the membership assignment (MP1)."""
+
+from itertools import islice
+
+from ringscope.grader.course_log import CourseLog
+from ringscope.grader.records import JoinedRecord, Record, RemovedRecord
+from ringscope.grader.strict.rule import MAX_NAMED, RuleResult, end, silence, strict_rule
+from ringscope.phrasing import join_words, peer_set, pluralize
+
+#: The number of false removals that cost all points.  The assignment wants none, or few under loss.
+FALSE_REMOVALS, FALSE_REMOVALS_UNDER_LOSS = 4, 8
+
+
+@strict_rule(
+    "join",
+    10,
+    "All peers list each other before the failures",
+    "Before the first failure every peer has logged the joins of all other peers, and of no other "
+    "address; points by share of the peers.",
+)
+def join(log: CourseLog) -> RuleResult:
+    """Count the peers that had logged the right joins by the first failure."""
+    group = log.group
+    first = log.conditions.crash_tick if group.first_failure is None else group.first_failure
+    if not group.members:
+        expected = f"peers that log the joins of all others by tick {first}"
+        return RuleResult(False, expected, "no peers in the log")
+    incomplete: list[int] = []
+    unknown: list[JoinedRecord] = []
+    for peer in group.members:
+        known = [joined for joined in group.joins.get(peer, {}).values() if joined.tick <= first]
+        invalid = [joined for joined in known if joined.member not in group.members]
+        others = sum(1 for joined in known if joined.member != peer) - len(invalid)
+        unknown += invalid
+        if others < group.peers - 1 or invalid:
+            incomplete.append(peer)
+    good = group.peers - len(incomplete)
+    return RuleResult(
+        (good, group.peers),
+        f"{pluralize(group.peers, 'peer')} that logged the joins of the {group.peers - 1} others, "
+        f"and of no other address, by tick {first}",
+        f"{good} such" + (f", but not {peer_set(incomplete)}" if incomplete else ""),
+        unknown or log.records.of(JoinedRecord)[-5:],
+        incomplete,
+    )
+
+
+def _valid_removals(log: CourseLog) -> dict[tuple[int, int], RemovedRecord]:
+    """Return the first removal of each failed peer by each survivor, after its failure."""
+    failed, survivors = log.group.failed, set(log.group.survivors)
+    found: dict[tuple[int, int], RemovedRecord] = {}
+    for removed in log.records.of(RemovedRecord):
+        failure = failed.get(removed.member)
+        if failure is not None and removed.peer in survivors and removed.tick >= failure.tick:
+            found.setdefault((removed.peer, removed.member), removed)
+    return found
+
+
+def _count_failed(log: CourseLog) -> int:
+    """Return the number of peers that failed or, if it is larger, should have failed."""
+    expected = log.group.peers // 2 if log.test == "multifailure" else 1
+    return max(expected, len(log.group.failed))
+
+
+@strict_rule(
+    "completeness",
+    5,
+    "Every survivor removes every failed peer",
+    "Each surviving peer, counted once, removes each failed peer after its failure; points by "
+    "share of these pairs.",
+)
+def completeness(log: CourseLog) -> RuleResult:
+    """Count the pairs of a survivor and a failed peer that it removed."""
+    group, found, failures = log.group, _valid_removals(log), _count_failed(log)
+    wanted = failures * len(group.survivors)
+    pairs = ((peer, member) for peer in group.survivors for member in sorted(group.failed))
+    missing = list(islice((pair for pair in pairs if pair not in found), MAX_NAMED))
+    expected = (
+        f"{pluralize(wanted, 'pair')} of a survivor and a failed peer that it removed afterwards"
+    )
+    seen = f"{len(found)} of {wanted}"
+    if not group.failed:
+        expected, seen = (
+            f"{pluralize(failures, 'failed peer')} to be removed",
+            "no failure in the log",
+        )
+    elif missing:
+        names = join_words((f"peer {peer} never removed {member}" for peer, member in missing), 4)
+        seen += f" ({names})"
+    return RuleResult(
+        (len(found), wanted),
+        expected,
+        seen,
+        [*group.failed.values(), *found.values()],
+        sorted({peer for pair in missing for peer in pair}),
+    )
+
+
+@strict_rule(
+    "latency",
+    2,
+    "Failed peers are removed in time",
+    "Each survivor removes each failed peer within 100 ticks of the failure (five times T_CLEANUP, "
+    "where that is more).",
+)
+def latency(log: CourseLog) -> RuleResult:
+    """Earned if every pair of a survivor and a failed peer has a removal in time."""
+    found, wanted = _valid_removals(log), _count_failed(log) * len(log.group.survivors)
+    failed, limit = log.group.failed, log.conditions.detection_limit
+    delays = {pair: removed.tick - failed[pair[1]].tick for pair, removed in found.items()}
+    late = [pair for pair, delay in delays.items() if delay > limit]
+    good = len(found) - len(late)
+    seen = f"{good} of {wanted} in time"
+    if delays:
+        seen += f", the slowest after {max(delays.values())} ticks"
+    return RuleResult(
+        0 < good == wanted,
+        f"every survivor to remove every failed peer within {limit} ticks",
+        seen,
+        [found[pair] for pair in late],
+        sorted({peer for pair in late for peer in pair}),
+    )
+
+
+@strict_rule(
+    "once",
+    2,
+    "Failed peers are removed once, and not added again",
+    "No peer removes a failed member twice, or adds it again after its failure.",
+)
+def once(log: CourseLog) -> RuleResult:
+    """Earned if there are removals, and all of them are the only ones of their pair."""
+    first, failed = _valid_removals(log), log.group.failed
+    again: list[Record] = []
+    changes: list[RemovedRecord | JoinedRecord] = [
+        *log.records.of(RemovedRecord),
+        *log.records.of(JoinedRecord),
+    ]
+    for record in sorted(changes, key=lambda record: record.line):
+        failure = failed.get(record.member)
+        if failure is None or record.tick <= failure.tick:
+            continue
+        if (
+            isinstance(record, JoinedRecord)
+            or first.get((record.peer, record.member), record) != record
+        ):
+            again.append(record)
+    seen = f"{pluralize(len(again), 'line')} with a second removal or a join after it"
+    return RuleResult(
+        bool(first) and not again,
+        "one removal of each failed peer by each survivor, and no join after it",
+        seen if first else "no removal",
+        again,
+        sorted({record.peer for record in again}),
+    )
+
+
+@strict_rule(
+    "accuracy",
+    8,
+    "No live peer is removed",
+    "No peer, not even one that fails later, removes a member that has not failed, before or after "
+    "the first failure; each such pair of peers costs two points, or one under message loss.",
+)
+def accuracy(log: CourseLog) -> RuleResult:
+    """Count the pairs of a peer and a member that it removed before it failed."""
+    expected = "no removal of a member that has not failed"
+    if not log.group.failures:
+        seen = "no failure in the log, so no removal could be right"
+        return RuleResult(False, expected, seen)
+    false = log.group.false_removals
+    pairs = {(removed.peer, removed.member) for removed in false}
+    limit = FALSE_REMOVALS_UNDER_LOSS if log.test == "msgdropsinglefailure" else FALSE_REMOVALS
+    seen = "none"
+    if false:
+        first = false[0]
+        seen = (
+            f"{pluralize(len(pairs), 'such pair')} of peers, first peer {first.peer} removing "
+            f"{first.member} at tick {first.tick}"
+        )
+    victims = sorted({member for _, member in pairs})
+    return RuleResult((max(0, limit - len(pairs)), limit), expected, seen, false, victims)
+
+
+RULES = (join, completeness, latency, once, accuracy, silence, end)

@@ -1,0 +1,423 @@
+"""The strict rules of the key-value store assignment (MP2)."""
+
+from collections.abc import Callable, Iterable, Sequence
+
+from ringscope.course.official_mp2 import INVALID_KEY
+from ringscope.grader.course_log import ANSWER_DUE, CourseLog, LoggedRequest, is_copy
+from ringscope.grader.records import Record, ResultRecord
+from ringscope.grader.strict.rule import RuleResult, end, silence, strict_rule
+from ringscope.phrasing import join_words, peer_set, pluralize
+
+#: The steps that must succeed before lost copies are replaced, and those after it.
+BEFORE, AFTER = ("1", "2"), ("3.2", "4")
+
+#: Returns what is wrong with a request, the end of a sentence about it; None if nothing is.
+FindMistake = Callable[[CourseLog, LoggedRequest], str | None]
+
+
+# --- one request ----------------------------------------------------------------------------------
+
+
+def coordinator_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
+    """Return what is wrong with the coordinator's results, None if nothing is.
+
+    There must be one, of the peer that received the request.  Success needs a quorum of replicas
+    that had succeeded by then.  A fail must not come after such a quorum, unless messages can be
+    lost.  A coordinator that failed before it could answer needs no result.
+    """
+    results = request.results
+    if not results:
+        has_failed = not log.group.is_alive(request.coordinator, request.tick + ANSWER_DUE)
+        return None if has_failed else "never answered"
+    if len(results) > 1:
+        return f"answered {len(results)} times"
+    [result] = results
+    if result.peer != request.coordinator:
+        return f"was peer {request.coordinator}, but peer {result.peer} answered"
+    quorum = log.conditions.quorum(result.kind)
+    if result.ok:
+        accepted = len(request.accepted_before(result.tick))
+        if accepted < min(quorum, log.group.peers):
+            return f"reported success at tick {result.tick} after {accepted} of {quorum} replicas"
+    elif log.conditions.is_lossless and len(request.accepted_before(result.tick - 1)) >= quorum:
+        return f"reported a fail at tick {result.tick} although a quorum had succeeded"
+    return None
+
+
+def _success_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
+    mistake = coordinator_mistake(log, request)
+    return "reported no success" if mistake is None and not request.successes else mistake
+
+
+def _reply_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
+    """Return what is wrong with the replicas' lines, apart from their content; None if nothing."""
+    if len({reply.peer for reply in request.replies}) < len(request.replies):
+        return "has more than one server line of a peer"
+    dead = [
+        reply.peer for reply in request.replies if not log.group.is_alive(reply.peer, reply.tick)
+    ]
+    return f"has lines of {peer_set(dead)} after the failure" if dead else None
+
+
+def _value_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
+    if not request.successes:
+        return "has no success line of the coordinator"
+    written = request.operation.value
+    results = (*request.replies, *request.results)
+    wrong = [result for result in results if result.ok and result.value != written]
+    if wrong:
+        return f"shows {wrong[0].value!r} instead of {written!r} at peer {wrong[0].peer}"
+    return None
+
+
+def _holder_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
+    """All live peers that stored the key must answer, and after step 1 also a new replica may."""
+    creators = log.requests.creators(request.key)
+    if len(creators) != log.copies:
+        return f"is about a key that {peer_set(creators)} stored"
+    holders = {peer for peer in creators if log.group.is_alive(peer, request.tick + 1)}
+    most = len(holders) if request is log.steps["1"] else log.copies
+    if not holders <= request.accepted or len(request.accepted) > most:
+        return f"was answered by {peer_set(request.accepted)}, but {peer_set(holders)} held the key"
+    return _reply_mistake(log, request)
+
+
+def _repair_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
+    """Three live replicas must answer, and no peer without the key may be asked."""
+    if len(request.accepted) != log.copies or request.refused:
+        lacking = f", {peer_set(request.refused)} lacked it" if request.refused else ""
+        return f"was answered by {peer_set(request.accepted)}{lacking}"
+    return _reply_mistake(log, request)
+
+
+# --- creates and deletes --------------------------------------------------------------------------
+
+
+@strict_rule(
+    "replicas",
+    1,
+    "Three different replicas of every key",
+    "Each create is logged as a success by exactly three different live replicas, once each, and "
+    "nothing else is created.",
+)
+def created(log: CourseLog) -> RuleResult:
+    """Earned if every key has its replicas, and no success line belongs to no create."""
+    creates = log.requests.of("create")
+    wrong = [one for one in creates if len(one.accepted) != log.copies or _reply_mistake(log, one)]
+    unmatched = [result for result in log.requests.unmatched if result.kind == "create"]
+    seen = _replicas_seen(creates, wrong)
+    if unmatched:
+        seen += f", and {pluralize(len(unmatched), 'line')} about creates of no client"
+    return RuleResult(
+        bool(creates) and not wrong and not unmatched,
+        f"{pluralize(log.copies, 'replica')} of each key, each logging its success once",
+        seen,
+        [*_lines(wrong), *unmatched],
+        keys=_keys(wrong),
+    )
+
+
+@strict_rule(
+    "replicas",
+    2,
+    "Every replica deletes its copy",
+    "Each delete is logged as a success by exactly the replicas that stored the key, once each; "
+    "points by share of the deletes.",
+)
+def deleted(log: CourseLog) -> RuleResult:
+    """Count the deletes that just the peers with the key have logged."""
+    deletes = _valid_requests(log)
+    wrong = []
+    for request in deletes:
+        creators = log.requests.creators(request.key)
+        if not creators or request.accepted != creators or _reply_mistake(log, request):
+            wrong.append(request)
+    return RuleResult(
+        (len(deletes) - len(wrong), len(deletes)),
+        "a success line of each replica that stored the key, once each",
+        _replicas_seen(deletes, wrong),
+        _lines(wrong),
+        keys=_keys(wrong),
+    )
+
+
+@strict_rule(
+    "coordinator",
+    1,
+    "One correct answer to every {test}",
+    "The coordinator of each {test} answers exactly once, with success, and not before a quorum of "
+    "replicas did.",
+)
+def all_succeed(log: CourseLog) -> RuleResult:
+    """Earned if all creates, or all deletes of keys that exist, have a correct success."""
+    requests = _valid_requests(log)
+    mistakes = [(one, mistake) for one in requests if (mistake := _success_mistake(log, one))]
+    details = join_words((f"for key {one.key} it {mistake}" for one, mistake in mistakes), 4)
+    return RuleResult(
+        bool(requests) and not mistakes,
+        "one success of the coordinator for each, after a quorum of replicas",
+        f"that for {len(requests) - len(mistakes)} of {len(requests)}"
+        + (f" ({details})" if details else ""),
+        _lines(one for one, _ in mistakes),
+        keys=_keys(one for one, _ in mistakes),
+    )
+
+
+@strict_rule(
+    "invalid.replicas",
+    2,
+    "No replica deletes a key that does not exist",
+    "Three different replicas log that they cannot delete the invalid key, and none that it can.",
+)
+def refused_by_replicas(log: CourseLog) -> RuleResult:
+    """Earned if each replica logs one fail."""
+    requests = log.requests.for_key("delete", INVALID_KEY)
+    seen = (
+        f"fail lines of {peer_set(one.refused)}, success lines of {peer_set(one.accepted)}"
+        for one in requests
+    )
+    return RuleResult(
+        bool(requests)
+        and all(
+            len(one.refused) == log.copies and not one.accepted and not _reply_mistake(log, one)
+            for one in requests
+        ),
+        f"a fail line each of {pluralize(log.copies, 'different replica')} and no success",
+        join_words(seen, 4) or "no delete of the invalid key in the log",
+        _lines(requests),
+        keys=(INVALID_KEY,),
+    )
+
+
+@strict_rule(
+    "invalid.coordinator",
+    1,
+    "The client learns that the key does not exist",
+    "The coordinator answers the delete of the invalid key exactly once, with a fail.",
+)
+def refused_by_coordinator(log: CourseLog) -> RuleResult:
+    """Earned if there is one fail and no success."""
+    requests = log.requests.for_key("delete", INVALID_KEY)
+    seen = (f"{len(o.failures)} fail and {len(o.successes)} success lines" for o in requests)
+    return RuleResult(
+        bool(requests) and all(len(o.failures) == 1 and not o.successes for o in requests),
+        "exactly one fail line of the coordinator and no success",
+        join_words(seen, 4) or "no delete of the invalid key in the log",
+        _lines(requests),
+        keys=(INVALID_KEY,),
+    )
+
+
+def _valid_requests(log: CourseLog) -> list[LoggedRequest]:
+    """Return the requests of the test's kind, without those for the invalid key."""
+    return [
+        one for one in log.requests.of(log.operation_kind or "create") if one.key != INVALID_KEY
+    ]
+
+
+def _replicas_seen(requests: Sequence[LoggedRequest], wrong: Sequence[LoggedRequest]) -> str:
+    if not requests:
+        return "no such operation in the log"
+    details = join_words((f"key {one.key} by {peer_set(one.accepted)}" for one in wrong), 4)
+    seen = f"that for {len(requests) - len(wrong)} of {len(requests)}"
+    return f"{seen} ({details})" if details else seen
+
+
+# --- the six steps of reads and updates -----------------------------------------------------------
+
+
+def _stepwise(
+    log: CourseLog, steps: Sequence[str], mistake_of: FindMistake, expected: str
+) -> RuleResult:
+    """Return a result with an equal share of the points for each step without a mistake."""
+    mistakes: dict[str, str] = {}
+    for step in steps:
+        request = log.steps[step]
+        mistake = "is not in the log" if request is None else mistake_of(log, request)
+        if mistake is not None:
+            mistakes[step] = mistake
+    wrong = [request for step in mistakes if (request := log.steps[step]) is not None]
+    good = len(steps) - len(mistakes)
+    details = join_words((f"step {step} {mistake}" for step, mistake in mistakes.items()), 7)
+    return RuleResult(
+        (good, len(steps)),
+        f"in steps {join_words(steps, 7)} {expected}",
+        f"that in {good} of {len(steps)}" + (f": {details}" if details else ""),
+        _lines(wrong),
+        sorted({request.coordinator for request in wrong}),
+        _keys(wrong),
+    )
+
+
+@strict_rule(
+    "value",
+    8,
+    "{Test}s answer with the right value",
+    "Steps 1, 2, 3.2 and 4 succeed, and each of their success lines has exactly the value that was "
+    "written; a quarter of the points for each.",
+)
+def value(log: CourseLog) -> RuleResult:
+    """Count the steps that succeed with the right value."""
+    expected = "success with exactly the value written"
+    return _stepwise(log, BEFORE + AFTER, _value_mistake, expected)
+
+
+@strict_rule(
+    "stored",
+    4,
+    "Updates are kept",
+    "Once a key is updated, no copy or read of it has an older value, as far as the log shows.",
+)
+def stored(log: CourseLog) -> RuleResult:
+    """Earned if there is a successful update, and no older value after it."""
+    updated = any(request.successes for request in log.requests.of("update"))
+    stale = [result for _, result in log.requests.stale_results()]
+    return RuleResult(
+        updated and not stale,
+        "only the new value of a key after a successful update",
+        f"{pluralize(len(stale), 'line')} with an older value"
+        if updated
+        else "no successful update",
+        stale,
+        sorted({result.peer for result in stale}),
+        _keys(stale),
+    )
+
+
+@strict_rule(
+    "replicas",
+    4,
+    "The replicas that hold the key answer",
+    "In step 1 exactly the three replicas that stored the key answer, once each; in step 2 those "
+    "of them that are alive, and at most one new replica.",
+)
+def holders_answer(log: CourseLog) -> RuleResult:
+    """Count the steps before lost copies are replaced."""
+    return _stepwise(
+        log, BEFORE, _holder_mistake, "an answer of each live replica that stored the key"
+    )
+
+
+@strict_rule(
+    "repair",
+    6,
+    "There are three replicas again",
+    "In steps 3.2 and 4 exactly three different live replicas answer, once each, and none of those "
+    "asked lacks the key.",
+)
+def repair(log: CourseLog) -> RuleResult:
+    """Count the steps after lost copies were replaced."""
+    expected = f"success lines of exactly {pluralize(log.copies, 'different live replica')}"
+    return _stepwise(log, AFTER, _repair_mistake, expected)
+
+
+@strict_rule(
+    "coordinator",
+    6,
+    "One correct answer to every {test}",
+    "The coordinator of each step answers exactly once: with success only after a quorum of "
+    "replicas succeeded, with a fail only without one.",
+)
+def correct_answers(log: CourseLog) -> RuleResult:
+    """Count the six steps."""
+    expected = "one answer of its coordinator that agrees with those of the replicas"
+    return _stepwise(log, tuple(log.steps), coordinator_mistake, expected)
+
+
+@strict_rule(
+    "must-fail",
+    7,
+    "Without a quorum the {test} fails",
+    "In step 3.1 only one replica is left, so the coordinator must answer with a fail and never "
+    "with success.",
+)
+def must_fail(log: CourseLog) -> RuleResult:
+    """Earned with exactly one fail of the coordinator, whatever the last replica logs."""
+    request, expected = log.steps["3.1"], "exactly one fail line of the coordinator and no success"
+    if request is None:
+        return RuleResult(False, expected, "no such operation in the log")
+    failed, succeeded = len(request.failures), len(request.successes)
+    return RuleResult(
+        failed == 1 and not succeeded,
+        expected,
+        f"{pluralize(failed, 'fail line')} and {pluralize(succeeded, 'success line')}",
+        request.lines(),
+        (request.coordinator,),
+        (request.key,),
+    )
+
+
+@strict_rule(
+    "stabilisation",
+    3,
+    "Only missing copies are made",
+    "Stabilisation makes exactly the missing copies; points by the share of the logged copies that "
+    "were needed.",
+)
+def stabilisation(log: CourseLog) -> RuleResult:
+    """Count the needed copies.  If none are logged, steps 3.2 and 4 show whether they were made."""
+    lost, redundant = log.requests.redundant_copies(log.group, log.conditions.replicas)
+    made = sum(map(is_copy, log.requests.unmatched))
+    needed = made - len(redundant)
+    steps = [request for step in AFTER if (request := log.steps[step]) is not None]
+    repaired = any(_repair_mistake(log, request) is None for request in steps)
+    if made:
+        earned: bool | tuple[int, int] = (needed, made)
+        seen = f"{made} logged {'copy' if made == 1 else 'copies'}, {needed} of them needed"
+    else:
+        earned = repaired
+        seen = "no logged copies and " + ("repaired replicas" if repaired else "no repair")
+    return RuleResult(
+        earned if lost else False,
+        f"no copies beyond the {lost} that the failures destroyed",
+        seen,
+        redundant,
+        sorted({result.peer for result in redundant}),
+        _keys(redundant),
+    )
+
+
+@strict_rule(
+    "invalid",
+    3,
+    "A key that does not exist is refused",
+    "At least a quorum of different replicas and, exactly once, the coordinator answer step 5 with "
+    "a fail, and no peer with success.",
+)
+def invalid(log: CourseLog) -> RuleResult:
+    """A quorum is enough, since the last failure may have been that of a replica."""
+    request = log.steps["5"]
+    expected = "fail lines of a quorum of replicas, one of the coordinator, and no success"
+    if request is None:
+        return RuleResult(False, expected, "no such operation in the log", keys=(INVALID_KEY,))
+    quorum = min(log.conditions.quorum(request.operation.kind), log.group.peers)
+    successes = len(request.successes) + len(request.accepted)
+    return RuleResult(
+        len(request.refused) >= quorum and len(request.failures) == 1 and not successes,
+        expected,
+        f"fail lines of {peer_set(request.refused)} as replicas, {len(request.failures)} of the "
+        f"coordinator, {pluralize(successes, 'success line')}",
+        request.lines(),
+        keys=(INVALID_KEY,),
+    )
+
+
+def _lines(requests: Iterable[LoggedRequest]) -> list[Record]:
+    return [line for request in requests for line in request.lines()]
+
+
+def _keys(about: Iterable[LoggedRequest | ResultRecord]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(one.key for one in about))
+
+
+CREATE_RULES = (created, all_succeed, end.with_points(1))
+DELETE_RULES = (
+    deleted, all_succeed, refused_by_replicas, refused_by_coordinator, end.with_points(1),
+)  # fmt: skip
+READ_RULES = (
+    value, holders_answer, repair, correct_answers, must_fail, stabilisation, invalid, silence, end,
+)  # fmt: skip
+UPDATE_RULES = (
+    value.with_points(6), stored, holders_answer, repair, correct_answers, must_fail.with_points(6),
+    stabilisation.with_points(2), invalid, silence, end,
+)  # fmt: skip

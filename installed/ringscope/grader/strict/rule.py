@@ -1,0 +1,112 @@
+"""Strict rules, and the two that apply to both assignments."""
+
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
+
+from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
+from ringscope.course.report import MAX_EVIDENCE, Check, LogEvidence, LostPoints
+from ringscope.grader.course_log import CourseLog
+from ringscope.grader.records import Record, TimeRecord
+from ringscope.history.debug_log import TIME_KEEPER, TIME_LINE_INTERVAL
+from ringscope.phrasing import peer_set, pluralize
+
+#: The most peers, pairs or keys that a result names.
+MAX_NAMED = 20
+
+
+class RuleResult(NamedTuple):
+    """The result of a rule for a log.
+
+    earned: whether the log follows the rule, or a share of the points such as `(3, 4)`.
+    expected, seen: in figures.
+    peers, keys: those that cost points.
+    """
+
+    earned: bool | tuple[int, int]
+    expected: str
+    seen: str
+    evidence: Sequence[Record] = ()
+    peers: Sequence[int] = ()
+    keys: Sequence[str] = ()
+
+
+class StrictRule(NamedTuple):
+    """A strict rule.
+
+    part: last part of its checks' ids.
+    title, text: with `{test}` and `{Test}` for the name of the test.
+    """
+
+    part: str
+    points: int
+    title: str
+    text: str
+    evaluate: Callable[[CourseLog], RuleResult]
+
+    def with_points(self, points: int) -> "StrictRule":
+        """Return the same rule with `points` as its maximum."""
+        return self._replace(points=points)
+
+    def judge(self, log: CourseLog) -> Check:
+        """Return the check of this rule for a log; a share of the points is rounded down."""
+        found = self.evaluate(log)
+        good, total = found.earned if isinstance(found.earned, tuple) else (found.earned, 1)
+        points = self.points * good // total if total else 0
+        passed = points == self.points
+        names = {"test": log.test, "Test": log.test.capitalize()}
+        evidence = tuple(LogEvidence(*record.line) for record in found.evidence[:MAX_EVIDENCE])
+        explanation = LostPoints(
+            self.text.format(**names),
+            found.expected,
+            found.seen,
+            found.peers[:MAX_NAMED],
+            found.keys[:MAX_NAMED],
+            more=max(0, len(found.evidence) - MAX_EVIDENCE),
+        )
+        return Check(
+            id=f"strict.{MEMBERSHIP_TESTS.get(log.test, log.test)}.{self.part}",
+            title=self.title.format(**names),
+            points=points,
+            max=self.points,
+            passed=passed,
+            reason=f"Expected {found.expected}; saw {found.seen}.",
+            evidence=evidence,
+            tick=evidence[0].tick if evidence else None,
+            explanation=None if passed else explanation,
+        )
+
+
+def strict_rule(
+    part: str, points: int, title: str, text: str
+) -> Callable[[Callable[[CourseLog], RuleResult]], StrictRule]:
+    """Return a decorator that makes a rule of the function that evaluates it."""
+    return lambda evaluate: StrictRule(part, points, title, text, evaluate)
+
+
+@strict_rule("silence", 1, "Failed peers log nothing", "A peer logs nothing after it has failed.")
+def silence(log: CourseLog) -> RuleResult:
+    """A log without a failure earns nothing."""
+    lines = log.group.after_failure
+    peers = sorted({record.peer for record in lines})
+    seen = f"{pluralize(len(lines), 'line')} of {peer_set(peers)}" if lines else "none"
+    if not log.group.failures:
+        seen = "no failure in the log"
+    earned = bool(log.group.failures) and not lines
+    return RuleResult(earned, "no line of a peer after its failure", seen, lines, peers)
+
+
+@strict_rule(
+    "end",
+    2,
+    "The program runs to the end",
+    "The program runs to the end of the scenario, as far as the log shows.",
+)
+def end(log: CourseLog) -> RuleResult:
+    """Earned unless the log shows that the program stopped early."""
+    expected, seen = "a log that reaches the end of the run", "that"
+    if log.stopped_at is not None and log.time_is_due:
+        expected = f"the time line of peer {TIME_KEEPER} at tick {TIME_LINE_INTERVAL}"
+        seen = f"no such line; the log ends at tick {log.stopped_at}"
+    elif log.stopped_at is not None:
+        seen = f"its last line at tick {log.stopped_at}"
+    return RuleResult(log.stopped_at is None, expected, seen, log.records.of(TimeRecord)[-1:])

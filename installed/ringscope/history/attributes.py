@@ -1,0 +1,87 @@
+"""The attributes of users' nodes over time, and the marks for their changes of role."""
+
+from collections import Counter, defaultdict
+
+import msgspec
+
+from ringscope.events import AnyEvent, AttributeValue, NodeChanged, PeerFailed, PeerLeft, TickEnded
+from ringscope.history.marks import FEW, Mark
+
+#: A word in an attribute with one of these names is the role of its peer.
+ROLE_ATTRIBUTES = ("role", "state", "status", "phase")
+#: An attribute with one of these names says in which period it has that role.
+TERM_ATTRIBUTES = ("term", "current_term", "epoch", "ballot", "round")
+#: Attributes that are recorded, and changes of each: a busy counter does not displace a role.
+MAX_ATTRIBUTES = 20
+MAX_CHANGES = 10_000
+
+
+class AttributeChange(msgspec.Struct, frozen=True, gc=False):
+    """The value of an attribute from the end of `tick` on; null also while its peer is down."""
+
+    tick: int
+    peer: int
+    name: str
+    value: AttributeValue
+
+
+class AttributeTracker:
+    """Collects `changes` in order of time.
+
+    marks: gets the changes of role.
+    cut_off: by attribute with too many changes, the tick from which on they are missing.
+    """
+
+    def __init__(self, marks: list[Mark]) -> None:
+        self.changes: list[AttributeChange] = []
+        self.cut_off: dict[str, int] = {}
+        self._marks = marks
+        self._counts: Counter[str] = Counter()
+        self._values: dict[int, dict[str, AttributeValue]] = defaultdict(dict)
+        self._new_roles: dict[str, list[int]] = defaultdict(list)  # peers, in this tick
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Process `event`."""
+        if isinstance(event, NodeChanged):
+            self._node_changed(event)
+        elif not self.changes:  # as in all runs of our own store
+            return
+        elif isinstance(event, PeerFailed | PeerLeft):
+            for name in self._values.pop(event.peer, ()):
+                self._record(event.tick, event.peer, name, None)
+        elif isinstance(event, TickEnded):
+            self._mark_roles(event.tick)
+
+    def _node_changed(self, event: NodeChanged) -> None:
+        values = self._values[event.peer]
+        before = _role(values)
+        for name, value in event.attributes.items():
+            if self._record(event.tick, event.peer, name, value):
+                values[name] = value
+            else:
+                values.pop(name, None)
+        if before and (role := _role(values)) and role != before:
+            terms = (f" in {name} {values[name]}" for name in TERM_ATTRIBUTES if name in values)
+            self._new_roles[role + next(terms, "")].append(event.peer)
+
+    def _record(self, tick: int, peer: int, name: str, value: AttributeValue) -> bool:
+        if name not in self._counts and len(self._counts) == MAX_ATTRIBUTES:
+            return False
+        if self._counts[name] == MAX_CHANGES:
+            self.cut_off.setdefault(name, tick)
+            return False
+        self._counts[name] += 1
+        self.changes.append(AttributeChange(tick, peer, name, value))
+        return True
+
+    def _mark_roles(self, tick: int) -> None:
+        for role, peers in self._new_roles.items():
+            if len(peers) > FEW:
+                self._marks.append(Mark(tick, "role", None, f"{len(peers)} peers become {role}."))
+            else:
+                self._marks += (Mark(tick, "role", p, f"Peer {p} becomes {role}.") for p in peers)
+        self._new_roles.clear()
+
+
+def _role(values: dict[str, AttributeValue]) -> str:
+    return next((one for one in map(values.get, ROLE_ATTRIBUTES) if isinstance(one, str)), "")

@@ -1,0 +1,391 @@
+"""Search for linearizations: orders in which a single copy of a key could execute all operations.
+
+The search processes results in order of time.  An *order* is one way to place the operations so
+far; what matters of it is the value that it leaves, and which running operations it contains.  An
+operation is placed only when a result requires it.  Of two orders that leave the same value the
+better one is kept: the one that uses fewer writes without a result, since these may never have
+happened.  So there are few orders even with many timeouts.
+
+One order is easier to find than all of them, so the search begins with a few (beam search).  It
+also looks ahead: an order that overwrites a value which is read later cannot be extended.
+"""
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from copy import copy
+from typing import Any, Final, NamedTuple, TypeAlias
+
+import msgspec
+from msgspec.structs import replace
+
+from ringscope.events import OperationEnded, OperationKind, OperationStarted, Outcome
+
+
+class Call(msgspec.Struct, frozen=True, gc=False):
+    """An operation on a key, as its client sees it.
+
+    client: its coordinator.
+    value: that of a write, or the result of a successful read.
+    started, ended: ticks; `ended` and `outcome` are None while it runs.
+    """
+
+    transaction: int
+    client: int
+    kind: OperationKind
+    value: str | None
+    started: int
+    ended: int | None
+    outcome: Outcome | None
+
+    @classmethod
+    def from_event(cls, event: OperationStarted) -> "Call":
+        """Return the call of an operation that has just started."""
+        peer = event.coordinator
+        return cls(event.transaction, peer, event.kind, event.value, event.tick, None, None)
+
+    def completed(self, event: OperationEnded) -> "Call":
+        """Return the same call with its end."""
+        value = event.value if self.kind == "read" else self.value
+        return replace(self, value=value, ended=event.tick, outcome=event.outcome)
+
+    @property
+    def answered(self) -> bool:
+        """Whether the client got a result: success or failure."""
+        return self.outcome == "success" or self.outcome == "failure"
+
+    @property
+    def observes(self) -> bool:
+        """Whether it changes nothing: a read, or a write that failed."""
+        return self.kind == "read" or self.outcome == "failure"
+
+    @property
+    def returns(self) -> bool:
+        """Whether it is a read that returned a value."""
+        return self.kind == "read" and self.outcome == "success"
+
+
+class HistoryEntry(NamedTuple):
+    """Start or result of a call.  In one tick all starts sort before all results."""
+
+    tick: int
+    answer: bool
+    transaction: int
+    call: Call
+
+
+def history_entries(calls: Iterable[Call]) -> list[HistoryEntry]:
+    """Return starts and results of `calls` in order of time."""
+    found = []
+    for call in calls:
+        found.append(HistoryEntry(call.started, False, call.transaction, call))
+        if call.answered:
+            assert call.ended is not None
+            found.append(HistoryEntry(call.ended, True, call.transaction, call))
+    return sorted(found)
+
+
+# --- a single copy --------------------------------------------------------------------------------
+
+State: TypeAlias = Any
+#: A value that is never read; a scenario cannot contain it.
+UNREAD: Final = "\0"
+#: The result of `apply_call` if the call cannot have its outcome in this state.
+REFUSED: Final = object()
+
+
+def apply_call(value: str | None, call: Call) -> State:
+    """Return the value of the key after `call`, or `REFUSED`; None: the key does not exist.
+
+    A write without a result counts as executed.
+    """
+    exists = value is not None
+    if call.outcome == "failure":
+        return value if exists == (call.kind == "create") else REFUSED
+    if call.kind == "read":
+        return value if exists and value == call.value else REFUSED
+    if exists == (call.kind == "create"):
+        return REFUSED
+    return None if call.kind == "delete" else call.value
+
+
+# --- the search -----------------------------------------------------------------------------------
+
+#: Number of orders that are followed; the next one if none of them explains a result.
+BEAM_WIDTHS = (8, 64, 512, 1 << 30)
+#: Limit of the search for one result.
+MAX_STEPS = 200_000
+
+
+class SearchLimitError(Exception):
+    """The search exceeded `MAX_STEPS` at a result of tick `since`."""
+
+    def __init__(self, since: int | None) -> None:
+        super().__init__(f"there are too many orders at tick {since}")
+        self.since = since
+
+
+class _Order(NamedTuple):
+    """What matters of an order.
+
+    value: the value that it leaves.
+    used, free: a bit for each running call that will have a result.  A *used* call is placed, and
+    changed the value.  A *free* call has had a place where it changed nothing, or where its value
+    was overwritten immediately; a free write can still be used.  The others must still be placed.
+    spent: a bit for each write without a result that is placed.
+    last: the last transaction and, nested, those before it.
+    """
+
+    value: State
+    used: int
+    free: int
+    spent: int
+    last: Any
+
+
+class _Choice(NamedTuple):
+    """A write that can come next: its bit in `used` or in `spent`; the other is 0."""
+
+    used: int
+    spent: int
+    call: Call
+
+
+class Linearizations:
+    """The orders that explain all results so far, without those that are no better than another.
+
+    most: how many of them are kept; `left_out`: whether there were more.
+    """
+
+    def __init__(self, most: int = BEAM_WIDTHS[-1]) -> None:
+        self.most = most
+        self.left_out = False
+        self.found = [_Order(None, 0, 0, 0, None)]
+        self._bits: dict[int, int] = {}  # of calls with a result, by transaction
+        self._writes: dict[int, Call] = {}  # calls that change the value, by bit
+        self._observing: dict[int, Call] = {}  # calls that do not, by bit
+        self._unanswered: list[Call] = []  # writes without a result
+        # Bits of equal writes without a result; the first one is used first.
+        self._alike: dict[tuple[str, str | None], int] = {}
+        # Calls that start later: reads that return a value, and writes of it.
+        self._to_read: Counter[str | None] = Counter()
+        self._to_write: Counter[str | None] = Counter()
+        self._is_all = False
+
+    def look_ahead(self, entries: Iterable[HistoryEntry], is_all: bool = True) -> None:
+        """Use later entries to drop orders that cannot be extended.
+
+        is_all: no others follow, so values that are not read in them are equivalent.
+        """
+        coming = [entry.call for entry in entries if not entry.answer]
+        self._to_read = Counter(call.value for call in coming if call.returns)
+        self._to_write = Counter(call.value for call in coming if not call.observes)
+        self._is_all = is_all
+
+    def copy(self) -> "Linearizations":
+        """Return an independent copy."""
+        other = copy(self)
+        for name, part in vars(self).items():
+            if isinstance(part, dict | list):
+                setattr(other, name, part.copy())
+        return other
+
+    def start(self, call: Call) -> None:
+        """Add a call that can be placed from now on."""
+        if call.returns:
+            self._to_read[call.value] -= 1
+        elif not call.observes:
+            self._to_write[call.value] -= 1
+        if not call.answered:
+            if call.kind != "read":
+                alike = call.kind, call.value
+                self._alike[alike] = self._alike.get(alike, 0) | 1 << len(self._unanswered)
+                self._unanswered.append(call)
+            return
+        taken = sum(self._bits.values())
+        bit = ~taken & (taken + 1)  # the lowest that is not taken
+        self._bits[call.transaction] = bit
+        if call.observes:
+            self._observing[bit] = call
+            self.found = [self._with_observing(*order) for order in self.found]
+        else:
+            self._writes[bit] = call
+
+    def end(self, call: Call, must: bool = True) -> bool:
+        """Keep the orders that contain `call`, extended if necessary; return whether there are any.
+
+        If there are none, nothing changes.
+        must: False if the call may also never have happened.
+        """
+        bit = self._bits[call.transaction]
+        found = self._placing(bit, call) + ([] if must else self.found)
+        if not found:
+            return False
+        del self._bits[call.transaction]
+        self._observing.pop(bit, None)
+        self._writes.pop(bit, None)
+        best = _Best(self._worth)
+        self.found = [
+            order
+            for value, used, free, spent, last in found
+            if best.add(order := _Order(value, used & ~bit, free & ~bit, spent, last))
+        ]
+        self.left_out = self.left_out or len(self.found) > self.most
+        del self.found[self.most :]
+        return True
+
+    def chosen(self) -> tuple[State, set[int]]:
+        """Return the value after one of the orders, and the writes without a result in it."""
+        order = self.found[0]
+        spent = (call for n, call in enumerate(self._unanswered) if order.spent >> n & 1)
+        return order.value, {call.transaction for call in spent}
+
+    def transactions(self) -> tuple[int, ...]:
+        """Return the transactions of one of the orders.
+
+        In `_Order.last` a negative one was free at that place; it counts unless it is used later.
+        """
+        found, last = [], self.found[0].last
+        while last is not None:
+            transaction, last = last
+            found.append(transaction)
+        used = {transaction for transaction in found if transaction > 0}
+        return tuple(abs(one) for one in reversed(found) if one > 0 or -one not in used)
+
+    def _placing(self, bit: int, ending: Call) -> list[_Order]:
+        """Return the orders that contain the `ending` call (with `bit`), extended if necessary.
+
+        An optional write is placed only if a call is impossible without it.
+        """
+        found = [order for order in self.found if (order.used | order.free) & bit]
+        if ending.observes and len(found) == len(self.found):
+            return found
+        todo: list[tuple[_Order, Sequence[_Choice] | None]]
+        todo = [(order, None) for order in self.found if not order.used & bit]
+        best = _Best(self._worth)
+        steps = 0
+        for order, detour in todo:  # grows
+            if len(found) >= self.most:
+                self.left_out = True
+                break
+            value, used, free, spent, _ = order
+            if self._must_stay(value, used, spent):
+                continue
+            possible, refused = [], []
+            blocked = [call for other, call in self._observing.items() if not other & free]
+            needed = bool(blocked)
+            for choice in self._choices(order) if detour is None else detour:
+                steps += 1
+                if choice.used & used or choice.spent & spent:
+                    continue
+                after = apply_call(value, choice.call)
+                if after is REFUSED:
+                    refused.append(choice)
+                    needed = needed or choice.used & ~free > 0 or choice.used == bit
+                else:
+                    possible.append((choice, after))
+            if steps > MAX_STEPS:
+                raise SearchLimitError(ending.ended)
+            blocked += [choice.call for choice in refused]
+            for choice, after in possible:
+                spare = choice.used != bit and (
+                    choice.spent or choice.used & free or choice.call.kind == "update"
+                )
+                if (
+                    spare
+                    and detour is None
+                    and (not needed or all(apply_call(after, c) is REFUSED for c in blocked))
+                ):
+                    continue  # no call that is refused now is possible after it
+                longer = self._placed(order, choice, after)
+                if not best.add(longer):
+                    continue
+                if longer.used & bit or (longer.free & bit and ending.observes):
+                    found.append(longer)
+                elif spare and longer.free & ~free == 0:
+                    todo.append((longer, refused if detour is None else detour))
+                else:
+                    todo.append((longer, None))
+        return found
+
+    def _choices(self, order: _Order) -> Iterator[_Choice]:
+        """Yield the writes that can come next."""
+        for bit, call in self._writes.items():
+            if not order.used & bit:
+                yield _Choice(bit, 0, call)
+        for alike in self._alike.values():
+            if unspent := alike & ~order.spent:
+                first = unspent & -unspent
+                yield _Choice(0, first, self._unanswered[first.bit_length() - 1])
+
+    def _worth(self, value: State) -> State:
+        """Return `value`, or `UNREAD` if no later call depends on it."""
+        is_read = value is None or not self._is_all or self._to_read[value] > 0
+        return value if is_read else UNREAD
+
+    def _must_stay(self, value: State, used: int, spent: int) -> bool:
+        """Return whether a later read returns `value`, and no call can write it again."""
+        if self._to_read[value] <= 0 or self._to_write[value] > 0:
+            return False
+        alike = self._alike.get(("create", value), 0) | self._alike.get(("update", value), 0)
+        return not alike & ~spent and all(
+            used & bit or call.value != value for bit, call in self._writes.items()
+        )
+
+    def _placed(self, order: _Order, choice: _Choice, after: State) -> _Order:
+        """Append a write.  Updates that it could have overwritten immediately become free."""
+        value, used, free, spent, last = order
+        for other, update in self._writes.items():
+            if update.kind == "update" and other != choice.used and not (used | free) & other:
+                between = apply_call(value, update)
+                if between is not REFUSED and apply_call(between, choice.call) == after:
+                    free |= other
+                    last = (-update.transaction, last)
+        last = (choice.call.transaction, last)
+        return self._with_observing(
+            after, used | choice.used, free & ~choice.used, spent | choice.spent, last
+        )
+
+    def _with_observing(self, value: State, used: int, free: int, spent: int, last: Any) -> _Order:
+        """Place all observing calls that are possible now; a later place would be no better."""
+        for bit, call in self._observing.items():
+            if not free & bit and apply_call(value, call) is not REFUSED:
+                free |= bit
+                last = (call.transaction, last)
+        return _Order(value, used, free, spent, last)
+
+
+class _Best:
+    """Finds orders that are no better than an earlier one.
+
+    An order is at least as good as another one if it leaves an equivalent value (`worth`), if each
+    call is free in it or has the same bits as in the other, and if it has spent no more writes.
+    """
+
+    def __init__(self, worth: Callable[[State], State]) -> None:
+        self._worth = worth
+        self._seen: dict[State, list[tuple[int, int, int]]] = {}
+
+    def add(self, order: _Order) -> bool:
+        """Add `order`; return whether it is better than each earlier one in some respect."""
+        value, used, free, spent, _ = order
+        seen = self._seen.setdefault(self._worth(value), [])
+        for other, freer, less in seen:
+            if not ((free | used ^ other) & ~freer or less & ~spent):
+                return False
+        seen.append((used, free, spent))
+        return True
+
+
+def extend_with(
+    orders: Linearizations, entries: Iterable[HistoryEntry], must: Iterable[int] | None = None
+) -> Call | None:
+    """Process `entries`; return the first call whose result no order explains, or None.
+
+    must: transactions that must be in the order; None: all.
+    """
+    for entry in entries:
+        if not entry.answer:
+            orders.start(entry.call)
+        elif not orders.end(entry.call, must is None or entry.call.transaction in must):
+            return entry.call
+    return None

@@ -1,0 +1,322 @@
+"""Measures: the numbers that a sweep keeps of each run.
+
+docs/python.md shows how to write one in a notebook.
+"""
+
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from typing import ClassVar
+
+import numpy as np
+
+from ringscope.compat import link_method_names
+from ringscope.events import (
+    AnyEvent,
+    CopyStored,
+    MembersRemoved,
+    MembersSuspected,
+    MessagesSent,
+    OperationEnded,
+    OperationStarted,
+    PeerFailed,
+    PeerLeft,
+    PeerStarted,
+    TickEnded,
+)
+from ringscope.history.copies import CopyTracker
+from ringscope.history.membership_matrix import MembershipMatrix
+from ringscope.protocol.membership.registry import PROTOCOLS
+from ringscope.protocol.messages import Version
+from ringscope.scenario import Scenario
+
+Numbers = Mapping[str, int | float | None]
+
+
+class Measure:
+    """Receives the events of one run of `scenario`, and returns numbers at its end.
+
+    needs_messages: include events about single messages; runs then take several times as long.
+    """
+
+    needs_messages: ClassVar[bool] = False
+
+    def __init_subclass__(cls) -> None:
+        link_method_names(cls, old="see", new="on_event")
+
+    def __init__(self, scenario: Scenario) -> None:
+        self.scenario = scenario
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Handle `event`."""
+        raise NotImplementedError
+
+    def result(self) -> Numbers:
+        """Return numbers by name, each a column of the sweep; None: there is nothing to measure."""
+        raise NotImplementedError
+
+
+link_method_names(Measure, old="see", new="on_event")
+
+
+class detection(Measure):
+    """Ticks until crashes are detected.
+
+    suspected: mean until the first live peer suspects the crashed one.
+    removed: mean until the last one has removed it.
+    missed: number of crashes after which some peer never removed it.
+    """
+
+    def __init__(self, scenario: Scenario) -> None:
+        super().__init__(scenario)
+        self._membership = MembershipMatrix()
+        self._crashed: dict[int, int] = {}  # tick of the crash by peer, while others list it
+        self._suspected: dict[tuple[int, int], int] = {}  # after how many ticks, by peer and crash
+        self._last_removal: dict[int, int] = {}  # after how many ticks, by peer in `_crashed`
+        self._removed: list[int] = []
+        self._missed = 0
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Follow which peers suspect and list crashed ones."""
+        self._membership.on_event(event)
+        match event:
+            case PeerStarted(peer=peer) if self._crashed.pop(peer, None) is not None:
+                self._missed += 1  # it is back before all others had removed it
+            case PeerFailed(peer=peer):
+                self._crashed[peer] = event.tick
+                self._last_removal.pop(peer, None)
+                self._close()  # it may have been the last one that listed others
+            case PeerLeft():
+                self._close()
+            case MembersSuspected():
+                for peer in map(int, event.members):
+                    if (since := self._crashed.get(peer)) is not None:
+                        self._suspected.setdefault((peer, since), event.tick - since)
+            case MembersRemoved():
+                for peer in dict.fromkeys(map(int, event.members)):
+                    if peer in self._crashed:
+                        self._last_removal[peer] = event.tick - self._crashed[peer]
+                self._close()
+            case _:
+                pass
+
+    def _close(self) -> None:
+        unlisted = self._membership.unlisted_members()
+        for peer in [peer for peer in self._crashed if unlisted[peer - 1]]:
+            del self._crashed[peer]
+            if peer in self._last_removal:  # otherwise no peer was left to detect the crash
+                self._removed.append(self._last_removal.pop(peer))
+
+    def result(self) -> Numbers:
+        """Return the averages."""
+        return {
+            "suspected": _mean(self._suspected.values()),
+            "removed": _mean(self._removed),
+            "missed": self._missed + len(self._crashed),
+        }
+
+
+class false_alarms(Measure):
+    """Live peers that others suspect or remove.
+
+    false_suspicions, false_removals: how often; not those that concern a peer before its restart.
+    """
+
+    def __init__(self, scenario: Scenario) -> None:
+        super().__init__(scenario)
+        self._membership = MembershipMatrix()
+        self._counts = Counter[type]()
+        self._started: dict[int, float] = {}  # last restart of each peer
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Count suspicions and removals of live members."""
+        self._membership.on_event(event)
+        if isinstance(event, PeerStarted):
+            self._started[event.peer] = event.tick if event.peer in self._started else -np.inf
+        elif isinstance(event, MembersSuspected | MembersRemoved):
+            live, scenario = self._membership.live_members(), self.scenario
+            silence = scenario.t_cleanup if isinstance(event, MembersRemoved) else scenario.t_fail
+            self._counts[type(event)] += sum(
+                bool(live[peer - 1]) and event.tick - self._started[peer] > silence
+                for peer in map(int, event.members)
+            )
+
+    def result(self) -> Numbers:
+        """Return both counts."""
+        return {
+            "false_suspicions": self._counts[MembersSuspected],
+            "false_removals": self._counts[MembersRemoved],
+        }
+
+
+class messages(Measure):
+    """Messages sent.
+
+    messages: all; lost: those of them lost by chance or cut off.
+    """
+
+    def __init__(self, scenario: Scenario) -> None:
+        super().__init__(scenario)
+        self._sent = self._lost = 0
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Add up the counts of every tick."""
+        if isinstance(event, TickEnded):
+            self._sent += event.sent + event.lost
+            self._lost += event.lost
+
+    def result(self) -> Numbers:
+        """Return both counts."""
+        return {"messages": self._sent, "lost": self._lost}
+
+
+class traffic(Measure):
+    """Bytes sent, including lost messages.
+
+    membership_bytes: 8 for each heartbeat, as in the gossip paper.
+    store_bytes: 8 for each message, and for each key in it 8 and its letters, without values.
+    """
+
+    needs_messages = True
+
+    def __init__(self, scenario: Scenario) -> None:
+        super().__init__(scenario)
+        self._membership = MembershipMatrix()
+        self._lists = {kind.name for kind in PROTOCOLS[scenario.membership].kinds if kind.is_list}
+        self._membership_bytes = self._store_bytes = 0
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Add the bytes of all messages; a list has no heartbeats of suspected members."""
+        self._membership.on_event(event)
+        if not isinstance(event, MessagesSent):
+            return
+        if event.layer == "store":
+            self._store_bytes += sum(8 + sum(8 + len(key) for key in keys) for keys in event.keys)
+            return
+        trusted = self._membership.listed & ~self._membership.suspected
+        entries = 1 + np.count_nonzero(trusted, axis=1)
+        self._membership_bytes += 8 * sum(
+            int(entries[source - 1]) if kind in self._lists else 1
+            for kind, source in zip(event.kinds, event.sources, strict=True)
+        )
+
+    def result(self) -> Numbers:
+        """Return both sums; none for a user's node, whose messages have no known size."""
+        if self.scenario.code:
+            return {"membership_bytes": None, "store_bytes": None}
+        return {"membership_bytes": self._membership_bytes, "store_bytes": self._store_bytes}
+
+
+class balance(Measure):
+    """Distribution of the copies of keys at the end, without deleted keys.
+
+    most, least: copies of the live members with the most and the fewest, as multiples of the mean.
+    """
+
+    def __init__(self, scenario: Scenario) -> None:
+        super().__init__(scenario)
+        self._membership = MembershipMatrix()
+        self._copies = CopyTracker(self._membership, scenario.placement)
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Follow member lists and copies."""
+        self._membership.on_event(event)
+        self._copies.on_event(event)
+
+    def result(self) -> Numbers:
+        """Return the extremes."""
+        peers = self._membership.live_members().nonzero()[0] + 1
+        held = Counter(
+            peer
+            for copies in self._copies.held.values()
+            if max(copies.values())[1]
+            for peer, (_, has_value) in copies.items()
+            if has_value
+        )
+        counts = [held[peer] for peer in peers.tolist()]
+        mean = _mean(counts)
+        if not mean:
+            return {"most": None, "least": None}
+        return {"most": max(counts) / mean, "least": min(counts) / mean}
+
+
+class outcomes(Measure):
+    """Outcomes of client operations.
+
+    success, failure, timeout: number of operations.
+    unanswered: those whose coordinator went down, or that the run ended first.
+    latency: mean ticks until a success.
+    """
+
+    def __init__(self, scenario: Scenario) -> None:
+        super().__init__(scenario)
+        self._started: dict[int, int] = {}
+        self._ended = Counter[str]()
+        self._latencies: list[int] = []
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Count beginnings and ends."""
+        if isinstance(event, OperationStarted):
+            self._started[event.transaction] = event.tick
+        elif isinstance(event, OperationEnded):
+            self._ended[event.outcome] += 1
+            begun = self._started.pop(event.transaction)
+            if event.outcome == "success":
+                self._latencies.append(event.tick - begun)
+
+    def result(self) -> Numbers:
+        """Return the counts and the latency."""
+        ends = {end: self._ended[end] for end in ("success", "failure", "timeout")}
+        unanswered = self._ended["lost"] + len(self._started)
+        return ends | {"unanswered": unanswered, "latency": _mean(self._latencies)}
+
+
+class staleness(Measure):
+    """Reads that miss the newest acknowledged write.
+
+    reads: answered reads of keys with an acknowledged write.
+    stale: those that returned an older value.
+    """
+
+    def __init__(self, scenario: Scenario) -> None:
+        super().__init__(scenario)
+        self._written: dict[int, Version] = {}  # by transaction
+        self._newest: dict[tuple[str, str | None], Version] = {}  # by key and value
+        self._confirmed: dict[str, Version] = {}  # by key
+        self._expected: dict[int, Version] = {}  # by the transaction of a read
+        self._reads = self._stale = 0
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Compare what a read returns with what had been confirmed when it began."""
+        match event:
+            case CopyStored(key=key, value=value, version=version):
+                self._written[version[1]] = version
+                self._newest[key, value] = max(version, self._newest.get((key, value), version))
+            case OperationStarted(kind="read", key=key) if key in self._confirmed:
+                self._expected[event.transaction] = self._confirmed[key]
+            case OperationEnded(kind="read", outcome="success" | "failure"):
+                expected = self._expected.pop(event.transaction, None)
+                if expected is not None:
+                    found = event.value if event.outcome == "success" else None
+                    self._reads += 1
+                    self._stale += self._newest.get((event.key, found), (0, 0, 0)) < expected
+            # An update that was overtaken is stored nowhere; the later write stands for it.
+            case OperationEnded(key=key, outcome="success") if event.transaction in self._written:
+                version = self._written[event.transaction]
+                self._confirmed[key] = max(version, self._confirmed.get(key, version))
+            case _:
+                pass
+
+    def result(self) -> Numbers:
+        """Return both counts."""
+        return {"reads": self._reads, "stale": self._stale}
+
+
+def _mean(values: Iterable[int]) -> float | None:
+    found = [*values]
+    return sum(found) / len(found) if found else None
+
+
+#: Raise the revision of a measure when its numbers change, or resumed sweeps keep the old ones.
+REVISIONS: dict[type, int] = {balance: 2, detection: 2, false_alarms: 2, messages: 2}
+#: Measured where two runs are compared.
+COMPARED = (detection, false_alarms, messages, outcomes)

@@ -1,0 +1,76 @@
+"""Client operations with their answers and outcomes, collected from events."""
+
+from collections.abc import Sequence
+
+import msgspec
+from msgspec.structs import replace
+
+from ringscope.events import (
+    AnyEvent,
+    OperationEnded,
+    OperationKind,
+    OperationStarted,
+    Outcome,
+    ReplicaAnswered,
+)
+
+
+class ReplicaAnswer(msgspec.Struct, frozen=True, gc=False):
+    """A replica's answer to an operation."""
+
+    tick: int
+    peer: int
+    ok: bool
+
+
+class OperationView(msgspec.Struct, frozen=True, gc=False):
+    """A client operation so far; `ended` and `outcome` are null while it runs."""
+
+    transaction: int
+    kind: OperationKind
+    key: str
+    value: str | None
+    coordinator: int
+    replicas: Sequence[int]
+    quorum: int
+    started: int
+    answers: Sequence[ReplicaAnswer]
+    ended: int | None
+    outcome: Outcome | None
+
+
+class OperationTracker:
+    """Collects `operations` by transaction."""
+
+    def __init__(self) -> None:
+        self.operations: dict[int, OperationView] = {}
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Process `event`; answers and ends of unknown operations are ignored."""
+        match event:
+            case OperationStarted():
+                self.operations[event.transaction] = OperationView(
+                    transaction=event.transaction,
+                    kind=event.kind,
+                    key=event.key,
+                    value=event.value,
+                    coordinator=event.coordinator,
+                    replicas=tuple(event.replicas),
+                    quorum=event.quorum,
+                    started=event.tick,
+                    answers=(),
+                    ended=None,
+                    outcome=None,
+                )
+            case ReplicaAnswered():
+                if known := self.operations.get(event.transaction):
+                    answers = (*known.answers, ReplicaAnswer(event.tick, event.peer, event.ok))
+                    self.operations[event.transaction] = replace(known, answers=answers)
+            case OperationEnded():
+                if known := self.operations.get(event.transaction):
+                    value = known.value if event.value is None else event.value
+                    self.operations[event.transaction] = replace(
+                        known, ended=event.tick, outcome=event.outcome, value=value
+                    )
+            case _:
+                pass

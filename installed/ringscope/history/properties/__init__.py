@@ -1,0 +1,231 @@
+"""Properties: rules that every run is checked against after each tick.
+
+A property is a class, and its name in `PROPERTIES`.  Safety properties stay violated once they are.
+Liveness properties are open until a deadline before they are violated: failure detection and
+stabilisation only guarantee a result *eventually*, but a run ends.
+"""
+
+from collections.abc import Iterable, Mapping, Sequence
+from functools import cache
+from typing import Any, get_args
+
+import msgspec
+
+from ringscope.actions.action import Action
+from ringscope.events import AnyEvent, RunStarted, TickEnded
+from ringscope.history.copies import CopyTracker
+from ringscope.history.marks import Mark
+from ringscope.history.membership_matrix import MembershipMatrix
+from ringscope.history.properties.membership import Accuracy, Agreement, Completeness
+from ringscope.history.properties.nodes import Code, Invariant
+from ringscope.history.properties.progress import Progress
+from ringscope.history.properties.property import (
+    DISTURBANCES,
+    Property,
+    PropertyContext,
+    PropertyStatus,
+    Verdict,
+)
+from ringscope.history.properties.store import Consistency, Durability, Replicas
+from ringscope.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.simulation.run import EventObserver, deferred_gc, run
+
+__all__ = [
+    "PROPERTIES", "Property", "PropertyChange", "PropertyMonitor", "PropertyStatus",
+    "PropertySummary", "Verdict", "judge_run", "properties_of", "summarize_properties",
+]  # fmt: skip
+
+PROPERTIES: tuple[type[Property], ...] = (
+    Replicas,
+    Durability,
+    Consistency,
+    Completeness,
+    Accuracy,
+    Agreement,
+    Progress,
+)
+#: Those that only runs of users' nodes have.
+NODE_PROPERTIES: tuple[type[Property], ...] = (Code, Invariant)
+
+
+def properties_of(scenario: Scenario) -> tuple[type[Property], ...]:
+    """Return the properties that fit: for a user's node those it names, or that its handlers imply.
+
+    Raises `ScenarioError` if it names an unknown one.
+    """
+    code = scenario.code
+    if code is None:
+        return PROPERTIES
+    own = NODE_PROPERTIES if code.invariants else (Code,)
+    if code.cls.properties is None:
+        of_store = (Consistency,) if {"create", "read"} <= {*code.operations} else ()
+        of_lists = (Completeness, Accuracy, Agreement) if code.keeps_members else ()
+        return *own, *of_store, *of_lists
+    known = {one.name: one for one in PROPERTIES}
+    names = [code.cls.properties] if isinstance(code.cls.properties, str) else code.cls.properties
+    if unknown := [name for name in names if name not in known]:
+        raise ScenarioError(
+            f"{code.name}: there is no property {unknown[0]!r}; choose from {', '.join(known)}"
+        )
+    return *own, *(one for name, one in known.items() if name in names)
+
+
+class PropertyChange(msgspec.Struct, frozen=True, gc=False):
+    """A new verdict on a property, which counts from snapshot `tick` on.
+
+    text: the reason in a sentence.  key: a key that shows it, if it is about keys.
+    """
+
+    tick: int
+    name: str
+    standing: PropertyStatus
+    text: str
+    key: str | None = None
+
+
+@cache
+def _receivers(properties: Sequence[type[Property]]) -> Mapping[type[Any], Sequence[int]]:
+    """Return the indexes of the properties that receive each type of event."""
+    kinds = {
+        kind: [index for index, one in enumerate(properties) if issubclass(kind, one.events)]
+        for kind in get_args(AnyEvent)
+    }
+    return {kind: indexes for kind, indexes in kinds.items() if indexes}
+
+
+class PropertyMonitor:
+    """Judges all properties after each tick, and collects new verdicts in `changes`.
+
+    membership, copies: must receive each event first.
+    marks: gets a mark for the first violation of each property.
+    scenario: default is the one in `RunStarted`.  Logs of other programs have none, and do not
+    contain enough to judge them, so there are no verdicts.
+    """
+
+    def __init__(
+        self,
+        membership: MembershipMatrix,
+        copies: CopyTracker,
+        marks: list[Mark],
+        scenario: Scenario | None = None,
+    ) -> None:
+        self.changes: list[PropertyChange] = []
+        self._membership, self._copies, self._marks = membership, copies, marks
+        self._context: PropertyContext | None = None
+        self._properties: list[Property] = []
+        self._receivers: dict[type[Any], Sequence[Property]] = {}  # by type of event
+        self._due: set[Property] = set()  # received an event in this tick
+        self._open: dict[Property, int] = {}  # until which tick
+        self._last: dict[str, Verdict] = {}
+        self._violated: set[str] = set()
+        self.handlers = dict.fromkeys(
+            (RunStarted, *_receivers(PROPERTIES + NODE_PROPERTIES), TickEnded), self.on_event
+        )
+        if scenario is not None:
+            self._begin(scenario)
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Process `event`; `TickEnded` leads to new verdicts."""
+        kind = type(event)
+        if kind is TickEnded:
+            if self._due or self._open:
+                self._judge(event.tick)
+        elif (receivers := self._receivers.get(kind)) is not None:
+            if kind in DISTURBANCES:
+                assert self._context is not None
+                self._context.on_disturbance(event)
+            for one in receivers:
+                one.on_event(event)
+            self._due.update(receivers)
+        elif self._context is None and isinstance(event, RunStarted) and event.scenario:
+            self._begin(parse_scenario(event.scenario, event.name))
+
+    def standing(self, name: str) -> PropertyStatus | None:
+        """Return the current status of a property; None if it has not been judged."""
+        last = self._last.get(name)
+        return last.standing if last else None
+
+    def _begin(self, scenario: Scenario) -> None:
+        self._context = PropertyContext(scenario, self._membership, self._copies)
+        properties = properties_of(scenario)
+        self._properties = [kind(self._context) for kind in properties]
+        self._receivers = dict.fromkeys(DISTURBANCES, ())
+        self._receivers |= {
+            kind: [self._properties[index] for index in indexes]
+            for kind, indexes in _receivers(properties).items()
+        }
+        self._open = dict.fromkeys(self._properties, -1)
+
+    def _judge(self, now: int) -> None:
+        """Judge the properties whose verdict may be another one after this tick."""
+        due = self._due
+        for one, until in self._open.items():
+            if until < now:
+                due.add(one)
+        if not due:
+            return
+        assert self._context is not None
+        self._context.changed_keys = self._copies.changes()
+        for one in self._properties:
+            if one in due:
+                verdict = one.judge(now)
+                self._record(now, one.name, verdict)
+                self._open.pop(one, None)
+                if verdict.standing == "open":
+                    self._open[one] = one.open_until
+        due.clear()
+
+    def _record(self, tick: int, name: str, verdict: Verdict) -> None:
+        if verdict != self._last.get(name):
+            self._last[name] = verdict
+            self.changes.append(PropertyChange(tick + 1, name, *verdict))
+        if verdict.standing == "violated" and name not in self._violated:
+            self._violated.add(name)
+            text = f"{name.capitalize()} is violated. {verdict.text}"
+            self._marks.append(Mark(tick, "property", None, text))
+
+
+class PropertySummary(msgspec.Struct, frozen=True):
+    """A property at the end of a run.
+
+    violated_at: tick of its first violation.
+    kept: whether it is not violated at the end.  Durability, consistency, accuracy and progress
+    stay violated once they are; the others may recover.
+    """
+
+    name: str
+    standing: PropertyStatus
+    text: str
+    violated_at: int | None
+    kept: bool
+
+
+def summarize_properties(changes: Sequence[PropertyChange]) -> list[PropertySummary]:
+    """Return a summary of each property from all changes of a run."""
+    last = {change.name: change for change in changes}
+    first: dict[str, int] = {}
+    for change in changes:
+        if change.standing == "violated":
+            first.setdefault(change.name, change.tick - 1)
+    return [
+        PropertySummary(name, one.standing, one.text, first.get(name), one.standing != "violated")
+        for name, one in last.items()
+    ]
+
+
+def judge_run(
+    scenario: Scenario,
+    seed: int | None = None,
+    actions: Iterable[Action] = (),
+    observers: Iterable[EventObserver] = (),
+) -> list[PropertySummary]:
+    """Run `scenario` and return how its properties end; arguments as for `simulation.run.run`.
+
+    Made for many runs: it keeps no history and writes no files.
+    """
+    membership = MembershipMatrix()
+    copies = CopyTracker(membership, scenario.placement)
+    monitor = PropertyMonitor(membership, copies, [], scenario)
+    with deferred_gc():
+        run(scenario, seed, [membership, copies, monitor, *observers], actions, trace=False)
+    return summarize_properties(monitor.changes)

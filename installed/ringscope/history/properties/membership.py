@@ -1,0 +1,160 @@
+"""Properties of the membership protocol.
+
+Member lists are compared by one hash each (`MembershipMatrix.rings`), so a tick costs about as much
+as the changes in it, and a tick without changes costs nothing.
+"""
+
+import numpy as np
+
+from ringscope.emulnet.effect import CUT
+from ringscope.events import AnyEvent, MembersJoined, MembersRemoved, PeerStarted
+from ringscope.faults.fault import NetworkFault
+from ringscope.history.membership_matrix import RingViews
+from ringscope.history.properties.property import (
+    DISTURBANCES,
+    LivenessProperty,
+    Property,
+    PropertyContext,
+    Verdict,
+)
+
+
+class _ListProperty(LivenessProperty):
+    """A property of all member lists, checked when any of them has changed."""
+
+    events = (MembersJoined, MembersRemoved, *DISTURBANCES)
+
+    def __init__(self, context: PropertyContext) -> None:
+        super().__init__(context)
+        self._rings: RingViews | None = None
+        self._problem: str | None = None
+
+    def find_problem(self, now: int) -> str | None:
+        rings = self.context.membership.rings()
+        if rings is not self._rings:
+            self._rings, self._problem = rings, self._compare(rings)
+        return self._problem
+
+    def _compare(self, rings: RingViews) -> str | None:
+        raise NotImplementedError
+
+
+class Completeness(_ListProperty):
+    """Running peers form one group, in which each lists all others and no other peer."""
+
+    def describe_ok(self) -> str:
+        count = len(self.context.membership.rings().members)
+        if count < 2:
+            return "The only live member lists no other peer." if count else "There is no member."
+        return f"Each of the {count} live members lists the other {count - 1} and no other peer."
+
+    def _compare(self, rings: RingViews) -> str | None:
+        pairs = zip(rings.members, rings.numbers, strict=True)
+        wrong = [member for member, number in pairs if number != rings.expected]
+        if not wrong:
+            return self._find_outsider(rings)
+        membership = self.context.membership
+        live, listed = membership.live_members(), membership.listed[wrong[0]].copy()
+        listed[wrong[0]] = True
+        member = int(np.argmax(listed != live))
+        if live[member]:
+            text = f"does not list peer {member + 1}, a live member"
+        elif not membership.up[member]:
+            text = f"lists peer {member + 1}, which is down"
+        else:
+            state = "is leaving" if membership.leaving[member] else "has not joined yet"
+            text = f"lists peer {member + 1}, which {state}"
+        others = f" ({len(wrong)} lists are wrong)" if len(wrong) > 1 else ""
+        return f"Peer {wrong[0] + 1} {text}{others}."
+
+    def _find_outsider(self, rings: RingViews) -> str | None:
+        membership = self.context.membership
+        running = membership.up & ~membership.leaving
+        count = int(np.count_nonzero(running))
+        if count < 2 or count == len(rings.members):
+            return None
+        if not rings.members:
+            return f"{count} peers are running, but they have formed no group."
+        outsider = int(np.argmax(running & ~membership.live_members()))
+        return f"Peer {outsider + 1} is running, but has not joined the group."
+
+
+class Agreement(_ListProperty):
+    """All live members have the same ring."""
+
+    def describe_ok(self) -> str:
+        count = len(self.context.membership.rings().members)
+        if count < 2:
+            return f"There is one {self._noun}." if count else "There is no member."
+        return f"All {count} live members have the same {self._noun}."
+
+    @property
+    def _noun(self) -> str:
+        return "list" if self.context.scenario.code else "ring"
+
+    def _compare(self, rings: RingViews) -> str | None:
+        members, numbers, _ = rings
+        different = dict.fromkeys(numbers)
+        if len(different) < 2:
+            return None
+        pair = [members[numbers.index(number)] for number in [*different][:2]]
+        listed = self.context.membership.listed
+        one, other = (int(np.count_nonzero(listed[peer])) + 1 for peer in pair)
+        return (
+            f"There are {len(different)} different {self._noun}s among {len(members)} live "
+            f"members: that of peer {pair[0] + 1} has {one} members, "
+            f"that of peer {pair[1] + 1} has {other}."
+        )
+
+
+class Accuracy(Property):
+    """No live member is ever removed from a list.
+
+    A failure detector cannot guarantee this over a network that loses and delays messages, only
+    make it rare.  Paused and unreachable peers are alive, and removing them is a mistake too, since
+    no observer can tell the difference.  Not counted are peers that leave, and those that restarted
+    within the last `T_CLEANUP` ticks, because the removal concerns the peer before its restart.
+    """
+
+    events = (PeerStarted, MembersRemoved)
+
+    def __init__(self, context: PropertyContext) -> None:
+        super().__init__(context)
+        self._verdict = Verdict("holds", "No live member was ever removed from a list.")
+        self._started: dict[int, float] = {}  # last restart of each peer
+
+    def on_event(self, event: AnyEvent) -> None:
+        match event:
+            case PeerStarted(tick=tick, peer=peer):
+                self._started[peer] = tick if peer in self._started else -np.inf
+            case MembersRemoved() if self._verdict.standing == "holds":
+                self._check(event)
+
+    def judge(self, now: int) -> Verdict:
+        return self._verdict
+
+    def _check(self, event: MembersRemoved) -> None:
+        members = np.asarray(event.members, np.intp)
+        alive = self.context.membership.live_members()[members - 1]
+        pairs = [
+            (int(event.observers[index]), int(members[index]))
+            for index in np.flatnonzero(alive).tolist()
+            if event.tick - self._started[int(members[index])] > self.context.scenario.t_cleanup
+        ]
+        if pairs:
+            observer, member = pairs[0]
+            text = f"Peer {observer} removed peer {member} at tick {event.tick} though it is alive"
+            more = f" There were {len(pairs)} such removals in that tick." if len(pairs) > 1 else ""
+            why = self._reason(observer, member, event.tick)
+            self._verdict = Verdict("violated", f"{text}{why}.{more}")
+
+    def _reason(self, observer: int, member: int, tick: int) -> str:
+        links = ((observer, member), (member, observer))
+        active = self.context.incidents.faults_during(tick, tick)
+        for one in active:
+            if isinstance(one.action, NetworkFault) and all(
+                one.action.can_explain(CUT, *link, tick, one.live) for link in links
+            ):
+                return ": they are cut off from each other"
+        faults = " and ".join(one.action.text for one in active if one.action)
+        return f", while {faults} was active" if faults else ""

@@ -1,0 +1,60 @@
+"""Obstacles: what the faults of a run do to messages, as far as deadlines depend on it."""
+
+from functools import lru_cache
+from math import inf
+from typing import NamedTuple
+
+import numpy as np
+
+from ringscope.emulnet.effect import LOST
+from ringscope.emulnet.rules import applies_to_link, compile_effects
+from ringscope.faults.fault import NetworkFault, Peers, SpeedFault
+from ringscope.history.incidents import Incident
+
+
+class Obstacle(NamedTuple):
+    """A fault that stops or delays messages.
+
+    delay: most ticks that it adds to a message; loss: probability that it loses one.  Both are 0
+    if it lets nothing pass, since more time would not help.
+    """
+
+    incident: Incident
+    delay: int = 0
+    loss: float = 0.0
+
+    @property
+    def cleared(self) -> float:
+        """The tick by which it has ended and its late messages have arrived; infinite before."""
+        return inf if self.incident.ended is None else self.incident.ended + self.delay
+
+    def is_between(self, one: int, other: int) -> bool:
+        """Return whether it ever affects messages between two peers, in either direction."""
+        fault = self.incident.fault
+        if isinstance(fault, NetworkFault):
+            return _is_between(fault, self.incident.live, one, other)
+        return self.incident.peer in (one, other)
+
+
+@lru_cache(maxsize=1024)
+def _is_between(fault: NetworkFault, live: tuple[int, ...], one: int, other: int) -> bool:
+    peers = np.arange(1, max(one, other, *live) + 1)
+    effect = fault.effect(Peers(peers, np.array(live)))
+    rows, ends, _ = compile_effects([(0, effect)], peers)
+    links = (one - 1, other - 1), (other - 1, one - 1)
+    return any(applies_to_link(rows, ends, 0, *link, effect.rhythm[0]) for link in links)
+
+
+def find_obstacle(incident: Incident) -> Obstacle | None:
+    """Return the obstacle that a fault is; None if all messages still arrive in time."""
+    fault = incident.fault
+    if isinstance(fault, SpeedFault):
+        return Obstacle(incident, max(fault.pace - 1, 0))
+    if not isinstance(fault, NetworkFault):
+        return None
+    peers = np.arange(1, max((1, *fault.peers, *incident.live)) + 1)
+    effect = fault.effect(Peers(peers, np.array(incident.live)))
+    if effect.does == "alters":
+        return None
+    is_lossy = effect.fate == LOST and effect.probability < 1
+    return Obstacle(incident, effect.late[1], effect.probability if is_lossy else 0.0)

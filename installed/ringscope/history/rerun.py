@@ -1,0 +1,131 @@
+"""Runs that can be computed again, to inspect some of their ticks in detail."""
+
+from collections.abc import Callable, Collection, Container, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from ringscope.actions.action import Action
+from ringscope.events import AnyEvent, NodeFailed, OperationStarted, PeerLeft
+from ringscope.protocol.membership.lists import DOWN
+from ringscope.simulation.checkpoints import CHECKPOINT_INTERVAL, Checkpoints
+from ringscope.simulation.cluster import Cluster
+
+
+class QueryError(ValueError):
+    """A query that this run cannot answer; the message states the reason."""
+
+
+class ComputedTick(NamedTuple):
+    """A tick that has just been computed: the cluster after it, and its events."""
+
+    cluster: Cluster
+    number: int
+    events: list[AnyEvent]
+
+    def peers_up(self) -> list[bool]:
+        """Return by peer (peer p at p - 1) whether it was up when messages arrived in this tick."""
+        up: list[bool] = (self.cluster.group.state != DOWN).tolist()
+        for event in self.events:
+            if isinstance(event, PeerLeft | NodeFailed):
+                up[event.peer - 1] = True
+        return up
+
+
+class RerunCache:
+    """Results of a run that make the next rerun faster: the last cluster, and checkpoints.
+
+    checkpoints: None to keep none.
+    operations: by transaction, as far as the run has been computed.
+    """
+
+    def __init__(self, checkpoints: Checkpoints | None = None) -> None:
+        self.operations: dict[int, OperationStarted] = {}
+        self._checkpoints = checkpoints
+        self._last: Cluster | None = None
+
+    def on_tick(self, tick: ComputedTick) -> None:
+        """Store operations and checkpoints of `tick`."""
+        for event in tick.events:
+            if isinstance(event, OperationStarted):
+                self.operations[event.transaction] = event
+        if self._checkpoints is not None:
+            self._checkpoints.save(tick.cluster)
+
+    def keep_cluster(self, cluster: Cluster) -> None:
+        """Store a cluster that is no longer in use."""
+        self._last = cluster
+
+    def take_cluster(self, tick: int) -> Cluster | None:
+        """Remove and return the latest cluster that is not after `tick`; None if there is none."""
+        last, self._last = self._last, None
+        if last is not None and last.tick > tick:
+            last = None
+        best = None if self._checkpoints is None else self._checkpoints.latest_until(tick)
+        if self._checkpoints is None or best is None or (last and best <= last.tick):
+            return last
+        return self._checkpoints.restore(best)
+
+
+@dataclass(frozen=True, slots=True)
+class Rerun:
+    """A run that can be computed again, up to tick `until`.
+
+    new_cluster: returns its cluster before the first tick.
+    yield_now: called after every tick; lets a server handle other requests.
+    """
+
+    new_cluster: Callable[[], Cluster]
+    until: int
+    yield_now: Callable[[], object] = lambda: None
+    cache: RerunCache = field(default_factory=RerunCache)
+
+    @contextmanager
+    def cluster_at(self, tick: int) -> Iterator[Cluster]:
+        """Lend the cluster after `tick` ticks."""
+        cluster = self.cache.take_cluster(tick) or self.new_cluster()
+        try:
+            while cluster.tick < tick and not cluster.finished:
+                begun = cluster.tick
+                cluster.trace = False
+                events = cluster.advance(
+                    min(tick, begun - begun % CHECKPOINT_INTERVAL + CHECKPOINT_INTERVAL)
+                )
+                self.cache.on_tick(ComputedTick(cluster, begun, events))
+                self.yield_now()
+            yield cluster
+        finally:
+            self.cache.keep_cluster(cluster)
+
+    def ticks(
+        self, until: int | None = None, traced: Container[int] = range(0), since: int = 0
+    ) -> Iterator[ComputedTick]:
+        """Yield the ticks from `since` to `until` - 1; None: to the end.
+
+        traced: ticks that have events about each message.
+        """
+        end = self.until if until is None else min(until, self.until)
+        with self.cluster_at(since) as cluster:
+            while cluster.tick < end and not cluster.finished:
+                yield self._step(cluster, cluster.tick in traced)
+                self.yield_now()
+
+    def ticks_without(self, actions: Collection[Action], since: int) -> Iterator[ComputedTick]:
+        """Yield the ticks of the run without `actions`, from `since` or earlier to its end."""
+        first = min(since, *(action.tick for action in actions))
+        cluster = self.cache.take_cluster(first) or self.new_cluster()
+        cluster.cancel_actions(actions)
+        while not cluster.finished:
+            yield _step(cluster, traced=False)
+            self.yield_now()
+
+    def _step(self, cluster: Cluster, traced: bool) -> ComputedTick:
+        tick = _step(cluster, traced)
+        self.cache.on_tick(tick)
+        return tick
+
+
+def _step(cluster: Cluster, traced: bool) -> ComputedTick:
+    cluster.trace = traced
+    number = cluster.tick
+    return ComputedTick(cluster, number, cluster.step())

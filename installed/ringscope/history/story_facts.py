@@ -1,0 +1,339 @@
+"""The facts that a story needs: changes of the group, who noticed them when, and the copies of
+keys.
+
+Times are numbers of snapshots, the ticks computed before them: an event of tick t first shows in
+snapshot t + 1.
+"""
+
+from bisect import bisect_right
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any, Literal, NamedTuple
+
+import numpy as np
+from numpy.typing import NDArray
+
+from ringscope.emulnet.effect import CUT
+from ringscope.events import (
+    AnyEvent,
+    CopyDropped,
+    CopyStored,
+    FaultBegan,
+    FaultEnded,
+    OperationEnded,
+    OperationStarted,
+    PeerFailed,
+    PeerLeaving,
+    PeerLeft,
+    PeerStarted,
+    ReplicaAnswered,
+    RunStarted,
+    TickEnded,
+)
+from ringscope.faults.fault import LastingFault, NetworkFault, Peers
+from ringscope.history.copies import CopyTracker
+from ringscope.history.incidents import IncidentTracker
+from ringscope.history.membership_matrix import MembershipMatrix, has_member_lists
+from ringscope.history.node_states import NodeStateTracker
+from ringscope.history.operations import OperationTracker, OperationView
+from ringscope.history.properties import PropertyMonitor
+from ringscope.protocol.ring import Placement, Ring
+from ringscope.scenario import Scenario
+
+#: Changes of peers and faults.
+GroupChangeKind = Literal["crashed", "left", "joined", "returned", "began", "ended"]
+
+
+class GroupChange(NamedTuple):
+    """A change of the group in `tick`: of `peers`, or the begin or end of a `fault`.
+
+    sides: the sides of a partition, if no message gets from one to another.
+    with_disk: peers that restarted with their copies.
+    """
+
+    tick: int
+    what: GroupChangeKind
+    peers: tuple[int, ...] = ()
+    fault: LastingFault | None = None
+    sides: tuple[tuple[int, ...], ...] = ()
+    with_disk: bool = False
+
+
+class ListingCounts(NamedTuple):
+    """How many of the `others`, the other live members, list and suspect a peer."""
+
+    snapshot: int
+    listed: int
+    suspected: int
+    others: int
+
+
+class CrossSplitCounts(NamedTuple):
+    """Number of entries that member lists have about peers on other sides of a partition."""
+
+    snapshot: int
+    listed: int
+    suspected: int
+
+
+class StoredCopy(NamedTuple):
+    """A copy: its value (None: deleted), its version, and why it was stored."""
+
+    value: str | None
+    version: tuple[int, int, int]
+    cause: str
+
+
+class StoryFacts:
+    """Collects the facts of a story from the events of a run; `placement`: of its ring.
+
+    complete_since: snapshots from which on all live members list each other (True), or no longer
+    do.
+    false_suspicions: snapshots from which on this number of live members are suspected.
+    counts: copies there are, copies that keys lack, and keys without any.
+    first: number of peers that start with the run; complete: first snapshot in which they all list
+    each other, or None.
+    properties: of the run of the scenario `judged`; None without one.
+    code: of the user's node in the scenario `played`, else None; nodes: what these did.
+    has_lists, has_ring: whether peers keep member lists, and place keys on the ring.
+    """
+
+    def __init__(
+        self, placement: Placement, judged: Scenario | None = None, played: Scenario | None = None
+    ) -> None:
+        self.code = code = played.code if played else None
+        self.has_lists = played is None or has_member_lists(played)
+        self.has_ring = code is None or code.uses_ring
+        self.nodes = NodeStateTracker()
+        self._placement = placement
+        self.tick = 0
+        self.changes: list[GroupChange] = []
+        self.complete_since: list[tuple[int, bool]] = [(0, False)]
+        self.across: list[CrossSplitCounts] = []
+        self.false_suspicions: list[tuple[int, int]] = [(0, 0)]
+        self.counts = (0, 0, 0)
+        self._lost = [(0, 0)]
+        self._membership = MembershipMatrix()
+        self._copies = CopyTracker(self._membership, placement)
+        self.properties = (
+            PropertyMonitor(self._membership, self._copies, [], judged) if judged else None
+        )
+        self.incidents = IncidentTracker()
+        self._operations = OperationTracker()
+        self.first = 0
+        self.complete: int | None = None
+        self._processed = -1  # value of `MembershipMatrix.changes`
+        self._members: list[tuple[int, NDArray[np.intp]]] = [(0, np.zeros(0, np.intp))]
+        self._listing_counts: dict[int, list[ListingCounts]] = defaultdict(list)  # by peer
+        self._sides: tuple[NDArray[np.intp], ...] = ()
+        self._number = 0  # of changes of copies
+        self._stored: dict[str, list[tuple[int, int, int, StoredCopy | None]]] = defaultdict(list)
+        self._emptied: list[tuple[int, int, int, None]] = []
+        self._handlers: dict[type[Any], Callable[[Any], None]] = {
+            RunStarted: self._run_started,
+            PeerStarted: self._peer_started,
+            PeerFailed: self._peer_failed,
+            PeerLeaving: self._peer_leaving,
+            PeerLeft: self._peer_left,
+            FaultBegan: self._fault_began,
+            FaultEnded: self._fault_ended,
+            CopyStored: self._copy_stored,
+            CopyDropped: self._copy_dropped,
+            TickEnded: self._tick_ended,
+            OperationStarted: self._operations.on_event,
+            ReplicaAnswered: self._operations.on_event,
+            OperationEnded: self._operations.on_event,
+        }
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Record `event`."""
+        self._membership.on_event(event)
+        self._copies.on_event(event)
+        self.incidents.on_event(event)
+        if self.code:
+            self.nodes.on_event(event)
+        if self.properties:
+            self.properties.on_event(event)
+        if handler := self._handlers.get(type(event)):
+            handler(event)
+
+    # --- queries ---------------------------------------------------------------------------------
+
+    @property
+    def operations(self) -> Sequence[OperationView]:
+        """The client operations, in order."""
+        return [*self._operations.operations.values()]
+
+    def operation(self, transaction: int) -> OperationView:
+        """Return the operation with this number."""
+        return self._operations.operations[transaction]
+
+    def members(self, snapshot: int) -> Sequence[int]:
+        """Return the live members in a snapshot."""
+        members: list[int] = _at(self._members, snapshot)[1].tolist()
+        return members
+
+    def lost_at(self, snapshot: int) -> int:
+        """Return the number of keys without a copy in a snapshot."""
+        return int(_at(self._lost, snapshot)[1])
+
+    def replica_set(self, key: str, snapshot: int, down: Iterable[int] = ()) -> tuple[int, ...]:
+        """Return the replica set of `key` in a snapshot, primary first.
+
+        down: peers that count as members, as for a peer that has not noticed their crash.
+        """
+        return Ring({*self.members(snapshot), *down}, *self._placement).replicas(key)
+
+    def listing_counts(self, peer: int, since: int) -> Sequence[ListingCounts]:
+        """Return by snapshot, from `since` on, how many members list and suspect a peer."""
+        return [one for one in self._listing_counts[peer] if one.snapshot >= since]
+
+    def copies_over_time(self, key: str) -> list[tuple[int, Mapping[int, StoredCopy]]]:
+        """Return the snapshots from which on the copies of `key` changed, each with all copies."""
+        found: list[tuple[int, Mapping[int, StoredCopy]]] = [(0, {})]
+        changes = sorted([*self._stored[key], *self._emptied], key=lambda change: change[0])
+        for _, snapshot, peer, copy in changes:
+            now = {other: held for other, held in found[-1][1].items() if other != peer}
+            if copy is not None:
+                now[peer] = copy
+            if found[-1][0] == snapshot:
+                found.pop()
+            found.append((snapshot, now))
+        return found
+
+    # --- events ----------------------------------------------------------------------------------
+
+    def _run_started(self, event: RunStarted) -> None:
+        self.first = event.peers
+
+    def _add_change(
+        self, tick: int, what: GroupChangeKind, peer: int, with_disk: bool = False
+    ) -> None:
+        """Add a change of a peer, together with others that did the same in this tick."""
+        last = self.changes[-1] if self.changes else None
+        if last and (last.tick, last.what, last.with_disk) == (tick, what, with_disk):
+            self.changes[-1] = last._replace(peers=tuple(sorted((*last.peers, peer))))
+        else:
+            self.changes.append(GroupChange(tick, what, (peer,), with_disk=with_disk))
+        self._listing_counts[peer]  # observed from now on
+
+    def _peer_started(self, event: PeerStarted) -> None:
+        kind = self.incidents.all[-1].kind
+        if kind == "returned" or kind == "joined":
+            self._add_change(event.tick, kind, event.peer, event.keeps_store)
+        self._drop_all(event.tick, event.peer)
+
+    def _peer_failed(self, event: PeerFailed) -> None:
+        self._add_change(event.tick, "crashed", event.peer)
+        self._drop_all(event.tick, event.peer)
+
+    def _peer_leaving(self, event: PeerLeaving) -> None:
+        self._add_change(event.tick, "left", event.peer)
+
+    def _peer_left(self, event: PeerLeft) -> None:
+        self._drop_all(event.tick, event.peer)
+
+    def _fault_began(self, event: FaultBegan) -> None:
+        fault = event.fault
+        assert isinstance(fault, LastingFault)
+        sides = partition_sides(fault, event.live)
+        if sides:
+            self._sides = tuple(np.array(side) - 1 for side in sides)
+            self._processed = -1  # count again at the end of this tick
+        for peer in () if sides else fault.peers:
+            self._listing_counts[peer]  # observed from now on
+        self.changes.append(GroupChange(event.tick, "began", fault=fault, sides=sides))
+
+    def _fault_ended(self, event: FaultEnded) -> None:
+        fault = event.fault
+        assert isinstance(fault, LastingFault)
+        began = next(change for change in reversed(self.changes) if change.fault == fault)
+        if began.sides:
+            self._sides = ()
+        self.changes.append(GroupChange(event.tick, "ended", fault=fault, sides=began.sides))
+
+    def _copy_stored(self, event: CopyStored) -> None:
+        copy = StoredCopy(event.value, event.version, event.cause)
+        self._change_copy(event.tick, event.peer, event.key, copy)
+
+    def _copy_dropped(self, event: CopyDropped) -> None:
+        self._change_copy(event.tick, event.peer, event.key, None)
+
+    def _change_copy(self, tick: int, peer: int, key: str, copy: StoredCopy | None) -> None:
+        self._number += 1
+        self._stored[key].append((self._number, tick + 1, peer, copy))
+
+    def _drop_all(self, tick: int, peer: int) -> None:
+        self._number += 1
+        self._emptied.append((self._number, tick + 1, peer, None))
+
+    def _tick_ended(self, event: TickEnded) -> None:
+        self.tick = event.tick + 1
+        if self.code is None:  # a node may keep any number of copies, and elsewhere
+            self.counts = (*self._copies.counts(), self._copies.lost())
+        if self.counts[2] != self._lost[-1][1]:
+            self._lost.append((self.tick, self.counts[2]))
+        if self._processed == self._membership.changes:
+            return
+        self._processed = self._membership.changes
+        live = np.flatnonzero(self._membership.live_members())
+        listed = np.count_nonzero(self._membership.listed[np.ix_(live, live)])
+        is_complete = self.has_lists and len(live) > 0 and listed == len(live) * (len(live) - 1)
+        if self.complete is None and is_complete and len(live) >= self.first:
+            self.complete = self.tick
+        if is_complete != self.complete_since[-1][1]:
+            self.complete_since.append((self.tick, is_complete))
+        suspected = int(np.count_nonzero(self._membership.suspected[:, live].any(axis=0)))
+        if suspected != self.false_suspicions[-1][1]:
+            self.false_suspicions.append((self.tick, suspected))
+        if not np.array_equal(live + 1, self._members[-1][1]):
+            self._members.append((self.tick, live + 1))
+        if not self.has_lists:
+            return
+        self._count_listings()
+        if self._sides:
+            self._count_across_split()
+
+    def _count_listings(self) -> None:
+        """Count for each observed peer how many members list and suspect it."""
+        membership = self._membership
+        members, *_ = membership.counts()
+        peers = np.array([*self._listing_counts], np.intp) - 1
+        if not len(peers):
+            return
+        listed = np.count_nonzero(membership.listed[:, peers], axis=0).tolist()
+        suspected = np.count_nonzero(membership.suspected[:, peers], axis=0).tolist()
+        for known, peer, lists, suspects in zip(
+            self._listing_counts.values(), peers.tolist(), listed, suspected, strict=True
+        ):
+            counts = ListingCounts(
+                self.tick, lists, suspects, members - int(membership.is_member(peer + 1))
+            )
+            if not known or known[-1][1:] != counts[1:]:
+                known.append(counts)
+
+    def _count_across_split(self) -> None:
+        listed = suspected = 0
+        for side in self._sides:
+            others = np.concatenate([other for other in self._sides if other is not side])
+            listed += int(np.count_nonzero(self._membership.listed[np.ix_(side, others)]))
+            suspected += int(np.count_nonzero(self._membership.suspected[np.ix_(side, others)]))
+        self.across.append(CrossSplitCounts(self.tick, listed, suspected))
+
+
+def partition_sides(fault: LastingFault, live: Sequence[int]) -> tuple[tuple[int, ...], ...]:
+    """Return the sides into which `fault` separates the `live` members; empty if it does not."""
+    if not isinstance(fault, NetworkFault) or not live:
+        return ()
+    peers = np.array(sorted(live))
+    effect = fault.effect(Peers(peers, peers))
+    if effect.places is None or effect.fate != CUT or effect.probability < 1 or effect.reach:
+        return ()
+    places = effect.places
+    sides = [tuple(peers[places == place].tolist()) for place in np.unique(places)]
+    return tuple(sides) if len(sides) > 1 else ()
+
+
+def _at(changes: Sequence[tuple[int, Any]], snapshot: int) -> tuple[int, Any]:
+    """Return the last of `changes` up to a snapshot; each begins with its own."""
+    return changes[bisect_right(changes, snapshot, key=lambda change: change[0]) - 1]

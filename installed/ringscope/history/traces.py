@@ -1,0 +1,71 @@
+"""What the exports for other trace viewers share: texts of events, and their error."""
+
+from collections.abc import Iterator
+
+from ringscope.events import (
+    AnyEvent,
+    CopyDropped,
+    CopyStored,
+    MembersJoined,
+    MembersRemoved,
+    MembersSuspected,
+    MembersTrusted,
+    NodeChanged,
+    NodeFailed,
+    OperationEnded,
+    OperationStarted,
+    PeerFailed,
+    PeerLeaving,
+    PeerLeft,
+    PeerStarted,
+    ReplicaAnswered,
+)
+
+
+class ExportTooLargeError(ValueError):
+    """The run is too large for an export format; the message states the limit."""
+
+
+_FACTS: dict[type, str] = {
+    MembersJoined: "adds peer {} to its list",
+    MembersTrusted: "no longer suspects peer {}",
+    MembersSuspected: "suspects peer {}",
+    MembersRemoved: "removes peer {}",
+}
+
+
+def peer_facts(event: AnyEvent) -> Iterator[tuple[int, str]]:
+    """Yield the peers that `event` happened at, each with a clause about it; messages have none."""
+    match event:
+        case PeerStarted(peer=peer):
+            yield peer, "starts"
+        case PeerFailed(peer=peer):
+            yield peer, "crashes"
+        case PeerLeaving(peer=peer):
+            yield peer, "begins to leave"
+        case PeerLeft(peer=peer):
+            yield peer, "has left"
+        case MembersJoined() | MembersTrusted() | MembersSuspected() | MembersRemoved():
+            text = _FACTS[type(event)]
+            for observer, member in zip(event.observers, event.members, strict=True):
+                if observer != member:
+                    yield int(observer), text.format(member)
+        case OperationStarted(coordinator=peer, transaction=number, kind=kind, key=key):
+            yield peer, f"begins operation {number}: {kind} {key}"
+        case ReplicaAnswered(peer=peer, transaction=number, kind=kind, ok=ok):
+            yield (
+                peer,
+                f"{'carries' if ok else 'cannot carry'} out the {kind} of operation {number}",
+            )
+        case OperationEnded(coordinator=peer, transaction=number, outcome=outcome):
+            yield peer, f"ends operation {number}: {outcome}"
+        case CopyStored(peer=peer, key=key, cause=cause):
+            yield peer, f"stores {key} ({cause})"
+        case CopyDropped(peer=peer, key=key):
+            yield peer, f"removes its copy of {key}"
+        case NodeChanged(peer=peer, attributes=attributes):
+            yield peer, "has " + ", ".join(f"{name} = {one}" for name, one in attributes.items())
+        case NodeFailed(peer=peer):
+            yield peer, f"raises {event.error} in {event.file}:{event.line}"
+        case _:
+            pass

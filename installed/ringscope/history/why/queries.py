@@ -1,0 +1,12 @@
+"""All queries about a run; each has a method `answer`."""
+
+from typing import TypeAlias
+
+from ringscope.history.message_tracker import MessageQuery
+from ringscope.history.why.detection import WhyDetection
+from ringscope.history.why.message import WhyMessage
+from ringscope.history.why.operation import WhyOperation
+
+__all__ = ["MessageQuery", "Query", "WhyDetection", "WhyMessage", "WhyOperation"]
+
+Query: TypeAlias = MessageQuery | WhyDetection | WhyOperation | WhyMessage

@@ -1,0 +1,21 @@
+"""Searches for schedules that violate a guarantee, and shrinks them."""
+
+from ringscope.hunting.finding import Finding
+from ringscope.hunting.guarantees import Violation
+from ringscope.hunting.schedules import (
+    ExhaustiveSchedules,
+    RandomSchedules,
+    Schedule,
+    SchedulePlan,
+    quiet_scenario,
+)
+from ringscope.hunting.search import SearchProgress, hunt, search
+
+__all__ = [
+    "ExhaustiveSchedules", "Finding", "RandomSchedules", "Schedule", "SchedulePlan",
+    "SearchProgress", "Violation", "hunt", "quiet_scenario", "search",
+]  # fmt: skip
+
+#: Names of release 0.6.
+Random, Every, Plan, nothing = RandomSchedules, ExhaustiveSchedules, SchedulePlan, quiet_scenario
+Tried, Broken = SearchProgress, Violation

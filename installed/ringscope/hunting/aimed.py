@@ -1,0 +1,272 @@
+"""Schedules aimed at one key: at its replicas, their messages, and the ticks in which they change.
+
+Faults at random peers and ticks hardly ever meet the few messages that decide a hand-over.  Each
+class here is a function that changes the group in one way, and a line in `AIMED`.
+"""
+
+from collections.abc import Callable, Sequence
+from typing import TypeAlias, TypeVar
+
+from ringscope.actions.action import Action
+from ringscope.actions.operations import ClientOperation, Create, Delete, Read, Update
+from ringscope.actions.param_types import LinkSet
+from ringscope.faults.network import Clog, Cut, Delay, Drop
+from ringscope.faults.peers import Fail, Join, Leave, Restart
+from ringscope.hunting.values import GenerationContext, RandBelow
+from ringscope.protocol.ring import Ring
+from ringscope.scenario import Scenario
+
+T = TypeVar("T")
+Kinds: TypeAlias = Sequence[type[ClientOperation]]
+
+#: Operations, weighted by repetition.  Probes mostly read: a write would cover up a stale copy.
+_WRITES: Kinds = (*(Update,) * 6, Delete, Create)
+_PROBES: Kinds = (*(Read,) * 24, Create, *_WRITES)
+_CROWDS: Sequence[Kinds] = ((Update,), _WRITES, (*_WRITES, Read, Read))
+
+
+class AimedBuilder:
+    """Builds the actions of one schedule.
+
+    now: the tick that it has reached; calm: the tick by which all faults are over.
+    members: the peers that are up after the actions so far.
+    """
+
+    def __init__(self, scenario: Scenario, randbelow: RandBelow, at: GenerationContext) -> None:
+        self.scenario, self.randbelow = scenario, randbelow
+        self.now, self.calm, self.key = at.tick, at.ticks, at.keys[0]
+        self.members = [*range(1, scenario.peers + 1)]
+        self.faults: list[Action] = []
+        self.operations: list[Action] = []
+        self._size = scenario.peers
+        self._returns: dict[int, Action] = {}  # by absent peer: what brings it back
+
+    def choose(self, items: Sequence[T]) -> T:
+        """Return a random one of `items`."""
+        return items[self.randbelow(len(items))]
+
+    def sample(self, peers: Sequence[int], count: int) -> list[int]:
+        """Return `count` different ones of `peers`, or all if they are fewer."""
+        rest = [*peers]
+        return [rest.pop(self.randbelow(len(rest))) for _ in range(min(count, len(rest)))]
+
+    def wait(self, least: int, most: int) -> None:
+        """Let some ticks pass, as far as there is time for faults."""
+        self.now = max(self.now, min(self.now + self.choose(range(least, most + 1)), self.calm - 1))
+
+    # --- peers ------------------------------------------------------------------------------------
+
+    @property
+    def replicas(self) -> Sequence[int]:
+        """The replica set of the key among the members."""
+        return Ring(self.members, *self.scenario.placement).replicas(self.key)
+
+    def victims(self, count: int) -> list[int]:
+        """Return up to `count` members, but not all; mostly the replicas come first."""
+        first = self.sample(self.replicas, count) if self.randbelow(4) else []
+        chosen = dict.fromkeys(first + self.sample(self.members, count))
+        return [*chosen][: min(count, len(self.members) - 1)]
+
+    def leave(self, peer: int) -> None:
+        """Let a member leave."""
+        self.members.remove(peer)
+        self.faults.append(Leave(self.now, peer))
+        self._returns[peer] = Join(self.now, peer)
+
+    def crash(self, peer: int, keep: bool | None = None) -> None:
+        """Crash a member; `keep`: whether its disk survives, by chance if None."""
+        self.members.remove(peer)
+        self.faults.append(Fail(self.now, peer))
+        keep = self.choose((False, True)) if keep is None else keep
+        self._returns[peer] = Restart(self.now, peer, keep)
+
+    def start(self) -> None:
+        """Bring back an absent peer, or add a new one if there is none."""
+        peer = self.choose([*self._returns] or [self._size + 1])
+        self._size = max(self._size, peer)
+        self.members.append(peer)
+        self.faults.append(self._returns.pop(peer, Join(self.now, peer)).at(self.now))
+
+    # --- messages ---------------------------------------------------------------------------------
+
+    def until(self, least: int, most: int) -> int:
+        """Return the end of a fault that begins now."""
+        return max(self.now + 1, min(self.now + self.choose(range(least, most + 1)), self.calm))
+
+    def hinder(self, source: int, targets: Sequence[int]) -> None:
+        """Stop or delay the messages from `source`, too briefly for a peer to be removed."""
+        if others := tuple(sorted(peer for peer in targets if peer != source)):
+            links, until = LinkSet((source,), others, not self.randbelow(4)), self.until(3, 12)
+            cut, late = Cut(self.now, links, until), Delay(self.now, (2, 8), links, until)
+            self.faults.append(self.choose((cut, cut, late, Clog(self.now, links, until))))
+
+    def disturb(self, before: Sequence[int]) -> None:
+        """Perhaps disturb the hand-over from the replica set `before`, or the whole network."""
+        match self.randbelow(6):
+            case 0:
+                loss = self.choose((0.05, 0.1, 0.2, 0.3))
+                self.faults.append(Drop(self.now, loss, None, self.until(5, 40)))
+            case 1 | 2:
+                ticks = self.choose(((1, 1), (2, 2), (3, 3), (3, 3), (0, 3), (1, 4)))
+                self.faults.append(Delay(self.now, ticks, None, self.until(10, 50)))
+            case 3 | 4:
+                for peer in self.sample(before, 1 + self.randbelow(len(before))):
+                    self.hinder(peer, self.sample(self.replicas, 1 + self.randbelow(5)))
+            case _:
+                pass
+
+    # --- clients ----------------------------------------------------------------------------------
+
+    def ask(self, kind: type[ClientOperation], tick: int, via: int | None = None) -> None:
+        """Add an operation on the key; without `via` any live member coordinates it."""
+        value = f"v{len(self.operations) + 1}" if kind in (Create, Update) else None
+        if 0 <= tick < self.scenario.ticks:
+            self.operations.append(kind(tick, self.key, value, via))
+
+    def write_narrowly(self) -> list[int]:
+        """Add a write that only just reaches its quorum; return the replicas that it reaches."""
+        via, replicas = self.choose(self.members), self.replicas
+        spare = max(0, len(replicas) - self.scenario.write_quorum)
+        missed = self.sample([peer for peer in replicas if peer != via], spare)
+        self.hinder(via, missed)
+        self.ask(self.choose(_WRITES), self.now, via)
+        return [peer for peer in replicas if peer not in missed]
+
+    def probe(
+        self, count: int, ticks: int, via: Sequence[int | None] = (None,), kinds: Kinds = _PROBES
+    ) -> None:
+        """Spread `count` operations over the next `ticks` ticks."""
+        for place in range(count):
+            tick = self.now + 1 + (place * ticks + self.randbelow(ticks)) // count
+            self.ask(self.choose(kinds) if tick < self.calm else Read, tick, self.choose(via))
+
+
+def _crowd(plan: AimedBuilder) -> None:
+    """A burst of writers, then a steady stream of them."""
+    homes = plan.sample(plan.members, 1 + plan.randbelow(4))
+    kinds = plan.choose(_CROWDS)
+    spread, apart = 1 + plan.randbelow(2), 1 + plan.randbelow(4)
+    if not plan.randbelow(3):
+        plan.disturb(plan.replicas)
+    for _ in range(3 + plan.randbelow(10)):
+        plan.ask(plan.choose(kinds), plan.now + plan.randbelow(spread), plan.choose(homes))
+    for tick in range(plan.now + apart, plan.calm, apart)[:25]:
+        plan.ask(plan.choose(kinds), tick, plan.choose(homes))
+
+
+def _rejoin(plan: AimedBuilder) -> None:
+    """Replicas go, and come back around a write that others miss; three times."""
+    for _ in range(3):
+        gone = plan.victims(plan.choose((1, 1, 1, 2)))
+        for peer in gone:
+            (plan.leave if plan.randbelow(6) else plan.crash)(peer)
+        plan.ask(Create, plan.now + 2)  # a client may have deleted it
+        plan.wait(8, 14)
+        reached = plan.write_narrowly()
+        plan.wait(0, plan.choose((1, 4)))
+        for _ in gone:
+            plan.start()
+        if not plan.randbelow(3):
+            plan.disturb(reached)
+        plan.wait(2, 2)  # they have joined, and stabilisation begins
+        if plan.randbelow(3):
+            behind = [peer for peer in plan.replicas if peer not in reached]
+            for peer in reached:
+                plan.hinder(peer, behind)
+        plan.wait(1, 3)
+        plan.probe(12, 6, (*gone, None), plan.choose((_PROBES, (Read,), (Read,))))
+        plan.wait(10, 14)
+
+
+def _exodus(plan: AimedBuilder) -> None:
+    """About as many peers as a key has replicas leave together."""
+    before, apart = plan.replicas, plan.choose((0, 0, 2))
+    for peer in plan.victims(len(before) + plan.choose((-1, 0, 0, 0, 1, 2))):
+        plan.leave(peer)
+        plan.wait(0, apart)
+    plan.disturb(before)
+    plan.probe(24, 24)
+
+
+def _growth(plan: AimedBuilder) -> None:
+    """Up to twelve peers join together."""
+    before, apart = plan.replicas, plan.choose((0, 0, 1))
+    for _ in range(2 + plan.randbelow(11)):
+        plan.start()
+        plan.wait(0, apart)
+    plan.disturb(before)
+    plan.probe(24, 24)
+
+
+def _turnover(plan: AimedBuilder) -> None:
+    """Waves of leaves, crashes and starts, the next one often before a hand-over is complete."""
+    for _ in range(2 + plan.randbelow(3)):
+        before = plan.replicas
+        plan.write_narrowly()
+        plan.wait(0, 5)
+        for peer in plan.victims(plan.randbelow(4)):
+            (plan.leave if plan.randbelow(3) else plan.crash)(peer)
+        for _ in range(plan.randbelow(5)):
+            plan.start()
+        plan.disturb(before)
+        plan.probe(9, plan.choose((10, plan.scenario.t_cleanup + 15)))
+        plan.wait(1, plan.choose((6, 25)))
+
+
+def _stranded(plan: AimedBuilder) -> None:
+    """One to three peers restart while they are cut off from the rest; both sides have clients."""
+    peers = plan.victims(1 + plan.randbelow(3))
+    if not peers:
+        return
+    for peer in peers:
+        plan.crash(peer)
+    until = plan.until(30, 200)
+    plan.faults.append(Cut(plan.now, LinkSet(tuple(sorted(peers)), None, True, "targets"), until))
+    plan.wait(1, plan.choose((5, 5, 30)))
+    for _ in peers:
+        plan.start()
+    plan.probe(30, max(until - plan.now, 0) + 15, (*peers, None))
+
+
+def _blackout(plan: AimedBuilder) -> None:
+    """All peers crash in one tick and restart, mostly with their disks."""
+    before, peers = plan.replicas, [*plan.members]
+    keep, apart = plan.choose((True, True, True, None)), plan.choose((0, 0, 3))
+    for peer in peers:
+        plan.crash(peer, keep)
+    plan.wait(1, 25)
+    for _ in peers:
+        plan.start()
+        plan.wait(0, apart)
+    plan.disturb(before)
+    plan.probe(20, 60)
+
+
+#: The classes by name.
+AIMED: dict[str, Callable[[AimedBuilder], None]] = {
+    "crowd": _crowd,
+    "rejoin": _rejoin,
+    "exodus": _exodus,
+    "growth": _growth,
+    "turnover": _turnover,
+    "stranded": _stranded,
+    "blackout": _blackout,
+}
+
+
+def aimed_actions(
+    faults: str, operations: int, scenario: Scenario, randbelow: RandBelow, at: GenerationContext
+) -> list[Action]:
+    """Return the faults of a schedule of class `faults`, and at most `operations` operations."""
+    plan = AimedBuilder(scenario, randbelow, at)
+    plan.ask(Create, plan.now)
+    # When all has long been calm, the key must be available.
+    last = scenario.ticks - scenario.operation_timeout - 1
+    plan.ask(Read, last - 5)
+    plan.ask(Update, last)
+    plan.wait(5, 12)
+    if not randbelow(3):
+        plan.write_narrowly()
+        plan.wait(0, 6)
+    AIMED[faults](plan)
+    return [*plan.faults, *plan.operations[:operations]]

@@ -1,0 +1,106 @@
+"""The result of a failure search: a small scenario that states the violation and its cause."""
+
+from collections import defaultdict
+from collections.abc import Iterator
+from textwrap import wrap
+
+import msgspec
+
+from ringscope.actions.operations import ClientOperation
+from ringscope.events import AnyEvent, OperationEnded, OperationStarted
+from ringscope.faults.peers import Churn, Restart
+from ringscope.history.linearization import Call
+from ringscope.history.rerun import QueryError, Rerun
+from ringscope.history.why.queries import WhyOperation
+from ringscope.history.wrong_answers import check_answers
+from ringscope.hunting.guarantees import ALWAYS_COUNTED, Violation
+from ringscope.scenario import Scenario
+from ringscope.scenario.conf_syntax import with_value
+from ringscope.scenario.run_id import run_id
+from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.run import run
+
+#: Columns of a remark.
+_WIDTH = 98
+
+
+class Finding(msgspec.Struct, frozen=True):
+    """A run that violates a guarantee, shrunk as far as possible.
+
+    broken: the violation; conf: the run as a scenario with its seed; run: its id.
+    key: the only key that its clients use, else empty.
+    schedule, faults: number of the schedule it came from, and its class of faults.
+    """
+
+    broken: Violation
+    conf: str
+    run: str
+    key: str
+    schedule: int
+    faults: str
+
+
+def make_finding(
+    scenario: Scenario, seed: int, broken: Violation, schedule: int, faults: str
+) -> Finding:
+    """Return the finding for `scenario`, which has no `SEED` and no comments, run with `seed`."""
+    violated = f"{broken.property.capitalize()} is violated at tick {broken.tick}."
+    remark = [
+        broken.text if broken.property in ALWAYS_COUNTED else f"{violated} {broken.text}",
+        broken.excuse and f"No guarantee covers this: {broken.excuse}",
+        _why(scenario, seed, broken),
+        *_advice(scenario),
+    ]
+    lines = [f"# {line}\n" for text in remark for line in wrap(text, _WIDTH)]
+    rules, at, timeline = scenario.text.partition("AT ")
+    rules = with_value(f"{rules}SEED: {seed}\n", "RULES", str(scenario.rules))
+    conf = f"{''.join(lines)}{rules}\n{at}{timeline}"
+    keys = {action.key for action in scenario.timeline if isinstance(action, ClientOperation)}
+    key = keys.pop() if len(keys) == 1 else ""
+    return Finding(broken, conf, run_id(scenario, seed), key, schedule, faults)
+
+
+def _advice(scenario: Scenario) -> Iterator[str]:
+    """Yield how to play a finding, and whether a node that relies on its disk lost it."""
+    code = scenario.code
+    if code is None:
+        yield "To see it, run this file with --properties, or play it and go to that tick."
+        return
+    restarts = (one for one in scenario.timeline if isinstance(one, Restart | Churn))
+    if code.uses_disk and not all(vars(one).get("keep") for one in restarts):
+        yield "A peer restarts without its disk here, which the node may not be written for."
+    if code.source is None:
+        yield f"To see it: rs.run(finding.conf, node={code.name})"
+    else:
+        yield f"To see it: ringscope run FINDING --node {code.name}.py --properties"
+
+
+def _why(scenario: Scenario, seed: int, broken: Violation) -> str:
+    """Return why a client got the wrong answer that the violation is about, if there is one."""
+    if broken.property != "consistency":
+        return ""
+    calls: dict[str, dict[int, Call]] = defaultdict(dict)  # by key and transaction
+
+    class Clients:
+        def on_event(self, event: AnyEvent) -> None:
+            if isinstance(event, OperationStarted):
+                calls[event.key][event.transaction] = Call.from_event(event)
+            elif isinstance(event, OperationEnded):
+                of_key = calls[event.key]
+                of_key[event.transaction] = of_key[event.transaction].completed(event)
+
+    run(scenario, seed, [Clients()], trace=False, until=broken.tick + 1)
+    wrong = [
+        transaction
+        for of_key in calls.values()
+        for transaction in check_answers(of_key.values()).wrong
+        if of_key[transaction].ended == broken.tick
+    ]
+    if not wrong:
+        return ""
+    rerun = Rerun(lambda: Cluster(scenario, seed=seed, trace=False), scenario.ticks)
+    try:
+        answer = WhyOperation(wrong[0]).answer(rerun)
+    except QueryError:
+        return ""
+    return f"{answer.question} {answer.answer}"

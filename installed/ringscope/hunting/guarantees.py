@@ -1,0 +1,298 @@
+"""The guarantees of the store, and which violations of properties break them.
+
+A write reported as failed has not happened.  If quorums overlap, no live member is taken for dead
+and the newest copy does not vanish with the last replica that has it, all operations are
+linearizable.  An operation whose quorum can be reached gets an answer.  After the faults are over,
+member lists and copies recover in time.  A run may violate a property without breaking a guarantee;
+then the violation has an *excuse*.
+
+A user's node guarantees its properties.  Its only excuses are those that any protocol would need.
+"""
+
+from collections.abc import Callable, Collection
+from typing import Any
+
+import msgspec
+
+from ringscope.events import (
+    AnyEvent,
+    CopyDropped,
+    CopyStored,
+    MembersJoined,
+    MembersRemoved,
+    OperationEnded,
+    OperationStarted,
+    PeerFailed,
+    PeerLeaving,
+    PeerLeft,
+    PeerStarted,
+)
+from ringscope.faults.network import Duplicate
+from ringscope.faults.peers import Churn
+from ringscope.history.incidents import IncidentTracker
+from ringscope.history.properties import NODE_PROPERTIES, PROPERTIES, judge_run, properties_of
+from ringscope.history.properties.property import LivenessProperty
+from ringscope.history.properties.store import Consistency, describe_quorum_gap
+from ringscope.protocol.messages import Version
+from ringscope.scenario import Scenario, ScenarioError
+from ringscope.simulation.run import EventObserver
+
+#: Older than any version.
+OLDEST_VERSION: Version = (-1, 0, 0)
+#: Properties that the store guarantees for its operations.
+STORE_PROPERTIES = ("consistency", "durability")
+#: Properties of users' nodes that count in every search.
+ALWAYS_COUNTED = tuple(one.name for one in NODE_PROPERTIES)
+#: Properties that recover in time after the faults are over.
+RECOVERING_PROPERTIES = tuple(one.name for one in PROPERTIES if issubclass(one, LivenessProperty))
+
+
+class Violation(msgspec.Struct, frozen=True):
+    """A property that a run violated first at `tick`; `text` states the problem.
+
+    excuse: why no guarantee covers it; empty if one is broken.
+    """
+
+    property: str
+    tick: int
+    text: str
+    excuse: str = ""
+
+
+def violation_kind(broken: Violation) -> tuple[str, str]:
+    """Return what equal violations share: the property, and the invariant or line of code."""
+    end = {"code": " ", "invariant": "”"}.get(broken.property)
+    return broken.property, broken.text.partition(end)[0] if end else ""
+
+
+def check_property_names(properties: Collection[str], scenario: Scenario | None = None) -> None:
+    """Raise `ScenarioError` if one of these is no property of `scenario`, or of the store."""
+    known = [one.name for one in (properties_of(scenario) if scenario else PROPERTIES)]
+    if unknown := [name for name in properties if name not in known]:
+        of = f" of {scenario.code.name}" if scenario and scenario.code else ""
+        raise ScenarioError(
+            f"there is no property {unknown[0]!r}{of}; there are {', '.join(known)}"
+        )
+
+
+def first_violation(
+    scenario: Scenario, seed: int, chosen: Collection[str] = ()
+) -> Violation | None:
+    """Run `scenario` and return its first broken guarantee; None: all hold.
+
+    chosen: properties whose violation counts even with an excuse.
+    """
+    incidents, group, copies = IncidentTracker(), _GroupTracker(scenario), _VersionTracker()
+    losses = _LossTracker()
+    observers: list[EventObserver] = [
+        incidents,
+        group,
+        copies,
+        *([losses] if scenario.code else []),
+    ]
+
+    def excuse(name: str, tick: int) -> str:
+        if name in ("progress", *ALWAYS_COUNTED):  # progress knows its own conditions
+            return ""
+        if name in RECOVERING_PROPERTIES:
+            if any(fault.ended is None for fault in incidents.faults):
+                return "Faults were active to the end."
+            is_gone = group.is_gone and scenario.membership != "NODE"
+            return "No member was left, and not all peers came back." if is_gone else ""
+        if name == "accuracy" and scenario.code:
+            faults = (one.fault for one in incidents.faults_during(0, tick))
+            is_calm = all(isinstance(fault, Duplicate | Churn) for fault in faults)
+            return "" if is_calm else "No peer can tell a silent one from one that has crashed."
+        if scenario.code:
+            # Durability counts the copies of running peers, so no disk can keep it.
+            has_disk = scenario.code.uses_disk and name == "consistency"
+            return losses.excuse(tick, copies.vanished, has_disk)
+        if name not in STORE_PROPERTIES:
+            return "No store can guarantee this."
+        for since, text in (
+            (group.split, "Live peers had removed each other since"),
+            (copies.vanished, "All replicas that had a key had crashed by"),
+            (group.deserted, "Every member had crashed or was leaving at"),
+        ):
+            if since is not None and since <= tick:
+                return f"{text} tick {since}."
+        is_weak = name == "consistency" and describe_quorum_gap(scenario)
+        return "The quorums do not overlap." if is_weak else ""
+
+    broken = [
+        Violation(one.name, one.violated_at, one.text, excuse(one.name, one.violated_at))
+        for one in judge_run(scenario, seed, observers=observers)
+        if one.violated_at is not None and not one.kept
+    ]
+    if copies.dirty_read is not None and Consistency in properties_of(scenario):
+        broken.append(copies.dirty_read)
+    named = {*chosen, *ALWAYS_COUNTED}
+    counts = [one for one in broken if one.property in named or not (chosen or one.excuse)]
+    return min(counts, key=lambda one: one.tick, default=None)
+
+
+class _GroupTracker:
+    """Tracks the group that the first peer founded; a second one beside it excuses nothing.
+
+    split: first tick in which one of its peers removed a live member.
+    deserted: first tick in which no member was left to stay.
+    """
+
+    def __init__(self, scenario: Scenario) -> None:
+        kinds = PeerStarted, PeerLeaving, PeerFailed, MembersJoined, MembersRemoved
+        self.handlers = dict.fromkeys(kinds, self.on_event)
+        self.split: int | None = None
+        self.deserted: int | None = None
+        self._t_cleanup = scenario.t_cleanup
+        self._members: dict[int, int] = {}  # with the tick of their start
+        self._outsiders: dict[int, int] = {}  # running peers that list no member, likewise
+        self._absent: set[int] = set()
+
+    @property
+    def is_gone(self) -> bool:
+        """Whether it has no member, which outsiders cannot know while other peers are down."""
+        return not self._members and bool(self._absent)
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Record `event`."""
+        members, outsiders, now = self._members, self._outsiders, event.tick
+        match event:
+            case PeerStarted():
+                self._absent.discard(event.peer)
+                (members if event.starts_group and not members else outsiders)[event.peer] = now
+            case PeerLeaving() | PeerFailed():
+                self._absent.add(event.peer)
+                members.pop(event.peer, None)
+                outsiders.pop(event.peer, None)
+                if not members and self.deserted is None:
+                    self.deserted = now
+            case MembersJoined() if outsiders:
+                for observer, peer in zip(event.observers, event.members, strict=True):
+                    if observer in outsiders and (peer in members or not members):
+                        members[observer] = outsiders.pop(observer)
+            case MembersRemoved() if self.split is None:
+                # Soon after a restart, a removal concerns the peer before it.
+                if any(
+                    observer not in outsiders and now - members.get(peer, now) > self._t_cleanup
+                    for observer, peer in zip(event.observers, event.members, strict=True)
+                ):
+                    self.split = now
+            case _:
+                pass
+
+
+class _LossTracker:
+    """Tracks when crashes took from users' nodes what no protocol could have kept."""
+
+    def __init__(self) -> None:
+        kinds = PeerStarted, PeerFailed, PeerLeft, CopyStored, CopyDropped
+        self.handlers = dict.fromkeys(kinds, self.on_event)
+        self._is_up: dict[int, bool] = {}
+        self._holders: dict[str, set[int]] = {}
+        self._emptied: list[int] = []  # ticks in which the last holder of a key, or peer, went down
+        self._disks_lost: list[int] = []
+
+    def excuse(self, tick: int, vanished: int | None, has_disk: bool) -> str:
+        """Return the excuse for a loss by `tick`; `vanished`: as of `_VersionTracker`."""
+        since = min([tick + 1 if vanished is None else vanished, *self._emptied])
+        if since > tick or (has_disk and all(lost > tick for lost in self._disks_lost)):
+            return ""
+        return f"All peers that had a key had crashed by tick {since}."
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Record `event`."""
+        match event:
+            case CopyStored():
+                self._holders.setdefault(event.key, set()).add(event.peer)
+            case CopyDropped():
+                self._holders[event.key].discard(event.peer)
+            case PeerStarted():
+                if event.peer in self._is_up and not event.keeps_store:
+                    self._disks_lost.append(event.tick)
+                self._is_up[event.peer] = True
+            case PeerFailed(peer=peer) | PeerLeft(peer=peer):
+                self._is_up[peer] = False
+                was_last = isinstance(event, PeerFailed) and {peer} in self._holders.values()
+                if was_last or not any(self._is_up.values()):
+                    self._emptied.append(event.tick)
+                for holders in self._holders.values():
+                    holders.discard(peer)
+            case _:
+                pass
+
+
+class _VersionTracker:
+    """Tracks the versions that peers hold and that clients were told of.
+
+    vanished: first tick in which one that a client was told of was gone because of a crash.
+    dirty_read: the first read of a write that had been reported as failed.
+    """
+
+    def __init__(self) -> None:
+        self.handlers: dict[type[Any], Callable[[Any], None]] = {
+            PeerFailed: self._stopped,
+            PeerLeft: self._stopped,
+            CopyStored: self._stored,
+            CopyDropped: self._dropped,
+            OperationStarted: self._started,
+            OperationEnded: self._ended,
+        }
+        self.vanished: int | None = None
+        self.dirty_read: Violation | None = None
+        self._written: dict[tuple[str, str | None], int] = {}  # how many writes may have done so
+        self._held: dict[str, dict[int, Version]] = {}  # by key and peer
+        self._versions: dict[str, dict[str | None, Version]] = {}  # of the values of each key
+        self._seen: dict[str, Version] = {}  # the newest that a client has noticed
+        self._crashed: dict[str, Version] = {}  # the newest that a peer held when it crashed
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Record `event`."""
+        if handler := self.handlers.get(type(event)):
+            handler(event)
+
+    def _stopped(self, event: PeerFailed | PeerLeft) -> None:
+        for key, copies in self._held.items():
+            if version := copies.pop(event.peer, None):
+                if isinstance(event, PeerFailed):
+                    self._crashed[key] = max(version, self._crashed.get(key, version))
+                self._look(event.tick, key)
+
+    def _dropped(self, event: CopyDropped) -> None:
+        self._held[event.key].pop(event.peer, None)
+        self._look(event.tick, event.key)
+
+    def _stored(self, event: CopyStored) -> None:
+        self._held.setdefault(event.key, {})[event.peer] = event.version
+        versions = self._versions.setdefault(event.key, {})
+        versions[event.value] = max(event.version, versions.get(event.value, OLDEST_VERSION))
+
+    def _started(self, event: OperationStarted) -> None:
+        if event.kind in ("create", "update"):
+            write = event.key, event.value
+            self._written[write] = self._written.get(write, 0) + 1
+
+    def _ended(self, event: OperationEnded) -> None:
+        key, value, versions = event.key, event.value, self._versions.get(event.key, {})
+        if event.outcome == "success":
+            noticed = versions.get(value, OLDEST_VERSION)
+            if event.kind == "read" and self._written.get((key, value)) == 0:
+                text = f"Key {key}: Peer {event.coordinator} read '{value}' at {event.tick}, "
+                text += "although its write had been reported as failed."
+                self.dirty_read = self.dirty_read or Violation("consistency", event.tick, text)
+        elif event.outcome == "failure":
+            if event.kind in ("create", "update"):
+                self._written[key, value] -= 1
+            noticed = versions.get(None, OLDEST_VERSION)
+            if event.kind == "create":  # it found the key there
+                noticed = max(versions.values(), default=OLDEST_VERSION)
+        else:
+            return
+        self._seen[key] = max(noticed, self._seen.get(key, OLDEST_VERSION))
+        self._look(event.tick, key)
+
+    def _look(self, now: int, key: str) -> None:
+        """Record when a version that a client was told of, perhaps unconfirmed, has vanished."""
+        if self.vanished is None and key in self._crashed:
+            newest = max(self._held[key].values(), default=OLDEST_VERSION)
+            if newest < self._seen.get(key, OLDEST_VERSION) <= self._crashed[key]:
+                self.vanished = now

@@ -1,0 +1,352 @@
+"""Generates schedules: scenarios with faults and contending clients.
+
+A schedule depends only on its plan and its number, so every process on every machine generates the
+same.  Faults are random variants of an *example*, a line as in the manual, so every registered
+fault takes part.  The classes of `aimed` choose their peers and ticks instead.
+"""
+
+from collections.abc import Iterator, Sequence
+from functools import cached_property, lru_cache
+from itertools import permutations
+from typing import NamedTuple, Protocol
+
+import msgspec
+
+from ringscope.actions.action import Action
+from ringscope.actions.operations import ClientOperation, Create, Delete, Read, Update
+from ringscope.faults.fault import Fault
+from ringscope.faults.registry import VERBS, all_faults, parse_action, validate
+from ringscope.faults.validation import TimelineValidator
+from ringscope.history.properties.property import recovery_limits
+from ringscope.hunting.aimed import AIMED, aimed_actions
+from ringscope.hunting.node_schedules import (
+    REBOOT,
+    fit_faults,
+    fit_operations,
+    reboots,
+    unfit_classes,
+)
+from ringscope.hunting.values import GenerationContext, RandBelow, random_value
+from ringscope.protocol.membership.registry import PROTOCOLS
+from ringscope.randomness import RandomStream
+from ringscope.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries
+from ringscope.scenario.course_driver import course_timeline
+from ringscope.scenario.rules import RULES
+
+#: Classes of faults that are tried one at a time; every verb is a class of its own, too.
+CLASSES: dict[str, Sequence[str]] = {
+    "none": (),
+    "pause": ("PAUSE 3", "SLOW 3 EVERY 4"),
+    "disorder": ("REORDER 0.3", "DUPLICATE 0.3"),
+    "delay": ("DELAY 1-4", "DELAY 1-4 FROM 3 TO OTHERS"),
+    "loss": ("DROP 0.3", "DROP 0.3 FROM 3 TO OTHERS"),
+    "crash": ("FAIL 3", "RESTART 3"),
+    "disk": ("RESTART 3 KEEP",),
+    "replicas": ("FAIL REPLICAS 2 key",),
+    "members": ("JOIN 11", "LEAVE 3", "JOIN 3"),
+    "flap": ("FLAP 3 DOWN 12 UP 8",),
+    "cut": ("CUT FROM 3 TO OTHERS", "CLOG FROM 3 TO OTHERS"),
+    "churn": ("CHURN EVERY 25",),
+    "partition": tuple(verb for verb in VERBS if verb.startswith("PARTITION")),
+}
+#: The class of all faults there are, several at a time.
+MIXED = "mixed"
+#: Classes of faults that are tried by default; for a user's node they stand for those that fit it.
+DEFAULT_CLASSES = (*CLASSES, MIXED, *AIMED)
+
+#: Where a search starts by default.
+QUIET_CONF = "MAX_NNB: 10\nTICKS: 200\n"
+#: The group in which examples are written.
+_EXAMPLE_PEERS = 10
+
+
+class Schedule(NamedTuple):
+    """Something to try: a scenario, the seed to run it with, and the class of its faults."""
+
+    scenario: Scenario
+    seed: int
+    faults: str
+
+
+class SchedulePlan(Protocol):
+    """Schedules by number from 0; `count`: how many there are, None: unlimited."""
+
+    @property
+    def count(self) -> int | None:
+        """How many schedules there are."""
+
+    def schedule(self, number: int) -> Schedule:
+        """Return one of them."""
+
+
+# --- examples -------------------------------------------------------------------------------------
+
+
+def check_class_names(classes: Sequence[str]) -> None:
+    """Raise `ScenarioError` if one of these is no class of faults."""
+    for name in classes:
+        if name not in (*AIMED, REBOOT):
+            examples(name)
+
+
+def examples(faults: str) -> Sequence[Fault]:
+    """Return the examples of a class of faults; raises `ScenarioError` if it is unknown."""
+    if faults == MIXED:
+        lines = [line for fault in all_faults() for line in fault.usage()]
+    elif faults in CLASSES:
+        lines = [*CLASSES[faults]]
+    elif issubclass(VERBS.get(faults.upper(), ClientOperation), Fault):
+        lines = [*VERBS[faults.upper()].usage()]
+    else:
+        raise ScenarioError(
+            f"there is no class of faults {faults!r}; choose among {', '.join(DEFAULT_CLASSES)}, "
+            f"{REBOOT}, or name a verb such as FLAP"
+        )
+    return [example(line) for line in lines]
+
+
+@lru_cache(maxsize=256)
+def example(line: str) -> Fault:
+    """Return the fault of `line`, which has no tick; a verb alone stands for its first example."""
+    verb = VERBS.get(line.upper())
+    action = parse_action(verb.usage()[0] if verb else line, 0)
+    if not isinstance(action, Fault):
+        raise ScenarioError(f"{action.verb()} is no fault; write for example FAIL 3")
+    return action
+
+
+def prerequisite_fault(fault: Fault) -> type[Fault] | None:
+    """Return the fault that must precede `fault`, such as a crash before a restart, or None."""
+    try:
+        validate(TimelineValidator(_EXAMPLE_PEERS, lambda peer: 0, False), fault, 1)
+    except ScenarioError:
+        ending = fault.verb()
+        return next(one for one in all_faults() if one.ended_by.partition(" {")[0] == ending)
+    return None
+
+
+def randomized_fault(fault: Fault, randbelow: RandBelow, at: GenerationContext) -> Fault:
+    """Return a fault with the same parameters as `fault`, random values, and an end in time."""
+    values = {
+        field.name: random_value(field.kind, randbelow, at)
+        for field in fault.parameters()
+        if vars(fault)[field.name] != field.default or field.name == "until"
+    }
+    return fault.replace(tick=at.tick, **values)
+
+
+# --- random schedules -----------------------------------------------------------------------------
+
+#: Operations of clients, weighted by repetition.
+_OPERATIONS: Sequence[type[ClientOperation]] = (
+    *(Create,) * 4, *(Read,) * 7, *(Update,) * 6, *(Delete,) * 2,
+)  # fmt: skip
+
+
+class RandomSchedules(msgspec.Struct, frozen=True):
+    """Random faults of one class after the other, with `operations` of contending clients.
+
+    They are added to `scenario`.  Faults and writes end early enough for everything to recover
+    before the run ends; reads continue.  The aimed classes also vary the group, see `_vary_group`.
+    """
+
+    scenario: Scenario
+    seed: int = 1
+    faults: Sequence[str] = DEFAULT_CLASSES
+    operations: int = 50
+    count: int | None = None
+
+    def schedule(self, number: int) -> Schedule:
+        """Return schedule `number`, which is also the seed of its run."""
+        randbelow = RandomStream(self.seed, f"schedule {number}").randbelow
+        unfit = unfit_classes(self.scenario)
+        fitting = [name for name in (*DEFAULT_CLASSES, REBOOT) if name not in unfit]
+        classes = fitting if tuple(self.faults) == DEFAULT_CLASSES else self.faults
+        faults = classes[number % len(classes)]
+        scenario = _vary_group(self.scenario, randbelow) if faults in AIMED else self.scenario
+        first = min(settle_tick(scenario), scenario.ticks // 2)
+        calm = max(
+            scenario.ticks - recovery_limits(scenario).write - 5, (first + scenario.ticks) // 2
+        )
+        keys = _keys(scenario, number, randbelow)
+        at = GenerationContext(first, calm, scenario.peers, keys)
+        if faults in AIMED:
+            actions = aimed_actions(faults, self.operations, scenario, randbelow, at)
+        else:
+            is_reboot = faults == REBOOT
+            actions = [
+                *(
+                    reboots(scenario, randbelow, at)
+                    if is_reboot
+                    else _disturbances(faults, randbelow, at)
+                )
+            ]
+            actions += [*_clients(self.operations, randbelow, at, scenario, actions)]
+        actions.sort(key=lambda action: action.tick)
+        if scenario.code:
+            fitted = fit_faults(actions, scenario) if faults in fitting else actions
+            actions = [*fit_operations(fitted, scenario)]
+        return Schedule(scenario.with_actions(actions), number, faults)
+
+
+def _vary_group(scenario: Scenario, randbelow: RandBelow) -> Scenario:
+    """Return `scenario` with fewer peers and, unless it sets them or quorums, 1 to 5 replicas.
+
+    A scenario with actions stays as it is: they were written for its group.  So may a node be.
+    """
+    if scenario.timeline or scenario.has_course_schedule or scenario.code:
+        return scenario
+    named = {entry.key for entry in parse_entries(scenario.text, ErrorCollector(scenario.name))}
+    if named.isdisjoint(("REPLICAS", "READ_QUORUM", "WRITE_QUORUM")):
+        scenario = scenario.with_(replicas=(1, 1, 2, 3, 3, 3, 3, 3, 4, 5)[randbelow(10)])
+    peers = scenario.replicas + (-1, 0, 1, 1, 1, 2, 2, 3, 4, 7)[randbelow(10)]
+    return scenario.with_(peers=min(max(peers, 2), scenario.peers))
+
+
+def _keys(scenario: Scenario, seed: int, randbelow: RandBelow) -> Sequence[str]:
+    """Return the few keys that clients care for, some of them those of the scenario."""
+    known = [*course_timeline(scenario, seed), *scenario.timeline]
+    theirs = [*dict.fromkeys(one.key for one in known if isinstance(one, ClientOperation))]
+    return [
+        theirs[randbelow(len(theirs))] if theirs and randbelow(2) else f"k{randbelow(1000)}"
+        for _ in range(1 + randbelow(4))
+    ]
+
+
+def _disturbances(faults: str, randbelow: RandBelow, at: GenerationContext) -> Iterator[Action]:
+    """Yield up to three faults, one after the other, or of all kinds up to five at a time."""
+    known, now, peers = examples(faults), at.tick, at.peers
+    for _ in range(1 + randbelow(5 if faults == MIXED else 3) if known else 0):
+        now += randbelow(20)
+        if now >= at.ticks - 1:
+            return
+        here = GenerationContext(now, at.ticks, peers, at.keys)
+        like = known[randbelow(len(known))]
+        done = [randomized_fault(like, randbelow, here)]
+        if begins := prerequisite_fault(like):
+            opened = randomized_fault(example(begins.usage()[0]), randbelow, here)
+            opened = opened.replace(until=None) if "until" in vars(opened) else opened
+            later = now + 1 + randbelow(min(at.ticks - now - 1, 60 if randbelow(2) else 8))
+            done = [opened, done[0].replace(tick=later, peer=vars(opened)["peer"])]
+        yield from done
+        peers = max(peers, *done[0].peers, 0)
+        if faults != MIXED:
+            now = max(done[-1].tick, getattr(done[-1], "until", None) or 0)
+
+
+def _clients(
+    count: int,
+    randbelow: RandBelow,
+    at: GenerationContext,
+    scenario: Scenario,
+    disturbances: Sequence[Action],
+) -> Iterator[Action]:
+    """Yield operations in bursts on one key, each client with a coordinator of its own.
+
+    Most bursts come when something changes, and some clients use peers that a fault affects.  A
+    client whose coordinator is down gets no answer and uses no other one.
+    """
+    befallen = [peer for fault in disturbances for peer in fault.peers if peer <= at.peers]
+    changes = [tick for fault in disturbances for tick in _changes(fault, scenario)]
+    homes = [
+        befallen[randbelow(len(befallen))] if befallen and randbelow(2) else 1 + randbelow(at.peers)
+        for _ in range(2 + randbelow(4))
+    ]
+    done, last = 0, scenario.ticks - 10
+    for key in at.keys:
+        if done < count:
+            done += 1
+            yield Create(at.tick, key, f"v{done}", homes[0])
+    while done < count:
+        tick, key = at.tick + randbelow(last - at.tick), at.keys[randbelow(len(at.keys))]
+        if changes and randbelow(3):
+            tick = min(max(changes[randbelow(len(changes))] + randbelow(10) - 4, at.tick), last)
+        apart = randbelow(4)
+        for place in range(min(1 + randbelow(6), count - done)):
+            done += 1
+            kind = _OPERATIONS[randbelow(len(_OPERATIONS))] if tick < at.ticks else Read
+            value = f"v{done}" if kind in (Create, Update) else None
+            later = place * apart if apart else randbelow(4)
+            yield kind(
+                min(tick + later, scenario.ticks - 1), key, value, homes[randbelow(len(homes))]
+            )
+
+
+def _changes(fault: Action, scenario: Scenario) -> Iterator[int]:
+    """Yield the ticks in which a fault changes something: it begins, is over, or is noticed."""
+    yield fault.tick
+    noticed = fault.tick + scenario.t_cleanup + 5  # a crashed peer has been removed by then
+    yield getattr(fault, "until", None) or noticed
+
+
+def settle_tick(scenario: Scenario) -> int:
+    """Return a tick by which all first peers know each other, unless something is in the way."""
+    spread = PROTOCOLS[scenario.membership].spread(scenario.peers)
+    return scenario.start_tick(scenario.peers) + 2 * spread
+
+
+# --- every one ------------------------------------------------------------------------------------
+
+
+class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
+    """One fault on each peer of a scenario at each tick from `first` to `last`.
+
+    fault: an example, such as `FAIL`, `RESTART 3 KEEP` or `CUT BETWEEN 3 AND OTHERS`.
+    lasting: ticks until a lasting fault ends, or between a fault and its prerequisite.
+    """
+
+    scenario: Scenario
+    fault: str
+    first: int = 0
+    last: int | None = None
+    lasting: int = 15
+
+    @cached_property
+    def _befalling(self) -> Sequence[Fault]:
+        """The fault as it befalls each peer, or each pair of them."""
+        one = example(self.fault)
+        named = [*dict.fromkeys(one.peers)]
+        others = permutations(range(1, self.scenario.peers + 1), len(named))
+        renamed = (one.rename_peers(dict(zip(named, peers, strict=True))) for peers in others)
+        return [*dict.fromkeys(renamed)]
+
+    @property
+    def _last(self) -> int:
+        last = self.scenario.ticks - 1
+        return last if self.last is None else min(self.last, last)
+
+    @property
+    def count(self) -> int:
+        """How many schedules there are."""
+        return len(self._befalling) * max(0, self._last - self.first + 1)
+
+    def schedule(self, number: int) -> Schedule:
+        """Return schedule `number`: by tick, then by peer."""
+        later, which = divmod(number, len(self._befalling))
+        tick, fault = self.first + later, self._befalling[which]
+        over = tick + self.lasting
+        actions: list[Action] = [fault.at(tick)]
+        if begins := prerequisite_fault(fault):
+            opened = example(begins.usage()[0])
+            actions = [opened.replace(tick=tick, peer=vars(fault)["peer"]), fault.at(over)]
+        elif "until" in vars(fault) and over < self.scenario.ticks:
+            actions = [fault.replace(tick=tick, until=over)]
+        within = [action for action in actions if action.tick < self.scenario.ticks]
+        return Schedule(
+            self.scenario.with_actions(within), self.scenario.seed, fault.verb().lower()
+        )
+
+
+def with_rules(scenario: Scenario, rules: int | None) -> Scenario:
+    """Return `scenario` under these rules, None: its own; raises `ScenarioError` if unknown."""
+    if rules is None:
+        return scenario
+    if rules not in RULES:
+        raise ScenarioError(f"there are no rules {rules}; there are {', '.join(map(str, RULES))}")
+    return scenario.with_(rules=rules)
+
+
+def quiet_scenario() -> Scenario:
+    """Return a scenario without any action, where a search starts by default."""
+    return parse_scenario(QUIET_CONF, "hunt")

@@ -1,0 +1,394 @@
+"""Shrinks a run that violates a guarantee until nothing can be left out of its scenario.
+
+Each step proposes something simpler: a line less, a shorter fault, a smaller group.  It is kept if
+the run still violates the same guarantee.
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from copy import copy
+from dataclasses import fields
+from types import MappingProxyType
+
+from ringscope.actions.action import Action
+from ringscope.actions.operations import OPERATIONS, ClientOperation, Read
+from ringscope.actions.param_types import LinkSet
+from ringscope.emulnet.effect import CUT, LOST
+from ringscope.events import (
+    ActionApplied,
+    AnyEvent,
+    FaultBegan,
+    MessagesSent,
+    NodeFailed,
+    OperationStarted,
+    PeerFailed,
+    PeerLeaving,
+    PeerStarted,
+)
+from ringscope.faults.fault import Fault, NetworkFault
+from ringscope.faults.network import Cut
+from ringscope.faults.peers import Fail, Join, Leave, Restart
+from ringscope.hunting.guarantees import Violation, violation_kind
+from ringscope.hunting.schedules import settle_tick
+from ringscope.hunting.values import GenerationContext, smaller_values
+from ringscope.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.scenario.scenario import find_errors
+from ringscope.scenario.settings import SETTINGS, ScenarioSettings
+from ringscope.simulation.run import run
+
+#: Returns the violation of a run of a scenario with a seed, or None.
+FindViolation = Callable[[Scenario, int], Violation | None]
+
+#: Limit for the runs spent on shrinking one finding.
+MOST_RUNS = 1500
+#: Seeds that are tried for a user's node, in place of the one that showed a violation.
+OTHER_SEEDS = range(1, 31)
+#: What keys are called in the end: the first that is as good as the key that was drawn.
+WORDS = (
+    "coffee", "tea", "milk", "sugar", "honey", "lemon", "cocoa", "bread", "butter", "salt",
+    "pepper", "apple", "pear", "plum", "cherry", "olive", "onion", "rice", "corn", "bean",
+    "mint", "ginger", "garlic", "carrot", "cheese", "cream", "cake", "soup", "fig", "lime",
+)  # fmt: skip
+#: What is written to a key, in this order.
+VALUES = ("old", "new"), ("first", "second", "third", "fourth", "fifth", "sixth")
+
+
+class ShrinkState:
+    """The smallest run so far with the same violation as the first one.
+
+    rules: the settings of the scenario as text; actions: its timeline.
+    """
+
+    def __init__(
+        self, scenario: Scenario, seed: int, broken: Violation, judge: FindViolation
+    ) -> None:
+        self.scenario, self.seed, self.broken = scenario, seed, broken
+        self.runs = 0
+        self._judge = judge
+
+    @property
+    def actions(self) -> Sequence[Action]:
+        """The lines of its timeline, by tick."""
+        return self.scenario.timeline
+
+    def try_change(
+        self,
+        actions: Iterable[Action] | None = None,
+        seed: int | None = None,
+        rules: Mapping[str, object] = MappingProxyType({}),
+    ) -> bool:
+        """Run a variant, and keep it if it has the same violation; return whether it has."""
+        if self.runs >= MOST_RUNS:
+            return False
+        seed = self.seed if seed is None else seed
+        actions = self.actions if actions is None else actions
+        try:
+            scenario = _scenario(self.scenario, rules, actions)
+        except ScenarioError:
+            return False
+        if (scenario.text, seed) == (self.scenario.text, self.seed):
+            return False
+        if find_errors(scenario.text, scenario.name):  # a line names a peer whose JOIN is gone
+            return False
+        self.runs += 1
+        broken = self._judge(scenario, seed)
+        if broken is None or violation_kind(broken) != violation_kind(self.broken):
+            return False
+        self.scenario, self.seed, self.broken = scenario, seed, broken
+        return True
+
+
+def _scenario(old: Scenario, rules: Mapping[str, object], actions: Iterable[Action]) -> Scenario:
+    """Return a scenario with these `actions` and the settings of `old`, some of them replaced."""
+    said = {one.name: getattr(old, one.name) for one in fields(ScenarioSettings)} | {**rules}
+    names = {key.field: key.name for key in SETTINGS.values()}
+    usual = {one.name: one.default for one in fields(ScenarioSettings)}
+    usual["read_quorum"] = usual["write_quorum"] = said["replicas"] // 2 + 1
+    if old.code and (old.code.keeps_members or not old.code.uses_members):
+        usual["membership"] = "NODE"
+    text = "".join(
+        f"{names[name]}: {int(value) if isinstance(value, bool) else value}\n"
+        for name, value in said.items()
+        if value != usual[name] and name != "seed"
+    )
+    return parse_scenario(text, old.name).with_actions(sorted(actions, key=lambda one: one.tick))
+
+
+def shrink(scenario: Scenario, seed: int, broken: Violation, judge: FindViolation) -> ShrinkState:
+    """Return the smallest run found that breaks the same property."""
+    small = ShrinkState(scenario, seed, broken, judge)
+    small.try_change([*scenario.timeline])
+    small.try_change(
+        _as_it_happened(small.scenario, seed), rules={"crud_test": None, "single_failure": None}
+    )
+    before = ""
+    while before != small.scenario.text and small.runs < MOST_RUNS:
+        before = small.scenario.text
+        _end_sooner(small)
+        _leave_out(small)
+        _reduce_effects(small)
+        _simplify_clients(small)
+        _cut_links(small)
+        _drop_settings(small)
+        _drop_peers(small)
+        _close_gaps(small)
+        if scenario.code:
+            _try_seeds(small)
+    _name(small)
+    _end_round(small)
+    return small
+
+
+# --- steps ----------------------------------------------------------------------------------------
+
+
+def _as_it_happened(scenario: Scenario, seed: int) -> list[Action]:
+    """Return a timeline that names the peers which were drawn at random."""
+    happened: list[Action] = []
+    crashed: set[int] = set()
+    raised: set[tuple[int, int]] = set()  # these crashes need no line
+
+    def on_event(event: AnyEvent) -> None:
+        tick = event.tick
+        match event:
+            case OperationStarted():
+                kind = next(one for one in OPERATIONS if one.verb().lower() == event.kind)
+                value = event.value if event.kind in ("create", "update") else None
+                happened.append(kind(tick, event.key, value, event.coordinator))
+            case NodeFailed():
+                raised.add((tick, event.peer))
+            case PeerFailed() if (tick, event.peer) not in raised:
+                happened.append(Fail(tick, event.peer))
+                crashed.add(event.peer)
+            case PeerLeaving():
+                happened.append(Leave(tick, event.peer))
+            case PeerStarted(peer=peer) if peer in crashed:
+                happened.append(Restart(tick, peer, event.keeps_store))
+                crashed.remove(peer)
+            case PeerStarted(peer=peer):
+                if peer > scenario.peers or tick != scenario.start_tick(peer):
+                    happened.append(Join(tick, peer))
+            case FaultBegan(fault=fault):
+                if isinstance(fault, NetworkFault) or getattr(fault, "does", "") != "crashes":
+                    happened.append(fault)
+            case ActionApplied(action=Fault(does="ends") as action):
+                happened.append(action)
+            case _:
+                pass
+
+    run(scenario, seed, [_Callback(on_event)], trace=False)
+    return happened
+
+
+class _Callback:
+    def __init__(self, on_event: Callable[[AnyEvent], None]) -> None:
+        self.on_event = on_event
+
+
+def _end_sooner(small: ShrinkState) -> None:
+    """End the run right after the violation, and what lasts longer with it."""
+    ticks = small.broken.tick + 1
+    if not _try_until(small, ticks, small.actions, small.seed):
+        # A fault with another end makes other random draws.
+        ends = (getattr(one, "until", None) or 0 for one in small.actions)
+        _try_until(small, max([ticks, *ends]), small.actions, small.seed)
+
+
+def _try_seeds(small: ShrinkState) -> None:
+    """Look for a seed that needs no action, or less time: a node draws its own timeouts."""
+    for seed in OTHER_SEEDS:
+        if not (small.actions and _try_until(small, small.broken.tick + 1, [], seed)):
+            _try_until(small, small.broken.tick, small.actions, seed)
+
+
+def _try_until(small: ShrinkState, ticks: int, actions: Sequence[Action], seed: int) -> bool:
+    return small.try_change(
+        [
+            one.replace(until=None) if (getattr(one, "until", None) or 0) > ticks else one
+            for one in actions
+            if one.tick < ticks
+        ],
+        seed,
+        rules={"ticks": ticks},
+    )
+
+
+def _leave_out(small: ShrinkState) -> None:
+    """Leave out as many lines as possible: first whole keys, then ever smaller parts."""
+    for key in dict.fromkeys(one.key for one in small.actions if isinstance(one, ClientOperation)):
+        small.try_change([one for one in small.actions if getattr(one, "key", None) != key])
+    size = len(small.actions) // 2
+    while size:
+        start = 0
+        while start < len(small.actions):
+            rest = [*small.actions[:start], *small.actions[start + size :]]
+            if not small.try_change(rest):
+                start += size
+        size //= 2
+
+
+def _reduce_effects(small: ShrinkState) -> None:
+    """Reduce the effect of each fault: shorter, rarer, on fewer links."""
+    place = 0
+    while place < len(small.actions):
+        action = small.actions[place]
+        if not isinstance(action, ClientOperation) and any(
+            _replace(small, place, [variant]) for variant in _variants(action, small.scenario)
+        ):
+            continue
+        place += 1
+
+
+def _variants(action: Action, scenario: Scenario) -> Iterator[Action]:
+    at = GenerationContext(action.tick, scenario.ticks, scenario.peers)
+    for field in action.parameters():
+        value = vars(action)[field.name]
+        if value is not None or field.is_optional:
+            yield from (
+                action.replace(**{field.name: less})
+                for less in smaller_values(field.kind, value, at)
+            )
+
+
+def _simplify_clients(small: ShrinkState) -> None:
+    """Replace writes by reads, and let clients share coordinators."""
+    for place, action in enumerate(small.actions):
+        if isinstance(action, ClientOperation):
+            read = Read(action.tick, action.key, None, action.via)
+            simpler = read if _replace(small, place, [read]) else action
+            for via in dict.fromkeys(vars(one).get("via") for one in small.actions[:place]):
+                if via == action.via or (
+                    via and _replace(small, place, [simpler.replace(via=via)])
+                ):
+                    break
+
+
+def _cut_links(small: ShrinkState) -> None:
+    """In place of what loses messages here and there, cut just the links where it mattered."""
+    place = 0
+    while place < len(small.actions):
+        fault = small.actions[place]
+        if isinstance(fault, NetworkFault) and not isinstance(fault, Cut):
+            trial = copy(small)
+            if _replace(trial, place, _cuts(small, fault)):
+                _leave_out(trial)
+                if len(trial.actions) <= len(small.actions) + 1:
+                    vars(small).update(vars(trial))
+            small.runs = trial.runs
+        place += 1
+
+
+def _cuts(small: ShrinkState, fault: NetworkFault) -> list[Action]:
+    """Return cuts of the store messages that `fault` may have stopped."""
+    lost: dict[tuple[int, int], set[int]] = {}
+
+    def on_event(event: AnyEvent) -> None:
+        if isinstance(event, MessagesSent) and event.layer == "store":
+            for source, target, fate in zip(event.sources, event.targets, event.fates, strict=True):
+                if fate in (LOST, CUT):
+                    lost.setdefault((event.tick, source), set()).add(target)
+
+    run(small.scenario, small.seed, [_Callback(on_event)])
+    end = small.scenario.ticks if fault.end_tick is None else fault.end_tick
+    return [
+        Cut(tick, LinkSet((source,), tuple(sorted(targets))), tick + 1)
+        for (tick, source), targets in lost.items()
+        if fault.tick <= tick < end
+    ]
+
+
+def _replace(small: ShrinkState, place: int, actions: Iterable[Action]) -> bool:
+    """Try these in place of an action."""
+    return small.try_change([*small.actions[:place], *actions, *small.actions[place + 1 :]])
+
+
+def _drop_settings(small: ShrinkState) -> None:
+    """Remove settings that do not matter, and use the default seed if the violation remains."""
+    quorums = "read_quorum", "write_quorum"
+    kept = {"peers", "ticks", "seed", "rules"}
+    if small.scenario.code:  # it may be right only with these, so others could make it wrong
+        kept |= {"node", "membership", "t_fail", "t_cleanup", "replicas", *quorums}
+    for rule in fields(ScenarioSettings):
+        default = small.scenario.replicas // 2 + 1 if rule.name in quorums else rule.default
+        if rule.name not in kept and getattr(small.scenario, rule.name) != default:
+            # Quorums go with the number of replicas, or they might no longer overlap.
+            along = quorums if rule.name == "replicas" else ()
+            defaults = {name: getattr(ScenarioSettings, name) for name in along}
+            small.try_change(rules={rule.name: default, **defaults})
+    usual = ScenarioSettings.seed
+    if small.seed != usual:
+        small.try_change(seed=usual)
+
+
+def _drop_peers(small: ShrinkState) -> None:
+    """Use the smallest possible group; peers that are named get the lowest free numbers."""
+    named = sorted({peer for action in small.actions for peer in action.peers})
+    for peers in range(max(1, len(named)), small.scenario.peers):
+        free = [peer for peer in range(1, peers + 1) if peer not in named]
+        names = {peer: free.pop(0) for peer in named if peer > peers}
+        actions = [action.rename_peers(names) for action in small.actions]
+        if small.try_change(actions, rules={"peers": peers}) or any(
+            small.try_change(_with_key(actions, word), rules={"peers": peers}) for word in WORDS[:6]
+        ):
+            return
+
+
+def _with_key(actions: Iterable[Action], word: str) -> list[Action]:
+    """Return the same with another name of the first key."""
+    actions = [*actions]
+    keys = [vars(one)["key"] for one in actions if "key" in vars(one)]
+    return [
+        one.replace(key=word) if keys and vars(one).get("key") == keys[0] else one
+        for one in actions
+    ]
+
+
+def _close_gaps(small: ShrinkState) -> None:
+    """Move actions closer together, but not before the group has settled."""
+    place = 0
+    while place < len(small.actions):
+        before = small.actions[place - 1].tick if place else settle_tick(small.scenario)
+        gap = small.actions[place].tick - before
+        while gap > 0:
+            if small.try_change(
+                [_sooner(one, before, gap) for one in small.actions],
+                rules={"ticks": small.scenario.ticks - gap},
+            ):
+                break
+            gap //= 2
+        place += 1
+
+
+def _sooner(action: Action, after: int, ticks: int) -> Action:
+    """Return an action moved by `ticks` if it is after tick `after`."""
+    values = {}
+    if action.tick > after:
+        values["tick"] = action.tick - ticks
+    until = getattr(action, "until", None)
+    if until is not None and until > after:
+        values["until"] = max(until - ticks, values.get("tick", action.tick) + 1)
+    return action.replace(**values) if values else action
+
+
+def _name(small: ShrinkState) -> None:
+    """Give keys and values names that can be read."""
+    keys = dict.fromkeys(vars(one)["key"] for one in small.actions if "key" in vars(one))
+    for key in keys:
+        for word in (*WORDS, *(f"tea{number}" for number in range(2, 100))):
+            if word in keys or small.try_change(
+                [
+                    one.replace(key=word) if vars(one).get("key") == key else one
+                    for one in small.actions
+                ]
+            ):
+                break
+    written = [one for one in small.actions if getattr(one, "value", None) is not None]
+    names = next((words for words in VALUES if len(words) >= len(written)), ())
+    words = dict(zip(map(id, written), names, strict=False))
+    small.try_change(
+        [one.replace(value=words[id(one)]) if id(one) in words else one for one in small.actions]
+    )
+
+
+def _end_round(small: ShrinkState) -> None:
+    """Let the run end at a round number of ticks, so that the consequences can be seen."""
+    small.try_change(rules={"ticks": -(-(small.broken.tick + 5) // 10) * 10})

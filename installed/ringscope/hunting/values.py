@@ -1,0 +1,201 @@
+"""Random and smaller values of action parameters, for the failure search."""
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import singledispatch
+from typing import Any, NamedTuple, TypeAlias
+
+from ringscope.actions.param_types import (
+    CountType,
+    FlagType,
+    GroupsType,
+    LinkSet,
+    LinksType,
+    NewcomerType,
+    OffsetType,
+    ParamType,
+    PeerType,
+    ProbabilityType,
+    SpanType,
+    TextType,
+    TicksType,
+    UntilType,
+)
+
+#: Returns the next random integer below its argument.
+RandBelow: TypeAlias = Callable[[int], int]
+
+
+class GenerationContext(NamedTuple):
+    """Where a random action goes: at `tick` of `ticks`, among `peers` peers.
+
+    keys: keys that the store may have then.
+    """
+
+    tick: int
+    ticks: int
+    peers: int
+    keys: Sequence[str] = ("key",)
+
+
+@singledispatch
+def random_value(param: ParamType, randbelow: RandBelow, at: GenerationContext) -> Any:
+    """Return a random value of this type that has an effect in context `at`."""
+    raise NotImplementedError
+
+
+@random_value.register
+def _(param: PeerType, randbelow: RandBelow, at: GenerationContext) -> int:
+    return 1 + randbelow(at.peers)
+
+
+@random_value.register
+def _(param: NewcomerType, randbelow: RandBelow, at: GenerationContext) -> int:
+    return at.peers + 1
+
+
+@random_value.register
+def _(param: ProbabilityType, randbelow: RandBelow, at: GenerationContext) -> float:
+    return (1 + randbelow(10)) / 20
+
+
+@random_value.register
+def _(param: TicksType, randbelow: RandBelow, at: GenerationContext) -> int:
+    return param.least + randbelow(25)
+
+
+@random_value.register
+def _(param: OffsetType, randbelow: RandBelow, at: GenerationContext) -> int:
+    return (1 + randbelow(50)) * (2 * randbelow(2) - 1)
+
+
+@random_value.register
+def _(param: UntilType, randbelow: RandBelow, at: GenerationContext) -> int:
+    return at.tick + 1 + randbelow(max(1, min(60, at.ticks - at.tick - 1)))
+
+
+@random_value.register
+def _(param: SpanType, randbelow: RandBelow, at: GenerationContext) -> tuple[int, int]:
+    least = randbelow(6)
+    return least, least + 1 + randbelow(6)
+
+
+@random_value.register
+def _(param: CountType, randbelow: RandBelow, at: GenerationContext) -> int:
+    return 1 + randbelow(min(2, at.peers))
+
+
+@random_value.register
+def _(param: TextType, randbelow: RandBelow, at: GenerationContext) -> str:
+    return at.keys[randbelow(len(at.keys))]
+
+
+@random_value.register
+def _(param: FlagType, randbelow: RandBelow, at: GenerationContext) -> bool:
+    return True
+
+
+@random_value.register
+def _(param: LinksType, randbelow: RandBelow, at: GenerationContext) -> LinkSet:
+    if at.peers == 1:
+        return LinkSet(None, None)
+    one, other, both = 1 + randbelow(at.peers), 1 + randbelow(at.peers), randbelow(2) == 1
+    if one == other:
+        return LinkSet((one,), None, both, "targets")
+    return LinkSet((one,), (other,), both)
+
+
+@random_value.register
+def _(
+    param: GroupsType, randbelow: RandBelow, at: GenerationContext
+) -> tuple[tuple[int, ...], ...]:
+    group = tuple(peer for peer in range(1, at.peers + 1) if randbelow(2))
+    return (group or (1,),)
+
+
+# --- less effect ----------------------------------------------------------------------------------
+
+
+@singledispatch
+def smaller_values(param: ParamType, value: Any, at: GenerationContext) -> Iterable[Any]:
+    """Return values with less effect than `value`, the least first."""
+    return ()
+
+
+@smaller_values.register
+def _(param: ProbabilityType, value: float, at: GenerationContext) -> Iterable[float]:
+    return (less for less in (0.01, 0.05, 0.1, 0.2, 0.3, 0.5) if less < value)
+
+
+@smaller_values.register
+def _(param: TicksType, value: int, at: GenerationContext) -> Iterable[int]:
+    return _between(param.least, value)
+
+
+@smaller_values.register
+def _(param: OffsetType, value: int, at: GenerationContext) -> Iterable[int]:
+    return (less if value > 0 else -less for less in _between(1, abs(value)))
+
+
+@smaller_values.register
+def _(param: UntilType, value: int | None, at: GenerationContext) -> Iterable[int]:
+    return _between(at.tick + 1, at.ticks if value is None else value)
+
+
+@smaller_values.register
+def _(param: SpanType, value: tuple[int, int], at: GenerationContext) -> Iterable[tuple[int, int]]:
+    least, most = value
+    yield from ((one, one) for one in _between(1, most))
+    if least < most:
+        yield most, most
+
+
+@smaller_values.register
+def _(param: CountType, value: int, at: GenerationContext) -> Iterable[int]:
+    return range(1, value)
+
+
+@smaller_values.register
+def _(param: LinksType, value: LinkSet | None, at: GenerationContext) -> Iterable[LinkSet]:
+    """Return the links of one peer for those of all, one direction for two, fewer for some."""
+    all_peers = range(1, at.peers + 1)
+    if value is None:
+        yield from (LinkSet((peer,), None, True, "targets") for peer in all_peers)
+        return
+    here = value.sources or [one for one in all_peers if one not in (value.targets or ())]
+    there = value.targets or [one for one in all_peers if one not in (value.sources or ())]
+    if value.both:
+        yield LinkSet(tuple(here), tuple(there))
+        yield LinkSet(tuple(there), tuple(here))
+    if len(there) > 1:
+        yield from (LinkSet(tuple(here), part, value.both) for part in _parts(there))
+    if len(here) > 1:
+        yield from (LinkSet(part, tuple(there), value.both) for part in _parts(here))
+
+
+@smaller_values.register
+def _(
+    param: GroupsType, value: Any, at: GenerationContext
+) -> Iterable[tuple[tuple[int, ...], ...]]:
+    """Return the same without one group, or without a peer of one."""
+    if len(value) > 1:
+        yield from _parts(value)
+    for place, group in enumerate(value):
+        if len(group) > 1:
+            for fewer in _parts(group):
+                yield (*value[:place], fewer, *value[place + 1 :])
+
+
+def _between(least: int, value: int) -> Iterator[int]:
+    """Yield numbers from `least` up to `value` - 1, in ever smaller steps."""
+    while least < value:
+        yield least
+        least += max(1, (value - least) // 2)
+
+
+def _parts(items: Sequence[Any]) -> Iterator[tuple[Any, ...]]:
+    """Yield both halves of `items`, then all items but one."""
+    half = len(items) // 2
+    if half > 1:
+        yield tuple(items[:half])
+        yield tuple(items[half:])
+    yield from (tuple(items[:i]) + tuple(items[i + 1 :]) for i in range(len(items)))

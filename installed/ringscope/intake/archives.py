@@ -1,0 +1,306 @@
+"""Lists and reads the members of zips, tars and compressed files, which may be from strangers.
+
+No member is written to the disk under its name.  It is read as a stream, up to the size in the
+zip's directory, which has been checked.  Other formats have no directory, so they are first
+repacked as a temporary zip.
+"""
+
+import importlib
+import posixpath
+import re
+import shutil
+import stat
+import struct
+import tarfile
+import tempfile
+import unicodedata
+import weakref
+import zipfile
+from collections import Counter
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from functools import lru_cache
+from io import BufferedReader, RawIOBase
+from typing import IO, Any, BinaryIO, NamedTuple
+
+from ringscope.intake.decoding import encoding_of_names
+from ringscope.intake.files import DiskFile, IntakeError, UserFile, format_of, head_of
+
+ARCHIVE_ENDING = re.compile(
+    r"(?<=[^/])(\.(zip|tar|t?gz|t?bz2|t?xz|rar|7z|zst)){1,3}$", re.IGNORECASE
+)
+#: The module for each compression; not every Python has all of them.
+_COMPRESSIONS = {"a gzip": "gzip", "a bzip2": "bz2", "an xz": "lzma"}
+_NOT_OPENED = ("a rar", "a 7z", "a zstd")
+#: With other methods `zipfile` unpacks a block whole, however large it becomes.
+_METHODS = (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED)
+_ENCRYPTED, _UTF8_NAME, _UNICODE_PATH = 0x1, 0x800, 0x7075
+#: The member that stands for the content of a compressed file.
+_CONTENT = "."
+_BLOCK = 1 << 16
+
+
+class ZipLimits(NamedTuple):
+    """Limits for an archive with all archives in it; the defaults are enough for a large class.
+
+    members: their number.
+    unpacked: size of all members, in bytes.
+    ratio: of unpacked to packed size, checked if more than `harmless` bytes are unpacked.  Logs
+    have ratios of ten to twenty.
+    depth: levels of archives within archives.
+    """
+
+    members: int = 200_000
+    unpacked: int = 4 << 30
+    ratio: int = 250
+    harmless: int = 64 << 20
+    depth: int = 5
+
+
+class Allowance:
+    """Counts what is unpacked from archives of `packed` bytes."""
+
+    def __init__(self, limits: ZipLimits, packed: int) -> None:
+        self.limits = limits
+        self._packed = packed
+        self._members = self._unpacked = 0
+
+    def take(self, members: int, size: int) -> None:
+        """Count members and bytes; raises `IntakeError`, and counts nothing, past a limit."""
+        limits, members, size = self.limits, self._members + members, self._unpacked + size
+        if members > limits.members:
+            raise IntakeError(f"it has {members:,} members, more than {limits.members:,}")
+        if size > limits.unpacked:
+            raise IntakeError(f"it unpacks to {size:,} bytes, more than {limits.unpacked:,}")
+        if size > max(limits.harmless, limits.ratio * self._packed):
+            raise IntakeError(
+                f"it unpacks to {size:,} bytes from {self._packed:,}, as a zip bomb does"
+            )
+        self._members, self._unpacked = members, size
+
+
+class _Archive(NamedTuple):
+    """`version`: tells a file from an earlier one at its path."""
+
+    file: UserFile
+    version: tuple[int, int]
+    limits: ZipLimits
+
+
+class ArchiveMember(NamedTuple):
+    """A file or folder in an archive.  `place`: in the archive's directory."""
+
+    archive: _Archive
+    place: int
+    path: str
+    size: int
+    is_folder: bool
+    is_executable: bool
+
+    def open(self) -> BinaryIO:
+        """Open it for reading; raises `IntakeError` if the archive is damaged."""
+        if self.is_folder:
+            raise IntakeError(f"{self.path}/ is a folder, not a file")
+        problem = f"{self.path or 'it'} cannot be unpacked"
+        with _damage_as(problem):
+            opened = _as_zip(self.archive)
+            return BufferedReader(_MemberStream(opened.open(opened.filelist[self.place]), problem))
+
+
+def is_archive(file: UserFile, name: str) -> bool:
+    """Return whether a file begins as an archive, or is called so and has no lines of text."""
+    head = head_of(file)
+    if format_of(head) in ("a zip", "a tar", *_COMPRESSIONS, *_NOT_OPENED):
+        return True
+    return bool(ARCHIVE_ENDING.search(name)) and (b"\0" in head or b"\n" not in head.strip())
+
+
+def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMember], list[str]]:
+    """Return the visible members of an archive, and notes; a compressed file has one, without path.
+
+    Raises `IntakeError` if it cannot be read, is encrypted, or could be harmful: too large when
+    unpacked, paths that lead out of it, links, the same name twice.
+    """
+    found = format_of(head_of(file)) or "a zip"
+    if found in _NOT_OPENED:
+        raise IntakeError(f"it is {found} archive, which is not opened; unpack it, or make a zip")
+    modified = file.path.stat().st_mtime_ns if isinstance(file, DiskFile) else 0
+    archive = _Archive(file, (modified, file.size), allowance.limits)
+    with _damage_as(f"it is not {found} that can be read"):
+        entries = _as_zip(archive).filelist
+        allowance.take(len(entries), sum(entry.file_size for entry in entries))
+        names, encoding = _names(entries)
+    members = []
+    for place, (entry, name) in enumerate(zip(entries, names, strict=True)):
+        if escapes_folder(name):
+            raise IntakeError(f"its member {_quote(name)} leads out of it")
+        path, is_folder = clean_path(name), name.endswith(("/", "\\"))
+        if not is_hidden(path) and (path or (len(entries) == 1 and not is_folder)):
+            _check(entry, name)
+            runs = bool(entry.external_attr >> 16 & stat.S_IXUSR)
+            members.append(ArchiveMember(archive, place, path, entry.file_size, is_folder, runs))
+    for name, times in Counter(member.path.casefold() for member in members).items():
+        if times > 1:
+            raise IntakeError(f"it has {times} members called {_quote(name)}")
+    guess = f"does not state the encoding of its names, which were read as {encoding}"
+    return members, [] if encoding == "UTF-8" else [guess]
+
+
+# --- names ----------------------------------------------------------------------------------------
+
+
+def escapes_folder(name: str) -> bool:
+    """Return whether the path of a file in an archive or upload leads out of it."""
+    is_absolute = re.match(r"[/\\].|[A-Za-z]:", name, re.DOTALL)
+    return bool(is_absolute) or ".." in re.split(r"[/\\]", name) or "\0" in name
+
+
+def clean_path(name: str) -> str:
+    """Return a path with slashes, without `./`, and with the composed letters that macOS splits."""
+    parts = re.split(r"[/\\]", unicodedata.normalize("NFC", name))
+    return "/".join(part for part in parts if part not in ("", "."))
+
+
+def is_hidden(path: str) -> bool:
+    """Return whether a path belongs to the system or a tool, and not to a submission."""
+    return any(part.startswith(".") or part == "__MACOSX" for part in path.split("/"))
+
+
+def _names(entries: list[zipfile.ZipInfo]) -> tuple[list[str], str]:
+    """Return the names of entries, and the encoding of those that state none."""
+    names = [_stated_name(entry) or entry.orig_filename.encode("cp437") for entry in entries]
+    encoding = encoding_of_names([name for name in names if isinstance(name, bytes)])
+    return [name if isinstance(name, str) else name.decode(encoding) for name in names], encoding
+
+
+def _stated_name(entry: zipfile.ZipInfo) -> str | None:
+    if entry.flag_bits & _UTF8_NAME:
+        return entry.orig_filename
+    start = 0
+    while start + 4 <= len(entry.extra):
+        field, size = struct.unpack_from("<HH", entry.extra, start)
+        if field == _UNICODE_PATH:  # a version and a checksum, then the name
+            return entry.extra[start + 9 : start + 4 + size].decode()
+        start += 4 + size
+    return None
+
+
+def _check(entry: zipfile.ZipInfo, name: str) -> None:
+    for is_wrong, what in (
+        (len(name) > 1000, "has a name of more than 1,000 characters"),
+        (stat.S_ISLNK(entry.external_attr >> 16), "is a link"),
+        (entry.flag_bits & _ENCRYPTED, "is encrypted"),
+        (entry.compress_type not in _METHODS, "is packed in a way that is not supported"),
+    ):
+        if is_wrong:
+            raise IntakeError(f"its member {_quote(name)} {what}")
+
+
+def _quote(name: str) -> str:
+    return repr(name if len(name) <= 100 else name[:100] + "…")
+
+
+# --- content --------------------------------------------------------------------------------------
+
+
+@contextmanager
+def _damage_as(problem: str) -> Iterator[None]:
+    try:
+        yield
+    except IntakeError:
+        raise
+    except Exception as error:  # on damaged data the five libraries raise a dozen kinds
+        raise IntakeError(f"{problem}: {error}") from None
+
+
+class _MemberStream(RawIOBase):
+    def __init__(self, stream: IO[bytes], problem: str) -> None:
+        self._stream, self._problem = stream, problem
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int:
+        with _damage_as(self._problem):
+            data = self._stream.read(len(buffer))
+        buffer[: len(data)] = data
+        return len(data)
+
+    def close(self) -> None:
+        self._stream.close()
+        super().close()
+
+
+class _TarStream(BufferedReader):
+    """`tarfile` reads a header whole, whatever size it claims."""
+
+    def read(self, size: int | None = -1, /) -> bytes:
+        if size is None or not 0 <= size <= _BLOCK:
+            raise tarfile.ReadError("a header is too long")
+        return super().read(size)
+
+
+@lru_cache(maxsize=8)  # opening takes long for a large class
+def _as_zip(archive: _Archive) -> zipfile.ZipFile:
+    found = format_of(head_of(archive.file))
+    is_zip = found not in ("a tar", *_COMPRESSIONS)
+    with ExitStack() as files:
+        if is_zip and isinstance(archive.file, DiskFile):
+            seekable: IO[bytes] = files.enter_context(archive.file.open())
+        else:
+            seekable = files.enter_context(tempfile.TemporaryFile())
+            with archive.file.open() as stream:
+                if is_zip:
+                    shutil.copyfileobj(stream, seekable)
+                else:
+                    _repack(stream, _COMPRESSIONS.get(str(found)), seekable, archive)
+        opened = zipfile.ZipFile(seekable)
+        weakref.finalize(opened, files.pop_all().close)
+    return opened
+
+
+def _repack(stream: IO[bytes], module: str | None, target: IO[bytes], archive: _Archive) -> None:
+    """Write a tar or a compressed file as a zip."""
+    allowance = Allowance(archive.limits, archive.file.size)
+    with (
+        importlib.import_module(module).open(stream) if module else stream as source,
+        tempfile.TemporaryFile(buffering=0) as plain,
+        zipfile.ZipFile(target, "w") as repacked,
+    ):
+        while data := source.read(_BLOCK):
+            allowance.take(0, len(data))
+            plain.write(data)
+        plain.seek(0)
+        content = _TarStream(plain)
+        entries: Iterator[tuple[zipfile.ZipInfo, IO[bytes] | None]]
+        entries = iter([(zipfile.ZipInfo(_CONTENT), content)])
+        if format_of(content.peek()) == "a tar":
+            entries = _tar_entries(content, Allowance(archive.limits, archive.file.size))
+        for entry, member in entries:
+            with repacked.open(entry, "w", force_zip64=True) as written:
+                if member:
+                    shutil.copyfileobj(member, written, _BLOCK)
+
+
+def _tar_entries(
+    stream: IO[bytes], allowance: Allowance
+) -> Iterator[tuple[zipfile.ZipInfo, IO[bytes] | None]]:
+    """Yield the folders and files of a tar.  A link counts only if it leads to one of its files."""
+    with tarfile.open(fileobj=stream, mode="r:", encoding="utf-8") as tar:
+        members: dict[str, tarfile.TarInfo] = {}  # of two with one name the later is the newer
+        for member in tar:
+            allowance.take(1, 0)
+            members[posixpath.normpath(member.name)] = member
+        names = [name.encode(errors="surrogateescape") for name in members]
+        encoding = encoding_of_names(names)
+        for name, member in zip(names, members.values(), strict=True):
+            base = posixpath.dirname(member.name) if member.issym() else ""
+            linked = posixpath.normpath(posixpath.join(base, member.linkname))
+            source = members.get(linked, member) if member.linkname else member
+            if member.isdir():
+                yield zipfile.ZipInfo(name.decode(encoding) + "/"), None
+            elif source.isfile():
+                allowance.take(0, max(0, source.size))
+                entry = zipfile.ZipInfo(name.decode(encoding))
+                entry.external_attr = (source.mode & 0o777) << 16
+                yield entry, tar.extractfile(source)

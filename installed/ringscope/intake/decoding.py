@@ -1,0 +1,119 @@
+"""Turns bytes into text: the content of files, and the names in archives."""
+
+import codecs
+import re
+import unicodedata
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import NamedTuple
+
+from ringscope.intake.files import IntakeError, require_text
+
+#: Encodings with several bytes for each character: their byte order mark, or ASCII without one.
+_WIDE = {
+    "UTF-32-LE": rb"\xff\xfe\0\0|([^\0]\0\0\0){2}",
+    "UTF-32-BE": rb"\0\0\xfe\xff|(\0\0\0[^\0]){2}",
+    "UTF-16-LE": rb"\xff\xfe|([^\0]\0){2}",
+    "UTF-16-BE": rb"\xfe\xff|(\0[^\0]){2}",
+}
+#: As browsers read it: the five bytes without a meaning stand for themselves.
+_WINDOWS_1252 = {n: bytes([n]).decode("cp1252", "ignore") or chr(n) for n in range(0x80, 0xA0)}
+#: Code pages in which packers write names, the likeliest first, with what is not ASCII in a name.
+_CODE_PAGES = {
+    "CP850": "[À-ÖØ-öø-ÿ]{1,2}",
+    "Windows-1252": "[À-ÖØ-öø-ž\u2013\u2019]{1,2}",
+    "CP866": "[\u0401\u0410-\u044f\u0451]+",
+    "Shift-JIS": "[\u3000-\u30ff\u4e00-\u9fff]+",
+    "EUC-KR": "[\uac00-\ud7a3]{3,}",
+    "GBK": "[\u3000-\u303f\u4e00-\u9fff\uff01-\uff20]+",
+}
+
+
+class NotedText(NamedTuple):
+    """A text, and what was assumed to get it; each note continues the name of the file."""
+
+    text: str
+    notes: tuple[str, ...] = ()
+
+
+def read_file(path: Path, limit: int) -> NotedText:
+    """Return the text of a file or pipe of at most `limit` bytes; raises as `decode`, `OSError`."""
+    with path.open("rb") as file:
+        data = file.read(limit + 1)
+    if len(data) > limit:
+        require_text(data)
+        raise IntakeError(f"it is larger than {limit:,} bytes")
+    return decode(data)
+
+
+def decode(data: bytes, charset: str | None = None) -> NotedText:
+    """Return the text in `data`, without a byte order mark; raises `IntakeError` if it is none.
+
+    charset: what the sender says; it counts where the bytes are not Unicode.
+    """
+    require_text(data)
+    if wide := wide_encoding(data):
+        try:
+            decoded = NotedText(data.decode(wide).lstrip("\ufeff"))
+        except UnicodeDecodeError:
+            raise IntakeError(f"only a part of it is {wide[:6]}; save it as UTF-8") from None
+    else:
+        decoded = _decode_narrow(data.removeprefix(codecs.BOM_UTF8), charset)
+    if "\0" in decoded.text:
+        line = decoded.text.count("\n", 0, decoded.text.index("\0")) + 1
+        raise IntakeError(
+            f"it is not plain text: line {line} has NUL bytes, as in binary data or UTF-16; "
+            "save it as UTF-8"
+        )
+    return decoded
+
+
+def wide_encoding(head: bytes) -> str | None:
+    """Return the kind of UTF-16 or UTF-32 that a file begins in, if any."""
+    return next((name for name, begin in _WIDE.items() if re.match(begin, head)), None)
+
+
+def _decode_narrow(data: bytes, charset: str | None) -> NotedText:
+    with suppress(UnicodeDecodeError):
+        return NotedText(data.decode().lstrip("\ufeff"))
+    if charset:
+        with suppress(ValueError, LookupError):
+            return NotedText(data.decode(charset))
+    text = "".join(map(_decode_line, data.splitlines(keepends=True)))
+    return NotedText(text, ("is not UTF-8 and was read as Windows-1252",))
+
+
+def _decode_line(line: bytes) -> str:
+    # Line by line, because two editors may have written the file.
+    try:
+        return line.decode()
+    except UnicodeDecodeError:
+        return line.decode("latin-1").translate(_WINDOWS_1252)
+
+
+def encoding_of_names(names: Sequence[bytes]) -> str:
+    """Return the likeliest encoding of the names in an archive that does not state one.
+
+    Names are too short for detectors that count letters; here they have to look like words.
+    """
+    joined = b"/".join(names)
+    with suppress(UnicodeDecodeError):
+        joined.decode()
+        return "UTF-8"
+    for encoding, letters in _CODE_PAGES.items():
+        with suppress(UnicodeDecodeError):
+            text = joined.decode(encoding)
+            foreign = re.findall(r"[^\0-\x7f]+", text)
+            words = re.findall(r"[^\W\d_]+", text)
+            if all(re.fullmatch(letters, run) for run in foreign) and all(map(_is_word, words)):
+                return encoding
+    return "CP437"
+
+
+def _is_word(word: str) -> bool:
+    """Return whether capitals stand where names have them, as in JoséMüller."""
+    if word.isascii() or any(unicodedata.category(letter) == "Lo" for letter in word):
+        return True
+    capitals_within = [letter for letter in word[1:] if letter.isupper() and not letter.isascii()]
+    return word.isupper() or not (capitals_within or word[-1].isupper())

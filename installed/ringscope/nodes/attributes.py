@@ -1,0 +1,61 @@
+"""The attributes of a node: as they are shown, and their changes as events."""
+
+from collections.abc import Sized
+from typing import Any
+
+from ringscope.events import AttributeValue
+from ringscope.nodes.node import Node
+from ringscope.nodes.values import as_text, shorten
+
+_SCALARS = frozenset({str, int, bool, float, type(None)})
+_CONTAINERS = (list, dict, set)
+#: Larger numbers are not exact in JSON.
+_MAX_NUMBER = 2**53
+
+
+def attributes_of(node: Node) -> dict[str, Any]:
+    """Return the public attributes that the author gave to `node`, then the entries of its disk."""
+    own = vars(node).items()
+    found = {name: one for name, one in own if name[0].islower() and name not in Node.__slots__}
+    for key, value in node.disk.items():
+        found[f"disk.{key}" if key in found else as_text(key)] = value
+    return found
+
+
+class AttributeWatcher:
+    """Finds the attributes of a node that have changed; of a container, only its size counts."""
+
+    def __init__(self) -> None:
+        self._glance: list[object] = []
+        self._values: dict[str, AttributeValue] = {}
+
+    def changes(self, node: Node) -> dict[str, AttributeValue]:
+        """Return what is new since the last call; None for an attribute that is gone."""
+        glance = [
+            one
+            if type(one) in _SCALARS
+            else len(one)
+            if isinstance(one, _CONTAINERS)
+            else _plain(one)
+            for one in (*node.__dict__.values(), *node.disk, *node.disk.values())
+        ]
+        if glance == self._glance:  # as after most turns
+            return {}
+        old, self._glance = self._values, glance
+        self._values = new = {
+            f"len({name})" if _is_container(value) else name: _plain(value)
+            for name, value in attributes_of(node).items()
+        }
+        gone = {name: None for name in old if name not in new}
+        return {name: one for name, one in new.items() if old.get(name, ...) != one} | gone
+
+
+def _is_container(value: object) -> bool:
+    return isinstance(value, Sized) and not isinstance(value, str | tuple)
+
+
+def _plain(value: Any) -> AttributeValue:
+    if value is None or (type(value) in (int, bool, float) and abs(value) < _MAX_NUMBER):
+        number: AttributeValue = value
+        return number
+    return len(value) if _is_container(value) else shorten(as_text(value))

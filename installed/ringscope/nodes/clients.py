@@ -1,0 +1,72 @@
+"""The clients of users' nodes.  They are outside the network: any peer can answer them at once."""
+
+import msgspec
+
+from ringscope.events import OperationEnded, OperationStarted, Outcome
+from ringscope.protocol.messages import Version
+from ringscope.protocol.node import Emit
+
+
+class ClientCall(msgspec.Struct):
+    """A client operation.
+
+    value: to be written, else None.
+    answers: by peer whose `store` had a part in it, whether it could do that.
+    """
+
+    started: OperationStarted
+    value: str | None
+    answers: dict[int, bool] = {}
+
+    @property
+    def version(self) -> Version:
+        """That of the copies written for it."""
+        return self.started.tick, self.started.transaction, self.started.coordinator
+
+
+class NodeClients:
+    """The operations of a run.
+
+    pending: those without an end, by transaction.
+    recent: those whose time is not over; a replica may do its part after the answer.
+    writes: by key and value (None: a delete), the last operation that was to write it.
+    """
+
+    def __init__(self, timeout: int, emit: Emit) -> None:
+        self.pending: dict[int, ClientCall] = {}
+        self.recent: dict[int, ClientCall] = {}
+        self.writes: dict[tuple[str, str | None], ClientCall] = {}
+        self.count = 0
+        self._timeout, self._emit = timeout, emit
+
+    def start(self, started: OperationStarted, value: str | None) -> ClientCall:
+        """Record and report a new operation."""
+        self.count = started.transaction
+        call = self.pending[self.count] = self.recent[self.count] = ClientCall(started, value)
+        if started.kind != "read":
+            self.writes[started.key, value] = call
+        self._emit(started)
+        return call
+
+    def end(self, now: int, transaction: int, outcome: Outcome, read: str | None = None) -> None:
+        """Report the end of an operation, unless it has one."""
+        if call := self.pending.pop(transaction, None):
+            one, answers = call.started, call.answers.values()
+            self._emit(
+                OperationEnded(
+                    now, transaction, one.kind, one.key, read if one.kind == "read" else call.value,
+                    one.coordinator, outcome, sum(answers), len(answers),
+                )
+            )  # fmt: skip
+
+    def waiting_at(self, peer: int) -> list[int]:
+        """Return the pending operations that were sent to `peer`."""
+        return [number for number, one in self.pending.items() if one.started.coordinator == peer]
+
+    def expire(self, now: int) -> None:
+        """End the operations whose time is over."""
+        for transaction, call in list(self.recent.items()):
+            if now - call.started.tick < self._timeout:
+                return
+            self.end(now, transaction, "timeout")
+            del self.recent[transaction]

@@ -1,0 +1,199 @@
+"""One version of the code of a node, and what follows from it."""
+
+import re
+import sys
+from collections.abc import Callable, Iterator, Sequence
+from dis import get_instructions
+from hashlib import sha256
+from inspect import getdoc, iscoroutinefunction, isfunction, isgeneratorfunction, signature
+from itertools import pairwise
+from pathlib import PurePath
+from traceback import walk_tb
+from types import CodeType, ModuleType
+from typing import Any, get_args
+
+import cloudpickle
+
+from ringscope.actions.line_parser import ScenarioError
+from ringscope.events import OperationKind
+from ringscope.nodes.frozen_class import freeze, own_members
+from ringscope.nodes.loop_guard import compile_guarded, nested_code
+from ringscope.nodes.node import Node
+from ringscope.nodes.values import without_addresses
+
+#: Hexadecimal digits of a digest.
+DIGEST_DIGITS = 12
+_HANDLER = re.compile(r"on_.*|start|tick|leave|members_changed|create|read|update|delete")
+#: All versions that this process has loaded, by reference.
+LOADED: dict[str, "NodeCode"] = {}
+
+
+class NodeCode:
+    """A class derived from `Node`.  It travels to worker processes with its scenario.
+
+    reference: `name@digest`, as in a scenario's `NODE`; other code has another one.
+    source: the text of its file; None for a class of a notebook.
+    scenario: the text of the file's `SCENARIO`, or None.
+    operations: the client operations that it handles.
+    keeps_members: it sets `members` itself; uses_members: it reads them, or `replicas`.
+    uses_ring: it calls `replicas`; uses_disk: it reads or sets `disk`.
+    """
+
+    def __init__(
+        self,
+        reference: str,
+        cls: type[Node],
+        source: str | None = None,
+        scenario: str | None = None,
+    ) -> None:
+        self.reference, self.name = reference, reference.partition("@")[0]
+        self.cls, self.source, self.scenario = cls, source, scenario
+        self.members = own_members(cls)
+        codes = list(_reachable_code(cls, set()))
+        self._files = {code.co_filename for code in codes}
+        assigned = {name for code in codes for name in _set_on_self(code)} | {*self.members}
+        used = {name for code in codes for name in code.co_names} - assigned
+        kinds: Sequence[OperationKind] = get_args(OperationKind)
+        self.operations = tuple(kind for kind in kinds if callable(self.members.get(kind)))
+        self.keeps_members = "members" in assigned
+        self.uses_ring = "replicas" in used
+        self.uses_disk = "disk" in used | assigned
+        self.uses_members = self.uses_ring or "members" in used or "members_changed" in assigned
+        #: What each invariant states, and its function.
+        self.invariants: list[tuple[str, Callable[[list[Node]], object]]] = [
+            (" ".join((getdoc(function) or name).split()), function)
+            for name in self.members
+            if re.match(r"invariant|promise$", name) and _is_invariant(name, self.members[name])
+            for function in [getattr(cls, name)]
+        ]
+        self._check_handlers()
+        LOADED[reference] = self
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        if self.source is not None:
+            return from_source, (self.name, self.source)
+        bases = [LOADED.get(base.__module__) for base in self.cls.__mro__]  # files, to load first
+        return _from_pickle, (self.reference, cloudpickle.dumps(self.cls), self.scenario, bases)
+
+    def locate(self, error: BaseException, handler: object) -> tuple[str, int]:
+        """Return file and line of the author's code that raised `error`, else of `handler`."""
+        code = getattr(handler, "__code__", None)
+        found = (code.co_filename, code.co_firstlineno) if code else (self.name, 0)
+        for frame, line in walk_tb(error.__traceback__):
+            if frame.f_code.co_filename in self._files:
+                found = frame.f_code.co_filename, line
+        return PurePath(found[0]).name if self.source else self.name, found[1]
+
+    def _check_handlers(self) -> None:
+        for name, member in self.members.items():
+            is_method = isfunction(member) or (isinstance(member, property) and name != "members")
+            if is_method and name in Node.__slots__:
+                raise ScenarioError(
+                    f"{self.name}: Ringscope sets self.{name}; rename the method {name}"
+                )
+            if not (isfunction(member) and _HANDLER.fullmatch(name)):
+                continue
+            where = "{}:{}".format(*self.locate(Exception(), member))
+            if iscoroutinefunction(member) or isgeneratorfunction(member):
+                raise ScenarioError(
+                    f"{where}: the handler {name} must return at once, without async or yield; "
+                    "wait with self.after(ticks, self.method)"
+                )
+            if name in ("on_start", "on_tick") and len(signature(member).parameters) < 2:
+                raise ScenarioError(
+                    f"{where}: {name} takes messages, and has no sender; did you mean {name[3:]}?"
+                )
+
+
+def reference_of(name: str, text: str) -> str:
+    """Return the reference of the code `text`, with `name` made one word."""
+    word = re.sub(r"[^A-Za-z0-9_-]+", "-", name).strip("-")[:40] or "node"
+    return f"{word}@{sha256(text.encode()).hexdigest()[:DIGEST_DIGITS]}"
+
+
+def from_source(name: str, source: str) -> NodeCode:
+    """Execute the text of the file `name.py`, and return its last class derived from `Node`.
+
+    Only for code that the user of this machine has named.  Raises `ScenarioError`.
+    """
+    reference = reference_of(name, source)
+    if reference in LOADED:
+        return LOADED[reference]
+    file = reference.partition("@")[0] + ".py"
+    module = sys.modules[reference] = ModuleType(reference)  # where pickle finds its classes
+    try:
+        exec(compile_guarded(source, file), vars(module))
+    except (Exception, SystemExit) as error:
+        lines = [n for frame, n in walk_tb(error.__traceback__) if frame.f_code.co_filename == file]
+        line = lines[-1] if lines else getattr(error, "lineno", None) or 1
+        raise ScenarioError(f"{file}:{line}: {describe_error(error)}") from None
+    classes = [one for one in vars(module).values() if isinstance(one, type)]
+    nodes = [one for one in classes if issubclass(one, Node) and one.__module__ == reference]
+    if not nodes:
+        raise ScenarioError(
+            f"{file}: has no class derived from ringscope.Node; `ringscope new store` writes one"
+        )
+    return NodeCode(reference, nodes[-1], source, _scenario(file, nodes[-1], module))
+
+
+def from_class(cls: type) -> NodeCode:
+    """Return the code of a class as it is now; raises `ScenarioError` if it is no node."""
+    if not issubclass(cls, Node):
+        raise ScenarioError(f"{cls.__name__} is no node; write class {cls.__name__}(rs.Node)")
+    frozen, fingerprint = freeze(cls)
+    reference = reference_of(cls.__name__, fingerprint)
+    return LOADED.get(reference) or NodeCode(reference, frozen, None, _scenario(cls.__name__, cls))
+
+
+def describe_error(error: BaseException) -> str:
+    """Return type and text of an exception, in one line."""
+    text = " ".join(str(error.msg if isinstance(error, SyntaxError) else error).split())
+    return f"{type(error).__name__}: {without_addresses(text)[:400]}".removesuffix(": ")
+
+
+def _scenario(where: str, *places: object) -> str | None:
+    text = next((one.SCENARIO for one in places if hasattr(one, "SCENARIO")), None)
+    if text is None or isinstance(text, str):
+        return text
+    raise ScenarioError(f'{where}: SCENARIO must be the text of a .conf, such as "MAX_NNB: 5"')
+
+
+def _is_invariant(name: str, member: object) -> bool:
+    """A plain method `promise` is none: Paxos has one."""
+    return isinstance(member, staticmethod | classmethod) or (
+        callable(member) and name != "promise"
+    )
+
+
+def _reachable_code(value: Any, seen: set[int]) -> Iterator[CodeType]:
+    """Yield the code of a class, with that of the functions which it uses in its module."""
+    value = getattr(value, "fget", None) or getattr(value, "__func__", value)
+    if id(value) in seen or value is Node:
+        return
+    seen.add(id(value))
+    inner: list[object] = []
+    if isinstance(value, type):
+        inner = [
+            *value.__bases__,
+            *(one for one in vars(value).values() if not isinstance(one, type)),
+        ]
+    elif isfunction(value):
+        codes = list(nested_code(value.__code__))
+        yield from codes
+        used = [value.__globals__.get(name) for code in codes for name in code.co_names]
+        used += [cell.cell_contents for cell in value.__closure__ or ()]  # as under a decorator
+        inner = [one for one in used if isfunction(one) and one.__module__ == value.__module__]
+    for one in inner:
+        yield from _reachable_code(one, seen)
+
+
+def _set_on_self(code: CodeType) -> Iterator[str]:
+    """Yield the attributes that `code` sets on its first argument."""
+    for load, store in pairwise(get_instructions(code)):
+        loaded = load.argval[-1:] if isinstance(load.argval, tuple) else (load.argval,)
+        if store.opname == "STORE_ATTR" and loaded in (code.co_varnames[:1], ("self",)):
+            yield store.argval
+
+
+def _from_pickle(reference: str, cls: bytes, scenario: str | None, _bases: object) -> NodeCode:
+    return LOADED.get(reference) or NodeCode(reference, cloudpickle.loads(cls), None, scenario)

@@ -1,0 +1,101 @@
+"""A class of a notebook or a script as it is now: later cells must not change an earlier run."""
+
+import linecache
+from contextlib import suppress
+from copy import deepcopy
+from dis import get_instructions
+from functools import lru_cache
+from types import CodeType, FunctionType, ModuleType
+from typing import Any
+
+from ringscope.nodes.loop_guard import compile_guarded, nested_code
+from ringscope.nodes.node import Node
+from ringscope.nodes.values import describe
+
+
+def own_members(cls: type) -> dict[str, Any]:
+    """Return the methods and attributes that the author gave to a class and its bases."""
+    bases = [base for base in reversed(cls.__mro__) if base not in (object, Node)]
+    found = {name: value for base in bases for name, value in vars(base).items()}
+    return {name: value for name, value in found.items() if name[:2] != "__" or name == "__init__"}
+
+
+def freeze(cls: type[Node]) -> tuple[type[Node], str]:
+    """Return a subclass with its own copy of the globals that it uses, and with bounded loops; and
+    a text that differs if its behaviour may.
+    """
+    freezer = _Freezer()
+    members = {name: freezer.copy(name, value) for name, value in own_members(cls).items()}
+    for base in cls.__bases__:  # reached by `super()`
+        freezer.copy("base", base)
+    frozen = type(cls.__name__, (cls,), {**members, "__doc__": cls.__doc__})
+    return frozen, "\n".join(freezer.fingerprint)
+
+
+class _Freezer:
+    def __init__(self) -> None:
+        self.fingerprint: list[str] = []
+        self._globals: dict[int, dict[str, Any]] = {}  # by the id of the original
+        self._classes: set[type] = set()
+
+    def copy(self, name: str, value: Any) -> Any:
+        self.fingerprint.append(name)
+        if isinstance(value, staticmethod | classmethod):
+            return type(value)(self.copy(name, value.__func__))
+        if isinstance(value, property):
+            return property(self.copy(name, value.fget), self.copy(name, value.fset))
+        if isinstance(value, FunctionType):
+            return self._function(value)
+        if isinstance(value, type) and value not in self._classes:
+            self._classes.add(value)
+            for member in own_members(value).items():
+                self.copy(*member)
+        elif not isinstance(value, ModuleType):
+            self.fingerprint.append(describe(value))
+        return deepcopy(value) if isinstance(value, list | dict | set) else value
+
+    def _function(self, function: FunctionType) -> FunctionType:
+        original = function.__globals__
+        names = self._globals.setdefault(id(original), {"__name__": original.get("__name__")})
+        for code in nested_code(function.__code__):
+            self.fingerprint.append(describe((code.co_code, code.co_varnames, _words(code))))
+            for name in code.co_names:
+                if name in original and name not in names:
+                    value = names[name] = original[name]
+                    if (
+                        not callable(value)
+                        or getattr(value, "__module__", "") == function.__module__
+                    ):
+                        names[name] = self.copy(name, value)
+        cells = [cell.cell_contents for cell in function.__closure__ or ()]
+        self.fingerprint.append(describe((function.__defaults__, function.__kwdefaults__, cells)))
+        code, closure = _guarded(function.__code__), function.__closure__
+        copy = FunctionType(code, names, function.__name__, function.__defaults__, closure)
+        copy.__kwdefaults__ = function.__kwdefaults__
+        return copy
+
+
+def _words(code: CodeType) -> object:
+    constants = [one for one in code.co_consts if not isinstance(one, CodeType)]
+    return code.co_names, code.co_freevars, constants
+
+
+def _guarded(code: CodeType) -> CodeType:
+    """Return `code` with bounded loops, if its source can be found and has not changed."""
+    source = "".join(linecache.getlines(code.co_filename))
+    with suppress(SyntaxError, KeyError):
+        plain, guarded = _compiled(source, code.co_filename)[code.co_qualname, code.co_firstlineno]
+        if _words(plain) == _words(code) and _operators(plain) == _operators(code):
+            return guarded
+    return code
+
+
+def _operators(code: CodeType) -> list[str]:
+    return [one.argrepr for one in get_instructions(code) if one.opname.endswith("_OP")]
+
+
+@lru_cache(maxsize=4)
+def _compiled(source: str, filename: str) -> dict[tuple[str, int], tuple[CodeType, CodeType]]:
+    plain = nested_code(compile(source, filename, "exec", dont_inherit=True))
+    pairs = zip(plain, nested_code(compile_guarded(source, filename)), strict=True)
+    return {(one.co_qualname, one.co_firstlineno): (one, guarded) for one, guarded in pairs}

@@ -1,0 +1,60 @@
+"""Compiles users' code so that an endless loop ends with an error.
+
+Loops count their rounds.  Unlike a time limit, that stops them at the same point on every machine.
+"""
+
+import ast
+from collections.abc import Iterator
+from types import CodeType
+from typing import Any
+
+#: Rounds of a loop, together with those of the loops inside it.
+MAX_ROUNDS = 1_000_000
+_COUNT = f"""
+_rounds_ += 1
+if _rounds_ > {MAX_ROUNDS}:
+    raise RuntimeError(
+        "this loop has not ended after {MAX_ROUNDS:,} rounds; no time passes and no message "
+        "arrives until a handler returns, so wait with self.after(ticks, self.method)"
+    )
+"""
+
+
+def compile_guarded(source: str, filename: str) -> CodeType:
+    """Return the code of a module whose loops are bounded; raises `SyntaxError`."""
+    tree = _LoopGuard().visit(ast.parse(source, filename))
+    code: CodeType = compile(tree, filename, "exec", dont_inherit=True)
+    return code
+
+
+def nested_code(code: CodeType) -> Iterator[CodeType]:
+    """Yield `code` and that of all functions and classes inside it."""
+    yield code
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from nested_code(constant)
+
+
+class _LoopGuard(ast.NodeTransformer):
+    def __init__(self) -> None:
+        self._outermost: ast.AST | None = None
+
+    def visit(self, node: ast.AST) -> Any:
+        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef):
+            return _LoopGuard().generic_visit(node)
+        if not isinstance(node, ast.While | ast.For):
+            return self.generic_visit(node)
+        around, self._outermost = self._outermost, self._outermost or node
+        self.generic_visit(node)
+        node.body[:0] = _statements(
+            _COUNT, node if isinstance(node, ast.While) else self._outermost
+        )
+        self._outermost = around
+        return node if around else [*_statements("_rounds_ = 0", node), node]
+
+
+def _statements(source: str, line_of: ast.AST) -> list[ast.stmt]:
+    module = ast.parse(source)
+    for node in ast.walk(module):
+        ast.copy_location(node, line_of)
+    return module.body

@@ -1,0 +1,73 @@
+"""`Node`, the base class of the peers that users write."""
+
+from collections.abc import Callable, Iterable, Sequence
+from random import Random
+from typing import Any, ClassVar, NoReturn
+
+
+class Node:
+    """One peer.  Its state is in its attributes, and its behaviour in these handlers, all optional:
+
+    - `start(self)`: it has come up, with nothing but its `disk`.
+    - `on_KIND(self, sender, **fields)`: a message of `send` has arrived.
+    - `create`, `update(self, client, key, value)`, `read`, `delete(self, client, key)`: a client
+      asks, and waits for `reply` or `refuse`.
+    - `members_changed(self)`: the scenario's membership protocol has changed `members`.
+    - `tick(self)`: in every tick, after messages, clients and timers.
+    - `leave(self)`: it is about to stop, by `LEAVE`.
+
+    A static method whose name begins with `invariant` gets all running nodes after each tick, and
+    returns whether what its docstring says is true.
+
+    Attributes:
+        id: Its number, from 1.
+        peers: The numbers of all peers, running or not.
+        members: The peers that it takes for alive, itself included.  A node that sets it keeps the
+            list itself: a set, or a dict with the tick in which it last heard of each.  It may also
+            set `suspects`, some of these.
+        now: The tick that its clock shows.
+        random: Its only source of chance.
+        store: The keys that it holds, which are drawn and graded.
+        disk: A dict that survives a crash, if the peer restarts with `KEEP`.
+        properties: Set in the class, the names of the properties to check, instead of those that
+            follow from its handlers.
+    """
+
+    __slots__ = ("_runner", "disk", "id", "members", "now", "peers", "random", "store")
+
+    id: int
+    peers: Sequence[int]
+    members: Any
+    now: int
+    random: Random
+    store: dict[str, Any]
+    disk: dict[str, Any]
+    properties: ClassVar[Sequence[str] | None] = None
+    _runner: Any
+
+    def send(self, to: int | Iterable[int], kind: str, /, **fields: Any) -> None:
+        """Call `on_KIND` of one peer or several with a copy of `fields`, if the message arrives."""
+        self._runner.send(to, kind, fields)
+
+    def after(self, ticks: int, method: Callable[..., object], /, *arguments: Any) -> None:
+        """Call `method(*arguments)` after `ticks`; this replaces a timer for the same call."""
+        self._runner.set_timer(ticks, method, arguments)
+
+    def cancel(self, method: Callable[..., object], /, *arguments: Any) -> None:
+        """Cancel the timer for this call, if there is one."""
+        self._runner.cancel_timer(method, arguments)
+
+    def reply(self, client: int, value: Any = None) -> None:
+        """Tell a client of its success, and a reader the value.  Any peer may; the first counts."""
+        self._runner.answer(client, "success", value)
+
+    def refuse(self, client: int) -> None:
+        """Tell a client that its key is missing or exists already, so nothing was written."""
+        self._runner.answer(client, "failure", None)
+
+    def replicas(self, key: str) -> list[int]:
+        """Return the `REPLICAS` members that follow `key` on the ring, the primary first."""
+        return list(self._runner.replicas(key))
+
+    def __reduce__(self) -> NoReturn:
+        raise TypeError("it contains a node")

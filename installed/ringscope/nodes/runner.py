@@ -1,0 +1,314 @@
+"""Runs one `Node` from its start to its crash: calls its handlers, and carries out what they ask.
+
+Each message and timer belongs to the client operation that was being handled when it was made.
+From this lineage follows which peers had a part in an operation, whatever the protocol.
+"""
+
+from collections.abc import Callable, Iterable, Sequence
+from copy import deepcopy
+from difflib import get_close_matches
+from random import Random
+from typing import Any, NamedTuple, NoReturn, Protocol
+
+from ringscope.emulnet.message import Envelope
+from ringscope.events import NodeChanged, NodeFailed, OperationStarted, Outcome
+from ringscope.nodes.attributes import AttributeWatcher, attributes_of
+from ringscope.nodes.clients import NodeClients
+from ringscope.nodes.code import NodeCode, describe_error
+from ringscope.nodes.node import Node
+from ringscope.nodes.store_watcher import StoreWatcher
+from ringscope.nodes.values import NodeMessage, as_text, describe, pack, shorten
+from ringscope.protocol.coordinator import NEVER
+from ringscope.protocol.messages import Copy, QueryRequest
+from ringscope.protocol.node import Emit
+from ringscope.protocol.ring import ReplicaSet, Ring
+
+#: Messages of one peer in one tick.  More are a storm, which would soon use up all memory.
+MAX_MESSAGES = 50_000
+
+
+class NodeEnvironment(Protocol):
+    """What the nodes of a run share; see `simulation.node_host`."""
+
+    code: NodeCode
+    seed: int
+    peers: range
+    clients: NodeClients
+    emit: Emit
+    post: Callable[[Envelope[Any]], None]
+    clock: Callable[[int], int]
+
+    def ring_of(self, members: Iterable[int]) -> Ring:
+        """Return the ring of these members."""
+
+    def take_members(self, now: int, peer: int, node: Node) -> None:
+        """Take over the member list that `node` keeps."""
+
+    def on_error(self, error: NodeFailed) -> None:
+        """Report an exception, and crash its peer."""
+
+
+class _Call(NamedTuple):
+    """A handler to be called in tick `due`, for the client operation `transaction` (0: none)."""
+
+    due: int
+    transaction: int
+    handler: Callable[..., object]
+    arguments: tuple[Any, ...] = ()
+
+
+class _GivenMembers(list[int]):
+    """The `members` of a node that does not keep them: a change would silently have no effect."""
+
+    def _refuse(self, *_: Any) -> NoReturn:
+        raise TypeError(
+            "Ringscope keeps self.members; change a copy, or keep the list yourself by setting "
+            "self.members = {} in start"
+        )
+
+    __setitem__ = __delitem__ = add = append = extend = pop = remove = update = _refuse
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return list, (list(self),)
+
+
+class NodeRunner:
+    """One peer that runs a user's node; a cluster treats it like a `KeyValueNode`.
+
+    is_running: the node has started, and has raised no exception.
+    """
+
+    may_say_goodbye = True
+
+    def __init__(self, host: NodeEnvironment, peer: int) -> None:
+        self._host, self._peer, self._code = host, peer, host.code
+        self._store = StoreWatcher(peer, host.clients, host.emit)
+        self._attributes = AttributeWatcher()
+        self.node = node = object.__new__(host.code.cls)
+        node._runner, node.id, node.store, node.disk = self, peer, self._store.store, {}
+        self.is_running = False
+        self._ring: Ring | None = None
+        self._tick = self._handler("tick")
+        self._requests: list[_Call] = []
+        self._timers: dict[object, _Call] = {}
+        self._outbox: list[Envelope[NodeMessage]] = []
+        # What is being handled:
+        self._now = self._transaction = 0
+        self._current: Callable[..., object] | None = None
+        self._envelope: Envelope[NodeMessage] | None = None
+
+    # --- for the cluster --------------------------------------------------------------------
+
+    @property
+    def copies(self) -> dict[str, Copy]:
+        """The content of its `store`."""
+        return self._store.copies
+
+    @property
+    def disk(self) -> dict[str, Any]:
+        """What survives a crash."""
+        return self.node.disk
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether no client waits here."""
+        return not self._requests and not self._host.clients.waiting_at(self._peer)
+
+    def attributes(self) -> dict[str, str]:
+        """Return the name and the shortened value of each attribute."""
+        return {name: shorten(as_text(one)) for name, one in attributes_of(self.node).items()}
+
+    def state_for_hash(self) -> object:
+        """Return the state that `state_hash` covers."""
+        timers = [(one.due, one.arguments) for one in self._timers.values()]
+        chance = self.node.random.getstate()[1][-2:] if self.is_running else ()
+        return describe((vars(self.node), self.disk, self._store.store, timers, chance))
+
+    def restore_from_disk(self, now: int, disk: dict[str, Any]) -> None:
+        """Give the node the disk of its last crash."""
+        self.node.disk = disk
+
+    def start_operation(
+        self, now: int, request: QueryRequest, shown: str | None, ring: Ring, quorum: int
+    ) -> int:
+        """Let a client ask in the next turn; return its tick."""
+        client, kind, key, value = request.transaction, request.kind, request.key, request.value
+        replicas, quorum = (ring.replicas(key), quorum) if self._code.uses_ring else ((), 0)
+        started = OperationStarted(now, client, kind, key, shown, self._peer, replicas, quorum)
+        self._host.clients.start(started, value)
+        self._request(kind, client, (client, key) if value is None else (client, key, value))
+        return now
+
+    def leave(self, now: int, deadline: int) -> None:
+        """Tell the node in its next turn that it leaves."""
+        self._request("leave")
+
+    def forget_reads(self) -> None:
+        """Do not count for the next handler what an invariant has looked up in the store."""
+        self._store.store.touched.clear()
+
+    def abort_pending(self, now: int) -> None:
+        """Report the operations that wait here as `lost`: this peer is going down."""
+        for transaction in self._host.clients.waiting_at(self._peer):
+            self._host.clients.end(now, transaction, "lost")
+
+    def turn(self, now: int, inbox: Sequence[Envelope[Any]], ring: Ring | None) -> int:
+        """Call the handlers that are due; return the tick of the next turn without a message."""
+        host, node = self._host, self.node
+        self._now, node.now = now, host.clock(self._peer)
+        try:
+            if ring is not self._ring or not self.is_running:
+                self._start_or_update(ring)
+            if inbox or self._requests or self._timers:
+                self._handle(now, inbox)
+            if self._tick:
+                self._call(0, self._tick)
+            if self._code.keeps_members:
+                host.take_members(now, self._peer, node)
+            if not isinstance(node.disk, dict):
+                node.disk = {}
+                raise TypeError("self.disk must be a dict; write self.disk[name] = value")
+            if changes := self._attributes.changes(node):
+                host.emit(NodeChanged(now, self._peer, changes))
+        except (Exception, SystemExit) as error:
+            self._fail(error)
+        if self._outbox:
+            for envelope in self._outbox:
+                host.post(envelope)
+            self._outbox.clear()
+        return now + 1 if self._tick else min([t.due for t in self._timers.values()], default=NEVER)
+
+    # --- handlers ---------------------------------------------------------------------------
+
+    def _handler(self, name: str) -> Any:
+        """Return a method of the class, or None; an attribute of the same name does not hide it."""
+        member = self._code.members.get(name)
+        return member.__get__(self.node) if callable(member) else None
+
+    def _request(self, name: str, transaction: int = 0, arguments: tuple[Any, ...] = ()) -> None:
+        if handler := self._handler(name):
+            self._requests.append(_Call(0, transaction, handler, arguments))
+
+    def _start_or_update(self, ring: Ring | None) -> None:
+        node, old, self._ring = self.node, self._ring, ring
+        if not self._code.keeps_members:
+            node.members = _GivenMembers(sorted(ring.members) if ring else [self._peer])
+        if not self.is_running:
+            self._start()
+        elif ring != old and (handler := self._handler("members_changed")):
+            self._call(0, handler)
+
+    def _start(self) -> None:
+        node, self.is_running = self.node, True
+        node.peers = list(self._host.peers)
+        node.random = Random(f"{self._host.seed}/{self._peer}/{self._now}")
+        if self._code.keeps_members and "members" not in self._code.members:
+            node.members = {}
+        for name, value in self._code.members.items():
+            if isinstance(value, list | dict | set) and not (name == "disk" and node.disk):
+                setattr(node, name, deepcopy(value))  # else all peers, and all runs, would share it
+        for handler in filter(None, map(self._handler, ("__init__", "start"))):
+            self._call(0, handler)
+
+    def _handle(self, now: int, inbox: Sequence[Envelope[NodeMessage]]) -> None:
+        for envelope in inbox:
+            sender, _, message = self._envelope = envelope
+            handler = self._handler("on_" + message.kind)
+            self._call(message.transaction, handler, sender, **message.fields())
+        self._envelope = None
+        requests, self._requests = self._requests, []
+        for call in requests:
+            self._call(call.transaction, call.handler, *call.arguments)
+        due = [timer for timer in self._timers.items() if timer[1].due <= now]
+        for key, call in sorted(due, key=lambda timer: timer[1].due):
+            if self._timers.get(key) is call:  # else an earlier one has replaced it
+                del self._timers[key]
+                self._call(call.transaction, call.handler, *call.arguments)
+
+    def _call(
+        self, transaction: int, handler: Callable[..., object], /, *arguments: Any, **fields: Any
+    ) -> None:
+        if transaction and transaction not in self._host.clients.recent:
+            transaction = 0  # or a timer that sets itself again would carry it for ever
+        self._transaction, self._current = transaction, handler
+        handler(*arguments, **fields)
+        store = self._store.store
+        if store.touched or self.node.store is not store:
+            self._report_store()
+
+    def _report_store(self) -> None:
+        if self.node.store is not self._store.store:
+            content, self.node.store = self.node.store, self._store.store
+            self._store.replace(content)
+            # The author's own dict may be on the disk, too, and has to stay the same object.
+            for place in (self.node.disk, vars(self.node)):
+                place.update({name: self.node.store for name in place if place[name] is content})
+        self._store.report(self._now, self._transaction)
+
+    def _fail(self, error: BaseException) -> None:
+        self.is_running, handled = False, ""
+        if self._envelope is not None:
+            handled = f"{self._envelope[2].text()} from peer {self._envelope[0]}"
+        elif call := self._host.clients.recent.get(self._transaction):
+            handled = f"operation {self._transaction}, a {call.started.kind} of {call.started.key}"
+        file, line = self._code.locate(error, self._current)
+        name, text = getattr(self._current, "__name__", "start"), describe_error(error)
+        self._host.on_error(NodeFailed(self._now, self._peer, file, line, name, handled, text))
+
+    # --- for the node -----------------------------------------------------------------------
+
+    def send(self, to: Any, kind: str, fields: dict[str, Any]) -> None:
+        """See `Node.send`."""
+        if f"on_{kind}" not in self._code.members:
+            kinds = [name[3:] for name in self._code.members if name.startswith("on_")]
+            close = get_close_matches(str(kind), kinds, n=1)
+            advice = f"did you mean {close[0]!r}?" if close else f"add on_{kind}(self, sender, ...)"
+            raise ValueError(f"no handler takes the message {kind!r}; {advice}")
+        key, peers, outbox = fields.get("key"), self._host.peers, self._outbox
+        keys = (key,) if type(key) is str else ()
+        message = NodeMessage(kind, keys, self._transaction, pack(kind, fields))
+        is_one = type(to) is int or isinstance(to, str) or not isinstance(to, Iterable)
+        for peer in (to,) if is_one else sorted(to) if isinstance(to, set | frozenset) else to:
+            if peer not in peers:
+                raise ValueError(f"cannot send {kind!r} to {peer!r}; peers are 1 to {len(peers)}")
+            outbox.append((self._peer, int(peer), message))
+        if len(outbox) > MAX_MESSAGES:
+            outbox.clear()
+            raise RuntimeError(
+                f"it sent more than {MAX_MESSAGES:,} messages in one tick; does a loop not end, "
+                "or does each message cause several more?"
+            )
+
+    def set_timer(self, ticks: int, method: Any, arguments: tuple[Any, ...]) -> None:
+        """See `Node.after`."""
+        if not callable(method):
+            raise TypeError("after takes a method without parentheses: self.after(5, self.retry)")
+        if ticks < 1 or ticks != int(ticks):
+            raise ValueError(f"after takes a whole number of ticks from 1 on, found {ticks!r}")
+        call = _Call(self._now + int(ticks), self._transaction, method, arguments)
+        self._timers[_timer_key(method, arguments)] = call
+
+    def cancel_timer(self, method: Any, arguments: tuple[Any, ...]) -> None:
+        """See `Node.cancel`."""
+        self._timers.pop(_timer_key(method, arguments), None)
+
+    def answer(self, client: Any, outcome: Outcome, value: Any) -> None:
+        """See `Node.reply` and `Node.refuse`."""
+        clients = self._host.clients
+        if type(client) is not int or not 0 < client <= clients.count:
+            raise ValueError(f"{client!r} is no client; pass on the one that the handler was given")
+        call = clients.pending.get(client)
+        if call and call.started.kind == "read" and value is None:
+            outcome = "failure"  # as of `reply(client, self.store.get(key))`
+        self._store.report(self._now, client)
+        clients.end(self._now, client, outcome, None if value is None else as_text(value))
+
+    def replicas(self, key: str) -> ReplicaSet:
+        """See `Node.replicas`."""
+        if self._ring is None or self._code.keeps_members:
+            return self._host.ring_of({self._peer, *self.node.members}).replicas(key)
+        return self._ring.replicas(key)
+
+
+def _timer_key(method: object, arguments: tuple[Any, ...]) -> object:
+    return (method, describe(arguments)) if arguments else method

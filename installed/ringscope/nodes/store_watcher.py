@@ -1,0 +1,122 @@
+"""Turns what a node does with its `store` into events, so that its author reports nothing."""
+
+from collections.abc import Callable
+from typing import Any
+
+from ringscope.events import CopyDropped, CopyStored, ReplicaAnswered
+from ringscope.nodes.clients import ClientCall, NodeClients
+from ringscope.nodes.values import as_text
+from ringscope.protocol.messages import Copy
+from ringscope.protocol.node import Emit
+
+
+class WatchedStore(dict[Any, Any]):
+    """A dict that records in `touched` the keys that were used, and whether to write them."""
+
+    def __init__(self) -> None:
+        self.touched: dict[Any, bool] = {}
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return dict, (dict(dict.items(self)),)
+
+
+def _watch_key(plain: Callable[..., Any], writes: bool) -> Callable[..., Any]:
+    def method(store: WatchedStore, key: Any, *more: Any) -> Any:
+        store.touched[key] = writes or store.touched.get(key, False)
+        return plain(store, key, *more)
+
+    return method
+
+
+def _watch_all(plain: Callable[..., Any]) -> Callable[..., Any]:
+    def method(store: WatchedStore, /, *arguments: Any, **named: Any) -> Any:
+        before = dict(store.items())
+        result = plain(store, *arguments, **named)
+        for key in before | store:
+            if before.get(key) is not dict.get(store, key):
+                store.touched[key] = True
+        return result
+
+    return method
+
+
+for _name in ("__getitem__", "__contains__", "get", "setdefault"):
+    setattr(WatchedStore, _name, _watch_key(getattr(dict, _name), writes=False))
+for _name in ("__setitem__", "__delitem__", "pop"):
+    setattr(WatchedStore, _name, _watch_key(getattr(dict, _name), writes=True))
+for _name in ("update", "clear", "popitem", "__ior__"):
+    setattr(WatchedStore, _name, _watch_all(getattr(dict, _name)))
+
+
+class StoreWatcher:
+    """The `store` of one node, and its `copies` as reported so far."""
+
+    def __init__(self, peer: int, clients: NodeClients, emit: Emit) -> None:
+        self.store = WatchedStore()
+        self.copies: dict[str, Copy] = {}
+        self._peer, self._clients, self._emit = peer, clients, emit
+
+    def replace(self, content: Any) -> None:
+        """Take over the dict that the node has assigned to its `store`."""
+        if type(content) not in (dict, WatchedStore):
+            raise TypeError(f"self.store must be a plain dict, found a {type(content).__name__}")
+        self.store.clear()
+        self.store.update(content)
+
+    def report(self, now: int, transaction: int) -> None:
+        """Report what a handler did with the store while it handled this operation (0: none)."""
+        touched, self.store.touched = self.store.touched, {}
+        for used, is_written in touched.items():
+            key = as_text(used)
+            old = self.copies[key].value if key in self.copies else None
+            new = self._value(key, dict.get(self.store, used))
+            call = self._clients.recent.get(transaction)
+            if call is not None and call.started.key != key:
+                call = None
+            writer = self._clients.writes.get((key, new))
+            if call and call.started.kind != "read" and (call.value == new or writer is None):
+                writer = call
+            # A write may come by way of a log, in a message that belongs to no operation.
+            is_write = writer is not None and writer.started.transaction in self._clients.recent
+            if writer and is_write and (new != old or (is_written and writer is call and new)):
+                self._answer(now, writer, True, writer.value)
+            elif call and (old is None) != (call.started.kind == "create"):
+                self._answer(now, call, False, call.value)
+            elif call and call.started.kind == "read":
+                self._answer(now, call, True, old)
+            if new != old:
+                self._change(now, key, new, writer, is_write)
+
+    def _value(self, key: str, entry: object) -> str | None:
+        """Return the client's value in an entry such as `(version, value)`; None: a tombstone."""
+        if entry is None or type(entry) is str:
+            return entry
+        fields = getattr(entry, "__dict__", None) or entry
+        parts = [*fields.values()] if isinstance(fields, dict) else fields
+        for part in parts if isinstance(parts, list | tuple) else ():
+            if isinstance(part, str) and (key, part) in self._clients.writes:
+                return part
+        is_deleted = isinstance(parts, list | tuple) and any(part is None for part in parts)
+        return None if is_deleted else as_text(entry)
+
+    def _answer(self, now: int, call: ClientCall, ok: bool, value: str | None) -> None:
+        if call.answers.get(self._peer) not in (True, ok):
+            call.answers[self._peer], one = ok, call.started
+            self._emit(
+                ReplicaAnswered(now, one.transaction, one.kind, one.key, value, self._peer, ok)
+            )
+
+    def _change(
+        self, now: int, key: str, value: str | None, writer: ClientCall | None, is_write: bool
+    ) -> None:
+        if value is None and not is_write:
+            del self.copies[key]
+            self._emit(CopyDropped(now, self._peer, key))
+            return
+        version = writer.version if writer else (now, 0, self._peer)
+        self.copies[key] = Copy(version, value)
+        self._emit(
+            CopyStored(
+                now, self._peer, key, value, version, "write" if is_write else "stabilisation"
+            )
+        )

@@ -1,0 +1,97 @@
+"""Values of users' code: as text that is the same in every process, and as messages."""
+
+import pickle
+import re
+from collections import deque
+from enum import Enum
+from typing import Any
+
+import cloudpickle
+
+#: Characters of a value that are shown.
+SHOWN_CHARACTERS = 120
+#: Levels of containers inside containers that are described; this also ends cycles.
+_DEPTH = 6
+_ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+")
+
+
+def describe(value: object, depth: int = _DEPTH) -> str:
+    """Return `value` like `repr`, but with sets in order and without addresses."""
+    if value is None or isinstance(value, str | int | float | bytes):
+        return repr(value)
+    if depth == 0:
+        return "…"
+    if isinstance(value, dict):
+        pairs = (f"{describe(k, depth - 1)}: {describe(v, depth - 1)}" for k, v in value.items())
+        return "{" + ", ".join(pairs) + "}"
+    if isinstance(value, list | tuple | deque | set | frozenset):
+        parts = [describe(one, depth - 1) for one in value]
+        if isinstance(value, set | frozenset):
+            return "{" + ", ".join(sorted(parts, key=lambda part: (len(part), part))) + "}"
+        return ("({})" if isinstance(value, tuple) else "[{}]").format(", ".join(parts))
+    if isinstance(value, Enum):
+        return value.name
+    if hasattr(value, "__dict__") and not callable(value):
+        fields = (f"{name}={describe(one, depth - 1)}" for name, one in vars(value).items())
+        return f"{type(value).__name__}({', '.join(fields)})"
+    return without_addresses(repr(value))
+
+
+def without_addresses(text: str) -> str:
+    """Return `text` without addresses of objects, which differ from run to run."""
+    return _ADDRESS.sub("", text)
+
+
+def as_text(value: object) -> str:
+    """Return a text as it is, and any other value described."""
+    return value if type(value) is str else describe(value)
+
+
+def shorten(text: str) -> str:
+    """Return `text`, or its beginning if it is too long to be shown."""
+    return text if len(text) <= SHOWN_CHARACTERS else text[: SHOWN_CHARACTERS - 1] + "…"
+
+
+class NodeMessage:
+    """A message between nodes; see `emulnet.message.Message`.
+
+    transaction: the client operation that was being handled when it was sent.
+    body: its fields, packed so that sender and receivers share nothing.
+    """
+
+    __slots__ = ("body", "keys", "kind", "transaction")
+
+    def __init__(self, kind: str, keys: tuple[str, ...], transaction: int, body: bytes) -> None:
+        self.kind, self.keys, self.transaction, self.body = kind, keys, transaction, body
+
+    def state_for_hash(self) -> object:
+        """Return the state that `state_hash` covers."""
+        return self.kind, self.transaction, describe(self.fields())
+
+    def fields(self) -> dict[str, Any]:
+        """Return a copy of its fields."""
+        fields: dict[str, Any] = pickle.loads(self.body)
+        return fields
+
+    def text(self) -> str:
+        """Return it as in `vote(term=3)`."""
+        fields = ", ".join(f"{name}={describe(value)}" for name, value in self.fields().items())
+        return f"{self.kind}({shorten(fields)})"
+
+
+def pack(kind: str, fields: dict[str, Any]) -> bytes:
+    """Return the body of a message; raises `TypeError` with the field that cannot be copied."""
+    try:
+        return pickle.dumps(fields, 4)
+    except (pickle.PicklingError, TypeError, AttributeError):
+        pass  # such as an object of a class from a notebook, in another process
+    for name, value in fields.items():
+        try:
+            cloudpickle.dumps(value)
+        except (pickle.PicklingError, TypeError) as error:
+            raise TypeError(
+                f"the field {name} of the message {kind!r} cannot be copied ({error}); send "
+                "numbers, texts, lists, dicts, sets or dataclasses"
+            ) from None
+    body: bytes = cloudpickle.dumps(fields, 4)
+    return body

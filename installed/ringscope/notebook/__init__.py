@@ -1,0 +1,1 @@
+"""The notebook library behind `import ringscope as rs`."""

@@ -1,0 +1,99 @@
+"""Tells whether a measure is still the one that computed the stored numbers of a sweep."""
+
+import dis
+import sys
+from collections.abc import Iterator
+from functools import cached_property
+from hashlib import blake2b
+from pathlib import Path
+from secrets import token_hex
+from types import CodeType, FunctionType, ModuleType
+from typing import Any
+
+from ringscope.history.measures import REVISIONS, Measure
+
+#: Attributes of a class that do not change what it computes.
+_IGNORED = ("__doc__", "__firstlineno__", "__module__", "__slotnames__")
+
+
+def fingerprint(measure: type[Measure]) -> str:
+    """Return the name of `measure`, with an ending that changes when the measure does.
+
+    Shipped measures have revisions.  Others have a hash of their code and of the user's functions,
+    classes and values that it names.  It is taken from memory: a notebook has no source file.
+    """
+    name = measure.__name__
+    if measure.__module__ == Measure.__module__:
+        return f"{name}@{REVISIONS[measure]}" if measure in REVISIONS else name
+    try:
+        description = _Describer(measure.__module__).describe(measure)
+    except Exception:  # it names values of any kind; in doubt it has changed
+        description = token_hex()
+    return f"{name}@{blake2b(description.encode(), digest_size=8).hexdigest()}"
+
+
+class _Describer:
+    """Describes values by texts that are equal in all processes; code of libraries by its name."""
+
+    def __init__(self, module: str) -> None:
+        self._module = module
+        self._seen: dict[int, tuple[int, object]] = {}  # holds each value, so no id is used again
+
+    def describe(self, value: object) -> str:
+        if isinstance(value, int | float | str | bytes | None):
+            return repr(value)
+        if isinstance(value, set | frozenset):  # their order differs between processes
+            return repr(sorted(map(self.describe, value)))
+        if not isinstance(value, tuple):
+            if id(value) in self._seen:
+                return f"#{self._seen[id(value)][0]}"
+            self._seen[id(value)] = len(self._seen), value
+        return f"{type(value).__name__}({','.join(map(self.describe, self._parts(value)))})"
+
+    def _parts(self, value: Any) -> list[object]:
+        match value:
+            case list() | tuple():
+                return [*value]
+            case dict():
+                return [*value.items()]
+            case ModuleType():
+                return [value.__name__]
+            case type() if value in REVISIONS:
+                return [fingerprint(value)]
+            case type() | FunctionType() if self._is_library(value.__module__):
+                return [value.__module__, value.__qualname__]
+            case type():
+                own = [item for item in vars(value).items() if item[0] not in _IGNORED]
+                return [*value.__bases__, *own]
+            case FunctionType():
+                cells = [cell.cell_contents for cell in value.__closure__ or ()]
+                named = self._globals(value.__code__, value.__globals__)
+                return [value.__code__, value.__defaults__, value.__kwdefaults__, *cells, *named]
+            case CodeType():
+                return [value.co_code, value.co_consts, value.co_names]
+            case property(fget=inner) | cached_property(func=inner) | object(__wrapped__=inner):
+                return [inner]
+        try:
+            state = value.__reduce_ex__(4)
+        except Exception:  # such as an open file or a lock: its type must do
+            return []
+        return [[*part] if isinstance(part, Iterator) else part for part in state]
+
+    def _globals(self, code: CodeType, space: dict[str, Any]) -> Iterator[object]:
+        """Yield the global values that `code` reads, also those written as `module.name`."""
+        value = None
+        for step in dis.get_instructions(code):
+            if step.opname == "LOAD_GLOBAL":
+                yield (value := space.get(step.argval))
+            elif isinstance(step.argval, CodeType):
+                yield from self._globals(step.argval, space)
+            elif isinstance(value, ModuleType) and not self._is_library(value.__name__):
+                yield (value := vars(value).get(step.argval))
+
+    def _is_library(self, module: str | None) -> bool:
+        package = (module or "").partition(".")[0]
+        if package == self._module.partition(".")[0]:
+            return False
+        folders = Path(getattr(sys.modules.get(package), "__file__", None) or "").parts
+        is_installed = "site-packages" in folders or "dist-packages" in folders
+        return is_installed or package == "ringscope" or package in sys.stdlib_module_names

@@ -1,0 +1,53 @@
+"""The failure search of `import ringscope as rs`."""
+
+from collections.abc import Collection, Iterator, Sequence
+from concurrent.futures import Executor
+from contextlib import nullcontext
+from os import PathLike
+
+from ringscope import hunting
+from ringscope.hunting import Finding, RandomSchedules, SchedulePlan, quiet_scenario
+from ringscope.hunting.schedules import DEFAULT_CLASSES, with_rules
+from ringscope.hunting.search import RunContext
+from ringscope.notebook.run import ScenarioSource, load
+from ringscope.scenario import Scenario
+from ringscope.scenario.with_node import NodeSource
+
+
+def hunt(
+    plan: SchedulePlan | ScenarioSource | None = None,
+    *,
+    node: NodeSource | None = None,
+    faults: Sequence[str] = DEFAULT_CLASSES,
+    operations: int = 50,
+    seed: int = 1,
+    rules: int | None = None,
+    findings: int = 1,
+    schedules: int | None = 2000,
+    seconds: float | None = None,
+    first: int = 0,
+    promise: Collection[str] = (),
+    executor: Executor | None = None,
+    within: RunContext = nullcontext,
+) -> Iterator[Finding]:
+    """Search for runs that violate a guarantee, and yield each after shrinking it.
+
+    plan: a scenario as for `load`, by default a quiet one; random `faults` of these classes and
+    `operations` of contending clients are added to it, drawn by `seed`.  Or a plan of
+    `ringscope.hunting`, which defines its own.
+    node: a class derived from `Node`, or its `.py`, for all peers to run.
+    rules: number of the rules to play by instead of the scenario's.
+    The other parameters are those of `ringscope.hunting.hunt`.
+    """
+    if plan is None or isinstance(plan, Scenario | PathLike | str | type):
+        source = quiet_scenario() if plan is None else plan
+        scenario = load(node if plan is None else source, node=node) if node else load(source)
+        plan = RandomSchedules(with_rules(scenario, rules), seed, faults, operations)
+    elif node is not None:
+        raise ValueError("a plan has the node of its scenario; set it there, or give a scenario")
+    elif rules is not None:
+        raise ValueError("a plan has the rules of its scenario; set them there, or give a scenario")
+    return hunting.hunt(
+        plan, findings=findings, schedules=schedules, seconds=seconds, first=first,
+        promise=promise, executor=executor, within=within,
+    )  # fmt: skip

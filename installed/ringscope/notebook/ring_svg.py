@@ -1,0 +1,146 @@
+"""The ring at one tick as an SVG picture."""
+
+from collections.abc import Iterator, Sequence
+from html import escape
+from math import cos, pi, sin
+from textwrap import wrap
+
+from ringscope.emulnet.effect import CUT, LOST
+from ringscope.history.plots import AMBER, BLUE, GREY, RED, TEAL
+from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
+
+#: Lengths in pixels: the side of the picture, and the radii of the circles of peers and of keys.
+SIDE, PEERS, KEYS = 360, 160, 124
+#: A number fits into a disc with this radius.
+_NUMBERED = 9
+#: Letters in a line.
+_LINE = 54
+_TURN = 2 * pi
+
+
+class SvgPicture:
+    """An SVG that notebooks display; `title`: its description."""
+
+    def __init__(self, title: str, svg: str) -> None:
+        self.title, self.svg = title, svg
+
+    def __repr__(self) -> str:
+        """Say what one would see."""
+        return f"Picture of {self.title}; its svg is text for a file"
+
+    def _repr_svg_(self) -> str:
+        return self.svg
+
+
+def ring(snapshot: Snapshot, title: str) -> SvgPicture:
+    """Draw a snapshot: peers as discs, keys as strokes inside, lost messages as dashed lines.
+
+    Peers are teal, amber if suspected by others, red if crashed, grey if not running.  A key is red
+    if a live peer of its replica set lacks it.  The text below counts them and names the active
+    faults.
+    """
+    told = [title, _unwell(snapshot), *(fault.says for fault in snapshot.faults[:4])]
+    if len(snapshot.faults) > 4:
+        told.append(f"and {len(snapshot.faults) - 4} more faults")
+    lines = [line for text in told for line in wrap(text, _LINE)]
+    angles = spread_angles(
+        [peer.position * _TURN for peer in snapshot.peers],
+        (2 * _radius(snapshot.peers) + 3) / PEERS,
+    )
+    height = SIDE + 18 * len(lines)
+    return SvgPicture(
+        title,
+        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {SIDE} {height}" width="{SIDE}" '
+        f'height="{height}" font-family="system-ui, sans-serif" font-size="13" '
+        f'text-anchor="middle" role="img" aria-label="{escape(title)}">'
+        f'<circle cx="{SIDE / 2}" cy="{SIDE / 2}" r="{KEYS}" fill="none" stroke="{GREY}" '
+        'stroke-opacity="0.5"/>'
+        + "".join([*_keys(snapshot), *_lost(snapshot, angles), *_peers(snapshot.peers, angles)])
+        + "".join(
+            f'<text x="{SIDE / 2}" y="{SIDE + 14 + 18 * i}" fill="{GREY}">{escape(line)}</text>'
+            for i, line in enumerate(lines)
+        )
+        + "</svg>",
+    )
+
+
+def spread_angles(wanted: Sequence[float], gap: float) -> list[float]:
+    """Return angles near the wanted ones, in their order, about `gap` or more apart."""
+    found, gap = list(wanted), min(gap, 0.95 * _TURN / max(1, len(wanted)))
+    order = sorted(range(len(found)), key=found.__getitem__)
+    for _ in range(100):
+        moved = False
+        for place, one in enumerate(order):
+            other = order[place - 1]  # the one before, around the circle
+            between = found[one] - found[other] + (_TURN if place == 0 else 0)
+            if len(order) > 1 and between < gap - 1e-3:
+                found[one] += (gap - between) / 2
+                found[other] -= (gap - between) / 2
+                moved = True
+        if not moved:
+            break
+    return found
+
+
+def _peers(peers: Sequence[PeerView], angles: Sequence[float]) -> Iterator[str]:
+    radius = _radius(peers)
+    for peer, angle in zip(peers, angles, strict=True):
+        x, y = _at(angle, PEERS)
+        there = peer.state in ("joining", "member", "leaving")
+        colour = (AMBER if peer.suspected_by else TEAL) if there else GREY
+        colour = RED if peer.state == "failed" else colour
+        fill = colour if there else "none"
+        yield (
+            f'<circle cx="{x}" cy="{y}" r="{radius:.1f}" fill="{fill}" stroke="{colour}" '
+            f'stroke-width="2"><title>Peer {peer.peer}: {peer.state}, {peer.copies} copies, '
+            f"suspected by {peer.suspected_by}</title></circle>"
+        )
+        if radius >= _NUMBERED:
+            ink = "white" if there else colour
+            yield f'<text x="{x}" y="{y + 4.5}" fill="{ink}">{peer.peer}</text>'
+
+
+def _keys(snapshot: Snapshot) -> Iterator[str]:
+    for key in snapshot.keys or ():
+        (x1, y1), (x2, y2) = (_at(key.position * _TURN, KEYS + side) for side in (-5, 5))
+        colour = RED if _lacks_copies(key) else BLUE
+        yield (
+            f'<path d="M{x1} {y1}L{x2} {y2}" stroke="{colour}" stroke-width="2">'
+            f"<title>{escape(key.key)} = {escape(key.value)}, held by peers "
+            f"{', '.join(map(str, key.holders)) or 'none'}</title></path>"
+        )
+
+
+def _lacks_copies(key: KeyView) -> bool:
+    return len(key.holders) < len(key.replicas)
+
+
+def _unwell(snapshot: Snapshot) -> str:
+    """Return how many peers and keys are red or amber; empty if none."""
+    peers, keys = snapshot.peers, snapshot.keys or ()
+    counts = {
+        "crashed": sum(peer.state == "failed" for peer in peers),
+        "suspected": sum(peer.state != "failed" and peer.suspected_by > 0 for peer in peers),
+        f"of {len(keys)} keys lack a copy": sum(map(_lacks_copies, keys)),
+    }
+    return ", ".join(f"{count} {what}" for what, count in counts.items() if count)
+
+
+def _lost(snapshot: Snapshot, angles: Sequence[float]) -> Iterator[str]:
+    messages = snapshot.messages
+    pairs = zip(messages.sources, messages.targets, messages.fates, strict=True)
+    for source, target in sorted({(a, b) for a, b, fate in pairs if fate in (LOST, CUT)}):
+        (x1, y1), (x2, y2) = (_at(angles[peer - 1], PEERS) for peer in (source, target))
+        yield (
+            f'<path d="M{x1} {y1}L{x2} {y2}" stroke="{RED}" stroke-opacity="0.5" '
+            'stroke-dasharray="4 3"/>'
+        )
+
+
+def _radius(peers: Sequence[PeerView]) -> float:
+    return max(2.0, min(14.0, 2.4 * PEERS / max(1, len(peers))))
+
+
+def _at(angle: float, radius: float) -> tuple[float, float]:
+    """Return a place; angle 0 is at the top, and they go clockwise."""
+    return round(SIDE / 2 + radius * sin(angle), 1), round(SIDE / 2 - radius * cos(angle), 1)

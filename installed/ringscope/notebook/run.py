@@ -1,0 +1,391 @@
+"""One run in a notebook or script: tables, plots, branches and explanations."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import cached_property
+from html import escape
+from operator import index
+from os import PathLike
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from ringscope.course.official import grade_run
+from ringscope.course.report import Check
+from ringscope.events import (
+    AnyEvent,
+    MembersJoined,
+    MembersRemoved,
+    MembersSuspected,
+    MembersTrusted,
+    MessagesCounted,
+    NodeChanged,
+    RunStarted,
+    TickEnded,
+    to_json_value,
+)
+from ringscope.history.comparison import (
+    ComparedRun,
+    Comparison,
+    changed_settings,
+    compare,
+    divergence_ticks,
+)
+from ringscope.history.debug_log import DebugLog
+from ringscope.history.exports import FORMATS
+from ringscope.history.measures import COMPARED
+from ringscope.history.plots import PLOTS
+from ringscope.history.properties import PropertySummary, summarize_properties
+from ringscope.history.rerun import Rerun, RerunCache
+from ringscope.history.run_folder import write_run
+from ringscope.history.run_history import History, HistoryBuilder
+from ringscope.history.run_tables import MESSAGES, OPERATIONS, SERIES
+from ringscope.history.run_tables import RunTable as Rows
+from ringscope.history.why.explanation import Explanation
+from ringscope.history.why.queries import WhyDetection, WhyMessage, WhyOperation
+from ringscope.notebook.iframe import iframe_html
+from ringscope.notebook.ring_svg import SvgPicture, ring
+from ringscope.notebook.tables import table, table_of
+from ringscope.output import check_output
+from ringscope.scenario import Scenario, parse_scenario
+from ringscope.scenario.conf_syntax import normalize_text as plain_text
+from ringscope.scenario.conf_syntax import with_final_newline
+from ringscope.scenario.recorded import load_run
+from ringscope.scenario.run_id import run_id, run_to_conf
+from ringscope.scenario.with_node import node_code, parse_with_node, scenario_of
+from ringscope.simulation.checkpoints import Checkpoints, state_hash
+from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.determinism import check_determinism
+from ringscope.simulation.run import run as play
+from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot, key_views
+from ringscope.testcases import find_conf
+
+#: See `load`.
+ScenarioSource = Scenario | PathLike[str] | str | type
+#: Distinguishes the text of a `.conf` from a name: it begins with a setting, or has several lines.
+_TEXT = re.compile(r"\n|^\s*\w+\s*:\s")
+_CHANGES = (MembersJoined, MembersSuspected, MembersTrusted, MembersRemoved)
+#: Events that other tables cover.
+_COUNTED = (*_CHANGES, NodeChanged, RunStarted, MessagesCounted, TickEnded)
+
+
+def load(scenario: ScenarioSource, timeline: str = "", **values: object) -> Scenario:
+    """Return a scenario with other values.
+
+    scenario: name of a shipped one such as `read`, path of a `.conf` or of a recording
+    (`events.jsonl`), the text of a `.conf`, or a node: a class derived from `Node`, or its `.py`.
+    timeline: `AT` lines to add.
+    values: settings in small letters, as in `seed=7, peers=20, fanout=1`; None: the default.
+    `node` takes a class or a `.py`, too.
+    Raises `ScenarioError` for values that no `.conf` could have.
+    """
+    node: Any = values.pop("node") if values.get("node") else None
+    if isinstance(scenario, type):
+        scenario = scenario_of(node_code(scenario))
+    if isinstance(scenario, Scenario):
+        scenario = scenario.with_(node=node_code(node).reference) if node else scenario
+    elif not (isinstance(scenario, str) and _TEXT.search(scenario)):
+        scenario = load_run(find_conf(str(scenario)), node)
+    elif node:
+        scenario = parse_with_node(scenario, "scenario", "scenario.conf", node_code(node))
+    else:
+        scenario = parse_scenario(scenario, "scenario")
+    if values:
+        scenario = scenario.with_(**values)  # type: ignore[arg-type]
+    if timeline:
+        text = with_final_newline(plain_text(scenario.text)) + with_final_newline(timeline)
+        scenario = parse_scenario(text, scenario.name, rules=scenario.rules)
+    check_determinism(scenario)
+    return scenario
+
+
+def run(scenario: ScenarioSource, timeline: str = "", **values: object) -> Run:
+    """Run a scenario, given and varied as for `load`."""
+    return Run(load(scenario, timeline, **values))
+
+
+@dataclass(frozen=True, repr=False)
+class Run:
+    """A run of `scenario` with its seed, from the first tick to the last.
+
+    It is computed when a result is first needed, and again for details.  Tables are pandas frames,
+    or `Table` without pandas.
+    """
+
+    scenario: Scenario
+
+    def __reduce__(self) -> tuple[type[Run], tuple[Scenario]]:
+        return Run, (self.scenario,)
+
+    def __repr__(self) -> str:
+        """Say which run it is, and the worst that is known of it."""
+        scenario, history = self.scenario, self.history
+        unserved = sum(one.outcome != "success" for one in history.operations)
+        violated = [one for one in summarize_properties(history.properties) if not one.kept]
+        broken = ", ".join(one.name for one in violated)
+        if violated and scenario.code:
+            broken += f". {violated[0].text}"
+        return (
+            f"Run {self.id} of {scenario.name}, seed {scenario.seed}: {scenario.peers} peers, "
+            f"{scenario.ticks} ticks, {len(history.operations)} operations, {unserved} of them "
+            "without success, " + (f"violates {broken}" if broken else "keeps all properties")
+        )
+
+    def _repr_html_(self) -> str:
+        """Return the whole dashboard, in a frame without access to the notebook."""
+        try:
+            page = self._page()
+        except ValueError as error:
+            return f"<p>{escape(repr(self))}</p><p>{escape(str(error))}</p>"
+        return iframe_html(
+            srcdoc=page, title=repr(self), sandbox="allow-scripts allow-downloads allow-popups"
+        )
+
+    @property
+    def id(self) -> str:
+        """The run id: the same wherever this run is computed."""
+        return run_id(self.scenario, self.scenario.seed)
+
+    @property
+    def run_id(self) -> str:
+        """The run id, by the name that REST has for it."""
+        return self.id
+
+    @cached_property
+    def history(self) -> History:
+        """All that happened: operations, marks with their sentences, series and properties."""
+        historian = HistoryBuilder(self.scenario.placement)
+        play(self.scenario, observers=[historian], trace=False)
+        return historian.full()
+
+    @cached_property
+    def _rerun(self) -> Rerun:
+        memory = RerunCache(Checkpoints())
+        return Rerun(lambda: Cluster(self.scenario, trace=False), self.scenario.ticks, cache=memory)
+
+    # --- tables -------------------------------------------------------------------------------
+
+    @property
+    def operations(self) -> Any:
+        """Client operations with their outcomes; a missing `ended` means pending at the end."""
+        return self._table(OPERATIONS)
+
+    @property
+    def messages(self) -> Any:
+        """All messages with sender, receiver and fate; pass an `id` to `why`."""
+        return self._table(MESSAGES)
+
+    @property
+    def series(self) -> Any:
+        """Counts per tick; see `ringscope.history.run_history.Series`."""
+        return self._table(SERIES)
+
+    @property
+    def attributes(self) -> Any:
+        """Every change of an attribute of a user's node; see `events.NodeChanged`."""
+        cluster, rows = Cluster(self.scenario, trace=False), list[tuple[object, ...]]()
+        while not cluster.finished:
+            for event in cluster.advance(cluster.ticks):
+                if isinstance(event, NodeChanged):
+                    rows += [(event.tick, event.peer, *one) for one in event.attributes.items()]
+        return table(("tick", "peer", "attribute", "value"), rows)
+
+    @property
+    def members(self) -> Any:
+        """Changes of member lists: members joined, suspected, trusted or removed, by observer."""
+        return table(
+            ("tick", "observer", "member", "change"),
+            (
+                (event.tick, int(observer), int(member), type(event).__name__[7:].lower())
+                for event in self._events()
+                if isinstance(event, _CHANGES)
+                for observer, member in zip(event.observers, event.members, strict=True)
+            ),
+        )
+
+    @property
+    def events(self) -> Any:
+        """All other events, as docs/exports.md explains them; a column for every field."""
+        found = [
+            msgspec.to_builtins(event, enc_hook=to_json_value)
+            for event in self._events()
+            if not isinstance(event, _COUNTED)
+        ]
+        columns = [*dict.fromkeys(["tick", "event", *(name for one in found for name in one)])]
+        return table(columns, ([one.get(name) for name in columns] for one in found))
+
+    @property
+    def properties(self) -> Any:
+        """The properties at the end of the run, and when each was first violated."""
+        return table_of(PropertySummary, summarize_properties(self.history.properties))
+
+    @property
+    def grade(self) -> Any:
+        """The checks of the course's official rules; empty if they do not cover the scenario."""
+        return table(CHECKS, map(check_row, self._checks()))
+
+    def _table(self, rows: Rows) -> Any:
+        found = rows.rows(self._rerun, range(self.scenario.ticks))
+        return table(rows.columns, (row for some in found for row in some))
+
+    def _events(self) -> Iterator[AnyEvent]:
+        return (event for tick in self._rerun.ticks() for event in tick.events)
+
+    def _checks(self) -> list[Check]:
+        log = DebugLog(store=self.scenario.crud_test is not None)
+        play(self.scenario, observers=[log], trace=False)
+        return [
+            check for section in grade_run(self.scenario, log.lines) for check in section.checks
+        ]
+
+    # --- questions ----------------------------------------------------------------------------
+
+    def at(self, tick: int) -> RunSnapshot:
+        """Return the state after `tick` ticks."""
+        if not 0 <= tick <= self.scenario.ticks:
+            raise ValueError(f"the run has {self.scenario.ticks} ticks, so none is {tick}")
+        with self._rerun.cluster_at(index(tick)) as world:
+            return RunSnapshot(self, world.snapshot())
+
+    def why(
+        self,
+        what: int | str | None = None,
+        *,
+        suspect: int | None = None,
+        removed: int | None = None,
+        by: int | None = None,
+        before: int | None = None,
+    ) -> Explanation:
+        """Return why something happened, in sentences and `steps`.
+
+        what: number of an operation (why did it end like this?) or id of a message.
+        suspect, removed: or the peer that was suspected or removed, by peer `by`, the last time
+        before tick `before`. Raises `QueryError` if it never happened.
+        """
+        if [what, suspect, removed].count(None) != 2 or (what is None) != (by is not None):
+            raise TypeError("ask one thing, such as why(103), why('100m5') or why(suspect=3, by=5)")
+        if isinstance(what, str):
+            return WhyMessage(what).answer(self._rerun)
+        if what is not None:  # a number from a table is numpy's, and no `int`
+            return WhyOperation(index(what)).answer(self._rerun)
+        assert by is not None
+        if suspect is not None:
+            return WhyDetection("suspect", by, suspect, before).answer(self._rerun)
+        assert removed is not None
+        return WhyDetection("remove", by, removed, before).answer(self._rerun)
+
+    def branch(self, tick: int, *actions: str) -> Run:
+        """Return the run that equals this one up to `tick`, and then has these `actions` too."""
+        return run(self.scenario, "".join(f"AT {tick} {action}\n" for action in actions))
+
+    def compare(self, other: Run) -> Comparison:
+        """Return the differences to `other`, and since when they exist."""
+        until = min(self.scenario.ticks, other.scenario.ticks)
+        rules = changed_settings(*((run.scenario, run.scenario.seed) for run in (self, other)))
+        parted = divergence_ticks(self.scenario.timeline, other.scenario.timeline)
+        ticks = range(until + 1) if rules else [tick + 1 for tick in parted if tick < until]
+        differ_at = next((tick for tick in ticks if self._hash(tick) != other._hash(tick)), None)
+        return compare(self._side(until), other._side(until), until, differ_at, rules)
+
+    def _hash(self, tick: int) -> str:
+        with self._rerun.cluster_at(tick) as world:
+            return state_hash(world)
+
+    def _side(self, until: int) -> ComparedRun:
+        points = {("", check.id): (check.points, check.max) for check in self._checks()}
+        measured = [measure(self.scenario) for measure in COMPARED]
+        play(self.scenario, observers=measured, trace=False, until=until)
+        numbers = {name: value for one in measured for name, value in one.result().items()}
+        return ComparedRun(self.id, self.scenario.timeline, self.history, points, numbers)
+
+    # --- pictures and files -------------------------------------------------------------------
+
+    def plot(self, name: str = "members") -> Any:
+        """Return a plotly figure of the counts per tick: ``traffic``, ``members`` or ``copies``."""
+        from plotly.graph_objects import Figure  # takes as long as all else together
+
+        if name not in PLOTS:
+            raise ValueError(f"there is no plot {name}; there are {', '.join(PLOTS)}")
+        return Figure(PLOTS[name](self.history))
+
+    def save(self, path: PathLike[str] | str) -> None:
+        """Write the run to `path`, in the format of its ending.
+
+        `.html`: the dashboard as one self-contained file.  `.conf`: the scenario with its seed.
+        `.jsonl`: all events.  No ending: a folder with the logs of the course's program.
+        """
+        path = Path(path)
+        scenario = self.scenario
+        conf = run_to_conf(scenario.text, scenario.seed, scenario.rules)
+        if path.suffix in (".conf", ".html", ".jsonl"):
+            check_output(path, path.suffix[1:], conf if path.suffix == ".conf" else "")
+        match path.suffix:
+            case ".html":
+                path.write_text(self._page(), encoding="utf-8")
+            case ".conf":
+                path.write_text(conf, encoding="utf-8")
+            case ".jsonl":
+                with path.open("wb") as file:
+                    file.writelines(FORMATS["jsonl"].write(self._rerun, range(self.scenario.ticks)))
+            case "":
+                write_run(self.scenario, self.scenario.seed, path)
+            case _:
+                raise ValueError(f"{path.name} ends with none of .html, .conf and .jsonl")
+
+    def _page(self) -> str:
+        from ringscope.saved_run import scenario_page
+
+        return scenario_page(self.scenario, self.scenario.seed)
+
+
+class RunSnapshot:
+    """The state of `run` after some ticks; `snapshot` is what the dashboard draws of it."""
+
+    def __init__(self, run: Run, snapshot: Snapshot) -> None:
+        self.run, self.snapshot = run, snapshot
+
+    def __repr__(self) -> str:
+        """Say who is there."""
+        states = [peer.state for peer in self.snapshot.peers]
+        counts = ", ".join(f"{states.count(state)} {state}" for state in dict.fromkeys(states))
+        name, keys = self.run.scenario.name, self.snapshot.key_count
+        peers = f"{len(states)} peers ({counts})"
+        return f"{name} after {self.snapshot.tick} ticks: {peers}, {keys} keys"
+
+    def _repr_svg_(self) -> str:
+        return self.ring().svg
+
+    @property
+    def peers(self) -> Any:
+        """State of each peer, and how the other peers see it; see `PeerView`."""
+        return table_of(PeerView, self.snapshot.peers)
+
+    @property
+    def keys(self) -> Any:
+        """Replica set and copies of each key; see `KeyView`."""
+        # The snapshot is for drawing, and lists only the first keys.
+        with self.run._rerun.cluster_at(self.snapshot.tick) as cluster:
+            return table_of(KeyView, key_views(cluster.nodes, cluster.group))
+
+    def ring(self) -> SvgPicture:
+        """Draw the peers and keys on their ring."""
+        return ring(self.snapshot, f"{self.run.scenario.name} after {self.snapshot.tick} ticks")
+
+
+# --- the official grade as a table ----------------------------------------------------------------
+
+CHECKS = ("check", "title", "points", "max", "passed", "reason", "tick")
+
+
+def check_row(check: Check) -> tuple[object, ...]:
+    """Return a check as a row below `CHECKS`."""
+    return (
+        check.id, check.title, check.points, check.max, check.passed, check.reason, check.tick,
+    )  # fmt: skip
+
+
+Moment = RunSnapshot  # its name in release 0.6

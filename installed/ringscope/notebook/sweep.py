@@ -1,0 +1,225 @@
+"""Many runs over parameters and seeds, on all cores of this machine or on a cluster."""
+
+import json
+import sys
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from concurrent.futures import Executor
+from functools import partial
+from operator import index
+from os import PathLike
+from typing import Any, TypeVar
+
+from ringscope.compat import same_release
+from ringscope.course.campaign import grade_seed, scenarios_to_grade
+from ringscope.course.official import course_test, grading_note
+from ringscope.events import to_json_value
+from ringscope.history.measures import Measure, Numbers
+from ringscope.notebook.fingerprint import fingerprint
+from ringscope.notebook.run import CHECKS, ScenarioSource, check_row, load
+from ringscope.notebook.tables import table
+from ringscope.output import check_output
+from ringscope.scenario import COURSE_SCENARIOS, ScenarioError
+from ringscope.scenario.run_id import run_id
+from ringscope.sweep_runs import Job, combinations, measure_run, merge_columns
+
+Item = TypeVar("Item")
+Result = TypeVar("Result")
+
+#: Runs given to a process at a time; fewer are computed by this process.
+BATCH = 20
+DEFAULT_SEEDS = range(1, 101)
+
+
+def sweep(
+    scenario: ScenarioSource,
+    *measures: type[Measure],
+    seeds: Iterable[int] = DEFAULT_SEEDS,
+    executor: Executor | None = None,
+    resume: PathLike[str] | str | None = None,
+    **values: object,
+) -> Any:
+    """Measure runs of a scenario with every combination of `values` and every seed.
+
+    scenario, values: as for `load`.  Each value of a list or array is tried and becomes a column of
+    the result, before `seed` and the numbers of the `measures`.  All combinations use the same
+    seeds, so they can be compared in pairs; `run` with the values and seed of a row repeats it.
+    seeds: or `seed`, one or several, like any other value.
+    executor: any of `concurrent.futures`, such as `client.get_executor()` of a Dask cluster; None:
+    all cores of this machine.
+    resume: file that stores each finished run, so that an interrupted sweep continues; after a
+    measure has changed, all runs are measured again.
+    Raises `ScenarioError`, before anything runs, if a combination is impossible.
+    """
+    if not measures:
+        raise TypeError("name what to measure, such as rs.measures.detection")
+    return table(*sweep_rows(scenario, measures, seeds, values, executor, resume))
+
+
+def sweep_rows(
+    scenario: ScenarioSource,
+    measures: Sequence[type[Measure]],
+    seeds: Iterable[int],
+    values: Mapping[str, object],
+    executor: Executor | None,
+    resume: PathLike[str] | str | None,
+) -> tuple[list[str], list[list[object]]]:
+    """Like `sweep`, but return the names of the columns, and a row for each run."""
+    values, measures = dict(values), [*dict.fromkeys(measures)]
+    given_seed: Any = values.pop("seed", None)
+    if given_seed is not None:
+        if seeds is not DEFAULT_SEEDS:
+            raise ScenarioError("give either seed or seeds, not both")
+        several = _distinct(given_seed) if _is_several(given_seed) else [given_seed]
+        base = load(scenario)
+        seeds = [base.with_(seed=one).seed for one in several]
+    lists = {name: _distinct(value) for name, value in values.items() if _is_several(value)}
+    chosen, jobs, given = _distinct(map(index, seeds)), list[Job](), list[dict[str, object]]()
+    for tried in combinations(lists):
+        combined: dict[str, Any] = values | tried
+        varied = load(scenario, **combined)
+        if isinstance(node := tried.get("node"), type):
+            tried["node"] = node.__name__
+        jobs += [(varied, seed) for seed in chosen]
+        given += [tried | {"seed": seed} for seed in chosen]
+    ids = [run_id(*job) for job in jobs]
+    with SweepResults(measures, resume) as results:
+        missing = {run: job for run, job in zip(ids, jobs, strict=True) if run not in results}
+        work = partial(measure_run, measures)
+        own = [fingerprint(one) for one in measures if one.__module__ != Measure.__module__]
+        measured = map_batches(work, [*missing.values()], executor, code=" ".join(own))
+        for run, numbers in zip(missing, measured, strict=True):
+            results.add(run, numbers)
+    rows = [merge_columns([about, results[run]]) for about, run in zip(given, ids, strict=True)]
+    names = _distinct([*lists, "seed", *(name for row in rows for name in row)])
+    return names, [[*map(row.get, names)] for row in rows]
+
+
+def _is_several(value: object) -> bool:
+    return isinstance(value, Iterable) and not isinstance(value, str | bytes)
+
+
+def _distinct(values: Any) -> list[Any]:
+    """Return each value once; those of numpy and pandas as Python's."""
+    return [*dict.fromkeys(values.tolist() if hasattr(values, "tolist") else values)]
+
+
+def grade(
+    *scenarios: ScenarioSource,
+    seeds: Iterable[int] | None = None,
+    executor: Executor | None = None,
+) -> Any:
+    """Grade scenarios by the course's official rules; return every check of every seed.
+
+    Defaults: the seven scenarios of the course, each with its own seed.  executor: as for `sweep`.
+    A node is graded by the scenarios of the assignments that it implements.
+    Raises `ScenarioError` if the rules do not cover a scenario.
+    """
+    loaded = scenarios_to_grade([*map(load, scenarios or COURSE_SCENARIOS)])
+    for scenario in loaded:
+        if course_test(scenario) is None:
+            raise ScenarioError(f"{scenario.name}: {grading_note(scenario)}")
+    chosen = None if seeds is None else _distinct(map(index, seeds))
+    jobs = [(one, seed) for one in loaded for seed in ([one.seed] if chosen is None else chosen)]
+    graded = zip(jobs, map_batches(_graded, jobs, executor), strict=True)
+    rows = ((job[0].name, job[1], *check) for job, checks in graded for check in checks)
+    return table(("scenario", "seed", *CHECKS), rows)
+
+
+def _graded(job: Job) -> list[tuple[object, ...]]:
+    scenario, seed = job
+    report = grade_seed([scenario], seed)
+    return [
+        check_row(check) for check in (*report.mp1.checks, *report.mp2.checks, *report.properties)
+    ]
+
+
+# --- sharing the work -----------------------------------------------------------------------------
+
+
+def map_batches(
+    work: Callable[[Item], Result],
+    items: Sequence[Item],
+    executor: Executor | None = None,
+    code: str = "",
+) -> Iterator[Result]:
+    """Yield `work` of every item, in order, and show the progress.
+
+    Uses `executor`, or else a process on each core if that is worth it.  These processes are
+    loky's: they accept functions and classes defined in a notebook, and are reused by the next
+    call with the same `code`: a fingerprint of the user's code, which they import only once.
+    """
+    batches = [items[first : first + BATCH] for first in range(0, len(items), BATCH)]
+    if executor is None and len(batches) > 1:
+        from loky import get_reusable_executor
+
+        # They end after `timeout` idle seconds, or when their environment is to be another.
+        executor = get_reusable_executor(timeout=60, env={"RINGSCOPE_CODE": code})
+    tell, done = _progress() if len(batches) > 1 else str, 0
+    each = same_release(partial(_each, work))
+    for results in (map if executor is None else executor.map)(each, batches):
+        yield from results
+        done += len(results)
+        tell(f"{done:,} of {len(items):,} runs" if done < len(items) else "")
+
+
+def _progress() -> Callable[[str], object]:
+    """Return a function that shows a line in place of the previous one, if there is a terminal or
+    notebook.
+    """
+    if "ipykernel" in sys.modules:
+        from IPython.display import display
+
+        line = display({"text/plain": ""}, raw=True, display_id=True)
+        return lambda text: line.update({"text/plain": text}, raw=True)
+    if sys.stderr.isatty():
+        return lambda text: print(f"\r{text:<40}\r", end="", file=sys.stderr, flush=True)
+    return str
+
+
+def _each(work: Callable[[Item], Result], items: Sequence[Item]) -> list[Result]:
+    return [*map(work, items)]
+
+
+class SweepResults(dict[str, Numbers]):
+    """Numbers of `measures` by run id; `path`: file that stores them, one run a line.
+
+    Lines of other measures are ignored, and so are damaged ones, as after an interruption.
+    """
+
+    def __init__(
+        self, measures: Sequence[type[Measure]], path: PathLike[str] | str | None = None
+    ) -> None:
+        super().__init__()
+        self._names = [*map(fingerprint, measures)]
+        if path is not None:
+            check_output(path, "sweep")
+        self._file = None if path is None else open(path, "a+b")  # noqa: SIM115  see __exit__
+        if self._file is not None:
+            self._file.seek(0)
+            text = self._file.read()
+            whole = text[: text.rfind(b"\n") + 1]
+            self._file.truncate(len(whole))
+            for line in whole.splitlines():
+                try:
+                    names, run, numbers = json.loads(line)
+                except (TypeError, ValueError):
+                    continue
+                if names == self._names:
+                    self[run] = numbers
+
+    def __enter__(self) -> "SweepResults":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        if self._file is not None:
+            self._file.close()
+
+    def add(self, run: str, numbers: Numbers) -> None:
+        """Store the numbers of `run`."""
+        self[run] = numbers
+        if self._file is not None:
+            # Not msgspec, which writes null for infinity.
+            row = (self._names, run, dict(numbers))
+            line = json.dumps(row, separators=(",", ":"), default=to_json_value)
+            self._file.write(f"{line}\n".encode())
+            self._file.flush()

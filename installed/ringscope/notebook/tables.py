@@ -1,0 +1,57 @@
+"""Tables of results: pandas frames, or plain columns without pandas."""
+
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+import msgspec
+
+
+class Table(dict[str, list[object]]):
+    """Columns by name, of equal length.  Returned when pandas is not installed.
+
+    Like a pandas frame it has `columns`, its length is the number of rows, and it iterates over the
+    names of its columns.  `polars.DataFrame(table)`, `pyarrow.table(table)` and
+    `pandas.DataFrame(table)` accept it.
+    """
+
+    def __len__(self) -> int:
+        return len(next(iter(self.values()), ()))
+
+    def __bool__(self) -> bool:
+        return True
+
+    @property
+    def columns(self) -> list[str]:
+        """The names of the columns."""
+        return list(self)
+
+    def __repr__(self) -> str:
+        """Say how large it is, and what its first rows are."""
+        rows = [*zip(*self.values(), strict=True)]
+        lines = [", ".join(map(str, row)) for row in [self.keys(), *rows[:10]]]
+        return "\n".join([f"{len(rows)} rows; install pandas to see them as a frame", *lines])
+
+
+def table(columns: Sequence[str], rows: Iterable[Sequence[object]]) -> Any:
+    """Return a `pandas.DataFrame`, or a `Table` if pandas is not installed."""
+    values = [*zip(*rows, strict=True)] or [()] * len(columns)
+    found = Table(zip(columns, map(list, values), strict=True))
+    try:
+        import pandas as pd
+    except ImportError:
+        return found
+    return pd.DataFrame({name: _typed(column) for name, column in found.items()})
+
+
+def table_of(kind: type[msgspec.Struct], values: Iterable[msgspec.Struct]) -> Any:
+    """Return a table with a column for each field of `kind`."""
+    return table(kind.__struct_fields__, map(msgspec.structs.astuple, values))
+
+
+def _typed(column: list[object]) -> object:
+    """Keep whole numbers whole in a column with missing values."""
+    import pandas as pd
+
+    whole = all(value is None or type(value) is int for value in column)
+    some = None in column and any(value is not None for value in column)
+    return pd.array(column, dtype="Int64") if whole and some else column

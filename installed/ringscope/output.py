@@ -1,0 +1,68 @@
+"""Output files: a file that Ringscope did not write is never replaced."""
+
+import errno
+import re
+from os import PathLike
+from pathlib import Path
+
+#: What a file has at its beginning or end that Ringscope wrote, now or in an earlier release.
+_SIGNS: dict[str, bytes] = {
+    "autograder": rb"(?s)\APK.*ringscope autograder\Z",
+    "conf": rb"\A# \w+ is violated at tick \d",
+    "counts": rb"\Anode +\d+ ",
+    "csv": (
+        rb"\A(id,tick,layer,kind|transaction,kind,key,value|tick,sent,received,lost"
+        rb"|path,kind,total,max|student,id,late,total,max|(\w+,)*seed,"
+        rb"(most|suspected|false_suspicions|messages|success|reads|membership_bytes)),"
+    ),
+    "github": rb"::notice title=Autograding report::.*\n\Z",
+    "gradescope": rb'(?s)"extra_data": \{\s*"path": \[.*?\],\s*"max_score": \d+\s*\}\s*\}\s*\Z',
+    "html": rb"<title>[^<]* \xc2\xb7 Ringscope</title>|>\d+ log sets?, graded by Ringscope<",
+    "json": rb'\A\{"path":"(\\.|[^"\\])*","(kind|name)":',
+    "jsonl": rb'\A\{"event":"\w+","tick":\d',
+    "junit": rb'<testsuites name="ringscope ',
+    "log": rb"\A131\r?\n",
+    "markdown": (
+        rb"\A# \d+ log sets\n\n\| submission \|"
+        rb"|\A## .*\n\n(Not graded: |.*, (official|strict) rubric: \*\*\d)"
+    ),
+    "none": rb"(?!)",  # written empty
+    "prairielearn": rb'\A\{\s*"grader": "ringscope",',
+    "shiviz": rb"\A\(\?<host>\\S\+\) \(\?<clock>\\\{\[\^\}\]\*\\\}\) \(\?<event>\.\*\)\n",
+    "sweep": rb'\A\[\[("[^"\n]*",?)*\](,"[0-9a-f]{16}",|,?("[0-9a-f]*"?)?\Z)',  # or interrupted
+    "text": (
+        rb"\A\s*\d+ log sets\s+\xe2\x94\x8f"
+        rb"|\A.*\n\s*\S.*, (official|strict) rubric\s+\xe2\x94\x8f"
+        rb"|No\s+protection\s+from\s+an\s+attacker\.\s*\Z"
+    ),
+    "trace": rb'\A\{"displayTimeUnit":"ms","traceEvents":\[\s*\{"ph":"M","name":"process_name"',
+}
+#: Bytes that are compared at each end of a file; the longest beginning is a page with its styles.
+_END = 1 << 16
+
+
+def check_output(path: PathLike[str] | str, kind: str, text: str = "") -> None:
+    """Raise `FileExistsError` if `path` is a file that Ringscope did not write as this kind.
+
+    text: of a `.conf` to be written; it may replace a file that differs in seed and rules only.  A
+    missing or empty file, and one that is no regular file, such as /dev/stdout, may be written.
+    """
+    file = Path(path)
+    if not file.is_file():
+        return
+    with file.open("rb") as stream:
+        ends = stream.read(_END)
+        if len(ends) == _END:
+            stream.seek(max(_END, file.stat().st_size - _END))
+            ends += stream.read()
+    if not ends or re.search(_SIGNS[kind], ends):
+        return
+    if text and _scenario_lines(file.read_text("utf-8", "replace")) == _scenario_lines(text):
+        return
+    why = "exists already, and Ringscope did not write it; choose another name, or delete it"
+    raise FileExistsError(errno.EEXIST, why, str(file))
+
+
+def _scenario_lines(text: str) -> list[str]:
+    """Return the lines of a `.conf` that are the same for every seed and rules."""
+    return [line for line in text.splitlines() if not re.match(r"(SEED|RULES): ", line)]

@@ -1,0 +1,118 @@
+"""Gossip-style failure detection: each peer sends its member list to a few random members.
+
+After van Renesse, Minsky and Hayden, "A Gossip-Style Failure Detection Service" (1998).  Each peer
+increases its own heartbeat every tick and sends its member list to `FANOUT` random members.  A
+member whose heartbeat has not grown for more than `T_FAIL` ticks is *suspected*: it is left out of
+gossip and gets none.  After more than `T_CLEANUP` ticks it is *removed*.
+"""
+
+from math import ceil, log, log2
+
+from ringscope.emulnet.codes import PEER_MASK, Codes
+from ringscope.kernel import kernel
+from ringscope.protocol.membership.lists import (
+    MEMBER,
+    REGULAR,
+    REMOVED,
+    STATE,
+    Inbox,
+    LocalView,
+    MembershipConfig,
+    MembershipProtocol,
+    MessageKind,
+    Row,
+    advance_heartbeat,
+    handle_membership,
+    is_time_to_reconnect,
+    join_or_leave,
+    merge,
+    send,
+    unpack_message,
+)
+from ringscope.randomness import draw_below
+
+
+@kernel
+def turn(me: LocalView, now: int, rules: MembershipConfig, inbox: Inbox, outbox: Codes) -> None:
+    """Merge the member lists received, advance the heartbeat, and gossip."""
+    for message in inbox.messages:
+        kind, place = unpack_message(message)
+        report = inbox.reports[place]
+        if handle_membership(me, kind, inbox.senders[place], report, outbox):
+            merge(me.heartbeat, me.last_seen, report, now)
+    advance_heartbeat(me, now, rules)
+    if me.own[STATE] == MEMBER:
+        gossip(me, now, rules, outbox)
+    else:
+        join_or_leave(me, now, outbox)
+
+
+@kernel
+def gossip(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) -> None:
+    """Send the member list to `FANOUT` random members, and from time to time to a removed one."""
+    if has_at_most(me.report, rules.fanout + 1):
+        for member in range(me.size):
+            if member != me.number and me.report[member] >= 0:
+                send(outbox, REGULAR, me.number, member)
+    else:
+        send_to_random(me, now, rules, outbox)
+    if is_time_to_reconnect(me, now) and has_removed(me.last_seen):
+        attempt = 1 << 20
+        member = draw_below(me.size, rules.key, now, me.number, attempt)
+        while me.last_seen[member] != REMOVED:
+            attempt += 1
+            member = draw_below(me.size, rules.key, now, me.number, attempt)
+        send(outbox, REGULAR, me.number, member)
+
+
+@kernel
+def has_at_most(report: Row, most: int) -> bool:
+    """Return whether the report lists at most `most` trusted members, its own peer included."""
+    found = 0
+    for member in range(report.shape[0]):
+        found += report[member] >= 0
+        if found > most:
+            return False
+    return True
+
+
+@kernel
+def send_to_random(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) -> None:
+    """Send the member list to `FANOUT` different random members."""
+    first = outbox[0] + 1
+    attempt = 0
+    while outbox[0] + 1 - first < rules.fanout:
+        member = draw_below(me.size, rules.key, now, me.number, attempt)
+        attempt += 1
+        chosen = member == me.number or me.report[member] < 0
+        for earlier in range(first, outbox[0] + 1):
+            chosen = chosen or outbox[earlier] & PEER_MASK == member
+        if not chosen:
+            send(outbox, REGULAR, me.number, member)
+
+
+@kernel
+def has_removed(last_seen: Row) -> bool:
+    """Return whether any member has been removed."""
+    found = False
+    for member in range(last_seen.shape[0]):
+        found |= last_seen[member] == REMOVED
+    return found
+
+
+def spread(peers: int) -> int:
+    """Return the ticks until all peers have a change, doubled to allow for lost messages.
+
+    A rumour told to one random peer a tick reaches n peers within about log2 n + ln n ticks
+    (Pittel, 1987, "On Spreading a Rumor").
+    """
+    return 2 * ceil(log2(peers) + log(peers)) if peers > 1 else 1
+
+
+PROTOCOL = MembershipProtocol(
+    "GOSSIP",
+    "each peer sends its member list to FANOUT random members in each tick",
+    turn,
+    MessageKind("gossip", "gossip with the heartbeats of {} members", True),
+    spread,
+)

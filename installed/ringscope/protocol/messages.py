@@ -1,0 +1,257 @@
+"""Messages between key-value nodes: client operations in two rounds, stabilisation, hand-over.
+
+They are frozen values.  `keys` and `transaction` are those of `emulnet.message.Message`.  Fields
+that rules 6 lack have defaults, which `state_hash` omits.
+"""
+
+from collections.abc import Callable, Mapping
+from typing import ClassVar, NamedTuple, TypeAlias
+
+import msgspec
+
+from ringscope.emulnet.message import Envelope
+from ringscope.events import OperationKind
+from ringscope.protocol.ranges import Ranges
+from ringscope.protocol.ring import Ring, listed_peers
+
+#: (time, transaction, coordinator), which orders all writes of a key: the greatest is the newest.
+#: The time is that of the coordinator's clock, or later if it has seen a later one.
+Version: TypeAlias = tuple[int, int, int]
+#: Older than every version, whatever a clock shows.
+NO_VERSION: Version = (-(1 << 62), 0, 0)
+#: Peers, each with a number that grows when it restarts; see `hand_over.HandOver`.
+Incarnations: TypeAlias = Mapping[int, int]
+
+
+class Copy(msgspec.Struct, frozen=True, gc=False):
+    """One peer's version and value of a key; the value of a tombstone is None."""
+
+    version: Version
+    value: str | None
+
+
+class Promise(msgspec.Struct, frozen=True, gc=False):
+    """The newest versions that writers have announced to a replica for a key.
+
+    newest: of any writer; older tombstones are rejected.
+    exclusive: of an exclusive query; all older copies are rejected.
+    """
+
+    newest: Version = NO_VERSION
+    exclusive: Version = NO_VERSION
+
+
+class SavedMembers(NamedTuple):
+    """The member list that a peer had when it went down in `tick`; it survives every restart.
+
+    bits: one per peer, since thousands may crash at once.
+    """
+
+    tick: int = -1
+    bits: bytes = b""
+
+    @property
+    def members(self) -> list[int]:
+        """The peers on the list."""
+        return listed_peers(self.bits)
+
+
+class QueryRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
+    """Coordinator to replica, query round: a client operation, to be answered with the copy.
+
+    value: to be written, None for read and delete.
+    version: of the copy that a write round would send.
+    replicas: all receivers.
+    deadline: tick in which the operation times out.
+    repairs: the copy that it finds is to be written again, since no quorum has confirmed it.
+    """
+
+    kind: OperationKind
+    transaction: int
+    key: str
+    value: str | None
+    version: Version
+    replicas: tuple[int, ...]
+    deadline: int = 0
+    repairs: bool = False
+
+    @property
+    def exclusive(self) -> bool:
+        """Whether no other write may come before its own; an update only needs the key to exist."""
+        return self.repairs or self.kind in ("create", "delete")
+
+    @property
+    def keys(self) -> tuple[str, ...]:
+        return (self.key,)
+
+
+class WriteRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
+    """Coordinator to replica, write round: a copy to store.
+
+    does: kind of the client's write; None: read repair.
+    voters: the replicas whose promises it rests on; none if a replica has the copy already.
+    """
+
+    kind: ClassVar = "write"
+    transaction: int
+    key: str
+    copy: Copy
+    does: OperationKind | None
+    voters: Incarnations = {}
+
+    @property
+    def keys(self) -> tuple[str, ...]:
+        return (self.key,)
+
+
+class Reply(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
+    """Replica to coordinator, in both rounds: its copy now (None: none).
+
+    asked: version of the request, or a newer one that is stored or announced there; then the
+    request came too late.  A newer one of transaction 0 declines a repair.
+    replicas: of the key, as the sender knows them.
+    is_contested: the copy came after a newer version was announced, so it counts for no quorum.
+    is_superseded: a writer has announced a version newer than the copy.
+    """
+
+    kind: ClassVar = "reply"
+    keys: ClassVar[tuple[str, ...]] = ()
+    transaction: int
+    asked: Version
+    copy: Copy | None
+    replicas: Incarnations = {}
+    is_contested: bool = False
+    is_superseded: bool = False
+
+
+class Digest(msgspec.Struct, frozen=True, gc=False):
+    """Hash over the sender's copies for a replica set as of tick `until`.
+
+    is_reply: the digests are known to differ; the receiver offers its copies.
+    confirm: the receiver replies also if they are equal (rules 6).
+    """
+
+    kind: ClassVar = "digest"
+    keys: ClassVar[tuple[str, ...]] = ()
+    transaction: ClassVar = 0
+    replicas: tuple[int, ...]
+    value: int
+    until: int
+    is_reply: bool = False
+    confirm: bool = False
+
+
+class Offer(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
+    """Versions that the sender has of keys that belong to the receiver.
+
+    round: of the sender, as in a `Transfer`; the reply repeats it.
+    """
+
+    kind: ClassVar = "offer"
+    transaction: ClassVar = 0
+    versions: tuple[tuple[str, Version], ...]
+    round: int = 0
+
+    @property
+    def keys(self) -> tuple[str, ...]:
+        return tuple(key for key, _ in self.versions)
+
+
+class OfferReply(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
+    """Reply to an offer or a transfer: versions stored, at least as new, and keys to be sent."""
+
+    kind: ClassVar = "answer"
+    transaction: ClassVar = 0
+    held: tuple[tuple[str, Version], ...]
+    wanted: tuple[str, ...]
+    round: int = 0
+
+    @property
+    def keys(self) -> tuple[str, ...]:
+        return (*(key for key, _ in self.held), *self.wanted)
+
+
+class Transfer(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
+    """Copies for a peer that requested them."""
+
+    kind: ClassVar = "transfer"
+    transaction: ClassVar = 0
+    copies: tuple[tuple[str, Copy], ...]
+    round: int = 0
+
+    @property
+    def keys(self) -> tuple[str, ...]:
+        return tuple(key for key, _ in self.copies)
+
+
+class HandOverRequest(msgspec.Struct, frozen=True, gc=False):
+    """New replica to a peer that may have served these `ranges`; `ring`: that of the sender."""
+
+    kind: ClassVar = "hand-over-request"
+    keys: ClassVar[tuple[str, ...]] = ()
+    transaction: ClassVar = 0
+    round: int
+    incarnation: int
+    ranges: Ranges
+    ring: Ring
+
+
+class HandOverReply(msgspec.Struct, frozen=True, gc=False):
+    """All copies and promises in those of the requested `ranges` on which both rings agree.
+
+    served: the ones that the sender serves; displaced: other peers that may still do so.
+    knows_more: the sender lists members that the receiver does not.
+    saved: the members that the sender waits for; None: it knows the group.
+    """
+
+    kind: ClassVar = "hand-over"
+    transaction: ClassVar = 0
+    round: int
+    incarnation: int
+    ranges: Ranges
+    served: Ranges
+    displaced: Mapping[int, Ranges]
+    knows_more: bool
+    saved: SavedMembers | None
+    copies: tuple[tuple[str, Copy], ...] = ()
+    promises: tuple[tuple[str, Promise], ...] = ()
+
+    @property
+    def keys(self) -> tuple[str, ...]:
+        return tuple(key for key, _ in self.copies)
+
+
+class LeaveTransfer(msgspec.Struct, frozen=True, gc=False):
+    """Copies of a peer that has been leaving `since` a tick, for a replica that stays.
+
+    group: its member list; none if it does not know the group itself.
+    """
+
+    kind: ClassVar = "leave-transfer"
+    transaction: ClassVar = 0
+    since: int
+    group: tuple[int, ...]
+    copies: tuple[tuple[str, Copy], ...]
+
+    @property
+    def keys(self) -> tuple[str, ...]:
+        return tuple(key for key, _ in self.copies)
+
+
+class LeaveReply(msgspec.Struct, frozen=True, gc=False):
+    """The keys of a `LeaveTransfer` that are stored now; none if the sender leaves, too."""
+
+    kind: ClassVar = "leave-reply"
+    transaction: ClassVar = 0
+    since: int
+    keys: tuple[str, ...]
+    is_leaving: bool = False
+
+
+StoreMessage: TypeAlias = (
+    QueryRequest | WriteRequest | Reply | Digest | Offer | OfferReply | Transfer
+    | HandOverRequest | HandOverReply | LeaveTransfer | LeaveReply
+)  # fmt: skip
+StoreEnvelope: TypeAlias = Envelope[StoreMessage]
+#: Sends a message to the peer with this number.
+SendMessage: TypeAlias = Callable[[int, StoreMessage], None]

@@ -1,0 +1,67 @@
+"""Sets of positions on the ring, as ranges."""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterable
+
+import msgspec
+
+#: Number of positions on the ring.
+FULL_CIRCLE = 1 << 64
+
+
+class Ranges(msgspec.Struct, frozen=True, gc=False):
+    """An immutable set of positions, with `in`, `|`, `&` and `-`.
+
+    bounds: ascending; a range begins at each even index and ends before the next bound.
+    """
+
+    bounds: tuple[int, ...] = ()
+
+    @classmethod
+    def of(cls, ranges: Iterable[tuple[int, int]]) -> Ranges:
+        """Return the union of ascending `ranges` that do not overlap, each as start and end."""
+        bounds: list[int] = []
+        for start, end in ranges:
+            if bounds and bounds[-1] == start:
+                bounds[-1] = end
+            else:
+                bounds += start, end
+        return cls(tuple(bounds))
+
+    def __bool__(self) -> bool:
+        return bool(self.bounds)
+
+    def __contains__(self, position: int) -> bool:
+        return bisect_right(self.bounds, position) % 2 == 1
+
+    def __or__(self, other: Ranges) -> Ranges:
+        if not (self.bounds and other.bounds):
+            return self or other
+        return (self._complement() & other._complement())._complement()
+
+    def __sub__(self, other: Ranges) -> Ranges:
+        return self & other._complement() if self.bounds and other.bounds else self
+
+    def __and__(self, other: Ranges) -> Ranges:
+        few, many = self.bounds, other.bounds
+        if len(few) > len(many):
+            few, many = many, few
+        bounds: list[int] = []
+        for start, end in zip(few[::2], few[1::2], strict=True):
+            first, last = bisect_right(many, start), bisect_left(many, end)
+            if first % 2:
+                bounds.append(start)
+            bounds += many[first:last]
+            if last % 2:
+                bounds.append(end)
+        return Ranges(tuple(bounds))
+
+    def _complement(self) -> Ranges:
+        bounds = self.bounds
+        bounds = bounds[1:] if bounds[:1] == (0,) else (0, *bounds)
+        return Ranges(bounds[:-1] if bounds[-1:] == (FULL_CIRCLE,) else (*bounds, FULL_CIRCLE))
+
+
+NOWHERE = Ranges()

@@ -1,0 +1,192 @@
+"""The consistent-hashing ring: positions of peers and keys, and the replica set of a key.
+
+Positions are 64-bit MurmurHash3 values, wide enough that they do not collide in practice; equal
+ones are ordered by peer.  With several positions per peer (the virtual nodes of Chord and Dynamo)
+keys spread more evenly.  The replica set of a key are the first different peers at or clockwise of
+its position: primary, secondary, tertiary.  Rings are immutable; peers with equal member lists
+share one.
+"""
+
+from bisect import bisect_left
+from collections.abc import Callable, Collection, Iterable
+from functools import cached_property, lru_cache
+from typing import NamedTuple, TypeAlias
+
+import mmh3
+
+from ringscope.protocol.ranges import FULL_CIRCLE as FULL_CIRCLE
+from ringscope.protocol.ranges import NOWHERE, Ranges
+
+#: Keys whose replica sets a ring caches.
+CACHED_KEYS = 1 << 14
+
+ReplicaSet: TypeAlias = tuple[int, ...]
+
+
+class Placement(NamedTuple):
+    """Number of replicas of a key, and of positions of a peer."""
+
+    replicas: int = 3
+    virtual_nodes: int = 1
+
+
+#: As in the course.
+DEFAULT_PLACEMENT = Placement()
+
+
+@lru_cache(maxsize=1 << 16)
+def peer_positions(peer: int, count: int = 1) -> tuple[int, ...]:
+    """Return the positions of `peer` (numbered from 1), each below `FULL_CIRCLE`."""
+    address = f"{peer}.0.0.0:0"
+    return tuple(mmh3.hash64(address, seed=n, signed=False)[0] for n in range(count))
+
+
+def key_position(key: str) -> int:
+    """Return the position of `key`, below `FULL_CIRCLE`."""
+    return mmh3.hash64(key, signed=False)[0]
+
+
+def listed_peers(bits: bytes) -> list[int]:
+    """Return the peers whose bits are set; the first bit is that of peer 1."""
+    digits = f"{int.from_bytes(bits):0{8 * len(bits)}b}"
+    return [peer for peer, digit in enumerate(digits, 1) if digit == "1"]
+
+
+class Ring:
+    """Members in ring order, and the replica sets that follow.
+
+    replicas(key): the replica set of a key, primary first; smaller than `Placement.replicas` if the
+    ring has fewer members.
+    sets: by position of the ring, the replica set of the keys from the previous position up to it.
+    """
+
+    def __init__(self, members: Iterable[int], replicas: int, virtual_nodes: int = 1) -> None:
+        order = sorted(
+            (position, peer) for peer in members for position in peer_positions(peer, virtual_nodes)
+        )
+        owners = tuple(peer for _, peer in order)
+        self.members = tuple(dict.fromkeys(owners))
+        self.sets = _replica_sets(owners, min(replicas, len(self.members)))
+        self._placement = Placement(replicas, virtual_nodes)
+        self._positions = [position for position, _ in order]
+        self._sets_of: dict[int, tuple[ReplicaSet, ...]] = {}
+        self._arcs_of: dict[int, list[tuple[int, int, ReplicaSet]]] = {}
+        self._ranges: dict[int, Ranges] = {}
+        self._shared: dict[int, dict[int, Ranges]] = {}
+        by_key = _ReplicaSets(self._positions, self.sets or [()])
+        self.replicas: Callable[[str], ReplicaSet] = by_key.__getitem__
+
+    def __eq__(self, other: object) -> bool:
+        return self is other or (isinstance(other, Ring) and self.sets == other.sets)
+
+    def __reduce__(self) -> tuple[object, ...]:
+        return Ring, (self.members, *self._placement)  # checkpoints need none of its caches
+
+    @cached_property
+    def listed(self) -> frozenset[int]:
+        """The members, as a set."""
+        return frozenset(self.members)
+
+    def without(self, peers: Collection[int]) -> "Ring":
+        """Return the ring of the other members."""
+        return Ring((peer for peer in self.members if peer not in peers), *self._placement)
+
+    def ranges(self, peer: int) -> Ranges:
+        """Return the positions of the keys that `peer` replicates."""
+        if peer not in self._ranges:
+            self._ranges[peer] = Ranges.of(arc[:2] for arc in self._arcs(peer))
+        return self._ranges[peer]
+
+    def shared_ranges(self, peer: int) -> dict[int, Ranges]:
+        """Return the other members of the replica sets of `peer`, with what both replicate."""
+        if peer not in self._shared:
+            arcs: dict[int, list[tuple[int, int]]] = {}
+            for first, end, replicas in self._arcs(peer):
+                for other in replicas:
+                    arcs.setdefault(other, []).append((first, end))
+            self._shared[peer] = {p: Ranges.of(arcs[p]) for p in sorted(arcs) if p != peer}
+        return self._shared[peer]
+
+    def differences(self, other: "Ring", peer: int) -> Ranges:
+        """Return the ranges of `peer` for which the `other` ring names other replicas."""
+        if other is self:
+            return NOWHERE
+        if not other.members:
+            return self.ranges(peer)
+        positions, found = other._positions, []
+        for first, end, replicas in self._arcs(peer):
+            place = bisect_left(positions, first)
+            while first < end:
+                until = min(end, positions[place] + 1) if place < len(positions) else end
+                if other.sets[place % len(positions)] != replicas:
+                    found.append((first, until))
+                first, place = until, place + 1
+        return Ranges.of(found)
+
+    def _arcs(self, peer: int) -> list[tuple[int, int, ReplicaSet]]:
+        """Return start, end and replica set of each arc that `peer` replicates, in order."""
+        if peer not in self._arcs_of:
+            positions, sets, places = self._positions, self.sets, set[int]()
+            for position in peer_positions(peer, self._placement.virtual_nodes) if sets else ():
+                place = bisect_left(positions, position) % len(sets)
+                while place not in places and peer in sets[place]:
+                    places.add(place)
+                    place = (place - 1) % len(sets)
+            arcs = self._arcs_of[peer] = [
+                (positions[place - 1] + 1 if place else 0, positions[place] + 1, sets[place])
+                for place in sorted(places)
+            ]
+            if 0 in places:
+                arcs.append((positions[-1] + 1, FULL_CIRCLE, sets[0]))
+        return self._arcs_of[peer]
+
+    def owned_ranges(self, peer: int) -> tuple[int, ...]:
+        """Return, for each position of `peer`, the length of the range whose keys it replicates.
+
+        Ranges extend counter-clockwise, up to the next position of `peer`; 0: it is no member.
+        """
+        positions = peer_positions(peer, self._placement.virtual_nodes)
+        if peer not in self.members:
+            return (0,) * len(positions)
+        return tuple(map(self._owned_range, positions))
+
+    def _owned_range(self, position: int) -> int:
+        end = bisect_left(self._positions, position)
+        peer, place = self.sets[end][0], end - 1
+        while self.sets[place][0] != peer and peer in self.sets[place]:
+            place -= 1
+        return (position - self._positions[place]) % FULL_CIRCLE or FULL_CIRCLE
+
+    def replica_sets(self, peer: int) -> tuple[ReplicaSet, ...]:
+        """Return the replica sets that include `peer`; none if it is no member."""
+        if peer not in self._sets_of:
+            self._sets_of[peer] = tuple(dict.fromkeys(s for s in self.sets if peer in s))
+        return self._sets_of[peer]
+
+
+def _replica_sets(owners: tuple[int, ...], count: int) -> list[ReplicaSet]:
+    """Return for each position the first `count` different owners from there, clockwise."""
+    around = owners + owners
+    if len({*owners}) == len(owners):  # then they are the next ones
+        return [around[place : place + count] for place in range(len(owners))]
+    found: ReplicaSet = ()
+    sets = []
+    for peer in reversed(around):
+        found = (peer, *(other for other in found if other != peer))[:count]
+        sets.append(found)
+    return sets[: len(owners) - 1 : -1]
+
+
+class _ReplicaSets(dict[str, ReplicaSet]):
+    """Replica sets by key, computed at the first access and cached."""
+
+    def __init__(self, positions: list[int], sets: list[ReplicaSet]) -> None:
+        self._positions = positions
+        self._sets = [*sets, sets[0]]  # the last entry closes the circle
+
+    def __missing__(self, key: str) -> ReplicaSet:
+        if len(self) >= CACHED_KEYS:
+            self.clear()
+        position = mmh3.hash64(key, signed=False)[0]
+        found = self[key] = self._sets[bisect_left(self._positions, position)]
+        return found

@@ -1,0 +1,244 @@
+"""The syntax of a `.conf`: `KEY: value` pairs and `AT` lines, each with its line number.
+
+The course's program reads its five settings with formatted scans, so the format is free: any white
+space (none, tabs, line ends of any system) may follow the colon, a value may be on the next line,
+and `MAX_NNB: 10CRUD_TEST: READ` is two pairs.  All of that is accepted.  In addition settings may
+be in any order, with `#` comments, blank lines, a byte order mark, and lines that begin with `AT`.
+
+The course's program ignores everything after the word that follows `CRUD_TEST:`.  Here other
+settings may follow.  But in a file written for the course (its settings, in its order), text after
+it that looks neither like a setting nor like an `AT` line is ignored, too.
+"""
+
+import re
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from dataclasses import dataclass
+from difflib import get_close_matches
+
+from ringscope.actions.line_parser import ScenarioError
+from ringscope.scenario.settings import SETTINGS
+
+#: The course's settings, in the order in which its program reads them.
+COURSE_KEYS = ("MAX_NNB", "SINGLE_FAILURE", "DROP_MSG", "MSG_DROP_PROB", "CRUD_TEST")
+#: Spellings in the assignment's text that its program does not accept.
+_MISPRINTS = {"MSG_DROP": "MSG_DROP_PROB"}
+
+_NAMES = "|".join(sorted(SETTINGS, key=len, reverse=True))
+_KEY = re.compile(rf"({_NAMES})\s*:")
+_VALUE = re.compile(rf"\S+?(?=(?:{_NAMES})\s*:)|\S+")
+_GAP = re.compile(r"(?:\s+|#[^\n]*)*")
+_KEYLIKE = re.compile(r"([^\s:]{1,60}(?:[ \t]+[^\s:]{1,60}){0,3})[ \t]*:")
+_TIMELINE = re.compile(r"(?:AT(?=\s|$)|[Aa][Tt](?=[ \t]+\d))[^\n]*")
+_WORD = re.compile(r"\S+")
+
+#: Called before each line is parsed or written: a server lets other requests run during a long
+#: text.
+yield_hook: ContextVar[Callable[[], object]] = ContextVar("between_lines", default=lambda: None)
+
+
+class ErrorCollector:
+    """Collects the errors of the file `source`.
+
+    The first one is raised, unless they are to be kept: then `errors` has all of them.
+    """
+
+    def __init__(self, source: str, keep: bool = False) -> None:
+        self.errors: list[ScenarioError] = []
+        self._source = source
+        self._keep = keep
+
+    def add(self, complaint: ScenarioError, line: int | None = None) -> None:
+        """Raise or keep `complaint`, with its location."""
+        placed = complaint.with_location(self._source, line)
+        if not self._keep:
+            raise placed from None
+        self.errors.append(placed)
+
+    @contextmanager
+    def at_line(self, line: int) -> Iterator[None]:
+        """Report errors raised inside as errors of `line`."""
+        yield_hook.get()()
+        try:
+            yield
+        except ScenarioError as complaint:
+            self.add(complaint, line)
+
+
+@dataclass(frozen=True, slots=True)
+class ConfEntry:
+    """One pair, or with `key` None a whole `AT` line; `line` counts from 1.
+
+    start, end: slice of the value in the normalized text.
+    """
+
+    key: str | None
+    value: str
+    line: int
+    start: int
+    end: int
+
+
+def normalize_text(text: str) -> str:
+    """Return `text` without its byte order mark and with Unix line ends."""
+    return text.removeprefix("\ufeff").replace("\r\n", "\n").replace("\r", "\n")
+
+
+def parse_entries(text: str, complaints: ErrorCollector) -> Iterator[ConfEntry]:
+    """Split the text of a `.conf` into its pairs and `AT` lines, in the order of the file.
+
+    Reports text that is neither, settings without a value, and settings given twice.  If errors are
+    kept, it continues after the pair or on the next line.
+    """
+    text = normalize_text(text)
+    first_lines: dict[str, int] = {}
+    course_style = True
+    position, line = 0, 1
+    while True:
+        before, position = position, _skip_gap(text, position)
+        line += text.count("\n", before, position)
+        if position == len(text):
+            return
+        if timeline := _TIMELINE.match(text, position):
+            course_style = False
+            yield ConfEntry(None, timeline[0].rstrip(), line, *timeline.span())
+            position = timeline.end()
+        elif key := _KEY.match(text, position):
+            name, value = key[1], _value(text, key)
+            end = value.end() if value else key.end()
+            if name in first_lines:
+                complaints.add(_given_twice(name, first_lines[name]), line)
+            elif value is None:
+                complaints.add(_without_value(name), line)
+            else:
+                yield ConfEntry(name, value[0], line, *value.span())
+            course_style = course_style and _comes_next(name, first_lines)
+            first_lines.setdefault(name, line)
+            line += text.count("\n", position, end)
+            position = end
+        elif course_style and "CRUD_TEST" in first_lines and _is_remark(text, position):
+            position = _end_of_word(text, position)
+        else:
+            complaints.add(_stray(text, position), line)
+            position = _end_of_line(text, position)
+
+
+def suggest_key(name: str) -> str:
+    """Return the setting that `name` most likely means, or an empty string."""
+    plain = re.sub(r"[\s-]+", "_", name.strip()).upper()
+    close = get_close_matches(_MISPRINTS.get(plain, plain), SETTINGS, n=1, cutoff=0.7)
+    return close[0] if close else ""
+
+
+def _skip_gap(text: str, position: int) -> int:
+    gap = _GAP.match(text, position)
+    return gap.end() if gap else position
+
+
+def _end_of_word(text: str, position: int) -> int:
+    word = _WORD.match(text, position)
+    return word.end() if word else position
+
+
+def _end_of_line(text: str, position: int) -> int:
+    end = text.find("\n", position)
+    return len(text) if end < 0 else end
+
+
+def _value(text: str, key: re.Match[str]) -> re.Match[str] | None:
+    position = _skip_gap(text, key.end())
+    return None if _KEY.match(text, position) else _VALUE.match(text, position)
+
+
+def _comes_next(name: str, seen: dict[str, int]) -> bool:
+    """Return whether the course's program, which reads in order, would still find this."""
+    if name not in COURSE_KEYS:
+        return False
+    return all(COURSE_KEYS.index(name) > COURSE_KEYS.index(key) for key in seen)
+
+
+def _is_remark(text: str, position: int) -> bool:
+    """Return whether the next word cannot be meant as a setting."""
+    keylike = _KEYLIKE.match(text, position)
+    # Remarks of the course's files may speak of rules and nodes; these settings are younger.
+    younger = {"RULES", "NODE"}
+    if keylike and (keylike[1].isupper() or suggest_key(keylike[1]) not in ("", *younger)):
+        return False
+    word = _WORD.match(text, position)
+    return word is None or word[0].strip(":").upper() not in SETTINGS.keys() - younger
+
+
+def _given_twice(name: str, first_line: int) -> ScenarioError:
+    return ScenarioError(
+        f"{name} was already given on line {first_line}; every key may appear once, remove one"
+    )
+
+
+def _without_value(name: str) -> ScenarioError:
+    return ScenarioError(
+        f"{name} has no value; write it after the colon, as in {name}: {SETTINGS[name].example}"
+    )
+
+
+def _stray(text: str, position: int) -> ScenarioError:
+    """Return the error for text that is neither a pair nor an `AT` line."""
+    keylike = _KEYLIKE.match(text, position)
+    word = text[position : _end_of_word(text, position)]
+    if word in SETTINGS and not (keylike and suggest_key(keylike[1])):
+        return ScenarioError(
+            f"{word} has no colon; write a key and its value as in {word}: {SETTINGS[word].example}"
+        )
+    if keylike is None:
+        return ScenarioError(
+            f"expected KEY: value or AT <tick> ..., found {_shown(word)}; "
+            "a remark must begin with #"
+        )
+    name = keylike[1]
+    if name not in SETTINGS and len(name.split()) > 1 and name.split()[-1] in SETTINGS:
+        return ScenarioError(
+            f"expected a key, found {_shown(word)} before {name.split()[-1]}; "
+            "give each key one value and begin remarks with #"
+        )
+    meant = suggest_key(name)
+    if meant and name.upper() == meant:
+        return ScenarioError(f"unknown key {name}; keys are written in capitals: {meant}")
+    advice = f"did you mean {meant}?" if meant else f"the keys are {', '.join(SETTINGS)}"
+    return ScenarioError(f"unknown key {_shown(name)}; {advice}")
+
+
+def _shown(word: str) -> str:
+    """Quote user input for a message, at a bearable length."""
+    return repr(word if len(word) <= 40 else word[:40] + "…")
+
+
+# --- writing --------------------------------------------------------------------------------------
+
+
+def with_value(text: str, key: str, value: str | None) -> str:
+    """Return the valid text of a `.conf` with this value of `key`, in place or at the end.
+
+    value: None removes the setting.  The result has Unix line ends and no byte order mark.
+    """
+    found = next(
+        (entry for entry in parse_entries(text, ErrorCollector("")) if entry.key == key), None
+    )
+    text = normalize_text(text)
+    if found is not None:
+        start = found.start if value is not None else text.rindex(key, 0, found.start)
+        return with_final_newline(text[:start] + (value or "") + text[found.end :])
+    return with_final_newline(text) + (f"{key}: {value}\n" if value is not None else "")
+
+
+def with_timeline(text: str, lines: Iterable[str]) -> str:
+    """Return the valid text of a `.conf` with these `AT` lines instead of its own."""
+    mine = [entry for entry in parse_entries(text, ErrorCollector("")) if entry.key is None]
+    text = normalize_text(text)
+    for entry in reversed(mine):
+        text = text[: entry.start] + text[entry.end + 1 :]
+    return with_final_newline(text) + "".join(f"{line}\n" for line in lines)
+
+
+def with_final_newline(text: str) -> str:
+    """Return `text` with a newline at its end."""
+    return text + "\n" if text and not text.endswith("\n") else text

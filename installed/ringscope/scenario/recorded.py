@@ -1,0 +1,74 @@
+"""The scenario of a recorded run: `events.jsonl` has all inputs, so the run can be played again.
+
+All but injected actions that the run rejected: they are part of its id, and change nothing else.
+"""
+
+import json
+import re
+from collections.abc import Iterable
+from contextlib import suppress
+from pathlib import Path
+
+from ringscope.actions.line_parser import ScenarioError
+from ringscope.scenario.rules import NEWEST_RULES, rules_of
+from ringscope.scenario.run_id import run_to_conf
+from ringscope.scenario.scenario import Scenario, parse_scenario, read_conf
+from ringscope.scenario.with_node import NodeSource, node_code, parse_with_node, scenario_of
+from ringscope.testcases import is_node_file
+
+#: How a recording begins, and a part of one.
+RECORDING = '{"event":"'
+_INJECTED = '{"event":"ActionApplied",'
+
+
+def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
+    """Return name and `.conf` of the run whose events are `lines`; raises `ScenarioError`.
+
+    Only its first event and those of injected actions are needed.
+    """
+    events = iter(lines)
+    try:
+        start = json.loads(next(events, ""))
+        name = re.sub(r"[^A-Za-z0-9_-]+", "-", start["name"]).strip("-_")[:64] or "unnamed"
+        rules = rules_of(start["engine"])
+        actions = [json.loads(line) for line in events if line.startswith(_INJECTED)]
+        injected = [action["line"] for action in actions if action["injected"]]
+        conf = run_to_conf(start["scenario"], int(start["seed"]), rules, injected)
+    except (AttributeError, KeyError, TypeError, ValueError) as error:
+        raise ScenarioError(
+            "is no complete recording: it must begin with RunStarted; record the run again"
+        ) from error
+    if rules > NEWEST_RULES:
+        raise ScenarioError("was recorded by a newer release of Ringscope; install that one")
+    return name, conf
+
+
+def load_run(path: Path | str, node: NodeSource | None = None) -> Scenario:
+    """Return the scenario of the `.conf`, the recording or the node at `path`.
+
+    node: for all peers to run.  The code of a node is executed.  Raises `ScenarioError`.
+    """
+    path = Path(path)
+    if is_node_file(path):
+        scenario = scenario_of(node_code(path))
+        name, conf = scenario.name, scenario.text
+    elif _is_recording(path):
+        with open(path, encoding="utf-8-sig", errors="replace") as file:
+            try:
+                name, conf = recorded_run(file)
+            except ScenarioError as error:
+                raise error.with_location(str(path)) from None
+    else:
+        name, conf = path.stem, read_conf(path)
+    source = path.name or str(path)
+    if node is None:
+        return parse_scenario(conf, name, source)
+    return parse_with_node(conf, name, source, node_code(node))
+
+
+def _is_recording(path: Path | str) -> bool:
+    if not Path(path).is_file():  # a pipe could not be read again
+        return False
+    with suppress(OSError, ValueError), open(path, encoding="utf-8-sig") as file:
+        return file.read(len(RECORDING)) == RECORDING
+    return False

@@ -1,0 +1,103 @@
+"""Identity of a run: scenario, seed, rules and injected actions.
+
+Injected actions are checked as if they were at the end of the scenario's file.  So every run,
+whatever was clicked, can be written as one valid `.conf` with the same id.
+"""
+
+from base64 import urlsafe_b64encode
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from dataclasses import fields
+from functools import lru_cache
+from hashlib import sha256
+from json import dumps
+from zlib import MAX_WBITS, compressobj
+
+from ringscope.actions.action import Action
+from ringscope.actions.line_parser import ScenarioError
+from ringscope.faults.registry import parse_action, validate
+from ringscope.faults.validation import INJECTED_LINE
+from ringscope.scenario.conf_syntax import with_value, yield_hook
+from ringscope.scenario.rules import engine_name
+from ringscope.scenario.scenario import Scenario
+from ringscope.scenario.settings import ScenarioSettings
+
+#: Hexadecimal digits of a run id.
+DIGITS = 16
+#: Comment above the lines of injected actions.
+INJECTED_COMMENT = "# by hand"
+
+
+def parse_injected(line: str, tick: int, scenario: Scenario, done: Sequence[Action] = ()) -> Action:
+    """Return the action of `line` at `tick`, the next tick to be computed.
+
+    done: actions injected before.  Raises `ScenarioError` if the line would be invalid at the end
+    of the scenario's file.  Lines of the scenario that come later are no reason, see
+    `TimelineValidator`.
+    """
+    cluster = scenario.validator()
+    lines = [*scenario.lines, *(INJECTED_LINE for _ in done)]
+    before = zip([*scenario.timeline, *done], lines, strict=True)
+    for earlier, at_line in sorted(before, key=lambda pair: pair[0].tick):
+        if earlier.tick <= tick:
+            with suppress(ScenarioError):  # valid in an earlier release, and it has taken effect
+                validate(cluster, earlier, at_line)
+    action = parse_action(line, tick, cluster.peers, scenario.ticks)
+    validate(cluster, action, INJECTED_LINE)
+    return action
+
+
+def run_id(scenario: Scenario, seed: int, by_hand: Iterable[Action] = ()) -> str:
+    """Return the id of the run of ``scenario`` with this seed and what was done by hand.
+
+    A hash of all that decides a run: what its scenario says (not how it is written), the seed, all
+    actions in the order in which they take effect, and the number of the rules.  Whether an action
+    was injected or is a line of the file makes no difference.
+    """
+    said = {f.name: getattr(scenario, f.name) for f in fields(ScenarioSettings) if f.name != "seed"}
+    for name in ("store", "node"):  # runs made before these settings existed keep their ids
+        if said[name] == getattr(ScenarioSettings, name):
+            del said[name]
+    engine = engine_name(said.pop("rules"))
+    rules = [f"{name}={value!r}" for name, value in said.items()]
+    actions = all_actions(scenario, by_hand)
+    run = [f"engine={engine}", f"seed={seed}", *rules]
+    pause = yield_hook.get()
+    for action in actions:
+        pause()
+        run.append(str(action))
+    return sha256("\n".join(run).encode()).hexdigest()[:DIGITS]
+
+
+def all_actions(scenario: Scenario, by_hand: Iterable[Action]) -> list[Action]:
+    """Return all actions in the order of their ticks; in a tick the timeline comes before injected
+    ones.
+    """
+    return sorted([*scenario.timeline, *by_hand], key=lambda action: action.tick)
+
+
+def run_to_conf(text: str, seed: int, rules: int, lines: Sequence[str] = ()) -> str:
+    """Return the valid scenario `text` with this seed, these rules, and `lines` at its end."""
+    conf = with_value(with_seed(text, seed), "RULES", str(rules))
+    if not lines:
+        return conf
+    remark = [] if INJECTED_COMMENT in conf.splitlines() else [INJECTED_COMMENT]
+    return conf + "\n".join([*remark, *lines]) + "\n"
+
+
+def run_link(name: str, conf: str, tick: int, run: str) -> str:
+    """Return the path of a link that contains the whole run with this id, to follow a server's
+    address.
+
+    conf: the run as a scenario; tick: the last one that the page shows, as in its own addresses.
+    """
+    shared = {"name": name, "conf": conf, "view": f"tick={tick}", "run_id": run}
+    deflate = compressobj(wbits=-MAX_WBITS)
+    packed = deflate.compress(dumps(shared).encode()) + deflate.flush()
+    return "/play#" + urlsafe_b64encode(packed).decode().rstrip("=")
+
+
+@lru_cache(maxsize=128)
+def with_seed(text: str, seed: int) -> str:
+    """Return the valid scenario `text` with its seed replaced, or added at the end."""
+    return with_value(text, "SEED", str(seed))

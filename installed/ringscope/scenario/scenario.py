@@ -1,0 +1,334 @@
+"""A scenario: the content of a `.conf`, validated once and frozen."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import InitVar, dataclass, field, fields
+from difflib import get_close_matches
+from functools import lru_cache
+from pathlib import Path
+from typing import Any
+
+from ringscope.actions.action import Action
+from ringscope.actions.line_parser import ScenarioError, Token
+from ringscope.faults.palette import ConfWord, timeline_words
+from ringscope.faults.registry import parse_tokens, split_tick, validate
+from ringscope.faults.validation import TimelineValidator
+from ringscope.nodes.code import NodeCode
+from ringscope.nodes.files import find_node
+from ringscope.protocol.ring import Placement
+from ringscope.scenario.conf_syntax import (
+    ConfEntry,
+    ErrorCollector,
+    normalize_text,
+    parse_entries,
+    with_final_newline,
+    with_timeline,
+    with_value,
+)
+from ringscope.scenario.rules import NEWEST_RULES
+from ringscope.scenario.settings import MAX_NODE_PEERS, MAX_POSITIONS, SETTINGS, ScenarioSettings
+from ringscope.testcases import shipped
+
+#: The largest file that is read, in bytes.
+MAX_FILE = 1_000_000
+#: Ticks that the course allows for joining, and the tick in which it creates the keys.
+SETTLE_TICKS = 50
+INSERT_TICK = 100
+
+
+@dataclass(frozen=True)
+class Scenario(ScenarioSettings):
+    """One validated scenario: the `text` of a `.conf`, and its content.
+
+    It is created from its text only, so that both always agree; to vary it, see `with_`.
+    lines: by action of the `timeline`, its line in the text.
+    code: of its `node`.  A `NODE` without a digest gets one in `text`, so that it stays that code.
+    source: name of the text in errors, `<name>.conf` if None.
+    default_rules: those of a text without `RULES`.
+    Raises `ScenarioError`: one sentence with file, line, what was expected and what to do.
+    """
+
+    text: str
+    name: str = "scenario"
+    source: InitVar[str | None] = None
+    default_rules: InitVar[int] = NEWEST_RULES
+    timeline: tuple[Action, ...] = field(default=(), init=False)
+    lines: tuple[int, ...] = field(default=(), init=False)
+    code: NodeCode | None = field(default=None, init=False, repr=False, compare=False)
+
+    def __post_init__(self, source: str | None, default_rules: int) -> None:
+        vars(self)["rules"] = default_rules
+        self._read(ErrorCollector(f"{self.name}.conf" if source is None else source))
+        if self.node is not None:
+            vars(self)["text"] = with_value(self.text, "NODE", self.node)
+
+    def with_(
+        self, *, name: str | None = None, timeline: Iterable[Action] | None = None, **values: object
+    ) -> Scenario:
+        """Return the scenario with other `values`, such as `fanout=1`; None: the default.
+
+        Its text changes accordingly.  Raises `ScenarioError` for a value that no `.conf` could
+        have.
+        """
+        text, known = self.text, {key.field: key.name for key in SETTINGS.values()}
+        for field_name, value in values.items():
+            if field_name not in known:
+                raise TypeError(f"a scenario has no {field_name}; it has {', '.join(known)}")
+            word = str(int(value) if isinstance(value, bool) else value)
+            text = with_value(text, known[field_name], None if value is None else word)
+        if timeline is not None:
+            text = with_timeline(text, map(str, timeline))
+        rules = NEWEST_RULES if "rules" in values else self.rules
+        return parse_scenario(text, name or self.name, rules=rules)
+
+    def with_actions(self, actions: Iterable[Action]) -> Scenario:
+        """Return the scenario with these actions added after its lines.
+
+        Actions that contradict earlier ones, such as a restart of a running peer, are left out.
+        The text is not parsed again, which is fast for many variants, so each action must be one
+        that a line of this scenario could have.
+        """
+        text = with_final_newline(normalize_text(self.text))
+        first = text.count("\n") + 1
+        placed = [*zip(self.timeline, self.lines, strict=True)]
+        placed += ((action, line) for line, action in enumerate(actions, first))
+        cluster, fitting = self.validator(), []
+        for action, line in sorted(placed, key=lambda pair: pair[0].tick):
+            try:
+                validate(cluster, action, line)
+            except ScenarioError:
+                continue
+            fitting.append((action, line))
+        added = sorted((line, action) for action, line in fitting if line >= first)
+        numbers = {line: number for number, (line, _) in enumerate(added, first)}
+        scenario = object.__new__(Scenario)
+        vars(scenario).update(
+            vars(self),
+            text=text + "".join(f"{action}\n" for _, action in added),
+            timeline=tuple(action for action, _ in fitting),
+            lines=tuple(numbers.get(line, line) for _, line in fitting),
+        )
+        return scenario
+
+    @property
+    def placement(self) -> Placement:
+        """Where the ring puts copies."""
+        return Placement(self.replicas, self.virtual_nodes)
+
+    # --- the schedule of the course ------------------------------------------------------------
+
+    def start_tick(self, peer: int) -> int:
+        """Return when one of the first peers (numbered from 1) starts."""
+        return (peer - 1) // self.starts_per_tick
+
+    @property
+    def schedule_delay(self) -> int:
+        """By how many ticks the course's schedule is moved, so that a large group has settled."""
+        return max(0, self.start_tick(self.peers) + SETTLE_TICKS + 1 - INSERT_TICK)
+
+    @property
+    def has_course_schedule(self) -> bool:
+        """Whether the course's driver or failure injector does anything."""
+        return self.crud_test is not None or self.single_failure is not None or self.drop_messages
+
+    def validator(self) -> TimelineValidator:
+        """Return what is known of the cluster before the first line of the timeline."""
+        fails = self.single_failure is not None or self.crud_test in ("READ", "UPDATE")
+        return TimelineValidator(self.peers, self.start_tick, fails or self.node is not None)
+
+    # Names of release 0.6.
+    extended, expected = with_actions, validator
+    delay, has_schedule = schedule_delay, has_course_schedule
+
+    # --- reading -------------------------------------------------------------------------------
+
+    def _read(self, complaints: ErrorCollector) -> None:
+        """Set all fields from the text."""
+        text = self.text
+        if "\0" in text:
+            return complaints.add(
+                ScenarioError("is not plain text; save it as plain text in UTF-8")
+            )
+        if not text.removeprefix("\ufeff").strip():
+            return complaints.add(
+                ScenarioError("is empty; it needs at least a line such as MAX_NNB: 10")
+            )
+        found = list(parse_entries(text, complaints))
+        values: dict[str, Any] = {}
+        lines: dict[str, int] = {}
+        for entry in found:
+            if entry.key is not None:
+                key = SETTINGS[entry.key]
+                lines[key.field] = entry.line
+                with complaints.at_line(entry.line):
+                    values[key.field] = key.read(entry.value)
+        if "peers" not in lines:
+            complaints.add(ScenarioError("MAX_NNB is missing; add a line such as MAX_NNB: 10"))
+        if "peers" not in values:
+            return None
+        if "replicas" in values:  # without a line of their own quorums are a majority
+            majority = values["replicas"] // 2 + 1
+            values = {"read_quorum": majority, "write_quorum": majority} | values
+        vars(self).update(values)
+        if "ticks" not in values:
+            vars(self)["ticks"] = self.ticks + self.schedule_delay
+        with complaints.at_line(lines.get("node") or lines.get("membership", 0)):
+            vars(self).update(_node_settings(self, "membership" in values))
+        _check_relations(self, lines, complaints)
+        placed = _timeline([entry for entry in found if entry.key is None], self, complaints)
+        vars(self)["timeline"] = tuple(action for action, _ in placed)
+        vars(self)["lines"] = tuple(line for _, line in placed)
+        return None
+
+
+@lru_cache(maxsize=8)
+def parse_scenario(
+    text: str, name: str, source: str | None = None, rules: int = NEWEST_RULES
+) -> Scenario:
+    """Return the scenario of the text of a `.conf`; see `Scenario`.
+
+    rules: those of a text that names none.  The last scenarios are cached: a run and its judges
+    parse the same text.
+    """
+    return Scenario(text, name, source, rules)
+
+
+def find_errors(text: str, name: str) -> list[ScenarioError]:
+    """Return everything that is wrong with the text of a `.conf`."""
+    complaints = ErrorCollector(f"{name}.conf", keep=True)
+    scenario = object.__new__(Scenario)
+    vars(scenario).update({one.name: one.default for one in fields(Scenario)}, text=text, name=name)
+    scenario._read(complaints)
+    return sorted(complaints.errors, key=lambda complaint: complaint.line or 0)
+
+
+def conf_words() -> list[ConfWord]:
+    """Return every key, verb and keyword of a `.conf`, explained."""
+    keys = [ConfWord(k.name, "key", f"{k.name}: {k.example}", k.meaning) for k in SETTINGS.values()]
+    return [*keys, *(word for word in timeline_words() if word.word not in SETTINGS)]
+
+
+def load_scenario(path: Path | str) -> Scenario:
+    """Parse the `.conf` at `path`; its stem becomes the scenario's name.
+
+    Raises `ScenarioError` for a file that cannot be read, and for every error in it.
+    """
+    path = Path(path)
+    return parse_scenario(read_conf(path), path.stem, path.name or str(path))
+
+
+def read_conf(path: Path) -> str:
+    """Return the text of a `.conf`; raises `ScenarioError` if it cannot be read."""
+    source = path.name or str(path)
+    try:
+        with path.open("rb") as file:
+            content = file.read(MAX_FILE + 1)
+    except FileNotFoundError:
+        raise _missing(path) from None
+    except IsADirectoryError:
+        raise ScenarioError(f"{path}: is a directory; name a .conf file in it") from None
+    except (OSError, ValueError) as error:
+        reason = getattr(error, "strerror", None) or str(error)
+        raise ScenarioError(f"{path}: cannot be read ({reason}); name a readable .conf") from None
+    if len(content) > MAX_FILE:
+        raise ScenarioError(f"{source}: is larger than {MAX_FILE} bytes; is it really a .conf?")
+    try:
+        return content.decode()
+    except UnicodeDecodeError:
+        return "\0"
+
+
+def _missing(path: Path) -> ScenarioError:
+    close = get_close_matches(path.stem, shipped(), n=1)
+    neighbours = [other.name for other in path.parent.glob("*.conf")] if path.name else []
+    near = get_close_matches(path.name, neighbours, n=1)
+    if near:
+        return ScenarioError(f"{path}: does not exist; did you mean {path.parent / near[0]}?")
+    advice = f"did you mean {close[0]}?" if close else "check the path"
+    return ScenarioError(f"{path}: does not exist; {advice}")
+
+
+def _node_settings(scenario: Scenario, names_membership: bool) -> dict[str, object]:
+    """Return the code of the scenario's node, and the membership that it needs."""
+    if scenario.node is None:
+        if scenario.membership == "NODE":
+            raise ScenarioError("MEMBERSHIP: NODE needs a node; add a line such as NODE: gossip")
+        return {}
+    code, membership = find_node(scenario.node), scenario.membership
+    if not names_membership and (code.keeps_members or not code.uses_members):
+        membership = "NODE"
+    if code.keeps_members and membership != "NODE":
+        raise ScenarioError(f"{code.name} sets self.members itself; remove the line MEMBERSHIP")
+    if scenario.store != Scenario.store:
+        raise ScenarioError(f"{code.name} takes the place of the store; remove the line STORE")
+    if scenario.peers > MAX_NODE_PEERS:
+        raise ScenarioError(f"at most {MAX_NODE_PEERS} peers can run a node; lower MAX_NNB")
+    return {"code": code, "node": code.reference, "membership": membership}
+
+
+def _check_relations(scenario: Scenario, lines: dict[str, int], complaints: ErrorCollector) -> None:
+    if scenario.t_cleanup <= scenario.t_fail:
+        at_line = max(lines.get("t_fail", 0), lines.get("t_cleanup", 0))
+        complaints.add(
+            ScenarioError(
+                f"T_CLEANUP must be more than T_FAIL, found {scenario.t_cleanup} and "
+                f"{scenario.t_fail}; write for example T_CLEANUP: {2 * scenario.t_fail}"
+            ),
+            at_line,
+        )
+    for key, quorum in (
+        ("READ_QUORUM", scenario.read_quorum),
+        ("WRITE_QUORUM", scenario.write_quorum),
+    ):
+        if quorum > scenario.replicas:
+            at_line = max(lines.get("replicas", 0), lines.get(key.lower(), 0))
+            complaints.add(
+                ScenarioError(
+                    f"{key} must be at most REPLICAS, found {quorum} and {scenario.replicas}; "
+                    f"write for example {key}: {scenario.replicas // 2 + 1}"
+                ),
+                at_line,
+            )
+
+    most = max(1, MAX_POSITIONS // scenario.peers)
+    if scenario.virtual_nodes > most:
+        complaints.add(
+            ScenarioError(
+                f"VIRTUAL_NODES must be at most {most} for {scenario.peers} peers, found "
+                f"{scenario.virtual_nodes}; a ring has at most {MAX_POSITIONS} positions"
+            ),
+            lines.get("virtual_nodes", 0),
+        )
+
+    first = INSERT_TICK + scenario.schedule_delay
+    if scenario.schedule_delay and scenario.has_course_schedule and scenario.ticks <= first:
+        complaints.add(
+            ScenarioError(
+                f"TICKS must be more than {first}, found {scenario.ticks}: only then have "
+                f"{scenario.peers} peers settled and the course's schedule begins; leave it out "
+                "or let more peers start at once, as in STARTS_PER_TICK: 100"
+            ),
+            lines.get("ticks", 0),
+        )
+
+
+def _timeline(
+    found: Sequence[ConfEntry], scenario: Scenario, complaints: ErrorCollector
+) -> list[tuple[Action, int]]:
+    """Parse the `AT` lines in order of tick and check that they do not contradict each other.
+
+    The order matters because a JOIN adds a peer for the lines after it.
+    """
+    timed: list[tuple[int, list[Token], ConfEntry]] = []
+    for entry in found:
+        with complaints.at_line(entry.line):
+            timed.append((*split_tick(entry.value), entry))
+    cluster = scenario.validator()
+    actions: list[tuple[Action, int]] = []
+    for tick, words, entry in sorted(timed, key=lambda one: one[0]):
+        with complaints.at_line(entry.line):
+            action = parse_tokens(words, tick, cluster.peers, scenario.ticks)
+            validate(cluster, action, entry.line)
+            actions.append((action, entry.line))
+    return actions

@@ -1,0 +1,29 @@
+"""All commands of a server, over REST and Socket.IO; `table` explains how to add one."""
+
+from ringscope.server.commands import (
+    classroom,
+    experiments,
+    grading,
+    hunting,
+    inspect,
+    nodes,
+    runs,
+    scenarios,
+)
+from ringscope.server.commands.table import EVENTS, ROUTES, Command, Route, execute
+
+__all__ = [
+    "EVENTS",
+    "ROUTES",
+    "Command",
+    "Route",
+    "classroom",
+    "execute",
+    "experiments",
+    "grading",
+    "hunting",
+    "inspect",
+    "nodes",
+    "runs",
+    "scenarios",
+]  # fmt: skip

@@ -1,0 +1,88 @@
+"""Commands of a classroom: lectures in which phones vote, and short addresses of lessons."""
+
+from typing import Annotated
+
+import msgspec
+from msgspec import Meta
+
+from ringscope.course.lessons.lesson_file import QuizQuestion
+from ringscope.server.commands.scenarios import LessonName, LessonText
+from ringscope.server.commands.table import rest
+from ringscope.server.lectures import Ballot, Lecture
+from ringscope.server.problems import invalid, not_found
+from ringscope.server.services import Services
+from ringscope.server.storage.lecture_storage import StoredPoll
+
+ShortCode = Annotated[str, Meta(description="end of the short address")]
+ListIndex = Annotated[int, Meta(ge=0, le=2**31, description="counted from 0")]
+
+
+@rest("POST /api/lectures", status=201, location="/api/lectures/{code}")
+def open_lecture(server: Services, title: Annotated[str, Meta(max_length=200)]) -> Lecture:
+    """Open a lecture, which phones join at /join/CODE."""
+    return server.lectures.open(title)
+
+
+@rest("GET /api/lectures/<code>")
+def read_lecture(server: Services, code: ShortCode) -> Lecture:
+    """Read the votes of a lecture."""
+    return server.lectures.read(code)
+
+
+@rest("POST /api/lectures/<code>/show")
+def show_question(
+    server: Services,
+    code: ShortCode,
+    scene: ListIndex = 0,
+    question: QuizQuestion | None = None,
+    revealed: Annotated[bool, Meta(description="end the vote and show the answer")] = False,
+    over: Annotated[bool, Meta(description="show each phone its score")] = False,
+) -> Lecture:
+    """Show a question on the phones, or none."""
+    poll = StoredPoll(scene, question, revealed) if question else None
+    return server.lectures.show(code, poll, over)
+
+
+@rest("GET /api/lectures/<code>/ballot", idles=True)
+def read_ballot(
+    server: Services,
+    code: ShortCode,
+    version: Annotated[int, Meta(description="wait up to 25 s for another one")] | None = None,
+) -> Ballot:
+    """Read what a phone shows."""
+    return server.lectures.ballot(code, server.caller.key, version)
+
+
+@rest("POST /api/lectures/<code>/ballot", open_to="anyone")
+def vote(server: Services, code: ShortCode, poll: ListIndex, choice: ListIndex) -> Ballot:
+    """Vote, or change the vote of this guest key."""
+    if not server.caller.key:
+        raise invalid("a vote needs a random key, as 'Ringscope-Guest: <16 or more characters>'")
+    return server.lectures.vote(code, server.caller.key, poll, choice)
+
+
+class SharedLesson(msgspec.Struct, frozen=True):
+    """A lesson that opens at /learn/`code`."""
+
+    code: str
+    name: str
+
+
+@rest("POST /api/shared-lessons", status=201, location="/api/lessons/{code}")
+def share_lesson(server: Services, text: LessonText, name: LessonName = "lesson") -> SharedLesson:
+    """Check a lesson, and store it under a short address."""
+    server.lessons.play(text, name, server.caller)
+    return SharedLesson(server.storage.lessons.save(name, text, server.limits.lessons), name)
+
+
+@rest("GET /api/shared-lessons")
+def list_shared_lessons(server: Services) -> list[SharedLesson]:
+    """List the lessons that have a short address."""
+    return [SharedLesson(*one) for one in server.storage.lessons.names().items()]
+
+
+@rest("DELETE /api/shared-lessons/<code>")
+def delete_shared_lesson(server: Services, code: ShortCode) -> None:
+    """Delete a shared lesson."""
+    if not server.storage.lessons.delete(code):
+        raise not_found(f"there is no shared lesson {code[:64]!r}", "unknown-lesson")

@@ -1,0 +1,50 @@
+"""The command that runs an experiment."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import closing
+from math import prod
+from typing import Annotated
+
+import msgspec
+from msgspec import Meta
+
+from ringscope.scenario.settings import SETTINGS
+from ringscope.server.access import check_code
+from ringscope.server.commands.table import rest
+from ringscope.server.jobs.experiments import ExperimentProgress, measure_experiment
+from ringscope.server.problems import ProblemError, invalid
+from ringscope.server.services import Services
+
+#: Seeds are varied anyway, and a node is code.
+_VARIABLE = [name for name in SETTINGS if name not in ("SEED", "NODE")]
+SettingValues = Annotated[Sequence[Annotated[str, Meta(max_length=40)]], Meta(min_length=1)]
+
+_json = msgspec.json.Encoder().encode
+
+
+@rest("POST /api/experiments", media="application/jsonl", open_to="guests")
+def run_experiment(
+    server: Services,
+    text: Annotated[str, Meta(description="text of a .conf")],
+    vary: Annotated[Mapping[str, SettingValues], Meta(description="values by setting")],
+    seeds: Annotated[int, Meta(ge=1, description="seeds 1 to this one")] = 20,
+    name: Annotated[str, Meta(max_length=64, description="what to call it")] = "unnamed",
+) -> Annotated[Iterator[bytes], ExperimentProgress]:
+    """Measure every combination of values with every seed; each line has further runs."""
+    limits = server.limits
+    if unknown := [setting for setting in vary if setting not in _VARIABLE]:
+        raise invalid(f"{unknown[0][:40]!r} cannot be varied; choose among {', '.join(_VARIABLE)}")
+    if (runs := seeds * prod(map(len, vary.values()))) > limits.experiment_runs:
+        raise invalid(
+            f"these are {runs:,} runs, but an experiment has at most {limits.experiment_runs:,}; "
+            "`ringscope sweep` takes more",
+            "too-large",
+        )
+    check_code(server.library.check(text, name), server.caller.trusted)
+    task = measure_experiment(text, name, vary, seeds, limits)
+    with closing(server.workers.results(task, wanted=server.caller.is_connected)) as reports:
+        yield _json(next(reports)) + b"\n"
+        try:
+            yield from (_json(report) + b"\n" for report in reports)
+        except ProblemError as error:  # too late for a status
+            yield _json(ExperimentProgress([], error.problem.detail)) + b"\n"

@@ -1,0 +1,250 @@
+"""Commands that start, drive and watch runs."""
+
+from typing import Annotated, Any, Literal
+
+import msgspec
+from msgspec import Meta
+
+from ringscope.actions.line_parser import ScenarioError
+from ringscope.history.comparison import Comparison
+from ringscope.scenario.recorded import RECORDING, recorded_run
+from ringscope.server.commands.table import event, rest
+from ringscope.server.limits import MAX_STEP, MAX_WEB_SEED
+from ringscope.server.problems import conflict, invalid, too_many
+from ringscope.server.services import Services
+from ringscope.server.storage.stored_run import MAX_LABEL, new_run
+from ringscope.server.wire import Done, Frame, RunInfo
+
+RunId = Annotated[str, Meta(description="id of the run")]
+Seed = Annotated[int, Meta(ge=0, le=MAX_WEB_SEED)]
+TickNumber = Annotated[int, Meta(ge=0, le=2**53)]
+Speed = Annotated[float, Meta(description="ticks per second; 0: as fast as it goes")]
+ActionLine = Annotated[
+    str, Meta(max_length=20_000, description="a timeline line without its AT, e.g. FAIL 3")
+]
+Label = Annotated[str, Meta(max_length=MAX_LABEL, description="what to call this run")]
+
+
+# --- all runs ------------------------------------------------------------------------------------
+
+
+@rest("GET /api/runs")
+def list_runs(server: Services) -> list[RunInfo]:
+    """List runs, newest first, without those of other guests."""
+    return server.runs.all(server.caller.key)
+
+
+@rest("POST /api/runs", status=201, location="/api/runs/{id}", open_to="guests")
+def start(
+    server: Services,
+    scenario: Annotated[str, Meta(description="name of a stored scenario")] | None = None,
+    text: Annotated[str, Meta(description="text of a .conf, instead of a stored one")]
+    | None = None,
+    name: Annotated[str, Meta(max_length=64, description="what to call a run of a text")] = (
+        "unnamed"
+    ),
+    seed: Annotated[Seed, Meta(description="replaces the scenario's own")] | None = None,
+    speed: Speed = 20.0,
+    paused: Annotated[bool, Meta(description="stay at that tick until resume or step")] = False,
+    tick: Annotated[int, Meta(ge=0, description="computed up to there before the answer")] = 0,
+    label: Label = "",
+    parent: Annotated[str, Meta(description="run that it branches off from")] | None = None,
+    forked_at: Annotated[TickNumber, Meta(description="with parent: first tick that may differ")]
+    | None = None,
+    run_id: Annotated[
+        str, Meta(max_length=64, description="of a shared run, to play it by its own rules")
+    ] = "",
+) -> RunInfo:
+    """Start a run of a stored scenario, or of the text of a .conf."""
+    if (scenario is None) == (text is None):
+        raise invalid("give either scenario (the name of a stored one) or text (a .conf)")
+    if (parent is None) != (forked_at is None):
+        raise invalid("give both parent and forked_at, or neither")
+    if text is None:
+        stored = server.library.find(str(scenario))
+        name, text = stored.name, stored.text
+    elif text.startswith(RECORDING):
+        name, text = _recorded(text)
+    inputs = server.library.run_inputs(text, name.removesuffix(".conf"), seed, run_id)
+    run = new_run(inputs, tick, speed, parent, forked_at, label, server.caller.owner)
+    return server.runs.start(run, paused, server.caller.address).info()
+
+
+def _recorded(text: str) -> tuple[str, str]:
+    try:
+        return recorded_run(text.split("\n"))
+    except ScenarioError as error:
+        raise invalid(f"the text {error}", "invalid-scenario") from None
+
+
+@rest("GET /api/runs/<run>")
+def read_run(server: Services, run: RunId) -> RunInfo:
+    """Read a run."""
+    return server.runs.info(run)
+
+
+@rest("PATCH /api/runs/<run>", open_to="owner")
+def relabel(
+    server: Services,
+    run: RunId,
+    label: Annotated[str, Meta(max_length=MAX_LABEL, description="empty: none")],
+) -> RunInfo:
+    """Label a run."""
+    return server.runs.relabel(run, label)
+
+
+@rest("DELETE /api/runs/<run>", open_to="owner")
+def delete(server: Services, run: RunId) -> None:
+    """Delete a run."""
+    server.runs.delete(run)
+
+
+# --- driving -------------------------------------------------------------------------------------
+
+
+@rest("POST /api/runs/<run>/pause", open_to="owner")
+def pause(server: Services, run: RunId) -> RunInfo:
+    """Pause a run."""
+    session = server.runs.find(run)
+    session.pause()
+    return session.info()
+
+
+@rest("POST /api/runs/<run>/resume", open_to="owner")
+def resume(server: Services, run: RunId) -> RunInfo:
+    """Resume a run."""
+    session = server.runs.find(run)
+    server.runs.resume(session)
+    return session.info()
+
+
+@rest("POST /api/runs/<run>/step", open_to="owner")
+def step(
+    server: Services, run: RunId, ticks: Annotated[int, Meta(ge=1, le=MAX_STEP)] = 1
+) -> RunInfo:
+    """Advance a run and pause it."""
+    session = server.runs.find(run)
+    server.runs.step(session, ticks)
+    return session.info()
+
+
+@rest("POST /api/runs/<run>/speed", open_to="owner")
+def set_speed(server: Services, run: RunId, speed: Speed) -> RunInfo:
+    """Set the speed of a run."""
+    session = server.runs.find(run)
+    session.set_speed(speed)
+    return session.info()
+
+
+@event("control", open_to="owner")
+def control(
+    server: Services,
+    run: str,
+    command: Literal["pause", "resume", "step", "speed"],
+    value: float | None = None,
+) -> RunInfo:
+    """Control a run. `value`: ticks per second for `speed`, number of ticks for `step`."""
+    if command == "pause":
+        return pause(server, run)
+    if command == "resume":
+        return resume(server, run)
+    if command == "step":
+        return step(server, run, _whole(1 if value is None else value))
+    if value is None:
+        raise invalid("speed needs a value, in ticks a second; 0: as fast as it goes")
+    return set_speed(server, run, value)
+
+
+def _whole(value: float) -> int:
+    if value != value // 1:
+        raise invalid(f"a step takes a whole number of ticks, not {value:g}")
+    return int(value)
+
+
+@event("act", open_to="owner")
+@rest("POST /api/runs/<run>/actions", open_to="owner")
+def act(server: Services, run: RunId, line: ActionLine) -> RunInfo:
+    """Inject an action into the next tick of a run."""
+    session = server.runs.find(run)
+    server.runs.act(session, line)
+    return session.info()
+
+
+@event("undo", open_to="owner")
+@rest("POST /api/runs/<run>/undo", open_to="owner")
+def undo(server: Services, run: RunId) -> RunInfo:
+    """Undo the last injected action; 409 if none is pending."""
+    session = server.runs.find(run)
+    session.undo()
+    return session.info()
+
+
+# --- branches ------------------------------------------------------------------------------------
+
+
+@rest("POST /api/runs/<run>/branches", status=201, location="/api/runs/{id}", open_to="guests")
+def branch(
+    server: Services,
+    run: RunId,
+    tick: Annotated[int, Meta(ge=0, description="number of ticks that both runs share")],
+    line: ActionLine = "",
+    label: Label = "",
+    ticks: Annotated[int, Meta(ge=0, description="its least length, to go on past the end")] = 0,
+) -> RunInfo:
+    """Start a run that equals another one up to `tick`, and then gets another action."""
+    caller = server.caller
+    return server.runs.branch(run, tick, line, label, caller.address, caller.owner, ticks).info()
+
+
+@rest("GET /api/runs/<run>/family")
+def list_family(server: Services, run: RunId) -> list[RunInfo]:
+    """List a run with its parents and branches, oldest first."""
+    return server.runs.family(run, server.caller.key)
+
+
+@rest("GET /api/runs/<run>/compare/<other>")
+def compare(
+    server: Services,
+    run: RunId,
+    other: Annotated[str, Meta(description="id of the run that it is compared with")],
+) -> Comparison:
+    """Compare two runs."""
+    runs = server.runs.find(run), server.runs.find(other)
+    return server.comparer.compare(*runs, server.caller.is_connected)
+
+
+# --- watching ------------------------------------------------------------------------------------
+
+
+@event("watch", open_to="anyone")
+def watch(server: Services, run: str) -> Annotated[bytes, Frame]:
+    """Send the frames of `run` from now on; the answer is the first one."""
+    _check_reads(server)
+    server.runs.get_viewable(run)  # may restore it, which takes time
+    if not server.caller.is_connected():
+        raise conflict("the client has disconnected", "disconnected")
+    if len(server.broadcast.runs_watched_by(server.caller.client) | {run}) > server.limits.watched:
+        raise too_many(f"you watch {server.limits.watched} runs already; leave one of them first")
+    return server.broadcast.watch(server.caller.client, run)
+
+
+@event("unwatch", open_to="anyone")
+def unwatch(server: Services, run: str) -> Done:
+    """Stop sending the frames of `run`."""
+    server.broadcast.unwatch(server.caller.client, run)
+    return Done()
+
+
+@event("seek", open_to="anyone")
+def seek(server: Services, run: str, tick: int) -> Frame:
+    """Read the state of `run` after `tick` ticks, as a frame."""
+    _check_reads(server)
+    found = server.runs.get_viewable(run)
+    snapshot: Any = msgspec.Raw(found.snapshot(tick))
+    return Frame(run, 0, True, found.state, snapshot, None)
+
+
+def _check_reads(server: Services) -> None:
+    """Raise `ProblemError` if the client has not read earlier frames."""
+    if server.broadcast.is_late(server.caller.client):
+        raise too_many("read what was sent before, then ask again")

@@ -1,0 +1,122 @@
+"""Commands about scenarios, the words of a `.conf`, faults and lessons, and the server's health."""
+
+from typing import Annotated
+
+import msgspec
+from msgspec import Meta
+
+from ringscope import __version__
+from ringscope.course.lessons.conditions import LessonError
+from ringscope.course.lessons.lesson_file import MAX_FILE, Lesson, LessonInfo
+from ringscope.course.lessons.resolve import get_lesson, lesson_files, lesson_infos
+from ringscope.faults.palette import FaultForm, palette
+from ringscope.scenario.scenario import conf_words
+from ringscope.server.commands.table import rest
+from ringscope.server.commands.uploads import ONE_CONF
+from ringscope.server.problems import invalid, not_found
+from ringscope.server.services import Services
+from ringscope.server.wire import CheckedConf, ConfWord, ScenarioInfo
+
+ScenarioName = Annotated[str, Meta(description="name of the scenario, without .conf")]
+LessonText = Annotated[str, Meta(max_length=MAX_FILE, description="content of a lesson file")]
+LessonName = Annotated[str, Meta(max_length=64, description="what to call it")]
+
+
+class Health(msgspec.Struct, frozen=True):
+    """`status`: "ok", or why nothing can be stored, such as "the disk is full"."""
+
+    status: str
+    version: str
+
+
+@rest("GET /api/health")
+def read_health(server: Services) -> Health:
+    """Check the health of the server."""
+    return Health(server.storage.write_error or "ok", __version__)
+
+
+@rest("GET /healthz")
+def probe_health(server: Services) -> Health:
+    """Check the health of the server, at the usual address of probes."""
+    return read_health(server)
+
+
+@rest("GET /api/scenarios")
+def list_scenarios(server: Services) -> list[ScenarioInfo]:
+    """List scenarios."""
+    server.workers.prepare()  # the client is likely to start one next
+    return server.library.all()
+
+
+@rest("GET /api/scenarios/<name>")
+def read_scenario(server: Services, name: ScenarioName) -> ScenarioInfo:
+    """Read a scenario."""
+    return server.library.find(name)
+
+
+@rest("POST /api/scenarios", status=201, upload=ONE_CONF)
+def keep_scenario(
+    server: Services,
+    name: Annotated[str, Meta(max_length=70, description="required with text/plain")],
+    text: str,
+) -> ScenarioInfo:
+    """Upload a .conf, as a file in multipart/form-data, plain text, or JSON."""
+    return server.library.save(name, text)
+
+
+@rest("DELETE /api/scenarios/<name>")
+def delete_scenario(server: Services, name: ScenarioName) -> None:
+    """Delete an uploaded scenario."""
+    server.library.delete(name)
+
+
+@rest("POST /api/scenarios/check", open_to="guests")
+def check_conf(
+    server: Services,
+    text: Annotated[str, Meta(description="text of a .conf")],
+    name: Annotated[str, Meta(max_length=64, description="what to call it")] = "unnamed",
+) -> CheckedConf:
+    """Find the errors in a .conf."""
+    return server.library.validate(text, name)
+
+
+@rest("GET /api/words")
+def list_words(server: Services) -> list[ConfWord]:
+    """Explain the words of a .conf."""
+    return conf_words()
+
+
+@rest("GET /api/faults")
+def list_faults(server: Services) -> list[FaultForm]:
+    """List the faults that can be injected."""
+    return palette()
+
+
+@rest("GET /api/lessons")
+def list_lessons(server: Services) -> list[LessonInfo]:
+    """List the lessons in the recommended order."""
+    return list(lesson_infos())
+
+
+@rest("GET /api/lessons/<name>")
+def read_lesson(
+    server: Services, name: Annotated[str, Meta(description="name of the lesson, without .toml")]
+) -> Annotated[Lesson | bytes, Lesson]:
+    """Read a lesson; what it leaves to the simulator has been computed."""
+    if name not in lesson_files():
+        if shared := server.storage.lessons.find(name):  # who stored it had the token
+            return server.lessons.play(*shared, server.caller._replace(trusted=True))
+        known = ", ".join(lesson_files())
+        raise not_found(f"there is no lesson {name[:64]!r}; there are {known}", "unknown-lesson")
+    try:
+        return get_lesson(name)
+    except LessonError as error:
+        raise invalid(str(error), "invalid-lesson") from None
+
+
+@rest("POST /api/lessons", open_to="guests")
+def play_lesson(
+    server: Services, text: LessonText, name: LessonName = "lesson"
+) -> Annotated[bytes, Lesson]:
+    """Compute a lesson from its file in the same way, without storing it."""
+    return server.lessons.play(text, name, server.caller)

@@ -1,0 +1,166 @@
+"""Reads uploads: scenarios, as files, plain text or JSON, and logs."""
+
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, NamedTuple, get_args
+
+import msgspec
+from flask import Request
+from werkzeug.datastructures import FileStorage
+from werkzeug.exceptions import RequestEntityTooLarge
+
+from ringscope.grader import RUBRICS, Rubric
+from ringscope.server.limits import ServerLimits
+from ringscope.server.problems import ProblemError, bad_request, invalid, no_code
+from ringscope.testcases import is_node_file
+
+
+def _number(text: str) -> float:
+    """Return a JSON number with a point or exponent; an int if it is whole, such as 1e3."""
+    number = float(text)
+    return int(number) if number.is_integer() else number
+
+
+_json = msgspec.json.Decoder(float_hook=_number)
+
+
+class Upload(NamedTuple):
+    """How `read` gets the arguments of a command from a request that may have files.
+
+    `query`: arguments that may be in the query instead. `media`: accepted types of the body. A form
+    has files in the field `files` (one, or several if `many`), and texts in the fields `texts`.
+    """
+
+    read: Callable[[Request, ServerLimits], dict[str, Any]]
+    query: tuple[str, ...]
+    media: tuple[str, ...]
+    files: str = "file"
+    many: bool = True
+    texts: tuple[str, ...] = ()
+
+
+class Conf(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A scenario in a JSON body."""
+
+    name: str
+    text: str
+
+
+def content(request: Request) -> bytes:
+    """Return the body; raises RequestEntityTooLarge if it is longer than the limit."""
+    read = request.get_data()
+    if request.content_length is None and request.environ["wsgi.input"].read(1):
+        raise RequestEntityTooLarge
+    return read
+
+
+def json_body(request: Request) -> dict[str, Any]:
+    """Return the fields of a JSON body; raises `ProblemError` if it is not an object."""
+    if request.mimetype != "application/json":
+        raise _unsupported("Send JSON, as Content-Type: application/json.")
+    try:
+        fields = _json.decode(content(request))
+    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
+        raise bad_request(f"the body is not JSON: {error}") from None
+    if not isinstance(fields, dict):
+        raise bad_request("the body is no JSON object")
+    return fields
+
+
+def _unsupported(detail: str) -> ProblemError:
+    return ProblemError(415, "Unsupported Media Type", detail)
+
+
+def _form(request: Request, files: str, *texts: str) -> list[FileStorage]:
+    """Return the files of a form; raises `ProblemError` for fields but `files` and `texts`."""
+    if files in request.form:
+        raise bad_request(
+            f"field `{files}` holds a text and no file; curl sends a file as -F {files}=@NAME"
+        )
+    fields = {str(name) for name in (*request.files, *request.form)}  # the name may be None
+    unknown = sorted(fields - {files, *texts})
+    if unknown:
+        beside = f", and {' and '.join(f'`{text}`' for text in texts)} may stand beside them"
+        raise bad_request(
+            f"there is no field {unknown[0][:40]!r}; send files in fields `{files}`"
+            + (beside if texts else "")
+        )
+    for text in texts:
+        if text in request.files:
+            raise bad_request(f"field `{text}` holds a file and no text")
+        if (times := len(request.form.getlist(text))) > 1:
+            raise bad_request(f"{text} is given {times} times")
+    if not (found := request.files.getlist(files)):
+        raise bad_request(f"no file was sent; send files in fields `{files}`")
+    if all(is_node_file(Path(file.filename or "")) for file in found):
+        raise no_code()
+    return found
+
+
+# --- scenarios -----------------------------------------------------------------------------------
+
+
+def _stem(filename: str) -> str:
+    """Return the name of the scenario in the file `filename`."""
+    return filename.replace("\\", "/").rsplit("/", 1)[-1].removesuffix(".conf")
+
+
+def _text(content: bytes) -> str:
+    try:
+        return content.decode("utf-8")
+    except UnicodeDecodeError:
+        raise invalid("the .conf is not plain text in UTF-8", "invalid-scenario") from None
+
+
+def _conf(file: FileStorage) -> dict[str, str]:
+    return {"name": _stem(file.filename or ""), "text": _text(file.read())}
+
+
+def _one_conf(request: Request, _: ServerLimits) -> dict[str, Any]:
+    """Read one `.conf`: a file, plain text, or JSON."""
+    if request.mimetype == "multipart/form-data":
+        files = _form(request, "file")
+        if len(files) != 1:
+            raise bad_request(f"expected one .conf, found {len(files)}")
+        return _conf(files[0])
+    if request.mimetype == "text/plain":
+        return {"text": _text(content(request))}
+    if request.mimetype == "application/json":
+        return json_body(request)
+    raise _unsupported("Send a .conf as multipart/form-data, text/plain or application/json.")
+
+
+def _confs(request: Request, _: ServerLimits) -> dict[str, Any]:
+    """Read any number of scenarios: files, or JSON, which may have seeds, too."""
+    if request.mimetype == "multipart/form-data":
+        return {"scenarios": [_conf(file) for file in _form(request, "file")]}
+    if not content(request):
+        return {}
+    if request.mimetype == "application/json":
+        return json_body(request)
+    raise _unsupported("Send .conf files as multipart/form-data, in fields `file`, or JSON.")
+
+
+ONE_CONF = Upload(
+    _one_conf, ("name",), ("multipart/form-data", "text/plain", "application/json"), many=False
+)
+CONFS = Upload(_confs, ("seed", "seeds", "wait"), ("multipart/form-data", "application/json"))
+
+
+# --- logs ----------------------------------------------------------------------------------------
+
+
+def _logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
+    """Read logs or zips of them, the name of their scenario, and the rubric."""
+    request.max_content_length = limits.log_upload
+    request.max_form_parts = limits.log_files + 2
+    if request.mimetype != "multipart/form-data":
+        raise _unsupported("Send logs or zips of them as multipart/form-data, in fields `log`.")
+    logs = [(file.filename or "", file.save) for file in _form(request, "log", "conf", "rubric")]
+    rubric = request.form.get("rubric", "both")
+    if rubric not in get_args(Rubric):
+        raise bad_request(f"rubric is {', '.join(RUBRICS)}, not {rubric[:40]!r}")
+    return {"log": logs, "conf": request.form.get("conf") or None, "rubric": rubric}
+
+
+LOGS = Upload(_logs, (), ("multipart/form-data",), "log", texts=("conf", "rubric"))

@@ -1,0 +1,1 @@
+"""Work that outlives a request or runs in worker processes: tasks, gradings, failure searches."""

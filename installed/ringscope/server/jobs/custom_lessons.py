@@ -1,0 +1,63 @@
+"""Lessons that users wrote. Each is computed once, even if a whole class opens it at once."""
+
+from collections.abc import Hashable, Iterator
+from dataclasses import dataclass, field
+from functools import lru_cache
+from threading import Lock
+
+import msgspec
+
+from ringscope.course.lessons.conditions import LessonError
+from ringscope.course.lessons.lesson_file import parse_lesson
+from ringscope.course.lessons.resolve import resolve_lesson
+from ringscope.server.access import Caller, check_code
+from ringscope.server.jobs.task import TaskContext, task
+from ringscope.server.jobs.worker_pool import WorkerPool
+from ringscope.server.limits import ServerLimits
+from ringscope.server.problems import invalid
+from ringscope.server.storage.served_files import ServedFiles
+
+_MAX_CACHED = 32
+
+
+@task("inquiries")
+def play_lesson(
+    context: TaskContext, text: str, name: str, trusted: bool, limits: ServerLimits
+) -> Iterator[bytes]:
+    """Return the lesson in the lesson file `text` as a `Lesson`, after running its scenario."""
+    try:
+        lesson = parse_lesson(text, name)
+        check_code(lesson.scenario, trusted)
+        if not trusted:
+            limits.check(lesson.scenario)
+        yield msgspec.json.encode(resolve_lesson(lesson))
+    except LessonError as error:
+        raise invalid(str(error), "invalid-lesson") from None
+
+
+@dataclass(slots=True)
+class _Entry:
+    computing: Lock = field(default_factory=Lock)
+    lesson: bytes = b""
+
+
+def _new_entry(*key: Hashable) -> _Entry:
+    return _Entry()
+
+
+class CustomLessons:
+    """Computes lessons in worker processes, and keeps the latest ones."""
+
+    def __init__(self, workers: WorkerPool, files: ServedFiles, limits: ServerLimits) -> None:
+        self._workers, self._files, self._limits = workers, files, limits
+        self._entry = lru_cache(_MAX_CACHED)(_new_entry)
+
+    def play(self, text: str, name: str, caller: Caller) -> bytes:
+        """Return the `Lesson` in the file `text` as JSON; raises `ProblemError`."""
+        nodes = msgspec.json.encode(self._files.all())  # a saved node changes its lessons
+        entry = self._entry(text, name, nodes)
+        with entry.computing:
+            if not entry.lesson:
+                task = play_lesson(text, name, caller.trusted, self._limits)
+                [entry.lesson] = self._workers.results(task, wanted=caller.is_connected)
+        return entry.lesson

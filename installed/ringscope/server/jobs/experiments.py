@@ -1,0 +1,71 @@
+"""Experiments: a sweep in a worker process, which reports its runs while it goes on."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+import msgspec
+
+from ringscope.history.measures import COMPARED, staleness
+from ringscope.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.scenario.settings import SETTINGS
+from ringscope.server.jobs.task import TaskContext, task
+from ringscope.server.limits import ServerLimits
+from ringscope.server.problems import invalid
+from ringscope.simulation.determinism import check_determinism
+from ringscope.sweep_runs import combinations, measure_run
+
+_MEASURES = (*COMPARED, staleness)
+#: Between two reports.
+_REPORT_SECONDS = 0.25
+
+
+class MeasuredRun(msgspec.Struct, frozen=True):
+    """A run of an experiment: its value of each varied setting, its seed, and its measures."""
+
+    values: Mapping[str, str]
+    seed: int
+    numbers: Mapping[str, int | float | None]
+
+
+class ExperimentProgress(msgspec.Struct, frozen=True):
+    """The runs that were measured since the last report. `error`: why no more will follow."""
+
+    runs: Sequence[MeasuredRun]
+    error: str | None = None
+
+
+@task("experiments")
+def measure_experiment(
+    context: TaskContext,
+    text: str,
+    name: str,
+    vary: Mapping[str, Sequence[str]],
+    seeds: int,
+    limits: ServerLimits,
+) -> Iterator[ExperimentProgress]:
+    """Check all combinations, then measure them seed by seed, so that all curves grow together."""
+    scenario = parse_scenario(text, name)
+    variants = [(one, _varied(scenario, one, limits)) for one in combinations(vary)]
+    runs, reported = list[MeasuredRun](), context.now()
+    for seed in range(1, seeds + 1):
+        for values, variant in variants:
+            runs.append(MeasuredRun(values, seed, measure_run(_MEASURES, (variant, seed))))
+            context.yield_now()
+            if context.now() - reported >= _REPORT_SECONDS:
+                yield ExperimentProgress(runs)
+                runs, reported = [], context.now()
+    yield ExperimentProgress(runs)
+
+
+def _varied(scenario: Scenario, values: Mapping[str, str], limits: ServerLimits) -> Scenario:
+    """Return the scenario with other values; raises `ProblemError` if they are impossible."""
+    try:
+        # Read first: as a text, a value could bring further lines with it.
+        read: dict[str, Any] = {SETTINGS[k].field: SETTINGS[k].read(v) for k, v in values.items()}
+        varied = scenario.with_(**read)
+        limits.check(varied)
+        check_determinism(varied)
+    except ScenarioError as error:
+        tried = " and ".join(f"{setting} {value}" for setting, value in values.items())
+        raise invalid(f"with {tried}: {error.reason}", "invalid-scenario") from None
+    return varied

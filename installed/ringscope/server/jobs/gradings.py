@@ -1,0 +1,204 @@
+"""Grading jobs: scenarios over a range of seeds, run in a worker process."""
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+
+from msgspec.structs import replace
+
+from ringscope.course.campaign import grade_seed
+from ringscope.course.report import Report
+from ringscope.scenario import COURSE_SCENARIOS, Scenario, parse_scenario
+from ringscope.server.ids import new_id
+from ringscope.server.jobs.task import Task, TaskContext, task
+from ringscope.server.jobs.worker_pool import WorkerPool
+from ringscope.server.jobs.worker_process import Worker
+from ringscope.server.limits import MAX_WEB_SEED, ServerLimits
+from ringscope.server.problems import ProblemError, conflict, invalid, not_found, too_many
+from ringscope.server.runtime import ClientDisconnectedError, Runtime
+from ringscope.server.storage.database import StorageFullError
+from ringscope.server.storage.library import ScenarioLibrary
+from ringscope.server.storage.storage import Storage
+from ringscope.server.wire import Grading
+
+_SEEDS = re.compile(r"(\d{1,18})(?:-(\d{1,18}))?")
+#: Seconds that a request waits for a small grading by default.
+_DEFAULT_WAIT = 20.0
+_STOPPED = "The server stopped meanwhile; post the grading again."
+
+
+@task("gradings")
+def grade_seeds(
+    context: TaskContext, scenarios: Sequence[tuple[str, str]], first: int, last: int
+) -> Iterator[Report]:
+    """Yield a report for each seed. scenarios: names and texts."""
+    parsed = [parse_scenario(text, name) for name, text in scenarios]
+    for seed in range(first, last + 1):
+        yield grade_seed(parsed, seed)
+
+
+class GradingJobs:
+    """Starts, finds and cancels gradings.
+
+    A grading is stored when it begins and when it ends, so none is lost if the server is killed.
+    """
+
+    def __init__(
+        self,
+        storage: Storage,
+        library: ScenarioLibrary,
+        workers: WorkerPool,
+        limits: ServerLimits,
+        runtime: Runtime,
+    ) -> None:
+        self._storage = storage
+        self._library = library
+        self._workers = workers
+        self._limits = limits
+        self._runtime = runtime
+        self._running: dict[str, tuple[Grading, Worker]] = {}  # or ended, and not stored yet
+        for grading in storage.gradings():
+            if grading.state == "running":
+                storage.save_grading(replace(grading, state="failed", error=_STOPPED))
+
+    def start(self, files: Sequence[tuple[str, str]], seeds: str | None) -> Grading:
+        """Start a grading; raises `ProblemError`.
+
+        files: names and texts of scenarios; none: the course's seven. seeds: such as "1-20"; None:
+        the seed that the scenarios have.
+        """
+        if len(files) > self._limits.grade_files:
+            raise too_many(
+                f"a grading takes at most {self._limits.grade_files} scenarios", "too-large"
+            )
+        names = [name for name, _ in files]
+        if len(set(names)) != len(names):
+            raise invalid("two of the scenarios have the same name")
+        files = files or [(name, self._library.find(name).text) for name in COURSE_SCENARIOS]
+        scenarios = [self._gradable(name, text) for name, text in files]
+        first, last = parse_seeds(seeds) if seeds is not None else _own_seed(scenarios)
+        runs = (last - first + 1) * len(files)
+        if runs > self._limits.grade_cells:
+            raise too_many(
+                f"a grading takes at most {self._limits.grade_cells} runs (scenarios times seeds), "
+                f"not {runs}; `ringscope grade` takes more",
+                "too-large",
+            )
+        worker = self._workers.start("gradings")
+        grading = Grading(
+            new_id(), "running", f"{first}-{last}", [name for name, _ in files], 0, runs, ()
+        )
+        try:
+            self._storage.save_grading(grading)
+        except StorageFullError:
+            worker.close()
+            raise
+        self._running[grading.job] = grading, worker
+        reports = grade_seeds([(one.name, one.text) for one in scenarios], first, last)
+        self._runtime.spawn(lambda: self._follow(grading, worker, reports))
+        return grading
+
+    def find(self, job: str) -> Grading:
+        """Return a running or stored grading; raises `ProblemError` if it does not exist."""
+        if job in self._running:
+            return self._running[job][0]
+        stored = self._storage.grading(job)
+        if stored is None:
+            raise not_found(f"there is no grading {job[:64]!r}", "unknown-grading")
+        return stored
+
+    def wait(self, grading: Grading, seconds: float | None, wanted: Callable[[], bool]) -> Grading:
+        """Return a grading when it has ended, or after `seconds` in its current state.
+
+        seconds: None for a default, which is 0 for a large grading. The grading is cancelled when
+        it is not `wanted` any more.
+        """
+        if seconds is None:
+            seconds = (
+                _DEFAULT_WAIT
+                if len(grading.scenarios) * self._limits.at_once >= grading.total
+                else 0
+            )
+        deadline = self._runtime.now() + seconds
+        while grading.state == "running" and self._runtime.now() < deadline:
+            if not wanted():
+                self.cancel(grading.job)
+                raise ClientDisconnectedError
+            self._runtime.sleep(0.02)
+            grading = self.find(grading.job)
+        return grading
+
+    def cancel(self, job: str) -> None:
+        """Cancel a grading; raises `ProblemError` if it has ended."""
+        if self.find(job).state != "running":
+            raise conflict(f"grading {job} has ended already", "ended")
+        self._end(job, replace(self.find(job), state="cancelled"))
+
+    def cleanup(self) -> None:
+        """Store the gradings that have ended, as soon as there is room."""
+        for job, (grading, _) in list(self._running.items()):
+            if grading.state != "running":
+                with suppress(StorageFullError):
+                    self._storage.save_grading(grading)
+                    self._running.pop(job, None)
+
+    def close(self) -> None:
+        """Abandon all running gradings."""
+        self._running.clear()
+
+    def _is_running(self, job: str) -> bool:
+        return job in self._running and self._running[job][0].state == "running"
+
+    def _follow(self, grading: Grading, worker: Worker, reports: Task[Report]) -> None:
+        try:
+            for report in worker.results(reports):
+                done = grading.done + len(grading.scenarios)
+                grading = replace(grading, done=done, reports=(*grading.reports, report))
+                if not self._is_running(grading.job):
+                    return
+                self._running[grading.job] = grading, worker
+            grading = replace(grading, state="done")
+        except ProblemError as error:
+            grading = replace(grading, state="failed", error=error.problem.detail)
+        self._end(grading.job, grading)
+
+    def _end(self, job: str, grading: Grading) -> None:
+        """End a grading, unless it has ended before."""
+        if self._is_running(job):
+            worker = self._running[job][1]
+            worker.close()
+            self._running[job] = grading, worker
+            self.cleanup()
+
+    def _gradable(self, name: str, text: str) -> Scenario:
+        self._library.check_name(name)
+        scenario = self._library.check(text, name)
+        if scenario.peers > self._limits.grade_peers:
+            raise invalid(
+                f"{name}.conf: this server grades groups of at most {self._limits.grade_peers} "
+                f"peers, not {scenario.peers}; `ringscope grade` takes more",
+                "too-large",
+            )
+        return scenario
+
+
+def _own_seed(scenarios: Sequence[Scenario]) -> tuple[int, int]:
+    seeds = {scenario.seed for scenario in scenarios}
+    if len(seeds) > 1:
+        raise invalid("the scenarios have different SEEDs; choose one, such as ?seed=7")
+    (seed,) = seeds
+    return seed, seed
+
+
+def parse_seeds(seeds: str) -> tuple[int, int]:
+    """Return the first and last seed of "7" or "1-20"; raises `ProblemError`."""
+    match = _SEEDS.fullmatch(seeds)
+    if match is None:
+        raise invalid(f"seeds are one number or a range such as 1-20, not {seeds[:40]!r}")
+    first = int(match[1])
+    last = int(match[2] or match[1])
+    if last > MAX_WEB_SEED:
+        raise invalid(f"the largest seed is {MAX_WEB_SEED}, not {last}")
+    if last < first:
+        raise invalid(f"the range of seeds {seeds} is empty; write the smaller number first")
+    return first, last

@@ -1,0 +1,120 @@
+"""Gradings of uploaded logs: started, stored, and read again until newer ones need the room."""
+
+import shutil
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+
+from ringscope.grader import Rubric
+from ringscope.phrasing import escape_undecoded
+from ringscope.server.ids import new_id, now
+from ringscope.server.jobs.log_grader import GradedUpload, LogUpload, grade_logs
+from ringscope.server.jobs.worker_pool import WorkerPool
+from ringscope.server.jobs.worker_process import WorkerDiedError
+from ringscope.server.limits import ServerLimits
+from ringscope.server.problems import ProblemError, invalid, not_found
+from ringscope.server.storage.library import ScenarioLibrary
+from ringscope.server.storage.log_storage import ArchivedLog, GzippedGrading, LogStorage
+from ringscope.server.wire import LogLines
+
+#: The name of a file, with folders if the browser sends them, and a function that writes it.
+UploadedFile = tuple[str, Callable[[Path], object]]
+
+
+class LogGradingJobs:
+    """Grades logs and finds them again. `folder`: for uploads; emptied at the start."""
+
+    def __init__(
+        self,
+        storage: LogStorage,
+        library: ScenarioLibrary,
+        workers: WorkerPool,
+        limits: ServerLimits,
+        folder: Path,
+    ) -> None:
+        self._storage = storage
+        self._library = library
+        self._limits = limits
+        self._workers = workers
+        self._folder = folder
+        shutil.rmtree(folder, ignore_errors=True)
+
+    def grade(
+        self, files: Sequence[UploadedFile], conf: str | None, rubric: Rubric, owner: str = ""
+    ) -> GzippedGrading:
+        """Grade an upload and return the stored grades; raises `ProblemError`.
+
+        conf: name of the scenario of logs whose names do not tell it.
+        """
+        scenario = None
+        if conf is not None:
+            found = self._library.find(conf.removesuffix(".conf"))
+            scenario = found.name, found.text
+        grading = new_id()
+        folder = self._folder / grading
+        worker = self._workers.start("logs")
+        try:
+            folder.mkdir(mode=0o700, parents=True)
+            upload = LogUpload(grading, now(), _save(files, folder), scenario, rubric)
+            results = list(worker.results(grade_logs(upload, self._limits)))
+        except WorkerDiedError as error:
+            raise invalid(f"the logs were not graded: {error.reason}", "not-computable") from None
+        finally:
+            worker.close()
+            shutil.rmtree(folder, ignore_errors=True)
+        [graded] = [
+            GzippedGrading(grading, r.grading) for r in results if isinstance(r, GradedUpload)
+        ]
+        logs = [one for one in results if isinstance(one, ArchivedLog)]
+        self._storage.save(graded, logs, self._limits.log_gradings, self._limits.log_room, owner)
+        return graded
+
+    def find(self, grading: str) -> GzippedGrading:
+        """Return a grading; raises `ProblemError` if it does not exist."""
+        found = self._storage.grading(grading)
+        if found is None:
+            raise _no_grading(grading)
+        return found
+
+    def delete(self, grading: str) -> None:
+        """Delete a grading with its logs; raises `ProblemError` if it does not exist."""
+        if not self._storage.delete(grading):
+            raise _no_grading(grading)
+
+    def lines(self, log: str, first: int, last: int) -> LogLines:
+        """Return lines `first` to `last` of a log, counted from 1; raises `ProblemError`."""
+        if last < first or last - first >= self._limits.log_lines:
+            raise invalid(
+                f"ask for 1 to {self._limits.log_lines} lines, from the first to the last"
+            )
+        if not self._storage.has(log):
+            raise not_found(f"there is no log {log[:64]!r}", "unknown-log")
+        lines: list[str] = []
+        for number, data in self._storage.chunks(log, first, last):
+            chunk = data.removesuffix(b"\n").split(b"\n")
+            requested = chunk[max(0, first - number) : last - number + 1]
+            lines += (escape_undecoded(line.decode(errors="surrogateescape")) for line in requested)
+        return LogLines(first, self._storage.line_count(log), lines)
+
+    def text(self, log: str) -> Iterator[bytes]:
+        """Return a whole log in pieces; raises `ProblemError` if its lines are not stored."""
+        if not self._storage.line_count(log):
+            raise not_found(f"the lines of log {log[:64]!r} are not stored", "unknown-log")
+        return (data for _, data in self._storage.chunks(log))
+
+
+def _save(files: Sequence[UploadedFile], folder: Path) -> dict[str, str]:
+    """Write the files to `folder`, and return their paths by name."""
+    paths: dict[str, str] = {}
+    for name, save in files:
+        if name in paths:
+            raise invalid(f"two files are called {name[:100]}")
+        paths[name] = str(folder / str(len(paths)))
+        save(Path(paths[name]))
+    return paths
+
+
+def _no_grading(grading: str) -> ProblemError:
+    return not_found(
+        f"there is no grading {grading[:64]!r}; newer ones may have taken its place",
+        "unknown-grading",
+    )

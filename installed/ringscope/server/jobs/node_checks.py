@@ -1,0 +1,57 @@
+"""Checks of users' nodes.  They play whole runs of slow code, so a worker process does them."""
+
+from collections.abc import Iterator
+from typing import TypeVar
+
+from ringscope.course.lessons.exercise import ExerciseStep
+from ringscope.course.lessons.step_check import StepResult, check_step
+from ringscope.nodes.files import find_node
+from ringscope.run_inputs import RunInputs
+from ringscope.server.jobs.task import Task, TaskContext, task
+from ringscope.server.jobs.worker_pool import WorkerPool
+from ringscope.server.limits import ServerLimits
+from ringscope.server.problems import invalid
+from ringscope.server.runtime import ClientDisconnectedError, Runtime
+from ringscope.simulation.determinism import find_nondeterminism
+
+T = TypeVar("T")
+
+#: Results in memory.
+_MAX_RESULTS = 200
+
+
+@task("checks")
+def play_twice(context: TaskContext, inputs: RunInputs) -> Iterator[str | None]:
+    """Return a sentence on the first difference between two plays of a scenario, else None."""
+    yield find_nondeterminism(inputs.scenario.with_(seed=inputs.seed))
+
+
+@task("checks")
+def play_step(context: TaskContext, step: ExerciseStep, node: str) -> Iterator[StepResult]:
+    """Return whether the `node`, named with its digest, passes a step of an exercise."""
+    yield check_step(step, find_node(node))
+
+
+class NodeChecks:
+    """Runs each check once."""
+
+    def __init__(self, workers: WorkerPool, limits: ServerLimits, runtime: Runtime) -> None:
+        self._workers, self._limits, self._runtime = workers, limits, runtime
+        self._results = TaskContext(runtime.now, _MAX_RESULTS)
+
+    def result(self, check: Task[T]) -> T:
+        """Return the result of `check`; raises `ProblemError` if it takes too long."""
+        return self._results.cached(repr(check), lambda: self._run(check))
+
+    def _run(self, check: Task[T]) -> T:
+        now, seconds = self._runtime.now, self._limits.check_seconds
+        end = now() + seconds
+        try:
+            [result] = self._workers.results(check, "nodes", wanted=lambda: now() < end)
+        except ClientDisconnectedError:
+            raise invalid(
+                f"the check of the node has not ended after {seconds:g} seconds; does a handler "
+                "wait, or does each message cause several more?",
+                "too-large",
+            ) from None
+        return result

@@ -1,0 +1,87 @@
+"""The program of a worker process: `python -m ringscope.server.jobs.worker`.
+
+It runs tasks for the server, see `ringscope.server.jobs.channel`. Its standard input is the socket
+to the server. When the server exits, whatever the reason, the socket closes and the worker exits.
+"""
+
+import logging
+import os
+import resource
+import signal
+import socket
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from typing import Any
+
+from ringscope.scenario import ScenarioError
+from ringscope.server.jobs.channel import (
+    END,
+    PROBLEM,
+    RESULT,
+    Channel,
+    decode_limits,
+    decode_task,
+    encode,
+    encode_result,
+)
+from ringscope.server.jobs.task import Task, TaskContext
+from ringscope.server.log_format import start_log
+from ringscope.server.problems import INTERNAL_ERROR, ProblemError, invalid, problem_error
+
+_log = logging.getLogger(__name__)
+
+#: From the signal that ends a process without processor time left to its certain end.
+_LAST_SECONDS = 5
+_NO_MEMORY = invalid("this takes more memory than the server allows", "too-large").problem
+
+
+def work(channel: Channel) -> None:
+    """Run the tasks that come over `channel`; raises EOFError when it closes."""
+    context = TaskContext(time.process_time)
+    while True:
+        task = decode_task(channel.receive()[1])
+        try:
+            with as_problems(task):
+                for result in task.results(context):
+                    channel.send(RESULT, encode_result(result))
+            channel.send(END)
+        except ProblemError as error:
+            channel.send(PROBLEM, encode(error.problem))
+
+
+@contextmanager
+def as_problems(task: Task[Any]) -> Iterator[None]:
+    """Raise `ProblemError` for whatever `task` raises in the block."""
+    try:
+        yield
+    except (ProblemError, BrokenPipeError, ConnectionResetError):
+        raise
+    except ScenarioError as error:  # such as a node that is not deterministic
+        raise invalid(str(error), "invalid-scenario") from None
+    except MemoryError:
+        raise problem_error(_NO_MEMORY) from None
+    except Exception:
+        _log.exception("%s failed", task.function.__name__)
+        raise problem_error(INTERNAL_ERROR) from None
+
+
+def main() -> None:
+    """Run tasks until the server closes the socket."""
+    signal.signal(signal.SIGINT, signal.SIG_IGN)  # Ctrl-C is meant for the server
+    os.nice(2)  # requests to the server go first
+    start_log()
+    connection = socket.socket(fileno=0)
+    connection.setblocking(True)
+    channel = Channel(connection)
+    with suppress(EOFError, BrokenPipeError, ConnectionResetError):
+        seconds, memory = decode_limits(channel.receive()[1])
+        if seconds:  # after which the system ends this process
+            resource.setrlimit(resource.RLIMIT_CPU, (seconds, seconds + _LAST_SECONDS))
+        if memory:
+            resource.setrlimit(resource.RLIMIT_DATA, (memory, memory))
+        work(channel)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,141 @@
+"""Runs tasks: small ones in the server process, others in worker processes."""
+
+from collections import Counter
+from collections.abc import Callable, Generator
+from contextlib import suppress
+from typing import TypeVar
+
+from ringscope.server.jobs.task import Task, TaskContext
+from ringscope.server.jobs.task_kinds import TaskKind, task_kinds
+from ringscope.server.jobs.worker_process import ChildProcess, Worker, start_process
+from ringscope.server.limits import ServerLimits
+from ringscope.server.problems import too_many
+from ringscope.server.runtime import ClientDisconnectedError, Runtime, always_wanted
+
+T = TypeVar("T")
+
+#: Seconds between two looks for a free worker process.
+_POLL_SECONDS = 0.05
+#: Small runs whose caches are kept in the server process.
+_MAX_CACHED = 8
+
+
+class WorkerPool:
+    """Starts, limits and ends all worker processes of the server."""
+
+    def __init__(self, limits: ServerLimits, runtime: Runtime) -> None:
+        self._limits = limits
+        self._runtime = runtime
+        self._kinds = task_kinds(limits)
+        self._workers: list[Worker] = []
+        self._spare: ChildProcess | None = None
+        self._prepared = 0.0
+        self._local = TaskContext(runtime.now, _MAX_CACHED)
+
+    def results(
+        self,
+        task: Task[T],
+        topic: str = "",
+        *,
+        small: bool = False,
+        wanted: Callable[[], bool] = always_wanted,
+    ) -> Generator[T, None, None]:
+        """Run `task` and yield its results while they are `wanted`.
+
+        small: run it in the server process, in time slices. topic: what it is about; a process that
+        caches is kept for the next task with the same topic. Raises `ProblemError` if too many
+        tasks of this kind run already.
+        """
+        if small:
+            context = self._local.with_yield(self._runtime.time_slice(wanted))
+            yield from task.results(context)
+            return
+        worker = self.start(task.kind, topic, wanted)
+        try:
+            yield from worker.results(task, wanted)
+        finally:
+            worker.users -= 1
+            worker.used = self._runtime.now()
+            if not (topic and worker.kind.caches):
+                worker.close()
+
+    def start(
+        self, kind_name: str, topic: str = "", wanted: Callable[[], bool] = always_wanted
+    ) -> Worker:
+        """Return the worker that is kept for `topic`, or a new one as soon as there is room.
+
+        The caller closes it. Raises `ProblemError` if there is no room after the time that the kind
+        allows.
+        """
+        kind = self._kinds[kind_name]
+        deadline = self._runtime.now() + kind.wait
+        while True:
+            self._workers = self._open()
+            same_kind = [worker for worker in self._workers if worker.kind is kind]
+            idle = [worker for worker in same_kind if not worker.users]
+            found = [worker for worker in same_kind if kind.caches and worker.topic == topic != ""]
+            if not found and len(same_kind) - len(idle) < kind.max_processes:
+                for worker in idle[: max(0, len(same_kind) + 1 - kind.max_processes)]:
+                    worker.close()
+                found = [self._new_worker(kind, topic)]
+                self._workers += found
+            if found:
+                found[0].users += 1
+                return found[0]
+            if self._runtime.now() >= deadline:
+                raise too_many(
+                    f"{kind.busy_message.format(kind.max_processes)}, which is the most; wait"
+                )
+            if not wanted():
+                raise ClientDisconnectedError
+            self._runtime.sleep(_POLL_SECONDS)
+
+    def prepare(self) -> None:
+        """Start a spare process, so that the next large task need not wait for one."""
+        self._prepared = self._runtime.now()
+        if self._spare is None:
+            with suppress(OSError):
+                self._spare = start_process()
+
+    def _new_worker(self, kind: TaskKind, topic: str) -> Worker:
+        return Worker(kind, topic, self._take_spare)
+
+    def _take_spare(self) -> ChildProcess:
+        spare, self._spare = self._spare, None
+        return spare if spare and spare.process.poll() is None else start_process()
+
+    def end_for(self, topic: str) -> None:
+        """End the idle processes that are kept for `topic`."""
+        for worker in self._open():
+            if topic and worker.topic == topic and not worker.users:
+                worker.close()
+
+    def cleanup(self) -> None:
+        """End the processes that have been idle for too long."""
+        now = self._runtime.now()
+        for worker in self._open():
+            if not worker.users and now - worker.used >= self._limits.idle:
+                worker.close()
+        if now - self._prepared >= self._limits.idle:
+            self._end_spare()
+
+    def active_counts(self) -> dict[str, int]:
+        """Return the number of busy processes by name of their kind."""
+        busy = Counter(id(worker.kind) for worker in self._open() if worker.users)
+        return {name: busy[id(kind)] for name, kind in self._kinds.items()}
+
+    def close(self) -> None:
+        """End all processes."""
+        self._end_spare()
+        for worker in self._open():
+            worker.close("the server stops")
+
+    def _end_spare(self) -> None:
+        spare, self._spare = self._spare, None
+        if spare is not None:
+            spare.process.kill()
+            spare.process.wait()
+            spare.channel.close()
+
+    def _open(self) -> list[Worker]:
+        return [worker for worker in self._workers if not worker.closed]

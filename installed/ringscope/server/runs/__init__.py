@@ -1,0 +1,1 @@
+"""Runs that can be watched: computed, paced, looked back at, branched, compared and asked why."""

@@ -1,0 +1,109 @@
+"""Compares two runs: finds the tick in which they begin to differ by computing both again."""
+
+from collections.abc import Callable, Sequence
+from threading import Lock
+
+from ringscope.history.comparison import (
+    ComparedRun,
+    Comparison,
+    changed_settings,
+    compare,
+    divergence_ticks,
+)
+from ringscope.history.measures import Numbers
+from ringscope.run_inputs import RunInputs
+from ringscope.scenario.run_id import all_actions
+from ringscope.server.jobs.worker_pool import WorkerPool
+from ringscope.server.jobs.worker_process import WorkerDiedError
+from ringscope.server.limits import is_large
+from ringscope.server.problems import conflict, too_many
+from ringscope.server.runs.session import Session
+from ringscope.server.runs.tasks import hashes_at, measure
+
+#: Seconds that a comparison waits for the one before it.
+_MAX_WAIT = 20.0
+
+
+class Comparer:
+    """Runs one comparison at a time."""
+
+    def __init__(self, workers: WorkerPool) -> None:
+        self._workers = workers
+        self._busy = Lock()
+
+    def compare(self, a: Session, b: Session, wanted: Callable[[], bool]) -> Comparison:
+        """Compare two runs up to the last tick that both have reached.
+
+        Raises `ProblemError` if another comparison takes too long.
+        """
+        until = min(a.tick, b.tick)
+        # Read first: large runs may leave memory while they are computed again.
+        side_a, side_b = _side(a, until), _side(b, until)
+        both = a.inputs.truncated(until), b.inputs.truncated(until)
+        settings = changed_settings(*((inputs.scenario, inputs.seed) for inputs in both))
+        ticks = range(until + 1) if settings else _candidate_ticks(*both, until)
+        if not self._busy.acquire(timeout=_MAX_WAIT):
+            raise too_many("other runs are being compared, two at a time; wait")
+        try:
+            differ_at = self._first_difference(both, ticks, wanted)
+            numbers_a, numbers_b = (self._measure(inputs, until, wanted) for inputs in both)
+        except WorkerDiedError as error:
+            raise conflict(
+                f"the runs cannot be compared now: {error.reason}", "not-computable"
+            ) from None
+        finally:
+            self._busy.release()
+        return compare(
+            side_a._replace(numbers=numbers_a),
+            side_b._replace(numbers=numbers_b),
+            until,
+            differ_at,
+            settings,
+        )
+
+    def _measure(self, inputs: RunInputs, until: int, wanted: Callable[[], bool]) -> Numbers:
+        task = measure(inputs, until)
+        [numbers] = self._workers.results(task, small=not is_large(inputs), wanted=wanted)
+        return numbers
+
+    def _first_difference(
+        self,
+        both: tuple[RunInputs, RunInputs],
+        ticks: Sequence[int],
+        wanted: Callable[[], bool],
+    ) -> int | None:
+        """Return the first of `ticks` after which the states differ, None if they never do."""
+        if not ticks:
+            return None
+        a_hashes, b_hashes = (
+            self._workers.results(
+                hashes_at(inputs, ticks), small=not is_large(inputs), wanted=wanted
+            )
+            for inputs in both
+        )
+        try:
+            hashes = zip(ticks, a_hashes, b_hashes, strict=False)
+            return next((tick for tick, a, b in hashes if a != b), None)
+        finally:
+            a_hashes.close()
+            b_hashes.close()
+
+
+def _candidate_ticks(a: RunInputs, b: RunInputs, until: int) -> list[int]:
+    """Return the numbers of ticks after which two runs with equal settings may begin to differ.
+
+    Their states stay equal until one of them has an action that the other has not.
+    """
+    actions = (all_actions(inputs.scenario, inputs.actions) for inputs in (a, b))
+    return [tick + 1 for tick in divergence_ticks(*actions) if tick < until]
+
+
+def _side(session: Session, until: int) -> ComparedRun:
+    grade = session.grade(until)
+    points = {
+        (section, check.id): (check.points, check.max)
+        for section, graded in (("mp1", grade.mp1), ("mp2", grade.mp2))
+        for check in graded.checks
+    }
+    actions = all_actions(session.inputs.scenario, session.inputs.actions)
+    return ComparedRun(session.id, actions, session.history, points)

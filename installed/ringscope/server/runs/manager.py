@@ -1,0 +1,341 @@
+"""All runs of a server: live ones in memory, and stored ones.
+
+A stored run is restored when it is first needed, by computing it again up to the tick that it had
+reached. When the database is full, the client that has started the most runs loses its oldest.
+"""
+
+from collections import Counter
+from collections.abc import Iterable
+from contextlib import suppress
+from threading import Lock
+from typing import Protocol
+
+from msgspec.structs import replace
+
+from ringscope.run_engine import RunGrade
+from ringscope.run_inputs import RunInfo, RunState
+from ringscope.scenario import ScenarioError
+from ringscope.server.access import check_code
+from ringscope.server.ids import new_id, now
+from ringscope.server.jobs.worker_pool import WorkerPool
+from ringscope.server.jobs.worker_process import WorkerDiedError
+from ringscope.server.limits import ServerLimits, is_large
+from ringscope.server.problems import ProblemError, conflict, invalid, not_found
+from ringscope.server.runs.replays import ReplayCache, ReplayedLog
+from ringscope.server.runs.session import Session
+from ringscope.server.runs.session_pool import SessionPool
+from ringscope.server.runtime import Runtime
+from ringscope.server.storage.database import StorageFullError
+from ringscope.server.storage.log_storage import is_replay
+from ringscope.server.storage.storage import Storage
+from ringscope.server.storage.stored_run import StoredRun, check_label, family
+from ringscope.server.wire import Problem
+
+
+class RunPublisher(Protocol):
+    """Informs the viewers of runs."""
+
+    def run_changed(self, session: Session) -> None:
+        """Publish the info of a run."""
+
+    def has_viewers(self, run: str) -> bool:
+        """Return whether a run has viewers."""
+
+    def run_ended(self, run: str, reason: Problem) -> None:
+        """Publish that a run cannot be watched any more."""
+
+
+class RunManager:
+    """Starts, finds, lists and deletes runs; stores and publishes what changes in its sessions."""
+
+    def __init__(
+        self, storage: Storage, workers: WorkerPool, limits: ServerLimits, runtime: Runtime
+    ) -> None:
+        self._storage = storage
+        self._workers = workers
+        self._limits = limits
+        self._runtime = runtime
+        self._sessions = SessionPool(limits, runtime, self._has_viewers, self.on_progress)
+        self._restoring: dict[str, Lock] = {}  # by run id
+        self._clients: dict[str, str] = {}  # that started each run since the server started
+        self._replays = ReplayCache(storage.logs, limits, runtime)
+        self.publisher: RunPublisher | None = None
+
+    def _has_viewers(self, run: str) -> bool:
+        return self.publisher is not None and self.publisher.has_viewers(run)
+
+    # --- reading ---------------------------------------------------------------------------------
+
+    def all(self, guest: str = "") -> list[RunInfo]:
+        """Return all runs but those of other guests than `guest`, newest first, without texts."""
+        return self._infos(run for run in self._storage.runs() if run.owner in ("", guest))
+
+    def family(self, run: str, guest: str = "") -> list[RunInfo]:
+        """Return a run with its relatives, without texts: the root, then all branches by age."""
+        if is_replay(run):
+            return [self._replays.find(run).info()]
+        self._stored(run)
+        return self._infos(family(run, reversed(self._storage.runs()), guest))
+
+    def _infos(self, runs: Iterable[StoredRun]) -> list[RunInfo]:
+        infos, yield_now = [], self._runtime.time_slice()
+        for run in runs:
+            infos.append(self._info(run, with_text=False))
+            yield_now()  # after a restart, each scenario is parsed again
+        return infos
+
+    def info(self, run: str) -> RunInfo:
+        """Return the info of a run or replay, without restoring it; raises `ProblemError`."""
+        return self._replays.find(run).info() if is_replay(run) else self._info(self._stored(run))
+
+    def _info(self, run: StoredRun, with_text: bool = True) -> RunInfo:
+        session = self._sessions.get(run.id)
+        return run.info(with_text) if session is None else session.info(with_text)
+
+    def get_viewable(self, run: str) -> Session | ReplayedLog:
+        """Return a run or a replay to watch; raises `ProblemError` if it does not exist."""
+        return self._replays.find(run) if is_replay(run) else self.find(run)
+
+    def find(self, run: str) -> Session:
+        """Return the session of a run, restored if necessary.
+
+        Raises `ProblemError` if the run does not exist, or is a replay, which has no session.
+        """
+        if session := self._sessions.use(run):
+            return session
+        self._stored(run)
+        with self._restoring.setdefault(run, Lock()):
+            session = self._sessions.get(run)
+            if session is None:
+                session = self._open(self._stored(run), run)
+                self._sessions.add(session)
+        return session
+
+    def grade(self, run: str, tick: int | None = None) -> RunGrade:
+        """Return the grade of a run after `tick` ticks, None for now."""
+        if tick is None and self._sessions.get(run) is None:
+            stored = self._storage.grade(run)  # of a run that has ended
+            if stored is not None:
+                return stored
+        return self.get_viewable(run).grade(tick)
+
+    def _stored(self, run: str) -> StoredRun:
+        if is_replay(run):
+            raise self._replays.read_only_error(run)
+        stored = self._storage.run(run)
+        if stored is None:
+            raise _unknown(run)
+        return stored
+
+    def states(self) -> list[RunState]:
+        """Return the state of every run in memory."""
+        return self._sessions.states()
+
+    @property
+    def ticks(self) -> int:
+        """The number of ticks that live runs have computed since the server started."""
+        return self._sessions.ticks
+
+    # --- changing --------------------------------------------------------------------------------
+
+    def start(self, run: StoredRun, paused: bool = False, client: str = "") -> Session:
+        """Start a new run: compute it up to its tick, and resume it unless `paused`."""
+        check_code(run.inputs.scenario, trusted=not run.owner)
+        if run.parent is not None:
+            self._check_reached(self._stored(run.parent), run.forked_at)
+        session = self._create(run, client)
+        if not paused and session.state == "paused":
+            try:
+                self.resume(session)
+            except ProblemError:
+                self.delete(run.id)
+                raise
+        return session
+
+    def branch(
+        self,
+        run: str,
+        tick: int,
+        line: str = "",
+        label: str = "",
+        client: str = "",
+        owner: str = "",
+        ticks: int = 0,
+    ) -> Session:
+        """Start a new run that equals `run` up to `tick`, and is paused there.
+
+        It has no actions that were injected in `tick` or later; then `line` is injected, if given.
+        It lasts at least `ticks` ticks.
+        """
+        parent = self._stored(run)
+        check_code(parent.inputs.scenario, trusted=not owner)
+        self._check_reached(parent, tick)
+        if ticks > max(self._limits.ticks, parent.inputs.ticks):
+            raise invalid(
+                f"a run on this server lasts at most {self._limits.ticks} ticks, not {ticks}; "
+                "`ringscope run` takes more",
+                "too-large",
+            )
+        inputs = parent.inputs.truncated(tick).lengthened(ticks)
+        stored = replace(
+            parent, id=new_id(), inputs=inputs, tick=tick, state="paused",
+            created=now(), error=None, parent=run, forked_at=tick, label=check_label(label),
+            owner=owner,
+        )  # fmt: skip
+        if line:
+            self._limits.parse_action(stored.inputs, line, tick)  # or an invalid one leaves a run
+        session = self._create(stored, client)
+        if line:
+            self.act(session, line)
+        return session
+
+    def relabel(self, run: str, label: str) -> RunInfo:
+        """Change the label of a run."""
+        self._stored(run)
+        self._storage.label_run(run, check_label(label))
+        self._update_metadata(run)
+        return self.info(run)
+
+    def resume(self, session: Session) -> None:
+        """Resume a run; raises `ProblemError` if too many advance."""
+        self._sessions.make_room_to_advance(session)
+        session.resume()
+
+    def step(self, session: Session, ticks: int = 1) -> None:
+        """Advance a run by `ticks`, then pause it; raises `ProblemError` if too many advance."""
+        self._sessions.make_room_to_advance(session)
+        session.step(ticks)
+
+    def act(self, session: Session, line: str) -> None:
+        """Inject the action `line`."""
+        session.act(line, self._limits)
+
+    def delete(self, run: str) -> None:
+        """Stop and delete a run; its parent becomes the parent of its branches."""
+        self._stored(run)
+        self._sessions.remove(run)
+        branches = [one.id for one in self._storage.runs() if one.parent == run]
+        self._storage.delete_run(run)
+        self._restoring.pop(run, None)
+        self._clients.pop(run, None)
+        for branch in branches:
+            self._update_metadata(branch)
+        if self.publisher:
+            self.publisher.run_ended(run, _unknown(run).problem)
+
+    def cleanup(self) -> None:
+        """Unload large runs that have been idle for too long."""
+        self._sessions.cleanup()
+
+    def close(self) -> None:
+        """Store the progress of all runs and stop them; to be called before the storage closes."""
+        self._sessions.close()
+
+    # --- `SessionListener` -----------------------------------------------------------------------
+
+    def on_progress(self, session: Session) -> None:
+        """Store the progress of `session`, unless it was deleted meanwhile."""
+        if self._sessions.get(session.id) is session:
+            self._storage.update_run(session.stored)
+
+    def on_change(self, session: Session) -> None:
+        """Store and publish a change of `session`, unless it was deleted meanwhile."""
+        if self._sessions.get(session.id) is not session:
+            return
+        self.on_progress(session)
+        if session.state == "finished":
+            with suppress(StorageFullError):  # it can be computed again
+                self._storage.save_grade(session.grade())
+        if self.publisher:
+            self.publisher.run_changed(session)
+
+    def on_action(self, session: Session, number: int, line: str) -> None:
+        """Store an injected action before it takes effect."""
+        self._storage.add_action(session.id, number, line)
+
+    def on_undo(self, session: Session, number: int) -> None:
+        """Delete an injected action that was undone."""
+        self._storage.delete_action(session.id, number)
+
+    def _update_metadata(self, run: str) -> None:
+        """Give the session of a run, if there is one, the stored label and parent."""
+        if session := self._sessions.get(run):
+            session.update_metadata(self._stored(run))
+            if self.publisher:
+                self.publisher.run_changed(session)
+
+    # --- opening ---------------------------------------------------------------------------------
+
+    def _create(self, stored: StoredRun, client: str) -> Session:
+        """Store a new run, and return its session."""
+        session = self._open(stored, stored.parent)
+        try:
+            self._make_room_in_storage(stored)
+            self._storage.add_run(stored)
+        except StorageFullError:
+            session.close()
+            raise
+        self._clients[stored.id] = client
+        self._sessions.add(session)
+        self.on_progress(session)
+        return session
+
+    def _open(self, stored: StoredRun, required: str | None) -> Session:
+        """Return a session at the tick of `stored`.
+
+        Raises `ProblemError` if that is impossible, or if the run `required` is deleted meanwhile.
+        """
+        try:
+            with self._sessions.reserve(is_large(stored.inputs)):
+                session = Session(stored, self._workers, self._runtime, self)
+                session.restore(
+                    stored.tick, lambda: required is None or self._storage.run(required) is not None
+                )
+        except ScenarioError as error:
+            raise conflict(
+                f"run {stored.id} cannot be computed again: {error}", "not-computable"
+            ) from None
+        except WorkerDiedError as error:
+            raise conflict(
+                f"run {stored.id} cannot be computed: {error.reason}", "not-computable"
+            ) from None
+        try:
+            if required is not None:
+                self._stored(required)
+        except ProblemError:
+            session.close()
+            raise
+        return session
+
+    def _make_room_in_storage(self, new: StoredRun) -> None:
+        """Delete idle runs until there is room for a new one, but not its parent.
+
+        Guests have room of their own, so they never displace a run that was started with the token.
+        """
+        clients = {
+            run.id: run.owner or self._clients.get(run.id, "")
+            for run in reversed(self._storage.runs())
+            if bool(run.owner) == bool(new.owner)
+        }
+        while len(clients) >= self._limits.stored_runs:
+            runs_of = Counter(clients.values())
+            idle = [run for run in clients if run != new.parent and self._sessions.is_idle(run)]
+            if not idle:
+                return
+            oldest = max(idle, key=lambda run: runs_of[clients[run]])
+            del clients[oldest]
+            self.delete(oldest)
+
+    def _check_reached(self, run: StoredRun, tick: int | None) -> None:
+        """Raise `ProblemError` unless `run` has reached `tick`."""
+        session = self._sessions.get(run.id)
+        reached = run.tick if session is None else session.tick
+        if tick is None or not 0 <= tick <= reached:
+            raise invalid(
+                f"a branch begins between 0 and the live tick {reached} of run {run.id}, not at "
+                f"tick {tick}"
+            )
+
+
+def _unknown(run: str) -> ProblemError:
+    return not_found(f"there is no run {run[:64]!r}; it may have been deleted", "unknown-run")

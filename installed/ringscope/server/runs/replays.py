@@ -1,0 +1,119 @@
+"""Replays: uploaded logs that are watched like runs."""
+
+from collections.abc import Iterator
+
+import msgspec
+
+from ringscope.course.story.build import build_log_story
+from ringscope.grader import Replay
+from ringscope.history.run_history import History
+from ringscope.run_engine import RunGrade
+from ringscope.run_inputs import RunInfo, RunState
+from ringscope.server.limits import ServerLimits
+from ringscope.server.problems import ProblemError, conflict, invalid, not_found
+from ringscope.server.runs.frames import EncodedFrames
+from ringscope.server.runtime import Runtime
+from ringscope.server.storage.log_storage import LogStorage, StoredReplay
+from ringscope.server.wire import Frame
+from ringscope.simulation.snapshot import Snapshot
+
+_json = msgspec.json.Encoder().encode
+
+
+class ReplayedLog:
+    """The replay of a log; has what viewers need of a `Session`."""
+
+    large = False
+    state: RunState = "finished"
+
+    def __init__(self, run: str, stored: StoredReplay, runtime: Runtime) -> None:
+        self.id = run
+        self._stored = stored
+        self._replay = Replay(stored.run, runtime.time_slice())
+
+    @property
+    def tick(self) -> int:
+        """The last tick."""
+        return self._replay.run.ticks
+
+    @property
+    def history(self) -> History:
+        """The history of the whole log."""
+        return self._replay.history
+
+    def info(self) -> RunInfo:
+        """Return what the page shows of the replay as a whole."""
+        run = self._stored.run
+        return RunInfo(
+            id=self.id, name=run.name, scenario="", seed=0, peers=run.peers, tick=run.ticks,
+            ticks=run.ticks, state=self.state, speed=0.0, fanout=0, t_fail=0, t_cleanup=0,
+            replicas=run.replicas, read_quorum=run.read_quorum,
+            write_quorum=run.write_quorum, actions=(), created=self._stored.created,
+            origin="log", grading=self._stored.grading,
+        )  # fmt: skip
+
+    def snapshot(self, tick: int | None = None) -> bytes:
+        """Return the state after `tick` ticks, None for the last, as JSON."""
+        return _json(self._snapshot(tick))
+
+    def _snapshot(self, tick: int | None = None) -> Snapshot:
+        if tick is None:
+            tick = self.tick
+        if not 0 <= tick <= self.tick:
+            raise invalid(f"tick {tick} is not between 0 and the last tick {self.tick}")
+        return self._replay.snapshot(tick)
+
+    def story(self) -> Iterator[bytes]:
+        """Yield the story of the log as one line of JSON."""
+        run, grade = self._stored.run, self._stored.grade
+        checks = [*grade.mp1.checks, *grade.mp2.checks]
+        yield _json(build_log_story(run.events, run.replicas, run.name, checks)) + b"\n"
+
+    def grade(self, tick: int | None = None) -> RunGrade:
+        """Return the grade of the whole log, at any tick."""
+        return self._stored.grade
+
+    def draw(self, whole: bool = False) -> EncodedFrames:
+        """Return a full frame if `whole`; there are never changes."""
+        if not whole:
+            return EncodedFrames(b"", b"", 0.0)
+        frame = Frame(self.id, 0, True, self.state, self._snapshot(), self._replay.history)
+        return EncodedFrames(b"", _json(frame), 0.0)
+
+
+class ReplayCache:
+    """Finds replays, and keeps the last ones in memory."""
+
+    def __init__(self, storage: LogStorage, limits: ServerLimits, runtime: Runtime) -> None:
+        self._storage = storage
+        self._limits = limits
+        self._runtime = runtime
+        self._recent: dict[str, ReplayedLog] = {}
+
+    def find(self, run: str) -> ReplayedLog:
+        """Return a replay; raises `ProblemError` if it does not exist."""
+        if not self._storage.has(run):
+            self._recent.pop(run, None)
+            raise not_found(
+                f"there is no replay {run[:64]!r}; newer gradings may have taken its place",
+                "unknown-run",
+            )
+        found = self._recent.pop(run, None) or self._load(run)
+        self._recent[run] = found
+        for old in list(self._recent)[: -self._limits.replays]:
+            del self._recent[old]
+        return found
+
+    def read_only_error(self, run: str) -> ProblemError:
+        """Return the error for a change of a replay; raises `ProblemError` if it does not exist."""
+        self.find(run)
+        return conflict(f"run {run} is the replay of a log and can only be looked at", "log-replay")
+
+    def _load(self, run: str) -> ReplayedLog:
+        try:
+            stored = self._storage.replay(run)
+        except msgspec.DecodeError:  # stored by an older version, in another form
+            raise conflict(f"the log of {run} has to be graded again", "not-computable") from None
+        if stored is None:
+            raise not_found(f"there is no replay {run[:64]!r}", "unknown-run")
+        return ReplayedLog(run, stored, self._runtime)

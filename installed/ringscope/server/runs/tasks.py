@@ -1,0 +1,197 @@
+"""Tasks that answer queries about a run, by computing it again."""
+
+from collections.abc import Iterator, Sequence
+from io import StringIO
+
+import msgspec
+from msgspec.structs import replace
+
+from ringscope.course.story.build import build_story, story_to_toml
+from ringscope.events import (
+    AnyEvent,
+    MembersJoined,
+    MembersRemoved,
+    MembersSuspected,
+    MembersTrusted,
+    to_json_value,
+)
+from ringscope.history.debug_log import DebugLog
+from ringscope.history.exports import FORMATS
+from ringscope.history.measures import COMPARED
+from ringscope.history.rerun import QueryError, Rerun, RerunCache
+from ringscope.history.traces import ExportTooLargeError
+from ringscope.history.why.queries import Query
+from ringscope.run_inputs import RunInputs
+from ringscope.saved_run import SaveError, save_run, saved_page
+from ringscope.server.jobs.task import TaskContext, task
+from ringscope.server.limits import ServerLimits
+from ringscope.server.problems import conflict, invalid
+from ringscope.server.storage.stored_run import StoredRun
+from ringscope.simulation.checkpoints import Checkpoints, state_hash
+
+_MEMBERSHIP_EVENTS = (MembersJoined, MembersRemoved, MembersSuspected, MembersTrusted)
+#: The most bytes of a text in one result.
+_CHUNK_BYTES = 1 << 18
+
+_json = msgspec.json.Encoder().encode
+
+
+def _rerun(inputs: RunInputs, until: int, context: TaskContext) -> Rerun:
+    """Return the run up to tick `until`, with the checkpoints that earlier tasks have cached."""
+    cache = context.cached(inputs, lambda: RerunCache(Checkpoints()))
+    return Rerun(lambda: inputs.cluster(trace=False), until, context.yield_now, cache)
+
+
+# --- states --------------------------------------------------------------------------------------
+
+
+@task("looks")
+def snapshot_at(context: TaskContext, inputs: RunInputs, tick: int) -> Iterator[bytes]:
+    """Return the state after `tick` ticks as JSON."""
+    with _rerun(inputs, tick, context).cluster_at(tick) as cluster:
+        snapshot = _json(cluster.snapshot())
+    yield snapshot
+
+
+@task("looks")
+def hashes_at(context: TaskContext, inputs: RunInputs, ticks: Sequence[int]) -> Iterator[str]:
+    """Yield the hash of the state after each of these numbers of ticks."""
+    for tick in ticks:
+        with _rerun(inputs, tick, context).cluster_at(tick) as cluster:
+            found = state_hash(cluster)
+        yield found
+
+
+@task("inquiries")
+def measure(
+    context: TaskContext, inputs: RunInputs, until: int
+) -> Iterator[dict[str, float | None]]:
+    """Return the measures that comparisons show, of the ticks before `until`."""
+    measures = [kind(inputs.scenario) for kind in COMPARED]
+    for events in inputs.events(until, context.yield_now, trace=False):
+        for event in events:
+            for one in measures:
+                one.on_event(event)
+    yield {name: value for one in measures for name, value in one.result().items()}
+
+
+# --- messages and causes -------------------------------------------------------------------------
+
+
+@task("inquiries")
+def answer_query(
+    context: TaskContext, inputs: RunInputs, query: Query, until: int
+) -> Iterator[bytes]:
+    """Return the answer to `query` about the ticks before `until`, as JSON."""
+    try:
+        yield _json(query.answer(_rerun(inputs, until, context)))
+    except QueryError as error:
+        raise invalid(str(error)) from None
+
+
+@task("inquiries")
+def stream_story(context: TaskContext, inputs: RunInputs) -> Iterator[bytes]:
+    """Yield the story of the whole run: one `Lesson` per line, each better than the last."""
+    for lesson in build_story(_rerun(inputs, inputs.ticks, context)):
+        yield _json(lesson) + b"\n"
+
+
+@task("inquiries")
+def write_lesson(context: TaskContext, inputs: RunInputs) -> Iterator[bytes]:
+    """Return the story of the whole run as a lesson file."""
+    *_, lesson = build_story(_rerun(inputs, inputs.ticks, context))
+    yield story_to_toml(replace(lesson, conf=inputs.conf)).encode()
+
+
+# --- files ---------------------------------------------------------------------------------------
+
+
+@task("texts")
+def write_log(context: TaskContext, inputs: RunInputs, until: int) -> Iterator[bytes]:
+    """Yield the dbg.log of the ticks before `until`."""
+    text = StringIO()
+    log = DebugLog(store=inputs.scenario.crud_test is not None, file=text)
+    for events in inputs.events(until, context.yield_now, trace=False):
+        for event in events:
+            log.on_event(event)
+        yield from _chunks(text.getvalue().encode())
+        text.seek(0)
+        text.truncate()
+
+
+@task("texts")
+def export(
+    context: TaskContext, inputs: RunInputs, form: str, first: int, until: int, live: int
+) -> Iterator[bytes]:
+    """Yield ticks `first` to `until - 1` in the format `form`, one of `FORMATS`.
+
+    live: the tick up to which messages are followed.
+    """
+    rerun = Rerun(lambda: inputs.cluster(trace=False), live, context.yield_now)
+    try:
+        for text in FORMATS[form].write(rerun, range(first, until)):
+            yield from _chunks(text)
+    except ExportTooLargeError as error:
+        raise invalid(str(error), "too-large") from None
+
+
+@task()
+def save_page(context: TaskContext, run: StoredRun) -> Iterator[bytes]:
+    """Return a run as one HTML file."""
+    try:
+        yield saved_page(save_run(run.inputs, run.info(), context.yield_now)).encode()
+    except ExportTooLargeError as error:
+        raise invalid(str(error), "too-large") from None
+    except SaveError as error:
+        raise conflict(str(error), "not-computable") from None
+
+
+def _chunks(text: bytes) -> Iterator[bytes]:
+    for first in range(0, len(text), _CHUNK_BYTES):
+        yield text[first : first + _CHUNK_BYTES]
+
+
+# --- events --------------------------------------------------------------------------------------
+
+
+class EventsPage(msgspec.Struct, frozen=True):
+    """Events of ticks `first` to `to - 1`. `next`: first tick of the next page, None at the end."""
+
+    first: int = msgspec.field(name="from")
+    to: int
+    next: int | None
+    events: list[AnyEvent]
+
+
+@task("texts")
+def list_events(
+    context: TaskContext,
+    inputs: RunInputs,
+    first: int,
+    until: int,
+    trace: bool,
+    limits: ServerLimits,
+) -> Iterator[bytes]:
+    """Return the events of ticks `first` to `until - 1` as an `EventsPage` in JSON.
+
+    A page has whole ticks only, as many as the limits allow. trace: with the events of messages.
+    """
+    found: list[AnyEvent] = []
+    changes = 0  # of member lists; an event has many of them
+    page = None
+    for tick, events in enumerate(inputs.events(until, context.yield_now, trace)):
+        if tick < first:
+            continue
+        more = sum(len(event.members) for event in events if isinstance(event, _MEMBERSHIP_EVENTS))
+        if found and (len(found) + len(events) > limits.events or changes + more > limits.facts):
+            page = EventsPage(first, tick, tick, found)
+            break
+        if more > limits.facts:
+            raise invalid(
+                f"in tick {tick} alone {more} things happened to member lists, and one answer "
+                f"takes at most {limits.facts}; events.jsonl has them all",
+                "too-large",
+            )
+        found += events
+        changes += more
+    yield msgspec.json.encode(page or EventsPage(first, until, None, found), enc_hook=to_json_value)

@@ -1,0 +1,1 @@
+"""What the server keeps: its database, and the library of scenarios."""

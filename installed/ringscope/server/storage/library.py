@@ -1,0 +1,247 @@
+"""The scenarios of a server: those that ship with Ringscope, served files, and uploaded ones."""
+
+import ast
+import re
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import lru_cache
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from ringscope.actions.line_parser import ScenarioError
+from ringscope.nodes.files import load_node
+from ringscope.run_inputs import RunInputs
+from ringscope.scenario.conf_syntax import yield_hook
+from ringscope.scenario.rules import NEWEST_RULES, RULES
+from ringscope.scenario.run_id import run_id
+from ringscope.scenario.scenario import Scenario, find_errors, parse_scenario
+from ringscope.scenario.with_node import scenario_of
+from ringscope.server.limits import ServerLimits, timeline_of
+from ringscope.server.problems import (
+    ProblemError,
+    conflict,
+    invalid,
+    no_code,
+    not_found,
+    sentence,
+    too_many,
+)
+from ringscope.server.storage.served_files import ServedFiles
+from ringscope.server.storage.storage import Storage
+from ringscope.server.wire import CheckedConf, ConfProblem, ScenarioGroup, ScenarioInfo
+from ringscope.testcases import COURSE_SCENARIOS, is_node_file, shipped
+
+_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_-]{0,63}")
+_PYTHON = re.compile(r"^(from [\w.]+ import |import \w|class \w+[(:]|def \w+\()", re.MULTILINE)
+
+
+class ScenarioLibrary:
+    """Lists, finds, checks and stores scenarios.
+
+    `time_slice`: returns a function that the parser calls between two lines, to yield to other
+    requests.
+    """
+
+    def __init__(
+        self,
+        storage: Storage,
+        limits: ServerLimits,
+        time_slice: Callable[[], Callable[[], object]] = lambda: lambda: None,
+        served: ServedFiles | None = None,
+    ) -> None:
+        self._served = served
+        self._storage = storage
+        self._limits = limits
+        self._time_slice = time_slice
+        files = shipped()
+        self._shipped = {name: path.read_text(encoding="utf-8") for name, path in files.items()}
+        self._groups = {name: _group(name, path) for name, path in files.items()}
+
+    def all(self) -> list[ScenarioInfo]:
+        """Return all scenarios, shipped ones first.
+
+        An uploaded one replaces a shipped one of the same name, which a later release has brought.
+        """
+        uploaded = self._storage.scenarios()
+        shipped = {name: text for name, text in self._shipped.items() if name not in uploaded}
+        return [
+            *(self._info(name, text, True) for name, text in shipped.items()),
+            *(one for one in self._of_files() if one.name not in uploaded),
+            *(self._info(name, text, False) for name, text in uploaded.items()),
+        ]
+
+    def _of_files(self) -> Iterator[ScenarioInfo]:
+        """Yield the scenarios of served files, and of the examples of nodes."""
+        if self._served:
+            self._served.refresh()
+            for path, scenario in list(self._served.scenarios.items()):
+                yield _file_info(scenario, is_node_file(path), "served")
+            yield from map(_example_info, self._served.examples.values())
+
+    def _info(self, name: str, text: str, shipped: bool) -> ScenarioInfo:
+        group = self._groups[name] if shipped else "uploaded"
+        return ScenarioInfo(name, text, shipped, _summary(name, text), group)
+
+    def find(self, name: str) -> ScenarioInfo:
+        """Return the scenario `name`; raises `ProblemError` if it does not exist."""
+        uploaded = self._storage.scenario(name)
+        if uploaded is not None:
+            return self._info(name, uploaded, False)
+        if name in self._shipped:
+            return self._info(name, self._shipped[name], True)
+        if found := next((one for one in self._of_files() if one.name == name), None):
+            return found
+        raise not_found(f"there is no scenario called {name[:64]!r}", "unknown-scenario")
+
+    def save(self, name: str, text: str) -> ScenarioInfo:
+        """Check and store an uploaded scenario; replaces the one with this name."""
+        name = name.removesuffix(".conf")
+        self.check_name(name)
+        stored = self._storage.scenarios()
+        if name in self._shipped and name not in stored:
+            raise conflict(
+                f"{name} is a scenario that ships with Ringscope; choose another name",
+                "shipped-scenario",
+            )
+        self.check(text, name)
+        if name not in stored and len(stored) >= self._limits.stored_scenarios:
+            raise too_many(
+                f"{len(stored)} scenarios are stored, which is the most; delete one first"
+            )
+        self._storage.save_scenario(name, text)
+        return self._info(name, text, False)
+
+    def delete(self, name: str) -> None:
+        """Delete an uploaded scenario; raises `ProblemError` for a shipped or unknown one."""
+        if (found := self.find(name)).shipped:
+            origin = "is a served file" if found.group == "served" else "ships with Ringscope"
+            raise conflict(f"{name} {origin} and cannot be deleted", "shipped-scenario")
+        self._storage.delete_scenario(name)
+
+    def check_name(self, name: str) -> None:
+        """Raise `ProblemError` if `name` is not valid for a scenario."""
+        if is_node_file(Path(name)):
+            raise no_code()
+        if not _NAME.fullmatch(name):
+            raise invalid(
+                f"{name[:64]!r} cannot be the name of a scenario; use up to 64 letters, digits, "
+                "- and _"
+            )
+
+    def check(self, text: str, name: str) -> Scenario:
+        """Return the scenario `text`; raises `ProblemError` if it has an error or is too large."""
+        self._limits.check_text(text, name)
+        if self._served:
+            self._served.refresh()
+        try:
+            with self._yielding():
+                # The same call as in `RunInputs`, so that it finds the result in the cache.
+                scenario = parse_scenario(text, name, rules=NEWEST_RULES)
+            if self._served and scenario.code:
+                self._served.keep(scenario.code)  # also an example, which a release may change
+        except ScenarioError as error:
+            if _PYTHON.search(text):
+                raise no_code() from None
+            raise invalid(str(error), "invalid-scenario") from None
+        self._limits.check(scenario)
+        return scenario
+
+    def run_inputs(
+        self, text: str, name: str, seed: int | None = None, shared_id: str = ""
+    ) -> RunInputs:
+        """Return the run of `text` with `seed`, None for that of the scenario.
+
+        `shared_id`: the run id with which it was shared. A text that names no rules gets those with
+        which it has this id, or the oldest ones, if it was shared before release 0.6.
+        """
+        self.check_name(name)
+        scenario = self.check(text, name)
+        inputs = RunInputs(name, scenario.text, scenario.seed if seed is None else seed)
+        if not shared_id:
+            return inputs
+        played = [replace(inputs, rules=rules) for rules in RULES]  # the oldest rules first
+        return next((one for one in played if one.run_id == shared_id), played[0])
+
+    def validate(self, text: str, name: str) -> CheckedConf:
+        """Return all errors in `text` or, without any, which run it is."""
+        try:
+            self._limits.check_text(text, name)
+        except ProblemError as error:
+            return CheckedConf([ConfProblem(None, error.problem.detail)])
+        try:
+            with self._yielding():
+                scenario = parse_scenario(text, name)
+        except ScenarioError:
+            if _PYTHON.search(text):
+                return CheckedConf([ConfProblem(None, no_code().problem.detail)])
+            with self._yielding():
+                errors = find_errors(text, name)
+            return CheckedConf([ConfProblem(one.line, sentence(one.reason)) for one in errors])
+        try:
+            self._limits.check(scenario)
+        except ProblemError as error:
+            return CheckedConf([ConfProblem(None, error.problem.detail)])
+        with self._yielding():
+            run = run_id(scenario, scenario.seed)
+        return CheckedConf((), run, scenario.peers, scenario.ticks, scenario.seed)
+
+    @contextmanager
+    def _yielding(self) -> Iterator[None]:
+        """Yield to other requests while the block parses a text."""
+        before = yield_hook.set(self._time_slice())
+        try:
+            yield
+        finally:
+            yield_hook.reset(before)
+
+
+def _file_info(scenario: Scenario, is_node: bool, group: ScenarioGroup) -> ScenarioInfo:
+    """Return the entry of a file; the docstring of a node is its summary."""
+    source = scenario.code.source if is_node and scenario.code else None
+    docstring = ast.get_docstring(ast.parse(source or "")) or ""
+    summary = " ".join(docstring.partition("\n\n")[0].split())
+    name, text = scenario.name, scenario.text
+    return ScenarioInfo(name, text, True, summary or _summary(name, text), group)
+
+
+@lru_cache
+def _example_info(path: Path) -> ScenarioInfo:
+    return _file_info(scenario_of(load_node(path)), True, "node")
+
+
+def _group(name: str, path: Path) -> ScenarioGroup:
+    if name in COURSE_SCENARIOS:
+        return "course"
+    return "fault" if path.parent.name == "faults" else "ours"
+
+
+@lru_cache(maxsize=1024)
+def _summary(name: str, text: str) -> str:
+    """Return the first comment of a scenario, or a sentence made from its settings."""
+    comment = []
+    for line in text.removeprefix("\ufeff").splitlines():
+        if not line.strip().startswith("#"):
+            break
+        comment.append(line.strip().lstrip("# ").rstrip())
+    if comment:
+        return " ".join(filter(None, comment))
+    timeline = set(timeline_of(text))  # only counted, since parsing it takes time
+    settings = "\n".join(line for line in text.splitlines() if line not in timeline)
+    try:
+        return _describe(parse_scenario(settings, name), len(timeline))
+    except ScenarioError as error:
+        return str(error)
+
+
+def _describe(scenario: Scenario, actions: int) -> str:
+    parts = [f"{scenario.peers} peers" if scenario.peers != 1 else "1 peer"]
+    if scenario.single_failure is not None:
+        parts.append("one of them fails" if scenario.single_failure else "half of them fail")
+    if scenario.crud_test:
+        parts.append(f"the course's {scenario.crud_test.lower()} test")
+    if scenario.drop_messages and scenario.drop_probability:
+        parts.append(f"{100 * scenario.drop_probability:g} % of messages are lost")
+    if actions:
+        parts.append(f"{actions} actions on the timeline")
+    return ", ".join(parts) + "."

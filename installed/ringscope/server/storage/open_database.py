@@ -1,0 +1,94 @@
+"""Opens the server's database: locked, private, undamaged and with today's tables."""
+
+import errno
+import logging
+import sqlite3
+from contextlib import suppress
+from datetime import datetime
+from pathlib import Path
+
+from ringscope.server.storage.database import Database, StorageFullError
+from ringscope.server.storage.schema import NewerFileError, migrate
+
+_log = logging.getLogger(__name__)
+
+_SETTINGS = ("locking_mode = EXCLUSIVE", "journal_mode = WAL", "foreign_keys = ON")
+#: Tables that are read when a server starts, so they must not be damaged.
+_READ_AT_START = ("scenarios", "runs", "actions", "gradings")
+_DAMAGED = (sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB)
+
+
+class CannotOpenError(Exception):
+    """The folder cannot be used for storage; the message says why, and what to do."""
+
+
+def open_database(folder: Path) -> Database:
+    """Return the database in `folder`, both created if they do not exist.
+
+    The file is locked until it is closed or the process ends: two servers would advance the same
+    runs. A damaged file is renamed, and a new one created. Raises `CannotOpenError`.
+    """
+    file = folder / "ringscope.sqlite"
+    try:
+        folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+        try:
+            return _open(file)
+        except sqlite3.DatabaseError as error:
+            if error.sqlite_errorcode not in _DAMAGED:
+                raise
+            _set_aside(file)
+            return _open(file)
+    except NewerFileError:
+        raise CannotOpenError(
+            f"the folder {folder} was used by a newer release of Ringscope; start that one"
+        ) from None
+    except (OSError, StorageFullError, sqlite3.Error) as error:
+        raise _cannot_open(folder, error) from error
+
+
+def _open(file: Path) -> Database:
+    file.touch(0o600)
+    with suppress(PermissionError):  # the file of another user, who granted access
+        file.chmod(0o600)  # SQLite gives the files beside it the same mode
+    database = Database(file)
+    try:
+        for setting in _SETTINGS:
+            database.rows(f"PRAGMA {setting}")
+        migrate(database, file)
+        for table in _READ_AT_START:
+            if database.value(f"PRAGMA quick_check({table})") != "ok":
+                raise _damaged()
+        # A killed server leaves runs behind that advance no more.
+        database.write("UPDATE runs SET state = 'paused' WHERE state = 'running'")
+    except BaseException:
+        database.close()
+        raise
+    return database
+
+
+def _damaged() -> sqlite3.DatabaseError:
+    error = sqlite3.DatabaseError("a table is damaged")
+    error.sqlite_errorcode = sqlite3.SQLITE_CORRUPT
+    return error
+
+
+def _set_aside(file: Path) -> None:
+    """Rename a damaged database with its journals."""
+    name = f"{file.name}.damaged-{datetime.now():%Y%m%d-%H%M%S}"
+    for end in ("", "-wal", "-shm"):
+        with suppress(FileNotFoundError):
+            file.with_name(file.name + end).rename(file.with_name(name + end))
+    _log.warning("%s is damaged; it is now called %s, and a new one begins", file, name)
+
+
+def _cannot_open(folder: Path, error: Exception) -> CannotOpenError:
+    cause = error.__cause__ if isinstance(error, StorageFullError) else error
+    code = getattr(cause, "sqlite_errorcode", None)
+    if code == sqlite3.SQLITE_BUSY:
+        return CannotOpenError(f"another server uses the folder {folder}; stop it")
+    if code == sqlite3.SQLITE_FULL or getattr(cause, "errno", None) == errno.ENOSPC:
+        return CannotOpenError(f"the disk of the folder {folder} is full; make room")
+    reason = getattr(cause, "strerror", None) or cause
+    return CannotOpenError(
+        f"the folder {folder} cannot be written ({reason}); allow the server to write there"
+    )

@@ -1,0 +1,217 @@
+"""The nodes and scenarios that the operator has named, read again whenever they are saved.
+
+Only here does a server execute new code.  It keeps each version in a folder of its own, where
+worker processes find it, and old runs after a restart.
+"""
+
+import logging
+import re
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import ExitStack, suppress
+from pathlib import Path
+from threading import RLock
+from typing import NamedTuple
+
+from ringscope.course.lessons.resolve import forget_lessons
+from ringscope.history.properties import properties_of
+from ringscope.nodes.code import NodeCode, reference_of
+from ringscope.nodes.files import load_node, offering, read_source, write_source
+from ringscope.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.scenario.conf_syntax import with_value
+from ringscope.scenario.recorded import load_run
+from ringscope.scenario.scenario import read_conf
+from ringscope.scenario.with_node import scenario_of
+from ringscope.server.wire import ServedFile, ServedFileList
+from ringscope.testcases import is_node_file, shipped, shipped_nodes
+
+_log = logging.getLogger(__name__)
+
+#: A folder may have other programs, too, which must not be executed.
+_NODE_CLASS = re.compile(r"^class \w+\([^)]*\bNode\b", re.MULTILINE)
+_NODE_LINE = re.compile(r"^[^#\n]*\bNODE\s*:\s*([\w-]+)", re.MULTILINE)
+
+
+class FileOffer(NamedTuple):
+    """What a server offers.
+
+    files: nodes and scenarios; one that names no node is played with the first of these.
+    folders: of nodes.  is_public: other machines reach the server, so it offers nothing else.
+    """
+
+    files: Sequence[Path] = ()
+    folders: Sequence[Path] = ()
+    is_public: bool = False
+
+
+class ServedFiles:
+    """The last version that could be loaded of each file of `offer`; code is kept in `folder`.
+
+    scenarios: of these files, by path.
+    listeners: by client, what is called after a change.
+    Raises `ScenarioError` if two files have one name.
+    """
+
+    def __init__(self, offer: FileOffer, folder: Path) -> None:
+        self._offer, self.folder = offer, folder.absolute()
+        self.scenarios: dict[Path, Scenario] = {}
+        self.listeners: dict[str, Callable[[ServedFileList], object]] = {}
+        self._files: dict[Path, ServedFile] = {}
+        self._stamps: dict[Path, object] = {}
+        self._origins: dict[tuple[str, str], Path] = {}  # by name and text, of all versions
+        self._lock = RLock()
+        _check_names(offer.files)
+        for path in self.folder.glob("*.py"):
+            if "@" not in path.stem:  # an earlier server offered it
+                path.unlink()
+        self._exit = ExitStack()
+        self._exit.enter_context(offering(self.folder, only=offer.is_public))
+        _forget_parsed()
+        self.refresh()
+
+    def close(self) -> None:
+        """Offer nothing any more."""
+        self._exit.close()
+        _forget_parsed()
+
+    def all(self) -> ServedFileList:
+        """Return the state of each file."""
+        return ServedFileList(list(self._files.values()))
+
+    @property
+    def examples(self) -> dict[str, Path]:
+        """The files of the shipped nodes by name, but for those that a served file hides."""
+        names = {file.name for file in self._files.values()}
+        found = {} if self._offer.is_public else shipped_nodes()
+        return {name: path for name, path in found.items() if name not in names}
+
+    def find_code(self, name: str) -> NodeCode | None:
+        """Return today's version of the served node `name`."""
+        codes = (one.code for path, one in self.scenarios.items() if is_node_file(path))
+        return next((code for code in codes if code and code.name == name), None)
+
+    def renew(self, old: Scenario) -> str:
+        """Return the text that `old` has with today's files."""
+        self.refresh()
+        if path := self._origins.get((old.name, old.text)):
+            return self.scenarios[path].text
+        if old.code is None or (code := self.find_code(old.code.name)) is None:
+            return old.text
+        with suppress(ScenarioError):
+            if old.text == scenario_of(old.code).text:  # from before a restart
+                return scenario_of(code).text
+        return with_value(old.text, "NODE", code.reference)
+
+    def keep(self, code: NodeCode) -> None:
+        """Keep this version; raises `ScenarioError` if it cannot be written."""
+        if not (self.folder / f"{code.reference}.py").exists():
+            self._write(code.reference, code)
+
+    def serve(self, path: Path) -> ServedFile:
+        """Serve one more file, or load it again; return its state."""
+        self._offer = self._offer._replace(files=[*dict.fromkeys([*self._offer.files, path])])
+        self._stamps.pop(path, None)
+        self.refresh()
+        return self._files[path]
+
+    def refresh(self) -> None:
+        """Load the files that have changed, and tell the listeners."""
+        with self._lock:
+            stamps = {path: _stamp(path) for path in self._paths()}
+            if stamps == self._stamps:
+                return
+            before, old, self._stamps = self.all(), self._stamps, stamps
+            for path in sorted(stamps, key=lambda path: not is_node_file(path)):
+                # A scenario changes with its node.
+                if not is_node_file(path) or (stamps[path] != old.get(path) and self._wants(path)):
+                    self._load(path)
+        if (files := self.all()) != before:
+            for listener in list(self.listeners.values()):
+                listener(files)
+
+    def _paths(self) -> Iterator[Path]:
+        yield from self._offer.files
+        yield from self._files
+        for folder in self._offer.folders:
+            yield from sorted(folder.glob("[!.]*.py"))
+
+    def _wants(self, path: Path) -> bool:
+        """Return whether a `.py` is served: of several with one name, the first."""
+        if path in self._offer.files or path in self._files:
+            return True
+        with suppress(ScenarioError):
+            if "@" in path.stem:
+                self.keep(load_node(path))
+            elif _NODE_CLASS.search(read_source(path)):
+                return _name(path) not in map(_name, filter(is_node_file, self._files))
+        return False
+
+    def _load(self, path: Path) -> None:
+        name, error = self._free_name(path), None
+        try:
+            scenario = self._load_node(path) if is_node_file(path) else self._load_conf(path)
+            self.scenarios[path] = scenario.with_(name=name)
+            self._origins[name, scenario.text] = path
+        except ScenarioError as mistake:
+            error = str(mistake)
+            if path in self._files or path not in self._offer.files:  # else `serve` exits with it
+                _log.warning("%s", error)
+        last = self.scenarios.get(path)
+        node = last.node if last and is_node_file(path) else None
+        version = reference_of(name, last.text) if last else ""
+        self._files[path] = ServedFile(path.name, name, node, version, error)
+
+    def _load_node(self, path: Path) -> Scenario:
+        code = load_node(path)
+        self.keep(code)
+        if self.find_code(code.name) is None:  # else a public server could not parse its scenario
+            self._write(code.name, code)
+        scenario = scenario_of(code)
+        properties_of(scenario)
+        self._write(code.name, code)
+        _forget_parsed()
+        return scenario
+
+    def _load_conf(self, path: Path) -> Scenario:
+        """Return a scenario with today's version of its node, even if it names an older one."""
+        named = _NODE_LINE.search(read_conf(path)) if path.suffix != ".jsonl" else None
+        first = next(map(_name, filter(is_node_file, self._offer.files)), "")
+        code = self.find_code(named[1] if named else first)
+        return load_run(path, code.reference if code else None)
+
+    def _free_name(self, path: Path) -> str:
+        """Return the name in the library, where a shipped scenario keeps its own."""
+        taken = {*shipped(), *(one.name for other, one in self._files.items() if other != path)}
+        name = _name(path).lstrip("_-") or "node"
+        while name in taken:
+            name += "-py" if is_node_file(path) else "-conf"
+        return name
+
+    def _write(self, stem: str, code: NodeCode) -> None:
+        assert code.source is not None
+        write_source(self.folder / f"{stem}.py", code.source)
+
+
+def _forget_parsed() -> None:
+    """Let all texts be parsed again: their `NODE` may mean other code now, or none."""
+    parse_scenario.cache_clear()
+    forget_lessons()
+
+
+def _name(path: Path) -> str:
+    return reference_of(path.stem.partition("@")[0], "").partition("@")[0]
+
+
+def _check_names(files: Sequence[Path]) -> None:
+    first: dict[str, Path] = {}
+    for path in filter(is_node_file, files):
+        if (other := first.setdefault(_name(path), path)) != path:
+            raise ScenarioError(f"{other} and {path} are nodes of one name; rename one of them")
+
+
+def _stamp(path: Path) -> object:
+    """Return a value that changes when the file is saved."""
+    try:
+        found = path.stat()
+    except OSError as error:
+        return error.errno
+    return found.st_mtime_ns, found.st_ctime_ns, found.st_size, found.st_ino

@@ -1,0 +1,242 @@
+"""Stores scenarios, runs and grades in the server's database.
+
+A run is stored as its inputs only; everything else is computed again. Changes are durable before
+the call returns, with one exception: the tick that a run has reached is only handed to the
+operating system. A killed server loses the last second of it, a power cut some more.
+
+While the disk is full, changes raise `StorageFullError`, and the progress of runs is stored as soon
+as there is room again.
+"""
+
+import logging
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
+from functools import lru_cache
+from pathlib import Path
+from typing import Any, TypeAlias, TypeVar
+
+import msgspec
+from msgspec.structs import replace
+
+from ringscope.run_engine import RunGrade
+from ringscope.run_inputs import RunInputs
+from ringscope.server.storage.database import Database, StorageFullError
+from ringscope.server.storage.lecture_storage import LectureStorage
+from ringscope.server.storage.log_storage import LogStorage
+from ringscope.server.storage.open_database import open_database
+from ringscope.server.storage.schema import MIGRATIONS
+from ringscope.server.storage.shared_lessons import SharedLessons
+from ringscope.server.storage.stored_run import StoredRun
+from ringscope.server.wire import Grading
+
+_log = logging.getLogger(__name__)
+T = TypeVar("T")
+#: A row of the database; its first column names it in warnings.
+DatabaseRow: TypeAlias = tuple[Any, ...]
+
+#: Only the latest gradings are kept.
+_MAX_GRADINGS = 100
+_SELECT_RUNS = (
+    "SELECT id, name, scenario, seed, rules, "
+    "tick, state, speed, created, error, parent, forked_at, label, owner "
+    "FROM runs "
+)
+
+
+class Storage:
+    """The database in `folder`; `logs` stores graded logs there. Raises `CannotOpenError`."""
+
+    def __init__(self, folder: Path) -> None:
+        self._database = open_database(folder)
+        self._progress: dict[str, StoredRun] = {}  # by run id, not stored yet
+        self.logs = LogStorage(self._database)
+        self.lessons = SharedLessons(self._database)
+        self.lectures = LectureStorage(self._database)
+        self.closed = False
+
+    @property
+    def database(self) -> Database:
+        """The open file."""
+        return self._database
+
+    @property
+    def write_error(self) -> str | None:
+        """Why nothing can be stored at present; None if it can."""
+        return self._database.write_error
+
+    def retry_writes(self) -> None:
+        """Store the progress for which there was no room before."""
+        if self._database.write_error:
+            with suppress(StorageFullError):
+                self._database.write(f"PRAGMA user_version = {max(MIGRATIONS)}")
+                self._store_progress()
+
+    def close(self) -> None:
+        """Close the file."""
+        self.retry_writes()
+        if self._progress:
+            lost = len(self._progress)
+            _log.warning("%s, so %d runs will resume from an earlier tick", self.write_error, lost)
+        self.closed = True
+        self._database.close()
+
+    # --- scenarios -------------------------------------------------------------------------------
+
+    def scenarios(self) -> dict[str, str]:
+        """Return the texts of all uploaded scenarios, by name."""
+        return dict(self._database.rows("SELECT name, text FROM scenarios ORDER BY name"))
+
+    def scenario(self, name: str) -> str | None:
+        """Return the text of an uploaded scenario, None if it does not exist."""
+        text: str | None = self._database.value("SELECT text FROM scenarios WHERE name = ?", name)
+        return text
+
+    def save_scenario(self, name: str, text: str) -> None:
+        """Store a scenario; replaces the one with this name."""
+        self._database.write("INSERT OR REPLACE INTO scenarios VALUES (?, ?)", name, text)
+
+    def delete_scenario(self, name: str) -> None:
+        """Delete a scenario."""
+        self._database.write("DELETE FROM scenarios WHERE name = ?", name)
+
+    # --- runs ------------------------------------------------------------------------------------
+
+    def runs(self) -> list[StoredRun]:
+        """Return all runs, newest first."""
+        rows = self._database.rows(_SELECT_RUNS + "ORDER BY number DESC")
+        return [*_readable(self._run, rows, "run")]
+
+    def run(self, run: str) -> StoredRun | None:
+        """Return the run with this id, None if it does not exist."""
+        rows = self._database.rows(_SELECT_RUNS + "WHERE id = ?", run)
+        return next(_readable(self._run, rows, "run"), None)
+
+    def add_run(self, run: StoredRun) -> None:
+        """Store a new run with its actions, all or nothing."""
+        inputs = run.inputs
+        with self._database.transaction():
+            self._database.write(
+                "INSERT INTO runs (id, name, scenario, seed, rules, tick, state, speed, created, "
+                "error, parent, forked_at, label, owner) "
+                "VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                run.id, inputs.name, inputs.text, str(inputs.seed), inputs.rules, run.tick,
+                run.state,
+                run.speed, run.created, run.error, run.parent, run.forked_at, run.label, run.owner,
+            )  # fmt: skip
+            for number, line in enumerate(inputs.lines):
+                self.add_action(run.id, number, line)
+
+    def update_run(self, run: StoredRun) -> None:
+        """Store tick, state, speed and error of a run; later if there is no room now."""
+        self._progress[run.id] = run
+        if self.write_error is None:
+            with suppress(StorageFullError):
+                self._store_progress()
+
+    def _store_progress(self) -> None:
+        with self._database.transaction(durable=False):
+            for run in self._progress.values():
+                self._database.write(
+                    "UPDATE runs SET tick = ?, state = ?, speed = ?, error = ? WHERE id = ?",
+                    run.tick, run.state, run.speed, run.error, run.id,
+                )  # fmt: skip
+        self._progress.clear()
+
+    def add_action(self, run: str, number: int, line: str) -> None:
+        """Store the injected action `number` of a run, counted from 0."""
+        self._database.write("INSERT INTO actions VALUES (?, ?, ?)", run, number, line)
+
+    def delete_action(self, run: str, number: int) -> None:
+        """Delete the injected action `number` of a run."""
+        self._database.write("DELETE FROM actions WHERE run = ? AND number = ?", run, number)
+
+    def label_run(self, run: str, label: str) -> None:
+        """Store the label of a run."""
+        self._database.write("UPDATE runs SET label = ? WHERE id = ?", label, run)
+
+    def delete_run(self, run: str) -> None:
+        """Delete a run with its actions and grade. Its parent becomes the parent of its branches.
+
+        They share with it what both the run and they shared with each other. Without a parent they
+        become roots.
+        """
+        deleted = self.run(run)
+        if deleted is None:
+            return
+        with self._database.transaction():
+            self._database.write(  # in SQL, the minimum of NULL and anything is NULL
+                "UPDATE runs SET parent = ?, forked_at = min(forked_at, ?) WHERE parent = ?",
+                deleted.parent, deleted.forked_at, run,
+            )  # fmt: skip
+            self._database.write("DELETE FROM runs WHERE id = ?", run)
+        self._progress.pop(run, None)
+
+    def _run(self, row: tuple[Any, ...]) -> StoredRun:
+        run, name, scenario, seed, rules, *others = row
+        actions = "SELECT line FROM actions WHERE run = ? ORDER BY number"
+        lines = tuple(line for (line,) in self._database.rows(actions, run))
+        stored = StoredRun(run, _run_inputs(name, scenario, int(seed), lines, rules), *others)
+        if now := self._progress.get(run):
+            return replace(stored, tick=now.tick, state=now.state, speed=now.speed, error=now.error)
+        return stored
+
+    # --- grades ----------------------------------------------------------------------------------
+
+    def save_grade(self, grade: RunGrade) -> None:
+        """Store the grade of a run; replaces an earlier one."""
+        encoded = msgspec.json.encode(grade)
+        self._database.write("INSERT OR REPLACE INTO grades VALUES (?, ?)", grade.run, encoded)
+
+    def grade(self, run: str) -> RunGrade | None:
+        """Return the stored grade of a run, None if there is none."""
+        grade = self._database.value("SELECT grade FROM grades WHERE run = ?", run)
+        rows = [(run, grade)] if grade else []
+        decode = msgspec.json.Decoder(RunGrade).decode
+        return next(_readable(lambda row: decode(row[1]), rows, "grade of run"), None)
+
+    def save_grading(self, grading: Grading) -> None:
+        """Store a grading; replaces its earlier state. The oldest gradings are deleted."""
+        with self._database.transaction():
+            self._database.write(
+                "INSERT INTO gradings (job, grading) VALUES (?, ?) "
+                "ON CONFLICT (job) DO UPDATE SET grading = excluded.grading",
+                grading.job,
+                msgspec.json.encode(grading),
+            )
+            self._database.write(
+                "DELETE FROM gradings WHERE number <= (SELECT max(number) FROM gradings) - ?",
+                _MAX_GRADINGS,
+            )
+
+    def grading(self, job: str) -> Grading | None:
+        """Return a stored grading, None if there is none with this id."""
+        grading = self._database.value("SELECT grading FROM gradings WHERE job = ?", job)
+        return next(_gradings([(job, grading)] if grading else []), None)
+
+    def gradings(self) -> list[Grading]:
+        """Return all stored gradings, oldest first."""
+        return [
+            *_gradings(self._database.rows("SELECT job, grading FROM gradings ORDER BY number"))
+        ]
+
+
+@lru_cache(maxsize=1024)
+def _run_inputs(name: str, text: str, seed: int, lines: tuple[str, ...], rules: int) -> RunInputs:
+    """Return run inputs that keep their parsed scenario for the next time the row is read."""
+    return RunInputs(name, text, seed, lines, rules)
+
+
+def _gradings(rows: Iterable[DatabaseRow]) -> Iterator[Grading]:
+    decode = msgspec.json.Decoder(Grading).decode
+    return _readable(lambda row: decode(row[1]), rows, "grading")
+
+
+def _readable(
+    read: Callable[[DatabaseRow], T], rows: Iterable[DatabaseRow], what: str
+) -> Iterator[T]:
+    """Yield the rows that `read` understands; the others stay in the file, and are logged."""
+    for row in rows:
+        try:
+            yield read(row)
+        except (ValueError, TypeError) as error:  # msgspec's errors are `ValueError`, too
+            _log.warning("the %s %s cannot be read and is left out: %s", what, row[0], error)

@@ -1,0 +1,1 @@
+"""The web application: WSGI and Socket.IO, authentication, limits per client, OpenAPI."""

@@ -1,0 +1,198 @@
+"""Starts a server and stops it: `ringscope serve`."""
+
+import errno
+import signal
+import socket
+import sys
+from collections.abc import Sequence
+from contextlib import closing, redirect_stdout
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING, NoReturn
+
+from ringscope.server.web.auth import is_loopback, is_valid_token, parse_site
+from ringscope.testcases import is_node_file
+
+if TYPE_CHECKING:
+    from ringscope.server.log_format import LogFormat, LogLevel
+    from ringscope.server.services import Services
+
+NEEDS_UNIX = "the server needs Linux, macOS or WSL; a run saved as HTML needs no server"
+
+
+def serve(
+    *,
+    host: str = "127.0.0.1",
+    port: int = 5000,
+    token: str | None = None,
+    guests: bool = True,
+    public_url: str | None = None,
+    embed_from: Sequence[str] = (),
+    instance: Path | None = None,
+    play: str | None = None,
+    files: Sequence[Path] = (),
+    node_folders: Sequence[Path] = (),
+    exit_with_parent: bool = False,
+    log_format: "LogFormat" = "text",
+    log_level: "LogLevel" = "warning",
+) -> None:
+    """Serve until Ctrl-C; exits with code 2 and a sentence if the server cannot be started.
+
+    port: 0 for any free one.
+    token: required by requests that change something; needed if other machines can reach `host`.
+    guests: whether clients without the token may create runs and gradings of their own.
+    public_url: public URL when behind a proxy, else None.
+    embed_from: origins that may show the page in a frame; "*" for any.
+    instance: folder for the server's data; None: `instance` in the current folder.
+    play: a shipped scenario to start, unless one of its runs can be resumed.
+    files, node_folders: see `FileOffer`. The first scenario among the files is played, else the
+    first node.
+    exit_with_parent: standard input is a socket that the parent process holds; stop when it closes.
+    log_level: `info` to log each request, too.
+    """
+    if sys.platform == "win32":
+        _exit(NEEDS_UNIX)
+    from ringscope.server.web.eventlet_server import EventletServer
+
+    if not is_loopback(host) and not token:
+        _exit(
+            f"{host} can be reached from other machines, so changes need a token; "
+            "set RINGSCOPE_TOKEN, add --token-file FILE, or listen on 127.0.0.1"
+        )
+    if token is not None and not is_valid_token(token):
+        _exit("the token must be plain ASCII without blanks around it, or no request could send it")
+    try:
+        public = parse_site(public_url) if public_url else None
+        embedders = tuple(url if url == "*" else parse_site(url).origin for url in embed_from)
+    except ValueError as error:
+        _exit(str(error))
+    server = EventletServer()  # before the imports below
+    try:
+        port = server.listen(host, port)
+    except OSError as error:
+        _exit(_describe(error, host, port))
+    from ringscope.course.lessons.exercise import exercises
+    from ringscope.kernel import uncompiled_notice
+    from ringscope.scenario import ScenarioError
+    from ringscope.server.log_format import choose_log
+    from ringscope.server.storage.open_database import CannotOpenError
+    from ringscope.server.web.factory import Config, create_app
+
+    choose_log(log_format, log_level)
+    config = Config(
+        instance or Path("instance"), host, token, public, embedders, async_mode="eventlet",
+        files=tuple(files), node_folders=tuple(node_folders), guests=guests,
+    )  # fmt: skip
+    # What nodes print goes to the log: programs read the address here, and then nothing more.
+    say = partial(print, file=sys.stdout, flush=True)
+    node_output = redirect_stdout(sys.stderr if log_format == "text" else None)
+    try:
+        with node_output:
+            app = create_app(config)
+    except ScenarioError as error:
+        _exit(str(error))
+    except CannotOpenError as error:
+        _exit(f"{error} or add --instance FOLDER")
+    services = app.extensions["ringscope"]
+    if public and not token:
+        print(
+            f"ringscope: anyone who can reach {public.origin} can change everything here; set "
+            "RINGSCOPE_TOKEN, unless the proxy checks its users",
+            file=sys.stderr,
+        )
+    if notice := uncompiled_notice():
+        print(f"ringscope: {notice}", file=sys.stderr)
+    with node_output, closing(services):
+        _warm_up()
+        path = _play(services, play) if play else ""
+        path = _play_file(services, files) if files else path
+        say(f"Ringscope is at {_local_url(host, port)}{path}")
+        if public:
+            say(f"Others find it at {public.origin}{public.path}{path}")
+        for one in exercises().values():
+            if services.files.find_code(one.node):
+                say(f'The lesson "{one.title}" is at {_local_url(host, port)}/learn/{one.name}')
+        server.start(app, config.limits.connections)
+        if exit_with_parent:
+            server.exit_with_parent()
+        _wait_for_signal()
+        if server.failure is not None:
+            _exit(f"the server accepts no connections any more: {server.failure}")
+        server.stop()
+        say("Stopped.")
+
+
+def _exit(reason: str) -> NoReturn:
+    print(f"ringscope: {reason}", file=sys.stderr)
+    sys.exit(2)
+
+
+def _describe(error: OSError, host: str, port: int) -> str:
+    if error.errno == errno.EADDRINUSE:
+        return f"port {port} is in use already; stop what uses it or add --port {port + 1}"
+    if error.errno == errno.EACCES:
+        return f"port {port} needs more rights; choose one above 1023 with --port"
+    return f"cannot listen on {host}, port {port}: {error.strerror or error}"
+
+
+def _local_url(host: str, port: int) -> str:
+    shown = {"0.0.0.0": "127.0.0.1", "::": "[::1]"}.get(host, host)
+    if ":" in shown and not shown.startswith("["):
+        shown = f"[{shown}]"
+    return f"http://{shown}:{port}"
+
+
+def _warm_up() -> None:
+    """Load the kernels before the first request: compiling them may take a minute."""
+    from ringscope.scenario import parse_scenario
+    from ringscope.simulation.cluster import Cluster
+
+    cluster = Cluster(parse_scenario("MAX_NNB: 2\nTICKS: 3\n", "warm-up"))
+    while not cluster.finished:
+        cluster.step()
+
+
+def _play(server: "Services", name: str) -> str:
+    """Resume a run of the scenario `name`, or start one; return the path of its story."""
+    from ringscope.server.storage.stored_run import new_run
+
+    for run in server.storage.runs():
+        if run.inputs.name == name and not (run.parent or run.owner) and run.state == "paused":
+            server.runs.resume(server.runs.find(run.id))
+            return f"/runs/{run.id}?story=1"
+    scenario = server.library.find(name)
+    new = server.runs.start(new_run(server.library.run_inputs(scenario.text, name), speed=20.0))
+    return f"/runs/{new.id}?story=1"
+
+
+def _play_file(server: "Services", files: Sequence[Path]) -> str:
+    """Start a run of the first scenario, else of the first node; return the path of its page."""
+    from ringscope.server.problems import ProblemError
+    from ringscope.server.storage.stored_run import new_run
+
+    for file in server.files.all().files:
+        if file.error and file.file in {path.name for path in files}:
+            _exit(file.error)
+    scenario = server.files.scenarios[min(files, key=is_node_file)]
+    try:
+        inputs = server.library.run_inputs(scenario.text, scenario.name)
+        return f"/runs/{server.runs.start(new_run(inputs, speed=20.0)).id}"
+    except ProblemError as error:
+        _exit(error.problem.detail)
+
+
+def _wait_for_signal() -> None:
+    """Return after SIGINT (Ctrl-C) or SIGTERM; the second one kills the process.
+
+    No handler raises an exception: it could interrupt a tick and break a run. Instead Python writes
+    a byte to `write_end` when a signal arrives.
+    """
+    read_end, write_end = socket.socketpair()
+    write_end.setblocking(False)
+    signal.set_wakeup_fd(write_end.fileno())
+    for number in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(number, lambda number, frame: signal.signal(number, signal.SIG_DFL))
+    read_end.recv(1)
+    signal.set_wakeup_fd(-1)
+    read_end.close()
+    write_end.close()

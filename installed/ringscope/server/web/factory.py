@@ -1,0 +1,90 @@
+"""The application factory: the services of a server behind REST, Socket.IO and the page."""
+
+import time
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from flask_openapi3.models.info import Info
+from flask_openapi3.openapi import OpenAPI
+
+from ringscope import __version__
+from ringscope.saved_run import STATIC_DIR
+from ringscope.server.limits import ServerLimits
+from ringscope.server.runtime import Runtime
+from ringscope.server.services import create_services
+from ringscope.server.storage.served_files import FileOffer
+from ringscope.server.web.auth import AuthMiddleware, Site, is_loopback
+from ringscope.server.web.clients import RateLimiter
+from ringscope.server.web.metrics import Metrics
+from ringscope.server.web.openapi import openapi
+from ringscope.server.web.pages import pages, vendor
+from ringscope.server.web.rest import serve_rest
+from ringscope.server.web.socket_api import SocketApi, SocketSender, make_socketio, tune_websockets
+
+
+@dataclass(frozen=True, slots=True)
+class Config:
+    """The configuration of a server.
+
+    `instance`: folder for its data. `host`, `token`, `public`, `embedders` and `guests`: see
+    `AuthMiddleware`. `async_mode`: that of Socket.IO, `threading` in tests, `eventlet` when served.
+    `static`: the built page. `files` and `node_folders`: see `FileOffer`.
+    """
+
+    instance: Path
+    host: str = "127.0.0.1"
+    token: str | None = None
+    public: Site | None = None
+    embedders: tuple[str, ...] = ()
+    async_mode: str = "threading"
+    static: Path = STATIC_DIR
+    limits: ServerLimits = field(default_factory=ServerLimits)
+    files: tuple[Path, ...] = ()
+    node_folders: tuple[Path, ...] = ()
+    guests: bool = True
+
+
+def create_app(config: Config) -> OpenAPI:
+    """Return the application; `app.extensions["ringscope"]` has its `Services`.
+
+    Raises `CannotOpenError` if the folder cannot be used.
+    """
+    app = OpenAPI(
+        __name__,
+        info=Info(title="Ringscope", version=__version__),
+        static_folder=None,
+        instance_path=str(config.instance.absolute()),
+    )
+    app.config["MAX_CONTENT_LENGTH"] = config.limits.upload
+    socketio = make_socketio(config.async_mode)
+    runtime = Runtime(time.monotonic, socketio.sleep, socketio.start_background_task)
+    auth = AuthMiddleware(
+        config.host,
+        config.token,
+        config.public,
+        config.embedders,
+        runtime.now,
+        runtime.sleep,
+        config.guests,
+    )
+    path = auth.public.path if auth.public else ""
+    app.spec_json = openapi() | {"servers": [{"url": path or "/"}]}  # the library only shows it
+    is_public = config.public is not None or not is_loopback(config.host)
+    offer = FileOffer(config.files, config.node_folders, is_public)
+    services = create_services(
+        config.instance, config.limits, runtime, SocketSender(socketio), offer
+    )
+    app.extensions["ringscope"] = services
+    clients = RateLimiter(config.limits, runtime)
+    serve_rest(app, services, auth, clients)
+    app.register_blueprint(pages(config.static))
+    app.register_blueprint(vendor)
+    SocketApi(services, auth, clients).register(socketio)
+    socketio.init_app(app)
+    guarded = auth.wrap(tune_websockets(app.wsgi_app))
+    app.wsgi_app = clients.throttle(guarded)  # type: ignore[assignment, method-assign]
+    Metrics(services, clients).serve(app)
+    runtime.spawn(lambda: services.run_maintenance(clients.cleanup))
+    if offer.files or offer.folders:
+        runtime.spawn(services.watch_files)
+    return app

@@ -1,0 +1,111 @@
+"""What operators see of a server: metrics in Prometheus' text format, and a log of requests."""
+
+import logging
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping
+
+from flask import Flask, Response
+from prometheus_client import CONTENT_TYPE_LATEST, CollectorRegistry, Histogram, ProcessCollector
+from prometheus_client import generate_latest as as_text
+from prometheus_client.metrics_core import CounterMetricFamily, GaugeMetricFamily, Metric
+from prometheus_client.registry import Collector
+
+from ringscope.server.services import Services
+from ringscope.server.web.auth import Environ, StartResponse, Wsgi, address_of
+from ringscope.server.web.clients import RateLimiter
+
+_log = logging.getLogger(__name__)
+
+#: Long polls: how long they take says nothing about the server.
+_UNTIMED = "/socket.io"
+_BUCKETS = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 10.0)
+
+
+class Metrics(Collector):
+    """All metrics of a server; the Prometheus client adds those of its process."""
+
+    def __init__(self, server: Services, clients: RateLimiter) -> None:
+        self._server = server
+        self._clients = clients
+        self._answers: Counter[str] = Counter()  # by status
+        self._registry = CollectorRegistry()
+        self._seconds = Histogram(
+            "ringscope_request_seconds", "Time to answer a request.", buckets=_BUCKETS,
+            registry=self._registry,
+        )  # fmt: skip
+        ProcessCollector(registry=self._registry)
+        self._registry.register(self)
+
+    def serve(self, app: Flask) -> None:
+        """Add `/metrics` to `app`, and count and log its responses."""
+        app.add_url_rule("/metrics", "metrics", self._respond)
+        app.wsgi_app = self._measure(app.wsgi_app)  # type: ignore[assignment, method-assign]
+
+    def _respond(self) -> Response:
+        return Response(as_text(self._registry), content_type=CONTENT_TYPE_LATEST)
+
+    def _measure(self, app: Wsgi) -> Wsgi:
+        now = self._server.runtime.now
+
+        def measured(environ: Environ, start_response: StartResponse) -> Iterable[bytes]:
+            began = now()
+
+            def start(status: str, *more: object) -> object:
+                seconds = now() - began
+                self._answers[status[:3]] += 1
+                if not environ["PATH_INFO"].startswith(_UNTIMED):
+                    self._seconds.observe(seconds)
+                    _log_request(environ, int(status[:3]), seconds)
+                return start_response(status, *more)
+
+            return app(environ, start)
+
+        return measured
+
+    def collect(self) -> Iterator[Metric]:
+        """Yield the current metrics."""
+        server, clients = self._server, self._clients
+        runs, broadcast = server.runs, server.broadcast
+        viewers = broadcast.viewers()
+        unread = sum(map(broadcast.unread, viewers))
+        yield _gauge("runs", "Runs in memory.", Counter(runs.states()), "state")
+        yield _total("ticks", "Ticks computed.", runs.ticks)
+        yield _gauge("viewers", "Clients that watch a run.", len(viewers))
+        yield _gauge("unread_messages", "Messages that viewers have yet to read.", unread)
+        yield _gauge("waiting_commands", "Commands without an answer yet.", clients.waiting)
+        yield _gauge("workers", "Child processes at work.", server.workers.active_counts(), "work")
+        yield _total("answers", "Answers to requests.", self._answers, "status")
+        yield _total("refusals", "Commands over sockets refused.", clients.refused, "status")
+        writable = server.storage.write_error is None
+        yield _gauge("storage_writable", "0 while nothing can be stored, else 1.", writable)
+
+
+def _log_request(environ: Environ, status: int, seconds: float) -> None:
+    fields = {
+        "method": environ["REQUEST_METHOD"],
+        "path": environ["PATH_INFO"],  # not the query, which may be private
+        "status": status,
+        "milliseconds": round(1000 * seconds, 1),
+        "client": address_of(environ),
+    }
+    _log.info("%s %s", fields["method"], fields["path"], extra={"fields": fields})
+
+
+def _gauge(name: str, help: str, value: float | Mapping[str, float], label: str = "") -> Metric:
+    return _add_values(GaugeMetricFamily(f"ringscope_{name}", help, labels=[label]), value)
+
+
+def _total(name: str, help: str, value: float | Mapping[str, float], label: str = "") -> Metric:
+    return _add_values(CounterMetricFamily(f"ringscope_{name}", help, labels=[label]), value)
+
+
+def _add_values(
+    metric: GaugeMetricFamily | CounterMetricFamily, value: float | Mapping[str, float]
+) -> Metric:
+    """Return `metric` with its one value, or with one for each value of its label."""
+    if isinstance(value, Mapping):
+        for label, one in value.items():
+            metric.add_metric([label], one)
+    else:
+        metric.add_metric([], value)
+    return metric

@@ -1,0 +1,175 @@
+"""The OpenAPI document of the REST interface, derived from the table of commands."""
+
+from collections.abc import Iterable
+from functools import cache
+from typing import Any
+
+import msgspec
+
+from ringscope import __version__
+from ringscope.actions.action import Action
+from ringscope.server.commands import ROUTES, Route
+from ringscope.server.wire import Problem
+
+_SCHEMAS = "#/components/schemas/"
+#: Schemas and tags that had another name in release 0.6 keep it: generated clients use these names.
+_RELEASED_NAMES = {
+    "ExplanationStep": "Step",
+    "LinkGroup": "Links",
+    "LogEvidence": "Evidence",
+    "MembershipChange": "Moment",
+    "MessageRef": "Sent",
+    "OperationTrace": "Asked",
+    "QuizQuestion": "Question",
+    "ReplicaAnswer": "Answer",
+    "Violation": "Broken",
+    "inspect": "past",
+}
+#: Either with the server's token or, if it has none, without.
+_TOKEN: list[dict[str, list[Any]]] = [{"token": []}, {}]
+
+
+def _plain(kind: type) -> dict[str, Any]:
+    """Return the schema of a type that msgspec does not know: an action is sent as its line."""
+    assert issubclass(kind, Action)
+    return {"type": "string"}
+
+
+def _schemas(kinds: Iterable[Any]) -> tuple[list[dict[str, Any]], dict[str, Any]]:
+    """Return the schemas of `kinds`, and those that they refer to by name."""
+    found, named = msgspec.json.schema_components(
+        kinds, schema_hook=_plain, ref_template=_SCHEMAS + "{name}"
+    )
+    return list(found), named
+
+
+@cache
+def openapi() -> dict[str, Any]:
+    """Return the document."""
+    requests, request_schemas = _schemas(route.command.arguments for route in ROUTES)
+    answers, schemas = _schemas([*(route.command.return_type for route in ROUTES), Problem])
+    arguments = [request_schemas[_name(request)] for request in requests]
+    for request in requests:
+        request_schemas.pop(_name(request), None)  # a body has only some of the arguments
+    problem = {
+        "description": "What went wrong",
+        "content": {"application/problem+json": {"schema": answers.pop()}},
+    }
+    paths: dict[str, dict[str, Any]] = {}
+    for route, fields, answer in zip(ROUTES, arguments, answers, strict=True):
+        operation = {
+            "summary": fields["description"].splitlines()[0],
+            "operationId": "_".join([route.command.function.__name__, *route.given.values()]),
+            "tags": [_tag(route)],
+            "parameters": _parameters(route, fields),
+            "responses": _answers(route, answer) | {"4XX": problem},
+        }
+        if content := _content(route, fields, request_schemas):
+            required = {*fields.get("required", ())} - route.in_path - route.in_query != set()
+            operation["requestBody"] = {"content": content, "required": required}
+        if route.method != "GET":
+            operation["security"] = _TOKEN
+            operation["responses"]["507"] = problem  # the disk is full
+        path = route.path.replace("<", "{").replace(">", "}")
+        paths.setdefault(path, {})[route.method.lower()] = operation
+    document: dict[str, Any] = {
+        "openapi": "3.1.0",
+        "info": {"title": "Ringscope", "version": __version__},
+        "tags": [{"name": name} for name in dict.fromkeys(map(_tag, ROUTES))],
+        "paths": paths,
+        "components": {
+            "schemas": {
+                _released(name): schema for name, schema in (schemas | request_schemas).items()
+            },
+            "securitySchemes": {"token": {"type": "http", "scheme": "bearer"}},
+        },
+    }
+    return {name: _portable(part) for name, part in document.items()}
+
+
+def _released(name: str) -> str:
+    return _RELEASED_NAMES.get(name, name)
+
+
+def _portable(value: Any) -> Any:
+    """Return a part of the document for generators of clients, with released schema names.
+
+    Without `"items": false` of tuples, which some generators reject; their length says the same.
+    """
+    if isinstance(value, list):
+        return [_portable(part) for part in value]
+    if not isinstance(value, dict):
+        return value
+    found = {k: _portable(v) for k, v in value.items() if (k, v) != ("items", False)}
+    if isinstance(found.get("$ref"), str):
+        found["$ref"] = _SCHEMAS + _released(_name(found))
+    if isinstance(found.get("title"), str):
+        found["title"] = _released(found["title"])
+    return found
+
+
+def _tag(route: Route) -> str:
+    return _released(route.command.function.__module__.rpartition(".")[2])
+
+
+def _name(reference: dict[str, str]) -> str:
+    return reference["$ref"].removeprefix(_SCHEMAS)
+
+
+def _text(schema: dict[str, Any]) -> dict[str, Any]:
+    """Return the schema of a field that is sent as text: it can be left out, but not be null."""
+    kinds = [kind for kind in schema.get("anyOf", ()) if kind != {"type": "null"}]
+    return kinds[0] if len(kinds) == 1 else schema
+
+
+def _parameters(route: Route, fields: dict[str, Any]) -> list[dict[str, Any]]:
+    return [
+        {
+            "name": name,
+            "in": "path" if name in route.in_path else "query",
+            "required": name in route.in_path or name in fields.get("required", ()),
+            "schema": _text(schema),
+        }
+        for name, schema in fields["properties"].items()
+        if name in route.in_path | route.in_query
+    ]
+
+
+def _content(route: Route, fields: dict[str, Any], schemas: dict[str, Any]) -> dict[str, Any]:
+    """Return the schemas of the body by media type; adds that of JSON to `schemas`."""
+    media = route.upload.media if route.upload else ("application/json",) * bool(route.in_body)
+    return {one: {"schema": _body(one, route, fields, schemas)} for one in media}
+
+
+def _body(
+    media: str, route: Route, fields: dict[str, Any], schemas: dict[str, Any]
+) -> dict[str, Any]:
+    if media == "text/plain":
+        return {"type": "string"}
+    if route.upload and media == "multipart/form-data":
+        file = {"type": "string", "format": "binary"}
+        files = {"type": "array", "items": file, "minItems": 1} if route.upload.many else file
+        texts = {name: _text(fields["properties"][name]) for name in route.upload.texts}
+        return {
+            "type": "object",
+            "properties": {route.upload.files: files} | texts,
+            "required": [route.upload.files],
+            "additionalProperties": False,
+        }
+    name = f"{route.command.arguments.__name__}Body"
+    properties = {k: v for k, v in fields["properties"].items() if k not in route.in_path}
+    required = [field for field in fields.get("required", ()) if field in properties]
+    schemas[name] = fields | {"title": name, "properties": properties, "required": required}
+    return {"$ref": _SCHEMAS + name}
+
+
+def _answers(route: Route, schema: dict[str, Any]) -> dict[str, Any]:
+    if schema == {"type": "null"}:
+        return {"204": {"description": "Done"}}
+    if route.media != "application/json":
+        schema = {"type": "string"}
+    elif schema == {"type": "string"}:
+        schema = {}  # JSON in the format of another tool
+    answer = {"description": "The answer", "content": {route.media: {"schema": schema}}}
+    statuses = (200, 202) if route.status == 202 else (route.status,)
+    return {str(status): answer for status in statuses}

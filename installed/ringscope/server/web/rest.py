@@ -1,0 +1,229 @@
+"""REST: serves the commands of `ringscope.server.commands.ROUTES`; see `docs/api.md`.
+
+All errors are answered as problems (RFC 9457).
+"""
+
+import errno
+import gzip
+import logging
+from collections.abc import Callable, Iterator
+from contextlib import nullcontext
+from io import BytesIO
+from itertools import chain
+from typing import Any
+
+import msgspec
+from flask import Flask, Response, request
+from werkzeug.exceptions import HTTPException
+
+from ringscope.server.access import Caller
+from ringscope.server.commands import ROUTES, Route, execute
+from ringscope.server.commands.uploads import content, json_body
+from ringscope.server.problems import INTERNAL_ERROR, ProblemError, bad_request, invalid
+from ringscope.server.services import INTERNAL_CALLER, Services
+from ringscope.server.storage.database import StorageFullError
+from ringscope.server.storage.log_storage import GzippedGrading
+from ringscope.server.web.auth import IS_CONNECTED, IS_TRUSTED, AuthMiddleware, address_of, key_of
+from ringscope.server.web.clients import RateLimiter
+from ringscope.server.web.payload import parse_payload, parse_texts
+from ringscope.server.wire import Problem
+
+_log = logging.getLogger(__name__)
+
+#: Answers of fewer bytes are not compressed.
+_MIN_COMPRESSED_BYTES = 2000
+_COMPRESSIBLE = ("application/json", "text/html", "text/css", "text/javascript", "image/svg+xml")
+_POLICY = (
+    "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data: blob:; "
+    "connect-src 'self' {sockets}; object-src 'none'; base-uri 'none'; form-action 'self'"
+)
+
+_json = msgspec.json.Encoder().encode
+
+
+def serve_rest(app: Flask, server: Services, auth: AuthMiddleware, clients: RateLimiter) -> None:
+    """Add all routes to `app`, and problems, security headers and compression to its answers."""
+    for route in ROUTES:
+        name = f"{route.method} {route.path}"
+        handler = _handler(route, server, clients, auth.guests)
+        app.add_url_rule(route.path, name, handler, methods=[route.method])
+    app.register_error_handler(ProblemError, lambda error: _problem(error.problem))
+    app.register_error_handler(HTTPException, _http_problem)
+    app.register_error_handler(OSError, _os_error)
+    app.register_error_handler(Exception, _internal_error)
+    app.after_request(lambda response: _finish(response, auth))
+
+
+def _handler(
+    route: Route, server: Services, clients: RateLimiter, guests: bool
+) -> Callable[..., Response]:
+    def handle(**path: str) -> Response:
+        caller = _caller(guests)
+        caller.check(route.command.open_to)  # before an upload is read
+        with nullcontext() if route.idles else clients.pending_command(caller.address):
+            payload = {**_query(route), **path, **route.given}
+            for name, value in _body(route, server).items():
+                if name in payload:
+                    raise invalid(f"{name[:40]} is given twice, in the address and in the body")
+                payload[name] = value
+            arguments = parse_payload(payload, route.command.arguments)
+            return _reply(route, execute(route.command, arguments, server, caller))
+
+    return handle
+
+
+def _caller(guests: bool) -> Caller:
+    environ = request.environ
+    return Caller(
+        address=address_of(environ),
+        trusted=environ[IS_TRUSTED],
+        is_connected=environ.get(IS_CONNECTED, INTERNAL_CALLER.is_connected),
+        key=(key := key_of(environ)),
+        is_guest=guests and bool(key),
+    )
+
+
+def _query(route: Route) -> dict[str, Any]:
+    """Return the arguments in the query."""
+    for name, values in request.args.lists():
+        if name not in route.in_query:
+            raise bad_request(f"{name[:40]}: there is no such parameter")
+        if len(values) > 1:
+            raise bad_request(f"{name} is given {len(values)} times")
+    return parse_texts(request.args.to_dict(), route.command.arguments)
+
+
+def _body(route: Route, server: Services) -> dict[str, Any]:
+    """Return the arguments in the body; raises `ProblemError` if the route takes none."""
+    if route.upload is not None:
+        return route.upload.read(request, server.limits)
+    if not content(request):
+        return {}
+    if route.method in ("GET", "DELETE"):
+        raise bad_request("this request takes no body")
+    return json_body(request)
+
+
+# --- answers -------------------------------------------------------------------------------------
+
+
+def _reply(route: Route, answer: Any) -> Response:
+    if answer is None:
+        return Response(status=204)
+    response = _gzipped(answer) if isinstance(answer, GzippedGrading) else _plain(route, answer)
+    response.status_code = route.status
+    if route.status == 202 and answer.state != "running":
+        response.status_code = 200
+    if route.location:
+        path = route.location.format_map(_Fields(answer))
+        response.headers["Location"] = request.script_root + path
+    if route.media == "text/html":  # it contains texts of users, so no browser may open it here
+        response.headers["Content-Disposition"] = "attachment"
+    return response
+
+
+class _Fields:
+    """The attributes of a value as a mapping, for `str.format_map`."""
+
+    def __init__(self, value: object) -> None:
+        self._value = value
+
+    def __getitem__(self, name: str) -> object:
+        return getattr(self._value, name)
+
+
+def _plain(route: Route, answer: Any) -> Response:
+    if isinstance(answer, Iterator):
+        first = next(answer, b"")  # an error is raised here, before the status is sent
+        response = Response(chain([first], answer))
+        response.headers["X-Accel-Buffering"] = "no"  # or nginx holds the pieces back
+        response.call_on_close(getattr(answer, "close", lambda: None))
+    else:
+        response = Response(answer if isinstance(answer, bytes | str) else _json(answer))
+    text = route.media.startswith("text/") or isinstance(answer, Iterator)
+    response.content_type = f"{route.media}; charset=utf-8" if text else route.media
+    return response
+
+
+def _gzipped(answer: GzippedGrading) -> Response:
+    """Return the grading compressed, or not if the client does not accept gzip."""
+    response = Response(answer.content, content_type="application/json")
+    if request.accept_encodings["gzip"] > 0:
+        response.headers["Content-Encoding"] = "gzip"
+    else:
+        response.set_data(gzip.decompress(answer.content))
+    response.headers.add("Vary", "Accept-Encoding")
+    return response
+
+
+# --- problems ------------------------------------------------------------------------------------
+
+
+def _problem(value: Problem) -> Response:
+    headers = {"WWW-Authenticate": "Bearer"} if value.status == 401 else {}
+    return Response(_json(value), value.status, headers, content_type="application/problem+json")
+
+
+def _http_problem(error: HTTPException) -> Response:
+    detail = error.description or error.name
+    if error.code == 413:
+        detail = f"This server takes at most {request.max_content_length} bytes."
+    response = _problem(Problem(error.name, error.code or 500, detail.strip()))
+    for name, text in error.get_headers():
+        if name != "Content-Type":
+            response.headers.add(name, text)
+    return response
+
+
+def _os_error(error: OSError) -> Response:
+    """Handle uploads for which the disk has no room."""
+    if error.errno in (errno.ENOSPC, errno.EDQUOT, errno.EFBIG):
+        return _problem(StorageFullError("the disk is full").problem)
+    return _internal_error(error)
+
+
+def _internal_error(error: Exception) -> Response:
+    _log.error("%s %s failed", request.method, request.path, exc_info=error)
+    return _problem(INTERNAL_ERROR)
+
+
+# --- headers -------------------------------------------------------------------------------------
+
+
+def _finish(response: Response, auth: AuthMiddleware) -> Response:
+    headers = response.headers
+    headers.setdefault("X-Content-Type-Options", "nosniff")
+    if not auth.embedders:
+        headers.setdefault("X-Frame-Options", "DENY")  # it cannot name single origins
+    headers.setdefault("Referrer-Policy", "no-referrer")
+    headers.setdefault("Cross-Origin-Opener-Policy", "same-origin")
+    headers.setdefault("Cross-Origin-Resource-Policy", "same-origin")
+    host = auth.public.host if auth.public else request.host
+    policy = _POLICY.format(sockets=f"ws://{host} wss://{host}")
+    if "*" not in auth.embedders:  # "frame-ancestors *" would exclude the webviews of editors
+        policy += "; frame-ancestors " + (" ".join(auth.embedders) or "'none'")
+    if request.path.startswith("/openapi"):
+        policy = policy.replace("default-src 'self';", "default-src 'self' 'unsafe-inline';")
+    headers.setdefault("Content-Security-Policy", policy)
+    if request.path.startswith("/api/"):
+        headers.setdefault("Cache-Control", "no-store")
+    return _compress(response)
+
+
+def _compress(response: Response) -> Response:
+    if (
+        response.mimetype not in _COMPRESSIBLE
+        or response.is_streamed
+        or response.direct_passthrough
+        or "Content-Encoding" in response.headers
+        or (response.content_length or 0) < _MIN_COMPRESSED_BYTES
+    ):
+        return response
+    response.headers.add("Vary", "Accept-Encoding")
+    if request.accept_encodings["gzip"] > 0:
+        compressed = BytesIO()
+        with gzip.GzipFile(fileobj=compressed, mode="wb", compresslevel=1, mtime=0) as file:
+            file.write(response.get_data())
+        response.set_data(compressed.getvalue())
+        response.headers["Content-Encoding"] = "gzip"
+    return response

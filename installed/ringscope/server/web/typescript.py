@@ -1,0 +1,201 @@
+"""Writes the TypeScript types of all values that travel between server and page.
+
+`make types` saves them as `frontend/src/wire.ts`; a test compares the two.
+"""
+
+import inspect
+import json
+from collections.abc import Iterator, Sequence
+from typing import Any, get_args
+
+import msgspec
+import msgspec.inspect as schema
+
+from ringscope.actions.action import Action
+from ringscope.actions.param_types import FieldKind
+from ringscope.emulnet.effect import FaultImpact
+from ringscope.events import AnyEvent, OperationKind, Outcome
+from ringscope.history.attributes import MAX_ATTRIBUTES, ROLE_ATTRIBUTES, TERM_ATTRIBUTES
+from ringscope.history.marks import Lane
+from ringscope.history.properties import NODE_PROPERTIES, PROPERTIES, PropertyStatus
+from ringscope.server import wire
+from ringscope.server.commands import EVENTS, ROUTES, Route
+from ringscope.simulation.snapshot import NOT_LISTED, PeerState, Unknown
+
+_ALIASES = {
+    "OperationKind": OperationKind,
+    "Outcome": Outcome,
+    "PeerState": PeerState,
+    "Unknown": Unknown,
+    "RunState": wire.RunState,
+    "RunOrigin": wire.RunOrigin,
+    "GradingState": wire.GradingState,
+    "ScenarioGroup": wire.ScenarioGroup,
+    "Lane": Lane,
+    "PropertyStatus": PropertyStatus,
+    "FaultImpact": FaultImpact,
+    "FieldKind": FieldKind,
+}
+_NAMED = {frozenset(get_args(alias)): name for name, alias in _ALIASES.items()}
+_PLAIN: dict[type[schema.Type], str] = {
+    schema.IntType: "number",
+    schema.FloatType: "number",
+    schema.StrType: "string",
+    schema.BoolType: "boolean",
+    schema.NoneType: "null",
+    schema.BytesType: "string",  # base64
+}
+
+
+def typescript() -> str:
+    """Return the TypeScript module."""
+    requests = [command.arguments for command in EVENTS.values()]
+    commands = [*EVENTS.values(), *(route.command for route in ROUTES)]
+    answers = [schema.type_info(command.return_type) for command in commands]
+    roots: list[type[msgspec.Struct]] = [*requests, *wire.SERVER_EVENTS.values(), wire.Problem]
+    roots += [struct for answer in answers for struct in _structs_in(answer)]
+    events = get_args(AnyEvent)
+    structs = list(_reachable([*roots, *events]))
+    parts = [
+        "// Made from the types of the server by `make types`. Do not edit.",
+        "/** In `Snapshot.ages`: the observer does not list the member. */\n"
+        f"export const NOT_LISTED = {NOT_LISTED};",
+        "/** Attributes of nodes: those with a meaning, and how many the history has at most. */\n"
+        f"export const ROLE_ATTRIBUTES = {json.dumps(ROLE_ATTRIBUTES)};\n"
+        f"export const TERM_ATTRIBUTES = {json.dumps(TERM_ATTRIBUTES)};\n"
+        f"export const MAX_ATTRIBUTES = {MAX_ATTRIBUTES};",
+        "/** The properties that runs are checked against, with their rules. */\n"
+        "export const PROPERTIES: readonly (readonly [string, string])[] = [\n"
+        + "".join(
+            f"  {json.dumps([one.name, one.rule])},\n" for one in NODE_PROPERTIES + PROPERTIES
+        )
+        + "];",
+        *(_alias(name, get_args(alias)) for name, alias in _ALIASES.items()),
+        *map(_interface, structs),
+        *map(_body, [route for route in ROUTES if route.in_body]),
+        "/** All events of a run. */\nexport type AnyEvent =\n"
+        + "\n".join(f"  | {event.__name__}" for event in events)
+        + ";",
+        _socket_events(),
+    ]
+    return "\n\n".join(parts) + "\n"
+
+
+def _alias(name: str, values: Sequence[str]) -> str:
+    return f"export type {name} = " + " | ".join(f'"{value}"' for value in values) + ";"
+
+
+def _reachable(structs: Sequence[type[msgspec.Struct]]) -> Iterator[type[msgspec.Struct]]:
+    """Yield the structs and all in their fields, each once, in the order of their first use."""
+    seen: set[type[msgspec.Struct]] = set()
+    todo = list(structs)
+    while todo:
+        struct = todo.pop(0)
+        if struct in seen:
+            continue
+        seen.add(struct)
+        yield struct
+        info = schema.type_info(struct)
+        assert isinstance(info, schema.StructType)
+        todo.extend(found for field in info.fields for found in _structs_in(field.type))
+
+
+def _structs_in(kind: schema.Type) -> Iterator[type[msgspec.Struct]]:
+    if isinstance(kind, schema.StructType):
+        yield kind.cls
+    for part in _parts(kind):
+        yield from _structs_in(part)
+
+
+def _parts(kind: schema.Type) -> Sequence[schema.Type]:
+    if isinstance(kind, schema.UnionType):
+        return kind.types
+    if isinstance(kind, schema.TupleType):
+        return kind.item_types
+    if isinstance(kind, schema.CollectionType):
+        return [kind.item_type]
+    return []
+
+
+def _interface(struct: type[msgspec.Struct]) -> str:
+    sent = struct in [command.arguments for command in EVENTS.values()]
+    return _fields(struct, _name(struct), sent, set())
+
+
+def _body(route: Route) -> str:
+    """Return the type of the JSON body of a route."""
+    arguments = route.command.arguments
+    return _fields(arguments, f"{arguments.__name__}Body", True, route.in_path)
+
+
+def _fields(struct: type[msgspec.Struct], name: str, sent: bool, without: set[str]) -> str:
+    """Return a struct as an interface; if the page sends it, fields with defaults are optional."""
+    info = schema.type_info(struct)
+    assert isinstance(info, schema.StructType)
+    lines = [_comment(inspect.getdoc(struct) or ""), f"export interface {name} {{"]
+    if info.tag is not None:
+        lines.append(f'  {info.tag_field}: "{info.tag}";')
+    for field in info.fields:
+        if field.encode_name not in without:
+            optional = "?" if sent and not field.required else ""
+            lines.append(f"  {field.encode_name}{optional}: {_type(field.type)};")
+    return "\n".join([*lines, "}"])
+
+
+def _name(struct: type[msgspec.Struct]) -> str:
+    return struct.__name__
+
+
+def _comment(text: str) -> str:
+    lines = text.replace("``", "`").splitlines()
+    if len(lines) == 1:
+        return f"/** {lines[0]} */"
+    return "\n".join(["/**", *(f" * {line}".rstrip() for line in lines), " */"])
+
+
+def _type(kind: schema.Type) -> str:
+    if type(kind) in _PLAIN:
+        return _PLAIN[type(kind)]
+    if isinstance(kind, schema.Metadata):
+        return _type(kind.type)
+    if isinstance(kind, schema.StructType):
+        return _name(kind.cls)
+    if isinstance(kind, schema.LiteralType):
+        values: Any = kind.values
+        return _NAMED.get(frozenset(values)) or " | ".join(f'"{value}"' for value in values)
+    if isinstance(kind, schema.UnionType):
+        return " | ".join(map(_type, kind.types))
+    if isinstance(kind, schema.TupleType):
+        return "readonly [" + ", ".join(map(_type, kind.item_types)) + "]"
+    if isinstance(kind, schema.DictType):
+        return f"Readonly<Record<string, {_type(kind.value_type)}>>"
+    if isinstance(kind, schema.CollectionType):
+        item = _type(kind.item_type)
+        return f"readonly ({item})[]" if " " in item else f"readonly {item}[]"
+    if isinstance(kind, schema.CustomType) and issubclass(kind.cls, Action):
+        return "string"  # its line
+    raise TypeError(f"no TypeScript for {kind}")
+
+
+def _socket_events() -> str:
+    client_events = [
+        f"  {name}: (payload: {command.arguments.__name__}, answer: "
+        f"(value: {command.return_type.__name__} | Problem) => void) => void;"
+        for name, command in EVENTS.items()
+    ]
+    server_events = [
+        f"  {name}: (payload: {payload.__name__}) => void;"
+        for name, payload in wire.SERVER_EVENTS.items()
+    ]
+    return "\n".join(
+        [
+            "/** The events that the page may send over Socket.IO, with their acknowledgements. */",
+            "export interface ClientEvents {", *client_events, "}", "",
+            "/** The events that the server sends over Socket.IO. */",
+            "export interface ServerEvents {", *server_events, "}",
+        ]
+    )  # fmt: skip
+
+
+if __name__ == "__main__":
+    print(typescript(), end="")

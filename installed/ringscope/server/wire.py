@@ -1,0 +1,239 @@
+"""The contract between server and page: all values that travel over Socket.IO or REST.
+
+`make types` generates `frontend/src/wire.ts` from these types; a test compares them.
+
+The events that a page may send are commands, see `ringscope.server.commands`. The server sends:
+    `frame`  `Frame`      at most 25 per second and run; only the latest one counts
+    `run`    `RunInfo`    when something about the run as a whole has changed
+    `grade`  `RunGrade`   when the run ends, and at most once a second before
+    `gone`   `Problem`    why a run cannot be watched any more
+    `files`  `ServedFileList`  after `follow`, when a served file was saved
+
+Bytes, such as `Snapshot.ages`, travel as base64.
+"""
+
+from collections.abc import Sequence
+from typing import Literal
+
+import msgspec
+
+from ringscope.course.official import Assignment
+from ringscope.course.report import Report, Section
+from ringscope.faults.palette import ConfWord
+from ringscope.history.marks import Lane, Mark
+from ringscope.history.operations import OperationView, ReplicaAnswer
+from ringscope.history.run_history import History, Series
+from ringscope.hunting import Finding
+from ringscope.run_engine import RunGrade
+from ringscope.run_inputs import RunInfo, RunOrigin, RunState
+from ringscope.simulation.snapshot import Snapshot
+
+__all__ = [
+    "SERVER_EVENTS",
+    "CheckedConf",
+    "ConfProblem",
+    "ConfWord",
+    "Done",
+    "Finding",
+    "Frame",
+    "Grading",
+    "GradingState",
+    "History",
+    "Hunt",
+    "Lane",
+    "LogGrading",
+    "LogLines",
+    "LogOf",
+    "LogSetGrade",
+    "Mark",
+    "OperationView",
+    "Problem",
+    "ReplicaAnswer",
+    "RunGrade",
+    "RunInfo",
+    "RunOrigin",
+    "RunState",
+    "ScenarioInfo",
+    "Series",
+]  # fmt: skip
+
+GradingState = Literal["running", "done", "failed", "cancelled"]
+
+
+class Problem(msgspec.Struct, frozen=True):
+    """An error, in the form of RFC 9457 (application/problem+json)."""
+
+    title: str
+    status: int
+    detail: str
+    type: str = "about:blank"
+
+
+#: `course`: the course's seven scenarios. `fault`: each shows one kind of fault. `ours`: all others
+#: that ship with Ringscope. `node`: the examples of nodes. `served`: files that the operator named.
+ScenarioGroup = Literal["course", "ours", "fault", "uploaded", "node", "served"]
+
+
+class ScenarioInfo(msgspec.Struct, frozen=True):
+    """A scenario. `shipped`: it comes with Ringscope or from a served file, so no client can
+    change it. `summary`: its first comment, or a sentence made from its settings."""
+
+    name: str
+    text: str
+    shipped: bool
+    summary: str
+    group: ScenarioGroup
+
+
+class ServedFile(msgspec.Struct, frozen=True):
+    """A `file` that the server reads again when it is saved, and the `name` of its scenario.
+
+    `version` and, for a `.py`, `node` (as in `NODE`) are of the last content that could be loaded.
+    `error`: why today's cannot.
+    """
+
+    file: str
+    name: str
+    node: str | None
+    version: str
+    error: str | None
+
+
+class ServedFileList(msgspec.Struct, frozen=True):
+    """All files that are served."""
+
+    files: Sequence[ServedFile]
+
+
+class Frame(msgspec.Struct, frozen=True, gc=False):
+    """What viewers of a run are sent. `number` counts the frames of a run; a page that misses one
+    has to watch the run again.
+
+    `complete`: it has everything. Otherwise `history` has what changed since frame `number - 1`,
+    and `snapshot.keys` is null if they are unchanged. The frame of a seek has no history.
+    """
+
+    run: str
+    number: int
+    complete: bool
+    state: RunState
+    snapshot: Snapshot
+    history: History | None
+
+
+class Grading(msgspec.Struct, frozen=True):
+    """A grading of scenarios, of which `done` of `total` runs are complete.
+
+    `reports`: one per seed, as far as they are known. `error`: why it `failed`.
+    """
+
+    job: str
+    state: GradingState
+    seeds: str
+    scenarios: Sequence[str]
+    done: int
+    total: int
+    reports: Sequence[Report]
+    error: str | None = None
+
+
+class Hunt(msgspec.Struct, frozen=True):
+    """A search for runs of `scenario` that violate a guarantee.
+
+    `tried`: schedules so far; `broke`: those that violated a guarantee; `seconds`: how long it has
+    taken; `shrinking`: one of them is being made smaller. `error`: why it `failed` or was ended.
+    """
+
+    job: str
+    state: GradingState
+    scenario: str
+    tried: int = 0
+    broke: int = 0
+    seconds: float = 0.0
+    shrinking: bool = False
+    findings: Sequence[Finding] = ()
+    error: str | None = None
+
+
+class LogOf(msgspec.Struct, frozen=True):
+    """The log of one of the course's scenarios, `test`, in a log set.
+
+    `replay`: id of the run that shows it, and of its lines; null: there is none, for the reason
+    `why`. `lines`: how many it has; `unread`: those that are neither blank nor understood.
+    """
+
+    test: str
+    replay: str | None
+    lines: int = 0
+    unread: int = 0
+    why: str = ""
+
+
+class LogSetGrade(msgspec.Struct, frozen=True):
+    """The grade of the logs of one submission, called `path`.
+
+    `official` and `strict`: null if that rubric was not requested. `error`: a sentence, if the logs
+    could not be graded; then `kind` may be null. `notes`: what else is worth knowing.
+    """
+
+    path: str
+    kind: Assignment | None
+    official: Section | None
+    strict: Section | None
+    notes: Sequence[str]
+    error: str | None
+    logs: Sequence[LogOf]
+
+
+class LogGrading(msgspec.Struct, frozen=True):
+    """The grades of an upload; stored until newer ones need the room."""
+
+    id: str
+    created: str
+    sets: Sequence[LogSetGrade]
+
+
+class LogLines(msgspec.Struct, frozen=True):
+    """Lines of a log, which has `total` lines; `first`: number of the first one."""
+
+    first: int
+    total: int
+    lines: Sequence[str]
+
+
+class ConfProblem(msgspec.Struct, frozen=True):
+    """An error on `line` (from 1) of a `.conf`; null: it concerns the whole file."""
+
+    line: int | None
+    message: str
+
+
+class StateHash(msgspec.Struct, frozen=True):
+    """A hash of the whole state of peers and network after `tick` ticks."""
+
+    tick: int
+    hash: str
+
+
+class CheckedConf(msgspec.Struct, frozen=True):
+    """The result of checking a `.conf`: its errors, or else the run that it describes."""
+
+    problems: Sequence[ConfProblem]
+    run_id: str = ""
+    peers: int = 0
+    ticks: int = 0
+    seed: int = 0
+
+
+class Done(msgspec.Struct, frozen=True):
+    """An answer without content."""
+
+
+#: Payloads of the events that the server sends, by name.
+SERVER_EVENTS: dict[str, type[msgspec.Struct]] = {
+    "frame": Frame,
+    "run": RunInfo,
+    "grade": RunGrade,
+    "gone": Problem,
+    "files": ServedFileList,
+}

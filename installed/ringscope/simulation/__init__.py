@@ -1,0 +1,1 @@
+"""The simulation: all peers of a run, the network between them, and the clock."""

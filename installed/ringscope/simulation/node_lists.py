@@ -1,0 +1,97 @@
+"""Member lists without a protocol of ours: users' nodes keep them, or have none."""
+
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from ringscope.events import (
+    MembershipEvent,
+    MembersJoined,
+    MembersRemoved,
+    MembersSuspected,
+    MembersTrusted,
+)
+from ringscope.nodes.node import Node
+from ringscope.protocol.membership.lists import ABSENT, JOINING, MEMBER, REMOVED
+from ringscope.protocol.ring import Ring
+from ringscope.scenario import Scenario
+from ringscope.simulation.member_lists import MemberLists
+
+
+class NodeLists(MemberLists):
+    """Mirrors the `members` of each node.  A node that keeps none lists only itself here, and has
+    all peers on its ring.
+    """
+
+    def __init__(self, size: int, scenario: Scenario, ticks: int, seed: int) -> None:
+        self._are_kept = scenario.code is not None and scenario.code.keeps_members
+        #: By peer: the other members that it lists and those that it suspects, all from 1.
+        self._views: dict[int, tuple[set[int], set[int]]] = {}
+        super().__init__(size, scenario, ticks, seed)
+
+    def grow(self, size: int) -> None:
+        """Make room for `size` peers."""
+        super().grow(size)
+        self._all = Ring(range(1, size + 1), *self.placement)
+
+    def start(self, peer: int, now: int, founder: bool, seeks: bool = False) -> None:
+        """Start a peer; without a list to keep it is a member at once."""
+        super().start(peer, now, founder or not self._are_kept)
+        self._views[peer + 1] = set(), set()
+
+    def leave(self, peer: int) -> None:
+        """Let a peer leave; any goodbye is up to its node."""
+        super().leave(peer)
+        self.last_seen[peer, peer] = REMOVED
+
+    def ring(self, peer: int) -> Ring | None:
+        """Return the ring of `peer`."""
+        return super().ring(peer) if self._are_kept else self._all
+
+    def take(self, now: int, peer: int, node: Node) -> Iterator[MembershipEvent]:
+        """Copy the list of the node of `peer` (from 1), and yield its changes.
+
+        Raises `ValueError` if it has something else than peers.
+        """
+        heard = self._heard(now, node)
+        heard.pop(peer, None)
+        listed = set(heard)
+        if strangers := listed - self._all.listed:
+            raise ValueError(
+                f"self.members has {min(map(repr, strangers))}; peers are 1 to {self.size}"
+            )
+        suspects = getattr(node, "suspects", None)
+        if suspects is None:
+            suspects = [member for member, tick in heard.items() if now - tick > self.t_fail]
+        suspected = listed.intersection(suspects)
+        row, own = [ABSENT] * self.size, self.last_seen[peer - 1]
+        trusted_from = now - self.t_fail  # snapshots tell suspects by their age
+        for member, tick in heard.items():
+            shown = min(tick, trusted_from - 1) if member in suspected else max(tick, trusted_from)
+            row[member - 1] = max(shown, 0)
+        row[peer - 1] = now if own[peer - 1] >= 0 else REMOVED
+        own[:], self.last_turn[peer - 1] = row, now
+        if (listed, suspected) != self._views[peer]:
+            yield from self._changes(now, peer, listed, suspected)
+
+    def _heard(self, now: int, node: Node) -> dict[Any, int]:
+        """Return by member when the node last heard of it; now, unless it has a tick for that."""
+        if not isinstance(node.members, Mapping):
+            return dict.fromkeys(node.members, now)
+        skew, members = node.now - now, node.members.items()
+        return {m: min(tick - skew, now) if type(tick) is int else now for m, tick in members}
+
+    def _changes(
+        self, now: int, peer: int, listed: set[int], suspected: set[int]
+    ) -> Iterator[MembershipEvent]:
+        (was_listed, was_suspected), self._views[peer] = self._views[peer], (listed, suspected)
+        if listed and self.state[peer - 1] == JOINING:
+            self.state[peer - 1] = MEMBER
+        self.invalidate_ring(peer - 1)
+        for kind, members in (
+            (MembersJoined, listed - was_listed),
+            (MembersTrusted, (was_suspected - suspected) & listed),
+            (MembersSuspected, suspected - was_suspected),
+            (MembersRemoved, was_listed - listed),
+        ):
+            if members:
+                yield kind(now, [peer] * len(members), sorted(map(int, members)))

@@ -1,0 +1,296 @@
+"""The state of a cluster at one tick as an immutable value, for drawing."""
+
+from collections.abc import Mapping, Sequence
+from typing import Any, Literal
+
+import msgspec
+import numpy as np
+from numpy.typing import NDArray
+
+from ringscope.emulnet.emulnet import EmulNet
+from ringscope.nodes.runner import NodeRunner
+from ringscope.protocol.membership.lists import ABSENT, DOWN
+from ringscope.protocol.messages import Copy
+from ringscope.protocol.node import KeyValueNode
+from ringscope.protocol.ring import FULL_CIRCLE, Ring, key_position, peer_positions
+from ringscope.simulation.active_faults import ActiveFaults, FaultView
+from ringscope.simulation.member_lists import MemberLists
+
+Matrix = NDArray[Any]
+PeerState = Literal["waiting", "joining", "member", "leaving", "failed", "left"]
+Unknown = Literal["messages", "ages", "positions", "keys"]
+
+#: In `Snapshot.ages`: the observer does not have the member in its list.
+NOT_LISTED = 255
+
+#: More positions on the ring than this are not listed.
+PLACES_SHOWN = 1000
+#: Keys listed one by one.
+KEYS_SHOWN = 500
+#: Of more membership messages only every second, third, ... one is listed.
+GOSSIP_SHOWN = 1000
+#: Largest side of the square of ages; larger clusters are condensed.
+AGES_SIDE = 1000
+#: Rows of the membership matrices processed at a time; fewer than 256, so that sums fit into a
+#: byte.
+_ROWS = 64
+
+
+class PeerView(msgspec.Struct, frozen=True, gc=False):
+    """One peer: its actual state, and how the other peers see it.
+
+    position: its (first) position on the ring as a share of the circle, 0 <= position < 1.
+    since: tick in which it last started, crashed, began to leave, or left.
+    copies: keys stored, without tombstones.
+    known_by, suspected_by: live other peers that list or suspect it.
+    pace: ticks between two turns (1: normal, 0: paused).
+    """
+
+    peer: int
+    state: PeerState
+    position: float
+    since: int
+    copies: int
+    known_by: int
+    suspected_by: int
+    pace: int = 1
+
+
+class KeyView(msgspec.Struct, frozen=True, gc=False):
+    """One key, its replica set and its copies.
+
+    replicas: the replica set over the live members, primary first.
+    holders: live peers with the newest version; stale: live peers with an older one.
+    """
+
+    key: str
+    position: float
+    value: str
+    replicas: Sequence[int]
+    holders: Sequence[int]
+    stale: Sequence[int]
+
+
+class MessageView(msgspec.Struct, frozen=True, gc=False):
+    """Messages sent in the snapshot's last tick; columns as in `events.MessagesSent`.
+
+    every: only each `every`-th membership message is listed (1: all); store messages are complete.
+    membership: how many of those listed, the first ones, are membership messages.
+    """
+
+    kinds: Sequence[str]
+    sources: Sequence[int]
+    targets: Sequence[int]
+    fates: Sequence[int]
+    every: int = 1
+    membership: int = 0
+
+
+class Snapshot(msgspec.Struct, frozen=True, gc=False):
+    """State after `tick` ticks have been computed (0: before the first one).
+
+    ages: a square of bytes, row = observer, column = member: ticks since the observer saw a newer
+    heartbeat of the member (of a paused observer: until its last turn), at most 254, or
+    `NOT_LISTED`. None: too large to send this time.
+    ages_side: its side; N up to `AGES_SIDE` peers.  In larger clusters each cell is a block of
+    ceil(N / ages_side) peers by as many and shows the worst of them: the oldest age, or
+    `NOT_LISTED`. A peer's own entry, and observers that are down, count only if the block has
+    nothing else.
+    keys: in byte order, at most `KEYS_SHOWN` of the `key_count` there are; None on the wire:
+    unchanged since the frame before.
+    faults: the active faults, in the order in which they began.
+    places: by peer all its positions on the ring, if it has several; None: too many to draw.
+    attributes: of users' nodes, by peer: the name and the shortened value of each.
+    unknown: what a snapshot made from a log cannot show.  Without `messages` there are none, nor
+    `faults`; without `ages` there are only 0 for listed and `NOT_LISTED`; without `positions` peers
+    and keys are spaced evenly in order; without `keys` the replicas are the peers that answered,
+    and the holders those that reported success.
+    """
+
+    tick: int
+    peers: Sequence[PeerView]
+    ages: bytes | None
+    keys: Sequence[KeyView] | None
+    messages: MessageView
+    key_count: int
+    ages_side: int
+    unknown: Sequence[Unknown] = ()
+    faults: Sequence[FaultView] = ()
+    places: Sequence[Sequence[float]] | None = ()
+    attributes: Sequence[Mapping[str, str]] = ()
+
+
+def take_snapshot(
+    tick: int,
+    peers: Sequence[tuple[PeerState, int]],
+    group: MemberLists,
+    nodes: Sequence[KeyValueNode | NodeRunner],
+    network: EmulNet,
+    in_force: ActiveFaults,
+    ages: bool,
+) -> Snapshot:
+    """Return the state of a cluster after `tick` ticks; changes nothing.
+
+    peers: state of each, and since when.
+    """
+    keys = key_views(nodes, group)
+    now = tick - 1
+    block = _block(group.size)
+    views = [
+        PeerView(
+            number,
+            state,
+            peer_positions(number)[0] / FULL_CIRCLE,
+            since,
+            sum(copy.value is not None for copy in node.copies.values()),
+            known_by,
+            suspected_by,
+            in_force.pace(number),
+        )
+        for number, ((state, since), node, known_by, suspected_by) in enumerate(
+            zip(peers, nodes, *_believers(group, now), strict=True), start=1
+        )
+    ]
+    return Snapshot(
+        tick,
+        views,
+        _ages(group, now, block) if ages else None,
+        keys[:KEYS_SHOWN],
+        _messages(network),
+        len(keys),
+        -(-group.size // block),
+        faults=in_force.views(max(now, 0)),
+        places=_places(group),
+        attributes=[node.attributes() for node in nodes if isinstance(node, NodeRunner)],
+    )
+
+
+def _places(group: MemberLists) -> Sequence[Sequence[float]] | None:
+    count = group.placement.virtual_nodes
+    if count == 1:
+        return ()
+    if count * group.size > PLACES_SHOWN:
+        return None
+    peers = range(1, group.size + 1)
+    return [
+        [round(place / FULL_CIRCLE, 4) for place in peer_positions(peer, count)] for peer in peers
+    ]
+
+
+def _block(size: int) -> int:
+    """Return how many peers share a row and a column of the ages."""
+    return max(1, -(-size // AGES_SIDE))
+
+
+def _believers(group: MemberLists, now: int) -> tuple[list[int], list[int]]:
+    """Return by member how many other live peers list it, and how many suspect it."""
+    known_by = np.zeros(group.size, np.int64)
+    suspected_by = np.zeros(group.size, np.int64)
+    recent = now - group.t_fail
+    running = np.flatnonzero(group.state != DOWN)
+    # a few rows at a time stay in the processor's cache, and their sums fit into a byte
+    for first in range(0, len(running), _ROWS):
+        some = running[first : first + _ROWS]
+        seen = _last_seen(group, now, some)
+        seen[np.arange(len(some)), some] = ABSENT
+        listed = seen >= 0
+        known_by += _column_sums(listed)
+        suspected_by += _column_sums(listed & (seen < recent))
+    return known_by.tolist(), suspected_by.tolist()
+
+
+def _column_sums(cells: NDArray[np.bool_]) -> NDArray[np.uint8]:
+    sums: NDArray[np.uint8] = np.add.reduce(cells.view(np.uint8), axis=0, dtype=np.uint8)
+    return sums
+
+
+def _ages(group: MemberLists, now: int, block: int) -> bytes:
+    """Return the ages in blocks of `block` by `block` peers; see `Snapshot`."""
+    rows = block * max(1, _ROWS // block)
+    squares = []
+    for first in range(0, group.size, rows):
+        seen = _seen(group, now, first, rows, block)
+        squares.append(_fold(_fold(seen, block, np.minimum).T, block, np.minimum).T)
+    oldest: Matrix = np.concatenate(squares)
+    age = np.subtract(now, oldest, dtype=oldest.dtype)  # which has room for any tick
+    np.clip(age, 0, NOT_LISTED - 1, out=age)
+    age[oldest < 0] = NOT_LISTED
+    return bytes(age.astype(np.uint8))
+
+
+def _seen(group: MemberLists, now: int, first: int, rows: int, block: int) -> Matrix:
+    """Return when these observers last saw their members, without entries that must not count."""
+    observers = np.arange(first, min(first + rows, group.size))
+    seen: Matrix = _last_seen(group, now, observers)
+    some = observers - first
+    unheard = np.iinfo(seen.dtype).max  # younger than anything, so it never shows
+    seen[some, first + some] = unheard
+    down = group.state[first : first + rows] == DOWN
+    if down.any():
+        all_down = np.repeat(_fold(down, block, np.logical_and), block)[: len(seen)]
+        seen[down] = unheard
+        seen[all_down] = ABSENT
+    return seen
+
+
+def _last_seen(group: MemberLists, now: int, observers: NDArray[np.int64]) -> Matrix:
+    """Return when these peers last saw their members, by the clock of a paused one."""
+    seen: Matrix = group.last_seen[observers]
+    behind = now - group.last_turn[observers]
+    for row in np.flatnonzero((behind > 0) & (group.state[observers] != DOWN)).tolist():
+        seen[row, seen[row] >= 0] += behind[row]
+    return seen
+
+
+def _fold(cells: Matrix, block: int, by: np.ufunc) -> Matrix:
+    """Return one row for every `block` rows."""
+    folded = cells[::block].copy()
+    for k in range(1, block):
+        others = cells[k::block]
+        by(folded[: len(others)], others, out=folded[: len(others)])
+    return folded
+
+
+def _messages(network: EmulNet) -> MessageView:
+    one, other = network.membership_traffic(), network.store_traffic()
+    every = max(1, -(-len(one.kinds) // GOSSIP_SHOWN))
+    return MessageView(
+        one.kinds[::every] + other.kinds,
+        one.sources[::every] + other.sources,
+        one.targets[::every] + other.targets,
+        one.fates[::every] + other.fates,
+        every,
+        len(one.kinds[::every]),
+    )
+
+
+def key_views(nodes: Sequence[KeyValueNode | NodeRunner], group: MemberLists) -> list[KeyView]:
+    """Return all keys that exist, in byte order."""
+    newest: dict[str, Copy] = {}
+    holders: dict[str, list[tuple[int, Copy]]] = {}
+    for index, node in enumerate(nodes):
+        for key, copy in node.copies.items():
+            holders.setdefault(key, []).append((index + 1, copy))
+            if key not in newest or newest[key].version < copy.version:
+                newest[key] = copy
+    if not newest:
+        return []
+    ring = Ring(group.members(), *group.placement)
+
+    def is_newest(key: str, copy: Copy) -> bool:
+        if isinstance(nodes[0], NodeRunner):  # its versions are inferred
+            return copy.value == newest[key].value
+        return copy == newest[key]
+
+    return [
+        KeyView(
+            key,
+            key_position(key) / FULL_CIRCLE,
+            newest[key].value or "",
+            ring.replicas(key),
+            [peer for peer, copy in holders[key] if is_newest(key, copy)],
+            [peer for peer, copy in holders[key] if not is_newest(key, copy)],
+        )
+        for key in sorted(newest)
+        if newest[key].value is not None
+    ]

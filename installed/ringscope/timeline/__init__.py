@@ -1,0 +1,1 @@
+"""Import path of release 0.6; see `ringscope.actions`."""

@@ -1,0 +1,5 @@
+all:
+	cp program.sh Application
+	chmod +x Application
+clean:
+	rm -f Application

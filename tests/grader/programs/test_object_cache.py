@@ -1,0 +1,39 @@
+"""Students share compiled files only where they share the sources."""
+
+import shutil
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+import pytest
+from tests.grader.programs.conftest import LIMITS
+
+from ringscope.grader.programs.object_cache import ObjectCache
+from ringscope.grader.programs.program import build
+from ringscope.grader.programs.sandbox import CommandResult, Sandboxes, new_sandbox
+
+FILES = {
+    "Makefile": "all: Log.o\n\tg++ -o Application Log.o\nLog.o: Log.cpp\n\tg++ -c Log.cpp\n",
+    "Log.cpp": '#include "Log.h"\nint main() { return CODE; }\n',
+}
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(shutil.which("g++") is None, reason="g++ is not installed")
+def test_a_file_is_compiled_once_for_each_version_of_its_headers(
+    sandboxes: Sandboxes, tmp_path: Path
+) -> None:
+    objects, commands = ObjectCache(tmp_path / "base" / "objects"), []
+
+    def run(command: Sequence[str], *rest: Any) -> CommandResult:
+        commands.append(command[0])
+        return sandboxes.run(command, *rest)
+
+    for student, code in {"ann": 1, "bob": 2, "cid": 1}.items():
+        work = new_sandbox(sandbox := tmp_path / "base" / student)
+        for name, text in {**FILES, "Log.h": f"#define CODE {code}"}.items():
+            (work / name).write_text(text)
+        assert build(sandbox, run, LIMITS, objects).built
+        assert "g++ -c" not in sandbox.with_suffix(".txt").read_text()
+        assert run(["./Application"], sandbox, LIMITS, tmp_path / "printed").code == code
+    assert commands.count("g++") == 2
