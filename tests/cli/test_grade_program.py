@@ -257,6 +257,7 @@ def test_nodes_are_graded_like_programs(invoke: Invoke) -> None:
 
 @needs_make
 @pytest.mark.slow
+@pytest.mark.usefixtures("invoke")  # for its folder
 def test_the_autograder_grades_with_only_its_own_files_and_requirements() -> None:
     hand_in("staff", PERFECT_TOO)
     write_tests()

@@ -33,7 +33,7 @@ def play(node: str, seed: str = "", conf: str = "") -> None:
         return
     log, errors = DebugLog(store=scenario.crud_test is not None), NodeErrors()
     run(scenario, int(seed), [log, errors], trace=False)
-    written.write_text(log.text, "utf-8")
+    written.write_text(log.text(), "utf-8")
     if errors.events:
         raise ScenarioError(errors.text)
 

@@ -69,7 +69,7 @@ def find_submissions(
         try:
             here = submissions_in(_open(folder), folder, given, student)
         except CannotGradeError as error:
-            if len(folders) == 1 or not ARCHIVE_ENDING.search(folder.name):
+            if not ARCHIVE_ENDING.search(folder.name):
                 raise
             name = _without_ending(folder.name)  # one student's, which must not stop the others
             here = [

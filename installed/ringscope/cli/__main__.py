@@ -1,5 +1,0 @@
-"""``python -m ringscope.cli``."""
-
-from ringscope.cli import main
-
-main()

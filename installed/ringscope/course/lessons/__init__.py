@@ -1,1 +1,0 @@
-"""Lessons: TOML files whose steps are resolved by a run of the simulator."""

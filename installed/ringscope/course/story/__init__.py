@@ -1,1 +1,0 @@
-"""Stories: runs told as a sequence of scenes."""

@@ -1,1 +1,0 @@
-"""Builds and runs students' programs in sandboxes, and measures how often they pass."""

@@ -1,1 +1,0 @@
-"""Grades as files: for staff, for students, and for the platforms of courses."""

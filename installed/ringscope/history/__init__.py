@@ -1,1 +1,0 @@
-"""What happened in a run, derived from its events."""

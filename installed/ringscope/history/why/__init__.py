@@ -1,1 +1,0 @@
-"""Answers to *why*; root causes are proven by running the scenario without them."""

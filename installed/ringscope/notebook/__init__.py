@@ -1,1 +1,0 @@
-"""The notebook library behind `import ringscope as rs`."""

@@ -1,1 +1,0 @@
-"""Membership protocols, one a file; `lists` has what they share, `registry` their names."""

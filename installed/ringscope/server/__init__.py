@@ -1,1 +1,0 @@
-"""The only Flask and the only clock: REST, live sessions, storage."""

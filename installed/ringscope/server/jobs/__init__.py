@@ -1,1 +1,0 @@
-"""Work that outlives a request or runs in worker processes: tasks, gradings, failure searches."""

@@ -1,1 +1,0 @@
-"""Runs that can be watched: computed, paced, looked back at, branched, compared and asked why."""

@@ -1,1 +1,0 @@
-"""What the server keeps: its database, and the library of scenarios."""

@@ -1,1 +1,0 @@
-"""The web application: WSGI and Socket.IO, authentication, limits per client, OpenAPI."""

@@ -1,5 +1,0 @@
-all:
-	cp program.sh Application
-	chmod +x Application
-clean:
-	rm -f Application
