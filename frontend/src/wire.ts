@@ -206,6 +206,20 @@ export interface CheckedConf {
   seed: number;
 }
 
+/**
+ * What a file is, by its content. `name`: a valid one for its scenario or lesson.
+ *
+ * `text`: empty for logs and archives, and if `error` says why it has none. `notes`: what was
+ * assumed.
+ */
+export interface RecognizedFile {
+  kind: "archive" | "counts" | "lesson" | "log" | "node" | "recording" | "scenario" | "unknown";
+  name: string;
+  text: string;
+  notes: readonly string[];
+  error: string | null;
+}
+
 /** A key or a verb of a `.conf`, to be completed and explained. */
 export interface ConfWord {
   word: string;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { parseUrl, formatUrl } from "../src/routing/routes";
-import { crc32, folderOf, isScenario, logsAmong, zip } from "../src/grade/files";
+import { crc32, folderOf, logsAmong, zip } from "../src/grade/files";
 import { distribution, failingChecks, filterSubmissions, readOrder, sorted, writeOrder } from "../src/grade/classStats";
 import {
   byLog,
@@ -9,7 +9,6 @@ import {
   lostChecks,
   pointsOf,
   scenarioOf,
-  scenarioOfFile,
   shortNames,
   submissionOfReplay,
   submissionsOf,
@@ -36,13 +35,6 @@ describe("a check", () => {
     ["strict.update.must-fail", "update"],
   ])("%s belongs to the log of %s", (id, scenario) => {
     expect(scenarioOf({ id })).toBe(scenario);
-  });
-});
-
-describe("a file", () => {
-  it("may be named after its scenario", () => {
-    expect(scenarioOfFile("Read.log")).toBe("read");
-    expect(scenarioOfFile("dbg.log")).toBeNull();
   });
 });
 
@@ -188,16 +180,9 @@ describe("the URL of graded logs", () => {
 const dropped = (...paths: string[]) => paths.map((path) => ({ path, file: new File(["x"], path) }));
 
 describe("dropped files", () => {
-  it("are a scenario only if it is a single .conf", () => {
-    expect(isScenario(dropped("read.conf"))).toBe(true);
-    expect(isScenario(dropped("dbg.log"))).toBe(false);
-    expect(isScenario(dropped("a/read.conf"))).toBe(false);
-    expect(isScenario(dropped("a.conf", "b.conf"))).toBe(false);
-  });
-
-  it("are filtered for logs, except a single file", () => {
-    expect(logsAmong(dropped("output"))).toHaveLength(1);
-    expect(logsAmong(dropped("s/a.cpp", "s/dbg.log", "s/x.zip")).map(({ path }) => path)).toEqual(["s/dbg.log", "s/x.zip"]);
+  it("are sent without hidden ones, and with empty sources", () => {
+    const files = ["s/a.cpp", "s/output", "s/.git/x"].map((path) => ({ path, file: new File(["x"], path) }));
+    expect(logsAmong(files).map(({ path, file }) => [path, file.size])).toEqual([["s/a.cpp", 0], ["s/output", 1]]);
   });
 
   it("may have a common folder", () => {

@@ -230,11 +230,9 @@ def test_a_corrected_file_can_be_chosen_again(open_page: OpenPage, tmp_path: Pat
     chooser = page.get_by_label("Choose a .conf file")
     mine.write_text("MAX_NNB: 7\nTICKS: soon\n")
     chooser.set_input_files(mine)
-    alert = page.get_by_role("alert")
-    expect(alert).to_contain_text("my own (1).conf was not started")
-    expect(alert).to_contain_text("Correct the file")
-    page.keyboard.press("Escape")
-    expect(alert).to_have_count(0)
+    editor = page.get_by_role("dialog", name="Correct my own (1).conf to run it")
+    editor.get_by_role("button", name="Close").click()
+    expect(editor).to_have_count(0)
     expect(chooser).to_have_value("")
     mine.write_text("MAX_NNB: 7\nTICKS: 60\n")
     chooser.set_input_files(mine)
@@ -251,18 +249,18 @@ def test_an_invalid_seed_is_reported_at_its_field(open_page: OpenPage) -> None:
     expect(page.get_by_role("alert")).to_have_count(0)
 
 
-def test_an_invalid_conf_is_rejected_with_the_number_of_its_line(
+def test_an_invalid_conf_opens_in_the_editor_with_all_its_mistakes(
     open_page: OpenPage, run_at: RunAt
 ) -> None:
     page = open_page(run_at(20))
     expect(page.locator("[data-peer]")).to_have_count(10)
-    drop(page, "wrong.conf", "MAX_NNB: 7\nTICKS: soon\n")
-    alert = page.get_by_role("alert")
-    expect(alert).to_contain_text("wrong.conf was not started")
-    expect(alert.locator("pre")).to_contain_text(re.compile(r"2.*TICKS", re.DOTALL))
-    alert.get_by_role("button", name="Close").click()
-    expect(alert).to_have_count(0)
-    expect(page.locator("[data-peer]")).to_have_count(10)
+    drop(page, "wrong", "MAX_NNB: 7\nSEED: soon\nCOLOUR: red\nAT 5 FAIL 9\n")
+    editor = page.get_by_role("dialog", name="Correct wrong to run it")
+    expect(editor.get_by_role("listitem")).to_contain_text(["SEED", "COLOUR", "9"])
+    editor.get_by_role("textbox", name="Scenario as text").fill("MAX_NNB: 7\nTICKS: 60\n")
+    editor.get_by_role("button", name="Run", exact=True).click()
+    expect(editor).to_have_count(0)
+    expect(page.locator("[data-peer]")).to_have_count(7)
 
 
 def test_a_lost_connection_keeps_the_last_snapshot_and_reconnects(

@@ -197,7 +197,7 @@ def test_a_single_log_is_graded_as_the_guessed_scenario_or_another_one(
     open_page: OpenPage, perfect: Logs
 ) -> None:
     page = open_page("/grade")
-    drop(page, {"dbg.log": perfect["read.log"]})
+    drop(page, {"pasted.txt": perfect["read.log"].replace("\n", "\n> ").encode("utf-16")})
     expect(page.get_by_role("tab", name="Official")).to_contain_text("40 / 40")
     page.get_by_text("Choose another scenario").click()
     expect(page.get_by_role("radio", name=re.compile("^read "))).to_be_checked()
@@ -205,6 +205,14 @@ def test_a_single_log_is_graded_as_the_guessed_scenario_or_another_one(
     page.get_by_role("button", name="Grade as update").click()
     expect(page.get_by_role("tab", name="Official")).to_contain_text("0 / 40")
     expect(page.locator('[data-check="update.1"]')).to_be_visible()
+    page.reload()
+    page.get_by_text("Graded as a log of update").click()
+    expect(page.get_by_role("radio", name=re.compile("^update "))).to_be_checked()
+
+    drop(page, {"a.conf": "MAX_NNB: 3", "b.cfg": "# é\nMAX_NNB: 4\nTICKS: 30".encode("cp1252")})
+    page.get_by_role("button", name="b.cfg scenario").click()
+    expect(page.get_by_text("read as Windows-1252")).to_be_visible()
+    expect(page.locator("[data-peer]")).to_have_count(4)
 
 
 def test_the_page_asks_for_the_scenario_of_an_unclear_log(open_page: OpenPage) -> None:
@@ -228,7 +236,7 @@ def test_files_that_cannot_be_graded_are_rejected_with_a_reason(
     page.keyboard.press("Escape")
     expect(dialog).to_have_count(0)
     drop(page, {"a.cpp": "int main", "b.cpp": "int main"})
-    expect(page.get_by_role("alert")).to_contain_text("no .log or .zip among the files")
+    expect(page.get_by_role("alert")).to_contain_text("no log or archive among the files")
     expect(page.locator("[data-peer]")).to_have_count(10)
 
 

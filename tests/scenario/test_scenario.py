@@ -302,7 +302,7 @@ def test_files_that_cannot_be_read(tmp_path: Path) -> None:
         return str(caught.value)
 
     assert "is a directory" in refusal(tmp_path)
-    (tmp_path / "read.conf").write_bytes(b"MAX_NNB: \xff\xfe")
+    (tmp_path / "read.conf").write_bytes(b"MAX_NNB: \xff\0")
     assert "is not plain text" in refusal(tmp_path / "read.conf")
     assert f"did you mean {tmp_path / 'read.conf'}?" in refusal(tmp_path / "raed.conf")
     assert "does not exist" in refusal(tmp_path / "no folder" / "x.conf")

@@ -43,6 +43,7 @@ def test_without_token_or_ownership_only_these_commands_change_something() -> No
     assert {one.function.__name__ for one in commands if one.open_to in ("guests", "anyone")} == {
         "start", "branch", "check_conf", "play_lesson", "grade_logs", "start_hunt", "cancel_hunt",
         "run_experiment", "vote", "watch", "unwatch", "seek", "follow_files", "edit_lesson",
+        "recognize_file",
     }  # fmt: skip
 
 

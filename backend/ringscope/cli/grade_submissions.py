@@ -51,7 +51,7 @@ WORTH_PROCESSES_BYTES = 50_000_000
     help="Output format.",
 )
 @click.option("--out", type=click.Path(path_type=Path), help="Output file, or folder.")
-@click.option("--conf", metavar="NAME|FILE", help="Scenario of a file named dbg.log, such as read.")
+@click.option("--conf", metavar="NAME|FILE", help="Scenario of logs that do not tell it.")
 @edition_option(EDITION_OF_LOGS)
 @jobs_option
 @click.pass_context
@@ -67,8 +67,8 @@ def grade_log(
 ) -> None:
     """Grade logs that any program wrote, of one submission or of a class.
 
-    PATH is a folder with logs named after the course's scenarios, such as create.log; a folder that
-    ringscope run wrote; one dbg.log; or a folder or zip of many of these.
+    PATH is a log, or a folder or archive with logs, such as the download of a class.  The name or
+    the content of a log tells its scenario.
     """
     from ringscope.grader import CannotGradeError, find_log_sets, grade_log_set, scenario_assignment
 

@@ -2,7 +2,7 @@
 
 import os
 from pathlib import Path
-from typing import Literal, TextIO
+from typing import BinaryIO, Literal
 
 import click
 
@@ -30,7 +30,7 @@ from ringscope.testcases import find_conf, shipped
 )
 @click.option(
     "--token-file",
-    type=click.File(encoding="utf-8"),
+    type=click.File("rb"),
     help="File with the token that changes require, unless RINGSCOPE_TOKEN holds it; needed if "
     "HOST is not this machine.",
 )
@@ -85,7 +85,7 @@ def serve(
     nodes: tuple[Path, ...],
     host: str,
     port: int,
-    token_file: TextIO | None,
+    token_file: BinaryIO | None,
     guests: bool,
     public_url: str | None,
     embed_from: tuple[str, ...],
@@ -108,9 +108,7 @@ def serve(
     app.serve(
         host=host,
         port=port,
-        token=token_file.read().strip()
-        if token_file
-        else os.environ.get("RINGSCOPE_TOKEN") or None,
+        token=_token_in(token_file) if token_file else os.environ.get("RINGSCOPE_TOKEN") or None,
         guests=guests,
         public_url=public_url,
         embed_from=embed_from,
@@ -121,3 +119,12 @@ def serve(
         log_format=log_format,
         log_level=log_level,
     )
+
+
+def _token_in(file: BinaryIO) -> str:
+    from ringscope.intake import IntakeError, decode
+
+    try:
+        return decode(file.read()).text.strip()
+    except IntakeError as error:
+        raise BadInput(f"--token-file {file.name}: {error}") from None

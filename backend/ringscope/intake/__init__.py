@@ -6,7 +6,7 @@ Each step returns notes that say what it assumed, or raises `IntakeError`.
 """
 
 from ringscope.intake.archives import ARCHIVE_ENDING, ZipLimits, is_archive
-from ringscope.intake.decoding import NotedText, decode, open_text, read_file
+from ringscope.intake.decoding import NotedText, decode, read_file, read_lines
 from ringscope.intake.files import DiskFile, IntakeError, UserFile, head_of
 from ringscope.intake.log_runs import MAX_RESTORED, RestoredLog, runs_in
 from ringscope.intake.recognition import (
@@ -15,6 +15,7 @@ from ringscope.intake.recognition import (
     FileKind,
     clean_name,
     is_log,
+    is_recording,
     kind_of,
 )
 from ringscope.intake.students import by_student
@@ -41,11 +42,12 @@ __all__ = [
     "head_of",
     "is_archive",
     "is_log",
+    "is_recording",
     "kind_of",
-    "open_text",
     "open_tree",
     "parent_of",
     "read_file",
+    "read_lines",
     "runs_in",
     "unwrap",
     "uploaded_tree",

@@ -1,13 +1,14 @@
 """Turns bytes into text: the content of files, and the names in archives."""
 
 import codecs
+import logging
 import re
 import unicodedata
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from io import TextIOWrapper
 from pathlib import Path
-from typing import NamedTuple, TextIO
+from typing import NamedTuple
 
 from ringscope.intake.files import IntakeError, require_text
 
@@ -36,6 +37,12 @@ class NotedText(NamedTuple):
 
     text: str
     notes: tuple[str, ...] = ()
+
+    def reported(self, name: str) -> str:
+        """Return the text, and log the notes; a shell or notebook shows them on standard error."""
+        for note in self.notes:
+            logging.getLogger("ringscope.intake").warning("%s %s", name, note)
+        return self.text
 
 
 def read_file(path: Path, limit: int) -> NotedText:
@@ -77,14 +84,19 @@ def decode_leniently(data: bytes) -> str:
     return text.removeprefix("\ufeff")
 
 
-def open_text(path: Path) -> TextIO:
-    """Open a file of Unicode text that may be too large to read at once; raises `OSError`."""
-    file = path.open("rb")
-    head = file.peek(8)
-    encoding = wide_encoding(head) or "UTF-8"
-    if head.startswith(mark := "\ufeff".encode(encoding)):
-        file.read(len(mark))
-    return TextIOWrapper(file, encoding)
+def read_lines(path: Path) -> Iterator[str]:
+    """Yield the lines of a file too large for `read_file`, and log a guess; raises `OSError`."""
+    with path.open("rb") as file:
+        wide, notes = wide_encoding(file.peek(8)), set[str]()
+        with TextIOWrapper(file, wide or "latin-1", "replace") as lines:
+            for line in lines:
+                if wide or line.isascii():
+                    yield line.removeprefix("\ufeff")
+                else:
+                    decoded = _decode_narrow(line.encode("latin-1"), None)
+                    notes.update(decoded.notes)
+                    yield decoded.text
+    NotedText("", tuple(sorted(notes))).reported(path.name)
 
 
 def wide_encoding(head: bytes) -> str | None:
@@ -97,7 +109,8 @@ def _decode_narrow(data: bytes, charset: str | None) -> NotedText:
         return NotedText(data.decode().lstrip("\ufeff"))
     if charset:
         with suppress(ValueError, LookupError):
-            return NotedText(data.decode(charset))
+            # Python has codecs that are no character sets, and yield half characters.
+            return NotedText(data.decode(charset).encode().decode())
     text = "".join(map(_decode_line, data.splitlines(keepends=True)))
     return NotedText(text, ("is not UTF-8 and was read as Windows-1252",))
 

@@ -72,7 +72,7 @@ def head_of(file: UserFile, size: int = _SIGNATURE_BYTES) -> bytes:
     try:
         with file.open() as stream:
             return stream.read(size)
-    except (IntakeError, OSError):
+    except (ValueError, OSError):
         return b""
 
 

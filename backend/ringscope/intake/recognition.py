@@ -24,7 +24,7 @@ KIND_NAMES: dict[FileKind, str] = {
 
 #: In this order: recordings, nodes and lessons may contain a scenario.
 _SIGNS: dict[FileKind, str] = {
-    "recording": r'\A\s*+\{\s*+"event": ?"',
+    "recording": r'\A\ufeff?\s*+\{.*?"event": ?"',
     "node": r"^(from [\w.]++ import |import [\w.]++\r?$|class \w++[(:]|def \w++\()",
     "lesson": r"^[^#\n]{0,20}\[\[ ?steps ?\]\]|^scenario ?= ?[\"']",
     "counts": r"^node ++\d++ ++(\( *+\d+, *+\d+\)|sent_total)",
@@ -59,6 +59,11 @@ def is_log(data: bytes) -> bool:
     lines = [line for line in text.splitlines() if line.strip()]
     records = [HEAD.search(line) is not None and not line.startswith("#") for line in lines]
     return 3 * sum(records) >= len(lines) or sum(records[:20]) >= 10
+
+
+def is_recording(text: str) -> bool:
+    """Return whether a text begins with an event."""
+    return re.match(_SIGNS["recording"], text) is not None
 
 
 def clean_name(name: str) -> str:

@@ -6,15 +6,15 @@ the code that is loaded already, and the files of `node_folders`.
 
 import os
 import re
-from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from importlib.util import decode_source
 from io import BytesIO
 from pathlib import Path
 from tokenize import detect_encoding
 
 from ringscope.actions.line_parser import ScenarioError
+from ringscope.intake import IntakeError, decode
 from ringscope.nodes.code import DIGEST_DIGITS, LOADED, NodeCode, from_source, reference_of
 from ringscope.testcases import NODES_DIR
 
@@ -95,10 +95,13 @@ def read_source(path: Path) -> str:
     if len(content) > MAX_SOURCE:
         raise ScenarioError(f"{path}: is larger than {MAX_SOURCE:,} bytes; is it really a node?")
     try:
-        is_utf16 = content.startswith((BOM_UTF16_LE, BOM_UTF16_BE))
-        return decode_source(content.decode("utf-16").encode() if is_utf16 else content)
-    except (SyntaxError, UnicodeError):
-        raise ScenarioError(f"{path}: is not in UTF-8; save it in that encoding") from None
+        decoded = decode(content)
+    except IntakeError as error:
+        raise ScenarioError(f"{path}: {error}") from None
+    if b"\0" not in content:
+        with suppress(SyntaxError, UnicodeError, LookupError):
+            return decode_source(content)  # as Python does: a comment may name the encoding
+    return re.sub(r"\r\n?", "\n", decoded.reported(path.name))
 
 
 def write_source(path: Path, source: str) -> None:

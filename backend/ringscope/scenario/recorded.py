@@ -6,10 +6,10 @@ All but injected actions that the run rejected: they are part of its id, and cha
 import json
 import re
 from collections.abc import Iterable
-from contextlib import suppress
 from pathlib import Path
 
 from ringscope.actions.line_parser import ScenarioError
+from ringscope.intake import KIND_BYTES, KIND_NAMES, DiskFile, head_of, kind_of, read_lines
 from ringscope.scenario.rules import NEWEST_RULES, rules_of
 from ringscope.scenario.run_id import run_to_conf
 from ringscope.scenario.scenario import Scenario, parse_scenario, read_conf
@@ -17,9 +17,8 @@ from ringscope.scenario.stored_text import as_stored
 from ringscope.scenario.with_node import NodeSource, node_code, parse_with_node, scenario_of
 from ringscope.testcases import is_node_file
 
-#: How a recording begins, and a part of one.
-RECORDING = '{"event":"'
-_INJECTED = '{"event":"ActionApplied",'
+_OTHER_COMMANDS = {"log": "grade-log", "lesson": "lesson"}
+_INJECTED = '"ActionApplied"'
 
 
 def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
@@ -27,13 +26,13 @@ def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
 
     Only its first event and those of injected actions are needed.
     """
-    events = iter(lines)
+    events = filter(None, map(str.strip, lines))
     try:
         start = json.loads(next(events, ""))
         name = re.sub(r"[^A-Za-z0-9_-]+", "-", start["name"]).strip("-_")[:64] or "unnamed"
         rules = rules_of(start["engine"])
-        actions = [json.loads(line) for line in events if line.startswith(_INJECTED)]
-        injected = [action["line"] for action in actions if action["injected"]]
+        actions = [json.loads(line) for line in events if _INJECTED in line]
+        injected = [action["line"] for action in actions if action.get("injected")]
         conf = run_to_conf(start["scenario"], int(start["seed"]), rules, injected)
     except (AttributeError, KeyError, TypeError, ValueError) as error:
         raise ScenarioError(
@@ -50,26 +49,26 @@ def load_run(path: Path | str, node: NodeSource | None = None) -> Scenario:
     node: for all peers to run.  The code of a node is executed.  Raises `ScenarioError`.
     """
     path = Path(path)
+    kind = kind_of(head_of(DiskFile(path), KIND_BYTES))  # a pipe stays unread
     if is_node_file(path):
         scenario = scenario_of(node_code(path))
         name, conf = scenario.name, scenario.text
-    elif _is_recording(path):
-        with open(path, encoding="utf-8-sig", errors="replace") as file:
-            try:
-                name, conf = recorded_run(file)
-            except ScenarioError as error:
-                raise error.with_location(str(path)) from None
+    elif kind == "recording":
+        try:
+            name, conf = recorded_run(read_lines(path))
+        except ScenarioError as error:
+            raise error.with_location(str(path)) from None
     else:
         name, conf = path.stem, read_conf(path)
     source = path.name or str(path)
-    if node is None:
+    if node is not None:
+        return parse_with_node(conf, name, source, node_code(node))
+    try:
         return parse_scenario(conf, name, source)
-    return parse_with_node(conf, name, source, node_code(node))
-
-
-def _is_recording(path: Path | str) -> bool:
-    if not Path(path).is_file():  # a pipe could not be read again
-        return False
-    with suppress(OSError, ValueError), open(path, encoding="utf-8-sig") as file:
-        return file.read(len(RECORDING)) == RECORDING
-    return False
+    except ScenarioError:
+        if kind not in _OTHER_COMMANDS:
+            raise
+        advice = f"use `ringscope {_OTHER_COMMANDS[kind]}`"
+        raise ScenarioError(
+            f"{source}: it is {KIND_NAMES[kind]}, not a scenario; {advice}"
+        ) from None

@@ -15,6 +15,7 @@ from ringscope.actions.param_types import MAX_TICKS
 from ringscope.faults.palette import ConfWord, timeline_words
 from ringscope.faults.registry import parse_line, parse_tokens, split_tick, validate
 from ringscope.faults.validation import TimelineValidator
+from ringscope.intake import IntakeError, read_file
 from ringscope.nodes.code import NodeCode
 from ringscope.nodes.files import find_node
 from ringscope.protocol.ring import Placement
@@ -267,8 +268,9 @@ def read_conf(path: Path) -> str:
     """Return the text of a `.conf`; raises `ScenarioError` if it cannot be read."""
     source = path.name or str(path)
     try:
-        with path.open("rb") as file:
-            content = file.read(MAX_FILE + 1)
+        return read_file(path, MAX_FILE).reported(source)
+    except IntakeError as error:
+        raise ScenarioError(f"{source}: {error}") from None
     except FileNotFoundError:
         raise _missing(path) from None
     except IsADirectoryError:
@@ -276,12 +278,6 @@ def read_conf(path: Path) -> str:
     except (OSError, ValueError) as error:
         reason = getattr(error, "strerror", None) or str(error)
         raise ScenarioError(f"{path}: cannot be read ({reason}); name a readable .conf") from None
-    if len(content) > MAX_FILE:
-        raise ScenarioError(f"{source}: is larger than {MAX_FILE} bytes; is it really a .conf?")
-    try:
-        return content.decode()
-    except UnicodeDecodeError:
-        return "\0"
 
 
 def _missing(path: Path) -> ScenarioError:

@@ -24,6 +24,7 @@ from ringscope.history.marks import Lane, Mark
 from ringscope.history.operations import OperationView, ReplicaAnswer
 from ringscope.history.run_history import History, Series
 from ringscope.hunting import Finding
+from ringscope.intake import FileKind
 from ringscope.run_engine import RunGrade
 from ringscope.run_inputs import RunInfo, RunOrigin, RunState
 from ringscope.simulation.snapshot import Snapshot
@@ -199,6 +200,20 @@ class LogLines(msgspec.Struct, frozen=True):
     first: int
     total: int
     lines: Sequence[str]
+
+
+class RecognizedFile(msgspec.Struct, frozen=True):
+    """What a file is, by its content. `name`: a valid one for its scenario or lesson.
+
+    `text`: empty for logs and archives, and if `error` says why it has none. `notes`: what was
+    assumed.
+    """
+
+    kind: FileKind
+    name: str
+    text: str = ""
+    notes: Sequence[str] = ()
+    error: str | None = None
 
 
 class ConfProblem(msgspec.Struct, frozen=True):

@@ -18,7 +18,13 @@
   import CodeField from "./CodeField.svelte";
   import ProblemList from "./ProblemList.svelte";
 
-  let { draft, run = null, wide = false }: { draft: Draft; run?: Run | null; wide?: boolean } = $props();
+  let { draft, run = null, wide = false, isKept = true }: {
+    draft: Draft;
+    run?: Run | null;
+    wide?: boolean;
+    /** Whether the edits outlast a reload. */
+    isKept?: boolean;
+  } = $props();
   const id = $props.id();
   /** Maximum length of a branch's label. */
   const MAX_LABEL_LENGTH = 80;
@@ -31,7 +37,9 @@
   let field: HTMLInputElement | undefined = $state();
 
   $effect(() => checker.check(draft.name, draft.text));
-  $effect(() => saveEdits(run?.id ?? "new", draft.edits));
+  $effect(() => {
+    if (isKept) saveEdits(run?.id ?? "new", draft.edits);
+  });
 
   const tick = $derived(run?.cursor ?? null);
   const problems = $derived(checker.checkedText === draft.text ? (checker.result?.problems ?? []) : []);

@@ -22,9 +22,6 @@
   <div class="refusal raised" role="alert" tabindex="-1" bind:this={box}>
     <h2>{rejected.what} was not started</h2>
     <pre>{rejected.problem.detail || rejected.problem.title}</pre>
-    {#if rejected.editable}
-      <p class="quiet small">Correct the file and drop it again.</p>
-    {/if}
     <button onclick={close}>Close</button>
   </div>
 {/if}

@@ -9,6 +9,6 @@
 </script>
 
 <div class="row">
-  <ChooseFiles text="Choose logs or a zip" accept=".log,.zip,.txt" many {primary} onchoose={take} />
+  <ChooseFiles text="Choose logs or a zip" many {primary} onchoose={take} />
   <ChooseFiles text="Choose a folder" label="Choose a folder of logs" folder onchoose={take} />
 </div>

@@ -63,7 +63,7 @@
         <dt>One submission</dt>
         <dd>Some of <code>create.log delete.log read.log update.log</code> and <code>singlefailure.log multifailure.log msgdropsinglefailure.log</code>. A missing log counts as in the course's grader.</dd>
         <dt>A class</dt>
-        <dd>A folder or a zip with one folder for each submission: you get a table of all submissions and the checks that were lost most often.</dd>
+        <dd>A folder or an archive of submissions, or the download of Canvas, Moodle, Blackboard or Gradescope: you get a table of all submissions and the checks that were lost most often.</dd>
       </dl>
       <p class="quiet small">Logs stay on this server. It deletes the oldest ones when it needs the space.</p>
     </section>

@@ -3,9 +3,9 @@
   import { untrack } from "svelte";
   import { ASSIGNMENTS, ASSIGNMENT_IDS, SCENARIOS } from "../run/submissions";
 
-  let { guess, onchoose }: { guess: string | null; onchoose: (scenario: string) => void } = $props();
+  let { current, onchoose }: { current: string | null; onchoose: (scenario: string) => void } = $props();
 
-  let chosen: string | null = $state(untrack(() => guess));
+  let chosen: string | null = $state(untrack(() => current));
 
   function submit(event: SubmitEvent) {
     event.preventDefault();
@@ -20,13 +20,13 @@
       {#each SCENARIOS.filter((scenario) => scenario.kind === kind) as { name, words } (name)}
         <label class="choice">
           <input type="radio" name="scenario" value={name} required bind:group={chosen} />
-          <span><strong>{name}</strong> <span class="quiet">{words}</span>{#if name === guess}<em class="small">&nbsp;guessed</em>{/if}</span>
+          <span><strong>{name}</strong> <span class="quiet">{words}</span></span>
         </label>
       {/each}
     </fieldset>
   {/each}
-  <button class="primary" type="submit" disabled={chosen === null || chosen === guess}>
-    {chosen === null ? "Grade" : chosen === guess ? `Graded as ${chosen}` : `Grade as ${chosen}`}
+  <button class="primary" type="submit" disabled={chosen === null || chosen === current}>
+    {chosen === null ? "Grade" : chosen === current ? `Graded as ${chosen}` : `Grade as ${chosen}`}
   </button>
 </form>
 
@@ -36,10 +36,6 @@
   }
   legend {
     padding: 0 0 0.25rem;
-  }
-  em {
-    color: var(--accent);
-    font-style: normal;
   }
   button {
     justify-self: end;

@@ -1,6 +1,5 @@
 <script lang="ts">
   /** One submission: checks by rubric and log, with explanations of lost points. */
-  import { untrack } from "svelte";
   import { type GradeRoute, gradeRoute, runRoute } from "../routing/routes";
   import { link, router } from "../routing/router.svelte";
   import {
@@ -27,8 +26,10 @@
   const shown: Rubric = $derived(graded.find((name) => name === route.rubric) ?? graded[0] ?? "official");
   const sets = $derived(ASSIGNMENT_IDS.flatMap((kind) => submission.sets.filter((set) => set.kind === kind && set[shown])));
   const notes = $derived(submission.sets.flatMap((set) => set.notes));
-  const guess = untrack(() => (upload.guessed?.grading === route.grading ? upload.guessed.file : null));
-  const guessed = $derived(submission.sets[0]?.logs.length === 1 ? submission.sets[0].logs[0]!.test : null);
+  const logs = $derived(submission.sets.flatMap((set) => set.logs));
+  const only = $derived(all.length === 1 && logs.length === 1 ? logs[0]! : null);
+  /** A log that can be graded as another scenario. */
+  const single = $derived(upload.unclear?.grading === route.grading ? upload.unclear.file : only?.replay);
   const neighbours = $derived([
     ["Previous", all[submission.number - 2]],
     ["Next", all[submission.number]],
@@ -85,10 +86,10 @@
 {#if submission.error}
   <p class="notice bad wrap" role="alert"><strong>Not graded:</strong> {submission.error}</p>
 {/if}
-{#if guess}
+{#if single}
   <details class="box guess" open={submission.error !== null}>
-    <summary>{guessed ? `Graded as a log of ${guessed} (guessed). Choose another scenario` : "Which scenario is this log of?"}</summary>
-    <ScenarioChoice guess={guessed} onchoose={(scenario) => void upload.retryAs(scenario, guess)} />
+    <summary>{only ? `Graded as a log of ${only.test}. Choose another scenario` : "Which scenario is this log of?"}</summary>
+    <ScenarioChoice current={only?.test ?? null} onchoose={(scenario) => void upload.retryAs(scenario, submission.path, single)} />
   </details>
 {/if}
 

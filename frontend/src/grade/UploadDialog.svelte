@@ -1,7 +1,6 @@
 <script lang="ts">
-  /** Dialog of an upload: its progress, a question about the scenario, or a problem. */
+  /** Dialog of an upload: its progress, or a problem. */
   import Modal from "../ui/Modal.svelte";
-  import ScenarioChoice from "./ScenarioChoice.svelte";
   import { upload } from "./upload.svelte";
 
   const phase = $derived(upload.phase);
@@ -10,22 +9,18 @@
     packing: "Packing",
     sending: "Sending",
     grading: "Grading",
-    asking: "Scenario of",
     rejected: "Not graded:",
   };
 </script>
 
 {#if phase.name !== "idle"}
   <Modal
-    title="{TITLES[phase.name]} {upload.label}{phase.name === 'asking' ? '?' : ''}"
+    title="{TITLES[phase.name]} {upload.label}"
     width="32rem"
     button={phase.name === "rejected" ? "Close" : "Cancel"}
     onclose={() => upload.cancel()}
   >
-    {#if phase.name === "asking"}
-      <p class="quiet">{phase.why}</p>
-      <ScenarioChoice guess={null} onchoose={(scenario) => void upload.retryAs(scenario)} />
-    {:else if phase.name === "rejected"}
+    {#if phase.name === "rejected"}
       <p class="notice bad" role="alert">{phase.problem.detail || phase.problem.title}</p>
     {:else}
       <progress

@@ -48,20 +48,17 @@ async function children(folder: FileSystemDirectoryEntry): Promise<FileSystemEnt
   }
 }
 
-const isLog = ({ path }: FileWithPath): boolean => /\.(log|zip)$/i.test(path);
+const HIDDEN = /(^|\/)(\.|__MACOSX\/)/;
+/** The bulk of a submission, which is not worth sending. */
+const BULK = /(\.(c|cpp|h|o|exe|py|pdf|png|jpe?g|mp4|jsonl)|(^|\/)(Application|msgcount\.log))$/i;
 
-/** Whether the files are one scenario or the recording of one run. */
-export const isScenario = (files: readonly FileWithPath[]): boolean => isOne(files, /\.(conf|txt|jsonl)$/i);
-
-/** Whether the files are one lesson. */
-export const isLesson = (files: readonly FileWithPath[]): boolean => isOne(files, /\.toml$/i);
-
-const isOne = (files: readonly FileWithPath[], kind: RegExp): boolean =>
-  files.length === 1 && !files[0]!.path.includes("/") && kind.test(files[0]!.path);
-
-/** Return the logs among several files; a single file counts as a log. */
-export const logsAmong = (files: readonly FileWithPath[]): readonly FileWithPath[] =>
-  files.length === 1 ? files : files.filter(isLog);
+/** Return the files to send; the server tells which are logs. Bulk goes empty, so that each student is listed. */
+export function logsAmong(files: readonly FileWithPath[]): readonly FileWithPath[] {
+  if (files.length === 1) return files;
+  const visible = files.filter(({ path }) => !HIDDEN.test(path));
+  if (visible.every(({ path }) => BULK.test(path))) return [];
+  return visible.map(({ path, file }) => ({ path, file: BULK.test(path) ? new File([], file.name) : file }));
+}
 
 /** Return the common top folder of all paths, or null. */
 export function folderOf(files: readonly FileWithPath[]): string | null {

@@ -1,8 +1,7 @@
-/** Upload of logs: packing, sending, grading, and questions or problems. */
+/** Upload of logs: packing, sending, grading, and problems. */
 import { gradeRoute } from "../routing/routes";
 import { router } from "../routing/router.svelte";
-import { gradeLogs, problem, ApiError } from "../run/api";
-import { scenarioOfFile } from "../run/submissions";
+import { gradeLogs, problem, readLog, ApiError } from "../run/api";
 import type { LogGrading, Problem } from "../wire";
 import { type FileWithPath, folderOf, logsAmong, zip } from "./files";
 
@@ -11,11 +10,8 @@ export type Phase =
   | { readonly name: "packing"; readonly done: number; readonly of: number }
   | { readonly name: "sending"; readonly share: number }
   | { readonly name: "grading" }
-  | { readonly name: "asking"; readonly why: string }
   | { readonly name: "rejected"; readonly problem: Problem };
 
-/** Status of logs that cannot be graded, perhaps because their scenario is unknown. */
-const INVALID = 422;
 const UNREADABLE = "The files could not be read; choose them again.";
 
 class Upload {
@@ -24,38 +20,36 @@ class Upload {
   label = $state("");
   /** The last grading, which need not be fetched again. */
   newest: LogGrading | null = $state.raw(null);
-  /** A single log whose scenario the server guessed; the user can choose another. */
-  guessed: { readonly grading: string; readonly file: File } | null = $state.raw(null);
+  /** A single log that does not tell its scenario; the server has not stored it. */
+  unclear: { readonly grading: string; readonly file: File } | null = $state.raw(null);
   private singleLog: File | null = null;
   private stop = new AbortController();
 
   /** Upload files, unless an upload is in progress. */
   async start(files: Promise<readonly FileWithPath[]> | readonly FileWithPath[]): Promise<void> {
-    if (!["idle", "asking", "rejected"].includes(this.phase.name)) return;
+    if (!["idle", "rejected"].includes(this.phase.name)) return;
     await this.attempt(async () => {
       const all = await files;
       if (all.length && all.every(({ path }) => /\.py$/i.test(path)))
         throw new ApiError(problem(0, "No code", `A server never takes code from an upload. On your own machine, run: ringscope serve ${all[0]!.path}`));
       const logs = logsAmong(all);
-      if (!logs.length) throw new ApiError(problem(0, "No logs", "There is no .log or .zip among the files."));
+      if (!logs.length) throw new ApiError(problem(0, "No logs", "There is no log or archive among the files."));
       const only = logs.length === 1 ? logs[0]!.file : null;
       this.label = only?.name ?? `${logs.length} files`;
-      this.singleLog = only && !scenarioOfFile(only.name) && !/\.zip$/i.test(only.name) ? only : null;
+      this.singleLog = only;
       return this.form(logs);
     });
   }
 
-  /** Upload a single log again, as a log of `scenario`. */
-  async retryAs(scenario: string, file: File | null = this.singleLog): Promise<void> {
-    if (!file) return;
+  /** Grade a single log again, as a log of `scenario`. `log`: a file, or the replay of a stored log. */
+  async retryAs(scenario: string, name: string, log: File | string): Promise<void> {
     await this.attempt(async () => {
-      this.label = file.name;
-      this.singleLog = null;
+      this.label = name;
       const form = new FormData();
-      form.append("log", file, file.name);
+      form.append("log", typeof log === "string" ? await readLog(log) : log, name);
       form.append("conf", scenario);
       return form;
-    }, file);
+    });
   }
 
   /** Cancel the upload, or close its problem. */
@@ -64,7 +58,7 @@ class Upload {
     this.phase = { name: "idle" };
   }
 
-  private async attempt(find: () => Promise<FormData>, again: File | null = null): Promise<void> {
+  private async attempt(find: () => Promise<FormData>): Promise<void> {
     const stop = (this.stop = new AbortController());
     this.phase = { name: "sending", share: 0 };
     try {
@@ -74,28 +68,24 @@ class Upload {
         (this.phase = share < 1 ? { name: "sending", share } : { name: "grading" });
       this.finish(await gradeLogs(form, sent, stop.signal));
     } catch (error) {
-      if (!stop.signal.aborted) this.fail(error, again);
+      if (!stop.signal.aborted) this.fail(error);
     }
   }
 
   private finish(grading: LogGrading): void {
     this.newest = grading;
-    this.guessed = this.singleLog ? { grading: grading.id, file: this.singleLog } : null;
+    const isUnclear = grading.sets.length === 1 && grading.sets[0]!.error?.includes("--conf");
+    this.unclear = this.singleLog && isUnclear ? { grading: grading.id, file: this.singleLog } : null;
     this.phase = { name: "idle" };
     router.go(gradeRoute(grading.id));
   }
 
-  private fail(error: unknown, again: File | null): void {
-    if (again) this.singleLog = again;
+  private fail(error: unknown): void {
     const reason =
       error instanceof ApiError
         ? error.problem
         : problem(0, "Not read", error instanceof RangeError ? error.message : UNREADABLE);
-    // A single log may only lack its scenario: ask for it.
-    this.phase =
-      this.singleLog && !again && reason.status === INVALID
-        ? { name: "asking", why: reason.detail }
-        : { name: "rejected", problem: reason };
+    this.phase = { name: "rejected", problem: reason };
   }
 
   /** Return the form to send. Files in folders become one zip, which preserves their paths. */

@@ -98,7 +98,7 @@
       {/each}
     </ol>
   {/if}
-  <div><ChooseFiles text="Open a lesson" label="Choose the .toml of a lesson" accept=".toml" onchoose={([file]) => void openLesson(file!)} /></div>
+  <div><ChooseFiles text="Open a lesson" label="Choose the .toml of a lesson" accept=".toml,.txt" onchoose={([file]) => void openLesson(file!)} /></div>
 </main>
 
 <style>

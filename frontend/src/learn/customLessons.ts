@@ -1,7 +1,9 @@
 /** Custom lessons, whose whole file is encoded in the URL. */
 import { type LessonFile, encodeLink, decodeLesson } from "../routing/shareLink";
 import { router } from "../routing/router.svelte";
-import { playLesson, problem, readLesson, ApiError, runName } from "../run/api";
+import { playLesson, problem, readLesson, ApiError } from "../run/api";
+import { readFile } from "../run/userFiles";
+import { showToast } from "../ui/toasts.svelte";
 import type { Lesson } from "../wire";
 import { saveProgress } from "./progress";
 
@@ -32,8 +34,13 @@ export async function decodeLessonFile(name: string): Promise<LessonFile> {
 
 /** Open the lesson in a file. */
 export async function openLesson(file: File): Promise<void> {
-  const name = await nameOf({ name: runName(file.name), toml: await file.text() });
-  router.go({ name: "learn", lesson: name });
+  try {
+    const { name, text } = await readFile(file, "lesson");
+    router.go({ name: "learn", lesson: await nameOf({ name, toml: text }) });
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    showToast(error.message, `${file.name} was not opened`, "bad");
+  }
 }
 
 /** Open an edited lesson at the same step of the same run. */

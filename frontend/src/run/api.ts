@@ -18,6 +18,7 @@ import type {
   LogLines,
   Problem,
   RunExperimentBody,
+  RecognizedFile,
   RunInfo,
   ScenarioInfo,
   ServedFileList,
@@ -102,7 +103,7 @@ async function stream<T>(path: string, init: RequestInit, onLine: (value: T) => 
   }
 }
 
-const INPUT = /^\{"event":"(RunStarted|ActionApplied)",/;
+const INPUT = /^\s*\{.*"event": ?"(RunStarted|ActionApplied)"/;
 
 /** Return the text of a scenario unchanged; of a recording, which may be much larger, only the run's inputs. */
 export const inputsOf = (text: string): string =>
@@ -132,6 +133,12 @@ export const readScenarios = (): Promise<ScenarioInfo[]> => call("/scenarios");
 export const storeScenario = (name: string, text: string): Promise<ScenarioInfo> => post("/scenarios", { name, text });
 /** Parse a scenario and return its problems by line. */
 export const checkText = (name: string, text: string): Promise<CheckedConf> => post("/scenarios/check", { name, text });
+/** Tell what a file is, and decode it. */
+export function recognizeFile(file: File): Promise<RecognizedFile> {
+  const body = new FormData();
+  body.append("file", file);
+  return call("/recognize", { method: "POST", body });
+}
 export const readWords = (): Promise<ConfWord[]> => call("/words");
 export const readFaults = (): Promise<FaultForm[]> => call("/faults");
 export const readLessons = (): Promise<LessonInfo[]> => call("/lessons");
@@ -193,6 +200,8 @@ export const shareLesson = (name: string, text: string): Promise<SharedLesson> =
 // --- graded logs ---
 
 export const readGrading = (id: string): Promise<LogGrading> => call(`/grade-log/${encodeURIComponent(id)}`);
+/** Fetch the whole log behind a replay. */
+export const readLog = (replay: string): Promise<Blob> => fetchResponse(runAt(replay, "dbg.log")).then((answer) => answer.blob());
 /** Fetch lines `from` to `to` (from 1, inclusive) of the log behind a replay. */
 export const readLines = (replay: string, from: number, to: number): Promise<LogLines> =>
   call(`/logs/${encodeURIComponent(replay)}/lines?from=${from}&to=${to}`);

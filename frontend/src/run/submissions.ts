@@ -46,10 +46,6 @@ export function scenarioOf(check: Pick<Check, "id">): string {
   return SHORT[word] ?? word;
 }
 
-/** The scenario of a log file named like `read.log`; null for other names. */
-export const scenarioOfFile = (name: string): string | null =>
-  SCENARIOS.find((scenario) => `${scenario.name}.log` === name.toLowerCase())?.name ?? null;
-
 /** The logs of one student: at most one set per assignment. */
 export interface Submission {
   /** From 1, in the order of upload. */

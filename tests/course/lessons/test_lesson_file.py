@@ -149,7 +149,7 @@ def test_error_messages_name_the_mistake_and_its_location(
 def test_unreadable_files_are_named(tmp_path: Path) -> None:
     with pytest.raises(LessonError, match=r"none\.toml: cannot be read"):
         read_lesson(tmp_path / "none.toml")
-    (tmp_path / "binary.toml").write_bytes(b"\xff\xfe")
+    (tmp_path / "binary.toml").write_bytes(b"\xff\0")
     with pytest.raises(LessonError, match="is not plain text"):
         read_lesson(tmp_path / "binary.toml")
 

@@ -1,80 +1,71 @@
-"""Bodies are read or rejected, never ignored; over real connections."""
+"""The same bytes are the same scenario, lesson or recording for server, shell and library."""
 
-from collections.abc import Iterator
+import json
+from io import BytesIO
+from pathlib import Path
 from typing import Any
 
 import pytest
-import requests
-from tests.server.conftest import PATIENCE, SMALL, Server
+from click.testing import CliRunner
+from flask.testing import FlaskClient
+from tests.intake.forms import COPIES, golden, written
 
-CREATE = "MAX_NNB: 10\nCRUD_TEST: CREATE\nTICKS: 120\n"
-JSON = {"Content-Type": "application/json"}
-FORM = {"Content-Type": "multipart/form-data; boundary=x"}
-FILE = (
-    '--x\r\nContent-Disposition: form-data; name="file"; filename="mine.conf"\r\n\r\n'
-    f"{CREATE}\r\n--x--\r\n"
-)
+from ringscope.cli import main
+from ringscope.cli.serve import _token_in
+from ringscope.course.lessons.lesson_file import read_lesson
+from ringscope.course.lessons.resolve import lesson_files
+from ringscope.nodes.files import read_source
+from ringscope.scenario import ScenarioError
+from ringscope.scenario.recorded import load_run
 
-
-def in_chunks(text: str) -> Iterator[bytes]:
-    """A body without a Content-Length, as `curl -T -` sends it."""
-    half = len(text) // 2
-    yield text[:half].encode()
-    yield text[half:].encode()
+CONF = "MAX_NNB: 3\nTICKS: 20\nAT 9 CREATE café noir\n"
+encodings = pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "cp1252"])
 
 
-def post(server: Server, path: str, **sent: Any) -> requests.Response:
-    return requests.post(f"{server.url}{path}", timeout=PATIENCE, **sent)
+def send(client: FlaskClient, path: str, name: str, data: bytes) -> Any:
+    return client.post(f"/api/{path}", data={"file": (BytesIO(data), name)})
 
 
-@pytest.fixture(scope="module")
-def run(server: Server) -> str:
-    made = post(server, "/api/runs", json={"text": SMALL, "paused": True})
-    return f"/api/runs/{made.json()['id']}"
-
-
-def test_a_file_in_chunks_is_graded(server: Server) -> None:
-    answer = post(server, "/api/grade?wait=0", data=in_chunks(FILE), headers=FORM)
-    assert answer.json()["scenarios"] == ["mine"], answer.text
-
-
-def test_a_json_body_in_chunks_is_read(server: Server, run: str) -> None:
-    answer = post(server, f"{run}/step", data=in_chunks('{"ticks": 50}'), headers=JSON)
-    assert answer.json()["tick"] == 50
-
-
-def test_chunks_are_read_up_to_the_limit(server: Server) -> None:
-    """The text up to the limit would be a valid scenario."""
-    long = SMALL + " " * 1_000_000
-    text = {"Content-Type": "text/plain"}
-    answer = post(server, "/api/scenarios?name=long", data=in_chunks(long), headers=text)
-    assert answer.status_code == 413, answer.text
-
-
-INVALID = [
-    ("/api/grade", {"data": in_chunks(CREATE)}, 415, "multipart/form-data"),
-    ("/api/grade", {"data": {"MAX_NNB: 10\n": ""}}, 415, "multipart/form-data"),  # --data-binary
-    ("/api/grade", {"files": {"file": (None, "mine.conf")}}, 400, "-F file=@NAME"),  # no @
-    ("/api/grade", {"files": {"conf": ("mine.conf", CREATE)}}, 400, "no field 'conf'"),
-    ("/api/grade", {"data": "--x\r\n\r\n1\r\n--x--\r\n", "headers": FORM}, 400, ""),  # no name
-    ("/api/grade?sead=7", {}, 400, "no such parameter"),
-    ("/api/grade?seed=7&seed=8", {}, 400, "given 2 times"),
-    ("/api/grade?seed=7", {"json": {"seed": 8}}, 422, "given twice"),
-    ("/api/grade", {"json": {"seed": "8"}}, 400, "Seed: expected `int"),
-    ("/api/runs?seed=7", {"json": {"text": SMALL}}, 400, "no such parameter"),
-    ("{run}/step", {"data": in_chunks("50")}, 415, "Send JSON"),
-    ("{run}/pause", {"json": {"ticks": 50}}, 400, "no such field"),
-]
-
-
-@pytest.mark.parametrize(("path", "sent", "status", "reason"), INVALID)
-def test_an_invalid_body_is_rejected(
-    server: Server, run: str, path: str, sent: dict[str, Any], status: int, reason: str
+@encodings
+def test_a_scenario_is_the_same_everywhere_and_a_guess_is_said(
+    encoding: str, client: FlaskClient, tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
-    answer = post(server, path.format(run=run), **sent)
-    assert (answer.status_code, reason in answer.json()["detail"]) == (status, True), answer.text
+    name, data = "my own.CONF.txt", CONF.encode(encoding)
+    stored, dropped = (send(client, path, name, data) for path in ("scenarios", "recognize"))
+    for answer in (stored, dropped):
+        assert (answer.json["name"], answer.json["text"]) == ("my-own", CONF)
+    assert load_run(written(tmp_path, {name: data}) / name).text == CONF
+    body = json.dumps({"name": "other", "text": CONF}, ensure_ascii=False).encode(encoding)
+    posted: Any = client.post("/api/scenarios", data=body, content_type="application/json")
+    assert posted.json["text"] == CONF
+    for said in (stored.headers, posted.headers, dropped.json["notes"], caplog.text):
+        assert ("read as Windows-1252" in str(said)) == (encoding == "cp1252")
 
 
-def test_a_body_that_the_route_does_not_take_is_rejected(server: Server, run: str) -> None:
-    answer = requests.delete(f"{server.url}{run}", json={"only": "this"}, timeout=PATIENCE)
-    assert (answer.status_code, answer.json()["detail"]) == (400, "This request takes no body.")
+@encodings
+def test_so_is_a_lesson(encoding: str, client: FlaskClient, tmp_path: Path) -> None:
+    clean = next(iter(lesson_files().values()))
+    text = "# café\n" + clean.read_text("utf-8")
+    data = COPIES["cat -n"](text).encode(encoding)
+    assert read_lesson(written(tmp_path, {"a": data}) / "a").source == read_lesson(clean).source
+    dropped = send(client, "recognize", "a.txt", data).json
+    assert (dropped["kind"], dropped["text"]) == ("lesson", text)
+
+
+@encodings
+def test_so_are_recordings_nodes_and_tokens(encoding: str, tmp_path: Path) -> None:
+    conf = written(tmp_path, {"a.conf": CONF}) / "a.conf"
+    CliRunner().invoke(main, ["run", str(conf), "--out", str(tmp_path / "out")])
+    [clean] = tmp_path.rglob("events.jsonl")
+    events = clean.read_text("utf-8").replace("\n", "\r\n").encode(encoding)
+    written(tmp_path, {"events.txt": events, "a.py": "a = 'é'\r\n".encode(encoding)})
+    assert load_run(tmp_path / "events.txt").text == load_run(clean).text
+    assert read_source(tmp_path / "a.py") == "a = 'é'\n"
+    assert _token_in(BytesIO("secret\r\n".encode(encoding))) == "secret"
+
+
+def test_a_file_of_another_kind_is_named(client: FlaskClient, tmp_path: Path) -> None:
+    assert "a PDF" in send(client, "scenarios", "a.conf", b"%PDF-1.7").json["detail"]
+    assert "a PDF" in send(client, "recognize", "a.conf", b"%PDF-1.7").json["error"]
+    with pytest.raises(ScenarioError, match="a log, not a scenario; use `ringscope grade-log`"):
+        load_run(written(tmp_path, {"a": golden("multifailure")}) / "a")

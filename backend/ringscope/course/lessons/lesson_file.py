@@ -19,6 +19,7 @@ from ringscope.course.lessons.conditions import (
 from ringscope.course.lessons.toml_spelling import read_toml
 from ringscope.history.operation_trace import OperationTrace
 from ringscope.history.properties import PROPERTIES
+from ringscope.intake import IntakeError, read_file, unwrap
 from ringscope.protocol.buggy_stores import BUGGY_STORES
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario, shipped
 from ringscope.scenario.rules import OLDEST_RULES
@@ -290,21 +291,18 @@ class ParsedLesson(msgspec.Struct, frozen=True):
 def read_lesson(path: Path) -> ParsedLesson:
     """Read the lesson at `path`; raises `LessonError`, also if the file cannot be read."""
     try:
-        content = path.read_bytes()
+        text = read_file(path, MAX_FILE).reported(path.name)
     except OSError as error:
         raise LessonError(f"{path}: cannot be read ({error.strerror}); name a .toml file") from None
-    if len(content) > MAX_FILE:
-        raise LessonError(f"{path.name}: has more than {MAX_FILE} bytes; is it really a lesson?")
-    try:
-        return parse_lesson(content.decode(), path.stem)
-    except UnicodeDecodeError:
-        raise LessonError(f"{path.name}: is not plain text; save it as UTF-8") from None
+    except IntakeError as error:
+        raise LessonError(f"{path.name}: {error}") from None
+    return parse_lesson(unwrap(text).reported(path.name), path.stem.removesuffix(".toml"))
 
 
 def parse_lesson(text: str, name: str) -> ParsedLesson:
     """Parse the text of the file `name`.toml; raises `LessonError`."""
     try:
-        return _parse(name, text)
+        return _parse(name, unwrap(text.removeprefix("\ufeff")).text)
     except LessonError as error:
         raise error.at(f"{name}.toml") from None
 

@@ -1,5 +1,6 @@
 """Commands that start, drive and watch runs."""
 
+import re
 from typing import Annotated, Any, Literal
 
 import msgspec
@@ -7,7 +8,8 @@ from msgspec import Meta
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.history.comparison import Comparison
-from ringscope.scenario.recorded import RECORDING, recorded_run
+from ringscope.intake import is_recording
+from ringscope.scenario.recorded import recorded_run
 from ringscope.server.commands.table import event, rest
 from ringscope.server.limits import MAX_STEP, MAX_WEB_SEED
 from ringscope.server.problems import conflict, invalid, too_many
@@ -63,7 +65,7 @@ def start(
     if text is None:
         stored = server.library.find(str(scenario))
         name, text = stored.name, stored.text
-    elif text.startswith(RECORDING):
+    elif is_recording(text):
         name, text = _recorded(text)
     inputs = server.library.run_inputs(text, name.removesuffix(".conf"), seed, run_id)
     run = new_run(inputs, tick, speed, parent, forked_at, label, server.caller.owner)
@@ -72,7 +74,7 @@ def start(
 
 def _recorded(text: str) -> tuple[str, str]:
     try:
-        return recorded_run(text.split("\n"))
+        return recorded_run(re.split("[\r\n]", text.removeprefix("\ufeff")))
     except ScenarioError as error:
         raise invalid(f"the text {error}", "invalid-scenario") from None
 

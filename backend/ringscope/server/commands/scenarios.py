@@ -1,6 +1,6 @@
 """Commands about scenarios, the words of a `.conf`, faults and lessons, and the server's health."""
 
-from typing import Annotated
+from typing import Annotated, Any
 
 import msgspec
 from msgspec import Meta
@@ -18,13 +18,14 @@ from ringscope.course.lessons.lesson_file import (
 )
 from ringscope.course.lessons.resolve import get_lesson, lesson_files, lesson_infos
 from ringscope.faults.palette import FaultForm, palette
-from ringscope.intake import read_file
+from ringscope.intake import IntakeError, clean_name, decode, kind_of, read_file, unwrap
+from ringscope.phrasing import capitalize
 from ringscope.scenario.scenario import conf_words
 from ringscope.server.commands.table import rest
-from ringscope.server.commands.uploads import ONE_CONF
+from ringscope.server.commands.uploads import ANY_FILE, ONE_CONF
 from ringscope.server.problems import invalid, not_found
 from ringscope.server.services import Services
-from ringscope.server.wire import CheckedConf, ConfWord, ScenarioInfo
+from ringscope.server.wire import CheckedConf, ConfWord, RecognizedFile, ScenarioInfo
 
 ScenarioName = Annotated[str, Meta(description="name of the scenario, without .conf")]
 LessonText = Annotated[str, Meta(max_length=MAX_FILE, description="content of a lesson file")]
@@ -87,6 +88,21 @@ def check_conf(
 ) -> CheckedConf:
     """Find the errors in a .conf."""
     return server.library.validate(text, name)
+
+
+@rest("POST /api/recognize", upload=ANY_FILE, open_to="guests")
+def recognize_file(server: Services, file: Any) -> RecognizedFile:
+    """Tell what a file is, and decode it; nothing is stored."""
+    given, data = file
+    kind, name = kind_of(data, given), clean_name(given)
+    if kind in ("log", "archive"):
+        return RecognizedFile(kind, name)
+    try:
+        decoded = decode(data)
+    except IntakeError as error:
+        return RecognizedFile(kind, name, error=f"{capitalize(str(error))}.")
+    text, notes = unwrap(decoded.text)
+    return RecognizedFile(kind, name, text, (*decoded.notes, *notes))
 
 
 @rest("GET /api/words")

@@ -1,15 +1,16 @@
 """Reads uploads: scenarios, as files, plain text or JSON, and logs."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple, get_args
 
 import msgspec
-from flask import Request
+from flask import Request, Response, after_this_request
 from werkzeug.datastructures import FileStorage
 from werkzeug.exceptions import RequestEntityTooLarge
 
 from ringscope.grader import RUBRICS, Rubric
+from ringscope.intake import IntakeError, clean_name, decode
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, bad_request, invalid, no_code
 from ringscope.testcases import is_node_file
@@ -59,12 +60,24 @@ def json_body(request: Request) -> dict[str, Any]:
     if request.mimetype != "application/json":
         raise _unsupported("Send JSON, as Content-Type: application/json.")
     try:
-        fields = _json.decode(content(request))
-    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
+        fields = _json.decode(_decoded(content(request), request.mimetype_params))
+    except (msgspec.DecodeError, IntakeError, UnicodeError, RecursionError) as error:
         raise bad_request(f"the body is not JSON: {error}") from None
     if not isinstance(fields, dict):
         raise bad_request("the body is no JSON object")
     return fields
+
+
+def _decoded(data: bytes, parameters: Mapping[str, str], name: str = "the body") -> str:
+    """Return the text of a body or file; the answer gets a header for what was assumed."""
+    text, notes = decode(data, parameters.get("charset"))
+
+    @after_this_request
+    def add_notes(response: Response) -> Response:
+        response.headers.extend(("Ringscope-Note", f"{name} {note}") for note in notes)
+        return response
+
+    return text
 
 
 def _unsupported(detail: str) -> ProblemError:
@@ -100,20 +113,16 @@ def _form(request: Request, files: str, *texts: str) -> list[FileStorage]:
 # --- scenarios -----------------------------------------------------------------------------------
 
 
-def _stem(filename: str) -> str:
-    """Return the name of the scenario in the file `filename`."""
-    return filename.replace("\\", "/").rsplit("/", 1)[-1].removesuffix(".conf")
-
-
-def _text(content: bytes) -> str:
+def _text(data: bytes, parameters: Mapping[str, str], name: str = "the body") -> str:
     try:
-        return content.decode("utf-8")
-    except UnicodeDecodeError:
-        raise invalid("the .conf is not plain text in UTF-8", "invalid-scenario") from None
+        return _decoded(data, parameters, name)
+    except IntakeError as error:
+        raise invalid(f"{name}: {error}", "invalid-scenario") from None
 
 
 def _conf(file: FileStorage) -> dict[str, str]:
-    return {"name": _stem(file.filename or ""), "text": _text(file.read())}
+    name = clean_name(file.filename or "")
+    return {"name": name, "text": _text(file.read(), file.mimetype_params, f"{name}.conf")}
 
 
 def _one_conf(request: Request, _: ServerLimits) -> dict[str, Any]:
@@ -124,7 +133,7 @@ def _one_conf(request: Request, _: ServerLimits) -> dict[str, Any]:
             raise bad_request(f"expected one .conf, found {len(files)}")
         return _conf(files[0])
     if request.mimetype == "text/plain":
-        return {"text": _text(content(request))}
+        return {"text": _text(content(request), request.mimetype_params)}
     if request.mimetype == "application/json":
         return json_body(request)
     raise _unsupported("Send a .conf as multipart/form-data, text/plain or application/json.")
@@ -145,6 +154,18 @@ ONE_CONF = Upload(
     _one_conf, ("name",), ("multipart/form-data", "text/plain", "application/json"), many=False
 )
 CONFS = Upload(_confs, ("seed", "seeds", "wait"), ("multipart/form-data", "application/json"))
+
+
+def _any_file(request: Request, _: ServerLimits) -> dict[str, Any]:
+    if request.mimetype != "multipart/form-data":
+        raise _unsupported("Send a file as multipart/form-data, in the field `file`.")
+    file, *more = _form(request, "file")
+    if more:
+        raise bad_request(f"expected one file, found {len(more) + 1}")
+    return {"file": (file.filename or "", file.read())}
+
+
+ANY_FILE = Upload(_any_file, (), ("multipart/form-data",), many=False)
 
 
 # --- logs ----------------------------------------------------------------------------------------

@@ -1,0 +1,88 @@
+<script lang="ts">
+  /** Accepts dropped files on all pages, and opens each as what its content is. */
+  import { droppedFiles, type FileWithPath } from "../grade/files";
+  import { upload } from "../grade/upload.svelte";
+  import { openLesson } from "../learn/customLessons";
+  import { ApiError, UNAUTHORIZED } from "../run/api";
+  import { scenarioLoader } from "../run/scenarioLoader.svelte";
+  import { recognize } from "../run/userFiles";
+  import Modal from "../ui/Modal.svelte";
+  import { showToast } from "../ui/toasts.svelte";
+
+  /** More files than this are submissions. */
+  const MAX_CHOICES = 24;
+  type Choice = FileWithPath & { readonly kind: string };
+
+  let isDragging = $state(false);
+  let choices: readonly Choice[] = $state.raw([]);
+  const hasFile = (event: DragEvent) => event.dataTransfer?.types.includes("Files") ?? false;
+
+  function drag(event: DragEvent) {
+    if (!hasFile(event)) return;
+    event.preventDefault();
+    isDragging = true;
+  }
+
+  async function drop(event: DragEvent) {
+    if (!hasFile(event)) return;
+    event.preventDefault();
+    isDragging = false;
+    const dropped = droppedFiles(event.dataTransfer!);
+    let found: readonly Choice[] = [];
+    try {
+      found = await playable(await dropped);
+    } catch (error) {
+      // The upload reports other errors; it would ask for the token again.
+      if (error instanceof ApiError && error.problem.status === UNAUTHORIZED) return showToast(error.message, "Not read", "bad");
+    }
+    choices = found;
+    if (found.length === 1) open(found[0]!);
+    if (!found.length) void upload.start(dropped);
+  }
+
+  /** Return the scenarios and lessons among the files; none if there is something to grade. */
+  async function playable(files: readonly FileWithPath[]): Promise<Choice[]> {
+    if (files.length > MAX_CHOICES || files.some(({ path }) => /\.(cpp|h)$/i.test(path))) return [];
+    const found: Choice[] = [];
+    for (const one of files) {
+      const { kind } = await recognize(one.file);
+      if (kind === "log" || kind === "archive") return [];
+      if (kind === "scenario" || kind === "recording" || kind === "lesson") found.push({ ...one, kind });
+    }
+    return found;
+  }
+
+  function open({ file, kind }: Choice) {
+    choices = [];
+    void (kind === "lesson" ? openLesson(file) : scenarioLoader.file(file));
+  }
+</script>
+
+<svelte:window ondragover={drag} ondragleave={(event) => event.relatedTarget === null && (isDragging = false)} ondrop={drop} />
+{#if isDragging}
+  <div class="veil" aria-hidden="true"><p>Drop a scenario to run it, a lesson to open it, or logs, a folder or an archive to grade them</p></div>
+{/if}
+{#if choices.length}
+  <Modal title="Which file do you want to open?" width="28rem" button="Cancel" onclose={() => (choices = [])}>
+    {#each choices as choice (choice)}
+      <button class="wrap" onclick={() => open(choice)}>{choice.path} <span class="quiet">{choice.kind}</span></button>
+    {/each}
+  </Modal>
+{/if}
+
+<style>
+  .veil {
+    position: fixed;
+    inset: 0;
+    z-index: 50;
+    display: grid;
+    place-items: center;
+    border: 3px dashed var(--accent);
+    background: color-mix(in srgb, var(--surface) 86%, transparent);
+    padding: 2rem;
+    font-size: 1.25rem;
+    font-weight: 600;
+    text-align: center;
+    pointer-events: none;
+  }
+</style>

@@ -1,0 +1,24 @@
+<script lang="ts">
+  /** A dropped scenario with mistakes, in the editor, which shows them all. */
+  import { scenarioLoader } from "../run/scenarioLoader.svelte";
+  import Modal from "../ui/Modal.svelte";
+  import Toasts from "../ui/Toasts.svelte";
+  import { Draft } from "./draft.svelte";
+  import RejectedScenario from "./RejectedScenario.svelte";
+
+  const faulty = $derived(scenarioLoader.faulty);
+  const draft = $derived(faulty && new Draft(faulty.name, faulty.text));
+</script>
+
+{#if faulty && draft}
+  {#key draft}
+    {#await import("./EditorPanel.svelte") then { default: EditorPanel }}
+      <Modal title="Correct {faulty.file} to run it" width="64rem" tall onclose={() => (scenarioLoader.faulty = null)}>
+        <EditorPanel {draft} wide isKept={false} />
+        <!-- The page's own are behind this dialog, invisible and inert. -->
+        <Toasts />
+        <RejectedScenario />
+      </Modal>
+    {/await}
+  {/key}
+{/if}
