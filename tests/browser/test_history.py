@@ -57,7 +57,7 @@ def test_an_operation_is_selected_everywhere(open_page: OpenPage, split: str) ->
     expect(page.get_by_role("heading", name="Key colour")).to_be_visible()
     expect(page.get_by_text("Linearizable up to here")).to_be_visible()
     page.get_by_role("button", name=re.compile("^Go to tick")).click()
-    page.get_by_role("button", name=re.compile("^Why.* read")).click()
+    page.get_by_role("button", name="Why? this read").click()
     expect(page.get_by_role("dialog", name=re.compile("^Why did operation 5"))).to_be_visible()
 
 
