@@ -85,11 +85,10 @@ def test_what_a_program_logs_wrongly_stays_wrong() -> None:
         assert restore_log(log) == (log, ())
 
 
-def test_a_copy_that_is_too_large_is_refused(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(log_runs, "MAX_RESTORED", 1000)
-    [problem] = points(graded(tmp_path, {"read.log": COPIES["cat -n"](READ)}))
+@pytest.mark.parametrize("more", ["x", "\n"], ids=["bytes", "lines"])
+def test_a_copy_that_is_too_large_is_refused(more: str, tmp_path: Path) -> None:
+    limit = log_runs.MAX_RESTORED if more == "x" else log_runs.MAX_RESTORED_LINES
+    [problem] = points(graded(tmp_path, {"read.log": COPIES["cat -n"](READ) + more * limit}))
     assert "bring the file that the program wrote" in problem
 
 
@@ -107,7 +106,14 @@ def test_of_two_runs_of_a_scenario_the_last_counts(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(
     "name",
-    ["{1}.log.txt", "ann_{1}.log", "dbg_{1}.log", "{2}/dbg.log", "dbg.{0}.log", "dbg ({0}).log"],
+    [
+        "{1}.log.txt",
+        "ann_{1}.log",
+        "dbg_{1}_10-1{0}.log",
+        "{2}/dbg.log",
+        "dbg.{0}.log",
+        "dbg ({0}).log",
+    ],
 )
 @pytest.mark.parametrize("tests", [MP1, MP2], ids=["mp1", "mp2"])
 def test_logs_may_have_any_names(name: str, tests: tuple[str, ...], tmp_path: Path) -> None:
@@ -125,6 +131,12 @@ def test_each_log_of_a_class_is_graded_by_its_content(conf: str | None, tmp_path
 def test_a_single_log_is_graded_as_asked_with_a_word_if_it_disagrees(tmp_path: Path) -> None:
     [grade] = graded(tmp_path, {"dbg.log": READ}, "update")
     assert grade.notes[0].startswith("graded as update, as asked; it looks like read")
+
+
+def test_leftovers_of_a_submission_are_named_and_not_graded(tmp_path: Path) -> None:
+    others = ["build/dbg.log", "old_read.log", "backup.txt"]
+    [grade] = graded(tmp_path, dict.fromkeys(["read.log", *others], READ) | {"create.log": ""})
+    assert all(f"{name} is not" in " ".join(grade.notes) for name in others)
 
 
 CLASSES: dict[str, Files] = {

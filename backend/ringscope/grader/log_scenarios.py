@@ -1,7 +1,7 @@
 """Tells which of the course's scenarios each log in a folder is of, by its name and content."""
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import product
 from typing import BinaryIO, NamedTuple
 
@@ -90,6 +90,15 @@ def scenario_of_folder(path: str) -> str | None:
     """Return the scenario of a log such as read/dbg.log, as `ringscope run` writes it."""
     folder = _base(path.rpartition("/")[0])
     return folder if folder in ASSIGNMENT_OF and _PLAIN.fullmatch(_base(path)) else None
+
+
+def scenarios_in_names(paths: Iterable[str]) -> set[str]:
+    """Return the scenarios that the names of these logs state, as a word or a number."""
+    said = (
+        _base(path) if _NUMBERED.fullmatch(_base(path)) else _said_by_name(path, by_folder=True)[0]
+        for path in paths
+    )
+    return set(filter(None, said))
 
 
 def owner_of(path: str) -> str:

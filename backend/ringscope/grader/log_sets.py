@@ -24,6 +24,7 @@ from ringscope.grader.log_scenarios import (
     identify_logs,
     owner_of,
     scenario_of_folder,
+    scenarios_in_names,
 )
 from ringscope.grader.log_sources import CannotGradeError
 from ringscope.intake import (
@@ -260,7 +261,7 @@ def _called(log: FoundLog) -> str:
 def _of_tree(tree: FileTree, scenario: Scenario | None) -> list[LogSet]:
     """Return the log sets by their paths in `tree`, and a problem for each submission without."""
     folders = _log_files(tree, by_folder=scenario is None)
-    own_runs = _own_runs(folders) if scenario is None else {}
+    leftovers = _take_leftovers(folders)
     found = []
     for folder, files in folders.items():
         for path, own in _by_owner(folder, files, folder in tree.students).items():
@@ -282,7 +283,7 @@ def _of_tree(tree: FileTree, scenario: Scenario | None) -> list[LogSet]:
         yield from tree.notes_on(path)
         yield from (f"{one} was not opened: {tree.problems[one]}" for one in closed.get(path, ()))
         yield from (
-            f"{one} is not graded: no scenario of the course" for one in own_runs.get(path, ())
+            f"{one} is not graded: its name has no scenario" for one in leftovers.get(path, ())
         )
 
     noted = (replace(one, notes=(*notes(one.path), *one.notes)) for one in found)
@@ -306,13 +307,20 @@ def _log_files(tree: FileTree, by_folder: bool) -> dict[str, dict[str, UserFile]
     return folders
 
 
-def _own_runs(folders: dict[str, dict[str, UserFile]]) -> dict[str, list[str]]:
-    """Take out what `ringscope run` wrote for other scenarios beside the course's; return it."""
-    outputs = {folder for folder, files in folders.items() if any(map(scenario_of_folder, files))}
+def _is_submission(files: Mapping[str, UserFile]) -> bool:
+    """Return whether these logs are named as the course or `ringscope run` names them."""
+    named = scenarios_in_names(filter(has_log_name, files))
+    return len(named) > 1 or any(map(scenario_of_folder, files))
+
+
+def _take_leftovers(folders: dict[str, dict[str, UserFile]]) -> dict[str, list[str]]:
+    """Take out unnamed logs below a submission, such as build/dbg.log, and return them."""
+    submissions = {folder for folder, files in folders.items() if _is_submission(files)}
     taken: dict[str, list[str]] = {}
-    for folder in [folder for folder in folders if folder and parent_of(folder) in outputs]:
-        if list(folders[folder]) == [f"{folder}/dbg.log"]:
-            taken.setdefault(parent_of(folder), []).extend(folders.pop(folder))
+    for folder in [folder for folder, files in folders.items() if not scenarios_in_names(files)]:
+        around = next((above for above in upwards(folder) if above in submissions), None)
+        if around is not None:
+            taken.setdefault(around, []).extend(folders.pop(folder))
     return taken
 
 
@@ -323,6 +331,11 @@ def _by_owner(
     owners: dict[str, dict[str, UserFile]] = {}
     for path, file in files.items():
         owners.setdefault(f"{folder}/{owner_of(path)}".strip("/"), {})[path] = file
+    # Numbers beside different scenarios are dates rather than students.
+    has_names = any(map(str.isalpha, "".join(map(owner_of, files))))
+    is_one |= _is_submission(files) or (
+        not has_names and len(scenarios_in_names(files)) == len(files)
+    )
     return {folder: files} if is_one or len(owners.keys() - {folder}) < 2 else owners
 
 

@@ -29,6 +29,8 @@ from ringscope.intake.files import DiskFile, IntakeError, UserFile, format_of, h
 ARCHIVE_ENDING = re.compile(
     r"(?<=[^/])(\.(zip|tar|t?gz|t?bz2|t?xz|rar|7z|zst)){1,3}$", re.IGNORECASE
 )
+#: The longest path in an archive or upload, in characters.
+MAX_PATH = 1_000
 #: The module for each compression; not every Python has all of them.
 _COMPRESSIONS = {"a gzip": "gzip", "a bzip2": "bz2", "an xz": "lzma"}
 _NOT_OPENED = ("a rar", "a 7z", "a zstd")
@@ -188,7 +190,7 @@ def _stated_name(entry: zipfile.ZipInfo) -> str | None:
 
 def _check(entry: zipfile.ZipInfo, name: str) -> None:
     for is_wrong, what in (
-        (len(name) > 1000, "has a name of more than 1,000 characters"),
+        (len(name) > MAX_PATH, f"has a name of more than {MAX_PATH:,} characters"),
         (stat.S_ISLNK(entry.external_attr >> 16), "is a link"),
         (entry.flag_bits & _ENCRYPTED, "is encrypted"),
         (entry.compress_type not in _METHODS, "is packed in a way that is not supported"),

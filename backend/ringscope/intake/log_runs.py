@@ -12,6 +12,7 @@ from ringscope.intake.log_copies import restore_log
 
 #: A larger log is not held in memory, so it is neither restored nor split; in bytes.
 MAX_RESTORED = 32 << 20
+MAX_RESTORED_LINES = 500_000
 #: The most runs in one file.
 MAX_RUNS = 100
 _SAMPLE_BYTES = 1 << 16
@@ -50,11 +51,7 @@ def runs_in(file: UserFile) -> list[UserFile]:
     Raises `IntakeError` or `OSError`.
     """
     if file.size > MAX_RESTORED:
-        if _restore(head_of(file, _SAMPLE_BYTES)).notes:
-            raise IntakeError(
-                f"it is a changed copy of a log, and larger than {MAX_RESTORED >> 20} MiB; bring "
-                "the file that the program wrote"
-            )
+        _refuse_copy(head_of(file, _SAMPLE_BYTES), f"{MAX_RESTORED >> 20} MiB")
         return [file]
     text, notes = _restored(file)
     starts = _starts(text)
@@ -77,9 +74,21 @@ def _restored(file: UserFile) -> NotedText:
 @lru_cache(maxsize=1)  # each run of a file asks
 def _restore(data: bytes) -> NotedText:
     require_text(data)
+    if max(data.count(b"\n"), data.count(b"\r")) > MAX_RESTORED_LINES:
+        _refuse_copy(data[:_SAMPLE_BYTES], f"{MAX_RESTORED_LINES:,} lines")
+        return NotedText(decode_leniently(data))
     text, notes = restore_log(decode_leniently(data))
     wide = wide_encoding(data)
     return NotedText(text, (f"was read as {wide[:6]}", *notes) if wide else notes)
+
+
+def _refuse_copy(head: bytes, limit: str) -> None:
+    """Raise `IntakeError` if a log that is past `limit` begins as a copy."""
+    if _restore(head).notes:
+        raise IntakeError(
+            f"it is a changed copy of a log, with more than {limit}; bring the file that the "
+            "program wrote"
+        )
 
 
 def _starts(text: str) -> list[int]:

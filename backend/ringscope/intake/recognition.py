@@ -8,7 +8,7 @@ from ringscope.intake.decoding import decode_leniently
 from ringscope.intake.files import format_of
 from ringscope.intake.log_copies import HEAD
 from ringscope.intake.unwrapping import TERMINAL_CODES
-from ringscope.values import normalize
+from ringscope.values import INVISIBLE
 
 FileKind = Literal["scenario", "lesson", "recording", "node", "log", "counts", "archive", "unknown"]
 #: So many of the first bytes tell the kind of a file.
@@ -24,7 +24,7 @@ KIND_NAMES: dict[FileKind, str] = {
 
 #: In this order: recordings, nodes and lessons may contain a scenario.
 _SIGNS: dict[FileKind, str] = {
-    "recording": r'\A\ufeff?\s*+\{.*?"event": ?"',
+    "recording": r'\A\ufeff?([`/#$].*\n)*+[\s\[]*+\{\s*+.*?"event": ?"',
     "node": r"^(from [\w.]++ import |import [\w.]++\r?$|class \w++[(:]|def \w++\()",
     "lesson": r"^[^#\n]{0,20}\[\[ ?steps ?\]\]|^scenario ?= ?[\"']",
     "counts": r"^node ++\d++ ++(\( *+\d+, *+\d+\)|sent_total)",
@@ -77,7 +77,7 @@ def clean_name(name: str) -> str:
 
 def _sample(data: bytes) -> str:
     text = TERMINAL_CODES.sub("", decode_leniently(data[:KIND_BYTES]))
-    return normalize(text).replace("\udca0", " ")
+    return INVISIBLE.sub("", text).replace("\udca0", " ")
 
 
 def _kind_by_name(name: str) -> FileKind:

@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from ringscope.intake.archives import (
     ARCHIVE_ENDING,
+    MAX_PATH,
     Allowance,
     ArchiveMember,
     ZipLimits,
@@ -118,7 +119,7 @@ def uploaded_tree(files: Mapping[str, Path], limits: ZipLimits | None = None) ->
     tree = FileTree()
     for given, path in files.items():
         name = clean_path(given)
-        if not name or escapes_folder(given):
+        if not 0 < len(name) <= MAX_PATH or escapes_folder(given):
             raise IntakeError(
                 f"the name {given[:100]!r} of an uploaded file is not a path within a folder"
             )

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Callable, Sequence
 from functools import partial
+from itertools import takewhile
 
 from ringscope.intake.decoding import NotedText
 from ringscope.phrasing import join_words
@@ -29,10 +30,11 @@ def unwrap(text: str) -> NotedText:
     plain = TERMINAL_CODES.sub("", text)
     taken = ["colour codes"] if plain != text else []
     lines = re.split(r"\r{0,2}\n|\r", plain)
+    written = [*filter(str.strip, lines)]
     for what, take_off in 2 * _WRAPPERS:  # they come in any order
-        places = [place for place, line in enumerate(lines) if line.strip()]
-        written = [lines[place] for place in places]
         if written and (within := take_off(written)) != written:
+            places = [place for place, line in enumerate(lines) if line.strip()]
+            written = [*filter(str.strip, within)]
             taken.append(what)
             for place, line in zip(places, within, strict=True):
                 lines[place] = line
@@ -51,18 +53,19 @@ def without_cell_quotes(line: str) -> str:
 
 
 def _without_frame(frame: re.Pattern[str], lines: list[str]) -> list[str]:
-    within = [place for place, line in enumerate(lines) if not frame.fullmatch(line)]
-    if not within:
+    above, below = (len([*takewhile(frame.fullmatch, side)]) for side in (lines, reversed(lines)))
+    if above == len(lines):
         return lines
-    return [line if within[0] <= place <= within[-1] else "" for place, line in enumerate(lines)]
+    return [""] * above + lines[above : len(lines) - below] + [""] * below
 
 
 def _without_margin(margin: re.Pattern[str], lines: list[str]) -> list[str]:
-    within = [line[found.end() :] for line in lines if (found := margin.match(line))]
-    return within if len(within) == len(lines) else lines
+    return [margin.sub("", line, 1) for line in lines] if all(map(margin.match, lines)) else lines
 
 
 def _without_numbers(lines: list[str]) -> list[str]:
+    if not all(map(_NUMBER.match, lines)):
+        return lines
     # Numbers that do not count from 1 upwards may be ticks.
     numbers = [int(found[1]) for found in map(_NUMBER.match, lines) if found]
     counts = numbers[:1] == [1] and numbers == sorted(set(numbers)) and numbers[-1] < 2 * len(lines)

@@ -26,7 +26,7 @@ def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
 
     Only its first event and those of injected actions are needed.
     """
-    events = filter(None, map(str.strip, lines))
+    events = (line for line in map(str.strip, lines) if line.startswith("{"))
     try:
         start = json.loads(next(events, ""))
         name = re.sub(r"[^A-Za-z0-9_-]+", "-", start["name"]).strip("-_")[:64] or "unnamed"
@@ -34,9 +34,12 @@ def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
         actions = [json.loads(line) for line in events if _INJECTED in line]
         injected = [action["line"] for action in actions if action.get("injected")]
         conf = run_to_conf(start["scenario"], int(start["seed"]), rules, injected)
+    except ScenarioError as error:
+        raise ScenarioError(f"has a scenario that was changed: {error}") from None
     except (AttributeError, KeyError, TypeError, ValueError) as error:
         raise ScenarioError(
-            "is no complete recording: it must begin with RunStarted; record the run again"
+            "is no complete recording: it must begin with RunStarted, and have one event per line; "
+            "record the run again"
         ) from error
     if rules > NEWEST_RULES:
         raise ScenarioError("was recorded by a newer release of Ringscope; install that one")

@@ -4,6 +4,7 @@
   import Modal from "../ui/Modal.svelte";
   import Toasts from "../ui/Toasts.svelte";
   import { Draft } from "./draft.svelte";
+  import EditorPanel from "./EditorPanel.svelte";
   import RejectedScenario from "./RejectedScenario.svelte";
 
   const faulty = $derived(scenarioLoader.faulty);
@@ -12,13 +13,11 @@
 
 {#if faulty && draft}
   {#key draft}
-    {#await import("./EditorPanel.svelte") then { default: EditorPanel }}
-      <Modal title="Correct {faulty.file} to run it" width="64rem" tall onclose={() => (scenarioLoader.faulty = null)}>
-        <EditorPanel {draft} wide isKept={false} />
-        <!-- The page's own are behind this dialog, invisible and inert. -->
-        <Toasts />
-        <RejectedScenario />
-      </Modal>
-    {/await}
+    <Modal title="Correct {faulty.file} to run it" width="64rem" tall onclose={() => (scenarioLoader.faulty = null)}>
+      <EditorPanel {draft} wide isKept={false} />
+      <!-- The page's own are behind this dialog, invisible and inert. -->
+      <Toasts />
+      <RejectedScenario />
+    </Modal>
   {/key}
 {/if}

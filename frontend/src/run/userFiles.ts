@@ -34,7 +34,7 @@ export async function readFile(file: File, ...kinds: RecognizedFile["kind"][]): 
 const onlyInputs = (file: File): Promise<File> =>
   new Promise((resolve, reject) => {
     const reader = new FileReader();
-    reader.onload = () => resolve(new File([inputsOf((reader.result as string).trimStart())], file.name));
+    reader.onload = () => resolve(new File([inputsOf((reader.result as string).replace(/^[^{]*/, ""))], file.name));
     reader.onerror = () => reject(unreadable());
     reader.readAsText(file);
   });

@@ -52,12 +52,13 @@ def test_so_is_a_lesson(encoding: str, client: FlaskClient, tmp_path: Path) -> N
     assert (dropped["kind"], dropped["text"]) == ("lesson", text)
 
 
+@pytest.mark.slow
 @encodings
 def test_so_are_recordings_nodes_and_tokens(encoding: str, tmp_path: Path) -> None:
     conf = written(tmp_path, {"a.conf": CONF}) / "a.conf"
     CliRunner().invoke(main, ["run", str(conf), "--out", str(tmp_path / "out")])
     [clean] = tmp_path.rglob("events.jsonl")
-    events = clean.read_text("utf-8").replace("\n", "\r\n").encode(encoding)
+    events = COPIES["chat"](clean.read_text("utf-8")).replace("\n", "\r\n").encode(encoding)
     written(tmp_path, {"events.txt": events, "a.py": "a = 'é'\r\n".encode(encoding)})
     assert load_run(tmp_path / "events.txt").text == load_run(clean).text
     assert read_source(tmp_path / "a.py") == "a = 'é'\n"
