@@ -83,7 +83,7 @@ def test_a_class_guesses_and_takes_the_lesson_home(open_page: OpenPage, address:
     press_until(wall, "dialog")
     expect(student.get_by_role("heading")).to_have_text("You had 1 of 2 right.")
     hardest = wall.get_by_role("dialog").get_by_role("listitem").first
-    expect(hardest).to_contain_text(re.compile("peer 2.*1 of 3 right.*2 guessed “Yes”", re.S))
+    expect(hardest).to_contain_text(re.compile("peer 2.*1 of 3 right.*2 guessed: Yes", re.S))
     wall.get_by_role("button", name="End the lecture").click()
 
     wall.keyboard.press("Escape")

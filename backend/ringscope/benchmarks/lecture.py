@@ -11,10 +11,20 @@ from urllib.parse import urljoin
 
 import numpy as np
 
-from ringscope.benchmarks.browser import ask, browsing, check_built, frame_rates, serving
+from ringscope.benchmarks.browser import (
+    CannotMeasureError,
+    ask,
+    browsing,
+    check_built,
+    frame_rates,
+    serving,
+)
 from ringscope.benchmarks.measure import Bench
 
 _TOKEN = "bench"
+_MAX_PRESSES = 50
+#: The longest pause of the page after a new question, in seconds.
+_MAX_PAUSE = 3.0
 
 
 class SimulatedPhone:
@@ -29,6 +39,8 @@ class SimulatedPhone:
 
     def wait_for_question(self, revealed: bool) -> None:
         """Return when the phone shows a question, or its answer."""
+        if revealed:
+            time.sleep(random.uniform(0, _MAX_PAUSE))
         while not (poll := self._ballot["poll"]) or (revealed and poll["right"] is None):
             url = f"{self._url}?version={self._ballot['version']}"
             self._ballot = json.loads(ask(url, None, self._headers))
@@ -55,11 +67,12 @@ def lecture(bench: Bench) -> None:
 
 def press_until(wall: Any, selector: str) -> None:
     """Press the key of a clicker until the presenting page has such an element."""
-    while True:
+    for _ in range(_MAX_PRESSES):
         wall.wait_for_selector(".story:not(.moving)")
         if wall.locator(selector).count():
             return
         wall.keyboard.press("PageDown")
+    raise CannotMeasureError(f"the presenting page never showed {selector}")
 
 
 def _hold(bench: Bench, pool: ThreadPoolExecutor, wall: Any, address: str) -> None:

@@ -79,15 +79,21 @@
     <p class="apart joined"><span role="status">{plural(phones, "phone")} joined</span><button class="primary" onclick={start}>Start</button></p>
   </Modal>
 {:else if dialog && lecture}
-  <Modal title="Results, the hardest question first" width="64rem" onclose={close}><LectureResults {lecture} onend={() => presenter.end()} /></Modal>
+  <Modal title="Hardest first" width="64rem" onclose={close}><LectureResults {lecture} onend={() => presenter.end()} /></Modal>
 {/if}
 
 <style>
   section {
     display: flex;
+    flex-direction: row-reverse;
+    align-self: end;
     gap: 0.75em;
-    align-items: center;
-    margin-bottom: 1em;
+    align-items: start;
+    margin-bottom: -1.9em; /* beside the tick: a long question needs the room */
+    text-align: right;
+  }
+  button {
+    position: relative; /* above the line of the tick */
   }
   .code {
     flex: none;
@@ -102,6 +108,9 @@
     font-size: 1.25rem;
   }
   @media (max-width: 899px) {
+    section {
+      margin-bottom: 0;
+    }
     .code {
       width: 3em;
     }

@@ -22,8 +22,8 @@
       <p class="apart"><strong class="wrap"><Prose plain text={poll.ask} /></strong> <span>{votes[poll.right!]} of {total(votes)} right</span></p>
       <span class="bar"><i style:width="{100 * share}%"></i></span>
       <p class="quiet wrap">
-        Scene {scene + 1}: “<Prose plain text={poll.choices[poll.right!]!} />”.
-        {#if mistake >= 0}{votes[mistake]} guessed “<Prose plain text={poll.choices[mistake]!} />”.{/if}
+        Right, in scene {scene + 1}: <Prose plain text={poll.choices[poll.right!]!} />
+        {#if mistake >= 0}<br />{votes[mistake]} guessed: <Prose plain text={poll.choices[mistake]!} />{/if}
       </p>
     </li>
   {:else}

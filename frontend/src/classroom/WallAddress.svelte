@@ -7,7 +7,7 @@
 </script>
 
 <div><QrCode {url} /></div>
-<a class="wrap" href={url} target="_blank" data-address>{url.replace(/^https?:\/\//, "")}</a>
+<a class="wrap" href={url} target="_blank" data-address>{#each url.split(/(?<=\/)/).slice(2) as part, i (i)}{part}<wbr />{/each}</a>
 {#if IS_LOCALHOST && !IS_SITE}
   <p class="notice doubtful">
     Phones cannot reach {location.hostname}. Start the server with a token and <code>--host 0.0.0.0</code>, then open this page by the
@@ -16,9 +16,12 @@
 {/if}
 
 <style>
+  code {
+    white-space: nowrap;
+  }
   div {
     justify-self: center;
-    width: min(100%, 86vh - 19rem);
+    width: min(100%, 86vh - 19rem, 55vh);
     min-width: 10rem;
   }
   a {

@@ -3,7 +3,10 @@ import { guestHeader } from "../run/guestKey";
 import type { Ballot, Problem, VoteBody } from "../wire";
 
 /** In milliseconds. The server answers a waiting request after 25 seconds. */
-const [WAIT_TIMEOUT, VOTE_TIMEOUT, RETRY_DELAY] = [35_000, 8_000, 1_500];
+const [WAIT_TIMEOUT, VOTE_TIMEOUT, MAX_PAUSE] = [35_000, 8_000, 3_000];
+
+/** Wait a random time, so that not all phones ask at once. */
+const pause = () => new Promise((resolve) => setTimeout(resolve, MAX_PAUSE * Math.random()));
 
 export class Phone {
   ballot: Ballot | null = $state.raw(null);
@@ -22,7 +25,9 @@ export class Phone {
       const answer = await this.request(this.ballot && !this.isOffline ? `?version=${this.ballot.version}` : "", WAIT_TIMEOUT);
       if (answer && "detail" in answer) return void ([this.ballot, this.refusal] = [null, answer.detail]);
       // Within a version only its own vote changes, and the answer to that may be newer.
-      if (answer && answer.version !== this.ballot?.version) this.show(answer);
+      if (!answer || answer.version === this.ballot?.version) continue;
+      this.show(answer);
+      if (answer.poll?.right === null) await pause(); // or the first votes wait behind the whole class
     }
   }
 
@@ -52,7 +57,7 @@ export class Phone {
       .catch(() => null);
     this.isOffline = !answer || ("type" in answer && answer.type.endsWith(":busy"));
     if (!this.isOffline) return answer;
-    await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY * (0.5 + Math.random()))); // not all phones at once
+    await pause();
     return null;
   }
 }

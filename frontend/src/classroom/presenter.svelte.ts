@@ -20,8 +20,7 @@ class Presenter {
   /** Show the invitation, of a new lecture if there is none. */
   async invite(title: string): Promise<void> {
     try {
-      this.code ??= (await openLecture(title)).code;
-      sessionStorage.setItem(STORAGE_KEY, this.code);
+      this.enter(this.code ?? (await openLecture(title)).code);
       this.dialog = "invitation";
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
@@ -59,8 +58,15 @@ class Presenter {
 
   /** Show each phone its score, and leave the lecture. */
   end(): void {
+    const code = this.code!;
     this.show({ over: true });
     this.forget();
+    showToast("The phones show their scores.", "Lecture ended", "good", { name: "Undo", run: () => this.enter(code) });
+  }
+
+  private enter(code: string): void {
+    this.code = code;
+    sessionStorage.setItem(STORAGE_KEY, code);
   }
 
   private forget(): void {

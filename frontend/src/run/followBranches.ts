@@ -8,6 +8,8 @@ import type { Run } from "./run.svelte";
 export function followBranches(run: Run): void {
   run.onBranch = (branch, focus) => {
     const back = run.routeAt(run.cursor);
+    // A guest sees the same story in a run of their own; going back would only make another.
+    if (focus.story != null) return router.replace(runRoute(branch.id, focus));
     router.go(runRoute(branch.id, { ...back, tick: null, story: null, ...focus }));
     if (focus?.suggestions) return;
     showToast(branchName(branch), `New branch at tick ${branch.forked_at}`, "good", {

@@ -94,5 +94,7 @@ def test_a_shared_lesson_has_one_address_and_is_computed_once(
     assert client.post("/api/shared-lessons", json={"text": lesson()}).json == shared.json
     assert client.get("/api/shared-lessons").json == [shared.json]
     assert client.get(shared.location).json["title"] == "Mine"
+    edited = client.post("/api/lessons/edit", json={"name": shared.json["code"]})
+    assert edited.json["text"] == lesson()
     client.delete(f"/api/shared-lessons/{shared.json['code']}")
     assert client.get(shared.location).status_code == 404

@@ -160,7 +160,7 @@ def edit_lesson(
     if file is None:
         read_lesson(server, name)  # raises if there is none, or if it cannot be read
         shared = server.storage.lessons.find(name)
-        file = shared[0] if shared else read_file(lesson_files()[name], MAX_FILE).text
+        file, name = shared or (read_file(lesson_files()[name], MAX_FILE).text, name)
     text = file if isinstance(file, str) else format_source(file)
     if len(text) > MAX_FILE:
         raise invalid(f"a lesson has at most {MAX_FILE} characters; shorten it", "invalid-lesson")

@@ -53,7 +53,7 @@ class LectureStorage:
         return msgspec.json.decode(found, type=StoredLecture) if found else None
 
     def save_vote(self, code: str, phone: str, poll: int, choice: int) -> None:
-        """Store a vote, in place of an earlier one. It does not wait for the disk: a class does."""
+        """Store a vote in place of an earlier one, without letting a class wait for the disk."""
         with self._database.transaction(durable=False):
             change = "INSERT OR REPLACE INTO votes VALUES (?, ?, ?, ?)"
             self._database.write(change, code, phone, poll, choice)
