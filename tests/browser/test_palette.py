@@ -199,7 +199,7 @@ def test_paused_and_slow_peers_are_visible_and_end_separately(
     expect(paused).to_have_attribute("aria-label", re.compile("paused"))
     expect(slow).to_have_attribute("data-pace", "4")
     expect(page.get_by_role("list", name="Legend")).to_contain_text("paused")
-    expect(page.locator('[data-peer="2"] [data-mark="cuts"]')).to_have_count(1)
+    expect(page.locator('[data-of="2"][data-mark="cuts"]')).to_have_count(1)
     page.get_by_role("button", name=re.compile("^End: peer 4 stands still")).click()
     expect(page.get_by_role("region", name="Status")).to_contain_text("RESUME 4")
     step(page)

@@ -33,7 +33,7 @@
   /** Whether curves are shown; null: only if the settings differ, since the rings then differ from the start. */
   let curves: boolean | null = $state(null);
   let attributes = $state(false);
-  const drawn = $derived(!attributes && (curves ?? Boolean(comparison?.settings.length)));
+  const drawn = $derived(!attributes && (curves ?? Boolean(comparison?.settings.some(({ name }) => name !== "TICKS"))));
   const differs = $derived({
     peers: new Set(pair.differences.peers.map((one) => one.what)),
     keys: new Set(pair.differences.keys.map((one) => one.what)),

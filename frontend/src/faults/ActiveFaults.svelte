@@ -20,7 +20,7 @@
 
 {#if run.faults.length}
   <section aria-label="Active faults">
-    <h3>Active faults</h3>
+    <h2>Active faults</h2>
     <ul>
       {#each run.faults as fault, i (i)}
         <li title={fault.line}>
@@ -44,7 +44,7 @@
     border-radius: 0.25rem;
     background: var(--sunk);
   }
-  h3 {
+  h2 {
     font-size: var(--small);
   }
   ul {

@@ -70,7 +70,8 @@
     const { status, note, attributes = [] } = appearances[peer - 1]!;
     const words = note && note !== status ? `${status}, ${note}` : status;
     const copies = frame.rim < frame.radius ? [`${peers[peer - 1]!.copies} copies`] : [];
-    return [`Peer ${peer}`, words, ...attributes, ...copies].join(", ");
+    const rank = ranked.includes(peer) ? [`replica ${ranked.indexOf(peer) + 1}`] : [];
+    return [`Peer ${peer}`, words, ...attributes, ...copies, ...rank].join(", ");
   }
 </script>
 
@@ -102,15 +103,15 @@
         {#if selected === peer}<circle class="chosen" r={r * 1.2 + 5} />{/if}
         {#if rank >= 0}<circle class="chosen" style:stroke-width={Math.max(1.25, 4 - 1.5 * rank)} r={r * 1.2 + 2} />{/if}
         <PeerGlyph appearance={look} {r} number={frame.hasNumbers ? peer : ""} />
-        {#each marks.get(peer) ?? [] as mark, i (i)}
-          {@const at = polar({ cx: 0, cy: 0 }, shown, -(r + (1 + i * 1.35) * em))}
-          <g class="mark" class:filled={mark.filled} data-mark={mark.name} style:--color={mark.color} transform="translate({at.x} {at.y})">
-            <circle r={(mark.text.length > 2 ? 1 : 0.66) * em} />
-            {#if mark.text}<text dy="0.36em">{mark.text}</text>{:else}<path d={mark.sign} transform="scale({0.05 * em})" />{/if}
-          </g>
-        {/each}
       {/if}
     </g>
+    {#each marks.get(peer) ?? [] as mark, i (i)}
+      {@const at = polar({ cx: node.x, cy: node.y }, shown, -(r + (1 + i * 1.35) * em))}
+      <g class="mark" class:filled={mark.filled} data-mark={mark.name} data-of={peer} aria-hidden="true" style:--color={mark.color} transform="translate({at.x} {at.y})">
+        <circle r={(mark.text.length > 2 ? 1 : 0.66) * em} />
+        {#if mark.text}<text dy="0.36em">{mark.text}</text>{:else}<path d={mark.sign} transform="scale({0.05 * em})" />{/if}
+      </g>
+    {/each}
   {/each}
 </g>
 <g class="labels" aria-hidden="true">

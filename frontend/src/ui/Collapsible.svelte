@@ -52,6 +52,7 @@
   }
   .summary {
     flex: 1;
+    padding-left: 0.5rem;
     font-weight: 400;
     text-align: right;
     white-space: normal;

@@ -38,7 +38,7 @@
   </ol>
   {#if misled}
     <p class="notice small">
-      <strong>Peer {misled.coordinator} believed otherwise.</strong>
+      <strong>Peer {misled.coordinator} believed in another set.</strong>
       By its member list at tick {misled.started} the replicas were {joinWords(misled.replicas)}, so the {misled.kind} went there.
     </p>
   {/if}

@@ -113,12 +113,12 @@
         {/each}
         {#each roundNumbers(zoom.from, zoom.to, (zoom.span * (narrow ? 50 : 80)) / inner) as tick (tick)}
           <path class="base" d="M{xOf(tick)} {bottom}v4" />
-          <text x={xOf(tick)} y={bottom + 15} text-anchor={xOf(tick) < 16 ? "start" : xOf(tick) > width - 20 ? "end" : "middle"}>{tick}</text>
+          <text x={xOf(tick)} y={bottom + 17} text-anchor={xOf(tick) < 16 ? "start" : xOf(tick) > width - 20 ? "end" : "middle"}>{tick}</text>
         {/each}
         <path class="live" d="M{xOf(live)} 0V{bottom}" />
         {#if hover !== null}<path class="hover" d="M{xOf(hover)} 0V{bottom}" />{/if}
         <path class="cursor" d="M{xOf(cursor)} 0V{bottom}" />
-        <path class="knob" d="M{xOf(cursor) - 6} {bottom + 9}h12v-5l-6-6l-6 6z" />
+        <path class="knob" d="M{xOf(cursor) - 6} {bottom + 4}h12v-3l-6-6l-6 6z" />
       </svg>
     {/if}
     {#if hovered.length && hover !== null && !dragging}
