@@ -145,6 +145,12 @@ class LoggedGroup:
         return _by_observer(self._records.of(RemovedRecord))
 
     @cached_property
+    def has_formed(self) -> bool:
+        """Whether any peer logged that it added or removed another one."""
+        changes = (*self.joins.items(), *self.removals.items())
+        return any(member != peer for peer, members in changes for member in members)
+
+    @cached_property
     def false_removals(self) -> list[RemovedRecord]:
         """The removals of members that had neither failed nor left by then."""
         return [
@@ -393,6 +399,13 @@ class CourseLog:
     def requests(self) -> LoggedRequests:
         """The client operations with their results."""
         return LoggedRequests(self.records.of(OperationRecord), self.records.of(ResultRecord))
+
+    @cached_property
+    def is_idle(self) -> bool:
+        """Whether the peers do nothing of what the test is about, as in the untouched template."""
+        if self.test not in MEMBERSHIP_TESTS:
+            return not self.records.of(ResultRecord)
+        return self.group.peers > 1 and not self.group.has_formed
 
     @property
     def copies(self) -> int:

@@ -160,7 +160,8 @@ def once(log: CourseLog) -> RuleResult:
     8,
     "No live peer is removed",
     "No peer, not even one that fails later, removes a member that has not failed, before or after "
-    "the first failure; each such pair of peers costs two points, or one under message loss.",
+    "the first failure; each such pair of peers costs two points, or one under message loss. A log "
+    "without any removal earns nothing.",
 )
 def accuracy(log: CourseLog) -> RuleResult:
     """Count the pairs of a peer and a member that it removed before it failed."""
@@ -168,6 +169,8 @@ def accuracy(log: CourseLog) -> RuleResult:
     if not log.group.failures:
         seen = "no failure in the log, so no removal could be right"
         return RuleResult(False, expected, seen)
+    if not log.group.removals:
+        return RuleResult(False, "removals, but only of members that have failed", "no removal")
     false = log.group.false_removals
     pairs = {(removed.peer, removed.member) for removed in false}
     limit = FALSE_REMOVALS_UNDER_LOSS if log.test == "msgdropsinglefailure" else FALSE_REMOVALS

@@ -52,6 +52,9 @@ class StrictRule(NamedTuple):
         found = self.evaluate(log)
         good, total = found.earned if isinstance(found.earned, tuple) else (found.earned, 1)
         points = self.points * good // total if total else 0
+        if points and log.is_idle:  # doing nothing breaks few rules
+            what = "adds another one" if log.test in MEMBERSHIP_TESTS else "answers an operation"
+            points, found = 0, RuleResult(False, f"at least one peer that {what}", "none")
         passed = points == self.points
         names = {"test": log.test, "Test": log.test.capitalize()}
         evidence = tuple(LogEvidence(*record.line) for record in found.evidence[:MAX_EVIDENCE])
