@@ -448,11 +448,17 @@ class CourseLog:
         cut_off &= self._keeper_lives
         return last if cut_off or self.next_event or self.time_is_due else None
 
+    def stopped_before(self, tick: int) -> bool:
+        """Return whether the program stopped early, and logged nothing from `tick` on."""
+        return self.stopped_at is not None and self.stopped_at < tick
+
     @property
     def time_is_due(self) -> bool:
         """Whether the log of a complete run has a time line of peer 1."""
         long_enough = self.conditions.ticks > TIME_LINE_INTERVAL
-        return self.records.magic and self._keeper_lives and long_enough
+        # Without DEBUGLOG, which the membership tests need, it logs neither starts nor the time.
+        debugs = self.test in MEMBERSHIP_TESTS or bool(self.records.of(StartedRecord))
+        return self.records.magic and debugs and self._keeper_lives and long_enough
 
     @property
     def _keeper_lives(self) -> bool:

@@ -40,8 +40,10 @@ def test_a_peer_that_never_adds_others(perfect: dict[str, Lines], explain: Expla
     assert check.explanation.peers == (4,)
     text = causes(check)
     assert text.startswith(
-        "Peer 4 never logged that another peer joined, although other peers added it: the JOINREQ"
+        "Peer 4 never logged that another peer joined, although other peers added it: the removals"
     )
+    deaf = explain("singlefailure", without(lines, "removed", " 4.0.0.0:0 ["))["single.join"]
+    assert "check what happens to the JOINREP" in causes(deaf)
     lines = without(lines, "Node 4.0.0.0:0 joined")
     text = causes(explain("singlefailure", lines)["single.join"])
     assert (

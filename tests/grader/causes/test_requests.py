@@ -28,7 +28,7 @@ def test_success_before_two_replicas_answered(
     coordinator = peers_logging(lines, end, "coordinator")[0]
     text = causes(explain(name, rushed)[f"strict.{name}.coordinator"])
     assert f"The coordinator, peer {coordinator}, logged success for step 1" in text
-    assert "before 2 replicas had answered with success (no peer had)" in text
+    assert "before 2 replicas had logged success (no peer had)" in text
     lone = [
         line
         for line in lines
@@ -152,8 +152,7 @@ def test_a_ring_with_a_failed_peer(perfect: dict[str, Lines], explain: Explain) 
     lines = without(lines, f" {unaware}.0.0.0:0 [", f"Node {holder}.0.0.0:0 removed")
     lines = without(lines, "[276]")
     text = causes(explain("read", lines)["read.3.2"])
-    assert f"Peer {holder}, which held the key of step 3.2" in text
-    assert f"but peer {unaware} had not removed it by tick 275" in text
+    assert f"peer {unaware}, had not logged the removal of peer {holder}" in text
 
 
 def test_different_rings(perfect: dict[str, Lines], explain: Explain) -> None:
@@ -186,7 +185,7 @@ def test_server_lines_with_the_coordinators_address(
 
 
 def test_success_for_the_invalid_key(perfect: dict[str, Lines], explain: Explain) -> None:
-    accepting = changed(perfect["read"], "read fail", "read success", "invalidKey")
+    accepting = changed(perfect["read"], "read fail", "read success", "invalidKey", "coordinator")
     checks = explain("read", accepting)
     assert "a key that does not exist" in causes(checks["read.5"])
     assert "a key that does not exist" in causes(checks["strict.read.invalid"])
@@ -232,7 +231,7 @@ def test_a_fail_although_a_quorum_had_succeeded(
     checks = explain("read", lines)
     for name in "read.1", "strict.read.coordinator":
         assert "logged a fail for step 1" in causes(checks[name])
-        assert "had logged success before" in causes(checks[name])
+        assert "they are sent or counted as negative" in causes(checks[name])
 
 
 def test_another_peer_logs_as_coordinator(perfect: dict[str, Lines], explain: Explain) -> None:
@@ -269,8 +268,7 @@ def test_a_key_that_is_read_from_other_peers(perfect: dict[str, Lines], explain:
     assert f"Peer {other} answered step 1" in text
     moved = changed(moved, "read success", "read fail", "[151]", f" {other}.0.0.0:0")
     text = causes(explain("read", moved)["strict.read.replicas"])
-    assert f"Peer {other} was asked as a replica but does not hold the key" in text
-    assert "so peers had different rings" in text
+    assert "clientRead seems to choose its replicas in another way than clientCreate" in text
 
 
 def test_more_replicas_than_copies(perfect: dict[str, Lines], explain: Explain) -> None:

@@ -2,13 +2,14 @@
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import islice
 
 import msgspec
 
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.official_mp2 import INVALID_KEY, RESULT_LINES
 from ringscope.course.report import MAX_EVIDENCE, Check, LogEvidence, Section
-from ringscope.grader.causes import members, requests, store_log
+from ringscope.grader.causes import member_defects, members, requests, store_defects, store_log
 from ringscope.grader.causes.lost_check import (
     Detector,
     DetectorRegistry,
@@ -16,8 +17,8 @@ from ringscope.grader.causes.lost_check import (
     LostCheck,
     causes_of_requests,
 )
-from ringscope.grader.course_log import CourseLog, LoggedRequest
-from ringscope.grader.records import AbortRecord, at_lines, quote_line
+from ringscope.grader.course_log import ANSWER_DUE, CourseLog, LoggedRequest
+from ringscope.grader.records import AbortRecord, FailedRecord, at_lines, quote_line
 from ringscope.grader.strict.mp2 import coordinator_mistake
 from ringscope.history.debug_log import TIME_LINE_INTERVAL
 from ringscope.phrasing import pluralize, verb
@@ -34,6 +35,8 @@ def explain_section(section: Section, log: CourseLog) -> Section:
     The evidence of these checks becomes the lines that show the causes, then the previous ones.
     Checks without an explanation stay as they are.
     """
+    if any(check.explanation and LostCheck.of(log, check).is_official for check in section.checks):
+        log = store_defects.with_right_roles(log)
     return Section.of([_explain(LostCheck.of(log, check)) for check in section.checks])
 
 
@@ -79,7 +82,18 @@ def _evidence(
 
 #: Bytes that are not UTF-8, as Python's `surrogateescape` decodes them.
 _NOT_UTF8 = re.compile("[\ud800-\udfff]")
+_FAILED = "node failed at time"
 explains = DetectorRegistry[Detector]()
+
+
+def changed_driver(lost: LostCheck) -> Iterator[LossCause]:
+    """The failures are logged in other words, so any other cause would be a guess."""
+    if not lost.log.group.failures and (lines := lost.stray_lines(_FAILED, FailedRecord)):
+        yield LossCause(
+            f"The log says {quote_line(lines[0])}{at_lines(lines)}, which is not the course's "
+            "wording, so it cannot be explained: run it with the original Application.cpp.",
+            lines,
+        )
 
 
 @explains()
@@ -105,8 +119,12 @@ def aborted(lost: LostCheck) -> Iterator[LossCause]:
     aborts = lost.log.records.of(AbortRecord)
     if aborts:
         first = aborts[0]
+        meaning = ""
+        if first.message.endswith("replicas vector: 0"):
+            meaning = " findNodes found no replicas, so a peer's ring had fewer than three members."
         yield LossCause(
-            f"At tick {first.tick} the program aborted: {first.message!r}{at_lines(aborts)}.",
+            f"At tick {first.tick} the program aborted: {first.message!r}{at_lines(aborts)}."
+            + meaning,
             aborts,
         )
 
@@ -123,8 +141,8 @@ def stopped(lost: LostCheck) -> Iterator[LossCause]:
         if not missing and log.time_is_due:
             before = f", and the time line of tick {TIME_LINE_INTERVAL} is missing"
         yield LossCause(
-            f"Your program stopped at tick {end} (a crash or an endless loop?): the log ends there "
-            f"with {quote_line(last)} (line {last.number}){before}.",
+            f"Your program stopped at tick {end} or later (a crash or an endless loop?): the log "
+            f"ends there with {quote_line(last)} (line {last.number}){before}.",
             [last],
         )
 
@@ -159,18 +177,32 @@ def _phrases(lost: LostCheck) -> tuple[str, ...]:
 def _find_causes(lost: LostCheck) -> Iterator[LossCause]:
     """Yield the causes of a lost check, the most specific first."""
     log, part = lost.log, lost.part
+    if changed := list(changed_driver(lost)):
+        yield from changed
+        return
     yield from _run(explains.of(), lost)
     if log.test in MEMBERSHIP_TESTS:
-        if not _stopped_before(lost, log.conditions.crash_tick):
-            yield from _run(members.explains.of(part), lost)
+        # The removals of a program that stopped may only have been cut off.
+        due = log.conditions.crash_tick + (0 if part == "join" else member_defects.TREMOVE)
+        if not log.stopped_before(due):
+            defect = _first(member_defects.explains.of(part), lost)
+            yield from defect or _run(members.explains.of(part), lost)
     elif part in ("end", "silence"):
         yield from _run([store_log.no_operations, members.lines_after_failure], lost)
+        yield from store_defects.no_answers(lost)
     else:
         if log.test in ("read", "update"):
             yield from _run(store_log.explains_steps.of(), lost)
+        if defect := _first(store_defects.explains.of(part), lost):
+            yield from defect
+            return
         yield from _run(store_log.explains.of(part), lost)
         yield from _causes_in_requests(lost)
         yield from _run(store_log.explains_last.of(), lost)
+
+
+def _first(detectors: Iterable[Detector], lost: LostCheck) -> list[LossCause]:
+    return list(islice(_run(detectors, lost), 1))
 
 
 def _run(detectors: Iterable[Detector], lost: LostCheck) -> Iterator[LossCause]:
@@ -182,21 +214,14 @@ def _causes_in_requests(lost: LostCheck) -> Iterator[LossCause]:
     """Yield causes in the requests that cost points; for unfinished ones only wrong values."""
     finished: list[tuple[LoggedRequest, str]] = []
     unfinished: list[tuple[LoggedRequest, str]] = []
-    for request, name in _requests_of(lost):
+    for request, name in lost.requests:
         if _costs_points(lost, request):
-            cut_off = _stopped_before(lost, request.tick + 2)
+            cut_off = lost.log.stopped_before(request.tick + ANSWER_DUE) and not request.results
             (unfinished if cut_off else finished).append((request, name))
     yield from causes_of_requests(lost, unfinished, [requests.wrong_value])
     yield from causes_of_requests(
         lost, finished, requests.explains.of(None if lost.is_official else lost.part)
     )
-    if lost.part in ("3.2", "4", "repair", "value", "stabilisation"):
-        for detector in requests.explains_repair.of():
-            yield from causes_of_requests(lost, finished, [detector])
-
-
-def _stopped_before(lost: LostCheck, tick: int) -> bool:
-    return lost.log.stopped_at is not None and lost.log.stopped_at < tick
 
 
 def _costs_points(lost: LostCheck, request: LoggedRequest) -> bool:
@@ -204,7 +229,9 @@ def _costs_points(lost: LostCheck, request: LoggedRequest) -> bool:
     log = lost.log
     successes = [result for result in (*request.replies, *request.results) if result.ok]
     if lost.is_official and log.test in ("create", "delete"):
-        return len(successes) != RESULT_LINES or request.key == INVALID_KEY
+        if request.key == INVALID_KEY:
+            return lost.part == "2" or bool(successes)
+        return len(successes) != RESULT_LINES
     if lost.part in ("value", "stored"):
         written = request.operation.value
         return not request.successes or any(result.value != written for result in successes)
@@ -212,38 +239,6 @@ def _costs_points(lost: LostCheck, request: LoggedRequest) -> bool:
         unsuccessful = log.test in ("create", "delete") and not request.successes
         return unsuccessful or coordinator_mistake(log, request) is not None
     return True
-
-
-#: By strict check: the steps that it is about.  The part of an official check is its step.
-_STEPS = {
-    "value": ("1", "2", "3.2", "4"),
-    "replicas": ("1", "2"),
-    "repair": ("3.2", "4"),
-    "stabilisation": ("3.2", "4"),
-    "coordinator": ("1", "2", "3.1", "3.2", "4", "5"),
-    "must-fail": ("3.1",),
-    "invalid": ("5",),
-    "stored": ("1", "2", "3.2", "4"),
-}
-
-
-def _requests_of(lost: LostCheck) -> Iterator[tuple[LoggedRequest, str]]:
-    """Yield the requests that a check is about, each with its name for sentences."""
-    log = lost.log
-    if log.test in ("read", "update"):
-        for step in _STEPS.get(lost.part, (lost.part,)):
-            request = log.steps[step]
-            if request is not None:
-                yield request, f"step {step} ({_name(request)})"
-        return
-    invalid = lost.part in ("2", "invalid.replicas", "invalid.coordinator")
-    for request in log.requests.of(log.operation_kind or "create"):
-        if (request.key == INVALID_KEY) == invalid:
-            yield request, _name(request)
-
-
-def _name(request: LoggedRequest) -> str:
-    return f"the {request.operation.kind} of {request.key} at tick {request.tick}"
 
 
 # --- hints for checks whose causes the log does not show ------------------------------------------

@@ -1,8 +1,9 @@
 """A check that lost points, the causes of that, and registries of functions that find them."""
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence, Sized
 from typing import Generic, NamedTuple, TypeVar
 
+from ringscope.course.official_mp2 import INVALID_KEY
 from ringscope.course.report import Check
 from ringscope.course.shell import containing
 from ringscope.grader.course_log import CourseLog, LoggedRequest
@@ -22,6 +23,19 @@ from ringscope.phrasing import pluralize, verb
 #: A coordinator with this many server lines for one request did not log them for itself: its
 #: replicas log with the wrong address.
 MANY_OWN_LINES = 2
+#: The share of cases from which on a pattern is a defect of the code, not bad luck.
+NEARLY_ALL = 0.8
+#: By strict check: the steps that it is about.  The part of an official check is its step.
+_STEPS = {
+    "value": ("1", "2", "3.2", "4"),
+    "replicas": ("1", "2"),
+    "repair": ("3.2", "4"),
+    "stabilisation": ("3.2", "4"),
+    "coordinator": ("1", "2", "3.1", "3.2", "4", "5"),
+    "must-fail": ("3.1",),
+    "invalid": ("5",),
+    "stored": ("1", "2", "3.2", "4"),
+}
 
 
 class LossCause:
@@ -70,6 +84,21 @@ class LostCheck(NamedTuple):
         """The lines that its rubric reads."""
         return self.log.printed if self.is_official else self.log.lines
 
+    @property
+    def requests(self) -> Iterator[tuple[LoggedRequest, str]]:
+        """The requests that it is about, each with its name for sentences."""
+        log = self.log
+        if log.test in ("read", "update"):
+            for step in _STEPS.get(self.part, (self.part,)):
+                if (request := log.steps[step]) is not None:
+                    yield request, f"step {step} ({_name(request)})"
+            return
+        invalid = self.part in ("2", "invalid.replicas", "invalid.coordinator")
+        for request in log.requests.of(log.operation_kind or "create"):
+            # The official count of all successes includes those for the invalid key.
+            if (request.key == INVALID_KEY) == invalid or self.part == "1":
+                yield request, _name(request)
+
     def lines_containing(self, phrase: str) -> list[LogLine]:
         """Return the lines with a phrase, which is in lower case; capitals do not matter."""
         found = containing(phrase)
@@ -82,6 +111,10 @@ class LostCheck(NamedTuple):
             for line in self.lines_containing(phrase)
             if not isinstance(parse_line(line), types)
         ]
+
+
+def _name(request: LoggedRequest) -> str:
+    return f"the {request.operation.kind} of {request.key} at tick {request.tick}"
 
 
 Detector = Callable[[LostCheck], Iterator[LossCause]]
@@ -176,3 +209,8 @@ def has_one_address(request: LoggedRequest) -> bool:
     """Return whether the replicas' lines, several, all have the coordinator's address."""
     own = [reply for reply in request.replies if reply.peer == request.coordinator]
     return len(own) >= MANY_OWN_LINES and len(own) == len(request.replies)
+
+
+def nearly_all(some: Sized, cases: Sized) -> bool:
+    """Return whether `some` are nearly all of the cases, and not none."""
+    return len(some) >= max(1, NEARLY_ALL * len(cases))

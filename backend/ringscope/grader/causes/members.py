@@ -1,6 +1,5 @@
 """Causes in the members that peers added and removed, the most specific first."""
 
-from collections import Counter
 from collections.abc import Iterator
 from itertools import islice
 
@@ -88,20 +87,6 @@ def unnamed_observers(lost: LostCheck) -> Iterator[LossCause]:
 
 
 @explains("join")
-def unknown_members(lost: LostCheck) -> Iterator[LossCause]:
-    """Members were added whose address no peer has."""
-    group = lost.log.group
-    unknown = [r for r in lost.log.records.of(JoinedRecord) if r.member not in group.members]
-    if unknown:
-        yield LossCause(
-            f"{capitalize(peer_set(r.peer for r in unknown))} added an address that no peer has, "
-            f"{quote_line(unknown[0].line)}{at_lines(unknown)}: is it uninitialised or copied "
-            "wrongly (the id takes four bytes, the port two)?",
-            unknown,
-        )
-
-
-@explains("join")
 def peers_without_members(lost: LostCheck) -> Iterator[LossCause]:
     """Some peers never added another one, although others did."""
     group = lost.log.group
@@ -113,11 +98,19 @@ def peers_without_members(lost: LostCheck) -> Iterator[LossCause]:
     known = [peer for peer in lonely if peer in added]
     starts = [s for s in lost.log.records.of(StartedRecord) if s.peer in lonely]
     text = f"{capitalize(peer_set(lonely))} never logged that another peer joined"
-    if known == lonely:
+    if lonely == [INTRODUCER]:
+        text += ": it is the introducer, and must call logNodeAdd when it handles a JOINREQ"
+    elif known == lonely:
         text += f", although other peers added {pronoun(lonely)}"
         if set(lonely) == set(group.members) - {INTRODUCER}:
             text = f"Only the introducer, peer {INTRODUCER}, logged that other peers joined"
-        text += ": the JOINREQ arrived, so check what happens to the JOINREP and the gossip"
+        if any(peer in group.removals for peer in lonely):
+            text += (
+                ": the removals show that the lists do fill, so logNodeAdd is missing where "
+                "members come with a JOINREP or with gossip"
+            )
+        else:
+            text += ": the JOINREQ arrived, so check what happens to the JOINREP and the gossip"
     elif not known:
         text += (
             f", and no other peer added {pronoun(lonely)}: the JOINREQ did not arrive or was not "
@@ -146,6 +139,8 @@ def missing_pairs(lost: LostCheck) -> Iterator[LossCause]:
     absent = all_peers.difference(*incomplete.values())
     if absent and len(incomplete) > 1:
         text += f" All of these lack {peer_set(absent)}."
+    if absent == {INTRODUCER} and len(incomplete) == group.peers - 1:
+        text += " That is the introducer: add and log it when its JOINREP arrives."
     yield LossCause(text, _last_joins(lost, list(incomplete)), list(incomplete))
 
 
@@ -213,9 +208,9 @@ def no_removals(lost: LostCheck) -> Iterator[LossCause]:
         end = log.conditions.ticks - 1 if log.stopped_at is None else log.stopped_at
         lasted = end - log.group.failures[0].tick
         yield LossCause(
-            f"No peer removed another one in the {lasted} ticks after the failure: logNodeRemove "
-            "was never called. Is a member's timestamp compared with the current time, and is it "
-            "renewed only when a newer heartbeat arrives?",
+            f"No peer removed another one in the {lasted} ticks after the failure: nodeLoopOps "
+            "does not find or does not log (logNodeRemove) entries that have timed out, or their "
+            "timestamps are renewed without a higher heartbeat.",
             log.group.failures,
         )
 
@@ -227,7 +222,8 @@ def late_removals(lost: LostCheck) -> Iterator[LossCause]:
     failed = log.group.failed
     late = [
         r
-        for r in log.records.of(RemovedRecord)
+        for removals in log.group.removals.values()
+        for r in removals.values()
         if r.member in failed and r.tick - failed[r.member].tick > log.conditions.detection_limit
     ]
     if late:
@@ -236,10 +232,42 @@ def late_removals(lost: LostCheck) -> Iterator[LossCause]:
         yield LossCause(
             f"Peer {slowest.peer} removed peer {slowest.member} only {delay} ticks after its "
             f"failure{at_lines([slowest])} ({pluralize(len(late), 'late removal')} in all): the "
-            "entry's timestamp was renewed again and again, although its heartbeat cannot have "
-            "increased.",
+            "timeout is too long, the news spreads too slowly, or the entry's timestamp is renewed "
+            "without a higher heartbeat.",
             late,
         )
+
+
+def counts_repetitions(lost: LostCheck) -> bool:
+    """Return whether a second removal of a failed peer costs points in this check."""
+    return lost.check.id == "multi.accuracy" or lost.part == "once"
+
+
+@explains("accuracy", "once")
+def added_again(lost: LostCheck) -> Iterator[LossCause]:
+    """A failed peer was removed and then added again."""
+    group = lost.log.group
+    removals = group.removals
+    back = [
+        joined
+        for joined in lost.log.records.of(JoinedRecord)
+        if (removed := removals.get(joined.peer, {}).get(joined.member)) is not None
+        and removed.line < joined.line
+        and not group.is_alive(joined.member, removed.tick)
+    ]
+    if not back or not counts_repetitions(lost):
+        return
+    first = back[0]
+    removed = removals[first.peer][first.member]
+    yield LossCause(
+        f"Peer {first.peer} removed the failed peer {first.member} at tick {removed.tick} and "
+        f"added it again at tick {first.tick}{at_lines([removed, first])}"
+        + (f" ({pluralize(len(back), 'time')} in all)" if len(back) > 1 else "")
+        + ": other peers still gossip the failed peer's entry. Do not gossip entries that have "
+        "timed out, and ignore the entry of a removed peer until no other peer has it.",
+        [r for j in back for r in (removals[j.peer][j.member], j)],
+        sorted({joined.peer for joined in back} | {joined.member for joined in back}),
+    )
 
 
 @explains(*REMOVALS)
@@ -270,14 +298,12 @@ def false_removals(lost: LostCheck) -> Iterator[LossCause]:
     false = [r for r in group.false_removals if r.member not in failed]
     if not false:
         return
-    victims, observers = Counter(r.member for r in false), Counter(r.peer for r in false)
     first = min(false, key=lambda r: (r.tick, r.line))
     pairs = {(r.peer, r.member) for r in false}
     text = (
         f"Peer {first.peer} removed peer {first.member} at tick {first.tick}"
         f"{at_lines([first])}, although it never failed"
     )
-    others = group.peers - 1
     if len(pairs) > 1:
         text = (
             f"{pluralize(len(pairs), 'removal')} of members that never failed; first "
@@ -286,32 +312,28 @@ def false_removals(lost: LostCheck) -> Iterator[LossCause]:
     logged = [r.tick for r in lost.log.records if r.peer == first.member and r.tick > first.tick]
     if len(pairs) == 1 and logged:
         text += f" and still logged a line at tick {max(logged)}"
-    pattern = _pattern(len(pairs), victims, observers, others)
-    yield LossCause(f"{text}. {pattern}", false, sorted(victims))
+    yield LossCause(f"{text}. {_pattern(lost, pairs)}", false, sorted({r.member for r in false}))
 
 
-def _pattern(pairs: int, victims: Counter[int], observers: Counter[int], others: int) -> str:
-    """Return a sentence on what the false removals have in common."""
-    observer, removed = observers.most_common(1)[0]
-    victim, removed_by = victims.most_common(1)[0]
-    if len(observers) == 1 and removed >= max(2, others // 2):
+def _pattern(lost: LostCheck, pairs: set[tuple[int, int]]) -> str:
+    """Return a sentence on what the false removals, by observer and member, have in common."""
+    group = lost.log.group
+    observers, victims = ({pair[side] for pair in pairs} for side in (0, 1))
+    many = len(pairs) >= max(2, (group.peers - 1) // 2)
+    if many and len(observers) == 1:
         return (
-            f"Peer {observer} did all of them: it removed {removed} of the {others} others, as if "
-            "no gossip had reached it for a while. Which peers gossip to it, and how often?"
+            f"Peer {min(observers)} did all of them, as if no gossip had reached it for a while. "
+            "Which peers gossip to it, and how often?"
         )
-    if len(victims) == 1 and removed_by >= max(2, others // 2):
-        return (
-            f"All are removals of peer {victim}, as if no newer heartbeat of it had arrived. Does "
-            "it increase its own heartbeat, and does it send gossip?"
-        )
-    if pairs > 2 * others:
-        return (
-            "Most peers remove each other. Is the time before a removal long enough for how often, "
-            "and to how many peers, you gossip?"
-        )
+    if many and len(victims) == 1:
+        return f"All are removals of peer {min(victims)}, as if its heartbeat had reached no peer."
+    if not any(one.member in group.failed for one in lost.log.records.of(RemovedRecord)):
+        return "No failed peer is ever removed: does logNodeRemove get another entry's address?"
     return (
-        "Either no newer heartbeat arrived for too long (gossip more often, or to more peers, or "
-        "wait longer), or the entry's timestamp was not renewed when one arrived."
+        "Most peers remove each other. "
+        * (len(pairs) > 2 * (group.peers - 1))
+        + "Either no newer heartbeat arrived in time (gossip more often, to more peers that are "
+        "alive, or wait longer), or one arrived and was not stored with a new timestamp."
     )
 
 
@@ -322,40 +344,13 @@ def debug_removals(lost: LostCheck) -> Iterator[LossCause]:
 
 
 @explains("accuracy", "once")
-def added_again(lost: LostCheck) -> Iterator[LossCause]:
-    """A failed peer was removed and then added again."""
-    group = lost.log.group
-    removals = group.removals
-    back = [
-        joined
-        for joined in lost.log.records.of(JoinedRecord)
-        if (removed := removals.get(joined.peer, {}).get(joined.member)) is not None
-        and removed.line < joined.line
-        and joined.member in group.failed
-    ]
-    if not back:
-        return
-    first = back[0]
-    removed = removals[first.peer][first.member]
-    yield LossCause(
-        f"Peer {first.peer} removed the failed peer {first.member} at tick {removed.tick} and "
-        f"added it again at tick {first.tick}{at_lines([removed, first])}"
-        + (f" ({pluralize(len(back), 'time')} in all)" if len(back) > 1 else "")
-        + ": other peers still gossip the failed peer's entry. Do not gossip entries that have "
-        "timed out, and ignore the entry of a removed peer until no other peer has it.",
-        [r for j in back for r in (removals[j.peer][j.member], j)],
-        sorted({joined.peer for joined in back} | {joined.member for joined in back}),
-    )
-
-
-@explains("accuracy", "once")
 def removed_twice(lost: LostCheck) -> Iterator[LossCause]:
     """A peer removed the same member several times."""
     seen: dict[tuple[int, int], list[RemovedRecord]] = {}
     for removed in lost.log.records.of(RemovedRecord):
         seen.setdefault((removed.peer, removed.member), []).append(removed)
     twice = [records for records in seen.values() if len({r.tick for r in records}) > 1]
-    if twice and (lost.is_official or lost.part == "once"):
+    if twice and counts_repetitions(lost):
         first = twice[0]
         yield LossCause(
             f"Peer {first[0].peer} removed peer {first[0].member} more than once"
@@ -363,6 +358,25 @@ def removed_twice(lost: LostCheck) -> Iterator[LossCause]:
             + (f"; {pluralize(len(twice), 'such pair')} in all" if len(twice) > 1 else "")
             + (": the grader counts each of these lines." if lost.is_official else "."),
             [record for records in twice for record in records],
+        )
+
+
+@explains("once")
+def added_twice(lost: LostCheck) -> Iterator[LossCause]:
+    """Joins are logged for members that a peer already has."""
+    group = lost.log.group
+    again = [
+        joined
+        for joined in lost.log.records.of(JoinedRecord)
+        if group.joins[joined.peer][joined.member] is not joined
+        and not group.is_alive(joined.member, joined.tick)
+        and joined.line <= group.removals.get(joined.peer, {}).get(joined.member, joined).line
+    ]
+    if again:
+        yield LossCause(
+            f"Peer {again[0].peer} logged again that peer {again[0].member} joined"
+            f"{at_lines(again)}: add and log only members that are not in the list yet.",
+            again,
         )
 
 

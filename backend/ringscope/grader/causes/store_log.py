@@ -42,11 +42,12 @@ def never_created(lost: LostCheck) -> Iterator[LossCause]:
     log = lost.log
     about = [a for a in log.requests.of(log.operation_kind or "create") if a.key != INVALID_KEY]
     missing = [a for a in about if not log.requests.creators(a.key)]
-    if missing and log.test != "create":
+    matters = lost.part == "replicas" or not any(one.accepted for one in missing)
+    if missing and log.test != "create" and matters:
         keys = tuple(dict.fromkeys(a.key for a in missing))
         yield LossCause(
             f"No replica ever logged that it stored {'key' if len(keys) == 1 else 'keys'} "
-            f"{join_words(keys, 4)}, so there is nothing to {log.test}: correct the creates first.",
+            f"{join_words(keys, 4)}: correct the creates first.",
             [
                 line
                 for key in keys
@@ -199,11 +200,15 @@ def results_without_request(lost: LostCheck) -> Iterator[LossCause]:
     """Results belong to no client operation, such as those of stabilisation."""
     log = lost.log
     unmatched = [result for result in log.requests.unmatched if result.kind == log.test]
+    if lost.is_official:  # it counts only successes
+        unmatched = [result for result in unmatched if result.ok]
     if unmatched and log.test in ("create", "delete"):
+        reason = "copies that stabilisation makes must not be logged like client operations."
+        if not unmatched[0].key:
+            reason = "does a reply for a closed transaction make an empty one, by map[transID]?"
         yield LossCause(
             f"{pluralize(len(unmatched), 'line')} about {log.test}s "
             f"{verb(len(unmatched), 'belongs', 'belong')} to no {log.test} of a client, first "
-            f"{quote_line(unmatched[0].line)}{at_lines(unmatched)}: copies that stabilisation "
-            "makes must not be logged like client operations.",
+            f"{quote_line(unmatched[0].line)}{at_lines(unmatched)}: {reason}",
             unmatched,
         )

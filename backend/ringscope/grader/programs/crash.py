@@ -1,15 +1,15 @@
 """Finds the line of a student's code at which a program crashes, by a build with sanitizers.
 
 The course's framework, and many solutions with full marks, have memory errors that do no harm.  So
-the program runs on after an error, and the first report is not taken for the cause.
+the program runs on after an error.  The sanitizer's padding may also absorb the error that crashed
+the first build, so errors before the crash are named too, but only as possible causes.
 """
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path, PurePosixPath
-
-import msgspec
+from typing import NamedTuple
 
 from ringscope.grader.log_sources import CannotGradeError
 from ringscope.grader.programs.program import PROGRAM, build
@@ -21,8 +21,10 @@ from ringscope.phrasing import blank_unprintable
 _FRAMEWORK = re.compile(
     "Application|EmulNet|Entry|HashTable|Log|Member|Message|Node|Params|Queue|Trace"
 )
-#: The most characters that are quoted of a line, and the most bytes that are read of reports.
-_QUOTED, _REPORTS = 160, 60_000
+#: The most characters that are quoted of a line, and that are read of what the program prints.
+_QUOTED, _LAST_WORDS = 160, 2000
+#: The most memory errors that are named, and the most runs for a crash that depends on the seed.
+MAX_ERRORS, MAX_RUNS = 3, 3
 
 #: Stands in for a compiler, since Makefiles name theirs and its flags in many ways.  The template
 #: itself lacks `return` statements, which is fatal only in optimised code.
@@ -40,8 +42,8 @@ _OPTIONS = (
 )
 #: Prints the program's last words, and then the reports.
 _RUN = f"""rm -f ../tmp/report.*
-ASAN_OPTIONS=$2 UBSAN_OPTIONS=$2 ./{PROGRAM} "$1" 2>&1 >/dev/null | tail -c 2000
-echo; cat ../tmp/report.* | grep -v '^@/usr/' | cut -c -300 | tail -c {_REPORTS - 2001}
+ASAN_OPTIONS=$2 UBSAN_OPTIONS=$2 ./{PROGRAM} "$1" 2>&1 >/dev/null | tail -c {_LAST_WORDS}
+echo; cat ../tmp/report.* | grep -v '^@/usr/' | cut -c -300
 """
 
 _REPORT = re.compile(r"ERROR: AddressSanitizer: (?:attempting )?|runtime error: ")
@@ -66,29 +68,33 @@ _DAMAGING = {
 }
 
 
-class CrashSite(msgspec.Struct, frozen=True):
-    """A line of the student's code.
+class FaultyLine(NamedTuple):
+    """A line of the student's code.  `source`: its text; `error`: what it does, in words."""
 
-    error: what it does, the end of a sentence.
-    source: its text.
-    certain: whether the second run ended there; else it only damaged memory there.
-    """
-
-    error: str
     file: str
     line: int
     function: str
     source: str
-    certain: bool = True
+    error: str
+
+    def __str__(self) -> str:
+        return f"{self.file}:{self.line} in {self.function}: `{self.source}` {self.error}."
+
+
+class CrashReport(NamedTuple):
+    """The line at which the second run ended, if any, and those that damaged memory before."""
+
+    fatal: FaultyLine | None
+    damaging: Sequence[FaultyLine]
 
     @property
     def text(self) -> str:
-        """The sentence for the student."""
-        found = "crashed" if self.certain else "found a possible cause of the crash"
-        return (
-            f"A second run, with sanitizers, {found} at {self.file}:{self.line} in "
-            f"{self.function}: `{self.source}` {self.error}."
-        )
+        """The sentences for the student."""
+        errors = "memory errors that may cause the crash. " + " ".join(map(str, self.damaging))
+        if self.fatal is None:
+            return f"A second run, with sanitizers, found {errors}"
+        before = f" Before that it found {errors}" if self.damaging else ""
+        return f"A second run, with sanitizers, crashed at {self.fatal}{before}"
 
 
 def find_crash(
@@ -98,13 +104,13 @@ def find_crash(
     run: Runner,
     build_limits: SandboxLimits,
     limits: SandboxLimits,
-) -> dict[str, CrashSite]:
+) -> dict[str, CrashReport]:
     """Build `sources` again in the new folder `sandbox`; return where each scenario crashes.
 
     confs: names of files in `testcases`, without `.conf`.  One is left out if no line of the
     student is found: the build may fail, and a crash may depend on the seed.
     """
-    found = {}
+    found: dict[str, CrashReport] = {}
     with suppress(OSError, CannotGradeError):
         work, printed = new_sandbox(sandbox), sandbox.with_suffix(".txt")
         copy_tree(sources, work, (".o",))
@@ -113,12 +119,13 @@ def find_crash(
             return {}
         # The sanitizer reserves terabytes of address space, so it has to limit memory itself.
         options = f"{_OPTIONS}:hard_rss_limit_mb={2 * limits.memory >> 20}"
-        for conf in confs:
+        for conf in (one for one in [*confs] * MAX_RUNS if one not in found):
             command = ["/bin/sh", "-c", _RUN, "sh", f"testcases/{conf}.conf", options]
-            run(command, sandbox, limits._replace(memory=0), printed)
-            with printed.open(encoding="utf-8", errors="replace") as output:
-                if site := read_crash(output.read(_REPORTS), code):
-                    found[conf] = site
+            stopped = run(command, sandbox, limits._replace(memory=0), printed).stopped
+            if report := read_crash(printed.read_text("utf-8", "replace"), code):
+                found[conf] = report
+            if stopped:
+                break
     return found
 
 
@@ -127,6 +134,7 @@ def _own_code(work: Path) -> dict[str, bytes]:
         path.name: path.read_bytes()
         for path in work.rglob("*")
         if path.suffix in (".cpp", ".cc", ".c", ".h", ".hpp")
+        and path.is_file()
         and not _FRAMEWORK.fullmatch(path.stem)
         and (path.parent == work or not (work / path.name).exists())
     }
@@ -140,31 +148,43 @@ def _build_with_sanitizers(sandbox: Path, run: Runner, limits: SandboxLimits) ->
     return build(sandbox, lambda make, *rest: run([*_WITH_COMPILERS, *make], *rest), limits).built
 
 
-def read_crash(output: str, code: Mapping[str, bytes]) -> CrashSite | None:
-    """Return the line in the sanitizers' reports that explains a crash, None if none does.
+def read_crash(output: str, code: Mapping[str, bytes]) -> CrashReport | None:
+    """Return the student's lines in the sanitizers' reports, None if there are none.
 
     code: the student's files by name.
     """
     last_words, *reports = _REPORT.split(output)
-    for site in _sites(reports[-1:], _FATAL, code):
-        return msgspec.structs.replace(site, error=_abort_reason(last_words) or site.error)
-    for site in _sites(reports, _DAMAGING, code):
-        return msgspec.structs.replace(site, certain=False)
-    return None
+    lines = {name: text.splitlines() for name, text in code.items()}
+    fatal = next(_faulty_lines(reports[-1:], _FATAL, lines), None)
+    if fatal is not None:
+        fatal = fatal._replace(error=_abort_reason(last_words[-_LAST_WORDS:]) or fatal.error)
+    # One mistake, such as an invalid iterator, is reported for many lines of its function.
+    damaging: dict[str, FaultyLine] = {}
+    for line in _faulty_lines(reports, _DAMAGING, lines):
+        damaging.setdefault(line.function, line)
+    return CrashReport(fatal, [*damaging.values()][:MAX_ERRORS]) if fatal or damaging else None
 
 
-def _sites(
-    reports: Sequence[str], errors: Mapping[str, str], code: Mapping[str, bytes]
-) -> Iterator[CrashSite]:
-    """Yield the student's lines in the reports of these errors, the innermost call first."""
+def _faulty_lines(
+    reports: Sequence[str], errors: Mapping[str, str], code: Mapping[str, Sequence[bytes]]
+) -> Iterator[FaultyLine]:
+    """Yield the student's line in each report of one of these errors."""
     for report in reports:
-        stack = report.partition("\n\n")[0]  # later ones show where the memory came from
+        stack, _, origin = report.partition("\n\n")
         error = next((errors[kind] for kind in errors if re.match(kind, stack, re.DOTALL)), "")
-        for path, number, function in _FRAME.findall(stack) if error else ():
-            name, line = PurePosixPath(path).name, int(number)
-            for text in code.get(name, b"").splitlines()[line - 1 : line]:
-                source = text.decode(errors="replace")
-                yield CrashSite(error, _quote(name), line, _quote(function), _quote(source))
+        if error and (line := _innermost(stack, code)):
+            if freed := _innermost(origin.partition("freed by")[2].partition("\n\n")[0], code):
+                error += f" at {freed.file}:{freed.line}"
+            yield line._replace(error=error)
+
+
+def _innermost(stack: str, code: Mapping[str, Sequence[bytes]]) -> FaultyLine | None:
+    for path, number, function in _FRAME.findall(stack):
+        name, line = PurePosixPath(path).name, int(number)
+        if 0 < line <= len(code.get(name, ())):
+            source = code[name][line - 1].decode(errors="replace")
+            return FaultyLine(_quote(name), line, _quote(function), _quote(source), "")
+    return None
 
 
 def _abort_reason(last_words: str) -> str:

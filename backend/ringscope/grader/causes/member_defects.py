@@ -1,0 +1,180 @@
+"""Defects of a membership protocol that mark its whole log.
+
+The first one that is found replaces the causes in `members`, which would be its consequences.
+"""
+
+from collections.abc import Iterator
+from statistics import median_low
+
+from ringscope.grader.causes.lost_check import (
+    Detector,
+    DetectorRegistry,
+    LossCause,
+    LostCheck,
+    nearly_all,
+)
+from ringscope.grader.causes.members import INTRODUCER, REMOVALS, counts_repetitions
+from ringscope.grader.records import (
+    JoinedRecord,
+    RemovedRecord,
+    StartedRecord,
+    at_lines,
+    quote_line,
+)
+from ringscope.phrasing import capitalize, peer_set
+
+#: Ticks after which the course's template removes a silent member.
+TREMOVE = 20
+#: Entries that are never renewed live equally long, give or take this many ticks.
+JITTER = 2
+
+#: `@explains(...)` names the checks, official and strict, that a function explains.
+explains = DetectorRegistry[Detector]()
+
+
+@explains()
+def no_group(lost: LostCheck) -> Iterator[LossCause]:
+    """No peer adds or removes another one."""
+    if lost.log.is_idle:
+        yield LossCause(
+            "No peer ever added or removed another one, not even the introducer: recvCallBack does "
+            "not handle the JOINREQ (it is empty in the template), or logNodeAdd is never called "
+            "with the new member's address.",
+            lost.log.records.of(StartedRecord),
+        )
+
+
+@explains("join", *REMOVALS)
+def unknown_members(lost: LostCheck) -> Iterator[LossCause]:
+    """Members were added or removed whose address no peer has."""
+    records, peers = lost.log.records, lost.log.group.members
+    joins = lost.part == "join"
+    changes = records.of(JoinedRecord) if joins else records.of(RemovedRecord)
+    unknown = [one for one in changes if one.member not in peers]
+    if not unknown:
+        return
+    reason = "it is uninitialised, or copied or read from a message wrongly"
+    if all(int.from_bytes(one.member.to_bytes(4), "little") in peers for one in unknown):
+        reason = "its bytes are in reverse order"
+    yield LossCause(
+        f"{capitalize(peer_set(one.peer for one in unknown))} {'added' if joins else 'removed'} an "
+        f"address that no peer has, {quote_line(unknown[0].line)}{at_lines(unknown)}: {reason} "
+        "(the id takes four bytes, the lowest first, and the port two).",
+        unknown,
+    )
+
+
+@explains(*REMOVALS, "silence")
+def swapped_addresses(lost: LostCheck) -> Iterator[LossCause]:
+    """Failed peers seem to remove the live ones."""
+    group, removals = lost.log.group, lost.log.records.of(RemovedRecord)
+    swapped = [r for r in removals if not group.is_alive(r.peer, r.tick) and r.member != r.peer]
+    if nearly_all(swapped, removals):
+        yield LossCause(
+            f"The removals are logged in the name of failed peers{at_lines(swapped)}: the "
+            "arguments of logNodeRemove are swapped. The peer's own address comes first.",
+            swapped,
+        )
+
+
+@explains(*REMOVALS)
+def self_removals(lost: LostCheck) -> Iterator[LossCause]:
+    """Peers log that they remove themselves."""
+    group, removals = lost.log.group, lost.log.records.of(RemovedRecord)
+    own = [one for one in removals if one.member == one.peer]
+    if not own:
+        return
+    if own == removals and own[0].tick > (group.first_failure or 0):
+        reason = "logNodeRemove gets the same address twice; it needs the peer's, then the member's"
+    elif lost.part == "accuracy" and nearly_all(own, group.false_removals):
+        reason = "a peer must renew its own entry, or skip it when it looks for timeouts"
+    else:
+        return
+    yield LossCause(f"Peer {own[0].peer} removed itself{at_lines(own)}: {reason}.", own)
+
+
+@explains("join", *REMOVALS)
+def never_in_group(lost: LostCheck) -> Iterator[LossCause]:
+    """Only the introducer looks for timeouts, and it hears of no other peer."""
+    group = lost.log.group
+    removed = {one.member for one in group.false_removals}
+    if set(group.removals) == {INTRODUCER} and nearly_all(removed, group.members):
+        yield LossCause(
+            f"The introducer removed {peer_set(removed)} for their silence"
+            f"{at_lines(group.false_removals)}, and they never removed anyone, as if they did not "
+            "run nodeLoopOps: the JOINREP is not sent, or does not set inGroup.",
+            group.false_removals,
+        )
+
+
+@explains("join")
+def only_first_members(lost: LostCheck) -> Iterator[LossCause]:
+    """Each peer adds members in one tick only, that of its JOINREP."""
+    group = lost.log.group
+    added = [
+        [joined for member, joined in group.joins.get(peer, {}).items() if member != peer]
+        for peer in group.members
+        if peer != INTRODUCER
+    ]
+    incomplete = [joins[-1] for joins in added if 0 < len(joins) < group.peers - 1]
+    if 2 * len(incomplete) > len(added) and all(len({j.tick for j in js}) == 1 for js in added):
+        yield LossCause(
+            f"{capitalize(peer_set(one.peer for one in incomplete))} added members only once, "
+            f"when they joined{at_lines(incomplete)}: no member lists are gossiped later, or the "
+            "unknown members in them are not added and logged.",
+            incomplete,
+        )
+
+
+@explains(*REMOVALS)
+def short_timeout(lost: LostCheck) -> Iterator[LossCause]:
+    """Live members are removed before any timestamp can be as old as the usual timeout."""
+    false = lost.log.group.false_removals
+    if false and false[0].tick < TREMOVE - JITTER:
+        yield LossCause(
+            f"Peer {false[0].peer} removed the live peer {false[0].member} as early as tick "
+            f"{false[0].tick}{at_lines(false)}, when it cannot have been silent for TREMOVE "
+            f"({TREMOVE}) ticks: the timeout is too short, or the age of an entry is computed or "
+            "compared wrongly.",
+            false,
+        )
+
+
+@explains(*REMOVALS)
+def never_renewed(lost: LostCheck) -> Iterator[LossCause]:
+    """All entries are removed at the same age."""
+    group = lost.log.group
+    entries = [joined for added in group.joins.values() for joined in added.values()]
+    entries = [joined for joined in entries if joined.member != joined.peer]
+    false = set(group.false_removals)
+    ages = {
+        removed: removed.tick - joined.tick
+        for joined in entries
+        if (removed := group.removals.get(joined.peer, {}).get(joined.member)) and removed in false
+    }
+    usual = median_low(ages.values() or [0])
+    expired = [removed for removed, age in ages.items() if abs(age - usual) <= JITTER]
+    if nearly_all(expired, entries):
+        yield LossCause(
+            f"Peers remove live members about {usual} ticks after they added them"
+            f"{at_lines(expired)}, so entries are never renewed: nodeLoopOps does not increase or "
+            "does not send the peer's own heartbeat, or a higher heartbeat does not set the "
+            "entry's timestamp.",
+            expired,
+        )
+
+
+@explains("accuracy", "once")
+def never_erased(lost: LostCheck) -> Iterator[LossCause]:
+    """A peer logs the same removal in one tick after the other, without a join between them."""
+    records = lost.log.records
+    removals = records.of(RemovedRecord)
+    gone = {(one.peer, one.member, one.tick) for one in removals}
+    gone -= {(one.peer, one.member, one.tick - 1) for one in records.of(JoinedRecord)}
+    again = [one for one in removals if (one.peer, one.member, one.tick - 1) in gone]
+    if counts_repetitions(lost) and nearly_all(again, removals):
+        yield LossCause(
+            f"Peer {again[0].peer} logs the removal of peer {again[0].member} again in every tick"
+            f"{at_lines(again)}: the entry is not erased from the list, or is put back at once.",
+            again,
+        )
