@@ -1,12 +1,10 @@
-"""Lessons: by keyboard, left and resumed, in both themes and on a phone."""
+"""Lessons: by keyboard, left and resumed, presented, edited, and on a phone."""
 
 import re
 from collections.abc import Callable
-from datetime import datetime, timedelta
 from pathlib import Path
 
-import pytest
-from playwright.sync_api import Locator, Page, expect
+from playwright.sync_api import Page, expect
 from tests.browser.test_access import serious
 
 OpenPage = Callable[..., Page]
@@ -15,99 +13,62 @@ STILL = {"reduced_motion": "reduce"}
 SMALL = "MAX_NNB: 4\nTICKS: 40\nSEED: 1\n"
 
 
-def lesson(page: Page) -> Locator:
-    return page.get_by_role("region", name="Lesson")
+def arrive(page: Page, headline: str) -> None:
+    """Wait until the stage stands still under a headline."""
+    expect(page.locator(".story:not(.moving) h1")).to_contain_text(headline)
 
 
-def arrive(page: Page, step: int, of: int) -> None:
-    """Wait until a step is shown and the cursor is at its tick."""
-    expect(lesson(page).get_by_role("heading")).to_contain_text(f"{step} of {of}")
-    expect(lesson(page).get_by_text("The run plays to tick")).to_have_count(0)
-    expect(lesson(page).get_by_text("This step is about tick")).to_have_count(0)
+def go_on(page: Page, headline: str) -> None:
+    page.keyboard.press("PageDown")
+    arrive(page, headline)
 
 
-def predict(page: Page, choice: int) -> None:
-    """Choose an answer by keyboard and submit it."""
-    radios = lesson(page).get_by_role("radio")
-    radios.first.focus()
-    page.keyboard.press("Space")
-    for _ in range(choice):
-        page.keyboard.press("ArrowDown")
-    page.keyboard.press("Enter")
+def press(page: Page, button: str) -> None:
+    page.get_by_role("button", name=button, exact=True).click()
 
 
-def test_a_lesson_from_start_to_end_by_keyboard(open_page: OpenPage) -> None:
+def test_a_lesson_to_its_end_then_a_branch_and_back(open_page: OpenPage) -> None:
     page = open_page("/learn", **STILL)
     link = page.get_by_role("link", name=re.compile("A quorum is lost"))
-    link.focus()
-    page.keyboard.press("Enter")
-    arrive(page, 1, 5)
-    expect(page.get_by_text("tick 34", exact=False).first).to_be_visible()
-    expect(page.get_by_role("heading", name="Grade")).to_have_count(0)
+    expect(link).to_be_visible()
+    assert serious(page) == []
+    link.press("Enter")
+    arrive(page, "Three peers keep milk.")
+    assert page.locator("button, a, input, select").count() <= 12
+    go_on(page, "Two replicas crash.")
+    go_on(page, "What will happen?")
+    page.keyboard.press("1")
+    reason = page.get_by_role("main").get_by_role("status")
+    expect(reason).to_contain_text("Wrong. One answer is not enough")
+    expect(page.get_by_role("button", name="(right)")).to_contain_text("It times out")
+    assert serious(page) == []
 
-    page.keyboard.press("PageDown")
-    arrive(page, 2, 5)
-    following = lesson(page).get_by_role("button", name="Next")
-    expect(following).to_be_disabled()
-    page.keyboard.press("PageDown")  # not without a prediction
-    arrive(page, 2, 5)
+    go_on(page, "The read times out.")
+    press(page, "Why did it time out?")
+    press(page, "Return to this scene")  # the explanation has moved to the crash
+    expect(page.locator(".when b")).to_have_text("tick 62")
 
-    predict(page, 0)
-    expect(lesson(page).get_by_role("status")).to_contain_text("Wrong. One answer is not enough")
-    predict(page, 2)
-    expect(lesson(page).get_by_role("status")).to_contain_text("Right.")
+    page.keyboard.press("p")  # for an audience a choice is marked, and the next press reveals
+    go_on(page, "the client tries once more")
+    page.keyboard.press("2")
+    expect(page.get_by_role("button", pressed=True)).to_contain_text("It succeeds")
+    expect(reason).to_have_count(0)
+    page.keyboard.press("PageDown")
+    expect(reason).to_contain_text("Right.")
+    go_on(page, "One copy becomes three.")
+    page.keyboard.press("p")
 
-    page.keyboard.press("PageDown")
-    arrive(page, 3, 5)
-    expect(page.locator("section.operations[data-pointed]")).to_be_visible()
-    expect(page.get_by_role("button", name=re.compile("Why")).first).to_be_visible()
-    predict(page, 1)
-    page.keyboard.press("PageUp")
-    arrive(page, 2, 5)
-    page.keyboard.press("PageDown")
-    page.keyboard.press("PageDown")
-    arrive(page, 4, 5)
-    page.keyboard.press("PageDown")
-    arrive(page, 5, 5)
-    expect(lesson(page).get_by_role("link", name=re.compile("Next lesson"))).to_be_visible()
+    go_on(page, "The next read succeeds.")
+    press(page, "Try it yourself")
+    expect(page.locator("[data-suggestion]")).to_contain_text("Crash")
+    page.get_by_role("link", name="Back to the lesson").click()
+    arrive(page, "The next read succeeds.")
+    press(page, "Open the workbench here")
+    expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "102")
+    page.go_back()
+    expect(page.get_by_role("link", name="Next lesson")).to_be_visible()
     page.goto(page.url.replace("/quorum-lost", ""))
     expect(page.get_by_role("link", name=re.compile("A quorum is lost.*done"))).to_be_visible()
-
-
-def test_a_lesson_plays_to_the_tick_of_the_next_step(open_page: OpenPage) -> None:
-    page = open_page("/learn/crash")
-    arrive(page, 1, 6)
-    lesson(page).get_by_role("button", name="Next").click()
-    arrive(page, 2, 6)
-    expect(page.locator('[data-peer="4"][data-pointed]')).to_be_visible()
-    predict(page, 1)
-    page.clock.install()
-    page.clock.pause_at(datetime.now() + timedelta(minutes=1))  # it must not arrive by itself
-    lesson(page).get_by_role("button", name="Next").click()
-    lesson(page).get_by_role("button", name="Skip ahead").click()
-    page.clock.resume()
-    arrive(page, 3, 6)
-
-
-def test_an_action_in_a_lesson_creates_a_branch_with_a_link_back(
-    open_page: OpenPage,
-) -> None:
-    page = open_page("/learn/quorum", **STILL)
-    arrive(page, 1, 7)
-    page.keyboard.press("ArrowLeft")
-    expect(
-        lesson(page).get_by_text("This step is about tick 29; you are at tick 28.")
-    ).to_be_visible()
-    lesson(page).get_by_role("button", name="Back to the lesson").click()
-    arrive(page, 1, 7)
-
-    page.locator('[data-peer="7"]').focus()
-    page.keyboard.press("Enter")
-    page.keyboard.press("f")
-    page.wait_for_url(re.compile("/runs/"))
-    page.get_by_role("link", name="Back to the lesson").click()
-    arrive(page, 1, 7)
-    expect(page.locator('[data-peer="7"][data-status="alive"]')).to_be_visible()
 
 
 def test_an_unknown_lesson_is_reported_with_a_link_to_all_lessons(open_page: OpenPage) -> None:
@@ -117,32 +78,22 @@ def test_an_unknown_lesson_is_reported_with_a_link_to_all_lessons(open_page: Ope
     expect(page.get_by_role("heading", name="Learn by watching")).to_be_visible()
 
 
-@pytest.mark.parametrize("theme", ["light", "dark"])
-def test_axe_finds_nothing_serious_in_lessons(open_page: OpenPage, theme: str) -> None:
-    page = open_page("/learn", color_scheme=theme, **STILL)
-    expect(page.get_by_role("listitem").nth(7)).to_be_visible()
-    assert serious(page) == []
-    page = open_page("/learn/joining", color_scheme=theme, **STILL)
-    arrive(page, 1, 6)
-    page.keyboard.press("PageDown")
-    arrive(page, 2, 6)
-    predict(page, 0)
-    assert serious(page) == []
-    predict(page, 1)
-    assert serious(page, ".lesson") == []
-
-
-@pytest.mark.parametrize("where", ["/learn", "/learn/partition"])
-def test_lessons_fit_a_phone(open_page: OpenPage, where: str) -> None:
-    page = open_page(where, viewport={"width": 360, "height": 740}, **STILL)
-    if where == "/learn":
-        expect(page.get_by_role("link", name=re.compile("A partition"))).to_be_visible()
-    else:
-        arrive(page, 1, 8)
-        expect(lesson(page)).to_be_in_viewport()
-        lesson(page).get_by_role("button", name="Show it").click()
-        expect(page.get_by_role("group", name="Ring at tick 59")).to_be_in_viewport(ratio=0.9)
+def test_a_split_ring_and_a_question_fit_a_dark_phone(open_page: OpenPage) -> None:
+    page = open_page("/learn", viewport={"width": 360, "height": 740}, color_scheme="dark")
+    link = page.get_by_role("link", name=re.compile("A partition"))
+    expect(link).to_be_visible()
     assert page.evaluate("document.documentElement.scrollWidth") <= 360
+    assert serious(page) == []
+    link.click()
+    arrive(page, "The network is about to split.")
+    go_on(page, "Two sides, two readers.")
+    go_on(page, "Which of the two reads")
+    page.get_by_role("button", name="Both").click()
+    expect(page.get_by_role("main").get_by_role("status")).to_be_in_viewport()
+    heights = page.locator(".world").evaluate_all("all => all.map(one => one.clientHeight)")
+    assert [height > 200 for height in heights] == [True, True]
+    assert page.evaluate("document.documentElement.scrollWidth") <= 360
+    assert serious(page) == []
 
 
 def test_properties_follow_the_cursor_and_link_to_their_first_violation(
@@ -168,23 +119,26 @@ def test_a_detective_case_from_the_start_page_to_the_violated_guarantee(
     page = open_page("/", **STILL)
     page.get_by_role("link", name=re.compile("Learn")).first.click()
     page.get_by_role("link", name=re.compile("Detective")).click()
-    arrive(page, 1, 12)
-    page.keyboard.press("PageDown")
-    arrive(page, 2, 12)
-    expect(lesson(page).get_by_role("radio")).to_have_count(0)
-    lesson(page).get_by_role("button", name="Find a failure").click()
+    arrive(page, "All is well")
+    go_on(page, "The first case.")
+    press(page, "Find a failure")
     page.get_by_role("dialog").get_by_role("button", name=re.compile("See tick")).first.click()
 
-    expect(lesson(page).get_by_role("radio")).to_have_count(3)
-    expect(page.locator("[data-panel=properties]")).to_contain_text("violated")
-    predict(page, 1)
-    expect(lesson(page).get_by_role("status")).to_contain_text("Right.")
+    properties = page.locator("[data-panel=properties]")
+    expect(properties).to_contain_text("violated")
+    arrive(page, "The first case.")
+    go_on(page, "Which rule")
+    page.keyboard.press("2")
+    reason = page.get_by_role("main").get_by_role("status")
+    expect(reason).to_contain_text("Right.")
     page.keyboard.press("PageDown")
-    arrive(page, 3, 12)
-    expect(page.locator("[data-panel=properties]")).not_to_contain_text("violated")
+    expect(properties).to_have_count(0)
+    arrive(page, "The second case.")
     page.keyboard.press("PageUp")
-    expect(lesson(page).get_by_role("status")).to_contain_text("Right.")
-    expect(page.locator("[data-panel=properties]")).to_contain_text("violated")
+    expect(properties).to_contain_text("violated")
+    arrive(page, "The first case.")
+    go_on(page, "Which rule")
+    expect(reason).to_contain_text("Right.")
 
 
 def test_a_custom_story_is_a_file_and_a_link(
@@ -213,22 +167,49 @@ def test_a_custom_story_is_a_file_and_a_link(
     expect(page.get_by_text("monday.toml")).to_be_visible()
 
 
-def test_the_editor_selects_the_current_caption(
-    open_page: OpenPage, run_at: Callable[..., str]
-) -> None:
-    page = open_page(f"{run_at(0, SMALL, 'small')}?story=2", **STILL)
-    caption = page.get_by_role("heading", level=1)
-    expect(caption).to_contain_text("At the end")
-    edit = page.get_by_role("button", name="Edit")
-    edit.click()
+def test_a_story_is_edited_where_it_stands(open_page: OpenPage, run_at: Callable[..., str]) -> None:
+    page = open_page(f"{run_at(0, f'{SMALL}AT 20 CREATE tea hot', 'small')}?story=1", **STILL)
+    press(page, "Edit")
+    caption = page.get_by_role("textbox", name="Caption")
+    expect(caption).to_be_focused()
+    caption.fill("Good {morning}.")
+    page.reload()
+    press(page, "Edit draft")  # even a caption with a mistake is kept
+    expect(caption).to_have_value("Good {morning}.")
+    expect(page.get_by_role("main").get_by_role("alert")).to_contain_text("Scene 1: {morning}")
+    caption.fill("Good morning.")
+
+    press(page, "Add a question")
+    dialog = page.get_by_role("dialog")
+    dialog.get_by_label("Right if").last.fill("operation 1 ends")
+    press(page, "Check and save")
+    expect(dialog.get_by_role("alert")).to_contain_text("exactly one choice must come true")
+    assert serious(page, "dialog") == []
+    press(page, "Remove answer 3")
+    press(page, "Check and save")
+    expect(page.get_by_role("region", name="Question")).to_contain_text("right:That it is done")
+
+    arrive(page, "Edit scene 1")
+    go_on(page, "Edit scene 2")
+    press(page, "Drop this scene")
+    expect(caption).to_have_value(re.compile("^At the end"))
+    expect(page.locator(".when b")).to_have_text("tick 39")
+
+    press(page, "Text")
     text = page.get_by_role("textbox", name="The lesson as text")
     expect(text).to_be_focused()
-    page.keyboard.press("Escape")
-    expect(edit).to_be_focused()
-    page.keyboard.press("Enter")
-    expect(text).to_be_focused()
-    page.keyboard.type("That was all.")  # replaces the selected caption
-    assert serious(page, "dialog") == []
-    page.get_by_role("button", name="Show", exact=True).click()
-    expect(caption).to_have_text("That was all.")
-    expect(page.get_by_text("tick 39", exact=True)).to_be_visible()
+    page.keyboard.insert_text("oops\n")
+    press(page, "Close")
+    press(page, "Text")
+    press(page, "Apply")
+    expect(dialog.get_by_role("alert")).to_contain_text(re.compile(r"line \d+ cannot be.*oops"))
+    press(page, "Revert")
+    press(page, "Apply")
+    press(page, "Done")
+    page.wait_for_url(re.compile("/learn#"))
+
+    page = open_page(f"/learn#{page.url.partition('#')[2]}", **STILL)  # another browser
+    arrive(page, "Good morning.")
+    go_on(page, "What answer will the client get?")
+    page.keyboard.press("PageDown")
+    go_on(page, "At the end")

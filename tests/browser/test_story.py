@@ -49,6 +49,22 @@ def test_a_story_from_play_to_the_workbench_and_back_by_keyboard(open_page: Open
     expect(page.get_by_text("tick 175", exact=True)).to_be_visible()
 
 
+def test_try_it_yourself_then_crash_restart_and_back_to_the_story(open_page: OpenPage) -> None:
+    page = open_page("/", **STILL)
+    page.get_by_label("Search").fill("two-crashes")
+    page.get_by_role("button", name=re.compile("^two-crashes ")).click()
+    page.get_by_role("button", name="The end", exact=True).click()
+    page.get_by_role("button", name="Try it yourself").click()
+    expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "50")
+    peer, suggestion = page.locator('[data-peer="4"]'), page.locator("[data-suggestion]")
+    suggestion.filter(has_text="Crash peer 4").click()
+    expect(peer).to_have_attribute("data-status", re.compile("crashed|removed"))
+    suggestion.filter(has_text="Restart peer 4").click()
+    expect(peer).to_have_attribute("data-status", "alive")
+    page.go_back()
+    expect(page.get_by_role("heading", level=1)).to_contain_text("At the end six peers")
+
+
 @pytest.mark.parametrize(
     "look",
     [
@@ -69,8 +85,7 @@ def test_axe_finds_nothing_serious_in_a_story(
     page.keyboard.press("PageDown")
     expect(page.get_by_text("one alone could be out of date")).to_be_visible()
     page.keyboard.press("PageDown")
-    expect(page.get_by_role("radio")).to_have_count(3)
-    expect(page.get_by_role("button", name="Next")).to_be_disabled()
+    expect(page.get_by_role("heading", level=1)).to_have_text("What answer will the client get?")
     assert serious(page) == []
 
 
@@ -84,4 +99,6 @@ def test_a_wrong_answer_has_the_colour_of_failure(open_page: OpenPage, run_at: R
     page.keyboard.press("PageUp")
     expect(page.locator("h1 .wrong")).to_contain_text("It gets old. That is wrong")
     expect(page.locator(".result.bad")).to_have_text("= old")
+    fills = "all => new Set(all.map(one => getComputedStyle(one).fill)).size"
+    assert page.locator(".result, .seat.yes").evaluate_all(fills) == 1
     assert serious(page) == []

@@ -189,7 +189,7 @@ def test_all_properties_hold_in_the_scenarios_of_the_course(name: str) -> None:
 #: Properties that each scenario of Ringscope violates at some time, because it demonstrates that.
 VIOLATED: dict[str, set[str]] = {
     "amnesia": {"consistency", "durability"},
-    "double-booking": {"accuracy"},
+    "double-booking": {"accuracy", "agreement", "completeness"},
     "flapping-peer": {"accuracy"},
     "kept-disk": {"durability"},
     "large-group": {"durability"},

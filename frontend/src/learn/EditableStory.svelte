@@ -9,7 +9,7 @@
   import { showToast } from "../ui/toasts.svelte";
   import type { EditedLesson } from "../wire";
   import { decodeLessonFile, isCustom, nameOf, openEdited } from "./customLessons";
-  import { findDraft, LessonDraft } from "./lessonDraft.svelte";
+  import { findDraft, LessonDraft, replaceDraft } from "./lessonDraft.svelte";
   import SceneEditor from "./SceneEditor.svelte";
   import Story from "./Story.svelte";
   import { StoryPlayer } from "./storyPlayer.svelte";
@@ -48,7 +48,8 @@
       void draft.check();
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      showToast(error.problem.detail, error.problem.title, "bad");
+      const remedy = findDraft(origin) ? { name: "Discard the draft", run: () => void replaceDraft(origin) } : null;
+      showToast(error.problem.detail, error.problem.title, "bad", remedy);
     }
     isOpening = false;
   }

@@ -236,7 +236,8 @@
   /* Keys and values have no colour of their own: colours say how things went. */
   .caption :global(code) {
     padding: 0 0.15em;
-    background: color-mix(in srgb, currentcolor 9%, transparent);
+    background: linear-gradient(var(--line) 0 0) center / 100% 86% no-repeat;
+    color: var(--text);
     font: inherit;
   }
   .go {

@@ -16,7 +16,7 @@
   import type { OperationTrace, FaultView, KeyView, OperationView } from "../wire";
   import { connectorPath } from "./connectors";
 
-  let { places, operation, trace, wrong, time, key, holders, figure, alive, fault, bare }: {
+  let { places, operation, trace, wrong, time, key, holders, value, figure, alive, fault, bare }: {
     places: RingPositions;
     operation: OperationView | null;
     /** Messages and answers of `operation`. */
@@ -28,6 +28,8 @@
     key: KeyView | null;
     /** Peers that have a copy of `key`. */
     holders: readonly number[];
+    /** What all of them hold, for rings without room for labels; may be empty. */
+    value: string;
     /** Shown when there is no operation. */
     figure: SceneFigure | null;
     /** Live peers; shown when there is nothing else. */
@@ -132,7 +134,7 @@
       {#each { length: n } as _, i (i)}
         <rect class="copy" class:missing={i >= holders.length} class:old={i < holders.length && i >= holders.length - old} x={(i - n / 2) * 1.35 * size + 0.175 * size} y={-size / 2} width={size} height={size} rx={0.2 * size} />
       {/each}
-      <text class="quiet" y={2 * em}>{copies}</text>
+      <text class="quiet" y={2 * em}>{value && !frame.hasLabels ? `${holders.length} × ${value}` : copies}</text>
     {:else if fault}
       <g class="fault" style:--color={iconColor(fault.does)}>
         <path class="sign" d={iconPath(fault.does)} transform="translate(0 {-2.4 * em}) scale({0.14 * em})" />

@@ -116,6 +116,12 @@
   }
   const short = (text: string) => (text.length > 8 ? `${text.slice(0, 7)}…` : text);
 
+  /** The value of all copies here; empty if they differ. */
+  const value = $derived.by(() => {
+    const [one = "", ...others] = new Set(run.node ? [] : holders.map((peer) => describeCopy(key!, peer)));
+    return others.length ? "" : one;
+  });
+
   const states = $derived(side ? sideAppearances(shown, side, run.info!) : peerAppearances(shown, null, run.info!));
   const appearances = $derived(
     withAttributes(states, shown, run.tracks, run.ringAttributes).map((appearance, i) => ({
@@ -166,6 +172,6 @@
   plain
 >
   {#snippet over(places)}
-    <StoryCenter {places} {operation} {trace} wrong={step.wrong} {time} {key} {holders} {figure} {alive} fault={onLinks.length || isAboutCrash ? null : (faults.at(-1) ?? null)} bare={onLinks.length > 0} />
+    <StoryCenter {places} {operation} {trace} wrong={step.wrong} {time} {key} {holders} {value} {figure} {alive} fault={onLinks.length || isAboutCrash ? null : (faults.at(-1) ?? null)} bare={onLinks.length > 0} />
   {/snippet}
 </Ring>

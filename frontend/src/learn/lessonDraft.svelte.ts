@@ -29,6 +29,16 @@ export function readDrafts(): StoredDraft[] {
 const belongsTo = ({ origins, link }: StoredDraft, origin: string) => link === origin || origins.includes(origin);
 export const findDraft = (origin: string): StoredDraft | undefined => readDrafts().find((draft) => belongsTo(draft, origin));
 
+/** Put `replacement`, if any, in place of the draft of `origin`; false: the storage is full. */
+export function replaceDraft(origin: string, ...replacement: StoredDraft[]): boolean {
+  try {
+    localStorage.setItem(STORAGE_KEY, JSON.stringify([...replacement, ...readDrafts().filter((draft) => !belongsTo(draft, origin))]));
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 export class LessonDraft {
   /** The last valid version. */
   checked: EditedLesson;
@@ -55,12 +65,12 @@ export class LessonDraft {
   /** Keep something that was typed, without checking it. */
   keep(change: Partial<StoredDraft>): void {
     this.stored = { ...this.stored, ...change };
-    this.store(this.stored);
+    this.isKept = replaceDraft(this.origin, this.stored);
   }
 
   discard(): void {
     this.request++;
-    this.store();
+    replaceDraft(this.origin);
   }
 
   withStep(index: number, change: Partial<StepSource>): LessonSource {
@@ -107,15 +117,6 @@ export class LessonDraft {
       // Lines mean nothing to those who do not see the text.
       if (request === this.request) this.refusal = typeof file === "string" ? error.message : error.message.replace(/^.*?line \d+, step/, "Scene");
       return false;
-    }
-  }
-
-  private store(...own: StoredDraft[]): void {
-    try {
-      localStorage.setItem(STORAGE_KEY, JSON.stringify([...own, ...readDrafts().filter((draft) => !belongsTo(draft, this.origin))]));
-      this.isKept = true;
-    } catch {
-      this.isKept = false;
     }
   }
 }

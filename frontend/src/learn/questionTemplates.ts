@@ -9,12 +9,12 @@ export interface QuestionTemplate {
 
 /** `choices`: their texts by the prediction that makes them right. */
 const template = (label: string, ask: string, choices: Record<string, string>): QuestionTemplate => ({
-  label,
+  label: label.replaceAll("`", ""),
   question: { ask, rules: [], choices: Object.entries(choices).map(([when, text]) => ({ text, when, because: "" })) },
 });
 
 const howSoon = (ask: string, condition: string) =>
-  template(ask.replaceAll("`", ""), ask, {
+  template(ask, ask, {
     [`${condition} after 1-10 ticks`]: "Within 10 ticks",
     [`${condition} after 11-9999 ticks`]: "Later",
     [`never ${condition}`]: "Never",
@@ -25,8 +25,10 @@ export function questionTemplates(steps: readonly LessonStep[], index: number): 
   const named = (kind: "operation" | "peer" | "key") => [...new Set(later.flatMap((step) => highlightsOf(step, kind)))];
   const outcome = (operation: string) => {
     const { text } = later.find((step) => highlightsOf(step, "operation").includes(operation))!;
-    const [request] = splitCaption(text, "story")[0].replaceAll("`", "").split(". ");
-    return template(`Operation ${operation}: ${request}`, "What answer will the client get?", {
+    const [request = ""] = splitCaption(text, "story")[0].split(/\.(?: |$)/);
+    // Other captions may give the answer away.
+    const context = request.startsWith("A client") ? `${request}. ` : "";
+    return template(`Operation ${operation}: ${request}`, `${context}What answer will the client get?`, {
       [`operation ${operation} succeeds`]: "That it is done",
       [`operation ${operation} fails`]: "That it is not possible",
       [`operation ${operation} times out`]: "None in time",

@@ -4,10 +4,22 @@ import re
 from pathlib import Path
 
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+from tests.history.runs import events_of, run_of
 
 from ringscope.course.lessons import resolve
-from ringscope.course.lessons.lesson_file import Lesson
+from ringscope.course.lessons.conditions import LessonError
+from ringscope.course.lessons.lesson_file import (
+    Lesson,
+    LessonSource,
+    StepSource,
+    format_source,
+    parse_lesson,
+    parse_source,
+)
 from ringscope.course.lessons.resolve import ORDER, get_lesson, lesson_files, lesson_infos
+from ringscope.events import OperationEnded
 from ringscope.protocol.buggy_stores import BUGGY_STORES
 from ringscope.scenario import parse_scenario
 from ringscope.simulation.cluster import Cluster
@@ -61,6 +73,31 @@ def test_a_lesson_is_short_and_has_no_placeholder_left(played: Lesson) -> None:
     assert 5 <= len(played.steps) <= 8
     assert "*Remember:*" in played.steps[-1].text
     assert "*Try it:*" in played.steps[-1].text
+
+
+def test_a_lesson_has_headlines_and_one_turning_point(played: Lesson) -> None:
+    assert all(len(step.text.partition("\n\n")[0]) <= 40 for step in played.steps)
+    assert sum(bool(step.suggest) for step in played.steps) == 1
+
+
+@pytest.mark.parametrize(("name", "last"), [("quorum", "timeout"), ("quorum-lost", "failure")])
+def test_a_suggested_crash_has_the_effect_that_the_lesson_promises(name: str, last: str) -> None:
+    lesson = get_lesson(name)
+    [line] = [f"AT {step.tick} {action}" for step in lesson.steps for action in step.suggest]
+    events = events_of(run_of(f"{lesson.conf}\n{line}"))
+    assert [one.outcome for one in events if isinstance(one, OperationEnded)][-1] == last
+
+
+def test_a_suggestion_that_is_no_action_is_refused() -> None:
+    text = lesson_files()["crash"].read_text(encoding="utf-8").replace("RESTART 4", "RESTART 44")
+    with pytest.raises(LessonError, match="step 2: cannot suggest 'RESTART 44'"):
+        resolve.resolve_lesson(parse_lesson(text, "crash"))
+
+
+@given(st.text('n\\"\n\r\t\x7f é'))
+def test_any_caption_survives_its_file(text: str) -> None:
+    source = LessonSource("", "", 1, "read", [StepSource(text)])
+    assert parse_source(format_source(source)).steps[0].text == text
 
 
 def test_the_scenario_of_a_lesson_has_a_seed(played: Lesson) -> None:

@@ -194,7 +194,8 @@ def _assignments(table: msgspec.Struct, without: str) -> Iterator[str]:
         value = getattr(table, field.name)
         if field.name == without or value in (field.default, []):
             continue
-        text = json.dumps(value, ensure_ascii=False)  # JSON strings and lists are valid in TOML
+        # JSON strings and lists are valid in TOML, but for one control character.
+        text = json.dumps(value, ensure_ascii=False).replace("\x7f", "\\u007f")
         if isinstance(value, str) and "\n" in value:
             quotes = '\\"' if '"""' in value or value.endswith('"') else '"'
             parts = text[1:-1].split("\\\\")  # the n after an escaped backslash is a letter
