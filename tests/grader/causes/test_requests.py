@@ -187,7 +187,7 @@ def test_server_lines_with_the_coordinators_address(
 def test_success_for_the_invalid_key(perfect: dict[str, Lines], explain: Explain) -> None:
     accepting = changed(perfect["read"], "read fail", "read success", "invalidKey", "coordinator")
     checks = explain("read", accepting)
-    assert "a key that does not exist" in causes(checks["read.5"])
+    assert "counted as positive ones" in causes(checks["strict.read.invalid"])
     assert "a key that does not exist" in causes(checks["strict.read.invalid"])
     careless = changed(perfect["delete"], "delete fail", "delete success", "invalidKey", "server")
     text = causes(explain("delete", careless)["strict.delete.invalid.replicas"])
