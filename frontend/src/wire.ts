@@ -354,11 +354,16 @@ export interface Grading {
   error: string | null;
 }
 
-/** The grades of an upload; stored until newer ones need the room. */
+/**
+ * The grades of an upload; stored until newer ones need the room.
+ *
+ * `rules`: which run counts, if programs were uploaded.
+ */
 export interface LogGrading {
   id: string;
   created: string;
   sets: readonly LogSetGrade[];
+  rules: string | null;
 }
 
 /** Lines of a log, which has `total` lines; `first`: number of the first one. */
@@ -539,6 +544,20 @@ export interface StepResult {
   tick: number;
   key: string | null;
   operation: number | null;
+}
+
+/**
+ * A job that has graded `done` of `total` programs.
+ *
+ * Once it is done it has a `book`, and `job` is also the id of a `LogGrading`.
+ */
+export interface ProgramGrading {
+  job: string;
+  state: GradingState;
+  done: number;
+  total: number;
+  error: string | null;
+  book: GradeBook | null;
 }
 
 /**
@@ -1030,6 +1049,7 @@ export interface Report {
  *
  * `official` and `strict`: null if that rubric was not requested. `error`: a sentence, if the logs
  * could not be graded; then `kind` may be null. `notes`: what else is worth knowing.
+ * `page`: id of a grading with only this student's grades. `missing`: scenarios without a log.
  */
 export interface LogSetGrade {
   path: string;
@@ -1039,6 +1059,8 @@ export interface LogSetGrade {
   notes: readonly string[];
   error: string | null;
   logs: readonly LogOf[];
+  page: string | null;
+  missing: readonly string[];
 }
 
 /**
@@ -1262,6 +1284,19 @@ export interface ExerciseStep {
 }
 
 /**
+ * The grades of programs, by the scripts of `edition`; of `runs`, the `counted` one counts.
+ *
+ * `similar`: solutions of different students that share most of their code.
+ */
+export interface GradeBook {
+  edition: "2014" | "2014-first" | "2015" | "2015-accuracy" | "2023";
+  runs: number;
+  counted: "best" | "median" | "worst";
+  grades: readonly ProgramGrade[];
+  similar: readonly SimilarPair[];
+}
+
+/**
  * The result of one rule.
  *
  * id: stable name such as `read.3.1`.
@@ -1398,6 +1433,47 @@ export interface StepTest {
   max_messages: number | null;
 }
 
+/**
+ * The grade of a submission's program; one line in the JSON output.
+ *
+ * reason, error, compiler: why it was not built, the first error, and the lines from there on.
+ * passed: whether all checks passed in all runs.
+ * totals: official points of the first runs of all scenarios together, of the second ones, ….
+ * counted, counted_run, points, checks: which run counts, its number from 1, and its results.
+ */
+export interface ProgramGrade {
+  path: string;
+  name: string;
+  kind: "mp1" | "mp2" | null;
+  built: boolean;
+  reason: string;
+  compiler: readonly string[];
+  build_seconds: number;
+  passed: boolean;
+  max: number;
+  total: Spread;
+  totals: readonly number[];
+  verdict: "fail" | "lucky" | "pass";
+  scenarios: readonly ScenarioRates[];
+  protections: Readonly<Record<string, string>>;
+  student: string;
+  student_id: string;
+  is_late: boolean;
+  error: string;
+  counted: "best" | "median" | "worst";
+  counted_run: number;
+  points: number;
+  checks: readonly Check[];
+  notes: readonly string[];
+}
+
+/** Two solutions by name.  `share`: the part of the shorter one that both have, up to 1. */
+export interface SimilarPair {
+  first: string;
+  second: string;
+  share: number;
+}
+
 /** A line of a log that a check is based on: its number in the file (from 1), tick and text. */
 export interface LogEvidence {
   line: number;
@@ -1465,11 +1541,59 @@ export interface Expectation {
   once: boolean;
 }
 
+/** Median, minimum and maximum of a sample. */
+export interface Spread {
+  median: number;
+  min: number;
+  max: number;
+}
+
+/**
+ * All runs of one scenario.
+ *
+ * ended: number of runs by how they ended.
+ * distinct_logs: number of different logs; programs with different seeds may write the same one.
+ * said: last output lines of the run with the fewest points, unless it ended with exit code 0.
+ */
+export interface ScenarioRates {
+  name: string;
+  runs: number;
+  ended: Readonly<Record<string, number>>;
+  points: Spread;
+  max: number;
+  distinct_logs: number;
+  seconds: Spread;
+  checks: readonly CheckRate[];
+  said: readonly string[];
+}
+
 /** A possible answer, right if the prediction `when` comes true. */
 export interface ChoiceSource {
   text: string;
   when: string;
   because: string;
+}
+
+/**
+ * How often a check got full points.
+ *
+ * passed, runs: number of runs with full points, and of all.
+ * low, high: 95 % interval for their rate (Wilson).
+ * verdict: "pass" or "fail" if all runs agree, else "lucky".
+ * lost_in: first run that lost points, from 1; None: none did.  `reason`: why it did.
+ */
+export interface CheckRate {
+  id: string;
+  title: string;
+  max: number;
+  passed: number;
+  runs: number;
+  low: number;
+  high: number;
+  verdict: "fail" | "lucky" | "pass";
+  points: Spread;
+  lost_in: number | null;
+  reason: string;
 }
 
 /** Find the errors in a .conf. */

@@ -182,6 +182,8 @@ export const logSet = (path: string, over: Partial<LogSetGrade> = {}): LogSetGra
   notes: [],
   error: null,
   logs: [],
+  page: null,
+  missing: [],
   ...over,
 });
 

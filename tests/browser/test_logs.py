@@ -130,7 +130,11 @@ def test_a_lost_check_opens_the_replay_at_its_tick(open_page: OpenPage, graded: 
     expect(page.locator('[data-peer][data-status="crashed"]')).to_have_count(2)
     expect(page.get_by_role("region", name="Grade")).to_contain_text("31")
     page.get_by_role("link", name="Back to its grade").click()
-    expect(page).to_have_url(re.compile(r"/grade/\w+\?submission=2$"))
+    expect(page.get_by_role("link", name="All 3 submissions")).to_be_visible()
+    assert graded not in page.url
+    page.reload()  # as the student who gets this address
+    expect(page.get_by_role("heading", name="bob")).to_be_visible()
+    expect(page.get_by_role("navigation", name="Submissions")).to_have_text("Grade other logs")
 
 
 def test_a_dropped_log_is_replayed_as_a_story_and_the_workbench_opens_at_its_tick(

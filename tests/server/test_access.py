@@ -11,7 +11,7 @@ from tests.server.conftest import SMALL, application
 
 from ringscope.server.commands import EVENTS, ROUTES
 from ringscope.server.limits import ServerLimits
-from ringscope.server.storage.log_storage import GzippedGrading
+from ringscope.server.storage.log_storage import GradedUpload
 from ringscope.server.web.factory import Config
 
 STAFF = {"Authorization": "Bearer secret"}
@@ -42,6 +42,7 @@ def test_without_token_or_ownership_only_these_commands_change_something() -> No
     commands = [*(route.command for route in ROUTES if route.method != "GET"), *EVENTS.values()]
     assert {one.function.__name__ for one in commands if one.open_to in ("guests", "anyone")} == {
         "start", "branch", "check_conf", "play_lesson", "grade_logs", "start_hunt", "cancel_hunt",
+        "grade_programs", "cancel_program_grading",
         "run_experiment", "vote", "watch", "unwatch", "seek", "follow_files", "edit_lesson",
         "recognize_file",
     }  # fmt: skip
@@ -81,7 +82,7 @@ def test_logs_of_guests_never_displace_those_of_staff(client: FlaskClient) -> No
     logs = client.application.extensions["ringscope"].storage.logs
     owners = {"class": "", "first": "guest", "second": "guest"}
     for name, owner in owners.items():
-        logs.save(GzippedGrading(name, b"x"), [], 1, 1000, owner)
+        logs.save(GradedUpload(name, b"x"), [], 1, 1000, owner)
     assert [name for name in owners if logs.grading(name)] == ["class", "second"]
 
 

@@ -81,7 +81,7 @@ def _batch_options(
 
     options = BatchOptions.of(None if kind == "auto" else kind, keep=keep, **rest)
     own = read_own_tests(tests) if tests else OwnTests()
-    return options._replace(count=count, edition=edition, tests=own)
+    return options._replace(counted=count, edition=edition, tests=own)
 
 
 @contextmanager

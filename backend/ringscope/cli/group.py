@@ -2,6 +2,7 @@
 
 import os
 import sys
+from collections.abc import Callable
 from importlib import import_module
 from io import TextIOWrapper
 from typing import Any
@@ -60,7 +61,7 @@ jobs_option = click.option(
 )
 
 
-def edition_option(default: str) -> Any:
+def edition_option(default: str) -> Callable[[Callable[..., None]], Callable[..., None]]:
     """Return the option that chooses among the course's grading scripts."""
     from ringscope.course.editions import EDITIONS
 

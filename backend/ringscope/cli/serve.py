@@ -35,6 +35,11 @@ from ringscope.testcases import find_conf, shipped
     "HOST is not this machine.",
 )
 @click.option(
+    "--grade-programs",
+    is_flag=True,
+    help="Build and run uploaded programs, also those of guests; use a machine without secrets.",
+)
+@click.option(
     "--guests/--no-guests",
     envvar="RINGSCOPE_GUESTS",
     default=True,
@@ -87,6 +92,7 @@ def serve(
     port: int,
     token_file: BinaryIO | None,
     guests: bool,
+    grade_programs: bool,
     public_url: str | None,
     embed_from: tuple[str, ...],
     instance: Path | None,
@@ -110,6 +116,7 @@ def serve(
         port=port,
         token=_token_in(token_file) if token_file else os.environ.get("RINGSCOPE_TOKEN") or None,
         guests=guests,
+        grade_programs=grade_programs,
         public_url=public_url,
         embed_from=embed_from,
         instance=instance,

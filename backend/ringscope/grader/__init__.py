@@ -26,6 +26,7 @@ from ringscope.grader.programs.program_grade import (
     ScenarioRates,
     Spread,
 )
+from ringscope.grader.programs.sandbox import remove
 from ringscope.grader.programs.submissions import (
     Submission,
     find_submissions,
@@ -44,7 +45,7 @@ from ringscope.grader.reports.formats import (
     write_junit,
     write_markdown,
 )
-from ringscope.grader.reports.grade_book import BOOK_FORMATS, GradeBook, conceal
+from ringscope.grader.reports.grade_book import BOOK_FORMATS, GradeBook
 from ringscope.grader.reports.platforms import (
     GRADESCOPE_FILE,
     write_gradescope,
@@ -78,7 +79,6 @@ __all__ = [
     "Submission",
     "ZipLimits",
     "autograder_zip",
-    "conceal",
     "find_log_sets",
     "find_submissions",
     "grade_log_set",
@@ -88,6 +88,7 @@ __all__ = [
     "outcome",
     "read_own_tests",
     "read_skeleton",
+    "remove",
     "rubrics_of",
     "scenario_assignment",
     "submissions_in",

@@ -93,6 +93,14 @@ class ServerLimits:
     lessons: int = 1_000  # with a short address
     # Users' nodes
     check_seconds: float = 60.0  # for playing one twice, or for a step of an exercise
+    # Uploaded programs
+    grades_programs: bool = False  # whether they are built and run at all
+    program_isolation: bool = True  # only under bubblewrap
+    program_upload: int = 500_000_000  # body of a request
+    programs: int = 1_000  # in an upload
+    guest_programs: int = 2  # in an upload of a guest
+    program_jobs: int = 2  # uploads graded concurrently
+    program_cores: int = 2  # compilers and programs that run concurrently for each
     # Uploaded logs
     log_upload: int = 64_000_000  # body of a request
     log_files: int = 4_000

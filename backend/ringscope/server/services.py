@@ -11,6 +11,7 @@ from ringscope.server.jobs.gradings import GradingJobs
 from ringscope.server.jobs.hunts import HuntJobs
 from ringscope.server.jobs.log_gradings import LogGradingJobs
 from ringscope.server.jobs.node_checks import NodeChecks
+from ringscope.server.jobs.program_gradings import ProgramGradingJobs
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.lectures import Lectures
 from ringscope.server.limits import ServerLimits
@@ -46,6 +47,7 @@ class Services:
     runs: RunManager
     gradings: GradingJobs
     log_gradings: LogGradingJobs
+    program_gradings: ProgramGradingJobs
     hunts: HuntJobs
     comparer: Comparer
     broadcast: Broadcaster
@@ -83,6 +85,7 @@ class Services:
         """Store the progress of everything, and stop."""
         self.runs.close()
         self.gradings.close()
+        self.program_gradings.close()
         self.hunts.close()
         self.workers.close()
         self.storage.close()
@@ -107,6 +110,8 @@ def create_services(
     workers = pool(limits, runtime)
     runs = RunManager(storage, workers, limits, runtime)
     runs.publisher = broadcast = Broadcaster(runs.get_viewable, sender, runtime)
+    # This folder is emptied, so it has a name that no folder of the user has.
+    logs = LogGradingJobs(storage.logs, library, workers, limits, folder / "ringscope.uploads")
     return Services(
         limits,
         runtime,
@@ -115,8 +120,8 @@ def create_services(
         workers,
         runs,
         GradingJobs(storage, library, workers, limits, runtime),
-        # This folder is emptied, so it has a name that no folder of the user has.
-        LogGradingJobs(storage.logs, library, workers, limits, folder / "ringscope.uploads"),
+        logs,
+        ProgramGradingJobs(storage.logs, logs, workers, limits, runtime),
         HuntJobs(workers, limits, runtime),
         Comparer(workers),
         broadcast,

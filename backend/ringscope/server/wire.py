@@ -20,6 +20,7 @@ import msgspec
 from ringscope.course.official import Assignment
 from ringscope.course.report import Report, Section
 from ringscope.faults.palette import ConfWord
+from ringscope.grader import GradeBook
 from ringscope.history.marks import Lane, Mark
 from ringscope.history.operations import OperationView, ReplicaAnswer
 from ringscope.history.run_history import History, Series
@@ -175,6 +176,7 @@ class LogSetGrade(msgspec.Struct, frozen=True):
 
     `official` and `strict`: null if that rubric was not requested. `error`: a sentence, if the logs
     could not be graded; then `kind` may be null. `notes`: what else is worth knowing.
+    `page`: id of a grading with only this student's grades. `missing`: scenarios without a log.
     """
 
     path: str
@@ -184,14 +186,34 @@ class LogSetGrade(msgspec.Struct, frozen=True):
     notes: Sequence[str]
     error: str | None
     logs: Sequence[LogOf]
+    page: str | None = None
+    missing: Sequence[str] = ()
 
 
 class LogGrading(msgspec.Struct, frozen=True):
-    """The grades of an upload; stored until newer ones need the room."""
+    """The grades of an upload; stored until newer ones need the room.
+
+    `rules`: which run counts, if programs were uploaded.
+    """
 
     id: str
     created: str
     sets: Sequence[LogSetGrade]
+    rules: str | None = None
+
+
+class ProgramGrading(msgspec.Struct, frozen=True):
+    """A job that has graded `done` of `total` programs.
+
+    Once it is done it has a `book`, and `job` is also the id of a `LogGrading`.
+    """
+
+    job: str
+    state: Literal["running", "done", "failed", "cancelled"]
+    done: int
+    total: int
+    error: str | None = None
+    book: GradeBook | None = None
 
 
 class LogLines(msgspec.Struct, frozen=True):

@@ -2,20 +2,22 @@
   /** Table of submissions, sortable and filterable, with links to the lost checks. */
   import { type GradeRoute, snapshotAfter, runRoute } from "../routing/routes";
   import { link, router } from "../routing/router.svelte";
-  import { type Assignment, lostChecks, RUBRICS, scenarioOf, sectionOf, type Submission } from "../run/submissions";
+  import { type Assignment, lostChecks, type Rubric, RUBRICS, scenarioOf, sectionOf, type Submission } from "../run/submissions";
   import type { Check } from "../wire";
   import { type SortColumn, readOrder, sorted, writeOrder } from "./classStats";
+  import { submissionRoute } from "./staff.svelte";
 
-  let { submissions, found, kinds, route }: {
+  let { submissions, found, kinds, rubrics, route }: {
     submissions: readonly Submission[];
     found: readonly Submission[];
     kinds: readonly Assignment[];
+    rubrics: readonly Rubric[];
     route: GradeRoute;
   } = $props();
 
   /** Maximum number of lost checks listed in a row. */
   const MAX_LISTED = 4;
-  const sections = $derived(kinds.flatMap((kind) => (["official", "strict"] as const).map((rubric) => ({ kind, rubric }))));
+  const sections = $derived(kinds.flatMap((kind) => rubrics.map((rubric) => ({ kind, rubric }))));
   const order = $derived(readOrder(route.order));
   const rows = $derived(sorted(found, order));
   const sorting = (column: SortColumn) => (order.column !== column ? "none" : order.down ? "descending" : "ascending");
@@ -67,7 +69,7 @@
     <table>
       <thead>
         {#if kinds.length > 1}
-          <tr class="group"><td></td>{#each kinds as kind (kind)}<th colspan="2" scope="colgroup">{kind === "mp1" ? "Assignment 1" : "Assignment 2"}</th>{/each}<td></td></tr>
+          <tr class="group"><td></td>{#each kinds as kind (kind)}<th colspan={rubrics.length} scope="colgroup">{kind === "mp1" ? "Assignment 1" : "Assignment 2"}</th>{/each}<td></td></tr>
         {/if}
         <tr>
           {@render heading("name", "Submission")}
@@ -78,7 +80,7 @@
       <tbody>
         {#each rows as submission (submission.number)}
           <tr>
-            <th scope="row" class="wrap"><a {...link({ ...route, submission: submission.number })}>{submission.name}</a></th>
+            <th scope="row" class="wrap"><a {...link(submissionRoute(submission, route))}>{submission.name}</a></th>
             {#each sections as { kind, rubric } (kind + rubric)}
               {@const section = sectionOf(submission, kind, rubric)}
               <td class="number {rubric === 'strict' ? 'quiet' : ''} {section && section.total >= section.max ? 'good' : ''}">

@@ -7,9 +7,10 @@
   import ChooseLogs from "./ChooseLogs.svelte";
   import { filterSubmissions } from "./classStats";
   import ClassTable from "./ClassTable.svelte";
+  import ForStaff from "./ForStaff.svelte";
   import Overview from "./Overview.svelte";
 
-  let { submissions, route }: { submissions: readonly Submission[]; route: GradeRoute } = $props();
+  let { submissions, route, rules }: { submissions: readonly Submission[]; route: GradeRoute; rules: string | null } = $props();
 
   const kinds = $derived(assignmentsIn(submissions));
   const rubrics = $derived(
@@ -23,10 +24,13 @@
 <div class="apart top">
   <div>
     <h1 class="headline">{plural(submissions.length, "submission")}</h1>
+    {#if rules}<p class="quiet">{rules}</p>{/if}
     {#if broken}<p class="quiet">{broken} of them could not be graded; see their rows.</p>{/if}
   </div>
   <ChooseLogs />
 </div>
+
+<ForStaff {submissions} {route} ofPrograms={!!rules} />
 
 {#if rubrics.length}
   <section class="stack box" aria-labelledby="overview-title">
@@ -49,7 +53,7 @@
   </section>
 {/if}
 
-<ClassTable {submissions} {found} {kinds} route={route} />
+<ClassTable {submissions} {found} {kinds} {rubrics} route={route} />
 
 <style>
   .top {

@@ -10,6 +10,7 @@
   import type { LogGrading, Problem } from "../wire";
   import ChooseLogs from "./ChooseLogs.svelte";
   import ClassView from "./ClassView.svelte";
+  import { staff } from "./staff.svelte";
   import SubmissionView from "./SubmissionView.svelte";
   import { upload } from "./upload.svelte";
 
@@ -40,6 +41,9 @@
   const chosen = $derived(
     submissions.length === 1 ? submissions[0]! : (submissions.find((one) => one.number === route.submission) ?? null),
   );
+  $effect(() => {
+    if (submissions.length > 1 && grading?.id === route.grading) staff.opened = { route: { ...route, submission: null }, submissions };
+  });
   const title = $derived(chosen?.name ?? (submissions.length ? `${submissions.length} submissions` : "Grade logs"));
 </script>
 
@@ -62,6 +66,8 @@
         <dd>A <code>dbg.log</code>, or a log named after its scenario, such as <code>read.log</code>. For other names the scenario is guessed from the lines, and you can choose another.</dd>
         <dt>One submission</dt>
         <dd>Some of <code>create.log delete.log read.log update.log</code> and <code>singlefailure.log multifailure.log msgdropsinglefailure.log</code>. A missing log counts as in the course's grader.</dd>
+        <dt>A program</dt>
+        <dd>A folder or zip with C++ sources and their Makefile, if this server builds programs.</dd>
         <dt>A class</dt>
         <dd>A folder or an archive of submissions, or the download of Canvas, Moodle, Blackboard or Gradescope: you get a table of all submissions and the checks that were lost most often.</dd>
       </dl>
@@ -77,9 +83,9 @@
     <div class="skeleton" style:height="4rem" aria-hidden="true"></div>
     <div class="skeleton" style:height="24rem" aria-hidden="true"></div>
   {:else if chosen}
-    {#key `${grading.id} ${chosen.number}`}<SubmissionView submission={chosen} all={submissions} route={route} />{/key}
+    {#key `${grading.id} ${chosen.number}`}<SubmissionView submission={chosen} all={submissions} {route} rules={grading.rules} />{/key}
   {:else if submissions.length}
-    <ClassView {submissions} route={route} />
+    <ClassView {submissions} {route} rules={grading.rules} />
   {:else}
     <p class="empty">It contains no logs. <a {...link(gradeRoute(null))}>Grade other logs</a></p>
   {/if}

@@ -18,21 +18,26 @@
   import { plural } from "../run/phrasing";
   import CheckRow from "./CheckRow.svelte";
   import ScenarioChoice from "./ScenarioChoice.svelte";
+  import { pageOf, staff, submissionRoute } from "./staff.svelte";
   import { upload } from "./upload.svelte";
 
-  let { submission, all, route }: { submission: Submission; all: readonly Submission[]; route: GradeRoute } = $props();
+  let { submission, all, route, rules }: { submission: Submission; all: readonly Submission[]; route: GradeRoute; rules: string | null } = $props();
 
   const graded = $derived((["official", "strict"] as const).filter((name) => pointsOf(submission, name) !== null));
   const shown: Rubric = $derived(graded.find((name) => name === route.rubric) ?? graded[0] ?? "official");
-  const sets = $derived(ASSIGNMENT_IDS.flatMap((kind) => submission.sets.filter((set) => set.kind === kind && set[shown])));
-  const notes = $derived(submission.sets.flatMap((set) => set.notes));
+  const sets = $derived(ASSIGNMENT_IDS.flatMap((kind) => submission.sets.filter((set) => set.kind === kind && set[shown] && !set.error)));
+  const notes = $derived(submission.sets.flatMap((set) => (rules && set.error ? [] : set.notes)));
+  const compiler = $derived(submission.sets.flatMap((set) => (rules && set.error ? set.notes : [])));
   const logs = $derived(submission.sets.flatMap((set) => set.logs));
-  const only = $derived(all.length === 1 && logs.length === 1 ? logs[0]! : null);
+  const only = $derived(!rules && all.length === 1 && logs.length === 1 ? logs[0]! : null);
   /** A log that can be graded as another scenario. */
   const single = $derived(upload.unclear?.grading === route.grading ? upload.unclear.file : only?.replay);
+  const classmates = $derived(staff.opened?.submissions ?? []);
+  /** In the class that this tab has opened; -1: it is not in it. */
+  const place = $derived(classmates.findIndex((one) => one === submission || pageOf(one) === route.grading));
   const neighbours = $derived([
-    ["Previous", all[submission.number - 2]],
-    ["Next", all[submission.number]],
+    ["Previous", classmates[place - 1]],
+    ["Next", classmates[place + 1]],
   ] as const);
 </script>
 
@@ -55,7 +60,7 @@
     <p class="small quiet wrap facts-of-log">
       {#if log?.lines}
         {plural(log.lines, "line")}{log.unread ? `, ${log.unread.toLocaleString("en")} of them unknown or not needed` : ""}
-      {:else}
+      {:else if log || !rules}
         no log
       {/if}
       {#if log?.replay}
@@ -70,21 +75,25 @@
 
 <div class="stack">
   <nav class="row small" aria-label="Submissions">
-    {#if all.length > 1}
-      <a {...link({ ...route, submission: null })}>All {all.length} submissions</a>
+    {#if staff.opened && place >= 0}
+      {@const whole = { ...staff.opened.route, rubric: route.rubric }}
+      <a {...link(whole)}>All {classmates.length} submissions</a>
       {#each neighbours as [word, other] (word)}
-        {#if other}<a {...link({ ...route, submission: other.number })}>{word}: {other.name}</a>{/if}
+        {#if other}<a {...link(submissionRoute(other, whole))}>{word}: {other.name}</a>{/if}
       {/each}
+      {#if all.length === 1}<span class="quiet">The address of this page shows only this student.</span>{/if}
     {:else}
       <a {...link(gradeRoute(null))}>Grade other logs</a>
     {/if}
   </nav>
   <h1 class="headline wrap">{submission.name}</h1>
-  {#each notes as note (note)}<p class="quiet small wrap sentence">{note}</p>{/each}
+  {#if rules}<p class="quiet small">{rules}</p>{/if}
+  {#each new Set(notes) as note (note)}<p class="quiet small wrap sentence">{note}</p>{/each}
 </div>
 
 {#if submission.error}
   <p class="notice bad wrap" role="alert"><strong>Not graded:</strong> {submission.error}</p>
+  {#if compiler.length}<pre class="box mono small wrap">{compiler.join("\n")}</pre>{/if}
 {/if}
 {#if single}
   <details class="box guess" open={submission.error !== null}>
@@ -93,7 +102,7 @@
   </details>
 {/if}
 
-{#if graded.length}
+{#if sets.length}
   <div class="rubrics">
     <Tabs
       label="Rubric"
@@ -130,6 +139,11 @@
   }
   h3 .quiet {
     font-weight: 400;
+  }
+  pre {
+    margin: 0;
+    padding: 0.75rem 1rem;
+    white-space: pre-wrap;
   }
   .guess {
     padding: 0.625rem 1rem;

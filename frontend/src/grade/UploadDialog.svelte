@@ -1,5 +1,6 @@
 <script lang="ts">
   /** Dialog of an upload: its progress, or a problem. */
+  import { plural } from "../run/phrasing";
   import Modal from "../ui/Modal.svelte";
   import { upload } from "./upload.svelte";
 
@@ -8,6 +9,7 @@
     idle: "",
     packing: "Packing",
     sending: "Sending",
+    building: "Building and running",
     grading: "Grading",
     rejected: "Not graded:",
   };
@@ -26,10 +28,11 @@
       <progress
         aria-label={TITLES[phase.name]}
         max="1"
-        value={phase.name === "packing" ? phase.done / phase.of : phase.name === "sending" ? phase.share : undefined}
+        value={"of" in phase && phase.done ? phase.done / phase.of : phase.name === "sending" ? phase.share : undefined}
       ></progress>
       <p class="quiet small" aria-live="polite">
         {#if phase.name === "packing"}{phase.done} of {phase.of} files
+        {:else if phase.name === "building"}{phase.done} of {plural(phase.of, "program")} graded; each takes some 20 seconds
         {:else if phase.name === "sending"}{Math.round(phase.share * 100)} % sent
         {:else}Upload complete; grading…{/if}
       </p>

@@ -1,17 +1,21 @@
-/** Upload of logs: packing, sending, grading, and problems. */
+/** Upload of logs and programs: packing, sending, grading, and problems. */
 import { gradeRoute } from "../routing/routes";
 import { router } from "../routing/router.svelte";
-import { gradeLogs, problem, readLog, ApiError } from "../run/api";
-import type { LogGrading, Problem } from "../wire";
+import { ApiError, cancelProgramGrading, mayGradePrograms, problem, readGrading, readLog, readProgramGrading, sendFiles } from "../run/api";
+import { showToast } from "../ui/toasts.svelte";
+import type { LogGrading, Problem, ProgramGrading } from "../wire";
 import { type FileWithPath, folderOf, logsAmong, zip } from "./files";
+import { contentOf, NO_PROGRAMS, sourcesAmong } from "./programs";
 
 export type Phase =
   | { readonly name: "idle" }
-  | { readonly name: "packing"; readonly done: number; readonly of: number }
+  | { readonly name: "packing" | "building"; readonly done: number; readonly of: number }
   | { readonly name: "sending"; readonly share: number }
   | { readonly name: "grading" }
   | { readonly name: "rejected"; readonly problem: Problem };
 
+/** Between two looks at a grading of programs, in milliseconds. */
+const POLL = 500;
 const UNREADABLE = "The files could not be read; choose them again.";
 
 class Upload {
@@ -32,12 +36,19 @@ class Upload {
       const all = await files;
       if (all.length && all.every(({ path }) => /\.py$/i.test(path)))
         throw new ApiError(problem(0, "No code", `A server never takes code from an upload. On your own machine, run: ringscope serve ${all[0]!.path}`));
+      const content = await contentOf(all);
+      if (content.sources && content.logs !== "named") {
+        this.label = folderOf(all) ?? all[0]!.file.name;
+        if (await mayGradePrograms()) return this.form(sourcesAmong(all), "file");
+        if (!content.logs) throw new ApiError(problem(0, "No logs", NO_PROGRAMS));
+        showToast(NO_PROGRAMS, "Only the logs are graded", "bad");
+      }
       const logs = logsAmong(all);
       if (!logs.length) throw new ApiError(problem(0, "No logs", "There is no log or archive among the files."));
       const only = logs.length === 1 ? logs[0]!.file : null;
       this.label = only?.name ?? `${logs.length} files`;
       this.singleLog = only;
-      return this.form(logs);
+      return this.form(logs, "log");
     });
   }
 
@@ -66,10 +77,22 @@ class Upload {
       if (stop.signal.aborted) return;
       const sent = (share: number) =>
         (this.phase = share < 1 ? { name: "sending", share } : { name: "grading" });
-      this.finish(await gradeLogs(form, sent, stop.signal));
+      if (form.has("log")) this.finish(await sendFiles("/grade-log", form, sent, stop.signal));
+      else await this.follow(await sendFiles("/grade-program", form, sent, stop.signal), stop.signal);
     } catch (error) {
       if (!stop.signal.aborted) this.fail(error);
     }
+  }
+
+  private async follow(grading: ProgramGrading, signal: AbortSignal): Promise<void> {
+    while (grading.state === "running") {
+      this.phase = { name: "building", done: grading.done, of: grading.total };
+      await new Promise((resolve) => setTimeout(resolve, POLL));
+      grading = await readProgramGrading(grading.job);
+      if (signal.aborted) return void (await cancelProgramGrading(grading.job));
+    }
+    if (grading.state !== "done") throw new ApiError(problem(0, "Not graded", grading.error ?? "The grading was cancelled."));
+    this.finish(await readGrading(grading.job));
   }
 
   private finish(grading: LogGrading): void {
@@ -89,21 +112,21 @@ class Upload {
   }
 
   /** Return the form to send. Files in folders become one zip, which preserves their paths. */
-  private async form(logs: readonly FileWithPath[]): Promise<FormData> {
+  private async form(files: readonly FileWithPath[], field: "log" | "file"): Promise<FormData> {
     const form = new FormData();
-    if (!logs.some(({ path }) => path.includes("/"))) {
-      for (const { file } of logs) form.append("log", file, file.name);
+    if (!files.some(({ path }) => path.includes("/"))) {
+      for (const { file } of files) form.append(field, file, file.name);
       return form;
     }
-    const folder = folderOf(logs);
-    const inside = folder === null ? logs : logs.map((log) => ({ ...log, path: log.path.slice(folder.length + 1) }));
+    const folder = folderOf(files);
+    const inside = folder === null ? files : files.map((one) => ({ ...one, path: one.path.slice(folder.length + 1) }));
     const of = inside.length;
     const { signal } = this.stop;
     const archive = await zip(inside, (done) => {
       signal.throwIfAborted();
       this.phase = { name: "packing", done, of };
     });
-    form.append("log", archive, `${folder ?? "dropped"}.zip`);
+    form.append(field, archive, `${folder ?? "dropped"}.zip`);
     return form;
   }
 }

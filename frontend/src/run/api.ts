@@ -17,6 +17,7 @@ import type {
   LogGrading,
   LogLines,
   Problem,
+  ProgramGrading,
   RunExperimentBody,
   RecognizedFile,
   RunInfo,
@@ -199,6 +200,11 @@ export const shareLesson = (name: string, text: string): Promise<SharedLesson> =
 
 // --- graded logs ---
 
+export const mayGradePrograms = (): Promise<boolean> => call("/grade-program");
+export const readProgramGrading = (job: string): Promise<ProgramGrading> => call(`/grade-program/${encodeURIComponent(job)}`);
+export const cancelProgramGrading = (job: string): Promise<null> => call(`/grade-program/${job}`, { method: "DELETE" });
+export const readReport = (of: "grade-log" | "grade-program", id: string, file: string): Promise<Blob> =>
+  fetchResponse(`/${of}/${encodeURIComponent(id)}/${file}`).then((answer) => answer.blob());
 export const readGrading = (id: string): Promise<LogGrading> => call(`/grade-log/${encodeURIComponent(id)}`);
 /** Fetch the whole log behind a replay. */
 export const readLog = (replay: string): Promise<Blob> => fetchResponse(runAt(replay, "dbg.log")).then((answer) => answer.blob());
@@ -206,19 +212,20 @@ export const readLog = (replay: string): Promise<Blob> => fetchResponse(runAt(re
 export const readLines = (replay: string, from: number, to: number): Promise<LogLines> =>
   call(`/logs/${encodeURIComponent(replay)}/lines?from=${from}&to=${to}`);
 
-/** Upload logs and return their grades. `onProgress` receives the share that has been sent, from 0 to 1. */
-export function gradeLogs(
+/** Upload files to `path`. `onProgress` receives the share that has been sent, from 0 to 1. */
+export function sendFiles<T>(
+  path: string,
   form: FormData,
   onProgress: (share: number) => void,
   signal: AbortSignal,
-): Promise<LogGrading> {
+): Promise<T> {
   if (IS_SITE) {
     onProgress(1); // nothing travels
-    return call("/grade-log", { method: "POST", body: form, signal });
+    return call(path, { method: "POST", body: form, signal });
   }
   // `fetch` does not report the progress of an upload.
   const request = new XMLHttpRequest();
-  request.open("POST", `${ROOT}/api/grade-log`);
+  request.open("POST", `${ROOT}/api${path}`);
   request.responseType = "json";
   for (const header of Object.entries(credentials())) request.setRequestHeader(...header);
   request.upload.onprogress = (event) => onProgress(event.lengthComputable ? event.loaded / event.total : 0);
@@ -226,8 +233,8 @@ export function gradeLogs(
   signal.addEventListener("abort", () => request.abort());
   return new Promise((resolve, reject) => {
     request.onload = async () => {
-      if (request.status === UNAUTHORIZED && (await askToken())) resolve(gradeLogs(form, onProgress, signal));
-      else if (request.status === 200 || request.status === 201) resolve(request.response as LogGrading);
+      if (request.status === UNAUTHORIZED && (await askToken())) resolve(sendFiles(path, form, onProgress, signal));
+      else if (request.status < 300) resolve(request.response as T);
       else reject(new ApiError(problemOf(request.status, request.statusText, request.response)));
     };
     request.onerror = () => reject(new ApiError(NO_ANSWER));

@@ -125,7 +125,8 @@ export interface LogChecks {
 /** Checks of a log set grouped by log, in the order of the course's graders. */
 export function byLog(set: LogSetGrade, rubric: Rubric): LogChecks[] {
   const checks = set[rubric]?.checks ?? [];
-  return SCENARIOS.flatMap(({ name, kind }) => {
+  const ofCourse = ["own", "hidden"].map((name) => ({ name, kind: set.kind }));
+  return [...SCENARIOS, ...ofCourse].flatMap(({ name, kind }) => {
     const own = checks.filter((check) => scenarioOf(check) === name);
     const log = set.logs.find((one) => one.test === name) ?? null;
     if (kind !== set.kind || (!own.length && !log)) return [];

@@ -77,7 +77,7 @@ class BatchOptions(NamedTuple):
     build_limits: SandboxLimits
     skeleton: Path | None = None
     keep: Path | None = None
-    count: CountedRun = "median"
+    counted: CountedRun = "median"
     edition: EditionName = NEWEST_EDITION
     tests: OwnTests = OwnTests()
     results: Path | None = None
@@ -91,10 +91,10 @@ class BatchOptions(NamedTuple):
         skeleton: Path | None,
         keep: Path | None,
         *,
-        seconds: float,
-        memory: int,
-        output: int,
-        processes: int,
+        seconds: float = 30,
+        memory: int = 1024,
+        output: int = 64,
+        processes: int = 32,
     ) -> "BatchOptions":
         """Return options with limits for runs, sizes in megabytes; those for builds are higher."""
         run = SandboxLimits(
@@ -195,7 +195,7 @@ class Batch:
             remove(folder)
         protections = self._sandboxes.protections()
         return [
-            summarize_submission(submission, one, options.runs, options.count, protections)
+            summarize_submission(submission, one, options.runs, options.counted, protections)
             for one in found
         ]
 

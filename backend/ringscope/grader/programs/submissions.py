@@ -76,8 +76,7 @@ def find_submissions(
                 Submission(name, folder, Student(student or name, "", ""), {}, problem=str(error))
             ]
         found += here if student else _apart_from(found, here)
-    taken: set[str] = set()
-    return [one._replace(name=unique_name(one.name, taken)) for one in found]
+    return _with_unique_names(found)
 
 
 def read_skeleton(path: Path | None) -> Skeleton:
@@ -117,7 +116,12 @@ def submissions_in(
         own = [layout.submission(path, origin, who) for path in layout.programs[folder] or [folder]]
         own = [one._replace(name=one.name or label) for one in own]
         found += _for_skeleton(own, skeleton) if skeleton else own
-    return found
+    return _with_unique_names(found)
+
+
+def _with_unique_names(found: Sequence[Submission]) -> list[Submission]:
+    taken: set[str] = set()
+    return [one._replace(name=unique_name(one.name, taken)) for one in found]
 
 
 def assignment_of(files: Files) -> Assignment | None:
@@ -244,7 +248,7 @@ class _Layout:
 def _for_skeleton(own: Sequence[Submission], skeleton: Skeleton) -> list[Submission]:
     """Return what one student has for the assignments of a skeleton; a folder may serve both."""
     found = [one for one in own if one.is_node]
-    for kind in filter(None, skeleton):
+    for kind in (kind for kind in TESTS if kind in skeleton):
         having = [one for one in own if SOLUTION[kind] in one.files]
         found += [one for one in having if one.kind == kind] or [
             one._replace(kind=kind, name=f"{one.name}/{kind}" if one.kind in skeleton else one.name)

@@ -88,7 +88,7 @@ class GradeBook(msgspec.Struct, frozen=True):
     ) -> "GradeBook":
         """Return the book of a batch."""
         similar = [*_similar(submissions, options)] if len(submissions) > 1 else []
-        return cls(options.edition, options.runs, options.count, grades, similar)
+        return cls(options.edition, options.runs, options.counted, grades, similar)
 
     @property
     def rules(self) -> str:
@@ -130,13 +130,13 @@ class GradeBook(msgspec.Struct, frozen=True):
     def without_secrets(self) -> "GradeBook":
         """Return the book with only the points of hidden tests."""
         grades = [
-            replace(grade, checks=tuple(map(conceal, grade.checks)), scenarios=())
+            replace(grade, checks=tuple(map(_conceal, grade.checks)), scenarios=())
             for grade in self.grades
         ]
         return replace(self, grades=grades)
 
 
-def conceal(check: Check) -> Check:
+def _conceal(check: Check) -> Check:
     """Return a check as a student may see it."""
     if not check.id.startswith(HIDDEN):
         return check

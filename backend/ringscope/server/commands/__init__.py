@@ -7,6 +7,7 @@ from ringscope.server.commands import (
     hunting,
     inspect,
     nodes,
+    programs,
     runs,
     scenarios,
 )
@@ -24,6 +25,7 @@ __all__ = [
     "hunting",
     "inspect",
     "nodes",
+    "programs",
     "runs",
     "scenarios",
 ]  # fmt: skip

@@ -1,15 +1,17 @@
 """Commands that grade scenarios over many seeds, and uploaded logs."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Annotated, Any
 
 from msgspec import Meta
 
+from ringscope.course.editions import EDITION_OF_LOGS, EditionName
 from ringscope.course.junit import Suite, junit
 from ringscope.grader import Rubric
 from ringscope.server.commands.runs import Seed
-from ringscope.server.commands.table import rest
+from ringscope.server.commands.table import F, rest
 from ringscope.server.commands.uploads import CONFS, LOGS, Conf
+from ringscope.server.jobs.reports import REPORTS, SMALL_REPORT, ReportFormat, logs_report
 from ringscope.server.problems import conflict, invalid
 from ringscope.server.services import Services
 from ringscope.server.storage.log_storage import GzippedGrading
@@ -21,6 +23,18 @@ MAX_WAIT = 3600.0
 Seeds = Annotated[str, Meta(max_length=64, description="for example 1-200")] | None
 Wait = Annotated[float, Meta(ge=0, le=MAX_WAIT, description="seconds to wait for the end")] | None
 GradingId = Annotated[str, Meta(description="id of the grading")]
+ConfOfLogs = Annotated[str, Meta(description="scenario of logs whose names do not tell it")] | None
+
+
+def reports(address: str, **options: Any) -> Callable[[F], F]:
+    """Like `rest`, with a route below `address` for each format; the command gets it as `form`."""
+
+    def register(command: F) -> F:
+        for form, (file, media) in REPORTS.items():
+            rest(f"{address}/{file}", media=media, given={"form": form}, **options)(command)
+        return command
+
+    return register
 
 
 # --- scenarios -----------------------------------------------------------------------------------
@@ -95,12 +109,33 @@ def cancel_grading(server: Services, job: GradingId) -> None:
 def grade_logs(
     server: Services,
     log: Sequence[Any],
-    conf: Annotated[str, Meta(description="scenario of logs whose names do not tell it")]
-    | None = None,
+    conf: ConfOfLogs = None,
     rubric: Rubric = "both",
+    edition: EditionName = EDITION_OF_LOGS,
 ) -> Annotated[GzippedGrading, LogGrading]:
     """Grade logs, or zips of them."""
-    return server.log_gradings.grade(log, conf, rubric, server.caller.owner)
+    return server.log_gradings.grade(log, conf, rubric, server.caller.owner, edition)
+
+
+@reports("POST /api/grade-log", upload=LOGS)
+def report_logs(
+    server: Services,
+    form: ReportFormat,
+    log: Sequence[Any],
+    conf: ConfOfLogs = None,
+    rubric: Rubric = "official",
+    edition: EditionName = EDITION_OF_LOGS,
+) -> str:
+    """Grade logs, and answer in this format."""
+    return read_log_report(server, grade_logs(server, log, conf, rubric, edition).id, form)
+
+
+@reports("GET /api/grade-log/<grading>")
+def read_log_report(server: Services, grading: GradingId, form: ReportFormat) -> str:
+    """Read the grades of logs in this format."""
+    stored = server.log_gradings.find(grading).content
+    report = logs_report(stored, form)
+    return "".join(server.workers.results(report, small=len(stored) < SMALL_REPORT))
 
 
 @rest("GET /api/grade-log/<grading>")

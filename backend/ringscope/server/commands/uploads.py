@@ -1,4 +1,4 @@
-"""Reads uploads: scenarios, as files, plain text or JSON, and logs."""
+"""Reads uploads: scenarios, as files, plain text or JSON; logs; and programs."""
 
 from collections.abc import Callable, Mapping
 from pathlib import Path
@@ -30,6 +30,7 @@ class Upload(NamedTuple):
 
     `query`: arguments that may be in the query instead. `media`: accepted types of the body. A form
     has files in the field `files` (one, or several if `many`), and texts in the fields `texts`.
+    `optional`: further fields with files.
     """
 
     read: Callable[[Request, ServerLimits], dict[str, Any]]
@@ -38,6 +39,7 @@ class Upload(NamedTuple):
     files: str = "file"
     many: bool = True
     texts: tuple[str, ...] = ()
+    optional: tuple[str, ...] = ()
 
 
 class Conf(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -181,7 +183,40 @@ def _logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
     rubric = request.form.get("rubric", "both")
     if rubric not in get_args(Rubric):
         raise bad_request(f"rubric is {', '.join(RUBRICS)}, not {rubric[:40]!r}")
-    return {"log": logs, "conf": request.form.get("conf") or None, "rubric": rubric}
+    chosen = {"rubric": rubric} if "rubric" in request.form else {}
+    return {"log": logs, "conf": request.form.get("conf") or None, **chosen}
 
 
-LOGS = Upload(_logs, (), ("multipart/form-data",), "log", texts=("conf", "rubric"))
+LOGS = Upload(_logs, ("edition",), ("multipart/form-data",), "log", texts=("conf", "rubric"))
+
+
+# --- programs ------------------------------------------------------------------------------------
+
+
+def _programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
+    """Read submissions, a skeleton and tests."""
+    if not limits.grades_programs:
+        raise invalid(
+            "this server builds no programs; run `ringscope grade-program FOLDER` on your own "
+            "machine, or ask its operator for `ringscope serve --grade-programs`",
+            "no-code",
+        )
+    request.max_content_length, request.max_form_parts = limits.program_upload, limits.log_files
+    fields = PROGRAMS.files, *PROGRAMS.optional
+    if request.form or PROGRAMS.files not in request.files or request.files.keys() - fields:
+        raise bad_request(
+            "send a form with files in the fields `file`, and perhaps `skeleton` and `tests`, as "
+            "curl does with -F file=@NAME; options belong in the query"
+        )
+    sent = request.files.getlist
+    return {
+        "file": {name: [(one.filename or "", one.save) for one in sent(name)] for name in fields}
+    }
+
+
+PROGRAMS = Upload(
+    _programs,
+    ("kind", "runs", "count", "edition", "student", "wait"),
+    ("multipart/form-data",),
+    optional=("skeleton", "tests"),
+)

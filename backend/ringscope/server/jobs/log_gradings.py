@@ -4,16 +4,22 @@ import shutil
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
+from ringscope.course.editions import EDITION_OF_LOGS, EditionName
 from ringscope.grader import Rubric
 from ringscope.phrasing import escape_undecoded
 from ringscope.server.ids import new_id, now
-from ringscope.server.jobs.log_grader import GradedUpload, LogUpload, grade_logs
+from ringscope.server.jobs.log_grader import LogUpload, grade_logs
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import WorkerDiedError
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, invalid, not_found
 from ringscope.server.storage.library import ScenarioLibrary
-from ringscope.server.storage.log_storage import ArchivedLog, GzippedGrading, LogStorage
+from ringscope.server.storage.log_storage import (
+    ArchivedLog,
+    GradedUpload,
+    GzippedGrading,
+    LogStorage,
+)
 from ringscope.server.wire import LogLines
 
 #: The name of a file, with folders if the browser sends them, and a function that writes it.
@@ -39,7 +45,12 @@ class LogGradingJobs:
         shutil.rmtree(folder, ignore_errors=True)
 
     def grade(
-        self, files: Sequence[UploadedFile], conf: str | None, rubric: Rubric, owner: str = ""
+        self,
+        files: Sequence[UploadedFile],
+        conf: str | None,
+        rubric: Rubric,
+        owner: str = "",
+        edition: EditionName = EDITION_OF_LOGS,
     ) -> GzippedGrading:
         """Grade an upload and return the stored grades; raises `ProblemError`.
 
@@ -54,19 +65,21 @@ class LogGradingJobs:
         worker = self._workers.start("logs")
         try:
             folder.mkdir(mode=0o700, parents=True)
-            upload = LogUpload(grading, now(), _save(files, folder), scenario, rubric)
+            upload = LogUpload(grading, now(), save_files(files, folder), scenario, rubric, edition)
             results = list(worker.results(grade_logs(upload, self._limits)))
         except WorkerDiedError as error:
             raise invalid(f"the logs were not graded: {error.reason}", "not-computable") from None
         finally:
             worker.close()
             shutil.rmtree(folder, ignore_errors=True)
-        [graded] = [
-            GzippedGrading(grading, r.grading) for r in results if isinstance(r, GradedUpload)
-        ]
+        return self.store(results, owner)
+
+    def store(self, results: Sequence[ArchivedLog | GradedUpload], owner: str) -> GzippedGrading:
+        """Store the results of a task, and return its grades."""
+        [graded] = [one for one in results if isinstance(one, GradedUpload)]
         logs = [one for one in results if isinstance(one, ArchivedLog)]
         self._storage.save(graded, logs, self._limits.log_gradings, self._limits.log_room, owner)
-        return graded
+        return GzippedGrading(graded.id, graded.content)
 
     def find(self, grading: str) -> GzippedGrading:
         """Return a grading; raises `ProblemError` if it does not exist."""
@@ -102,7 +115,7 @@ class LogGradingJobs:
         return (data for _, data in self._storage.chunks(log))
 
 
-def _save(files: Sequence[UploadedFile], folder: Path) -> dict[str, str]:
+def save_files(files: Sequence[UploadedFile], folder: Path) -> dict[str, str]:
     """Write the files to `folder`, and return their paths by name."""
     paths: dict[str, str] = {}
     for name, save in files:

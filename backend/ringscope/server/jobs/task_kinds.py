@@ -56,6 +56,11 @@ def task_kinds(limits: ServerLimits) -> dict[str, TaskKind]:
             wait=2.0, seconds=limits.experiment_seconds,
         ),
         "checks": TaskKind("checked the node", 1, "{} node is being checked already", caches=True),
+        "programs": TaskKind(
+            "graded them", limits.program_jobs, "programs of {} uploads are being graded already",
+            wait=limits.log_wait, seconds=limits.grade_seconds,
+            memory=0,  # programs would inherit it, and sanitizers reserve terabytes
+        ),
         "logs": TaskKind(
             "graded them", limits.log_jobs, "logs of {} uploads are being graded already",
             wait=limits.log_wait, seconds=limits.log_seconds + _GRACE,

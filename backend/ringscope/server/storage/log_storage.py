@@ -4,7 +4,7 @@ All of it stays compressed as the grading process delivered it, and is unpacked 
 """
 
 import zlib
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 import msgspec
@@ -55,6 +55,19 @@ class ArchivedLog(msgspec.Struct, frozen=True, tag=True):
     chunks: Sequence[LogChunk]
 
 
+class GradedUpload(msgspec.Struct, frozen=True, tag=True):
+    """The grades of an upload, each as JSON, compressed by gzip.
+
+    `content`: a `LogGrading`. `pages`: one for each student of a class, by id. `book`: the
+    `GradeBook` of programs.
+    """
+
+    id: str
+    content: bytes
+    pages: Mapping[str, bytes] = {}
+    book: bytes = b""
+
+
 class GzippedGrading(NamedTuple):
     """A `LogGrading` as JSON, compressed by gzip."""
 
@@ -70,7 +83,7 @@ class LogStorage:
 
     def save(
         self,
-        grading: GzippedGrading,
+        grading: GradedUpload,
         logs: Sequence[ArchivedLog],
         max_gradings: int,
         room: int,
@@ -83,10 +96,15 @@ class LogStorage:
         """
         size = len(grading.content) + sum(len(log.replay) for log in logs)
         size += sum(len(chunk.data) for log in logs for chunk in log.chunks)
+        size += len(grading.book) + sum(map(len, grading.pages.values()))
         write = self._database.write
         with self._database.transaction():
-            new_grading = "INSERT INTO log_gradings (id, grading, size, owner) VALUES (?, ?, ?, ?)"
-            write(new_grading, grading.id, grading.content, size, owner)
+            write(
+                "INSERT INTO log_gradings (id, grading, size, owner, book) VALUES (?, ?, ?, ?, ?)",
+                grading.id, grading.content, size, owner, grading.book,
+            )  # fmt: skip
+            for page, content in grading.pages.items():
+                write("INSERT INTO student_pages VALUES (?, ?, ?)", page, grading.id, content)
             for log in logs:
                 write("INSERT INTO logs VALUES (?, ?, ?)", log.id, grading.id, log.replay)
                 for chunk in log.chunks:
@@ -109,10 +127,17 @@ class LogStorage:
         return self._database.write("DELETE FROM log_gradings WHERE id = ?", grading) > 0
 
     def grading(self, grading: str) -> GzippedGrading | None:
-        """Return a stored grading, None if it does not exist."""
-        query = "SELECT grading FROM log_gradings WHERE id = ?"
-        content: bytes | None = self._database.value(query, grading)
+        """Return a stored grading or a student's page, None if it does not exist."""
+        query = (
+            "SELECT grading FROM log_gradings WHERE id = ? "
+            "UNION ALL SELECT page FROM student_pages WHERE id = ?"
+        )
+        content: bytes | None = self._database.value(query, grading, grading)
         return None if content is None else GzippedGrading(grading, content)
+
+    def book(self, grading: str) -> bytes:
+        """Return the book of a grading of programs; no bytes if there is none."""
+        return self._database.value("SELECT book FROM log_gradings WHERE id = ?", grading) or b""
 
     def owner(self, grading: str) -> str | None:
         """Return the owner of a grading, None if it does not exist."""

@@ -59,6 +59,13 @@ CREATE TABLE IF NOT EXISTS votes (
     poll INTEGER NOT NULL, choice INTEGER NOT NULL, PRIMARY KEY (lecture, phone, poll)
 );
 """
+_STUDENT_PAGES = """
+CREATE TABLE IF NOT EXISTS student_pages (
+    id TEXT PRIMARY KEY, grading TEXT NOT NULL REFERENCES log_gradings (id) ON DELETE CASCADE,
+    page BLOB NOT NULL
+);
+CREATE INDEX IF NOT EXISTS pages_of_grading ON student_pages (grading);
+"""
 #: Columns of `runs` that the first releases did not have.
 _COLUMNS_OF_0_6 = {
     "parent": "TEXT",
@@ -100,6 +107,12 @@ def _keep_readings(database: Database) -> None:
                     )
 
 
+def _add_grade_books(database: Database) -> None:
+    """Add the pages of single students, and the grades of programs."""
+    _execute(database, _STUDENT_PAGES)
+    _add_columns(database, "log_gradings", {"book": "BLOB"})
+
+
 def _execute(database: Database, statements: str) -> None:
     for statement in filter(str.strip, statements.split(";")):
         database.write(statement)
@@ -118,6 +131,7 @@ MIGRATIONS: dict[int, Callable[[Database], None]] = {
     2: _name_rules,
     3: _admit_guests,
     4: _keep_readings,
+    5: _add_grade_books,
 }
 
 

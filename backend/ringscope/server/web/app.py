@@ -26,6 +26,7 @@ def serve(
     port: int = 5000,
     token: str | None = None,
     guests: bool = True,
+    grade_programs: bool = False,
     public_url: str | None = None,
     embed_from: Sequence[str] = (),
     instance: Path | None = None,
@@ -41,6 +42,7 @@ def serve(
     port: 0 for any free one.
     token: required by requests that change something; needed if other machines can reach `host`.
     guests: whether clients without the token may create runs and gradings of their own.
+    grade_programs: whether uploaded programs are built and run.
     public_url: public URL when behind a proxy, else None.
     embed_from: origins that may show the page in a frame; "*" for any.
     instance: folder for the server's data; None: `instance` in the current folder.
@@ -74,14 +76,17 @@ def serve(
     from ringscope.course.lessons.exercise import exercises
     from ringscope.kernel import uncompiled_notice
     from ringscope.scenario import ScenarioError
+    from ringscope.server.limits import ServerLimits
     from ringscope.server.log_format import choose_log
     from ringscope.server.storage.open_database import CannotOpenError
     from ringscope.server.web.factory import Config, create_app
 
     choose_log(log_format, log_level)
+    is_shared = bool(token or public)
     config = Config(
         instance or Path("instance"), host, token, public, embedders, async_mode="eventlet",
         files=tuple(files), node_folders=tuple(node_folders), guests=guests,
+        limits=ServerLimits(grades_programs=grade_programs, program_isolation=is_shared),
     )  # fmt: skip
     # What nodes print goes to the log: programs read the address here, and then nothing more.
     say = partial(print, file=sys.stdout, flush=True)

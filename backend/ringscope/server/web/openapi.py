@@ -152,7 +152,8 @@ def _body(
         texts = {name: _text(fields["properties"][name]) for name in route.upload.texts}
         return {
             "type": "object",
-            "properties": {route.upload.files: files} | texts,
+            "properties": dict.fromkeys((route.upload.files, *route.upload.optional), files)
+            | texts,
             "required": [route.upload.files],
             "additionalProperties": False,
         }

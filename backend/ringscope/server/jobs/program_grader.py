@@ -1,0 +1,135 @@
+"""The task that builds, runs and grades uploaded programs."""
+
+import tempfile
+from collections.abc import Iterator, Mapping
+from contextlib import closing
+from pathlib import Path
+
+import msgspec
+
+from ringscope.course.editions import EditionName
+from ringscope.course.official import TESTS, Assignment
+from ringscope.grader import (
+    Batch,
+    BatchOptions,
+    CannotGradeError,
+    CountedRun,
+    GradeBook,
+    GradedLogSet,
+    LogSet,
+    OwnTests,
+    Submission,
+    log_path,
+    read_own_tests,
+    read_skeleton,
+    submissions_in,
+)
+from ringscope.intake import DiskFile, FileTree, clean_name, uploaded_tree
+from ringscope.server.jobs.log_grader import UploadArchiver, zip_limits
+from ringscope.server.jobs.task import TaskContext, task
+from ringscope.server.limits import ServerLimits
+from ringscope.server.problems import invalid
+from ringscope.server.storage.log_storage import ArchivedLog, GradedUpload
+
+
+class ProgramRules(msgspec.Struct, frozen=True):
+    """The options of `grade-program` that a request may choose."""
+
+    kind: Assignment | None
+    runs: int
+    count: CountedRun
+    edition: EditionName
+    student: str | None
+
+
+class ProgramUpload(msgspec.Struct, frozen=True):
+    """An upload to grade, of at most `most` submissions.
+
+    `folder`: for all that grading writes. `files`: by the field of the form, paths by their names.
+    """
+
+    id: str
+    created: str
+    folder: str
+    files: Mapping[str, Mapping[str, str]]
+    rules: ProgramRules
+    most: int
+
+
+class GradedSoFar(msgspec.Struct, frozen=True, tag=True):
+    """The numbers of graded submissions, and of all."""
+
+    done: int
+    total: int
+
+
+@task("programs")
+def grade_programs(
+    context: TaskContext, upload: ProgramUpload, limits: ServerLimits
+) -> Iterator[GradedSoFar | ArchivedLog | GradedUpload]:
+    """Yield the progress, then the logs of the runs that count, then the grades."""
+    tempfile.tempdir = upload.folder  # the server deletes it, even if it kills this process
+    logs = Path(tempfile.mkdtemp())
+    try:
+        submissions, options = _read(upload, limits)
+        batch = Batch(submissions, options._replace(logs=logs), limits.program_cores)
+    except CannotGradeError as error:
+        raise invalid(str(error)) from None
+    if limits.program_isolation and not batch.is_isolated:
+        raise invalid("this server runs programs only under bubblewrap, which does not work here")
+    yield GradedSoFar(0, len(submissions))
+    grades = []
+    with closing(batch.grades()) as coming:
+        for grade in coming:
+            grades.append(grade)
+            yield GradedSoFar(len({one.name for one in grades}), len(submissions))
+    book = GradeBook.of(grades, submissions, options)
+    archiver = UploadArchiver(upload.id, upload.created, limits, context.now)
+    yield from archiver.results([*_counted_runs(book, logs)], book)
+
+
+def _read(upload: ProgramUpload, limits: ServerLimits) -> tuple[list[Submission], BatchOptions]:
+    def tree(field: str) -> FileTree:
+        files = {name: Path(path) for name, path in upload.files[field].items()}
+        return uploaded_tree(files, zip_limits(limits))
+
+    private, rules = Path(tempfile.mkdtemp()), upload.rules
+    for field in "skeleton", "tests":
+        tree(field).write(private / field)
+    skeleton = private / "skeleton" if upload.files["skeleton"] else None
+    name, *more = upload.files["file"]
+    origin = Path("upload" if more else clean_name(name.removesuffix(".zip")))
+    submissions = submissions_in(tree("file"), origin, read_skeleton(skeleton), rules.student)
+    if len(submissions) > upload.most:
+        raise invalid(
+            f"this server grades at most {upload.most} programs for you, not {len(submissions)}; "
+            "`ringscope grade-program` takes more",
+            "too-large",
+        )
+    tests = _tests(private / "tests") if upload.files["tests"] else OwnTests()
+    options = BatchOptions.of(rules.kind, rules.runs, skeleton, None)
+    return submissions, options._replace(counted=rules.count, edition=rules.edition, tests=tests)
+
+
+def _tests(folder: Path) -> OwnTests:
+    """Read uploaded tests; they can name no other file than those that came with them."""
+    files = {path.resolve() for path in folder.rglob("*")}
+    tables = [path for path in files if path.suffix == ".toml"]
+    if len(tables) != 1:
+        raise invalid(f"`tests` must have one .toml and its scenarios, not {len(tables)} of .toml")
+
+    def find(conf: str) -> Path:
+        if (path := tables[0].parent / conf) not in files:
+            raise invalid(f"{conf[:100]} is not among the files of `tests`")
+        return path
+
+    return read_own_tests(tables[0], find)
+
+
+def _counted_runs(book: GradeBook, logs: Path) -> Iterator[tuple[LogSet, GradedLogSet]]:
+    for row in book.without_secrets().rows:
+        for grade, graded in zip(row.grades.values(), row.sets, strict=True):
+            tests = TESTS[grade.kind] if grade.kind else ()
+            paths = {test: log_path(logs, grade.name, test, grade.counted_run) for test in tests}
+            files = {test: DiskFile(path) for test, path in paths.items() if path.exists()}
+            yield LogSet(graded.path, grade.kind, files, tuple(files)), graded

@@ -1,0 +1,45 @@
+<script lang="ts">
+  /** What staff take from a class: its files, the links for its students, and similar solutions. */
+  import { formatUrl, type GradeRoute, IS_SITE } from "../routing/routes";
+  import { readProgramGrading, readReport } from "../run/api";
+  import type { Submission } from "../run/submissions";
+  import { csvFile, download } from "../ui/download";
+  import { showToast } from "../ui/toasts.svelte";
+  import { pageOf, submissionRoute } from "./staff.svelte";
+
+  let { submissions, route, ofPrograms }: { submissions: readonly Submission[]; route: GradeRoute; ofPrograms: boolean } = $props();
+
+  const REPORTS = { "grades.csv": "CSV", "report.html": "HTML", "junit.xml": "JUnit" };
+  const id = $derived(route.grading!);
+  const job = $derived(ofPrograms ? readProgramGrading(id) : null);
+
+  const save = (file: string) =>
+    readReport(ofPrograms ? "grade-program" : "grade-log", id, file).then(
+      (content) => download(file, content),
+      (error: Error) => showToast(error.message, "Not downloaded", "bad"),
+    );
+
+  function saveLinks() {
+    const rows = submissions.map((one) => [one.name, new URL(formatUrl(submissionRoute(one, route)), location.href).href]);
+    download("links.csv", csvFile([["student", "link"], ...rows]));
+  }
+</script>
+
+<div class="row" role="group" aria-label="Download">
+  <span class="quiet">Download</span>
+  {#each Object.entries(REPORTS) as [file, title] (file)}<button onclick={() => save(file)}>{title}</button>{/each}
+  {#if !IS_SITE && submissions.every(pageOf)}<button onclick={saveLinks}>A link for each student</button>{/if}
+</div>
+{#await job then found}
+  {#if found?.book?.similar.length}
+    <details>
+      <summary>Similar solutions ({found.book.similar.length})</summary>
+      <p class="quiet small">The share of the shorter solution that both have, without the template. It is no proof: read both.</p>
+      <ul>
+        {#each found.book.similar as pair (pair)}<li class="wrap">{Math.round(100 * pair.share)} %: {pair.first} and {pair.second}</li>{/each}
+      </ul>
+    </details>
+  {/if}
+{:catch}
+  <p class="quiet">Similar solutions could not be loaded; reload the page.</p>
+{/await}

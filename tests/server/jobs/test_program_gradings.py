@@ -1,0 +1,80 @@
+"""Uploaded programs: graded in a real worker process, where the operator allows that."""
+
+import io
+import json
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from flask.testing import FlaskClient
+from tests.cli.test_grade_program import BROKEN, needs_make
+from tests.grader.programs.conftest import GOLDEN, MAKEFILE
+from tests.server.conftest import application
+
+from ringscope.server.limits import ServerLimits
+from ringscope.server.web.factory import Config
+
+READ_LOG = (GOLDEN / "read.log").read_text()
+CLASS = {
+    "Ann/MP2Node.cpp": "",
+    "Ann/Makefile": MAKEFILE,
+    "Ann/program.sh": "#!/bin/sh\ncase $1 in *read*) cp golden dbg.log; esac",
+    "Ann/golden": READ_LOG,
+    "Bob/MP2Node.cpp": "",
+    "Bob/Makefile": BROKEN,
+}
+
+
+def form(**fields: dict[str, str]) -> dict[str, Any]:
+    return {
+        field: [(io.BytesIO(text.encode()), name) for name, text in files.items()]
+        for field, files in fields.items()
+    }
+
+
+@pytest.fixture
+def client(tmp_path: Path) -> Iterator[FlaskClient]:
+    limits = ServerLimits(grades_programs=True, program_isolation=False)
+    with application(Config(tmp_path, limits=limits)) as made:
+        yield made
+
+
+def test_a_server_runs_no_program_unless_it_is_told_to(shared_client: FlaskClient) -> None:
+    assert shared_client.get("/api/grade-program").json is False
+    for address in "/api/grade-program", "/api/grade-program/junit.xml":
+        answer = shared_client.post(address, data=form(file=CLASS))
+        assert (answer.status_code, "--grade-programs" in answer.text) == (422, True)
+
+
+@needs_make
+@pytest.mark.slow
+def test_one_request_grades_a_class_and_no_page_leads_to_the_others(client: FlaskClient) -> None:
+    answer = client.post("/api/grade-program/progress.jsonl?runs=1", data=form(file=CLASS))
+    last = json.loads(answer.text.splitlines()[-1])
+    assert (last["state"], last["done"]) == ("done", 2)
+    assert [grade["points"] for grade in last["book"]["grades"]] == [40, 0]
+    job = last["job"]
+    for report in "junit.xml", "report.html", "grades.csv":
+        assert "MP2Node.cpp:3: error" in client.get(f"/api/grade-program/{job}/{report}").text
+
+    ann, _ = client.get(f"/api/grade-log/{job}").json["sets"]
+    page = f"/api/grade-log/{ann['page']}"
+    replay = next(log["replay"] for log in ann["logs"] if log["test"] == "read")
+    for address in page, f"{page}/report.html", f"/api/runs/{replay}":
+        seen = client.get(address)
+        assert (seen.status_code, job in seen.text, "Bob" in seen.text) == (200, False, False)
+    assert client.get(f"/api/grade-program/{ann['page']}").status_code == 404
+    assert client.delete(page).status_code == 404
+    client.delete(f"/api/grade-log/{job}")
+    assert client.get(page).status_code == 404
+
+
+@pytest.mark.slow
+def test_uploaded_tests_cannot_name_a_file_of_the_server(
+    client: FlaskClient, tmp_path: Path
+) -> None:
+    (conf := tmp_path / "own.conf").write_text("MAX_NNB: 9\nCRUD_TEST: READ\n")
+    tests = {"tests.toml": f"[[test]]\nconf = '{conf}'\npoints = 1"}
+    answer = client.post("/api/grade-program", data=form(file=CLASS, tests=tests))
+    assert (answer.status_code, "is not among the files" in answer.text) == (422, True)
