@@ -36,7 +36,8 @@ nav:
   - Your own node: docs/nodes.md
   - Python: [docs/python.md, docs/notebooks/tour.md, docs/reference.md]
   - Papers: [docs/notebooks/gossip.md, docs/notebooks/swim.md, docs/notebooks/balance.md, docs/notebooks/staleness.md]
-  - Teaching: [docs/lessons.md, docs/classroom.md, docs/grading.md, docs/grade-log.md, docs/grade-program.md]
+  - Teaching: [docs/lessons.md, docs/classroom.md, docs/grading.md, docs/grade-log.md, docs/grade-program.md,
+      docs/grade-book.md, docs/hidden-tests.md, docs/autograder.md]
   - Server: [docs/api.md, docs/exports.md, docs/operating.md]
   - Project: [docs/architecture.md, CONTRIBUTING.md, docs/performance.md, docs/compatibility.md, CHANGELOG.md]
 not_in_nav: docs/sharing.md
