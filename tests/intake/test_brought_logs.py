@@ -71,8 +71,8 @@ def test_both_results_are_named(tmp_path: Path) -> None:
     [grade] = graded(tmp_path, {"read.log": COPIES["colours"](READ)})
     assert grade.notes == (
         "read: the log was read without its colour codes",
-        "read: the log within the file has 40 of 40 points; the course's script would give the "
-        "file as it is 0",
+        "read: the log within the file has 40 of 40 points; the course's script would give 0 "
+        "for the unchanged file",
     )
 
 

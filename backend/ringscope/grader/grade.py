@@ -200,7 +200,7 @@ def _as_given(log_set: LogSet, test: str, within: Section, edition: EditionName)
         if given.total != within.total:
             yield (
                 f"{test}: the log within the file has {within.total} of {within.max} points; the "
-                f"course's script would give the file as it is {given.total}"
+                f"course's script would give {given.total} for the unchanged file"
             )
 
 

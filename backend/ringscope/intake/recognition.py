@@ -46,7 +46,7 @@ def kind_of(data: bytes, name: str = "") -> FileKind:
         return "archive" if found in ARCHIVE_FORMATS else _kind_by_name(name)
     text = _sample(data)
     signs = (kind for kind, sign in _SIGNS.items() if re.search(sign, text, re.MULTILINE))
-    return "log" if is_log(data) else next(signs, None) or _kind_by_name(name)
+    return "log" if is_log(data) else next(signs, _kind_by_name(name))
 
 
 def is_log(data: bytes) -> bool:

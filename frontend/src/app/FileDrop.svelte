@@ -63,7 +63,7 @@
   <div class="veil" aria-hidden="true"><p>Drop a scenario to run it, a lesson to open it, or logs, a folder or an archive to grade them</p></div>
 {/if}
 {#if choices.length}
-  <Modal title="Which file do you want to open?" width="28rem" button="Cancel" onclose={() => (choices = [])}>
+  <Modal title="Open which file?" width="28rem" button="Cancel" onclose={() => (choices = [])}>
     {#each choices as choice (choice)}
       <button class="wrap" onclick={() => open(choice)}>{choice.path} <span class="quiet">{choice.kind}</span></button>
     {/each}
@@ -71,6 +71,15 @@
 {/if}
 
 <style>
+  button {
+    justify-content: space-between;
+    height: auto;
+    text-align: start;
+    white-space: normal;
+  }
+  button span {
+    flex: none;
+  }
   .veil {
     position: fixed;
     inset: 0;
