@@ -11,6 +11,8 @@ PIP := $(BIN)/python -m pip --disable-pip-version-check --quiet
 PAGE := backend/ringscope/server/static/index.html
 PAGE_SOURCES := $(shell find frontend -path '*/node_modules' -prune -o -type f -print)
 export PATH := $(CURDIR)/$(BIN):$(PATH)
+# Many containers set this. Each of the hundreds of processes of the tests would compile all modules.
+unexport PYTHONDONTWRITEBYTECODE
 
 .PHONY: run setup quick test test-types test-page coverage types manual docs lock clean
 

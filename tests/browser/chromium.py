@@ -25,7 +25,9 @@ def install() -> None:
     """
     if shutil.which("apt-get") and os.geteuid() == 0:
         _call("apt-get", "update", "-qq")
-        _call("apt-get", "install", "-qq", "-y", "--no-install-recommends", "chromium")
+        for package in ("chromium-headless-shell", "chromium"):
+            if find_chromium() is None:
+                _call("apt-get", "install", "-qq", "-y", "--no-install-recommends", package)
     if find_chromium() is None:
         _call(sys.executable, "-m", "playwright", "install", "chromium")
 
