@@ -307,7 +307,7 @@ def test_files_that_cannot_be_read(tmp_path: Path) -> None:
     assert f"did you mean {tmp_path / 'read.conf'}?" in refusal(tmp_path / "raed.conf")
     assert "does not exist" in refusal(tmp_path / "no folder" / "x.conf")
     (tmp_path / "big.conf").write_bytes(b"#" * (MAX_FILE + 1))
-    assert f"larger than {MAX_FILE} bytes" in refusal(tmp_path / "big.conf")
+    assert f"larger than {MAX_FILE:,} bytes" in refusal(tmp_path / "big.conf")
     assert "cannot be read" in refusal(tmp_path / ("x" * 300 + ".conf"))
 
 

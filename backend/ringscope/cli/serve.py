@@ -132,6 +132,8 @@ def _token_in(file: BinaryIO) -> str:
     from ringscope.intake import IntakeError, decode
 
     try:
-        return decode(file.read()).text.strip()
+        if token := decode(file.read()).text.strip():
+            return token
+        raise IntakeError("it is empty; write the token into it")
     except IntakeError as error:
         raise BadInput(f"--token-file {file.name}: {error}") from None

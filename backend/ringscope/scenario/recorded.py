@@ -35,7 +35,7 @@ def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
         injected = [action["line"] for action in actions if action.get("injected")]
         conf = run_to_conf(start["scenario"], int(start["seed"]), rules, injected)
     except ScenarioError as error:
-        raise ScenarioError(f"has a scenario that was changed: {error}") from None
+        raise ScenarioError(f"has a scenario that was changed: {error.reason}") from None
     except (AttributeError, KeyError, TypeError, ValueError) as error:
         raise ScenarioError(
             "is no complete recording: it must begin with RunStarted, and have one event per line; "
