@@ -28,7 +28,7 @@ def lines(client: FlaskClient, vary: dict[str, list[str]], seeds: int = 2) -> li
 
 
 def test_it_has_the_rows_of_the_sweep_seed_by_seed(shared_client: FlaskClient) -> None:
-    vary = {"T_FAIL": ["3", "8"], "FANOUT": ["1", "2"]}
+    vary = {"FANOUT": ["1", "2"], "T_FAIL": ["3", "8"]}
     runs = [run for line in lines(shared_client, vary) for run in line["runs"]]
     values = {name.lower(): some for name, some in vary.items()}
     _, rows = sweep_rows(CRASH, (*COMPARED, staleness), [1, 2], values, None, None)
