@@ -33,7 +33,7 @@ from ringscope.run_engine import GRADED_PEERS, RunEngine, RunGrade
 from ringscope.run_inputs import RunInfo, RunInputs
 from ringscope.scenario import Scenario
 from ringscope.simulation.checkpoints import Checkpoints
-from ringscope.simulation.snapshot import Snapshot
+from ringscope.simulation.snapshot import KeyViewCache, Snapshot
 
 #: Where the frontend is built to.
 STATIC_DIR = Path(__file__).parent / "server" / "static"
@@ -82,13 +82,13 @@ def save_run(
     check_size(inputs.peers, info.tick)
     injected = bool(inputs.lines)
     engine = RunEngine(inputs, info.id)
-    before = engine.cluster.snapshot()
+    before, key_views = engine.cluster.snapshot(), KeyViewCache()
     snapshots = [_fields(before)]
     grades = [engine.grade(0, injected)]
     for tick in range(1, info.tick + 1):
         if error := engine.advance(tick):
             raise SaveError(f"The run cannot be saved: {error}.")
-        after = engine.cluster.snapshot()
+        after = engine.cluster.snapshot(keys=key_views)
         snapshots.append(difference(before, after))
         before = after
         grade = engine.grade(tick, injected)
@@ -100,8 +100,9 @@ def save_run(
         lambda: inputs.cluster(trace=False), info.tick, yield_now, RerunCache(Checkpoints())
     )
     *_, story = build_story(rerun)
-    messages = MessageQuery(0, info.tick, limit=MAX_SAVED_MESSAGES).answer(rerun)
-    history = engine.history()
+    history, messages = engine.history(), None
+    if sum(history.series.sent) <= MAX_SAVED_MESSAGES:
+        messages = MessageQuery(0, info.tick, limit=MAX_SAVED_MESSAGES).answer(rerun)
     wrong = {key.misplaced[-1] for key in keys.keys if key.misplaced}
     worst_first = sorted(
         history.operations,
@@ -110,7 +111,7 @@ def save_run(
     explanations = explain(rerun, [one.transaction for one in worst_first[:MAX_EXPLAINED]])
     return SavedRun(
         info, history, snapshots, grades, keys, story,
-        messages if messages.every == 1 else None,
+        messages if messages and messages.every == 1 else None,
         {name: draw(history) for name, draw in PLOTS.items()},
         {f"operation={transaction}": answer for transaction, answer in explanations.items()},
     )  # fmt: skip
@@ -189,7 +190,7 @@ def saved_page(saved: SavedRun, static: Path = STATIC_DIR) -> str:
         digest=b64encode(hashlib.sha256(script.encode()).digest()).decode(),
         title=escape(f"{saved.info.name} · Ringscope"),
         style=style.replace("</style", r"\3C/style"),
-        run=b64encode(zlib.compress(msgspec.json.encode(saved), 9)).decode(),
+        run=b64encode(zlib.compress(msgspec.json.encode(saved))).decode(),
         script=script,
     )
 
@@ -209,5 +210,6 @@ def scenario_page(scenario: Scenario, seed: int, static: Path = STATIC_DIR) -> s
     Raises `ExportTooLargeError`, and `SaveError` if the page has not been built.
     """
     inputs = RunInputs(scenario.name, scenario.text, seed, rules=scenario.rules)
+    vars(inputs)["scenario"] = scenario  # or a long timeline would be parsed again
     info = inputs.info(inputs.run_id, inputs.ticks, "finished")
     return saved_page(save_run(inputs, info), static)

@@ -11,6 +11,8 @@ from collections.abc import Iterator
 from itertools import chain, count
 from typing import Any
 
+import msgspec
+
 from ringscope.events import (
     ActionApplied,
     ActionRejected,
@@ -65,7 +67,12 @@ def trace_json(rerun: Rerun, span: range) -> Iterator[bytes]:
 
 
 def _text(events: Iterator[TraceEvent]) -> str:
-    return "".join(f",\n{json.dumps(event, separators=(',', ':'))}" for event in events)
+    return "".join([f",\n{_json(event)}" for event in events])
+
+
+def _json(event: TraceEvent) -> str:
+    text = msgspec.json.encode(event).decode()  # faster, but it keeps what is not ASCII
+    return text if text.isascii() else json.dumps(event, separators=(",", ":"))
 
 
 def _names(size: int, first: int = 1) -> Iterator[TraceEvent]:

@@ -8,7 +8,6 @@ if no entry of its clock is greater.  Within a tick a peer first receives messag
 then sends.
 """
 
-import json
 from collections import defaultdict
 from collections.abc import Iterator
 
@@ -73,7 +72,8 @@ class VectorClocks:
     def _receive(self, tick: int, message: TracedMessage) -> str:
         clock = self._clocks[message.target]
         for peer, lines in self._carried.pop(message.position).items():
-            clock[peer] = max(clock.get(peer, 0), lines)
+            if lines > clock.get(peer, 0):
+                clock[peer] = lines
         text = f"receives {message.kind} {message.id} from peer {message.source}"
         return self._line(message.target, tick, text)
 
@@ -87,6 +87,6 @@ class VectorClocks:
     def _line(self, peer: int, tick: int, text: str) -> str:
         clock = self._clocks[peer]
         clock[peer] = clock.get(peer, 0) + 1
-        entries = {f"peer{other}": clock[other] for other in sorted(clock)}
+        entries = ", ".join([f'"peer{other}": {clock[other]}' for other in sorted(clock)])
         text = " ".join(text.split())
-        return f"peer{peer} {json.dumps(entries)} tick {tick}: {text}\n"
+        return f"peer{peer} {{{entries}}} tick {tick}: {text}\n"

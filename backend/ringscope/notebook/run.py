@@ -47,6 +47,7 @@ from ringscope.history.run_tables import MESSAGES, OPERATIONS, SERIES
 from ringscope.history.run_tables import RunTable as Rows
 from ringscope.history.why.explanation import Explanation
 from ringscope.history.why.queries import WhyDetection, WhyMessage, WhyOperation
+from ringscope.intake import NotedText
 from ringscope.notebook.iframe import iframe_html
 from ringscope.notebook.ring_svg import SvgPicture, ring
 from ringscope.notebook.tables import table, table_of
@@ -61,7 +62,7 @@ from ringscope.simulation.checkpoints import Checkpoints, state_hash
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.run import run as play
-from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot, key_views
+from ringscope.simulation.snapshot import KeyView, KeyViewCache, PeerView, Snapshot
 from ringscope.testcases import find_conf
 
 #: See `load`.
@@ -84,6 +85,7 @@ def load(scenario: ScenarioSource, timeline: str = "", **values: object) -> Scen
     Raises `ScenarioError` for values that no `.conf` could have.
     """
     node: Any = values.pop("node") if values.get("node") else None
+    is_parsed = isinstance(scenario, Scenario)
     if isinstance(scenario, type):
         scenario = scenario_of(node_code(scenario))
     if isinstance(scenario, Scenario):
@@ -94,6 +96,8 @@ def load(scenario: ScenarioSource, timeline: str = "", **values: object) -> Scen
         scenario = parse_with_node(scenario, "scenario", "scenario.conf", node_code(node))
     else:
         scenario = parse_scenario(scenario, "scenario")
+    if not is_parsed:
+        NotedText(scenario.text, scenario.notes).reported(scenario.name)
     if values:
         scenario = scenario.with_(**values)  # type: ignore[arg-type]
     if timeline:
@@ -369,7 +373,7 @@ class RunSnapshot:
         """Replica set and copies of each key; see `KeyView`."""
         # The snapshot is for drawing, and lists only the first keys.
         with self.run._rerun.cluster_at(self.snapshot.tick) as cluster:
-            return table_of(KeyView, key_views(cluster.nodes, cluster.group))
+            return table_of(KeyView, KeyViewCache().views(cluster.nodes, cluster.group))
 
     def ring(self) -> SvgPicture:
         """Draw the peers and keys on their ring."""

@@ -43,7 +43,7 @@ from ringscope.simulation.active_faults import ActiveFaults
 from ringscope.simulation.member_lists import MemberLists, TickResults
 from ringscope.simulation.node_host import NodeHost
 from ringscope.simulation.node_lists import NodeLists
-from ringscope.simulation.snapshot import PeerState, Snapshot, take_snapshot
+from ringscope.simulation.snapshot import KeyViewCache, PeerState, Snapshot, take_snapshot
 
 _RUNNING: dict[int, PeerState] = {JOINING: "joining", MEMBER: "member", LEAVING: "leaving"}
 
@@ -170,11 +170,11 @@ class Cluster:
         self.events.clear()
         return events
 
-    def snapshot(self, ages: bool = True) -> Snapshot:
+    def snapshot(self, ages: bool = True, keys: KeyViewCache | None = None) -> Snapshot:
         """Return the state after the ticks computed so far; `ages`: with heartbeat ages."""
         peers = [(self.state_of(peer), self.since[peer - 1]) for peer in range(1, self.size + 1)]
         parts = self.group, self.nodes, self.network, self.active_faults
-        return take_snapshot(self.tick, peers, *parts, ages)
+        return take_snapshot(self.tick, peers, *parts, ages, keys)
 
     def state_for_hash(self) -> object:
         """Return the state that `state_hash` covers."""

@@ -1,5 +1,6 @@
 """The state of a cluster at one tick as an immutable value, for drawing."""
 
+from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
 from typing import Any, Literal
 
@@ -128,12 +129,14 @@ def take_snapshot(
     network: EmulNet,
     in_force: ActiveFaults,
     ages: bool,
+    key_cache: "KeyViewCache | None" = None,
 ) -> Snapshot:
     """Return the state of a cluster after `tick` ticks; changes nothing.
 
     peers: state of each, and since when.
     """
-    keys = key_views(nodes, group)
+    cache = key_cache or KeyViewCache()
+    keys = cache.views(nodes, group, KEYS_SHOWN)
     now = tick - 1
     block = _block(group.size)
     views = [
@@ -142,7 +145,7 @@ def take_snapshot(
             state,
             peer_positions(number)[0] / FULL_CIRCLE,
             since,
-            sum(copy.value is not None for copy in node.copies.values()),
+            cache.held[number],
             known_by,
             suspected_by,
             in_force.pace(number),
@@ -155,9 +158,9 @@ def take_snapshot(
         tick,
         views,
         _ages(group, now, block) if ages else None,
-        keys[:KEYS_SHOWN],
+        keys,
         _messages(network),
-        len(keys),
+        len(cache.newest),
         -(-group.size // block),
         faults=in_force.views(max(now, 0)),
         places=_places(group),
@@ -264,33 +267,67 @@ def _messages(network: EmulNet) -> MessageView:
     )
 
 
-def key_views(nodes: Sequence[KeyValueNode | NodeRunner], group: MemberLists) -> list[KeyView]:
-    """Return all keys that exist, in byte order."""
-    newest: dict[str, Copy] = {}
-    holders: dict[str, list[tuple[int, Copy]]] = {}
-    for index, node in enumerate(nodes):
-        for key, copy in node.copies.items():
-            holders.setdefault(key, []).append((index + 1, copy))
-            if key not in newest or newest[key].version < copy.version:
-                newest[key] = copy
-    if not newest:
-        return []
-    ring = Ring(group.members(), *group.placement)
+class KeyViewCache:
+    """The keys of one cluster; from one call to the next, only those that changed are built anew.
 
-    def is_newest(key: str, copy: Copy) -> bool:
-        if isinstance(nodes[0], NodeRunner):  # its versions are inferred
-            return copy.value == newest[key].value
-        return copy == newest[key]
+    newest: the copy of each key that exists; held: by peer, its copies that have a value.
+    """
 
-    return [
-        KeyView(
-            key,
-            key_position(key) / FULL_CIRCLE,
-            newest[key].value or "",
-            ring.replicas(key),
-            [peer for peer, copy in holders[key] if is_newest(key, copy)],
-            [peer for peer, copy in holders[key] if not is_newest(key, copy)],
-        )
-        for key in sorted(newest)
-        if newest[key].value is not None
-    ]
+    def __init__(self) -> None:
+        self.newest: dict[str, Copy] = {}
+        self.held: Counter[int] = Counter()
+        self._seen: dict[int, dict[str, Copy]] = {}  # by peer
+        self._holders: dict[str, dict[int, Copy]] = defaultdict(dict)
+        self._views: dict[str, KeyView] = {}
+        self._members: list[int] = []
+        self._ring: Ring | None = None
+
+    def views(
+        self,
+        nodes: Sequence[KeyValueNode | NodeRunner],
+        group: MemberLists,
+        most: int | None = None,
+    ) -> list[KeyView]:
+        """Return the first `most` keys that exist, in byte order."""
+        for key in self._changed(nodes):
+            self._views.pop(key, None)
+            copies = [copy for _, copy in sorted(self._holders[key].items())]
+            newest = max(copies, key=lambda copy: copy.version, default=None)
+            if newest is None or newest.value is None:
+                self.newest.pop(key, None)
+            else:
+                self.newest[key] = newest
+        if not self.newest:
+            return []
+        if (members := group.members()) != self._members or self._ring is None:
+            self._members, self._ring, self._views = [*members], Ring(members, *group.placement), {}
+        by_value = isinstance(nodes[0], NodeRunner)  # its versions are inferred
+        keys = sorted(self.newest)[:most]
+        return [self._views.get(key) or self._view(key, self._ring, by_value) for key in keys]
+
+    def _changed(self, nodes: Sequence[KeyValueNode | NodeRunner]) -> list[str]:
+        """Take in the copies of all peers; return the keys of those that are new or gone."""
+        changed: dict[str, None] = {}
+        for peer, node in enumerate(nodes, start=1):
+            before, copies = self._seen.get(peer, {}), node.copies
+            if copies == before:
+                continue
+            new = [key for key, copy in copies.items() if before.get(key) is not copy]
+            for key in (*new, *sorted(before.keys() - copies.keys())):
+                changed[key] = None
+                if (old := self._holders[key].pop(peer, None)) is not None:
+                    self.held[peer] -= old.value is not None
+                if (copy := copies.get(key)) is not None:
+                    self._holders[key][peer] = copy
+                    self.held[peer] += copy.value is not None
+            self._seen[peer] = dict(copies)
+        return [*changed]
+
+    def _view(self, key: str, ring: Ring, by_value: bool) -> KeyView:
+        newest, fresh, stale = self.newest[key], list[int](), list[int]()
+        for peer, copy in sorted(self._holders[key].items()):
+            is_newest = copy.value == newest.value if by_value else copy == newest
+            (fresh if is_newest else stale).append(peer)
+        position = key_position(key) / FULL_CIRCLE
+        view = KeyView(key, position, newest.value or "", ring.replicas(key), fresh, stale)
+        return self._views.setdefault(key, view)

@@ -51,6 +51,8 @@ from ringscope.protocol.ring import Placement
 _MAX_SCENES = {1: 12, 2: 16}
 #: With more peers, stories have neither properties nor reasons for outcomes: these take much time.
 _MAX_EXPLAINED_PEERS = 250
+#: Up to this many operations are all traced.
+_ALL_TRACED = 100
 #: The participle for each change of peers.
 _DONE = {"crashed": "crashed", "left": "left", "joined": "joined", "returned": "come back"}
 
@@ -64,7 +66,7 @@ def build_story(rerun: Rerun) -> Iterator[Lesson]:
     traces: dict[int, OperationTrace] = {}
 
     def trace(operation: OperationView) -> OperationTrace:
-        return traces[operation.transaction]
+        return traces.get(operation.transaction) or trace_logged_operation(operation)
 
     def lesson(scenes: Sequence[Scene]) -> Lesson:
         return _lesson(scenario.name, scenario.text, scenes, trace)
@@ -78,8 +80,22 @@ def build_story(rerun: Rerun) -> Iterator[Lesson]:
     wrong = find_wrong_answers(run.operations) if Consistency in properties_of(scenario) else {}
     story = StoryContext(run, 0 if scenario.membership == "NODE" else scenario.t_fail, wrong)
     shown = [o for o in story.operations if story.is_followed(o) or o.transaction in story.wrong]
-    traces |= trace_operations(rerun, (rerun.cache.operations[one.transaction] for one in shown))
-    scenes = with_suggestion(story, _scenes(story, first, trace))
+
+    def tell() -> list[Scene]:
+        fresh = StoryContext(run, story.t_fail, wrong)
+        return with_suggestion(fresh, _scenes(fresh, first, trace))
+
+    def untraced(scenes: Sequence[Scene]) -> list[OperationView]:
+        return [o for scene in scenes for o in scene.operations if o.transaction not in traces]
+
+    # Few of thousands of operations get a scene: a draft without traces tells which.
+    wanted = shown if len(shown) <= _ALL_TRACED else untraced(tell())
+    for attempt in range(3):
+        traces |= trace_operations(rerun, (rerun.cache.operations[o.transaction] for o in wanted))
+        scenes = tell()
+        if not untraced(scenes):
+            break
+        wanted = shown if attempt else untraced(scenes)
     yield lesson(scenes)
     bad = [scene.operations[0].transaction for scene in scenes if _ends_badly(scene)]
     if is_explained and bad:

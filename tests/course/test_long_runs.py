@@ -1,0 +1,29 @@
+"""What makes runs with thousands of operations fast changes no result."""
+
+import pytest
+
+import ringscope as rs
+from ringscope.course.story import build
+from ringscope.history.rerun import Rerun
+from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.snapshot import KeyViewCache
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["read", "partition"])
+def test_a_story_needs_the_traces_of_its_scenes_only(
+    name: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    scenario, stories = rs.load(name), []
+    for traced in (10**6, 0):
+        monkeypatch.setattr(build, "_ALL_TRACED", traced)
+        stories.append([*build.build_story(Rerun(lambda: Cluster(scenario), 300))])
+    assert stories[0] == stories[1]
+
+
+def test_kept_views_of_keys_equal_new_ones() -> None:
+    timeline = "AT 110 FAIL 3\nAT 140 RESTART 3\nAT 145 DROP 0.3\nAT 160 JOIN 11"
+    cluster, cache = Cluster(rs.load("delete", timeline, keys=8, ticks=190)), KeyViewCache()
+    while not cluster.finished:
+        cluster.step()
+        assert cluster.snapshot(keys=cache) == cluster.snapshot()
