@@ -121,6 +121,36 @@ def test_a_run_leaves_a_log_alone_that_no_program_of_the_course_wrote(shell: She
     assert shell("run", "small.conf") == shell("run", "small.conf") == 0
 
 
+@pytest.mark.parametrize("beside_a_run", [False, True])
+def test_the_log_of_a_students_program_is_kept(shell: Shell, beside_a_run: bool) -> None:
+    Path("out").mkdir()
+    if beside_a_run:
+        rs.run(SMALL).save("out")
+    log = Path(shutil.copy(GOLDEN / "create.log", "out/dbg.log"))
+    with pytest.raises(FileExistsError):
+        rs.run(SMALL).save("out")
+    assert log.read_bytes() == (GOLDEN / "create.log").read_bytes()
+
+
+def test_logs_of_a_release_that_kept_no_digests_are_replaced(shell: Shell) -> None:
+    rs.run(SMALL, peers=5).save("out")
+    shutil.rmtree("out/.ringscope")
+    rs.run(SMALL).save("out")
+    assert "5.0.0.0" not in Path("out/dbg.log").read_text()
+
+
+def test_a_sweep_takes_nothing_out_of_any_file(shell: Shell) -> None:
+    conf = GOLDEN.parent / "scenario/typed/resume-destroys.conf"
+    shutil.copy(conf, "notes")
+    command = "sweep small.conf --measure outcomes --jobs 1 --seeds 1-{} --resume {}"
+    assert shell(*command.format(1, "notes").split()) == 2
+    assert Path("notes").read_bytes() == conf.read_bytes()
+    assert shell(*command.format(1, "own").split()) == 0
+    Path("own").write_text(noted := f"# Monday\n{Path('own').read_text()}\n# go on here")
+    assert shell(*command.format(2, "own").split()) == 0
+    assert Path("own").read_text().startswith(f"{noted}\n[[")
+
+
 def test_a_scenario_is_replaced_by_another_run_of_it_only(shell: Shell) -> None:
     """Release 0.6 wrote no rules into it."""
     Path("old.conf").write_text(f"{SMALL}SEED: 3\n")

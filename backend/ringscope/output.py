@@ -1,7 +1,14 @@
-"""Output files: a file that Ringscope did not write is never replaced."""
+"""Output files: a file that Ringscope did not write is never replaced.
+
+Most outputs are known by their first or last bytes.  Logs look like those of a student's program,
+so their digests are kept beside them.
+"""
 
 import errno
 import re
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from hashlib import file_digest
 from os import PathLike
 from pathlib import Path
 
@@ -9,7 +16,6 @@ from pathlib import Path
 _SIGNS: dict[str, bytes] = {
     "autograder": rb"(?s)\APK.*ringscope autograder\Z",
     "conf": rb"\A# \w+ is violated at tick \d",
-    "counts": rb"\Anode +\d+ ",
     "csv": (
         rb"\A(id,tick,layer,kind|transaction,kind,key,value|tick,sent,received,lost"
         rb"|path,kind,total,max|student,id,late,total,max|(\w+,)*seed,"
@@ -21,15 +27,18 @@ _SIGNS: dict[str, bytes] = {
     "json": rb'\A\{"path":"(\\.|[^"\\])*","(kind|name)":',
     "jsonl": rb'\A\{"event":"\w+","tick":\d',
     "junit": rb'<testsuites name="ringscope ',
-    "log": rb"\A131\r?\n",
+    "log": rb"(?!)",  # see `writing_log`
     "markdown": (
         rb"\A# \d+ log sets\n\n\| submission \|"
         rb"|\A## .*\n\n(Not graded: |.*, (official|strict) rubric: \*\*\d)"
     ),
-    "none": rb"(?!)",  # written empty
+    "plot": rb'\A<svg class="main-svg"|<div id="ringscope-plot"',
     "prairielearn": rb'\A\{\s*"grader": "ringscope",',
     "shiviz": rb"\A\(\?<host>\\S\+\) \(\?<clock>\\\{\[\^\}\]\*\\\}\) \(\?<event>\.\*\)\n",
-    "sweep": rb'\A\[\[("[^"\n]*",?)*\](,"[0-9a-f]{16}",|,?("[0-9a-f]*"?)?\Z)',  # or interrupted
+    "sweep": (  # a whole line, or the first one as far as it was written
+        rb'(?m)^\[\[("[^"\n]*",?)*\],"[0-9a-f]{16}",\{'
+        rb'|\A\[\[("[^"\n]*",?)*\],?("[0-9a-f]*"?,?)?\n?\Z'
+    ),
     "text": (
         rb"\A\s*\d+ log sets\s+\xe2\x94\x8f"
         rb"|\A.*\n\s*\S.*, (official|strict) rubric\s+\xe2\x94\x8f"
@@ -39,6 +48,8 @@ _SIGNS: dict[str, bytes] = {
 }
 #: Bytes that are compared at each end of a file; the longest beginning is a page with its styles.
 _END = 1 << 16
+#: The hidden folder with the digests of the logs beside it.
+_DIGESTS = ".ringscope"
 
 
 def check_output(path: PathLike[str] | str, kind: str, text: str = "") -> None:
@@ -55,12 +66,39 @@ def check_output(path: PathLike[str] | str, kind: str, text: str = "") -> None:
         if len(ends) == _END:
             stream.seek(max(_END, file.stat().st_size - _END))
             ends += stream.read()
-    if not ends or re.search(_SIGNS[kind], ends):
+    if not ends or re.search(_SIGNS[kind], ends) or (kind == "log" and _is_own_log(file)):
         return
     if text and _scenario_lines(file.read_text("utf-8", "replace")) == _scenario_lines(text):
         return
     why = "exists already, and Ringscope did not write it; choose another name, or delete it"
     raise FileExistsError(errno.EEXIST, why, str(file))
+
+
+@contextmanager
+def writing_log(file: Path) -> Iterator[None]:
+    """Note that Ringscope writes this log inside, so that a later run may replace it."""
+    record = _record_of(file)
+    record.parent.mkdir(parents=True, exist_ok=True)
+    record.write_bytes(b"")  # stays empty if the process is killed
+    try:
+        yield
+    finally:
+        with suppress(OSError):
+            record.write_bytes(_digest(file) if file.is_file() else b"none")
+
+
+def _is_own_log(file: Path) -> bool:
+    record = _record_of(file)
+    return record.is_file() and record.read_bytes() in (b"", _digest(file))
+
+
+def _record_of(file: Path) -> Path:
+    return file.parent / _DIGESTS / f"{file.name}.sha256"
+
+
+def _digest(file: Path) -> bytes:
+    with file.open("rb") as stream:
+        return file_digest(stream, "sha256").hexdigest().encode()
 
 
 def _scenario_lines(text: str) -> list[str]:

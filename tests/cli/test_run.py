@@ -17,7 +17,7 @@ def test_run_leaves_the_four_files(invoke: Invoke, small: Path, tmp_path: Path) 
     assert result.exit_code == 0
     assert re.search("small: seed 7, run [0-9a-f]{16}, writing to runs/small/", result.output)
     folder = tmp_path / "runs" / "small"
-    assert {path.name for path in folder.iterdir()} == {
+    assert {path.name for path in folder.glob("[!.]*")} == {
         "dbg.log",
         "stats.log",
         "msgcount.log",

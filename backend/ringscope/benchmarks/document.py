@@ -18,6 +18,7 @@ from plotly.offline import get_plotlyjs
 
 from ringscope.benchmarks.browser import CannotMeasureError, browsing
 from ringscope.benchmarks.measure import AT_LEAST, BenchmarkResults, Measurement, number
+from ringscope.output import check_output
 
 # --- Tables ---------------------------------------------------------------------------------------
 
@@ -194,6 +195,9 @@ def draw(results: BenchmarkResults, folder: Path) -> list[Path]:
     folder.mkdir(parents=True, exist_ok=True)
     drawn = {folder / name: plot(results) for name, plot in PLOTS.items()}
     plots = {place: plot for place, plot in drawn.items() if plot is not None}
+    for place in plots:
+        for ending in (".svg", ".html"):
+            check_output(place.with_suffix(ending), "plot")
     try:
         with browsing() as browser:
             page = browser.new_page()
@@ -204,7 +208,7 @@ def draw(results: BenchmarkResults, folder: Path) -> list[Path]:
         return [place.with_suffix(".svg") for place in plots]
     except CannotMeasureError:
         for place, plot in plots.items():
-            plot.write_html(place.with_suffix(".html"))
+            plot.write_html(place.with_suffix(".html"), div_id="ringscope-plot")
         return [place.with_suffix(".html") for place in plots]
 
 

@@ -155,7 +155,7 @@ def _destination(
         raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), str(file))
     check_output(file, form)
     special = file.exists() and not file.is_file()  # such as /dev/stdout
-    place = file if special else file.with_name(f"{file.name}.unfinished")
+    place = file if special else file.with_name(f"{file.name}.{os.getpid()}.unfinished")
 
     def write_file(grades: "Iterable[GradedLogSet]") -> None:
         # To a temporary file first: the output may be one of the logs, or an older report.

@@ -1,18 +1,20 @@
 """The folder of a run: the three logs of the course's program, and a complete recording."""
 
 from collections.abc import Iterable
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
+from filecmp import cmp
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 from ringscope.history.debug_log import DebugLog
 from ringscope.history.message_counts import MessageCounts
 from ringscope.history.recording import EventRecorder
-from ringscope.output import check_output
-from ringscope.scenario import Scenario
+from ringscope.output import check_output, writing_log
+from ringscope.scenario import Scenario, ScenarioError
+from ringscope.scenario.recorded import load_run
 from ringscope.simulation.run import EventObserver, run
 
-#: The files of a run, each with its kind of output.
-_FILES = {"dbg.log": "log", "events.jsonl": "jsonl", "msgcount.log": "counts", "stats.log": "none"}
+_LOGS = ("dbg.log", "msgcount.log", "stats.log")
 
 
 def write_run(
@@ -31,11 +33,11 @@ def write_run(
     Raises `OSError` if a file cannot be written, or is none of such a run.
     """
     folder.mkdir(parents=True, exist_ok=True)
-    for name, kind in _FILES.items():
-        check_output(folder / name, kind)
+    _check_folder(folder, scenario, seed)
     store = scenario.crud_test is not None
     counts = MessageCounts(store or scenario.membership == "NODE")  # nodes send in that layer
     with ExitStack() as files:
+        files.enter_context(writing_log(folder / "dbg.log"))
         log = files.enter_context(open(folder / "dbg.log", "w", encoding="utf-8", newline="\n"))
         all_observers: list[EventObserver] = [DebugLog(store, log), counts, *observers]
         # A recording of another run would mislead.
@@ -46,4 +48,29 @@ def write_run(
             )
         run(scenario, seed, all_observers, trace=recorded, counted=counts.layer, until=until)
     (folder / "stats.log").write_bytes(b"")
-    (folder / "msgcount.log").write_text(counts.text(), encoding="utf-8", newline="\n")
+    with writing_log(folder / "msgcount.log"):
+        (folder / "msgcount.log").write_text(counts.text(), encoding="utf-8", newline="\n")
+
+
+def _check_folder(folder: Path, scenario: Scenario, seed: int) -> None:
+    """Raise `FileExistsError` if a run would replace a file that no run wrote.
+
+    Releases before 0.8 kept no digests; their logs equal those of the recorded run, or of this one.
+    """
+    check_output(recording := folder / "events.jsonl", "jsonl")
+    unknown: dict[str, FileExistsError] = {}
+    for name in _LOGS:
+        try:
+            check_output(folder / name, "log")
+        except FileExistsError as error:
+            unknown[name] = error
+    if not unknown:
+        return
+    with suppress(ScenarioError):
+        if recording.is_file() and (earlier := load_run(recording)):
+            scenario, seed = earlier, earlier.seed
+    with TemporaryDirectory() as again:
+        write_run(scenario, seed, Path(again), recorded=False)
+        for name, refusal in unknown.items():
+            if not cmp(folder / name, Path(again, name), shallow=False):
+                raise refusal

@@ -197,14 +197,14 @@ class SweepResults(dict[str, Numbers]):
         if self._file is not None:
             self._file.seek(0)
             text = self._file.read()
-            whole = text[: text.rfind(b"\n") + 1]
-            self._file.truncate(len(whole))
-            for line in whole.splitlines():
+            if text and not text.endswith(b"\n"):  # nothing is cut off: it may be a user's note
+                self._file.write(b"\n")
+            for line in text.splitlines():
                 try:
                     names, run, numbers = json.loads(line)
                 except (TypeError, ValueError):
                     continue
-                if names == self._names:
+                if names == self._names and isinstance(run, str) and isinstance(numbers, dict):
                     self[run] = numbers
 
     def __enter__(self) -> "SweepResults":

@@ -48,6 +48,7 @@ from ringscope.grader.programs.sandbox import (
 )
 from ringscope.grader.programs.submissions import SUBMITTED_FILES, Files, Submission, read_skeleton
 from ringscope.grader.programs.workspace import files_to_build, install_scenarios, write_files
+from ringscope.output import writing_log
 from ringscope.phrasing import blank_unprintable, join_words
 
 #: Factors for time limits: from processor time to wall-clock time, and from a run to a build.
@@ -301,7 +302,8 @@ class Batch:
                     result = run_scenario(test, work, sandbox, run, options.limits, node)
                 worst = min((one.section.total for one in done), default=float("inf"))
                 if options.keep is not None and result.section.total < worst:
-                    _save_log(sandbox, options.keep / submission.name / f"{name}.log")
+                    with writing_log(kept := options.keep / submission.name / f"{name}.log"):
+                        _save_log(sandbox, kept)
                 if options.logs is not None and test.own is None and not result.stopped:
                     _save_log(sandbox, log_path(options.logs, submission.name, name, number))
             finally:
