@@ -15,15 +15,17 @@ from typing import Any, get_args
 import click
 import msgspec
 
+from ringscope import saved_run, scenario
 from ringscope.cli import main
 from ringscope.cli.sweep import MEASURES
+from ringscope.course.lessons import lesson_file
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.rules import RULES
 from ringscope.events import AnyEvent
 from ringscope.faults.palette import FaultForm, palette
-from ringscope.grader import strict
+from ringscope.grader import log_file, strict
 from ringscope.grader.logged_run import LIMITS as REPLAY
-from ringscope.history import measures
+from ringscope.history import measures, perfetto, shiviz
 from ringscope.run_engine import GRADED_PEERS
 from ringscope.server.commands import EVENTS
 from ringscope.server.commands.inspect import MAX_MESSAGES
@@ -253,6 +255,11 @@ def sockets() -> str:
 
 
 _LIMITS = """
+- **Files**: scenarios of {conf:,} bytes, within the [ranges of their settings](scenarios.md);
+  lessons of {lesson:,} bytes; logs of {log_mib} MiB and {lines:,} lines;
+  [archives](input.md#archives).
+- **Exports**: HTML of {graded} peers and {cells:,} cells (peers² × ticks); ShiViz of {shiviz}
+  peers; Perfetto of {perfetto:,} messages.
 - **Run**: {peers:,} peers, {ticks:,} ticks, {keys:,} keys; {timeline:,} timeline lines that name
   {named:,} peers in all; {gossip:,} gossip entries per tick (peers² × `FANOUT`); {actions:,}
   injected actions; steps of {step:,} ticks.
@@ -286,6 +293,13 @@ def limits() -> str:
     """Return a list of what a server accepts."""
     return _LIMITS.format(
         **asdict(ServerLimits()),
+        conf=scenario.MAX_FILE,
+        lesson=lesson_file.MAX_FILE,
+        log_mib=log_file.MAX_BYTES >> 20,
+        lines=log_file.MAX_LINES,
+        cells=saved_run.MAX_CELLS,
+        shiviz=shiviz.MAX_PEERS,
+        perfetto=perfetto.MAX_MESSAGES,
         step=MAX_STEP,
         local=MAX_LOCAL_PEERS,
         graded=GRADED_PEERS,

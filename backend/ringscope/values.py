@@ -210,8 +210,14 @@ def read_peers(text: str, highest: int) -> list[range]:
     word = _bare(text)
     if word[:1] + word[-1:] in ("()", "[]", "{}"):
         word = word[1:-1]
-    ends = (read_range(part.strip(), 1, highest) for part in word.split(","))
-    return [range(first, last + 1) for first, last in ends]
+    peers = []
+    for part in map(str.strip, word.split(",")):
+        # Commas separate peers, so their numbers are digits only.
+        if not re.fullmatch(rf"\+?\d+( ?{RANGE_SIGN} ?\+?\d+)?", part):
+            raise UnreadableError("peers such as 1,2,5-8", part)
+        first, last = read_range(part, 1, highest)
+        peers.append(range(first, last + 1))
+    return peers
 
 
 def read_list(text: str) -> list[str]:

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { parseUrl, runRoute, formatUrl } from "../src/routing/routes";
 import { matrixPixels, zoneOf } from "../src/views/members/matrixImage";
-import { peerActions, readOnlyReason, operationLine, quote } from "../src/run/peerActions";
+import { peerActions, readOnlyReason, operationLine, quote, typedWord } from "../src/run/peerActions";
 import { NOT_LISTED } from "../src/wire";
 import { info, peer } from "./fixtures";
 
@@ -15,6 +15,11 @@ describe("timeline lines", () => {
     ["", '""'],
   ])("quote %s as %s", (text, quoted) => {
     expect(quote(text)).toBe(quoted);
+  });
+
+  it("take typed quotes off, and keep those of a key", () => {
+    expect(['"café"', "“café”", "'cafe\u0301'"].map(typedWord)).toEqual(["café", "café", "café"]);
+    expect(["“a”", "a:", "e\u0301"].map(quote)).toEqual(['"“a”"', '"a:"', '"e\\\u0301"']);
   });
 
   it("contain the parameters of an operation", () => {

@@ -98,6 +98,11 @@ def value(text: str) -> None:
     values.read_peers(text, 100)
 
 
+def any_file(data: bytes) -> None:
+    intake.kind_of(data)
+    intake.unwrap(intake.decode(data).text)
+
+
 def archive(path: Path) -> None:
     for file in intake.by_student(intake.open_tree(path, intake.ZipLimits())).files.values():
         with file.open() as stream:
@@ -137,6 +142,9 @@ def targets(folder: Path) -> dict[str, tuple[Callable[[bytes], object], list[byt
     for name in ("multifailure", "delete", "read"):
         write_run(rs.load(name, keys=2, ticks=300), 1, folder / name)
         logs.append((folder / name / "dbg.log").read_bytes())
+    margins = (b"> ", b"\x1b[32m", b"2026-01-02T03:04:05Z ", b"    12\t")
+    logs += [re.sub(b"(?m)^", margin, logs[1]) for margin in margins]
+    logs += [re.sub(b"(.{60})", b"\\1\n", logs[2]), logs[0] + logs[1]]
     started = (folder / "read" / "events.jsonl").read_bytes().partition(b"\n")[0]
     typed = sorted((Path(__file__).parents[1] / "scenario" / "typed").iterdir())
     confs = [
@@ -152,7 +160,7 @@ def targets(folder: Path) -> dict[str, tuple[Callable[[bytes], object], list[byt
         "condition": (text(parse_prediction), [*facts, b"tick 1 after 1-5 ticks"]),
         "lesson": (text(lambda source: parse_lesson(source, "fuzz")), lessons),
         "recording": (text(lambda lines: recorded_run(lines.split("\n"))), [started]),
-        "text": (text(intake.unwrap), [*wide, b"```\n$ cat a\n 1\tb\n```", b'> "a",\n> "b"']),
+        "text": (any_file, [*wide, b"```\n$ cat a\n 1\tb\n```", b'> "a",\n> "b"']),
         "archive": (file(archive, "input.zip"), [*_archives(logs[0][:300])]),
         "log": (file(log, "input.log"), logs),
     }

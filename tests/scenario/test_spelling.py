@@ -89,7 +89,7 @@ def test_what_surrounds_a_scenario(text: str) -> None:
 def test_a_remark_below_a_file_of_the_course_is_passed_over_with_a_note(remark: str) -> None:
     scenario = parse_scenario(COURSE + remark, "my")
     assert scenario.text == COURSE + remark
-    assert scenario.notes == (f"my.conf, line 3: {remark!r} is taken for a remark",)
+    assert scenario.notes == (f"line 3: {remark!r} is taken for a remark",)
 
 
 def test_a_plain_text_stays_as_it_is() -> None:

@@ -12,8 +12,6 @@ from ringscope.testcases import find_conf
 if TYPE_CHECKING:
     from ringscope.scenario import Scenario
 
-#: Assumptions about one file that are printed.
-_NOTES = 20
 #: Groups of more peers are announced with the memory they take.
 LARGE = 2_000
 #: A log of a membership scenario that is kept to be graded, per pair of peers: both of them join,
@@ -33,8 +31,8 @@ def load(confs: Sequence[str]) -> "list[Scenario]":
 
     scenarios = [load_run(find_conf(conf), given_node()) for conf in confs]
     for scenario in scenarios:
-        for note in scenario.notes[:_NOTES]:
-            click.echo(note, err=True)
+        for note in scenario.notes:
+            click.echo(f"{scenario.name} {note}", err=True)
         if scenario.code is not None:
             from ringscope.simulation.determinism import check_determinism
 

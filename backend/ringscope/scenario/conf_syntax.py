@@ -53,7 +53,7 @@ class ErrorCollector:
     """Collects the errors of the file `source`.
 
     The first one is raised, unless they are to be kept: then `errors` has up to `MAX_ERRORS`.
-    notes: by line, what was assumed.
+    notes: by line, what was assumed; each continues the name of the file.
     """
 
     def __init__(self, source: str, keep: bool = False) -> None:
@@ -71,8 +71,7 @@ class ErrorCollector:
 
     def note(self, assumption: str, line: int = 0) -> None:
         """Keep the first assumption about `line`, or about the file."""
-        place = f"{self._source}, line {line}:" if line else self._source
-        self.notes.setdefault(line, f"{place} {assumption}")
+        self.notes.setdefault(line, f"line {line}: {assumption}" if line else assumption)
 
     @contextmanager
     def at_line(self, line: int) -> Iterator[None]:

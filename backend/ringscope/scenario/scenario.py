@@ -38,6 +38,7 @@ from ringscope.scenario.settings import (
     ScenarioSettings,
 )
 from ringscope.scenario.spelling import respell
+from ringscope.scenario.stored_text import as_saved
 from ringscope.testcases import shipped
 from ringscope.values import suggest
 
@@ -46,7 +47,7 @@ MAX_FILE = 1_000_000
 #: Ticks that the course allows for joining, and the tick in which it creates the keys.
 SETTLE_TICKS = 50
 INSERT_TICK = 100
-#: Mistakes that one message lists.
+#: Mistakes, or notes, of one file that are listed.
 _LISTED = 20
 
 
@@ -164,7 +165,7 @@ class Scenario(ScenarioSettings):
         complaints = ErrorCollector(source, keep=True)
         with suppress(ScenarioError):  # one too many
             self._read(complaints)
-        vars(self)["notes"] = tuple(note for _, note in sorted(complaints.notes.items()))
+        vars(self)["notes"] = tuple(note for _, note in sorted(complaints.notes.items())[:_LISTED])
         return sorted(complaints.errors, key=lambda error: error.line or MAX_FILE)
 
     def _read(self, complaints: ErrorCollector) -> None:
@@ -268,7 +269,7 @@ def read_conf(path: Path) -> str:
     """Return the text of a `.conf`; raises `ScenarioError` if it cannot be read."""
     source = path.name or str(path)
     try:
-        return read_file(path, MAX_FILE).reported(source)
+        return as_saved(read_file(path, MAX_FILE).reported(source)).reported(source)
     except IntakeError as error:
         raise ScenarioError(f"{source}: {error}") from None
     except FileNotFoundError:

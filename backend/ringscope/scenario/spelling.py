@@ -196,7 +196,7 @@ class _Speller:
             return text if re.match(r"AT(\s|$)|(?i:at)[ \t]+\d", text) else ""
         respelled = respell_action(action, VERBS, self._habits)
         if _is_operation(action) and respelled.replace('"', "") != action.replace('"', ""):
-            self._complaints.note(f"is read as {shown(respelled)}", self._number)
+            self._complaints.note(f"read as {shown(respelled)}", self._number)
         return head + respelled
 
     def _check_prose(self, text: str) -> None:

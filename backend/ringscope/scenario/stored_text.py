@@ -9,6 +9,7 @@ from contextlib import suppress
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.faults.registry import parse_line
+from ringscope.intake import NotedText
 from ringscope.scenario.conf_syntax import ErrorCollector, normalize_text, parse_entries
 from ringscope.scenario.spelling import respell
 
@@ -41,11 +42,14 @@ def stored_line(line: str) -> str:
     return f"{plain} {comment[1]}" if comment else plain
 
 
-def as_saved(text: str) -> str:
+def as_saved(text: str) -> NotedText:
     """Return `as_stored` of a file that Ringscope saved as a run, and any other text as it is."""
     plain = normalize_text(text)
     is_saved = _SAVED.search(plain) and re.search(r"\bSEED\s*:", plain)
-    return as_stored(text) if is_saved else text
+    if not is_saved or (stored := as_stored(text)) == text:
+        return NotedText(text)
+    note = "is a saved run, so its keys and remarks count as written; remove RULES to read it anew"
+    return NotedText(stored, (note,))
 
 
 def _comments(text: str) -> list[str]:

@@ -9,7 +9,7 @@ from ringscope.run_inputs import RunInputs
 from ringscope.scenario import MAX_FILE, Scenario, ScenarioError
 from ringscope.scenario.run_id import parse_injected
 from ringscope.server.problems import invalid, too_many
-from ringscope.values import RANGE_SIGN
+from ringscope.values import RANGE_SIGN, normalize
 
 #: The largest integer that JavaScript represents exactly.
 MAX_WEB_SEED = 2**53 - 1
@@ -24,7 +24,7 @@ MAX_LOCAL_NODES = 16
 _COMMENT_BYTES = 20
 
 #: A range of peers on a timeline line.
-_RANGE = re.compile(rf"(?<!\d)(\d{{1,6}})\s*{RANGE_SIGN}\s*(\d{{1,6}})\b")
+_RANGE = re.compile(rf"(?<!\d)0*+(\d{{1,6}})\s*{RANGE_SIGN}\D*+0*+(\d{{1,6}})(?!\d)")
 #: A line that has a tick, in any spelling, and one whose numbers are keys and values.
 _TIMED = re.compile(r"(?i)[^\w#/;]*+(at|tick\b|time\b|t ?=|\d+\W+[a-z]+\s)|[^#]*\s(at\s|@)\d")
 _OPERATION = re.compile(r"(?i)\s*AT\s+\d+\s+(CREATE|READ|UPDATE|DELETE)\s")
@@ -33,6 +33,15 @@ _OPERATION = re.compile(r"(?i)\s*AT\s+\d+\s+(CREATE|READ|UPDATE|DELETE)\s")
 def timeline_of(text: str) -> list[str]:
     """Return the timeline lines of a scenario, without parsing them."""
     return [line for line in text.splitlines() if _TIMED.match(line)]
+
+
+def _peers_named(line: str) -> int:
+    """Return about how many peers a line names, without parsing it."""
+    line = normalize(line).upper()
+    if "FROM" in line:  # its first TO makes no range
+        line = re.sub(r"\sTO\s", " ", line, count=1)
+    spans = (abs(int(last) - int(first)) for first, last in _RANGE.findall(line))
+    return line.count(",") + sum(spans)
 
 
 def is_large(inputs: RunInputs) -> bool:
@@ -48,7 +57,7 @@ class ServerLimits:
     peers: int = 5000
     ticks: int = 10_000
     keys: int = 2_000
-    timeline: int = 2_000  # timeline lines
+    timeline: int = 10_000  # timeline lines
     named: int = 100_000  # peers that all these lines name together
     gossip: int = 100_000_000  # member list entries that all peers together send in a tick
     # Clients
@@ -122,12 +131,7 @@ class ServerLimits:
         if len(text) > self.upload:
             raise invalid(f"{name}.conf has more than {self.upload} characters", "too-large")
         timeline = timeline_of(text)
-        named = sum(
-            line.count(",")
-            + sum(abs(int(last) - int(first)) for first, last in _RANGE.findall(line))
-            for line in timeline
-            if not _OPERATION.match(line)
-        )
+        named = sum(_peers_named(line) for line in timeline if not _OPERATION.match(line))
         for found, what, limit in (
             (len(timeline), "has {} lines", self.timeline),
             (named, "names {} peers", self.named),

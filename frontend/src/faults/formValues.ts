@@ -1,6 +1,6 @@
 /** Values of the fault forms: defaults, validation, and the timeline line. */
 import type { Selection } from "../routing/routes";
-import { quote } from "../run/peerActions";
+import { quote, typedWord } from "../run/peerActions";
 import type { FaultForm, FaultField, PeerView } from "../wire";
 
 /** Entered texts by name of the field. */
@@ -30,7 +30,7 @@ export function lineOf(fault: FaultForm, values: FormValues): string {
   const parts = fault.fields.flatMap(({ name, kind, before }) => {
     const text = values[name]?.trim();
     if (!text) return [];
-    return [before, kind === "key" ? quote(text) : text.replaceAll(/\s/g, "").replaceAll("|", " | ").toUpperCase()];
+    return [before, kind === "key" ? quote(typedWord(text)) : text.replaceAll(/\s*([-,|])\s*/g, "$1").replaceAll("|", " | ").toUpperCase()];
   });
   return [fault.words, ...parts, fault.last_words].filter(Boolean).join(" ");
 }
@@ -47,12 +47,18 @@ export function validateForm(fault: FaultForm, values: FormValues, context: Form
     fault.fields.flatMap((field) => {
       const text = entered(field);
       const { fits, needed } = ruleOf(field, text, context);
-      if (text) return fits ? [] : [[field.name, needed]];
+      if (text) return fits || isOtherSpelling(field, text) ? [] : [[field.name, needed]];
       if (!field.optional) return [[field.name, field.example ? `Required, such as ${field.example}` : "Required"]];
       const otherSide = fault.fields.find(({ before }) => before && before === SIDES[field.before]);
       return entered(otherSide) ? [[field.name, "Enter both sides, or neither"]] : [];
     }),
   );
+}
+
+/** Spellings such as `30 %`, `0,3` or `1–5` are left to the server, which reads them as in a scenario. */
+function isOtherSpelling({ kind }: FaultField, text: string): boolean {
+  const hasComma = kind !== "peers" && kind !== "groups" && /\d,\d/.test(text);
+  return hasComma || (/\p{Nd}/u.test(text) && /[^ -~]|[%/_'"+{[(]|\.\.|\b(to|peers?|nodes?|ticks?)\b/i.test(text));
 }
 
 function ruleOf({ kind }: FaultField, text: string, { peers, tick, ticks }: FormContext): { fits: boolean; needed: string } {

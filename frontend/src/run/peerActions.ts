@@ -35,11 +35,17 @@ export function peerActions(peer: PeerView, disabledReason: string | null, keeps
     : [...actions, action("Restart", "RESTART", peer.state === "failed", "Only a crashed peer can be restarted.", keepsDisk ? " KEEP" : "")];
 }
 
-/** Quote a word of a timeline line if necessary. */
+/** Quote a word of a timeline line if necessary, so that it stands for exactly this text. */
 export function quote(text: string): string {
-  const isPlain = text !== "" && !/[\s"\\#]/.test(text) && text.toUpperCase() !== "VIA";
-  return isPlain ? text : `"${text.replaceAll("\\", "\\\\").replaceAll('"', '\\"')}"`;
+  if (normalize(text) !== text) return `"${text.replaceAll(/["\\]|[^ -~]/gu, "\\$&")}"`;
+  const isPlain = !/[\s"\\#]|^['`“”„‘’‚«»「]|[,;:.]$|^(via|\/\/|)$/i.test(text);
+  return isPlain ? text : `"${text.replaceAll(/["\\]/g, "\\$&")}"`;
 }
+
+const normalize = (text: string): string => text.replaceAll(/[\u200b\u2060\ufeff\xad]/g, "").normalize();
+
+/** Return the key or value that was typed into a form: as on a line, quotes around it are no part of it. */
+export const typedWord = (text: string): string => normalize(text).replace(/^(?:["“„«]([^"“”»]*)["”“»]|['‘`]([^'’`]*)['’`])$/, "$1$2");
 
 export function operationLine(kind: OperationKind, key: string, value: string, via: number | null): string {
   const words = [kind.toUpperCase(), quote(key)];

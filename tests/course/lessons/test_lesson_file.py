@@ -107,7 +107,7 @@ def test_the_scenario_can_be_a_shipped_one(resolve: ResolveText) -> None:
     [
         ("title = Crash", "mine.toml: line 1 cannot be read (Invalid value): title = Crash\n"),
         (HEAD.replace("minutes = 2\n", ""), "mine.toml: there is no `minutes`"),
-        (HEAD.replace("2", '"2"', 1), "mine.toml: minutes: expected a number, found a text"),
+        (HEAD.replace("2", '"few"', 1), "mine.toml: minutes: expected a number, found a text"),
         (HEAD + "steps = []\n", "mine.toml: there are no steps; write a table"),
         (HEAD + STEP.replace("wait", "weight"),
          "mine.toml: line 12, step 1: there is no field `weight`; the fields are text, wait, name"),

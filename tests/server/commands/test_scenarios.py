@@ -64,7 +64,7 @@ def test_every_error_is_listed_with_its_line(client: FlaskClient) -> None:
         ("MAX_NNB:", 1, "MAX_NNB has no value"),
         ("MAX_NNB: 4\nT_FAIL: 30", 2, "T_CLEANUP must be more than T_FAIL"),
         ("MAX_NNB: 6000", None, "this server takes at most 5000"),
-        ("MAX_NNB: 4\n" + "AT 1 HEAL\n" * 2001, None, "this server takes at most 2000"),
+        ("MAX_NNB: 4\n" + "AT 1 HEAL\n" * 10_001, None, "this server takes at most 10000"),
         ("MAX_NNB: 4\nAT 5 FAIL 3\r\r\n\rAT", 5, "AT needs a whole number"),
     ],
 )

@@ -46,7 +46,7 @@ def test_an_uploaded_scenario_can_be_read_and_replaced(library: ScenarioLibrary)
         ("mine", "MAX_NNB: 3\nKEYS: 2001\n", "KEYS is 2001"),
         ("mine", "MAX_NNB: 1000\nFANOUT: 101\n", "FANOUT of at most 100"),
         ("mine", f"MAX_NNB: 3\nSEED: {2**53}\n", "SEED is 9007199254740992"),
-        ("mine", "MAX_NNB: 3\n" + " at 5 FAIL 1\n" * 2_001, "timeline has 2001 lines"),
+        ("mine", "MAX_NNB: 3\n" + " at 5 FAIL 1\n" * 10_001, "timeline has 10001 lines"),
         ("mine", "#" * 1_000_001, "more than 1000000 characters"),
         ("mine", "MAX_NNB: 5000\n" + "AT 9 CUT FROM 1-5000\n" * 21, "timeline names 104979 peers"),
     ],

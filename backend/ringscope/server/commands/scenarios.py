@@ -1,5 +1,6 @@
 """Commands about scenarios, the words of a `.conf`, faults and lessons, and the server's health."""
 
+from contextlib import suppress
 from typing import Annotated, Any
 
 import msgspec
@@ -21,9 +22,10 @@ from ringscope.faults.palette import FaultForm, palette
 from ringscope.intake import IntakeError, clean_name, decode, kind_of, read_file, unwrap
 from ringscope.phrasing import capitalize
 from ringscope.scenario.scenario import conf_words
+from ringscope.scenario.stored_text import as_saved
 from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import ANY_FILE, ONE_CONF
-from ringscope.server.problems import invalid, not_found
+from ringscope.server.problems import ProblemError, invalid, not_found
 from ringscope.server.services import Services
 from ringscope.server.wire import CheckedConf, ConfWord, RecognizedFile, ScenarioInfo
 
@@ -102,7 +104,11 @@ def recognize_file(server: Services, file: Any) -> RecognizedFile:
     except IntakeError as error:
         return RecognizedFile(kind, name, error=f"{capitalize(str(error))}.")
     text, notes = unwrap(decoded.text)
-    return RecognizedFile(kind, name, text, (*decoded.notes, *notes))
+    saved = as_saved(text)
+    if kind == "scenario":
+        with suppress(ProblemError):  # starting it names the mistakes
+            notes += server.library.check(saved.text, name).notes
+    return RecognizedFile(kind, name, saved.text, (*decoded.notes, *notes, *saved.notes))
 
 
 @rest("GET /api/words")

@@ -236,7 +236,8 @@ def _summary(name: str, text: str) -> str:
         comment.append(line.strip().lstrip("# ").rstrip())
     if comment:
         return " ".join(filter(None, comment))
-    timeline = set(timeline_of(text))  # only counted, since parsing it takes time
+    # Only counted, since parsing it takes time.
+    timeline = {line for line in timeline_of(text) if "MAX_NNB" not in line}
     settings = "\n".join(line for line in text.splitlines() if line not in timeline)
     try:
         return _describe(parse_scenario(settings, name), len(timeline))

@@ -1,7 +1,7 @@
 <script lang="ts">
   /** Form that injects a client operation. */
   import { onDestroy, untrack } from "svelte";
-  import { operationLine } from "../../run/peerActions";
+  import { operationLine, typedWord } from "../../run/peerActions";
   import type { Run } from "../../run/run.svelte";
   import type { OperationKind } from "../../wire";
 
@@ -14,7 +14,8 @@
   let via: number | null = $state(null);
 
   const writes = $derived(kind === "create" || kind === "update");
-  const line = $derived(operationLine(kind, key.trim(), value, via || null));
+  const meantKey = $derived(run.shown?.keys.some((one) => one.key === key) ? key : typedWord(key.trim()));
+  const line = $derived(operationLine(kind, meantKey, typedWord(value), via || null));
 
   $effect(() => {
     if (run.selection?.type === "key") key = run.selection.key;
@@ -24,7 +25,7 @@
 
   async function submit(event: SubmitEvent) {
     event.preventDefault();
-    if (await run.act(line)) run.selectKey(key.trim());
+    if (await run.act(line)) run.selectKey(meantKey);
   }
 </script>
 
