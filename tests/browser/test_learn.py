@@ -51,7 +51,7 @@ def test_a_lesson_to_its_end_then_a_branch_and_back(open_page: OpenPage) -> None
     page.keyboard.press("p")  # for an audience a choice is marked, and the next press reveals
     go_on(page, "the client tries once more")
     page.keyboard.press("2")
-    expect(page.get_by_role("button", pressed=True)).to_contain_text("It succeeds")
+    expect(page.locator(".quiz [aria-pressed=true]")).to_contain_text("It succeeds")
     expect(reason).to_have_count(0)
     page.keyboard.press("PageDown")
     expect(reason).to_contain_text("Right.")

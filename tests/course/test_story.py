@@ -485,7 +485,7 @@ def splits(case: Case, *sides: str) -> bool:
 
 def across(case: Case, lists: dict[int, set[int]]) -> list[bool]:
     """Return for each live peer and each one on another side whether the first lists the second."""
-    live = case.now.live
+    live = case.now.live & {*case.split.live}  # `sides` does not know those that came later
     return [
         other in lists[peer] for side in case.sides for peer in side & live for other in live - side
     ]
@@ -940,3 +940,8 @@ def test_every_sentence_is_true(text: str) -> None:
     for case.step in story.steps:
         for sentence in re.split(r"(?<=[.]) (?=[A-Z\d])|\n\n", case.step.text):
             check(case, sentence)
+
+
+def test_sides_do_not_suspect_a_peer_that_came_back_during_the_split() -> None:
+    lines = "AT 10 FAIL 6\nAT 45 PARTITION 1-3 | 4-6\nAT 46 RESTART 6\n"
+    assert not any("suspects all" in text for text in told(f"MAX_NNB: 6\nTICKS: 80\n{lines}"))

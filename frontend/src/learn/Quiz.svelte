@@ -14,7 +14,7 @@
   } = $props();
 
   /** A question with more characters than this, choices included, is set smaller. */
-  const LONG = 200;
+  const LONG = 140;
   const id = $props.id();
   const isLong = $derived([question.ask, ...question.choices.map(({ text }) => text)].join("").length > LONG);
   const voters = $derived(votes?.reduce((sum, some) => sum + some, 0) || 1);

@@ -50,7 +50,10 @@
   {:else}
     <div class="rings" class:parts={sides.length} class:many={sides.length > 2}>
       {#each sides.length ? sides : [null] as side, i (i)}
-        <div class="world"><div><StoryRing {run} {step} {side} time={player.moving ? player.time : run.shown!.tick} {scale} /></div></div>
+        <div class="world">
+          {#if side && isLesson}<p class="quiet">side {"ABCD"[i]}</p>{/if}
+          <div><StoryRing {run} {step} {side} time={player.moving ? player.time : run.shown!.tick} {scale} /></div>
+        </div>
       {/each}
     </div>
   {/if}
@@ -61,7 +64,7 @@
     <div class="box aside" data-own-keys><WhyPanel {run} onclose={closeExplanation} /></div>
   {:else if hasAside}
     <div class="box aside stack" data-own-keys>
-      {#if panels.includes("operations")}<Operations {run} />{/if}
+      {#if panels.includes("operations")}<h2>Operations</h2><Operations {run} />{/if}
       {#if panels.includes("properties")}<h2>Properties</h2><Properties {run} />{/if}
       {#if panels.includes("grade")}<h2>Grade</h2><Grade {run} />{/if}
     </div>
@@ -90,6 +93,11 @@
     position: relative;
     background: var(--surface);
   }
+  .world p {
+    padding: 0.5em 1em;
+    font-size: 1.1em;
+    font-weight: 600;
+  }
   .world > div {
     position: absolute;
     inset: 0;
@@ -111,6 +119,7 @@
     font-size: 1.15em;
   }
   .aside {
+    --sunk: var(--ground); /* enough contrast for green text under the pointer */
     grid-area: 1 / 2;
     width: 21rem;
     margin: 1rem 1rem 1rem 0;

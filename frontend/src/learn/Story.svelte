@@ -282,6 +282,11 @@
   .presenting :is(.go, .bench) {
     display: none;
   }
+  @media (min-width: 900px) {
+    .story :global(header .tools) {
+      gap: 0.6em;
+    }
+  }
   /* The page scrolls under the buttons. */
   @media (max-width: 899px) {
     .story {

@@ -172,6 +172,6 @@
   plain
 >
   {#snippet over(places)}
-    <StoryCenter {places} {operation} {trace} wrong={step.wrong} {time} {key} {holders} {value} {figure} {alive} fault={onLinks.length || isAboutCrash ? null : (faults.at(-1) ?? null)} bare={onLinks.length > 0} />
+    <StoryCenter {places} {operation} {trace} wrong={step.wrong || (operation !== null && run.wrong.has(operation.transaction))} {time} {key} {holders} {value} {figure} {alive} fault={onLinks.length || isAboutCrash ? null : (faults.at(-1) ?? null)} bare={onLinks.length > 0} />
   {/snippet}
 </Ring>

@@ -1,4 +1,4 @@
-/** The time cursor: shared by a run, two runs side by side, and a lesson. */
+/** The time cursor: shared by a run and by two runs side by side. */
 import { lastTickOf, snapshotAfter } from "../routing/routes";
 import { Zoom } from "../ui/zoom.svelte";
 import { type MarkKind, nextSnapshot, previousSnapshot } from "./history";
@@ -78,11 +78,11 @@ export abstract class Cursor {
   }
 
   /**
-   * Play from here at `speed` ticks per second, to the end or to `until`.
+   * Play from here at `speed` ticks per second, to the end.
    *
-   * Without `until` it slows down around events and speeds up between them, as the server does in a live run.
+   * It slows down around events and speeds up between them, as the server does in a live run.
    */
-  play(speed: number, until?: number): void {
+  play(speed: number): void {
     const eventful = new Set(this.ticksOf("any").map(snapshotAfter));
     let [due, last, budget] = [this.position, performance.now(), 0];
     let event = Math.max(0, ...[...eventful].filter((tick) => tick <= due));
@@ -91,14 +91,14 @@ export abstract class Cursor {
       if (!this.playing) return;
       budget += (Math.max(0, now - last) / 1000) * speed;
       last = now;
-      for (; due < (until ?? this.end); due++) {
+      for (; due < this.end; due++) {
         if (eventful.has(due)) event = due;
-        const cost = until === undefined ? Math.min(MAX_FACTOR, Math.max(1 / MAX_FACTOR, CALM_TICKS / (due - event))) : 1;
+        const cost = Math.min(MAX_FACTOR, Math.max(1 / MAX_FACTOR, CALM_TICKS / (due - event)));
         if (budget < cost) break;
         budget -= cost;
       }
       if (due !== this.position) this.follow(due);
-      this.playing = this.position < (until ?? this.end);
+      this.playing = this.position < this.end;
       if (this.playing) requestAnimationFrame(advance);
     };
     requestAnimationFrame(advance);

@@ -129,7 +129,8 @@ class FaultScenes:
         size = sum(map(len, sides))
         pairs = sum(len(side) * (size - len(side)) for side in sides)
         suspected = next((a.snapshot for a in across if a.listed == a.suspected == pairs), None)
-        if suspected:
+        # A peer that has come up since is unknown to the other side, not suspected.
+        if suspected and {*self._run.members(suspected)} <= {p for side in sides for p in side}:
             title = "Each part suspects all others."
             if two:
                 title = "Each side suspects all peers on the other."
