@@ -290,7 +290,7 @@ def test_a_body_beyond_the_limit_is_a_problem(tmp_path: Path) -> None:
 def test_an_unexpected_exception_is_a_problem_without_details(
     client: FlaskClient, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    def all_runs(self: object) -> None:
+    def all_runs(self: object, guest: str) -> None:
         raise ZeroDivisionError("secret")
 
     monkeypatch.setattr("ringscope.server.runs.manager.RunManager.all", all_runs)
