@@ -157,9 +157,9 @@ def never_renewed(lost: LostCheck) -> Iterator[LossCause]:
     if nearly_all(expired, entries):
         yield LossCause(
             f"Peers remove live members about {usual} ticks after they added them"
-            f"{at_lines(expired)}, so entries are never renewed: nodeLoopOps does not increase or "
-            "does not send the peer's own heartbeat, or a higher heartbeat does not set the "
-            "entry's timestamp.",
+            f"{at_lines(expired)}, as if entries were never renewed: nodeLoopOps does not increase "
+            "or send the peer's own heartbeat, a higher heartbeat does not set the entry's "
+            "timestamp, or the timeout is not counted from that timestamp.",
             expired,
         )
 
@@ -170,11 +170,17 @@ def never_erased(lost: LostCheck) -> Iterator[LossCause]:
     records = lost.log.records
     removals = records.of(RemovedRecord)
     gone = {(one.peer, one.member, one.tick) for one in removals}
-    gone -= {(one.peer, one.member, one.tick - 1) for one in records.of(JoinedRecord)}
+    gone -= {(j.peer, j.member, j.tick - ago) for j in records.of(JoinedRecord) for ago in (0, 1)}
     again = [one for one in removals if (one.peer, one.member, one.tick - 1) in gone]
-    if counts_repetitions(lost) and nearly_all(again, removals):
+    group = lost.log.group
+    stuck = {(one.peer, one.member) for one in again if one.member in group.failed}
+    if not stuck or 2 * len(stuck) < len(group.survivors):
+        return
+    false = group.false_removals
+    if counts_repetitions(lost) or (false and false[0].tick > again[0].tick):
         yield LossCause(
-            f"Peer {again[0].peer} logs the removal of peer {again[0].member} again in every tick"
-            f"{at_lines(again)}: the entry is not erased from the list, or is put back at once.",
+            f"Peer {again[0].peer} logs the removal of peer {again[0].member} again in the next "
+            f"tick{at_lines(again)}: the entry is not erased from the list, another one is erased "
+            "instead, or it is put back at once.",
             again,
         )

@@ -305,6 +305,10 @@ def _explain_value(lost: LostCheck, request: LoggedRequest, value: str) -> str:
         return ": remove what your store adds to a value (timestamp, role) before you log it"
     if value in {one.operation.value for one in lost.log.requests.for_key("create", request.key)}:
         return ": that is the value from before the update"
+    holders = {reply.peer for reply in request.replies if reply.ok and reply.value == value}
+    creators = lost.log.requests.creators(request.key)
+    if request.operation.kind == "read" and holders and creators and not holders & creators:
+        return ": only new replicas have that value, so stabilisation copies it wrongly"
     return ""
 
 
@@ -382,7 +386,8 @@ def _why_missing(lost: LostCheck, request: LoggedRequest) -> str:
         return f"{peer_set(creators & request.refused)} had stored it, so it was lost again"
     if (log.group.first_failure or request.tick) >= request.tick:
         return f"it was stored at {peer_set(creators)}"
-    return (request in log.steps.values() and ring_defect(log)) or (
+    is_step = request in log.steps.values()  # few, so each may look at all creates
+    return (is_step and ring_defect(log)) or (
         "when the ring changed, stabilizationProtocol did not run, or did not leave a copy at "
         "every new replica"
     )
@@ -489,7 +494,9 @@ def silent_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> It
         replies.append(f"{peer_set(request.accepted)} logged success")
     if request.refused:
         replies.append(f"{peer_set(request.refused)} logged a fail")
-    if _lacks_quorum(lost, request):
+    if _lacks_quorum(lost, request) and len(request.replies) >= log.copies:
+        advice = "negative replies must reach it too, and without a quorum it must log a fail"
+    elif _lacks_quorum(lost, request):
         advice = (
             "without a quorum of successes it must log a fail, after a timeout if replies are "
             "missing"

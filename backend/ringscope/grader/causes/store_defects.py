@@ -14,7 +14,6 @@ from ringscope.grader.causes.lost_check import (
     DetectorRegistry,
     LossCause,
     LostCheck,
-    has_one_address,
     nearly_all,
     request_cause,
 )
@@ -178,12 +177,14 @@ def silent_replicas(lost: LostCheck) -> Iterator[LossCause]:
 # --- who is asked ---------------------------------------------------------------------------------
 
 
+def _only_coordinators_answer(log: CourseLog) -> bool:
+    return all(reply.peer == one.coordinator for one in _tested(log) for reply in one.replies)
+
+
 @explains()
 def asks_itself(lost: LostCheck) -> Iterator[LossCause]:
     """All replies are the coordinator's, which has a key only if it coordinated its create."""
-    requests = _tested(lost.log)
-    answered = [one for one in requests if one.replies]
-    if not all(map(has_one_address, answered)):
+    if not _only_coordinators_answer(lost.log):
         return
     if unknown := [o for o in _undisturbed(lost.log) if o.refused and not o.accepted]:
         first = unknown[0]
@@ -200,7 +201,7 @@ def asks_one_replica(lost: LostCheck) -> Iterator[LossCause]:
     """One replica gets all messages of a request."""
     requests = [one for one in _tested(lost.log) if one.replies]
     same = [o for o in requests if len(o.replies) > 1 and len(o.accepted | o.refused) == 1]
-    if nearly_all(same, requests) and not all(map(has_one_address, same)):
+    if nearly_all(same, requests) and not _only_coordinators_answer(lost.log):
         replies = same[0].replies
         yield request_cause(
             same[0],

@@ -8,6 +8,7 @@ the first build, so errors before the crash are named too, but only as possible 
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
+from itertools import product
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
@@ -23,8 +24,8 @@ _FRAMEWORK = re.compile(
 )
 #: The most characters that are quoted of a line, and that are read of what the program prints.
 _QUOTED, _LAST_WORDS = 160, 2000
-#: The most memory errors that are named, and the most runs for a crash that depends on the seed.
-MAX_ERRORS, MAX_RUNS = 3, 3
+#: The most memory errors that are named.
+MAX_ERRORS = 3
 
 #: Stands in for a compiler, since Makefiles name theirs and its flags in many ways.  The template
 #: itself lacks `return` statements, which is fatal only in optimised code.
@@ -40,6 +41,10 @@ _OPTIONS = (
     ":detect_leaks=0:alloc_dealloc_mismatch=0:new_delete_type_mismatch=0:quarantine_size_mb=64"
     ":print_legend=0:stack_trace_format='@%s@%l@%f'"
 )
+#: More options for each run of a scenario, until one finds something; a crash may need a seed.
+#: The sanitizer does not see `++it` after `map.erase(it)`, which runs in the library.  It crashes
+#: if freed memory is overwritten, but so do harmless errors, so the first run is without that.
+_ATTEMPTS = ("", *[":max_free_fill_size=256"] * 2)
 #: Prints the program's last words, and then the reports.
 _RUN = f"""rm -f ../tmp/report.*
 ASAN_OPTIONS=$2 UBSAN_OPTIONS=$2 ./{PROGRAM} "$1" 2>&1 >/dev/null | tail -c {_LAST_WORDS}
@@ -50,6 +55,7 @@ _REPORT = re.compile(r"ERROR: AddressSanitizer: (?:attempting )?|runtime error: 
 _FRAME = re.compile(r"^@([^@\n]+)@(\d{1,9})@([^(\[\n]*)", re.MULTILINE)
 #: By the beginning of a report: what a line does that ends the program.
 _FATAL = {
+    "SEGV.*_Rb_tree_increment": "advances an invalid iterator, such as that of an erased element",
     "SEGV.*zero page": "uses a null pointer, or an element of an empty container",
     "SEGV|BUS": "uses an invalid pointer, index or iterator",
     "FPE": "divides by zero, with / or %",
@@ -119,8 +125,10 @@ def find_crash(
             return {}
         # The sanitizer reserves terabytes of address space, so it has to limit memory itself.
         options = f"{_OPTIONS}:hard_rss_limit_mb={2 * limits.memory >> 20}"
-        for conf in (one for one in [*confs] * MAX_RUNS if one not in found):
-            command = ["/bin/sh", "-c", _RUN, "sh", f"testcases/{conf}.conf", options]
+        for more, conf in product(_ATTEMPTS, confs):
+            if conf in found:
+                continue
+            command = ["/bin/sh", "-c", _RUN, "sh", f"testcases/{conf}.conf", options + more]
             stopped = run(command, sandbox, limits._replace(memory=0), printed).stopped
             if report := read_crash(printed.read_text("utf-8", "replace"), code):
                 found[conf] = report

@@ -1,0 +1,167 @@
+"""Defects that mark a whole log: each lost check names the defect, and none of its consequences."""
+
+import re
+from collections.abc import Callable
+
+import pytest
+
+from .conftest import (
+    Explain,
+    Lines,
+    causes,
+    changed,
+    failed,
+    member_line,
+    peers_logging,
+    survivors,
+    without,
+)
+
+Edit = Callable[[Lines], Lines]
+PEERS = range(1, 11)
+
+
+def replace(pattern: str, new: str) -> Edit:
+    return lambda lines: [re.sub(pattern, new, line) for line in lines]
+
+
+def drop(pattern: str) -> Edit:
+    return lambda lines: [line for line in lines if not re.search(pattern, line)]
+
+
+def expire(age: int, observers: range = PEERS) -> Edit:
+    """Return an edit after which members are removed only `age` ticks after their joins."""
+
+    def edit(lines: Lines) -> Lines:
+        joins = re.findall(r" (\d+)\S+ \[(\d+)\] Node (\d+)\S+ joined", "\n".join(lines))
+        return without(lines, "removed") + [
+            member_line(int(peer), int(tick) + age, int(member), "removed")
+            for peer, tick, member in joins
+            if peer != member and int(peer) in observers
+        ]
+
+    return edit
+
+
+def join_only_earlier_peers(lines: Lines) -> Lines:
+    pairs = [(peer, other) for peer in PEERS for other in PEERS if other < peer or peer == 1]
+    return without(lines, "joined") + [member_line(one, 3, other, "joined") for one, other in pairs]
+
+
+def remove_in_every_tick(lines: Lines) -> Lines:
+    again = [(peer, tick) for tick in (200, 201) for peer in survivors(lines)]
+    return lines + [member_line(peer, tick, failed(lines)[0], "removed") for peer, tick in again]
+
+
+def ask_only_oneself(lines: Lines) -> Lines:
+    edited, coordinator = [], ""
+    for line in changed(lines, "read success", "read fail"):
+        coordinator = line.split()[0] if re.search("READ.*VALUE", line) else coordinator
+        edited.append(re.sub(r"\S+(?=.*server: read)", coordinator, line, count=1))
+    return without(edited, "invalidKey", "read fail")
+
+
+def ask_two(lines: Lines) -> Lines:
+    last = {line.split("key=")[1]: line for line in lines if "server:" in line}
+    return [line for line in lines if line not in last.values()]
+
+
+def skip_oneself(lines: Lines) -> Lines:
+    own = {(x.split()[0], f"key={x.split()[5]},") for x in lines if "CREATE OP" in x}
+    return [x for x in lines if "server:" not in x or (x.split()[0], x.split()[-2]) not in own]
+
+
+def share_transactions(lines: Lines) -> Lines:
+    last = {line.split()[0]: line for line in lines if "coordinator:" in line}
+    return replace(r"transID=\d+", "transID=0")([*without(lines, "coordinator:"), *last.values()])
+
+
+MEMBERSHIP = {
+    "recvCallBack does not handle the JOINREQ": drop("joined|removed"),
+    "its bytes are in reverse order": replace(r"Node (\d+)\.0\.0\.0", r"Node 0.0.0.\1"),
+    "logNodeRemove are swapped": replace(r"(\S+)( \S+ Node )(\S+)( removed)", r"\3\2\1\4"),
+    "gets the same address twice": replace(r"(\S+)( \S+ Node )\S+( removed)", r"\1\2\1\3"),
+    "logNodeAdd when it handles a JOINREQ": drop(r"^ 1\..*joined"),
+    "entries were never renewed": expire(21),
+    "the timeout is too short": expire(5),
+    "does not set inGroup": expire(21, range(1, 2)),
+    "no member lists are gossiped later": join_only_earlier_peers,
+    "the entry is not erased": remove_in_every_tick,
+}
+STORE = {
+    "MP1Node.cpp must be a working": ("create", drop("joined|server:|coordinator:")),
+    "checkMessages does not handle and log it": ("create", drop("server:|coordinator:")),
+    "must pass true for isCoordinator": ("delete", replace("coordinator:", "server:")),
+    "must pass false for isCoordinator": ("delete", replace("server:", "coordinator:")),
+    "each one must call logDeleteSuccess": ("delete", drop("server:")),
+    "logUpdateSuccess is called instead": ("read", replace("r: read success", "r: update success")),
+    "a reply has no key": ("create", replace(r"(coordinator.*key=)\w+", r"\1")),
+    "it seems to ask only itself": ("read", ask_only_oneself),
+    "the same element of findNodes": ("create", replace(r"^ \d+(.*server)", r" 3\1")),
+    "must go to all peers that findNodes returns": ("create", ask_two),
+    "must also answer and log as a server": ("create", skip_oneself),
+    "does not keep the key": ("delete", replace("delete success", "delete fail")),
+    "a transaction number of its own": ("create", share_transactions),
+    "gives up before their replies can arrive": (
+        "create",
+        replace(r"\[\d+\] coordinator: create success", "[101] coordinator: create fail"),
+    ),
+    "with the original Application.cpp": ("read", replace("Node failed", "STEP: Node failed")),
+}
+DEFECTS = {**{words: ("multifailure", edit) for words, edit in MEMBERSHIP.items()}, **STORE}
+
+
+@pytest.mark.parametrize("words", DEFECTS)
+def test_the_defect_is_the_only_cause(
+    words: str, perfect: dict[str, Lines], explain: Explain
+) -> None:
+    test, edit = DEFECTS[words]
+    lost = [check.explanation for check in explain(test, edit(perfect[test])).values()]
+    said = [cause for one in lost if one and one.specific for cause in one.causes]
+    assert said
+    assert [cause for cause in said if words not in cause] == []
+
+
+def test_wrong_roles_are_not_blamed_for_official_points(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
+    lines = changed(without(perfect["read"], "[235]"), "coordinator:", "server:")
+    assert "needs a timeout" in causes(explain("read", lines)["read.3.1"])
+
+
+def test_a_ring_that_never_shrinks(perfect: dict[str, Lines], explain: Explain) -> None:
+    lines = drop(r"\[27[67]\]")(perfect["read"])
+    assert "keep removed members in the ring" in causes(explain("read", lines)["read.3.2"])
+
+
+def test_a_ring_that_gets_a_failed_peer_back(perfect: dict[str, Lines], explain: Explain) -> None:
+    lines = drop(r"\[27[67]\]")(perfect["read"])
+    back = member_line(peers_logging(lines, 275, "READ")[0], 270, failed(lines)[0], "joined")
+    assert "brings removed peers back" in causes(explain("read", [*lines, back])["read.3.2"])
+
+
+def test_a_fail_in_every_tick_is_not_called_late(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
+    [fail] = (line for line in perfect["read"] if "[235] coordinator" in line)
+    lines = perfect["read"] + [fail.replace("235", str(tick)) for tick in range(236, 284)]
+    assert causes(explain("read", lines)["read.3.1"]).endswith("and ignore later replies.")
+
+
+def test_a_quorum_of_three(perfect: dict[str, Lines], explain: Explain) -> None:
+    lines = without(perfect["read"], "[177]")
+    assert "only if all replicas do" in causes(explain("read", lines)["read.2"])
+
+
+def test_a_replica_that_is_behind_with_its_queue(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
+    reply = next(line for line in perfect["read"] if "[276] server" in line)
+    lines = [*without(perfect["read"], reply), reply.replace("276", "300")]
+    assert "the whole queue in every tick" in causes(explain("read", lines)["read.4"])
+
+
+def test_a_store_without_debuglog_has_not_stopped(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
+    assert explain("create", drop("Starting|Trying|@@time")(perfect["create"])) == {}

@@ -1,0 +1,43 @@
+"""Similar solutions."""
+
+from itertools import combinations
+from random import Random
+
+from ringscope.grader.programs.similarity import SIMILAR, SimilarPair, fingerprint, similar_pairs
+
+
+def code(seed: int, lines: int = 60) -> str:
+    random = Random(seed)
+    terms = (" age ".join(random.choices("+-*%<>&|", k=8)) for _ in range(lines))
+    return "".join(f'if (age {term} 1) note("old");\n' for term in terms)
+
+
+TEMPLATE = code(0, 300)
+
+
+def test_names_comments_braces_and_layout_do_not_hide_a_copy() -> None:
+    copy = code(1).replace("age", "this->t /* mine */\r\n").replace("1)", "20) { // why\n")
+    assert fingerprint(copy.replace('note("old");', 'say("a // b"); }')) == fingerprint(code(1))
+
+
+def test_the_template_is_left_out_whether_it_is_given_or_not() -> None:
+    own = {"a": code(1), "b": code(2), "c": code(1) + code(3), "d": "", "e": ""}
+    solutions = {name: fingerprint(TEMPLATE + text) for name, text in own.items()}
+    for template in fingerprint(TEMPLATE), frozenset[int]():
+        assert similar_pairs(solutions, template) == [SimilarPair("a", "c", 1.0)]
+
+
+def test_the_pairs_are_those_that_comparing_all_would_find() -> None:
+    random = Random(1)
+    sets = {f"{n:02}": frozenset(random.sample(range(500), 230 + 2 * n)) for n in range(40)}
+    wanted = {
+        (short, long)
+        for short, long in combinations(sets, 2)
+        if len(sets[short] & sets[long]) / len(sets[short]) > SIMILAR
+    }
+    assert 20 < len(wanted) < 700
+    assert {(one.first, one.second) for one in similar_pairs(sets, frozenset([-1]))} == wanted
+
+
+def test_unclosed_comments_and_literals_are_read_once() -> None:
+    assert fingerprint("/* " * 100_000) == fingerprint('"\\' * 100_000) == frozenset()
