@@ -48,7 +48,7 @@ def test_a_coordinator_without_a_result(
 ) -> None:
     lines = without(perfect[name], "coordinator", f"{name} ")
     checks = explain(name, lines)
-    assert "never logged a result" in causes(checks[f"{name}.2"])
+    assert "logged no result in time" in causes(checks[f"{name}.2"])
     assert "it must log success as soon as a quorum" in causes(checks[f"{name}.2"])
     text = causes(checks[f"{name}.3.1"])
     assert "Two of three replicas had just failed" in text

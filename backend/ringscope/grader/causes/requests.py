@@ -139,8 +139,8 @@ def _lacks_replicas(lost: LostCheck, request: LoggedRequest) -> bool:
         return False
     right = sum(reply.ok != (request.key == INVALID_KEY) for reply in request.replies)
     after_failure = request in (log.steps["2"], log.steps["5"])
-    lenient = after_failure or (lost.is_official and log.test in ("read", "update"))
-    return right < log.copies - lenient
+    is_lenient = lost.part in VALUES or (lost.is_official and log.test in ("read", "update"))
+    return right < (log.copies - 1 if after_failure or is_lenient else log.copies)
 
 
 @explains(*VALUES, *REPLICAS)
@@ -354,11 +354,12 @@ def honest_fails(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
 def early_repair(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Three replicas answer in step 2, but the grader wants exactly two."""
     if lost.is_official and lost.part == "2" and len(request.accepted) >= 3:
+        reason = ring_defect(lost.log) or "the strict rules accept three"
         yield request_cause(
             request,
             f"Three replicas answered {name}, {peer_set(request.accepted)}. The grader wants two, "
-            "since it expects that the replica that has just failed is not replaced yet; the "
-            "strict rules accept three.",
+            "since it expects that the replica that has just failed is not replaced yet; "
+            f"{reason}.",
             sorted(request.accepted),
         )
 
@@ -415,12 +416,15 @@ def wrong_failure(lost: LostCheck, request: LoggedRequest, name: str) -> Iterato
     fails = [one for one in request.failures if one.peer == request.coordinator]
     if not fails or _lacks_quorum(lost, request):
         return
-    first = fails[0]
-    if first.tick <= request.replies[-1].tick:
+    first, quorum = fails[0], lost.log.conditions.quorum(request.operation.kind)
+    if request.successes and first.transaction not in request.transactions:
+        return  # the late fail of an earlier request
+    reached = [reply.tick for reply in request.replies if reply.ok][quorum - 1]
+    if first.tick <= reached:
         reason = "it gives up before their replies can arrive, two ticks after the request"
     elif _needs_all(lost, request):
         reason = _NEEDS_ALL
-    elif first.tick == request.replies[-1].tick + 1:
+    elif first.tick == reached + 1:
         reason = (
             "their replies arrive in this very tick, so they are sent or counted as negative, or "
             "the coordinator decides before it has read them"
@@ -498,8 +502,8 @@ def silent_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> It
         advice = "negative replies must reach it too, and without a quorum it must log a fail"
     elif _lacks_quorum(lost, request):
         advice = (
-            "without a quorum of successes it must log a fail, after a timeout if replies are "
-            "missing"
+            "without a quorum of successes it must log a fail, after a timeout of less than 50 "
+            "ticks if replies are missing"
         )
     elif _needs_all(lost, request):
         advice = _NEEDS_ALL
@@ -507,7 +511,7 @@ def silent_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> It
         advice = "the replies must reach it, and it must log success as soon as a quorum has"
     yield request_cause(
         request,
-        f"The coordinator of {name}, peer {coordinator}, never logged a result "
+        f"The coordinator of {name}, peer {coordinator}, logged no result in time "
         f"({'; '.join(replies)}): {advice}.",
         [coordinator],
     )

@@ -17,18 +17,18 @@ from ringscope.grader.causes.lost_check import (
     nearly_all,
     request_cause,
 )
-from ringscope.grader.course_log import CourseLog, LoggedRequest, LoggedRequests
+from ringscope.grader.course_log import STEPS, CourseLog, LoggedRequest, LoggedRequests
 from ringscope.grader.records import OperationRecord, ResultRecord, at_lines, quote_line
 from ringscope.phrasing import peer_set
 
-#: The number of requests in which the coordinator should have been a replica, for it to be no
-#: chance that it never was.  The course's creates have 30, and the odds are e to the minus this.
+#: A coordinator is a replica in some 30 of the course's creates.  If this many are expected, none
+#: is no chance: that has the odds of 1 in 160,000.
 NO_CHANCE = 12
 
 #: `@explains(...)` names the checks, official and strict, that a function explains.
 explains = DetectorRegistry[Detector]()
-#: Parts of checks that lose points if the wrong peers are asked for a key that exists.
-PLACEMENT = ("1", "2", "3.2", "4", "value", "stored", "replicas", "repair", "stabilisation")
+#: Parts of checks that lose points if replicas do not find a key that exists.
+EXISTING = (*STEPS, "value", "stored", "replicas", "repair", "stabilisation", "coordinator")
 
 
 def _tested(log: CourseLog) -> list[LoggedRequest]:
@@ -239,7 +239,7 @@ def _is_never_a_replica(log: CourseLog) -> bool:
     return enough and not any(one.coordinator in one.accepted for one in creates)
 
 
-@explains(*PLACEMENT, "coordinator")
+@explains(*EXISTING)
 def asks_other_peers(lost: LostCheck) -> Iterator[LossCause]:
     """Before any failure, other peers are asked for a key than those that stored it."""
     log = lost.log
@@ -275,7 +275,7 @@ def ring_defect(log: CourseLog) -> str:
     return "peers have different rings; updateRing must put all members in it, sorted by hash code"
 
 
-@explains(*PLACEMENT, "3.1", "coordinator")
+@explains(*EXISTING)
 def stores_nothing(lost: LostCheck) -> Iterator[LossCause]:
     """The peers that logged the create of a key do not find it."""
     log = lost.log
