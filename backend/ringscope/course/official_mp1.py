@@ -81,7 +81,8 @@ def _join(
 ) -> OfficialResult:
     joins = grep_file(grep("joined"), lines)
     logged = [cut_fields(line.text, _LOGGER_AND_MESSAGE) for line in joins]
-    pairs = set(logged) if edition.sorts else [pair for pair, _ in groupby(logged)]
+    sorts = edition.sorts or test == "drop"  # the one place where the first script does, too
+    pairs = set(logged) if sorts else [pair for pair, _ in groupby(logged)]
     expected = peers * peers
     if len(pairs) == expected:
         reason = (

@@ -112,6 +112,13 @@ def test_a_command_that_ignores_signals_is_killed_at_its_time_limit(shell: Shell
     assert outcome.seconds < 60
 
 
+@pytest.mark.slow
+def test_a_busy_machine_gives_more_time(shell: Shell, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("os.getloadavg", lambda: (1e6, 0, 0))
+    outcome = shell("sleep 60", wall=0.05)
+    assert (outcome.stopped, outcome.seconds >= 0.49) == ("time", True)
+
+
 def test_processor_time_is_limited(shell: Shell) -> None:
     outcome = shell("while :; do :; done", cpu=0.1)
     assert (outcome.code, outcome.stopped) == (-24, "")  # SIGXCPU

@@ -21,6 +21,8 @@ from ringscope.grader.log_sources import CannotGradeError
 MEGABYTE = 1 << 20
 #: Time between two measurements of the space that a program uses, in seconds.
 POLL_SECONDS = 0.2
+#: A program can make the machine busy itself, so its time is stretched by at most this factor.
+_MAX_SLOWDOWN = 10
 #: The longest time to wait for the kernel to remove killed processes, in seconds.
 REAP_SECONDS = 5.0
 #: As root, each slot runs its commands as a separate user.  The range is unused according to
@@ -40,7 +42,7 @@ class SandboxLimits(NamedTuple):
     """Limits for one command, in seconds and bytes.
 
     cpu, memory: for each process; memory is address space, 0: no limit.
-    wall: for the command.
+    wall: for the command, on an idle machine.
     output: for each file; space: for the whole folder.
     processes: at the same time.
     """
@@ -289,17 +291,23 @@ def _watch(
     began: float,
 ) -> str:
     """Wait until the program ends; return "", or the limit that it exceeds: "output" or "time"."""
-    measured = began
-    while (left := began + limits.wall - time.monotonic()) > 0:
-        pause = min(POLL_SECONDS, left)
+    measured, left = began, limits.wall
+    while left > 0:
         with suppress(subprocess.TimeoutExpired):
-            process.wait(0 if output.read(pause) else pause)
+            process.wait(0 if output.read(POLL_SECONDS) else POLL_SECONDS)
             return ""
-        if time.monotonic() - measured >= POLL_SECONDS:
+        if (now := time.monotonic()) - measured >= POLL_SECONDS:
             if disk_usage(sandbox, limits.space) > limits.space:
                 return "output"
-            measured = time.monotonic()
+            measured, left = now, left - (now - measured) / _slowdown()
     return "time"
+
+
+def _slowdown() -> float:
+    """Return how much longer work takes now than on an idle machine, which must cost no points."""
+    with suppress(OSError):
+        return min(max(1, os.getloadavg()[0] / (os.cpu_count() or 1)), _MAX_SLOWDOWN)
+    return 1
 
 
 def _kill(process: subprocess.Popen[bytes]) -> None:
