@@ -1,5 +1,6 @@
 import { svelte } from "@sveltejs/vite-plugin-svelte";
 import { build, defineConfig, type PluginOption } from "vite";
+import { sitePage } from "./vite.site.ts";
 
 /** Builds the page of saved runs after the main page, whose build empties the output folder. */
 function offlineToo(): PluginOption {
@@ -18,8 +19,8 @@ function offlineToo(): PluginOption {
   };
 }
 
-export default defineConfig({
-  plugins: [svelte(), offlineToo()],
+export default defineConfig(({ mode }) => ({
+  plugins: [svelte(), mode === "site" ? sitePage() : offlineToo()],
   base: "./", // the server replaces it with its path
   build: {
     outDir: "../backend/ringscope/server/static",
@@ -32,4 +33,4 @@ export default defineConfig({
       checks: { bundlerTimings: false }, // no warnings about slow plugins
     },
   },
-});
+}));

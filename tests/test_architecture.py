@@ -22,7 +22,7 @@ LAYERS = (
     "emulnet", "protocol", "nodes", "faults", "scenario", "simulation", "history", "course",
     "run_inputs", "run_engine", "saved_run", "sweep_runs", "hunting",
     "grader", "server", "notebook",
-    "benchmarks", "cli", "timeline",
+    "site", "benchmarks", "cli", "timeline",
 )  # fmt: skip
 #: The packages of the server, in the same way; its other single modules are below them.
 SERVER_LAYERS = ("storage", "jobs", "runs", "lectures", "services", "commands", "web")

@@ -26,6 +26,7 @@ LAYERS = (
     "compare",  # comparison of runs
     "experiment",  # sweeps over settings and seeds
     "app",  # start page and routing
+    "site",  # the static site, with its engine
 )
 #: Folders that must not import each other.
 APART = {"grade", "learn", "compare", "experiment"}
@@ -39,7 +40,7 @@ def modules() -> dict[str, Path]:
 
 
 def _name(path: str) -> str:
-    return path.removesuffix(".ts").removesuffix("/index")
+    return path.partition("?")[0].removesuffix(".ts").removesuffix("/index")
 
 
 def imports(name: str, path: Path) -> Iterator[str]:

@@ -1,5 +1,6 @@
 <script lang="ts">
   /** Shows the page of the current route. */
+  import type { Snippet } from "svelte";
   import { START } from "../routing/routes";
   import { link, router } from "../routing/router.svelte";
   import FaultyFile from "../editor/FaultyFile.svelte";
@@ -13,6 +14,9 @@
   import Lazy from "./Lazy.svelte";
   import StartPage from "./StartPage.svelte";
 
+  /** `page`: shown in place of the route's own. */
+  let { page }: { page?: Snippet } = $props();
+
   const route = $derived(router.route);
 
   /** Number of routes so far. The first leaves the focus to the browser. */
@@ -25,7 +29,9 @@
   });
 </script>
 
-{#if route?.name === "start"}
+{#if page}
+  {@render page()}
+{:else if route?.name === "start"}
   <StartPage />
 {:else if route?.name === "run"}
   <Lazy code={import("./RunPage.svelte")} {onshown}>{#snippet children(Page)}<Page {route} />{/snippet}</Lazy>

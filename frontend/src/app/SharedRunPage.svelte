@@ -1,10 +1,11 @@
 <script lang="ts">
   /** Opens a run that is encoded in the URL: the same run on this server, or a new one. */
   import { onMount } from "svelte";
-  import { type SharedRun, decodeRun } from "../routing/shareLink";
-  import { parseUrl, type RunRoute, runRoute } from "../routing/routes";
+  import { codeOf, type SharedCode, type SharedRun, decodeRun } from "../routing/shareLink";
+  import { parseUrl, ROOT, type RunRoute, runRoute } from "../routing/routes";
   import { router } from "../routing/router.svelte";
   import { checkText, problem, readRuns, ApiError, startRun } from "../run/api";
+  import { download } from "../ui/download";
   import Header from "../ui/Header.svelte";
   import { showToast } from "../ui/toasts.svelte";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
@@ -12,6 +13,7 @@
 
   let { encoded }: { encoded: string } = $props();
   let trouble: Problem | null = $state(null);
+  let code = $state.raw<SharedCode | null>(null);
   let closed = false;
 
   const BROKEN = problem(0, "This link contains no run", "It may be truncated. Ask the sender for a new one, or for the run's .conf.");
@@ -20,7 +22,7 @@
   const OTHER_RULES = "The link comes from another version of Ringscope, which may compute another run.";
 
   async function play(shared: SharedRun) {
-    const route = parseUrl("/runs/shared", shared.view) as RunRoute;
+    const route = parseUrl(`${ROOT}/runs/shared`, shared.view) as RunRoute;
     const tick = route.tick ?? 0;
     const run_id = shared.run_id ?? (await checkText(shared.name, shared.conf)).run_id;
     const known = (await readRuns()).find((run) => run_id !== "" && run.run_id === run_id && run.tick >= tick);
@@ -40,6 +42,7 @@
     void (async () => {
       const shared = await decodeRun(encoded);
       if (!shared) return (trouble = BROKEN);
+      code = codeOf(shared);
       await play(shared).catch((error: unknown) => {
         if (!(error instanceof ApiError)) throw error;
         trouble = withContext(error.problem);
@@ -53,6 +56,11 @@
 <main class="message" aria-busy={trouble === null}>
   {#if trouble}
     <ErrorPanel problem={trouble} />
+    {#if code}
+      {@const { node, source } = code}
+      <p>The link carries this code, but a server never runs code from a link. Read it before you serve it: there it has all your rights.</p>
+      <button onclick={() => download(`${node}.py`, new Blob([source]))}>Download {node}.py</button>
+    {/if}
   {:else}
     <h1>Opening the shared run</h1>
     <p class="quiet">It is computed up to the shared tick.</p>

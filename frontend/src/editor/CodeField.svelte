@@ -64,8 +64,7 @@ label: string;
     if (!loaded || isDestroyed()) return;
     editor = new loaded.CodeEditor(box, draft.editorState, draft.text, label, {
       changed: (text) => (draft.text = text),
-      seek,
-      words: () => words,
+      language: loaded.confLanguage({ seek, words: () => words }),
     });
     if (autofocus) editor.focus();
   }

@@ -2,6 +2,7 @@
   /** Editor of a scenario, with its problems, and buttons to run, save and download it. */
   import { MAX_LINK_LENGTH, encodeLink } from "../routing/shareLink";
   import { lastTickOf, formatUrl } from "../routing/routes";
+  import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import { onDestroy, tick as settled } from "svelte";
   import { freeName, readScenarios, ApiError, runName, storeScenario } from "../run/api";
   import FindFailure from "../hunt/FindFailure.svelte";
@@ -87,7 +88,7 @@
 
   /** Return a link that contains the scenario. */
   const linkTo = async ({ name, text }: ScenarioInfo): Promise<string> =>
-    location.origin + formatUrl({ name: "play", packed: await encodeLink({ name, conf: text, view: "" }) });
+    location.origin + formatUrl({ name: "play", packed: await encodeLink({ name, conf: text, view: "", ...(await nodeOnPage.codeFor(text)) }) });
 </script>
 
 <div class="panel" class:wide>

@@ -11,9 +11,14 @@ import { tags } from "@lezer/highlight";
 
 // --- the editor ---
 
-/** `changed`: after an edit by the user; `seek`: show a tick; `words`: for completion. */
-export interface EditorCallbacks {
+/** `changed`: after an edit by the user. */
+export interface EditorOptions {
   changed(text: string): void;
+  readonly language: Extension;
+}
+
+/** `seek`: show a tick; `words`: for completion. */
+export interface EditorCallbacks {
   seek(tick: number): void;
   words(): readonly ConfWord[];
 }
@@ -92,26 +97,30 @@ function tickGutter(callbacks: EditorCallbacks): Extension {
   ];
 }
 
-function extensions(callbacks: EditorCallbacks, label: string): Extension[] {
+/** Without Tab, which moves the focus as everywhere. */
+export const confLanguage = (callbacks: EditorCallbacks): Extension => [
+  tickGutter(callbacks),
+  addedLines,
+  nextDue,
+  EditorView.lineWrapping,
+  StreamLanguage.define(conf),
+  autocompletion({ override: [completeFrom(() => callbacks.words())], icons: false }),
+];
+
+function extensions(options: EditorOptions, label: string): Extension[] {
   return [
     lineNumbers(),
-    tickGutter(callbacks),
-    addedLines,
-    nextDue,
+    options.language,
     history(),
     drawSelection(),
     highlightSpecialChars(),
     bracketMatching(),
-    EditorView.lineWrapping,
-    StreamLanguage.define(conf),
     syntaxHighlighting(HighlightStyle.define(highlightStyles)),
-    autocompletion({ override: [completeFrom(() => callbacks.words())], icons: false }),
-    // Without Tab, which moves the focus as everywhere.
     keymap.of([...defaultKeymap, ...historyKeymap, ...lintKeymap]),
     EditorView.contentAttributes.of({ "aria-label": label }),
     EditorView.updateListener.of((update) => {
       if (update.docChanged && !update.transactions.some((one) => one.annotation(fromOutside)))
-        callbacks.changed(update.state.doc.toString());
+        options.changed(update.state.doc.toString());
     }),
     theme,
   ];
@@ -121,12 +130,12 @@ export class CodeEditor {
   private readonly view: EditorView;
 
   /** Create an editor in `parent`. `kept`: earlier state to continue, ignored if its text is not `text`. */
-  constructor(parent: HTMLElement, savedState: EditorState | null, text: string, label: string, callbacks: EditorCallbacks) {
-    const state = EditorState.create({ doc: text, extensions: extensions(callbacks, label) });
+  constructor(parent: HTMLElement, savedState: EditorState | null, text: string, label: string, options: EditorOptions) {
+    const state = EditorState.create({ doc: text, extensions: extensions(options, label) });
     const json = savedState?.doc.toString() === text ? savedState.toJSON({ history: historyField }) : null;
     this.view = new EditorView({
       parent,
-      state: json ? EditorState.fromJSON(json, { extensions: extensions(callbacks, label) }, { history: historyField }) : state,
+      state: json ? EditorState.fromJSON(json, { extensions: extensions(options, label) }, { history: historyField }) : state,
     });
   }
 

@@ -2,7 +2,8 @@
   /** Page of an exercise: its card beside the run that tests the learner's file, or how to get that file. */
   import { untrack } from "svelte";
   import { link } from "../routing/router.svelte";
-  import { LESSONS } from "../routing/routes";
+  import { IS_SITE, LESSONS } from "../routing/routes";
+  import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import { servedFiles } from "../run/servedFiles.svelte";
   import CopyField from "../ui/CopyField.svelte";
   import Header from "../ui/Header.svelte";
@@ -19,6 +20,10 @@
   const error = $derived(player.file?.error ?? player.error);
   servedFiles.follow();
 
+  $effect(() => {
+    nodeOnPage.exercise = exercise.node;
+    return () => (nodeOnPage.exercise = null);
+  });
   $effect(() => {
     void player.index;
     if (player.node) untrack(() => void player.check());
@@ -41,7 +46,7 @@
     <p>{exercise.summary}</p>
     {#if error}
       <p class="notice bad" role="alert">{error}</p>
-    {:else if player.node || !servedFiles.all}
+    {:else if player.node || !servedFiles.all || IS_SITE}
       <p class="quiet" role="status">Checking {exercise.node}.py…</p>
     {:else}
       <p>

@@ -1,6 +1,6 @@
 /** The open route, kept in step with the address bar and the browser's history. */
 import { cancelUrl, scheduleUrl, flushUrl } from "./addressBar";
-import { type GradeRoute, type Route, parseUrl, formatUrl } from "./routes";
+import { type GradeRoute, type Route, parseUrl, formatUrl, serverUrl } from "./routes";
 
 class Router {
   /** null: the address matches no route. */
@@ -44,7 +44,7 @@ class Router {
   }
 }
 
-const pathOf = (route: Route): string => formatUrl(route).split(/[?#]/)[0]!;
+const pathOf = (route: Route): string => serverUrl(route).split(/[?#]/)[0]!;
 
 export const router = new Router();
 

@@ -149,6 +149,8 @@ export type Route =
   | ExperimentRoute
   /** `lesson`: its name, or the fragment with `#` that contains a custom lesson; null: the list of lessons. */
   | { readonly name: "learn"; readonly lesson: string | null }
+  /** On the static site: the editor of a node; null: the list of nodes. */
+  | { readonly name: "write"; readonly node: string | null }
   /** A run that is encoded in the URL's fragment. */
   | { readonly name: "play"; readonly packed: string };
 
@@ -172,13 +174,14 @@ export const gradeRoute = (grading: string | null, some: Partial<GradeRoute> = {
 
 /** Return the route of a URL, or null if none matches. */
 export function parseUrl(path: string, search: string, hash = ""): Route | null {
-  const names = segmentsOf(path);
+  const names = segmentsOf(IS_SITE ? pathOnSite(path, search) : path);
   if (!names) return null;
   const [kind = "runs", one = null, other = null, ...more] = names;
   const query = new URLSearchParams(search);
   if (kind === "compare") return one && other ? { name: "compare", a: one, b: other, more, ...read(TICK, query) } : null;
   if (other !== null) return null;
   if (kind === "runs") return one === null ? START : { name: "run", run: one, ...read(TICK, query), ...read(FOCUS, query) };
+  if (kind === "write" && IS_SITE) return { name: "write", node: one };
   if (kind === "grade") return { name: "grade", grading: one, ...read(GRADE, query) };
   if (kind === "experiment" && one === null) return { name: "experiment", ...read(EXPERIMENT, query) };
   if (kind === "learn") return { name: "learn", lesson: one ?? (hash.length > 1 ? hash : null) };
@@ -188,13 +191,27 @@ export function parseUrl(path: string, search: string, hash = ""): Route | null 
 /** Return the decoded segments of a path, or null if one is malformed. */
 function segmentsOf(path: string): string[] | null {
   try {
-    return (path.startsWith(ROOT) ? path.slice(ROOT.length) : path).split("/").filter(Boolean).map(decodeURIComponent);
+    return (`${path}/`.startsWith(`${ROOT}/`) ? path.slice(ROOT.length) : path).split("/").filter(Boolean).map(decodeURIComponent);
   } catch {
     return null; // a stray %
   }
 }
 
+/** A static host has only files, so there the path is in the query. Links with a fragment have folders, and work on servers too. */
 export function formatUrl(route: Route): string {
+  const url = serverUrl(route);
+  if (!IS_SITE || route.name === "start") return url;
+  const page = url.slice(ROOT.length + 1);
+  return /^(play|learn)#/.test(page) ? url.replace("#", "/#") : `${ROOT}/?at=${page.replace(/^([^#?]*)\?/, "$1&")}`;
+}
+
+function pathOnSite(path: string, search: string): string {
+  const page = /^\?(?:.*&)?at=([^&]*)/.exec(search)?.[1];
+  return page === undefined ? path.replace(/index\.html$/, "") : `${ROOT}/${page.replaceAll("%2F", "/")}`;
+}
+
+/** Return the URL of a route on a server. */
+export function serverUrl(route: Route): string {
   switch (route.name) {
     case "start":
       return `${ROOT}/`;
@@ -209,6 +226,8 @@ export function formatUrl(route: Route): string {
     case "learn":
       if (route.lesson?.startsWith("#")) return `${ROOT}/learn${route.lesson}`;
       return buildUrl(route.lesson === null ? ["learn"] : ["learn", route.lesson], {}, route);
+    case "write":
+      return buildUrl(route.node === null ? ["write"] : ["write", route.node], {}, route);
     case "play":
       return `${ROOT}/play#${route.packed}`;
   }

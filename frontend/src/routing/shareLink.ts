@@ -1,6 +1,18 @@
 /** Links that contain a whole run, or a lesson. */
 
-export interface SharedRun {
+/** A node in a link. Only the static site runs it. `author`: as the sender typed it. */
+export interface SharedCode {
+  readonly node: string;
+  readonly source: string;
+  readonly author: string;
+}
+
+export function codeOf(shared: SharedRun | null): SharedCode | null {
+  const { node = "", source, author = "" } = shared ?? {};
+  return source && /^[\w-]{1,40}$/.test(node) ? { node, source, author: author.slice(0, 60) } : null;
+}
+
+export interface SharedRun extends Partial<SharedCode> {
   readonly name: string;
   readonly conf: string;
   /** Query of the run's URL: tick, selection, tab, … */

@@ -50,7 +50,7 @@ async function call<T>(path: string, init: RequestInit = {}): Promise<T> {
 }
 
 /** Return a successful response; raises `ApiError` for others. */
-async function fetchResponse(path: string, init: RequestInit = {}): Promise<Response> {
+export async function fetchResponse(path: string, init: RequestInit = {}): Promise<Response> {
   const headers = { ...init.headers, ...credentials() };
   let answer: Response;
   try {

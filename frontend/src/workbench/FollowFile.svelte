@@ -7,7 +7,7 @@
   /** Plays a run anew when one of its files is saved, and opens it at the same tick. */
   import { onDestroy, untrack } from "svelte";
   import { router } from "../routing/router.svelte";
-  import { IS_LOCALHOST, runRoute } from "../routing/routes";
+  import { IS_LOCALHOST, IS_SITE, runRoute } from "../routing/routes";
   import { ApiError, renewRun } from "../run/api";
   import { plural } from "../run/phrasing";
   import type { Run } from "../run/run.svelte";
@@ -33,7 +33,7 @@
   $effect(() => {
     if (!versions) return;
     // A mere viewer of a public server would be asked for its token.
-    if (seen && seen !== versions && (IS_LOCALHOST || token())) untrack(() => void renew());
+    if (seen && seen !== versions && (IS_LOCALHOST || IS_SITE || token())) untrack(() => void renew());
     seen = versions;
   });
 

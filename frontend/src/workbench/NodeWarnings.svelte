@@ -1,6 +1,7 @@
 <script lang="ts">
   /** Banners on a served file that does not load, and on a node that is not deterministic. */
   import { ApiError, readDeterminism } from "../run/api";
+  import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import type { Run } from "../run/run.svelte";
   import { servedFiles } from "../run/servedFiles.svelte";
 
@@ -10,6 +11,10 @@
   const broken = $derived(run.info ? servedFiles.ofRun(run.info).filter(({ error }) => error) : []);
   let difference: string | null = $state(null);
 
+  $effect(() => {
+    nodeOnPage.run = run;
+    return () => (nodeOnPage.run = null);
+  });
   $effect(() => {
     if (!hasNode) return;
     readDeterminism(run.id).then(

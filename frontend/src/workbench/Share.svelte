@@ -1,8 +1,9 @@
 <script lang="ts">
   /** Dialog with links to the current tick, and files of the run. */
   import { MAX_LINK_LENGTH, encodeLink } from "../routing/shareLink";
-  import { IS_LOCALHOST, lastTickOf, type RunRoute, formatUrl } from "../routing/routes";
+  import { IS_LOCALHOST, IS_SITE, lastTickOf, type RunRoute, formatUrl, serverUrl } from "../routing/routes";
   import { fileOf } from "../run/api";
+  import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import type { Run } from "../run/run.svelte";
   import CopyField from "../ui/CopyField.svelte";
   import Icon from "../ui/Icon.svelte";
@@ -28,9 +29,10 @@
   ] as const;
   const files = $derived(run.isReplay ? FILES.filter(([name]) => name === "dbg.log") : FILES);
 
-  async function linkTo({ name, conf, run_id }: RunInfo, here: string): Promise<string | null> {
+  async function linkTo({ name, conf, run_id }: RunInfo, here: RunRoute): Promise<string | null> {
     if (!conf) return null;
-    return location.origin + formatUrl({ name: "play", packed: await encodeLink({ name, conf, view: new URL(here).search.slice(1), run_id }) });
+    const [view, code] = [serverUrl(here).split("?")[1] ?? "", run.node && (await nodeOnPage.codeFor(conf))];
+    return location.origin + formatUrl({ name: "play", packed: await encodeLink({ name, conf, view, run_id, ...code }) });
   }
 
   function addressOf(file: string, { tick }: RunRoute): string {
@@ -47,23 +49,25 @@
 {#if route && run.info}
   {@const here = location.origin + formatUrl(route)}
   <Modal title="Share tick {lastTickOf(route.tick ?? 0)} of {run.info.name}" onclose={() => (route = null)}>
-    <CopyField
-      label="Link to this tick, for users of this server"
-      what="link to this tick"
-      text={here}
-      hint={IS_LOCALHOST ? "This server runs on your own machine; others cannot reach it." : ""}
-    />
-    {#await linkTo(run.info, here) then packed}
+    {#if !IS_SITE}
+      <CopyField
+        label="Link to this tick, for users of this server"
+        what="link to this tick"
+        text={here}
+        hint={IS_LOCALHOST ? "This server runs on your own machine; others cannot reach it." : ""}
+      />
+    {/if}
+    {#await linkTo(run.info, route) then packed}
       {#if packed && packed.length <= MAX_LINK_LENGTH}
         <CopyField
           label="Link that contains the run, for any Ringscope ({kilobytes(packed.length)})"
           what="link that contains the run"
           text={packed}
-          hint="It works on every Ringscope server{run.node ? ` that has this version of ${run.node.name}.py` : ''}: put that server's address in front of /play."
+          hint="{IS_SITE && run.node ? 'It carries the code of your node. ' : ''}It works on every Ringscope server{run.node ? ` that has this version of ${run.node.name}.py` : ''}: put that server's address in front of /play."
         />
       {:else if packed}
         <p class="quiet small">
-          The run is too long for a link that contains it: {kilobytes(packed.length)} of at most {kilobytes(MAX_LINK_LENGTH)}. Share its run.conf instead.
+          The run is too long for a link that contains it: {kilobytes(packed.length)} of at most {kilobytes(MAX_LINK_LENGTH)}. Share its run.conf{run.node ? ` and ${run.node.name}.py` : ""} instead.
         </p>
       {/if}
     {/await}

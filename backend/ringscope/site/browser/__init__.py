@@ -1,0 +1,1 @@
+"""What runs in the browser.  `bridge` is the module of `frontend/src/site/worker.ts`."""

@@ -1,0 +1,139 @@
+"""The server behind messages instead of sockets; `frontend/src/site/messages.ts` lists them."""
+
+import logging
+import time
+from collections import Counter
+from collections.abc import Iterable
+from contextlib import closing
+from io import BytesIO
+from pathlib import Path
+from typing import Any
+
+import bridge
+import msgspec
+from flask import Flask
+from pyodide.ffi import to_js
+from werkzeug.test import create_environ
+
+from ringscope.server.access import Caller
+from ringscope.server.commands import EVENTS, Command, execute
+from ringscope.server.limits import ServerLimits
+from ringscope.server.problems import INTERNAL_ERROR, ProblemError
+from ringscope.server.runtime import Runtime
+from ringscope.server.services import create_services
+from ringscope.server.web.auth import IS_CONNECTED, IS_TRUSTED, AuthMiddleware
+from ringscope.server.web.clients import RateLimiter
+from ringscope.server.web.payload import parse_payload
+from ringscope.server.web.rest import serve_rest
+from ringscope.site.browser import commands
+from ringscope.site.browser.journal import restore_database
+from ringscope.site.browser.threads import sleep, spawn
+from ringscope.site.browser.workers import InlineWorkerPool
+
+_log = logging.getLogger(__name__)
+
+#: All of the database is in memory, and is read at each visit.
+_LIMITS = ServerLimits(peers=1000, stored_runs=200, log_room=64_000_000)
+_EVENTS = EVENTS | {
+    one.__name__: Command(one, "anyone")
+    for one in (commands.save_node, commands.read_node, commands.open_demo)
+}
+
+
+class BrowserEngine:
+    """The services of a server, with the database that `restore_database` makes of the arguments.
+
+    The worker calls a method for each message of the page, in a green thread of its own.
+    """
+
+    def __init__(self, copy: Any, journal: Iterable[Any]) -> None:
+        self._connected: set[str] = set()  # sockets, and requests that are being answered
+        self._unread: Counter[str] = Counter()
+        folder = Path.cwd()
+        changes = (one.to_bytes() for one in journal)
+        restore_database(folder / "ringscope.sqlite", copy.to_bytes(), changes)
+        runtime = Runtime(time.monotonic, sleep, spawn)
+        self._server = create_services(folder, _LIMITS, runtime, self, pool=InlineWorkerPool)
+        self._app = Flask(__name__, static_folder=None)
+        self._app.config["MAX_CONTENT_LENGTH"] = _LIMITS.upload
+        serve_rest(self._app, self._server, AuthMiddleware(), RateLimiter(_LIMITS, runtime))
+        self._restore_nodes()
+        database = self._server.storage.database
+        database.on_commit = lambda made: _post("changed", body=msgspec.msgpack.encode(made))
+        spawn(self._server.run_maintenance)
+        database.rows("PRAGMA wal_checkpoint")
+        _post("ready", body=(folder / "ringscope.sqlite").read_bytes())
+
+    def _restore_nodes(self) -> None:
+        database, files = self._server.storage.database, self._server.files
+        database.write(commands.NODES_TABLE)
+        for folder in (commands.NODES_FOLDER, files.folder):
+            folder.mkdir(exist_ok=True)
+        for stem, source in database.rows("SELECT stem, source FROM site_nodes"):
+            if "@" in stem:
+                (files.folder / f"{stem}.py").write_text(source, "utf-8")
+            else:
+                commands.save_node(self._server, stem, source)
+
+    # --- messages of the page --------------------------------------------------------------------
+
+    def request(self, client: str, method: str, path: str, media: str, body: Any) -> None:
+        """Answer a request of REST, piece by piece."""
+        self._connected.add(client)
+        stream = BytesIO(body.to_bytes())
+        environ = create_environ(path, method=method, content_type=media, input_stream=stream)
+        environ |= {IS_TRUSTED: True, IS_CONNECTED: lambda: client in self._connected}
+        try:
+            with closing(self._app.response_class.from_app(self._app, environ)) as response:
+                _post("status", client, str(response.status_code))
+                for piece in response.iter_encoded():
+                    if client not in self._connected:
+                        break
+                    _post("piece", client, body=piece)
+            _post("end", client)
+        except Exception as error:
+            _post("end", client, str(error) or INTERNAL_ERROR.detail)
+        finally:
+            self._connected.discard(client)
+
+    def command(self, client: str, call: str, name: str, payload: str) -> None:
+        """Answer an event of a socket."""
+        self._connected.add(client)
+        caller = Caller(client, is_connected=lambda: client in self._connected)
+        try:
+            arguments = parse_payload(msgspec.json.decode(payload), _EVENTS[name].arguments)
+            answer = execute(_EVENTS[name], arguments, self._server, caller)
+        except ProblemError as error:
+            answer = error.problem
+        except Exception:
+            _log.exception("%s failed", name)
+            answer = INTERNAL_ERROR
+        _post("end", call, body=answer if isinstance(answer, bytes) else _json(answer))
+
+    def received(self, client: str) -> None:
+        """Note that a socket has handled an event."""
+        self._unread[client] -= 1
+
+    def close(self, client: str) -> None:
+        """Forget a socket, or abort a request."""
+        self._connected.discard(client)
+        self._server.files.listeners.pop(client, None)
+        self._server.broadcast.client_disconnected(client)
+
+    # --- `ClientSender` --------------------------------------------------------------------------
+
+    def send(self, client: str, event: str, payload: object) -> None:
+        """Send an event to a socket."""
+        self._unread[client] += 1
+        _post("event", client, event, _json(payload))
+
+    def unread(self, client: str) -> int:
+        """Return the number of events that a socket has not handled yet."""
+        return self._unread[client]
+
+
+_json = msgspec.json.Encoder().encode
+
+
+def _post(kind: str, to: str = "", text: str = "", body: bytes = b"") -> None:
+    bridge.post(kind, to, text, to_js(body))

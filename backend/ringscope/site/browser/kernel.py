@@ -1,0 +1,55 @@
+"""Stands in for `ringscope.kernel`: kernels run as JavaScript, on the memory of their arrays."""
+
+from collections.abc import Callable
+from typing import Any
+
+import bridge
+import msgspec
+import numpy as np
+
+
+def kernel(function: Callable[..., Any]) -> Callable[..., Any]:
+    """Return the translation of `function`, if it has one."""
+    return _translated(function, function.__qualname__) or function
+
+
+def kernel_with(loop: Callable[..., Any], **functions: Callable[..., Any]) -> Callable[..., Any]:
+    """Return the translation of `loop` with these functions."""
+    name = "-".join([loop.__name__, *(one.__module__ for one in functions.values())])
+    found = _translated(loop, name)
+    assert found, f"{name} has not been translated"
+    return found
+
+
+def borrowed(array: object) -> object:
+    """Return `array`."""
+    return array
+
+
+def _translated(function: Callable[..., Any], name: str) -> Callable[..., Any] | None:
+    call = bridge.findKernel(f"{function.__module__}.{name}")
+
+    def translated(*arguments: object) -> object:
+        return _result(msgspec.json.decode(call(_encode(arguments).decode())), arguments)
+
+    translated.__module__ = function.__module__
+    return translated if call else None
+
+
+def _describe(value: Any) -> object:
+    return {"address": id(value)} if isinstance(value, np.ndarray) else value.item()
+
+
+_encode = msgspec.json.Encoder(enc_hook=_describe).encode
+
+
+def _result(value: Any, arguments: tuple[object, ...]) -> object:
+    if isinstance(value, list):
+        return tuple([_result(one, arguments) for one in value])
+    if not isinstance(value, dict):
+        return value
+    if "argument" in value:
+        return arguments[value["argument"]]
+    array = np.empty(value["shape"], value["dtype"])
+    bridge.takeResult(id(array))
+    return array

@@ -1,0 +1,42 @@
+"""Packs the engine's Python for `build`, under Pyodide in Node: only it can write its bytecode.
+
+Modules that the engine imports at its start are packed as bytecode, which saves each visit several
+seconds.  All others remain as sources.
+"""
+
+import marshal
+import sys
+from collections.abc import Iterable
+from importlib.util import MAGIC_NUMBER
+from pathlib import Path
+from zipfile import ZipFile, ZipInfo
+
+from ringscope.site.browser.start import load_engine
+
+
+def pack(folder: str) -> None:
+    """Write `packages.zip` of the `packages` in `folder`, and `python_stdlib.zip`."""
+    load_engine()
+    packages = Path(folder, "packages")
+    files = [one for one in packages.rglob("*") if one.is_file() and one.suffix != ".pyc"]
+    contents = ((str(one.relative_to(packages)), one.read_bytes()) for one in files)
+    _write(Path(folder, "packages.zip"), str(packages), contents)
+    [library] = [path for path in sys.path if path.endswith(".zip")]
+    with ZipFile(library) as archive:
+        contents = ((name, archive.read(name)) for name in archive.namelist())
+        _write(Path(folder, "python_stdlib.zip"), library, contents)
+
+
+def _write(target: Path, root: str, files: Iterable[tuple[str, bytes]]) -> None:
+    imported = {getattr(module, "__file__", None): module for module in [*sys.modules.values()]}
+    with ZipFile(target, "w") as archive:
+        for name, content in sorted(files):
+            if name.endswith(".py") and (module := imported.get(f"{root}/{name}")):
+                cached = Path(getattr(module, "__cached__", None) or "")
+                code = (
+                    cached.read_bytes()[16:]
+                    if cached.is_file()
+                    else marshal.dumps(compile(content, name, "exec", optimize=2))  # no docstrings
+                )
+                name, content = f"{name}c", MAGIC_NUMBER + bytes(12) + code
+            archive.writestr(ZipInfo(name), content)

@@ -1,0 +1,117 @@
+"""Writes the static site from a checkout: `make site`, which adds the manual."""
+
+import gzip
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterable, Iterator
+from hashlib import sha256
+from importlib.util import find_spec
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from zipfile import ZipFile
+
+import msgspec
+
+from ringscope.site import prepared
+from ringscope.site.javascript import all_kernels, translate
+from ringscope.testcases import TESTCASES_DIR, shipped
+
+_PACKAGE = Path(__file__).parents[1]
+_FRONTEND = _PACKAGE.parents[1] / "frontend"
+#: Copied from this environment, so they have the versions of the server.
+_PURE_PACKAGES = (
+    "blinker", "click", "cloudpickle", "flask", "itsdangerous", "jinja2", "markupsafe", "werkzeug",
+)  # fmt: skip
+_PLATFORM = ("--python-version=3.14", "--platform=pyemscripten_2026_0_wasm32")
+_UNUSED_OF_NUMPY = {"tests", "testing", "f2py", "fft", "random", "include", "_pyinstaller"}
+#: Folders with a copy of the page, so that links have the same form as those of a server.
+_LINK_FOLDERS = ("play", "learn")
+
+_json = msgspec.json.encode
+
+
+def build_site(site: Path, demos: Iterable[str]) -> None:
+    """Write the site to the new folder `site`; the stories of `demos` need no engine."""
+    site.mkdir(parents=True)
+    _run("npx", "vite", "build", "--mode=site", "--logLevel=warn", f"--outDir={site.absolute()}")
+    with TemporaryDirectory() as work, prepared.empty_server(Path(work, "server")) as app:
+        start = {"answers": prepared.lists(app), **prepared.node_sources()}
+        manifest = {
+            "engine": {name: _add(site, name, data) for name, data in _engine(Path(work))},
+            "start": _add(site, "start.json", _json(start)),
+            "demos": {
+                name: _add(site, f"demo-{name}.json", _json(demo))
+                for name in demos
+                if (demo := prepared.demo(app, name))
+            },
+        }
+    page = (site / "index.html").read_text("utf-8").replace("MANIFEST", _json(manifest).decode())
+    (site / "index.html").write_text(page, "utf-8")
+    for folder in _LINK_FOLDERS:
+        (site / folder).mkdir()
+        (site / folder / "index.html").write_text(page.replace('"./', '"../'), "utf-8")
+    _write_service_worker(site, page)
+    (site / ".nojekyll").touch()  # else GitHub Pages leaves out files that begin with _
+
+
+def _add(site: Path, name: str, content: bytes) -> dict[str, object]:
+    """Add a compressed file.  Its name does not say so, or some hosts would unpack it."""
+    path = f"assets/{name.replace('.', '-')}-{sha256(content).hexdigest()[:10]}.bin"
+    return {"path": path, "size": (site / path).write_bytes(gzip.compress(content, 6, mtime=0))}
+
+
+def _engine(work: Path) -> Iterator[tuple[str, bytes]]:
+    """Yield the files that the worker needs."""
+    _collect_packages(work / "packages")
+    _run("node", "pack-engine.js", str(work))
+    for name in ("packages.zip", "python_stdlib.zip"):
+        yield name, (work / name).read_bytes()
+    for name in ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "pyodide-lock.json"):
+        yield name, (_FRONTEND / "node_modules/pyodide" / name).read_bytes()
+    yield "kernels.js", translate(all_kernels()).encode()
+
+
+def _collect_packages(packages: Path) -> None:
+    unused = shutil.ignore_patterns("__pycache__", "*.so", "assets", "benchmarks", "cli")
+    shutil.copytree(_PACKAGE, packages / "ringscope", ignore=unused)
+    shutil.copytree(TESTCASES_DIR, packages / "ringscope/testcases", ignore=unused)
+    for name in _PURE_PACKAGES:
+        spec = find_spec(name)
+        assert spec is not None
+        folder = Path(str(spec.origin)).parent
+        for part in (folder, *folder.parent.glob(f"{name}-*.dist-info/licenses")):
+            shutil.copytree(part, packages / part.relative_to(folder.parent), ignore=unused)
+    wheels = packages.with_name("wheels")
+    _run(
+        sys.executable, "-m", "pip", "download", "--quiet", "--disable-pip-version-check",
+        "--no-deps", "--require-hashes", "-r", "site-requirements.txt", *_PLATFORM,
+        f"--dest={wheels}",
+    )  # fmt: skip
+    for wheel in wheels.iterdir():
+        with ZipFile(wheel) as archive:
+            archive.extractall(packages, filter(_is_used, archive.namelist()))
+
+
+def _is_used(name: str) -> bool:
+    is_code = name.endswith((".py", ".so")) and _UNUSED_OF_NUMPY.isdisjoint(name.split("/"))
+    return is_code or "/licenses/" in name
+
+
+def _write_service_worker(site: Path, page: str) -> None:
+    """The page names all other files by their hashes, so it stands for the version."""
+    paths = sorted(one.relative_to(site).as_posix() for one in site.rglob("*") if one.is_file())
+    files = [path.removesuffix("index.html") or "./" for path in paths if "/demo-" not in path]
+    constants = _json({"VERSION": sha256(page.encode()).hexdigest()[:10], "FILES": files}).decode()
+    script = (_FRONTEND / "service-worker.js").read_text("utf-8")
+    (site / "service-worker.js").write_text(
+        f"const {{ VERSION, FILES }} = {constants};\n{script}", "utf-8"
+    )
+
+
+def _run(*command: str) -> None:
+    subprocess.run(command, cwd=_FRONTEND, check=True)
+
+
+if __name__ == "__main__":
+    build_site(Path(sys.argv[1]), shipped())

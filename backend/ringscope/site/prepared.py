@@ -1,0 +1,61 @@
+"""Answers that the page shows while its engine is loading.  A server gives them at the build."""
+
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+from itertools import pairwise, starmap
+from pathlib import Path
+
+from flask import Flask
+
+from ringscope.saved_run import MAX_CELLS, difference
+from ringscope.server.web.factory import Config, create_app
+from ringscope.site.demos import start_demo
+from ringscope.testcases import NODES_DIR
+
+_LISTS = ("scenarios", "runs", "lessons", "exercises", "faults", "words")
+
+
+@contextmanager
+def empty_server(folder: Path) -> Iterator[Flask]:
+    """Return a context with a server that nobody has used."""
+    app = create_app(Config(folder))
+    with closing(app.extensions["ringscope"]):
+        yield app
+
+
+def lists(app: Flask) -> dict[str, str]:
+    """Return the answers that the start page needs, by path."""
+    return _answers(app, *(f"/api/{name}" for name in _LISTS))
+
+
+def node_sources() -> dict[str, dict[str, str]]:
+    """Return what a node can begin with, by name."""
+    return {
+        kind: {path.stem: path.read_text("utf-8") for path in sorted(folder.glob("*.py"))}
+        for kind, folder in (("skeletons", NODES_DIR / "skeletons"), ("examples", NODES_DIR))
+    }
+
+
+def demo(app: Flask, name: str) -> dict[str, object] | None:
+    """Return all that the story of a scenario asks for; None if that is too much."""
+    session = start_demo(app.extensions["ringscope"], name)
+    inputs = session.inputs
+    if inputs.peers**2 * inputs.ticks > MAX_CELLS:
+        return None
+    cluster = inputs.cluster(trace=False)
+    snapshots = [cluster.snapshot()]
+    while not cluster.finished:
+        cluster.step()
+        snapshots.append(cluster.snapshot())
+    run = f"/api/runs/{session.id}"
+    return {
+        "answers": _answers(app, run, f"{run}/story"),
+        "frame": session.draw(whole=True).whole.decode(),
+        "pictures": [snapshots[0], *starmap(difference, pairwise(snapshots))],
+    }
+
+
+def _answers(app: Flask, *paths: str) -> dict[str, str]:
+    answers = {path: app.test_client().get(path, buffered=True) for path in paths}
+    assert all(answer.status_code == 200 for answer in answers.values()), answers
+    return {path: answer.text for path, answer in answers.items()}

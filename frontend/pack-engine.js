@@ -1,0 +1,17 @@
+/** A step of `make site`: runs `ringscope.site.browser.pack` on the folder that is named. */
+import { loadPyodide } from "pyodide";
+
+const python = await loadPyodide({ env: { PYTHONHASHSEED: "0" } });
+python.mountNodeFS("/engine", process.argv[2]);
+python.registerJsModule("bridge", { findKernel() {} });
+try {
+  python.runPython(`
+import sys
+sys.path.insert(0, "/engine/packages")
+sys.dont_write_bytecode = False
+from ringscope.site.browser.pack import pack
+pack("/engine")`);
+} catch (error) {
+  console.error(error.message);
+  process.exit(1);
+}

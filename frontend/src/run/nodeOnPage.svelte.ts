@@ -1,0 +1,13 @@
+/** Between the pages and the editor of nodes, which only the static site has. */
+import type { SharedCode } from "../routing/shareLink";
+import type { Run } from "./run.svelte";
+
+class NodeOnPage {
+  run: Run | null = $state.raw(null);
+  /** The node that the open exercise asks for. */
+  exercise: string | null = $state(null);
+  /** Return what a link must carry for a scenario; null: nothing. */
+  codeFor: (conf: string) => Promise<SharedCode | null> = async () => null;
+}
+
+export const nodeOnPage = new NodeOnPage();

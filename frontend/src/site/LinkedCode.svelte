@@ -1,0 +1,58 @@
+<script lang="ts">
+  /** Opens a shared run. If it carries code, the visitor sees that first, and decides. */
+  import { link } from "../routing/router.svelte";
+  import { START } from "../routing/routes";
+  import { codeOf, decodeRun, type SharedCode } from "../routing/shareLink";
+  import Header from "../ui/Header.svelte";
+  import { drafts, saveNode, writeDraft } from "./drafts.svelte";
+  import { ACCEPTED_LINK, acceptLink } from "./linkSession";
+
+  let { packed }: { packed: string } = $props();
+
+  async function load({ node, source }: SharedCode) {
+    if (!drafts.has(node)) writeDraft(node, source);
+    const { error } = await saveNode(node, source);
+    if (error) throw new Error(error);
+  }
+</script>
+
+{#await Promise.all([decodeRun(packed).then(codeOf), import("../app/SharedRunPage.svelte")]) then [code, { default: SharedRunPage }]}
+  {#if !code}
+    <SharedRunPage encoded={packed} />
+  {:else if packed === ACCEPTED_LINK}
+    {#await load(code)}
+      <Header />
+      <main class="message" aria-busy="true"><h1>Loading {code.node}.py</h1></main>
+    {:then}
+      <SharedRunPage encoded={packed} />
+    {:catch error}
+      <Header />
+      <main class="message"><h1>{code.node}.py does not load</h1><p class="notice bad wrap" role="alert">{error.message}</p></main>
+    {/await}
+  {:else}
+    <Header />
+    <main class="message">
+      <h1>This link contains code</h1>
+      <p class="wrap">
+        {#if code.author}
+          It says that <strong><bdi>{code.author}</bdi></strong> wrote <code>{code.node}.py</code>. Nobody has checked that.
+        {:else}
+          <code>{code.node}.py</code> comes from whoever made the link, who gave no name.
+        {/if}
+      </p>
+      <p>It would run in this tab, in a sandbox without network. It can neither read nor change your nodes and runs. It can influence all that this tab shows, grades too.</p>
+      <p class="row"><button class="primary" onclick={() => acceptLink(packed)}>Run this code</button> <a {...link(START)}>No, thanks</a></p>
+      <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
+      <pre class="small" tabindex="0" aria-label="{code.node}.py">{code.source}</pre>
+    </main>
+  {/if}
+{/await}
+
+<style>
+  pre {
+    width: 100%;
+    padding: 0.75rem;
+    overflow: auto;
+    background: var(--sunk);
+  }
+</style>

@@ -1,0 +1,135 @@
+<script lang="ts">
+  /** The static site: the server's pages, with the engine's state above and the editor of a node beside them. */
+  import App from "../app/App.svelte";
+  import { router } from "../routing/router.svelte";
+  import { ROOT } from "../routing/routes";
+  import { fetchResponse } from "../run/api";
+  import { nodeOnPage } from "../run/nodeOnPage.svelte";
+  import { download } from "../ui/download";
+  import { showToast } from "../ui/toasts.svelte";
+  import { drafts, writeDraft } from "./drafts.svelte";
+  import { engine } from "./engine.svelte";
+  import EngineStatus from "./EngineStatus.svelte";
+  import LinkedCode from "./LinkedCode.svelte";
+  import { ACCEPTED_LINK, leaveLink } from "./linkSession";
+  import NodeEditor from "./NodeEditor.svelte";
+  import { startData } from "./siteFiles";
+  import WritePage from "./WritePage.svelte";
+
+  const { route } = $derived(router);
+  const { run, exercise } = $derived(nodeOnPage);
+  /** The node of the page. It stays while the next run loads, so the editor keeps its caret and its history. */
+  let node: string | null = $state(null);
+  let hidden: string | null = $state(null);
+  let above = $state(0);
+  const draft = $derived(node !== null && drafts.has(node) && (run?.focus.story ?? null) === null ? node : null);
+
+  $effect(() => {
+    if (route?.name === "write") node = route.node;
+    else if (route?.name !== "run") node = exercise;
+    else if (run?.info) node = run.node?.name ?? null;
+  });
+  $effect(() => {
+    const name = exercise;
+    if (name) void startData.then(({ skeletons }) => drafts.has(name) || writeDraft(name, skeletons[name] ?? ""));
+  });
+  // Only now, when the browser has the large files, so that it does not load them twice.
+  $effect(() => {
+    if (engine.state === "starting") navigator.serviceWorker?.register(`${ROOT}/service-worker.js`).catch(console.warn);
+  });
+
+  /** Follow a link to a file of the engine. It is never opened here, where it would have the rights of the site. */
+  async function followFile(event: MouseEvent) {
+    const anchor = (event.target as Element).closest<HTMLAnchorElement>("a[href]");
+    const address = anchor?.getAttribute("href") ?? "";
+    if (!anchor || !address.startsWith(`${ROOT}/api/`)) return;
+    event.preventDefault();
+    const name = anchor.download || anchor.pathname.split("/").at(-1)!;
+    anchor.style.cursor = "progress";
+    try {
+      const answer = await fetchResponse(address.slice(`${ROOT}/api`.length));
+      download(name, new Blob([await answer.arrayBuffer()], { type: "application/octet-stream" }));
+    } catch (error) {
+      showToast((error as Error).message, `${name} was not saved`, "bad");
+    }
+    anchor.style.cursor = "";
+  }
+</script>
+
+{#snippet page()}
+  {#if route?.name === "write"}
+    <WritePage node={route.node} />
+  {:else if route?.name === "play"}
+    {#key route.packed}<LinkedCode packed={route.packed} />{/key}
+  {/if}
+{/snippet}
+
+<svelte:window onclickcapture={followFile} />
+<section aria-label="Engine" data-engine={engine.state} bind:clientHeight={above}>
+  {#if ACCEPTED_LINK !== null}
+    <p class="banner small">
+      <span><strong>This tab runs the code of a link</strong>, in a sandbox without network. Nothing here outlasts the tab.</span>
+      <button class="link" onclick={leaveLink}>Back to your own work</button>
+    </p>
+  {/if}
+  <EngineStatus />
+  {#if draft && draft === hidden}<p class="banner small"><button class="link" onclick={() => (hidden = null)}>Edit {draft}.py</button></p>{/if}
+</section>
+<div class="site" class:split={draft && draft !== hidden} style:--screen="calc(100dvh - {above}px)">
+  {#if draft && draft !== hidden}
+    <div class="editor">{#key draft}<NodeEditor name={draft} onhide={() => (hidden = draft)} />{/key}</div>
+  {/if}
+  <div class="pages"><App page={route?.name === "write" || route?.name === "play" ? page : undefined} /></div>
+</div>
+
+<style>
+  .editor {
+    height: 60dvh;
+  }
+  @media (min-width: 761px) {
+    .pages > :global(:is(.page, .story)) {
+      height: var(--screen);
+    }
+  }
+  /* Beside the editor, the sidebars go below the view. */
+  @media (min-width: 1181px) {
+    .split {
+      display: grid;
+      grid-template-columns: min(38%, 52rem) minmax(0, 1fr);
+    }
+    .editor {
+      height: var(--screen);
+    }
+  }
+  @media (min-width: 1181px) and (max-width: 1900px) {
+    .split :global(main.desk) {
+      grid-template: minmax(0, 1fr) minmax(0, 1fr) / minmax(0, 1fr) 21rem !important;
+      > :global(.centre) {
+        grid-area: 1 / 1 / 3 !important;
+      }
+      > :global(.right) {
+        grid-area: 1 / 2 !important;
+      }
+      > :global(.left) {
+        grid-area: 2 / 2 !important;
+        border: solid var(--line);
+        border-width: 1px 0 0 1px;
+      }
+    }
+    .split :global(main.desk.guided) {
+      grid-template: minmax(0, 1fr) 8rem / minmax(0, 2fr) minmax(0, 3fr) 21rem !important;
+      > :global(.card) {
+        grid-area: 1 / 3 / 3 !important;
+      }
+      > :global(.centre) {
+        grid-area: 1 / 1 / 2 / 3 !important;
+      }
+      > :global(.left) {
+        grid-area: 2 / 1 !important;
+      }
+      > :global(.right) {
+        grid-area: 2 / 2 !important;
+      }
+    }
+  }
+</style>

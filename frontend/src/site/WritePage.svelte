@@ -1,0 +1,41 @@
+<script lang="ts">
+  /** The visitor's nodes, and what a new one can begin with. */
+  import { link } from "../routing/router.svelte";
+  import { LESSONS } from "../routing/routes";
+  import Header from "../ui/Header.svelte";
+  import { beginDraft, deleteDraft, drafts } from "./drafts.svelte";
+  import { startData } from "./siteFiles";
+
+  let { node }: { node: string | null } = $props();
+</script>
+
+{#snippet choices(title: string, sources: Readonly<Record<string, string>>)}
+  <h2>{title}</h2>
+  <div class="row" role="group" aria-label={title}>
+    {#each Object.entries(sources) as [name, source] (name)}
+      <button title={/"""(.*?)("""|\n)/.exec(source)?.[1]} onclick={() => beginDraft(`my-${name}`, source)}>{name}</button>
+    {/each}
+  </div>
+{/snippet}
+
+<Header />
+<main class="message">
+  <h1>Write your own node</h1>
+  {#if node && drafts.has(node)}
+    <p>Press <strong>Save and play</strong>, and every peer runs <code>{node}.py</code> here. Each later save shows the same tick with the new code.</p>
+  {:else}
+    {#if node}<p class="notice bad">This browser has no {node}.py. To send a node, play it and use Share.</p>{/if}
+    <p>A node is a Python class that every peer runs. It stays in this browser. <a {...link(LESSONS)}>Three lessons</a> lead you through one, step by step.</p>
+    {#each drafts.keys() as name (name)}
+      <p class="row">
+        <a class="mono" {...link({ name: "write", node: name })}>{name}.py</a>
+        <button class="bare small" aria-label="Delete {name}.py" onclick={() => deleteDraft(name)}>Delete</button>
+      </p>
+    {/each}
+    {#await startData then { skeletons, examples }}
+      {@render choices("Begin with a skeleton", skeletons)}
+      {@render choices("Change an example", examples)}
+    {/await}
+    <p class="quiet">Or drop a <code>.py</code> on this page.</p>
+  {/if}
+</main>

@@ -1,0 +1,60 @@
+/** The visitor's nodes as they are typed. Only the page writes them; the engine gets a copy at each save. */
+import { SvelteMap } from "svelte/reactivity";
+import { router } from "../routing/router.svelte";
+import { ROOT } from "../routing/routes";
+import type { SharedCode } from "../routing/shareLink";
+import { freeName } from "../run/api";
+import { showToast } from "../ui/toasts.svelte";
+import type { ServedFile } from "../wire";
+import { siteCommand } from "./calls";
+import { startData } from "./siteFiles";
+
+const PREFIX = `node ${ROOT}/`;
+export const AUTHOR_KEY = "author";
+
+/** Sources by name. */
+export const drafts = new SvelteMap<string, string>();
+
+function read(key: string | null) {
+  if (!key?.startsWith(PREFIX)) return;
+  const [name, source] = [key.slice(PREFIX.length), localStorage.getItem(key)];
+  if (source === null) drafts.delete(name);
+  else drafts.set(name, source);
+}
+Object.keys(localStorage).sort().forEach(read);
+addEventListener("storage", ({ key }) => read(key)); // typed in another tab
+
+let hasWarned = false;
+
+export function writeDraft(name: string, source: string): void {
+  drafts.set(name, source);
+  try {
+    localStorage.setItem(PREFIX + name, source);
+  } catch {
+    if (!hasWarned) showToast("The browser's storage is full. Download the file to keep it.", "Your changes last only until you reload", "bad");
+    hasWarned = true;
+  }
+}
+
+export function deleteDraft(name: string): void {
+  const source = drafts.get(name)!;
+  drafts.delete(name);
+  localStorage.removeItem(PREFIX + name);
+  showToast(`${name}.py`, "Deleted", "good", { name: "Undo", run: () => writeDraft(freeName(name, new Set(drafts.keys())), source) });
+}
+
+/** Open a new draft; no other one is written over. */
+export function beginDraft(wanted: string, source: string): void {
+  const node = freeName(wanted.slice(0, 36), new Set(drafts.keys()));
+  writeDraft(node, source);
+  router.go({ name: "write", node });
+}
+
+export const saveNode = (name: string, source: string): Promise<ServedFile> => siteCommand("save_node", { name, source });
+
+/** Return the version of the node that `conf` names, unless every Ringscope has it. */
+export async function codeFor(conf: string): Promise<SharedCode | null> {
+  const code = await siteCommand<SharedCode | null>("read_node", { conf });
+  if (!code || code.source === (await startData).examples[code.node]) return null;
+  return { ...code, author: localStorage.getItem(AUTHOR_KEY) ?? "" };
+}

@@ -1,0 +1,114 @@
+/** The engine as the page sees it: loads it into its sandbox, watches it, and delivers its messages. */
+import { showToast } from "../ui/toasts.svelte";
+import { journal } from "./journal";
+import { type EngineCall, type EngineMessage, type EngineStart, PULSE } from "./messages";
+import { SANDBOX_PAGE } from "./sandboxPage";
+import { download, MANIFEST } from "./siteFiles";
+import workerUrl from "./worker?worker&url";
+
+/** Seconds of silence after which the engine may hang. */
+const MAX_SILENCE = 5;
+const STOPPED = "The engine was stopped.";
+const UNSUPPORTED = "This browser can show the stories of demos, but cannot run the engine. That needs Chrome or Edge 137, Firefox 153 or Safari 27.";
+
+class Engine {
+  state: "loading" | "starting" | "ready" | "failed" = $state("loading");
+  /** Why it has failed. */
+  error = $state("");
+  /** It has failed while it was opening stored runs. */
+  suspectsJournal = $state(false);
+  /** Bytes. */
+  loaded = $state(0);
+  readonly size = Object.values(MANIFEST.engine).reduce((sum, { size }) => sum + size, 0);
+  /** Seconds without a message. They are counted, since a clock would include the sleep of a laptop. */
+  silence = $state(0);
+  readonly isSilent = $derived(this.state === "ready" && this.silence >= MAX_SILENCE);
+  /** The server's code waits by switching stacks. */
+  readonly isSupported = "Suspending" in (globalThis.WebAssembly ?? {});
+
+  /** By id, who gets the messages to it, `ready` and `failed`. */
+  readonly receivers = new Map<string, (message: EngineMessage) => void>();
+  private frame: HTMLIFrameElement | null = null;
+  private port: MessagePort | null = null;
+  private waiting: EngineCall[] = [];
+  private isKept = true;
+
+  constructor() {
+    setInterval(() => (this.silence += PULSE / 1000), PULSE);
+    addEventListener("message", ({ source, data }) => source && source === this.frame?.contentWindow && this.crash(String(data)));
+  }
+
+  /** Start the engine, in place of one that runs. */
+  async start(): Promise<void> {
+    if (!this.isSupported) return this.fail(UNSUPPORTED);
+    if (this.frame) this.fail(STOPPED);
+    [this.state, this.loaded, this.suspectsJournal] = ["loading", 0, false];
+    try {
+      const script = await (await fetch(workerUrl)).text();
+      const files = Object.entries(MANIFEST.engine).map(async ([name, file]) => [name, await (await download(file, (count) => (this.loaded += count))).arrayBuffer()]);
+      const loaded = Object.fromEntries(await Promise.all(files));
+      const [copy = new Uint8Array(), ...later] = (await this.keep(() => journal.read())) ?? [];
+      this.suspectsJournal = copy.length > 0;
+      this.openSandbox(script, { files: loaded, copy, journal: later });
+    } catch (error) {
+      this.fail(`The engine could not be loaded (${(error as Error).message}). Check your connection.`);
+    }
+  }
+
+  /** Send a message as soon as the engine is ready. */
+  send(...call: EngineCall): void {
+    if (this.state === "ready") this.port!.postMessage(call);
+    else if (this.state === "failed") queueMicrotask(() => this.state === "failed" && this.fail(this.error));
+    else this.waiting.push(call);
+  }
+
+  private openSandbox(script: string, start: EngineStart): void {
+    const { port1, port2 } = new MessageChannel();
+    const frame = Object.assign(document.createElement("iframe"), { hidden: true, sandbox: "allow-scripts", srcdoc: SANDBOX_PAGE });
+    frame.onload = () => frame.contentWindow!.postMessage({ script, start }, "*", [port2, ...Object.values(start.files)]);
+    port1.onmessage = ({ data }) => this.receive(data);
+    [this.frame, this.port, this.state] = [frame, port1, "starting"];
+    document.body.append(frame);
+  }
+
+  private receive(message: EngineMessage): void {
+    this.silence = 0;
+    if (message.kind === "failed") this.crash(message.text);
+    else if (message.kind === "changed") void this.keep(() => journal.append(message.body));
+    else if (message.kind !== "ready") this.receivers.get(message.to)?.(message);
+    else {
+      [this.state, this.suspectsJournal] = ["ready", false];
+      void this.keep(() => journal.compact(message.body));
+      for (const call of this.waiting.splice(0)) this.send(...call);
+      this.tellAll(message);
+    }
+  }
+
+  /** Use the journal, but not after an error: it would have a gap. */
+  private async keep<T>(use: () => Promise<T>): Promise<T | null> {
+    try {
+      return this.isKept ? await use() : null;
+    } catch {
+      if (this.isKept) showToast("The browser's storage is full or blocked. Use Share to keep a run.", "New runs last only until you reload", "bad");
+      this.isKept = false;
+      return null;
+    }
+  }
+
+  private crash(reason: string): void {
+    this.fail(`The engine has failed: ${reason}`);
+  }
+
+  private fail(text: string): void {
+    this.port?.close();
+    this.frame?.remove();
+    [this.state, this.error, this.frame, this.waiting] = ["failed", text, null, []];
+    this.tellAll({ kind: "failed", to: "", text, body: new Uint8Array() });
+  }
+
+  private tellAll(message: EngineMessage): void {
+    for (const receive of [...this.receivers.values()]) receive(message);
+  }
+}
+
+export const engine = new Engine();

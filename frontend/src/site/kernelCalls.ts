@@ -1,0 +1,46 @@
+/** Calls of translated kernels by `ringscope.site.browser.kernel`: values as JSON, arrays by their address. */
+import * as runtime from "./kernelRuntime";
+import { NdArray } from "./kernelRuntime";
+
+export type KernelModule = (rt: typeof runtime) => Record<string, (...values: unknown[]) => unknown>;
+
+/** By numpy's character for a type, where a long has 32 bits. */
+const DTYPES = { "?": runtime.bool_, b: runtime.int8, h: runtime.int16, i: runtime.int32, l: runtime.int32, q: runtime.int64, Q: runtime.uint64 };
+
+/** View the `PyArrayObject` at `address`, whose layout is part of numpy's ABI. A proxy would take longer than most kernels. */
+function arrayAt(heap: Int32Array<ArrayBuffer>, address: number): NdArray {
+  const word = (pointer: number, index: number) => heap[(pointer >>> 2) + index]!;
+  const [data, axes, lengths, steps, type] = [word(address, 2), word(address, 3), word(address, 4), word(address, 5), word(address, 7)];
+  const character = String.fromCharCode((word(type, 3) >> 8) & 0xff);
+  const dtype = DTYPES[character as keyof typeof DTYPES] ?? runtime.missing(`arrays of type ${character}`);
+  const bytes = dtype.Memory.BYTES_PER_ELEMENT;
+  const [shape, strides]: [number[], number[]] = [[], []];
+  for (let axis = 0; axis < axes; axis++) {
+    shape.push(word(lengths, axis));
+    strides.push(word(steps, axis) / bytes);
+  }
+  return new NdArray(dtype, new dtype.Memory(heap.buffer), (data >>> 0) / bytes, shape, strides);
+}
+
+/** `heap`: returns Python's memory, which is replaced whenever it grows. */
+export function kernelCalls(module: KernelModule, heap: () => Int32Array<ArrayBuffer>) {
+  const kernels = module({ ...runtime });
+  /** New arrays of the last call, for which Python makes room one after the other. */
+  let results: NdArray[] = [];
+
+  function call(name: string, json: string): string {
+    const values = (JSON.parse(json) as { address?: number }[]).map((one) => (one.address ? arrayAt(heap(), one.address) : one));
+    results = [];
+    return JSON.stringify(kernels[name]!(...values) ?? null, (_, value: unknown) => {
+      if (!(value instanceof NdArray)) return value;
+      if (values.includes(value)) return { argument: values.indexOf(value) };
+      results.push(value.copy()); // it may be a view of the memory
+      return { shape: value.shape, dtype: value.dtype.code };
+    });
+  }
+
+  return {
+    findKernel: (name: string) => kernels[name] && ((json: string) => call(name, json)),
+    takeResult: (address: number) => void arrayAt(heap(), address).assign(results.shift()!),
+  };
+}
