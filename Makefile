@@ -14,7 +14,7 @@ export PATH := $(CURDIR)/$(BIN):$(PATH)
 # Many containers set this. Each of the hundreds of processes of the tests would compile all modules.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: run setup quick test test-types test-page coverage types manual docs lock clean
+.PHONY: run setup quick test test-types test-page coverage types manual docs site lock clean
 
 run: setup
 	@ringscope serve --host $(HOST) --port $(PORT) --demo $(PLAY)
@@ -80,7 +80,7 @@ types: .venv/installed
 manual: .venv/installed
 	@python docs/generate.py
 
-# The documentation as a site in build/site, in an environment of its own.
+# The documentation as web pages in build/manual, in an environment of its own.
 docs: $(PAGE)
 	@$(PYTHON) -m venv build/docs-env
 	@build/docs-env/bin/python -m pip --disable-pip-version-check --quiet install --require-hashes -r docs/requirements.txt
@@ -89,6 +89,14 @@ docs: $(PAGE)
 	@cp -r README.md CONTRIBUTING.md CHANGELOG.md LICENSE docs testcases build/docs
 	@build/docs-env/bin/python docs/notebooks.py build/docs
 	@NO_MKDOCS_2_WARNING=1 build/docs-env/bin/mkdocs build --strict --quiet
+
+# The dashboard without a server, and the documentation, in build/site: see docs/site.md.
+site: setup docs
+	@echo "Building the site ..."
+	@rm -rf build/site
+	@python -m ringscope.site.build build/site
+	@cp -r build/manual build/site/manual
+	@echo "Try it: python3 -m http.server -d build/site"
 
 # Pin the newest versions anew; the files carry hashes and no address of a registry.
 # Extras stay in them: pip would seek a pinned `coverage` for `coverage[toml]` among newer ones, too.

@@ -1,8 +1,8 @@
 # The documentation as a site.  `make docs` copies what it links to into one place first, and writes the
-# site to build/site; docs/notebooks.py runs the notebooks, so they show what this version gives.
+# site to build/manual; docs/notebooks.py runs the notebooks, so they show what this version gives.
 site_name: Ringscope
 docs_dir: build/docs
-site_dir: build/site
+site_dir: build/manual
 exclude_docs: |
   requirements.txt
   *.py
@@ -29,7 +29,7 @@ plugins:
           paths: [backend]
           options: { show_root_heading: true, show_source: false, group_by_category: false, members_order: source, heading_level: 2, filters: ["!^_"], extensions: [docs/docstrings.py] }
 nav:
-  - Start: [README.md, docs/concepts.md, docs/page.md]
+  - Start: [README.md, docs/concepts.md, docs/page.md, docs/site.md]
   - Scenarios: [docs/scenarios.md, docs/faults.md, docs/properties.md, docs/hunting.md]
   - Command line: docs/cli.md
   - Your files: docs/input.md

@@ -29,7 +29,7 @@ export default defineConfig(({ mode }) => ({
     modulePreload: { polyfill: false },
     assetsInlineLimit: 0,
     rolldownOptions: {
-      input: { index: "index.html", join: "join.html" }, // phones in a lecture have a light page of their own
+      input: mode === "site" ? "index.html" : { index: "index.html", join: "join.html" }, // phones in a lecture have a light page of their own
       checks: { bundlerTimings: false }, // no warnings about slow plugins
     },
   },

@@ -123,7 +123,7 @@ def _measure(page: Any, address: str, megabits: float) -> None:
     loaded = "performance.getEntries().reduce((sum, one) => sum + (one.transferSize ?? 0), 0) / 1e6"
     for visit in (f"first visit, {megabits:g} Mbit/s", "second visit"):
         began = time.monotonic()
-        page.goto(f"{address}?at=runs/demo-read&story=1", wait_until="commit")
+        page.goto(f"{address}?at=runs/demo-two-crashes&story=1", wait_until="commit")
         for what, selector in (("story", ".story [data-peer]"), ("engine", READY)):
             page.wait_for_function("selector => document.querySelector(selector)", arg=selector)
             seconds = time.monotonic() - began

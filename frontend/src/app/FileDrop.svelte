@@ -4,6 +4,7 @@
   import { upload } from "../grade/upload.svelte";
   import { openLesson } from "../learn/customLessons";
   import { ApiError, UNAUTHORIZED } from "../run/api";
+  import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import { scenarioLoader } from "../run/scenarioLoader.svelte";
   import { recognize } from "../run/userFiles";
   import Modal from "../ui/Modal.svelte";
@@ -27,6 +28,8 @@
     if (!hasFile(event)) return;
     event.preventDefault();
     isDragging = false;
+    const [first, ...more] = event.dataTransfer!.files;
+    if (nodeOnPage.edit && first && !more.length && /\.py$/i.test(first.name)) return nodeOnPage.edit(first);
     const dropped = droppedFiles(event.dataTransfer!);
     let found: readonly Choice[] = [];
     try {

@@ -15,7 +15,7 @@
     ["ours", "Beyond the course", "Each shows something that the assignments omit."],
     ["fault", "Faults", "Small runs, one for each kind of fault."],
     ["node", "Example nodes", "Protocols in a page of Python, as you can write them."],
-    ["uploaded", "Saved here", "Scenarios saved on this server."],
+    ["uploaded", "Saved here", "Scenarios that were saved or uploaded."],
   ];
   const draft = newDraft();
   let seed: string | number | null = $state("");

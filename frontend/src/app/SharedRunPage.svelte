@@ -2,7 +2,7 @@
   /** Opens a run that is encoded in the URL: the same run on this server, or a new one. */
   import { onMount } from "svelte";
   import { codeOf, type SharedCode, type SharedRun, decodeRun } from "../routing/shareLink";
-  import { parseUrl, ROOT, type RunRoute, runRoute } from "../routing/routes";
+  import { IS_SITE, parseUrl, ROOT, type RunRoute, runRoute } from "../routing/routes";
   import { router } from "../routing/router.svelte";
   import { checkText, problem, readRuns, ApiError, startRun } from "../run/api";
   import { download } from "../ui/download";
@@ -56,7 +56,7 @@
 <main class="message" aria-busy={trouble === null}>
   {#if trouble}
     <ErrorPanel problem={trouble} />
-    {#if code}
+    {#if code && !IS_SITE}
       {@const { node, source } = code}
       <p>The link carries this code, but a server never runs code from a link. Read it before you serve it: there it has all your rights.</p>
       <button onclick={() => download(`${node}.py`, new Blob([source]))}>Download {node}.py</button>

@@ -1,10 +1,11 @@
 <script lang="ts">
   /** The start page: entry cards, scenarios and recent runs. */
   import { onMount } from "svelte";
-  import { ROOT, runRoute } from "../routing/routes";
+  import { IS_SITE, ROOT, runRoute } from "../routing/routes";
   import { link } from "../routing/router.svelte";
   import { readRuns, readScenarios, ApiError } from "../run/api";
   import Header from "../ui/Header.svelte";
+  import NeedsServer from "../ui/NeedsServer.svelte";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import type { Problem, RunInfo, ScenarioInfo } from "../wire";
   import EntryCards from "./EntryCards.svelte";
@@ -51,6 +52,9 @@
       Peers on an emulated network gossip about who is alive and keep three copies of every key.
       See how it works, break it, rewind it, and see how it is graded.
     </p>
+    {#if IS_SITE}
+      <p>All of it runs in your browser. <a {...link({ name: "write", node: null })}>Write your own node</a>, or read the <a href="{ROOT}/manual/index.html">manual</a>.</p>
+    {/if}
   </section>
 
   <EntryCards {playing} />
@@ -73,7 +77,7 @@
     {#if runs === null}
       <p class="empty" aria-busy="true">Loading…</p>
     {:else if !runs.length}
-      <p class="empty">No run yet. Start a scenario above. Runs are kept here, also after a restart of the server.</p>
+      <p class="empty">No run yet. Start a scenario above. Runs are kept {IS_SITE ? "in this browser" : "here, also after a restart of the server"}.</p>
     {:else}
       <ul>
         {#each runs.slice(0, MAX_RECENT) as run (run.id)}
@@ -92,7 +96,11 @@
       </ul>
     {/if}
   </section>
-  <p class="quiet small">For programs: the <a href="{ROOT}/openapi/swagger">REST interface</a>.</p>
+  {#if IS_SITE}
+    <NeedsServer what="Seeing other people's runs" />
+  {:else}
+    <p class="quiet small">For programs: the <a href="{ROOT}/openapi/swagger">REST interface</a>.</p>
+  {/if}
 </main>
 
 <style>

@@ -1,10 +1,11 @@
 <script lang="ts">
   /** Page of graded logs: the upload form, a submission, or a class. */
   import { untrack } from "svelte";
-  import { type GradeRoute, gradeRoute } from "../routing/routes";
+  import { type GradeRoute, gradeRoute, IS_SITE } from "../routing/routes";
   import { link } from "../routing/router.svelte";
   import { readGrading, ApiError } from "../run/api";
   import { submissionsOf } from "../run/submissions";
+  import NeedsServer from "../ui/NeedsServer.svelte";
   import Header from "../ui/Header.svelte";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import type { LogGrading, Problem } from "../wire";
@@ -71,7 +72,8 @@
         <dt>A class</dt>
         <dd>A folder or an archive of submissions, or the download of Canvas, Moodle, Blackboard or Gradescope: you get a table of all submissions and the checks that were lost most often.</dd>
       </dl>
-      <p class="quiet small">Logs stay on this server. It deletes the oldest ones when it needs the space.</p>
+      <p class="quiet small">Logs stay {IS_SITE ? "in this browser" : "on this server"}. It deletes the oldest ones when it needs the space.</p>
+      {#if IS_SITE}<NeedsServer what="Grading C++ programs" />{/if}
     </section>
   {:else if problem}
     <div class="message">

@@ -115,19 +115,10 @@
   .foot p {
     flex: 1;
   }
-  /* Half a screen, beside the editor: the card needs the whole height, so the sidebars go below the view. */
+  /* Half a screen, beside the editor: the card needs the whole height, so the sidebar goes below the view. */
   @media (max-width: 1180px) and (min-width: 761px) {
     :global(main.desk.guided:has(.exercise)) {
-      grid-template: minmax(0, 1fr) 8rem / minmax(0, 2fr) minmax(0, 3fr) 22rem;
-      > :global(.card) {
-        grid-area: 1 / 3 / 3;
-      }
-      > :global(.centre) {
-        grid-area: 1 / 1 / 2 / 3;
-      }
-      > :global(.left) {
-        grid-area: 2 / 1;
-      }
+      grid-template: "centre left" minmax(0, 2fr) "right left" minmax(0, 1fr) / minmax(0, 1fr) 22rem;
     }
   }
 </style>

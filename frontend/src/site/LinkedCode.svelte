@@ -10,8 +10,8 @@
   let { packed }: { packed: string } = $props();
 
   async function load({ node, source }: SharedCode) {
-    if (!drafts.has(node)) writeDraft(node, source);
     const { error } = await saveNode(node, source);
+    if (!drafts.has(node)) writeDraft(node, source);
     if (error) throw new Error(error);
   }
 </script>

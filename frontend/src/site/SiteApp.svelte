@@ -91,7 +91,6 @@
       height: var(--screen);
     }
   }
-  /* Beside the editor, the sidebars go below the view. */
   @media (min-width: 1181px) {
     .split {
       display: grid;
@@ -101,35 +100,19 @@
       height: var(--screen);
     }
   }
+  /* Beside the editor, the workbench has room for two columns. */
   @media (min-width: 1181px) and (max-width: 1900px) {
     .split :global(main.desk) {
-      grid-template: minmax(0, 1fr) minmax(0, 1fr) / minmax(0, 1fr) 21rem !important;
-      > :global(.centre) {
-        grid-area: 1 / 1 / 3 !important;
-      }
-      > :global(.right) {
-        grid-area: 1 / 2 !important;
-      }
-      > :global(.left) {
-        grid-area: 2 / 2 !important;
-        border: solid var(--line);
-        border-width: 1px 0 0 1px;
+      grid-template-columns: auto minmax(0, 1fr) 21rem;
+    }
+    .split :global(main.desk.asking) {
+      grid-template-columns: auto minmax(0, 1fr) 0;
+      > :global(.sidebar) {
+        display: none;
       }
     }
     .split :global(main.desk.guided) {
-      grid-template: minmax(0, 1fr) 8rem / minmax(0, 2fr) minmax(0, 3fr) 21rem !important;
-      > :global(.card) {
-        grid-area: 1 / 3 / 3 !important;
-      }
-      > :global(.centre) {
-        grid-area: 1 / 1 / 2 / 3 !important;
-      }
-      > :global(.left) {
-        grid-area: 2 / 1 !important;
-      }
-      > :global(.right) {
-        grid-area: 2 / 2 !important;
-      }
+      grid-template: "left centre" minmax(0, 2fr) "left right" minmax(0, 1fr) / auto minmax(0, 1fr);
     }
   }
 </style>

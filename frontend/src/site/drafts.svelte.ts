@@ -3,7 +3,7 @@ import { SvelteMap } from "svelte/reactivity";
 import { router } from "../routing/router.svelte";
 import { ROOT } from "../routing/routes";
 import type { SharedCode } from "../routing/shareLink";
-import { freeName } from "../run/api";
+import { freeName, recognizeFile } from "../run/api";
 import { showToast } from "../ui/toasts.svelte";
 import type { ServedFile } from "../wire";
 import { siteCommand } from "./calls";
@@ -48,6 +48,13 @@ export function beginDraft(wanted: string, source: string): void {
   const node = freeName(wanted.slice(0, 36), new Set(drafts.keys()));
   writeDraft(node, source);
   router.go({ name: "write", node });
+}
+
+export async function editFile(file: File): Promise<void> {
+  // Only to be decoded: a .py is refused by its name.
+  const read = await recognizeFile(new File([file], "node")).catch(({ message }: Error) => ({ text: "", error: message }));
+  if (read.text) beginDraft(file.name.replace(/\.py$/i, ""), read.text.replace(/\r\n?/g, "\n"));
+  else showToast(read.error || "It contains no Python.", `${file.name} was not read`, "bad");
 }
 
 export const saveNode = (name: string, source: string): Promise<ServedFile> => siteCommand("save_node", { name, source });

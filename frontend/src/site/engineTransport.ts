@@ -1,8 +1,12 @@
 /** The page's transport on the static site. */
+import { isProblem } from "../run/api";
 import type { CommandSocket, transport } from "../run/transport";
 import { command, newId, parseBody, request } from "./calls";
 import { engine } from "./engine.svelte";
 import { openDemos, preparedAnswer, preparedFrame } from "./prepared";
+
+const NOT_HERE = "This browser does not have this run. Runs stay in the browser that made them; Share there makes a link that works everywhere.";
+const explained = (answer: unknown): unknown => (isProblem(answer) && answer.type.endsWith(":unknown-run") ? { ...answer, detail: NOT_HERE } : answer);
 
 /** What the page uses of a socket of Socket.IO. It connects again whenever an engine has started. */
 class EngineSocket {
@@ -28,7 +32,7 @@ class EngineSocket {
     const prepared = await preparedFrame(event, payload);
     if (prepared && engine.state !== "ready") return done(prepared);
     await openDemos(payload.run ?? "");
-    if (this.connected) done(await command(this.id, event, payload));
+    if (this.connected) done(explained(await command(this.id, event, payload)));
   }
 
   /** No answer is lost here, and the page says when the engine hangs. */

@@ -1,0 +1,205 @@
+"""The static site, in a sub-folder of a host that only has files.
+
+One visitor does everything, since each start of the engine takes seconds.
+"""
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import Browser, Page, Route, expect
+
+from ringscope.benchmarks.site import READY, ask_engine, differences, static_host
+from ringscope.history.debug_log import DebugLog
+from ringscope.scenario import load_scenario, shipped
+from ringscope.simulation.run import run
+from ringscope.site.build import build_site
+from ringscope.site.prepared import empty_server
+
+from .conftest import TIMEOUT
+from .test_logs import drop
+from .test_palette import step
+from .workbench import selected
+
+DOWN = "[data-peer]:is([data-status=crashed], [data-status=removed])"
+#: Calls every kernel of a protocol.
+STORMY = """MAX_NNB: 6
+TICKS: 300
+AT 20 CREATE käse "a value"
+AT 30 DROP 0.2 UNTIL 50
+AT 55 FAIL 3
+AT 90 RESTART 3
+AT 100 JOIN 7
+AT 120 LEAVE 2
+AT 250 DELAY 1-3 UNTIL 270
+AT 250 DUPLICATE 0.5 UNTIL 270
+AT 252 CLOG FROM 1 TO 4 UNTIL 265
+AT 255 PAUSE 5 UNTIL 260
+AT 256 READ käse
+"""
+NODE = """from ringscope import Node
+SCENARIO = "MAX_NNB: 3\\nTICKS: 3"
+class Mine(Node):
+    def start(self):
+        self.role = {}
+"""
+#: Tries the test's own host and the site's storage; its role says what was refused.
+CURIOUS = (
+    NODE.format("f'{len(refused)} refused'")
+    + """
+import js
+from pyodide.ffi import JsException, run_sync
+def request(url):
+    one = js.XMLHttpRequest.new(); one.open("GET", url, False); one.send()
+refused = []
+for attempt in (
+    lambda: request("PROBE"),
+    lambda: run_sync(js.WorkerGlobalScope.prototype.fetch.call(js.self, "PROBE")),
+    lambda: run_sync(js.FontFace.new("probe", "url(PROBE)").load()),
+    lambda: run_sync(js.caches.keys()),
+    lambda: js.indexedDB.open("probe"),
+    lambda: js.localStorage.clear(),
+):
+    try:
+        attempt()
+    except (JsException, AttributeError) as error:
+        refused.append(error)
+js.WebSocket.new("PROBE".replace("http", "ws"))
+js.Worker.new("data:text/javascript,Promise.allSettled([import('PROBE'), fetch('PROBE')])")
+"""
+)
+
+
+@pytest.fixture
+def site(tmp_path: Path) -> Path:
+    build_site(tmp_path / "host/course", demos=["two-crashes"])
+    return tmp_path / "host/course"
+
+
+def test_a_visitor_needs_no_server(browser: Browser, site: Path, tmp_path: Path) -> None:
+    size = {"width": 1280, "height": 720}
+    with browser.new_context(viewport=size, reduced_motion="reduce") as context:
+        context.set_default_timeout(TIMEOUT * 1000)
+        page, errors, requests = context.new_page(), [], []
+        page.on("pageerror", lambda error: errors.append(error))
+        context.on("request", lambda request: requests.append(request.url))
+        with static_host(site) as (address, asked):
+            sees_a_story_before_the_engine(page, address)
+            branch = asks_why_and_crashes_a_peer(page)
+            has_a_log_graded(page)
+            gets_the_runs_of_a_server(page, tmp_path)
+            link = writes_a_node(page, CURIOUS.replace("PROBE", f"{address}probe"))
+            survives_an_endless_loop(page)
+            opens_a_link_with_code(page, link)
+            assert [path for path in asked if "probe" in path] == []
+            page.evaluate("navigator.serviceWorker.ready")
+        finds_everything_again_offline(page, branch)
+    assert errors == []
+    assert [url for url in requests if not url.startswith((address, "blob:", "data:"))] == []
+
+
+def press(page: Page, name: str) -> None:
+    page.get_by_role("button", name=name, exact=True).click()
+
+
+def save(page: Page, source: str) -> None:
+    page.get_by_role("textbox", name="mine.py").press("Control+a")
+    page.keyboard.insert_text(source)
+    page.keyboard.press("Control+s")
+
+
+def expect_role(page: Page, role: str) -> None:
+    expect(page.locator("[data-peer='1']")).to_have_attribute("aria-label", re.compile(role))
+
+
+def sees_a_story_before_the_engine(page: Page, address: str) -> None:
+    held: list[Route] = []
+    page.route("**/packages-*", lambda route: held.append(route), times=1)
+    page.goto(address)
+    page.locator("button.watch").click()
+    expect(page.locator(".story [data-peer]").first).to_be_visible()
+    page.keyboard.press("End")
+    expect(page.locator(DOWN)).to_have_count(2)
+    expect(page.get_by_role("progressbar", name="Loading the engine")).to_be_visible()
+    held[0].continue_()
+    expect(page.locator(READY)).to_be_attached()
+
+
+def asks_why_and_crashes_a_peer(page: Page) -> str:
+    page.keyboard.press("w")
+    page.get_by_role("region", name="Status").get_by_text("Why?").click()
+    expect(page.locator("[aria-labelledby=why-title]")).to_contain_text("FAIL")
+    for key in ("Escape", "End", "ArrowLeft"):
+        page.keyboard.press(key)
+    page.locator("[data-peer][aria-label*=alive]").first.click()
+    selected(page).get_by_role("button", name="Crash").click()
+    expect(page).not_to_have_url(re.compile("demo-"))
+    expect(page.get_by_role("region", name="Status")).to_contain_text("planned")
+    step(page)
+    expect(page.locator(DOWN)).to_have_count(3)
+    return page.url
+
+
+def has_a_log_graded(page: Page) -> None:
+    press(page, "Share")
+    with page.expect_download() as download:
+        page.get_by_role("dialog").get_by_role("link", name="dbg.log").click()
+    assert download.value.path().read_text().count("Node failed") == 3
+    page.keyboard.press("Escape")
+    log = DebugLog(store=False)
+    run(load_scenario(shipped()["singlefailure"]), observers=[log], trace=False)
+    drop(page, {"dbg.log": log.text()})
+    expect(page.get_by_role("main")).to_contain_text(re.compile(r"30\s*(/|of)\s*30"))
+
+
+def gets_the_runs_of_a_server(page: Page, tmp_path: Path) -> None:
+    with empty_server(tmp_path / "instance") as server:
+        assert differences(page, server, STORMY, ["dbg.log", "grade", "hash", "history"]) == []
+
+
+def writes_a_node(page: Page, source: str) -> str:
+    editor = page.get_by_role("complementary", name="Your node")
+    drop(page, {"mine.py": NODE.format("= 1")})
+    press(page, "Save and play")
+    expect(editor.get_by_role("alert")).to_contain_text("mine.py:5: SyntaxError")
+    save(page, NODE.format("1 / 0"))
+    expect(editor.get_by_role("alert")).to_contain_text("ZeroDivisionError")
+    expect(editor.locator(".cm-line:has(.cm-lintRange-error)")).to_contain_text("1 / 0")
+    save(page, source)
+    expect_role(page, "6 refused")
+    expect(editor.get_by_role("alert")).to_have_count(0)
+    editor.get_by_label("Your name").fill("<b>the author")
+    press(page, "Share")
+    link = page.get_by_role("dialog").get_by_role("textbox").first
+    expect(link).to_have_value(re.compile("/course/play/#"))
+    found = link.input_value()
+    page.keyboard.press("Escape")
+    return found
+
+
+def survives_an_endless_loop(page: Page) -> None:
+    save(page, NODE.format("any(iter(int, 1))"))
+    expect(page.get_by_role("button", name="Restart the engine")).to_be_visible()
+    save(page, NODE.format("'mended'"))
+    expect_role(page, "mended")
+
+
+def opens_a_link_with_code(page: Page, link: str) -> None:
+    page.goto(link)
+    expect(page.get_by_role("main")).to_contain_text("<b>the author wrote mine.py")
+    press(page, "Run this code")
+    expect_role(page, "6 refused")
+    assert len(json.loads(ask_engine(page, "/api/runs"))) == 1, "none of the visitor's"
+    save(page, NODE.format("'foreign'"))
+    expect_role(page, "foreign")
+
+
+def finds_everything_again_offline(page: Page, branch: str) -> None:
+    page.context.new_cdp_session(page).send("Network.clearBrowserCache")
+    press(page, "Back to your own work")
+    page.get_by_role("link", name="Write your own node").click()
+    page.get_by_role("link", name="mine.py").click()
+    expect(page.get_by_role("textbox", name="mine.py")).to_contain_text("mended")
+    page.goto(branch)
+    expect(page.locator(DOWN)).to_have_count(3)

@@ -1,0 +1,56 @@
+"""The parts of the static site that need no browser."""
+
+from contextlib import closing, suppress
+from pathlib import Path
+
+import mmh3
+import msgspec
+import numpy as np
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from ringscope.server.storage.open_database import open_database
+from ringscope.site.browser import mmh3 as stand_in
+from ringscope.site.browser.journal import restore_database
+from ringscope.site.javascript import TranslationError, translate
+
+
+@given(st.binary(min_size=40, max_size=40), st.integers(0, 40), st.integers(0, 2**32 - 1))
+def test_hashes_are_those_of_the_package(data: bytes, length: int, seed: int) -> None:
+    key = data[:length]
+    assert stand_in.hash(key, seed, signed=False) == mmh3.hash(key, seed, signed=False)
+    assert stand_in.hash64(key, seed, signed=False) == mmh3.hash64(key, seed, signed=False)
+
+
+def halve(row):
+    return row[0] / 2
+
+
+def accumulate(row):
+    return np.cumsum(row)
+
+
+@pytest.mark.parametrize(("kernel", "named"), [(halve, "/ 2"), (accumulate, "np.cumsum")])
+def test_what_cannot_be_translated_is_named(kernel: object, named: str) -> None:
+    with pytest.raises(TranslationError, match=named):
+        translate([kernel])
+
+
+def test_the_commits_of_two_tabs_are_both_kept(tmp_path: Path) -> None:
+    journal: list[bytes] = []
+    add = "INSERT INTO scenarios (name, text) VALUES (?, ?)"
+    for tab in ("first", "second"):
+        with closing(open_database(tmp_path / tab)) as database:
+            database.on_commit = lambda changes: journal.append(msgspec.msgpack.encode(changes))
+            database.write(add, "both", tab)
+            with suppress(KeyError), database.transaction():
+                database.write(add, "rolled back", tab)
+                raise KeyError
+            database.write(add, tab, tab)
+    open_database(tmp_path).close()
+    file = tmp_path / "ringscope.sqlite"
+    restore_database(file, file.read_bytes(), journal)
+    with closing(open_database(tmp_path)) as database:
+        found = dict(database.rows("SELECT name, text FROM scenarios"))
+    assert found == {"both": "first", "first": "first", "second": "second"}
