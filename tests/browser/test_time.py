@@ -27,15 +27,15 @@ def expect_tick(page: Page, wanted: int) -> None:
 def test_the_grade_follows_the_cursor(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(run_at(300, READ, "read"))
     points = section(page, "grade")
-    expect(points).to_have_text("Grade 40 of 40 points")
+    expect(points).to_contain_text("Grade 40 of 40 points")
     page.locator("body").press("Home")
     expect(page.get_by_text("As of tick 0;")).to_be_visible()
-    expect(points).to_have_text("Grade 0 of 40 points")
+    expect(points).to_contain_text("Grade 0 of 40 points")
     page.goto(page.url.split("?")[0] + "?tick=230")
     expect(page.get_by_text("As of tick 230;")).to_be_visible()
-    expect(points).to_have_text("Grade 12 of 40 points")
+    expect(points).to_contain_text("Grade 12 of 40 points")
     page.locator("body").press("End")
-    expect(points).to_have_text("Grade 40 of 40 points")
+    expect(points).to_contain_text("Grade 40 of 40 points")
 
 
 def test_keys_jump_to_marks_by_kind(open_page: OpenPage, run_at: RunAt) -> None:

@@ -23,7 +23,7 @@
 </script>
 
 {#snippet grade()}
-  <Collapsible name={run.isReplay ? "log-grade" : "grade"} title="Grade" summary={score ? `${score.won} of ${score.max} points` : "not graded"} tone={score?.lost ? "bad" : "quiet"} folded={!run.isReplay}>
+  <Collapsible name={run.isReplay ? "log-grade" : "grade"} title="Grade" summary={score ? `${score.won} of ${score.max} points${run.inPast && score.open ? " by this tick" : ""}` : "not graded"} tone={score?.lost ? "bad" : "quiet"} folded={!run.isReplay}>
     <Grade {run} />
   </Collapsible>
 {/snippet}
