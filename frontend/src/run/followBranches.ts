@@ -6,12 +6,12 @@ import type { Run } from "./run.svelte";
 
 /** Open each new branch of `run` in the workbench, with the same selection. */
 export function followBranches(run: Run): void {
-  run.onBranch = (branch, focus) => {
+  run.onBranch = (branch, focus = {}) => {
     const back = run.routeAt(run.cursor);
     // A guest sees the same story in a run of their own; going back would only make another.
     if (focus.story != null) return router.replace(runRoute(branch.id, focus));
     router.go(runRoute(branch.id, { ...back, tick: null, story: null, ...focus }));
-    if (focus?.suggestions) return;
+    if (focus.suggestions) return;
     showToast(branchName(branch), `New branch at tick ${branch.forked_at}`, "good", {
       name: `Back to ${run.info ? branchName(run.info) : "the run"}`,
       run: () => router.go(back),
