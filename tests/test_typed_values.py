@@ -33,6 +33,7 @@ text = "Down."
 '''
 
 
+@pytest.mark.slow
 def test_options(tmp_path: Path) -> None:
     (conf := tmp_path / "small.conf").write_text(SMALL)
     plain, typed = (

@@ -88,7 +88,7 @@ def read_choice(text: str, choices: Iterable[str]) -> str:
     known = list(choices)
     if text in known:
         return text
-    wanted = folded(_bare(text))
+    wanted = folded(_bare(text).removesuffix("."))
     alike = [choice for choice in known if folded(choice) == wanted]
     if len(alike) == 1:
         return alike[0]
@@ -122,7 +122,7 @@ def read_flag(text: str) -> bool:
     """Return yes or no: also `1`, `true`, `on` and their opposites."""
     with suppress(UnreadableError):
         return bool(read_whole(text, 0, 1))
-    if (flag := _FLAGS.get(_bare(text).lower())) is None:
+    if (flag := _FLAGS.get(_bare(text).lower().removesuffix("."))) is None:
         raise UnreadableError("0 (no) or 1 (yes)", text)
     return flag
 

@@ -85,7 +85,7 @@ describe("the validation of a form", () => {
     ["groups", "1 |", GROUPS],
     ["groups", "0 | 1", GROUPS],
     ["groups", "5-1 | 6", GROUPS],
-    ["probability", "30%", "A number from 0 to 1, such as 0.3"],
+    ["probability", "30", "A number from 0 to 1, such as 0.3"],
     ["probability", "1.5", "A number from 0 to 1, such as 0.3"],
     ["ticks", "0", "A number of ticks, such as 3"],
     ["ticks", "1-4", "A number of ticks, such as 3"],

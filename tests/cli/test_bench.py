@@ -90,7 +90,7 @@ def test_plots_are_drawn_where_wanted(
         (["--reference-9000", "nowhere"], "nowhere does not exist"),
         (["--only", "nothing"], "there is no benchmark nothing; there are scenario, store"),
         (["--repeat", "0"], "0 is not in the range"),
-        (["--turns", "many"], "'many' is not a valid integer"),
+        (["--turns", "many"], "must be a whole number, found 'many'"),
     ],
 )
 def test_bad_input_exits_with_2_and_a_sentence(

@@ -47,7 +47,7 @@ def test_every_crash_of_a_scenario(invoke: Invoke, small: Path) -> None:
         (["--faults", "storm"], "no class of faults 'storm'"),
         (["--every", "STORM"], "unknown verb 'STORM'"),
         (["--every", "FAIL", "--faults", "loss"], "either --faults or --every"),
-        (["--every", "FAIL", "--ticks", "9-1"], "--ticks must rise"),
+        (["--every", "FAIL", "--ticks", "9-1"], "did you mean 1-9?"),
         (["--every", "FAIL", "--ticks", "500-600"], "ends at tick 199"),
         (["--ticks", "1-9"], "add --every FAIL"),
         (["--promise", "luck"], "no property 'luck'; there are replicas"),

@@ -6,6 +6,7 @@ import sqlite3
 from contextlib import closing
 from pathlib import Path
 
+import pytest
 from tests.server.conftest import application
 
 import ringscope as rs
@@ -20,6 +21,7 @@ INJECTED = "AT 30 READ “tea”"
 RUN_ID = "1b64e25fa6613034"
 
 
+@pytest.mark.slow
 def test_in_the_database_and_in_a_link(tmp_path: Path) -> None:
     folder = shutil.copytree(Path(__file__).parent / "stored-0.6/instance", tmp_path / "instance")
     with closing(sqlite3.connect(folder / "ringscope.sqlite")) as file, file:

@@ -20,7 +20,9 @@ LINES = {
     "TICKS: 1000": "TICKS: 1,000 ¦ TICKS: 1 000 ¦ ticks=1_000 ¦ TICKS: 1e3 ¦ TICKS: 1000 ticks",
     "DROP_MSG: 1 MSG_DROP_PROB: 0.1": "DROP MSG: yes, msg-drop-prob: 10 % ¦ "
     "dropMsg=TRUE;MSG_DROP_PROB=0,1",
-    "STORE: CASE-3": "STORE=CASE-3 ¦ store: case 3",
+    "STORE: CASE-3": "STORE=CASE-3 ¦ store: case 3 ¦ STORE: CASE-3. ¦ ＳＴＯＲＥ：CASE-3",
+    "MSG_DROP_PROB: 0.01": "MSG_DROP_PROB: 1  % ¦ MSG_DROP_PROB:,01 ¦ MSG_DROP_PROB:,0.01",
+    "AT 9 READ k VIA 3": "AT 9 READ k via=3 ¦ AT 9 READ k, VIA: 3",
     "MEMBERSHIP: ALL_TO_ALL": "membership: all-to-all ¦ MEMBERSHIP: All to all",
     "AT 120 FAIL 3": "AT120 FAIL 3 ¦ @120 FAIL 3 ¦ 120 FAIL 3 ¦ 120: fail 3 ¦ TICK 120 FAIL 3 ¦ "
     "At tick 120, fail peer 3. ¦ AT 120: FAIL node 3; ¦ t=120 FAIL 3 ¦ FAIL 3 at tick 120 ¦ "
@@ -110,6 +112,9 @@ def test_a_plain_text_stays_as_it_is() -> None:
         (f"sede = 7\n{TEN}", "did you mean SEED?"),
         (f"{TEN}AT 9 FAIL 3 peers", "complete before 'peers'"),
         (f"{TEN}AT 1.000 HEAL", "can mean 1 or 1000"),
+        (f"{TEN}SEED:\nAT 9 HEAL", "SEED has no value"),
+        (f"{TEN}SEED: 7 ; TICKS: 300", "can be a comment or count"),
+        (f"{COURSE}seed=7 is lucky", "stands within other text"),
         ("NODE: 10", "did you mean MAX_NNB: 10?"),
         (f"{TEN}NODES: raft", "did you mean NODE: raft?"),
         (f"{TEN}AT 9 CREATE “my key", "is not closed"),

@@ -15,6 +15,7 @@ MAX_TEXT = 4000
 BARE_WORD = re.compile(r'(?!(?i:via)\Z)[^\s"\\#]+')
 
 _WORD = re.compile(r'\s*(?:(#.*)|"((?:[^"\\]|\\.)*)"(?=\s|$)|([^\s"]+)(?=\s|$))', re.DOTALL)
+_MISTAKABLE = re.compile(r"//|(?i:via)[:=]\d*")
 _ESCAPE = re.compile(r"\\(.)", re.DOTALL)
 
 
@@ -173,7 +174,9 @@ def quote_word(text: str, is_key: bool = False) -> str:
     """
     if normalize(text) != text:
         return '"' + re.sub(r'["\\]|[^ -~]', r"\\\g<0>", text) + '"'
-    is_bare = BARE_WORD.fullmatch(text) and text[0] not in QUOTES and text != "//"
+    is_bare = (
+        BARE_WORD.fullmatch(text) and text[0] not in QUOTES and not _MISTAKABLE.fullmatch(text)
+    )
     if is_bare and text[-1] not in (",;:." if is_key else ",;"):
         return text
     return in_quotes(text)

@@ -22,7 +22,7 @@ class ReadingCommand(click.Command):
                     parameter.type = _Number(kind.min, kind.max, kind.min_open, kind.max_open)
 
 
-class _Reading(click.ParamType):
+class _Reading(click.ParamType):  # type: ignore[type-arg]
     """Reads the text, and leaves the bounds to click's type."""
 
     def read(self, text: str) -> object:

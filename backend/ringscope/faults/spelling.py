@@ -103,7 +103,8 @@ def _respell_numbers(text: str, action: type[Action]) -> str:
     plain = _NOUN.sub(
         lambda noun: noun[0] * (noun[0].strip().upper() in keywords), normalize(typed)
     )
-    plain = re.sub(r",(?= [A-Za-z])|(?<=[A-Za-z]):(?= )|(?<=\d) (?=%)", "", plain).rstrip(",;. ")
+    plain = re.sub(r"(?<=[A-Za-z]) ?[:=] ?", " ", plain).replace(" percent", "%")
+    plain = re.sub(r",(?= [A-Za-z])|(?<=\d) (?=%)", "", plain).rstrip(",;. ")
     if plain == typed and (not comment or (text[len(code)] == "#" and code[-1:].isspace())):
         return text
     return f" {plain}".rstrip() + "".join(f" #{remark}" for remark in comment)
@@ -120,7 +121,8 @@ def _respell_texts(
     sign = words.pop(key + 1) if has_sign else None
     for place, word in enumerate(words[: max(texts) + 1]):
         is_remark = word[0] == "//" and texts.get(place) and words[place + 1 :]
-        if word["comment"] or word[0].upper() == "VIA" or is_remark:
+        is_via = re.fullmatch(r"(?i)via([:=]\d*)?" if texts.get(place) else "(?i)via", word[0])
+        if word["comment"] or is_via or is_remark:
             break
         if place == key + 1 and word[0].endswith(",") and words[key][0].endswith(","):
             habits = habits._replace(line_end=",")

@@ -173,7 +173,8 @@ def _end_of_line(text: str, position: int) -> int:
 
 def _value(text: str, key: re.Match[str]) -> re.Match[str] | None:
     position = _skip_gap(text, key.end())
-    return None if _KEY.match(text, position) else _VALUE.match(text, position)
+    is_missing = _KEY.match(text, position) or _TIMELINE.match(text, position)
+    return None if is_missing else _VALUE.match(text, position)
 
 
 def _comes_next(name: str, seen: dict[str, int]) -> bool:

@@ -6,6 +6,7 @@ left to `conf_syntax`, which names it.
 """
 
 import re
+import unicodedata
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.actions.operations import ClientOperation
@@ -30,11 +31,11 @@ _NAME = f"(?ai:{_NAMES.replace('_', '[-_ ]?')})"
 _MARKS = "".join(QUOTES) + "」"
 _KEY = re.compile(
     rf"(?:(?i:export|set) |--)?[{_MARKS}*]{{0,2}}(?P<name>{_NAME})[{_MARKS}*{ZERO_WIDTH}]{{0,2}}"
-    r"(?P<sign>\s*+(?::=|=>|->|:[,;](?!\d*\.)|[:=：＝,;])\s*+|\s++)"
+    r"(?P<sign>\s*+(?::=|=>|->|(?<!PROB):,|:,(?=0\.)|:;|[:=：＝,;])\s*+|\s++)"
 )
 _VALUE = re.compile(
     rf"(?P<value>[{_MARKS}][^{_MARKS}]{{1,80}}[{_MARKS}]|\d{{1,3}}(?:[^\S\t]\d{{3}}){{1,6}}\b"
-    rf"|[\d.,]{{1,20}}\s%|(?i:all to all|case \d+)"
+    rf"|[\d.,]{{1,20}}\s+%|(?i:all to all|case \d+)"
     rf"|[^\s#]{{1,400}}?(?=(?:{_NAMES})\s*:|[,;]{_NAME}[:=]|[,;}}]{{0,40}}(?:\s|$|#|//)))"
     r"(?:(?<=\d) (?:peers|nodes|ticks|keys)\b(?!\s*[:=\d]))?(?:\s?[,;}]++(?=\s*$)|[,;}]*)"
 )
@@ -115,7 +116,10 @@ class _Speller:
         if _NO_CONTENT.match(text):
             return f"# {line}"
         for inner in dict.fromkeys((_unwrapped(text), text)):
-            if plain := self._settings(inner) or self._action(inner):
+            plain = self._settings(inner) or self._action(inner)
+            if not plain and not inner.isascii():  # such as full-width letters
+                plain = self._settings(unicodedata.normalize("NFKC", normalize(inner)))
+            if plain:
                 self.has_begun = True
                 return indent + plain
         if text[0] in QUOTES and _unwrapped(text).startswith("#"):
@@ -150,6 +154,10 @@ class _Speller:
         rest = text[position:]
         if not plain or not rest:
             return plain
+        if re.match(rf";\s*({_NAME}\s*[:=]|AT\s+\d)", rest):
+            raise ScenarioError(
+                f"{shown(rest)} can be a comment or count; begin it with #, or on a new line"
+            )
         if rest.startswith("#") or _NO_CONTENT.match(rest):
             return plain + " " * (not plain[-1].isspace()) + "# " * (rest[0] != "#") + rest
         if action := self._action(rest):
@@ -197,6 +205,10 @@ class _Speller:
         respelled = respell_action(action, VERBS, self._habits)
         if _is_operation(action) and respelled.replace('"', "") != action.replace('"', ""):
             self._complaints.note(f"read as {shown(respelled)}", self._number)
+        two = re.match(r"(?i)(?:READ|DELETE)\s+(\w+)\s+(?!VIA\b)\w", respelled)
+        if two and two[1] not in self._habits.created:
+            note = f'the key is {shown(two[1])}; write one with blanks as "my key"'
+            self._complaints.note(note, self._number)
         return head + respelled
 
     def _check_prose(self, text: str) -> None:
@@ -205,7 +217,7 @@ class _Speller:
             not text[:4].isupper() or re.search(r"(?i)\b(test|scenario)", text)
         )
         is_short = re.fullmatch(r"[A-Za-z]+ (peer |node )?\d+\s*", text) and self.has_begun
-        is_verb = re.split(r"\s", text, maxsplit=1)[0].upper() in VERBS
+        is_verb = re.split(r"[\s(]", text, maxsplit=1)[0].upper() in VERBS
         if not is_prose and (is_verb or is_short) and _is_action(text):
             raise ScenarioError(
                 f"{shown(text.strip())} has no tick; write AT and a tick before it, as in "
@@ -217,7 +229,7 @@ class _Speller:
             is_near = suggest_key(pair[1]) not in ("", "NODE", "RULES", *self._given)
             if (is_near and re.search(r"=|\d", text)) or (pair[2] and pair[1].isupper()):
                 raise unknown_key(pair[1])
-        if inner := re.search(rf"\b({_NAMES}) ?=", text):
+        if inner := re.search(rf"\b({_NAMES}|^{_NAME}) ?=", text):
             raise ScenarioError(
                 f"{inner[1]} stands within other text; give it its own line, or begin that with #"
             )
@@ -236,7 +248,7 @@ def _unwrapped(text: str) -> str:
 
 def _one_word(value: str) -> str:
     """Return a value without quotes and blanks, where that keeps its meaning."""
-    word = re.sub(r"(?<=\d)\s(?=\d{3}\b|%)", "", read_word(value).strip())
+    word = re.sub(r"(?<=\d)\s+(?=\d{3}\b|%)", "", read_word(value).strip())
     word = re.sub(r"(?<=[A-Za-z])\s", "-", word)
     return word if re.fullmatch(rf"[^\s#{_MARKS}][^\s#]*", word) else value
 
