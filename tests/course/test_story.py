@@ -945,3 +945,8 @@ def test_every_sentence_is_true(text: str) -> None:
 def test_sides_do_not_suspect_a_peer_that_came_back_during_the_split() -> None:
     lines = "AT 10 FAIL 6\nAT 45 PARTITION 1-3 | 4-6\nAT 46 RESTART 6\n"
     assert not any("suspects all" in text for text in told(f"MAX_NNB: 6\nTICKS: 80\n{lines}"))
+
+
+def test_a_partition_that_replaces_another_leaves_the_network_split() -> None:
+    lines = "AT 45 PARTITION 1-2 | 3-6\nAT 45 PARTITION HALVES\n"
+    assert not any("whole again" in text for text in told(f"MAX_NNB: 6\nTICKS: 80\n{lines}"))

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from ringscope.course.story.reactions import Reactions, chapter_title, ticks_after
 from ringscope.course.story.scene import AFTERMATH_TICKS, Scene, StoryContext
 from ringscope.faults.fault import LastingFault, NetworkFault
+from ringscope.faults.network import Split
 from ringscope.faults.peers import Skew
 from ringscope.history.operations import OperationView
 from ringscope.history.story_facts import GroupChange, StoredCopy, StoryFacts
@@ -160,9 +161,10 @@ class FaultScenes:
         """Yield the scenes of the end of a fault."""
         fault, tick = change.fault, change.tick
         assert fault is not None
-        if not fault.peers and any(
-            type(other) is type(fault) for other in active_faults(self._run, tick)
-        ):
+        others = active_faults(self._run, tick)
+        if isinstance(fault, Split) and any(isinstance(other, Split) for other in others):
+            return  # the next partition has replaced it
+        if not fault.peers and any(type(other) is type(fault) for other in others):
             return  # another fault has the same kind of effect on all messages
         complete = next(
             (time for time, is_so in self._run.complete_since if is_so and time > tick), None
