@@ -167,6 +167,22 @@ def test_a_custom_story_is_a_file_and_a_link(
     expect(page.get_by_text("monday.toml")).to_be_visible()
 
 
+def test_a_lesson_shows_the_panels_that_it_names(open_page: OpenPage, tmp_path: Path) -> None:
+    file = tmp_path / "panels.toml"
+    file.write_text(
+        f'title = "Panels"\nsummary = "All."\nminutes = 1\nscenario = """{SMALL}"""\n'
+        '[[steps]]\nwait = "tick 20"\ntext = "Crash it."\n'
+        'highlight = ["peer 3", "panel selected", "panel faults", "panel timeline"]\n'
+    )
+    page = open_page("/learn", **STILL)
+    page.get_by_label("Choose the .toml of a lesson").set_input_files(file)
+    arrive(page, "Crash it.")
+    expect(page.get_by_role("heading", name="Faults", exact=True)).to_be_visible()
+    expect(page.get_by_role("slider").first).to_be_visible()
+    card = page.get_by_role("region", name="Selected")
+    expect(card.get_by_role("button", name="Crash")).to_be_enabled()
+
+
 def test_a_story_is_edited_where_it_stands(open_page: OpenPage, run_at: Callable[..., str]) -> None:
     page = open_page(f"{run_at(0, f'{SMALL}AT 20 CREATE tea hot', 'small')}?story=1", **STILL)
     press(page, "Edit")

@@ -12,10 +12,10 @@
 
   /** More files than this are submissions. */
   const MAX_CHOICES = 24;
-  type Choice = FileWithPath & { readonly kind: string };
+  type PlayableFile = FileWithPath & { readonly kind: string };
 
   let isDragging = $state(false);
-  let choices: readonly Choice[] = $state.raw([]);
+  let choices: readonly PlayableFile[] = $state.raw([]);
   const hasFile = (event: DragEvent) => event.dataTransfer?.types.includes("Files") ?? false;
 
   function drag(event: DragEvent) {
@@ -31,7 +31,7 @@
     const [first, ...more] = event.dataTransfer!.files;
     if (nodeOnPage.edit && first && !more.length && /\.py$/i.test(first.name)) return nodeOnPage.edit(first);
     const dropped = droppedFiles(event.dataTransfer!);
-    let found: readonly Choice[] = [];
+    let found: readonly PlayableFile[] = [];
     try {
       found = await playable(await dropped);
     } catch (error) {
@@ -44,9 +44,9 @@
   }
 
   /** Return the scenarios and lessons among the files; none if there is something to grade. */
-  async function playable(files: readonly FileWithPath[]): Promise<Choice[]> {
+  async function playable(files: readonly FileWithPath[]): Promise<PlayableFile[]> {
     if (files.length > MAX_CHOICES || files.some(({ path }) => /\.(cpp|h)$/i.test(path))) return [];
-    const found: Choice[] = [];
+    const found: PlayableFile[] = [];
     for (const one of files) {
       const { kind } = await recognize(one.file);
       if (kind === "log" || kind === "archive") return [];
@@ -55,7 +55,7 @@
     return found;
   }
 
-  function open({ file, kind }: Choice) {
+  function open({ file, kind }: PlayableFile) {
     choices = [];
     void (kind === "lesson" ? openLesson(file) : scenarioLoader.file(file));
   }

@@ -61,6 +61,8 @@
   function focusOn(step: LessonStep) {
     if (found) return void Object.assign(run.focus, { selection: found.selection, tab: found.tab });
     selectKeyOf(step, run);
+    const [peer] = highlightsOf(step, "peer");
+    if (peer && !run.selection && highlightsOf(step, "panel").includes("selected")) run.selectPeer(Number(peer));
     Object.assign(run.focus, { tab: highlightsOf(step, "view")[0] ?? null, observer: Number(highlightsOf(step, "observer")[0]) || null, why: null });
   }
 

@@ -1,6 +1,7 @@
 <script lang="ts">
   /** Picture of a scene: the ring, or one for each side of a partition. A lesson may show a view and panels. */
   import { MediaQuery } from "svelte/reactivity";
+  import FaultPalette from "../faults/FaultPalette.svelte";
   import { groupsOf } from "../ring/faultShapes";
   import { propertiesAt, STATUS_TEXTS } from "../run/history";
   import { viewIn } from "../views";
@@ -8,6 +9,8 @@
   import Grade from "../workbench/sidebar/Grade.svelte";
   import Operations from "../workbench/sidebar/Operations.svelte";
   import Properties from "../workbench/sidebar/Properties.svelte";
+  import SelectionPanel from "../workbench/sidebar/SelectionPanel.svelte";
+  import Timeline from "../workbench/timeline/Timeline.svelte";
   import ViewTabs from "../workbench/ViewTabs.svelte";
   import { highlightsOf, NO_SCENE } from "./scene";
   import type { StoryPlayer } from "./storyPlayer.svelte";
@@ -21,9 +24,9 @@
   const step = $derived(player.step ?? NO_SCENE);
   const isLesson = $derived(player.lesson?.form === "workbench");
   const view = $derived(isLesson && (viewIn(run).name !== "ring" || run.observer !== null) ? viewIn(run) : null);
-  const panels = $derived(isLesson ? highlightsOf(step, "panel").filter((name) => ["properties", "operations", "grade"].includes(name)) : []);
+  const panels = $derived(isLesson ? highlightsOf(step, "panel") : []);
   const explains = $derived(isLesson && run.focus.why !== null);
-  const hasAside = $derived(explains || panels.length > 0);
+  const hasAside = $derived(explains || panels.some((name) => name !== "timeline"));
   const properties = $derived(propertiesAt(run.properties, run.shown!.tick).filter(({ name }) => highlightsOf(step, "property").includes(name)));
 
   /** Maximum number of rings side by side. */
@@ -64,11 +67,14 @@
     <div class="box aside" data-own-keys><WhyPanel {run} onclose={closeExplanation} /></div>
   {:else if hasAside}
     <div class="box aside stack" data-own-keys>
+      {#if panels.includes("selected")}<SelectionPanel {run} />{/if}
+      {#if panels.includes("faults")}<h2>Faults</h2><FaultPalette {run} />{/if}
       {#if panels.includes("operations")}<h2>Operations</h2><Operations {run} />{/if}
       {#if panels.includes("properties")}<h2>Properties</h2><Properties {run} />{/if}
       {#if panels.includes("grade")}<h2>Grade</h2><Grade {run} />{/if}
     </div>
   {/if}
+  {#if panels.includes("timeline")}<div class="view below" data-own-keys><Timeline {run} /></div>{/if}
 </section>
 
 <style>
@@ -85,6 +91,9 @@
   }
   .single {
     margin: 1rem;
+  }
+  .below {
+    grid-column: 1 / -1;
   }
   .rings {
     display: grid;
