@@ -15,6 +15,7 @@ GOLDEN = Path(__file__).parent.parent / "golden"
     ("msgdropsinglefailure", "", [30, 30, 40, 20, 30]),
     ("msgdropsinglefailure", "Node 0.0.0.9:0 removed at time 9", [30, 30, 30, 20, 20]),
     ("msgdropsinglefailure", "Node 1.0.0.0:0 joined at time 9", [30, 30, 40, 20, 30]),
+    ("msgdropsinglefailure", "removed a failed peer", [30, 30, 40, 10, 10]),
     ("singlefailure", "sending failed", [30, 30, 30, 10, 10]),
     ("singlefailure", "Node 1.0.0.0:0 joined at time 9", [30, 30, 30, 30, 20]),
 ])  # fmt: skip

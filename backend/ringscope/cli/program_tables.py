@@ -50,6 +50,8 @@ def print_grade(grade: "ProgramGrade", file: TextIO, in_detail: bool) -> None:
     kind = f" ({grade.kind.upper()})" if grade.kind else ""
     console.print(f"[bold]{escape(grade.name)}[/bold]{kind}: {_verdict(grade)}")
     if not in_detail:
+        if grade.error:
+            console.print(f"    {escape(grade.error)}", soft_wrap=True)
         return
     if not grade.built:
         for line in grade.compiler:

@@ -71,9 +71,14 @@ def grade_membership(
     if test == "single":
         return [*results, _accuracy(test, failures, removals, peers)]
     results = [result.worth(edition.drop_points) for result in results]
-    if edition.drop_accuracy:  # this check was never changed to look for the whole phrase
-        results.append(_accuracy(test, unique(grep_file(grep("failed"), lines)), removals, peers))
-    return results
+    if not edition.drop_accuracy:
+        return results
+    # This check looks for the bare word.  With several lines its grep fails, and so finds no fault.
+    with_word, is_removed = unique(grep_file(grep("failed"), lines)), results[-1].check.evidence
+    if len(with_word) > 1 and is_removed:
+        reason = "Several lines have the word 'failed', so the grader sees no false removal."
+        return [*results, official_result("drop.accuracy", True, reason, with_word, decided=None)]
+    return [*results, _accuracy(test, failures, removals, peers)]
 
 
 def _join(

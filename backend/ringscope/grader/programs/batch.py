@@ -19,7 +19,7 @@ from ringscope import __version__
 from ringscope.course.editions import NEWEST_EDITION, EditionName
 from ringscope.course.official import Assignment
 from ringscope.grader.log_sources import CannotGradeError
-from ringscope.grader.programs.crash import find_crash
+from ringscope.grader.programs.crash import SANITIZER_FLAGS, find_crash
 from ringscope.grader.programs.node_python import install_python
 from ringscope.grader.programs.object_cache import ObjectCache
 from ringscope.grader.programs.own_tests import OwnTests
@@ -160,7 +160,8 @@ class Batch:
             remove(self.base)
             raise
         self.is_isolated = self._sandboxes.bubblewrap
-        self._objects = ObjectCache(self.base / "objects") if len(submissions) > 1 else None
+        self._objects = ObjectCache(self.base / "objects")
+        self._sanitized = ObjectCache(self.base / "sanitized", SANITIZER_FLAGS)
         self._slots: queue.Queue[int] = queue.Queue()  # each running command has one
         for slot in range(jobs):
             self._slots.put(slot)
@@ -249,7 +250,9 @@ class Batch:
             install_scenarios(sources, crashed)
             names, limits = [one.name for one in crashed], (options.build_limits, options.limits)
             with self._runner() as run:
-                sites = find_crash(sources, folder / "sanitized", names, run, *limits)
+                sites = find_crash(
+                    sources, folder / "sanitized", names, run, *limits, self._sanitized
+                )
             crashes = {name: site.text for name, site in sites.items()}
         lent = [name for name in SUBMITTED_FILES if name in files and name not in submission.files]
         notes = [f"Not handed in, and taken from the skeleton: {join_words(lent)}."] if lent else []

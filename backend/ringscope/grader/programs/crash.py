@@ -13,6 +13,7 @@ from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
 from ringscope.grader.log_sources import CannotGradeError
+from ringscope.grader.programs.object_cache import ObjectCache
 from ringscope.grader.programs.program import PROGRAM, build
 from ringscope.grader.programs.sandbox import Runner, SandboxLimits, new_sandbox
 from ringscope.grader.programs.workspace import copy_tree
@@ -27,12 +28,13 @@ _QUOTED, _LAST_WORDS = 160, 2000
 #: The most memory errors that are named.
 MAX_ERRORS = 3
 
+SANITIZER_FLAGS = "-w -g1 -O0 -fsanitize-recover=address -fsanitize=address"
 #: Stands in for a compiler, since Makefiles name theirs and its flags in many ways.  The template
 #: itself lacks `return` statements, which is fatal only in optimised code.
-_COMPILER = """#!/bin/sh
+_COMPILER = f"""#!/bin/sh
 case " $*" in *" -O"[123sf\\ ]*) more=,return ;; esac
-PATH=${PATH#*:}
-exec "${0##*/}" "$@" -w -g1 -O0 -fsanitize=address$more -fsanitize-recover=address
+PATH=${{PATH#*:}}
+exec "${{0##*/}}" "$@" {SANITIZER_FLAGS}$more
 """
 _COMPILERS = ("g++", "c++", "clang++", "gcc", "cc", "clang")
 _WITH_COMPILERS = ("/bin/sh", "-c", 'PATH="$PWD/../bin:$PATH"; exec "$@"', "sh")
@@ -110,18 +112,20 @@ def find_crash(
     run: Runner,
     build_limits: SandboxLimits,
     limits: SandboxLimits,
+    objects: ObjectCache | None = None,
 ) -> dict[str, CrashReport]:
     """Build `sources` again in the new folder `sandbox`; return where each scenario crashes.
 
     confs: names of files in `testcases`, without `.conf`.  One is left out if no line of the
     student is found: the build may fail, and a crash may depend on the seed.
+    objects: a cache with `SANITIZER_FLAGS`.
     """
     found: dict[str, CrashReport] = {}
     with suppress(OSError, CannotGradeError):
         work, printed = new_sandbox(sandbox), sandbox.with_suffix(".txt")
         copy_tree(sources, work, (".o",))
         code = _own_code(work)  # before a Makefile can replace files with links
-        if not _build_with_sanitizers(sandbox, run, build_limits):
+        if not _build_with_sanitizers(sandbox, run, build_limits, objects):
             return {}
         # The sanitizer reserves terabytes of address space, so it has to limit memory itself.
         options = f"{_OPTIONS}:hard_rss_limit_mb={2 * limits.memory >> 20}"
@@ -148,12 +152,16 @@ def _own_code(work: Path) -> dict[str, bytes]:
     }
 
 
-def _build_with_sanitizers(sandbox: Path, run: Runner, limits: SandboxLimits) -> bool:
+def _build_with_sanitizers(
+    sandbox: Path, run: Runner, limits: SandboxLimits, objects: ObjectCache | None
+) -> bool:
     (sandbox / "bin").mkdir()
     for name in _COMPILERS:
         (sandbox / "bin" / name).write_text(_COMPILER)
         (sandbox / "bin" / name).chmod(0o755)
-    return build(sandbox, lambda make, *rest: run([*_WITH_COMPILERS, *make], *rest), limits).built
+    return build(
+        sandbox, lambda make, *rest: run([*_WITH_COMPILERS, *make], *rest), limits, objects
+    ).built
 
 
 def read_crash(output: str, code: Mapping[str, bytes]) -> CrashReport | None:

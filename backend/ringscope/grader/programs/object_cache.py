@@ -24,10 +24,13 @@ _MAX_SOURCE = 1 << 20
 
 
 class ObjectCache:
-    """Compiled files in `folder`, by their command and sources.  Thread-safe."""
+    """Compiled files in `folder`, by their command and sources.  Thread-safe.
 
-    def __init__(self, folder: Path) -> None:
-        self._folder = folder
+    flags: added to each command.  Debugging information changes no code, and slows the linker.
+    """
+
+    def __init__(self, folder: Path, flags: str = "-g0") -> None:
+        self._folder, self._flags = folder, flags
         self._locks: dict[str, Lock] = defaultdict(Lock)
         folder.mkdir()
         folder.chmod(0o711)
@@ -44,7 +47,7 @@ class ObjectCache:
             sources, name = _sources(work, f"{command[1]}.cpp"), f"{command[1]}.o"
             if not sources:
                 continue
-            compiled = self._compiled(command[0], sources, name, run, limits)
+            compiled = self._compiled(f"{command[0]} {self._flags}", sources, name, run, limits)
             if not compiled:  # make will show the error
                 return
             with suppress(OSError), open(work / name, "xb") as file:

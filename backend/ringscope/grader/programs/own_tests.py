@@ -9,8 +9,7 @@ from typing import Annotated, Literal
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.course.campaign import has_test
-from ringscope.course.official import Assignment
+from ringscope.course.official import Assignment, course_test
 from ringscope.course.report import Check, LostPoints, Section
 from ringscope.grader.log_sources import CannotGradeError
 from ringscope.intake import IntakeError, read_file
@@ -110,7 +109,7 @@ def _for_framework(scenario: Scenario) -> str:
         text += f"CRUD_TEST: {scenario.crud_test}\n"
     read, settings = parse_scenario(text, scenario.name), ScenarioSettings.__dataclass_fields__
     is_same = all(getattr(read, name) == getattr(scenario, name) for name in settings)
-    if scenario.timeline or not is_same or not has_test(scenario):
+    if scenario.timeline or not is_same or course_test(scenario) is None:
         raise CannotGradeError(
             f"{scenario.name}.conf: the course's C++ framework plays only MAX_NNB with CRUD_TEST, "
             "or with SINGLE_FAILURE, DROP_MSG and MSG_DROP_PROB; if the test is for nodes in "
