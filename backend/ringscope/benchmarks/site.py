@@ -129,7 +129,7 @@ def _measure(page: Any, address: str, megabits: float) -> None:
             seconds = time.monotonic() - began
             click.echo(f"{visit}: {what} after {seconds:.1f} s, {page.evaluate(loaded):.2f} MB")
         page.evaluate("navigator.serviceWorker.ready")
-    for peers, ticks in ((10, 700), (10, 10_000), (100, 700), (100, 3000)):
+    for peers, ticks in ((10, 700), (100, 700)):
         text = f"MAX_NNB: {peers}\nTICKS: {ticks}\nCRUD_TEST: READ\n"
         run = json.loads(ask_engine(page, "/api/runs", {"text": text, "paused": True, "speed": 0}))
         page.goto(f"{address}?at=runs/{run['id']}")

@@ -90,7 +90,7 @@ def _collect_packages(packages: Path) -> None:
     )  # fmt: skip
     for wheel in wheels.iterdir():
         with ZipFile(wheel) as archive:
-            archive.extractall(packages, filter(_is_used, archive.namelist()))
+            archive.extractall(packages, [name for name in archive.namelist() if _is_used(name)])
 
 
 def _is_used(name: str) -> bool:

@@ -1,5 +1,6 @@
 """Answers that the page shows while its engine is loading.  A server gives them at the build."""
 
+import re
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from itertools import pairwise, starmap
@@ -13,6 +14,8 @@ from ringscope.site.demos import start_demo
 from ringscope.testcases import NODES_DIR
 
 _LISTS = ("scenarios", "runs", "lessons", "exercises", "faults", "words")
+#: The paragraph of a skeleton about a command that visitors do not have.
+_HOW_TO_SERVE = re.compile(r'\n\n`ringscope serve .*?(?=\n\n|""")', re.DOTALL)
 
 
 @contextmanager
@@ -31,7 +34,10 @@ def lists(app: Flask) -> dict[str, str]:
 def node_sources() -> dict[str, dict[str, str]]:
     """Return what a node can begin with, by name."""
     return {
-        kind: {path.stem: path.read_text("utf-8") for path in sorted(folder.glob("*.py"))}
+        kind: {
+            path.stem: _HOW_TO_SERVE.sub("", path.read_text("utf-8"))
+            for path in sorted(folder.glob("*.py"))
+        }
         for kind, folder in (("skeletons", NODES_DIR / "skeletons"), ("examples", NODES_DIR))
     }
 

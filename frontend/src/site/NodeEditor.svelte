@@ -93,7 +93,7 @@
     padding: 0.5rem 0.75rem;
   }
   h2 {
-    flex: 1;
+    flex: 1 1 7rem;
     font-size: 1rem;
   }
   .code {

@@ -3,7 +3,7 @@ import { showToast } from "../ui/toasts.svelte";
 import { journal } from "./journal";
 import { type EngineCall, type EngineMessage, type EngineStart, PULSE } from "./messages";
 import { SANDBOX_PAGE } from "./sandboxPage";
-import { download, MANIFEST } from "./siteFiles";
+import { fetchFile, MANIFEST } from "./siteFiles";
 import workerUrl from "./worker?worker&url";
 
 /** Seconds of silence after which the engine may hang. */
@@ -45,7 +45,7 @@ class Engine {
     [this.state, this.loaded, this.suspectsJournal] = ["loading", 0, false];
     try {
       const script = await (await fetch(workerUrl)).text();
-      const files = Object.entries(MANIFEST.engine).map(async ([name, file]) => [name, await (await download(file, (count) => (this.loaded += count))).arrayBuffer()]);
+      const files = Object.entries(MANIFEST.engine).map(async ([name, file]) => [name, await (await fetchFile(file, (count) => (this.loaded += count))).arrayBuffer()]);
       const loaded = Object.fromEntries(await Promise.all(files));
       const [copy = new Uint8Array(), ...later] = (await this.keep(() => journal.read())) ?? [];
       this.suspectsJournal = copy.length > 0;

@@ -4,7 +4,7 @@ import { restoreSnapshots, type SavedRun } from "../run/savedSource";
 import type { Frame, Snapshot, StartBody } from "../wire";
 import { siteCommand } from "./calls";
 import { engine } from "./engine.svelte";
-import { download, MANIFEST, startData } from "./siteFiles";
+import { fetchFile, MANIFEST, startData } from "./siteFiles";
 
 interface PreparedDemo {
   readonly answers: Readonly<Record<string, string>>;
@@ -26,7 +26,7 @@ export async function preparedDemo(text: string): Promise<PreparedDemo | null> {
 }
 
 async function load(name: string): Promise<PreparedDemo> {
-  const file: Pick<PreparedDemo, "answers"> & Pick<SavedRun, "pictures"> & { frame: string } = await (await download(MANIFEST.demos[name]!)).json();
+  const file: Pick<PreparedDemo, "answers"> & Pick<SavedRun, "pictures"> & { frame: string } = await (await fetchFile(MANIFEST.demos[name]!)).json();
   return { answers: file.answers, frame: JSON.parse(file.frame), snapshots: restoreSnapshots(file.pictures) };
 }
 

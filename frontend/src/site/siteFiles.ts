@@ -15,7 +15,7 @@ export const MANIFEST = JSON.parse(document.getElementById("manifest")!.textCont
 };
 
 /** `onBytes`: gets the size of each piece of a large file, which gives way to the others. */
-export async function download({ path }: SiteFile, onBytes?: (count: number) => void): Promise<Response> {
+export async function fetchFile({ path }: SiteFile, onBytes?: (count: number) => void): Promise<Response> {
   const response = await fetch(`${ROOT}/${path}`, { priority: onBytes ? "low" : "high" });
   if (!response.ok) throw new Error(`${path} has status ${response.status}`);
   const counter = new TransformStream<Uint8Array<ArrayBuffer>, BufferSource>({
@@ -28,4 +28,4 @@ export async function download({ path }: SiteFile, onBytes?: (count: number) => 
 }
 
 /** Answers of an unused server by path, and sources of nodes by name. */
-export const startData: Promise<{ answers: Texts; skeletons: Texts; examples: Texts }> = download(MANIFEST.start).then((file) => file.json());
+export const startData: Promise<{ answers: Texts; skeletons: Texts; examples: Texts }> = fetchFile(MANIFEST.start).then((file) => file.json());

@@ -28,12 +28,12 @@ from ringscope.server.web.rest import serve_rest
 from ringscope.site.browser import commands
 from ringscope.site.browser.journal import restore_database
 from ringscope.site.browser.threads import sleep, spawn
-from ringscope.site.browser.workers import InlineWorkerPool
+from ringscope.site.browser.workers import InlineWorkerPool, yield_between_ticks
 
 _log = logging.getLogger(__name__)
 
-#: All of the database is in memory, and is read at each visit.
-_LIMITS = ServerLimits(peers=1000, stored_runs=200, log_room=64_000_000)
+#: All of the database is in memory, and is read at each visit.  Python is slower here.
+_LIMITS = ServerLimits(peers=1000, stored_runs=200, log_room=64_000_000, check_seconds=300.0)
 _EVENTS = EVENTS | {
     one.__name__: Command(one, "anyone")
     for one in (commands.save_node, commands.read_node, commands.open_demo)
@@ -52,6 +52,7 @@ class BrowserEngine:
         folder = Path.cwd()
         changes = (one.to_bytes() for one in journal)
         restore_database(folder / "ringscope.sqlite", copy.to_bytes(), changes)
+        yield_between_ticks()
         runtime = Runtime(time.monotonic, sleep, spawn)
         self._server = create_services(folder, _LIMITS, runtime, self, pool=InlineWorkerPool)
         self._app = Flask(__name__, static_folder=None)

@@ -1,8 +1,10 @@
 """Workers without processes: tasks run in time slices, in the green thread that waits for them."""
 
 from collections.abc import Callable, Iterator
+from contextvars import ContextVar
 from typing import TypeVar
 
+from ringscope.events import AnyEvent
 from ringscope.server.jobs.channel import decode_result, encode_result
 from ringscope.server.jobs.task import Task, TaskContext
 from ringscope.server.jobs.task_kinds import TaskKind
@@ -10,8 +12,25 @@ from ringscope.server.jobs.worker import as_problems
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import Worker
 from ringscope.server.runtime import Runtime, always_wanted
+from ringscope.simulation.cluster import Cluster
 
 T = TypeVar("T")
+
+#: Kinds of tasks that play many runs without yielding, since a server gives them a process.
+_UNYIELDING = ("hunts", "checks")
+_before_tick: ContextVar[Callable[[], None] | None] = ContextVar("before_tick", default=None)
+
+
+def yield_between_ticks() -> None:
+    """Let clusters yield for the tasks that do not, so that these can be watched and cancelled."""
+    advance = Cluster.advance
+
+    def yielding(self: Cluster, until: int) -> list[AnyEvent]:
+        if yield_now := _before_tick.get():
+            yield_now()
+        return advance(self, until)
+
+    Cluster.advance = yielding  # type: ignore[method-assign]
 
 
 class InlineWorkerPool(WorkerPool):
@@ -39,6 +58,10 @@ class _InlineWorker(Worker):
 
         with self._lock, as_problems(task):
             self.check()
-            for result in task.results(self._context.with_yield(yield_now)):
-                yield decode_result(task, bytearray(encode_result(result)))  # a copy, as ever
-                yield_now()
+            _before_tick.set(yield_now if task.kind in _UNYIELDING else None)
+            try:
+                for result in task.results(self._context.with_yield(yield_now)):
+                    yield decode_result(task, bytearray(encode_result(result)))  # a copy, as ever
+                    yield_now()
+            finally:
+                _before_tick.set(None)
