@@ -7,8 +7,11 @@ from click.testing import CliRunner
 from tests.server.conftest import application
 
 from ringscope.cli import main
+from ringscope.course.lessons.conditions import LessonError
 from ringscope.course.lessons.lesson_file import parse_lesson
 from ringscope.course.lessons.resolve import resolve_lesson
+from ringscope.scenario import ScenarioError
+from ringscope.scenario.recorded import recorded_run
 from ringscope.server.web.factory import Config
 
 SMALL = "MAX_NNB: 4\nTICKS: 40\nAT 9 CREATE tea hot\nAT 20 FAIL 4\n"
@@ -68,3 +71,11 @@ def test_lessons() -> None:
     }.items():  # fmt: skip
         typed = typed.replace(plain, other)
     assert resolve_lesson(parse_lesson(typed, "my")) == resolve_lesson(parse_lesson(LESSON, "my"))
+
+
+@pytest.mark.parametrize("sign", "[9")
+def test_endless_values_are_refused(sign: str) -> None:
+    with pytest.raises(ScenarioError, match="no complete recording"):
+        recorded_run(['{"seed":' + sign * 50_000])
+    with pytest.raises(LessonError):
+        parse_lesson("seed = " + sign * 50_000, "my")

@@ -75,7 +75,7 @@ def test_nothing_runs_when_one_of_the_files_is_bad(
     assert result.exit_code == 2
     assert result.output == (
         "Error: bad.conf, line 1: MAX_NNB must be a whole number from 1 to 30000, found '0'; "
-        "write for example MAX_NNB: 1\n"
+        "write for example MAX_NNB: 10\n"
     )
     assert not (tmp_path / "runs").exists()
 

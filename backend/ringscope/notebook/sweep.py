@@ -197,7 +197,11 @@ class SweepResults(dict[str, Numbers]):
         if self._file is not None:
             self._file.seek(0)
             text = self._file.read()
-            if text and not text.endswith(b"\n"):  # nothing is cut off: it may be a user's note
+            last = text.rpartition(b"\n")[2]
+            if b'[["'.startswith(last[:3]):  # nothing, or a line that was interrupted
+                text = text.removesuffix(last)
+                self._file.truncate(len(text))
+            else:  # a user's note
                 self._file.write(b"\n")
             for line in text.splitlines():
                 try:

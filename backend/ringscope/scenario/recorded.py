@@ -36,7 +36,14 @@ def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
         conf = run_to_conf(start["scenario"], int(start["seed"]), rules, injected)
     except ScenarioError as error:
         raise ScenarioError(f"has a scenario that was changed: {error.reason}") from None
-    except (AttributeError, KeyError, TypeError, ValueError) as error:
+    except (
+        AttributeError,
+        KeyError,
+        OverflowError,
+        RecursionError,
+        TypeError,
+        ValueError,
+    ) as error:
         raise ScenarioError(
             "is no complete recording: it must begin with RunStarted, and have one event per line; "
             "record the run again"

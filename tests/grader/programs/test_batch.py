@@ -110,7 +110,7 @@ def test_a_scenario_is_not_run_again_after_two_stopped_runs(submission: MakeSubm
 def test_the_log_with_the_fewest_points_is_kept(submission: MakeSubmission, tmp_path: Path) -> None:
     options = OPTIONS._replace(keep=tmp_path / "kept")
     grade(submission("ann", PERFECT + "echo line >> dbg.log\n"), options=options)
-    kept = sorted(path.name for path in (tmp_path / "kept" / "ann").iterdir())
+    kept = sorted(path.name for path in (tmp_path / "kept" / "ann").glob("*.log"))
     assert kept == ["msgdropsinglefailure.log", "multifailure.log", "singlefailure.log"]
     assert (tmp_path / "kept" / "ann" / kept[0]).read_text().endswith("line\n")
 

@@ -174,6 +174,8 @@ def parse_source(text: str) -> LessonSource:
         raise LessonError(_toml_mistake(text, str(error))) from None
     except msgspec.ValidationError as error:
         raise LessonError(_field_mistake(text, str(error))) from None
+    except (RecursionError, ValueError):
+        raise LessonError(f"it has too many brackets or digits in a row\n{_SYNTAX}") from None
 
 
 def format_source(source: LessonSource) -> str:
