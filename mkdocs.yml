@@ -32,8 +32,7 @@ nav:
   - Start: [README.md, docs/concepts.md, docs/page.md, docs/site.md]
   - Scenarios: [docs/scenarios.md, docs/faults.md, docs/properties.md, docs/hunting.md]
   - Command line: docs/cli.md
-  - Your files: docs/input.md
-  - Spellings: docs/spellings.md
+  - Input: [docs/input.md, docs/spellings.md]
   - Your own node: docs/nodes.md
   - Python: [docs/python.md, docs/notebooks/tour.md, docs/reference.md]
   - Papers: [docs/notebooks/gossip.md, docs/notebooks/swim.md, docs/notebooks/balance.md, docs/notebooks/staleness.md]

@@ -31,7 +31,7 @@ if TYPE_CHECKING:
     from ringscope.simulation.cluster import Cluster as Cluster
 
 #: Runs do not depend on it, see `ringscope.scenario.rules`.
-__version__ = "0.7.0"
+__version__ = "0.8.0"
 
 _HOMES = {
     "Cluster": "simulation.cluster",
