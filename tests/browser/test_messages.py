@@ -186,10 +186,10 @@ def test_the_wheel_zooms_at_the_pointer_and_does_not_scroll_the_page(
 ) -> None:
     page = open_page(f"{read}?tick=232&tab=messages")
     ticks = page.get_by_role("button", name=re.compile("^Ticks shown"))
-    expect(ticks).to_have_text(re.compile("221 – 244"))
+    expect(ticks).to_have_text(re.compile("216 – 249"))
     diagram(page).hover()
     page.mouse.wheel(0, -100)
-    expect(ticks).to_have_text(re.compile("22[3-6] – 2(3[89]|40)"))
+    expect(ticks).to_have_text(re.compile("22[1-4] – 24[1-4]"))
     option(page, "View", "Show as").click()
     expect(page.get_by_role("region", name="Messages as a table")).to_be_visible()
     assert page.evaluate("document.documentElement.scrollHeight <= innerHeight")
