@@ -14,7 +14,7 @@
   let via: number | null = $state(null);
 
   const writes = $derived(kind === "create" || kind === "update");
-  const meantKey = $derived(run.shown?.keys.some((one) => one.key === key) ? key : typedWord(key.trim()));
+  const meantKey = $derived(run.keys.some((one) => one.key === key) ? key : typedWord(key.trim()));
   const line = $derived(operationLine(kind, meantKey, typedWord(value), via || null));
 
   $effect(() => {
