@@ -258,6 +258,18 @@ def test_a_write_that_timed_out_may_take_effect_much_later() -> None:
     )
 
 
+def test_of_two_reads_that_end_together_the_wrong_one_is_not_in_the_order() -> None:
+    calls = """
+    10-12 VIA 1 create tea
+    20-24 VIA 1 update milk
+    22-26 VIA 2 update juice
+    40-42 VIA 1 read milk
+    40-42 VIA 2 read juice
+    """
+    result = check_history("k", history(calls))
+    assert (result.misplaced, result.order) == ((5, 4), (1, 2, 3, 5))
+
+
 def test_many_timeouts_do_not_multiply_the_orders(monkeypatch: pytest.MonkeyPatch) -> None:
     """Each of 200 writes may take effect at any later time, or never; every fifth does."""
     lines = ["1-2 VIA 1 create v0"]

@@ -197,6 +197,11 @@ def check_history(key: str, calls: Sequence[Call]) -> LinearizabilityResult:
         return LinearizabilityResult(key, calls, (), (), text, hard.since)
     found = smallest_contradiction(then, failed, ticks[place])
     misplaced = tuple(call.transaction for call in found.calls)
+    if found.calls[-1].observes and misplaced[-1] in orders.transactions():
+        # Either of two results of one tick can be explained; the order leaves out the one named.
+        others = [call for call in then if call.transaction != misplaced[-1]]
+        with suppress(SearchLimitError):
+            orders, _ = _explained(others, looks_ahead=False)
     return LinearizabilityResult(
         key, calls, orders.transactions(), misplaced, found.text, ticks[place]
     )
