@@ -147,8 +147,11 @@ class LoggedGroup:
     @cached_property
     def has_formed(self) -> bool:
         """Whether any peer logged that it added or removed another one."""
-        changes = (*self.joins.items(), *self.removals.items())
-        return any(member != peer for peer, members in changes for member in members)
+        return any(
+            member != peer
+            for peer in (*self.joins, *self.removals)
+            for member in (*self.joins.get(peer, ()), *self.removals.get(peer, ()))
+        )
 
     @cached_property
     def false_removals(self) -> list[RemovedRecord]:
