@@ -5,7 +5,7 @@ docs_dir: build/docs
 site_dir: build/manual
 exclude_docs: |
   requirements.txt
-  *.py
+  /docs/*.py
 use_directory_urls: false
 theme:
   name: material

@@ -1,5 +1,6 @@
 """Puts stand-ins in place of what a browser lacks, and only then imports the engine."""
 
+import gc
 import signal
 import sys
 import threading
@@ -16,6 +17,12 @@ def load_engine() -> type:
         sys.modules[name] = ModuleType(name)
     vars(threading)["Lock"] = GreenLock
     vars(signal).pop("SIGPROF", None)  # no timer sends it
+    gc.disable()  # modules are no garbage, neither now nor later
+    from ringscope.server import runtime
+
+    runtime.SLICE_SECONDS = 0.02  # there is one client, and short slices compute few ticks at once
     from ringscope.site.browser.engine import BrowserEngine
 
+    gc.freeze()
+    gc.enable()
     return BrowserEngine
