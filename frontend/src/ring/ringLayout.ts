@@ -9,8 +9,6 @@ export const MAX_HIGHLIGHTED = 16;
 export const LARGE = 50;
 /** Labels beside peers are omitted if they would shrink the ring below this share of its size. */
 const MIN_SHARE = 0.65;
-/** The same for the large text of a story, whose labels tell the values. */
-const MIN_STORY_SHARE = 0.55;
 
 export interface Point {
   readonly x: number;
@@ -56,7 +54,7 @@ export function ringGeometry(width: number, height: number, peers: number, scale
   const worded = radiusWith(Math.max(7.4, 2.5 + CHARACTER * characters), characters ? 4.2 : 3.4);
   // Attributes are worth a small ring, as long as its discs fit.
   const fitsAttributes = characters > 0 && plain && worded >= Math.max(5, 0.6 * peers) * em;
-  const hasLabels = fitsAttributes || (width >= 40 * usual && worded >= (scale > 1.5 ? MIN_STORY_SHARE : MIN_SHARE) * tight);
+  const hasLabels = fitsAttributes || (width >= 40 * usual && worded >= MIN_SHARE * tight);
   const radius = hasLabels ? worded : hasNumbers ? tight : radiusWith(3.6, 3);
   const disc = isCrowded ? 0.65 * em : discOn(radius);
   // No disc touches the circle of another side.
