@@ -47,14 +47,14 @@ PLATFORMS = {
     ),
     "github": Platform(
         {".github/workflows/classroom.yml": "github.yml"},
-        "Unpack it in the template repository, and make .github and .ringscope protected paths.",
-        ".ringscope",
+        "Unpack it in the template repository, and make .github and .autograder protected paths.",
+        ".autograder",
         is_public=True,
     ),
     "gitlab": Platform(
         {".gitlab-ci.yml": "gitlab.yml"},
         "Unpack it in the project that students fork.",
-        ".ringscope",
+        ".autograder",
         is_public=True,
     ),
     "prairielearn": Platform(

@@ -12,9 +12,9 @@ jobs:
         with:
           persist-credentials: false
       - name: Install Ringscope
-        run: sudo bash .ringscope/setup.sh
+        run: sudo bash .autograder/setup.sh
       - name: Grade
-        run: sudo bash .ringscope/grade.sh . --format github --book "$RUNNER_TEMP/grades"
+        run: sudo bash .autograder/grade.sh . --format github --book "$RUNNER_TEMP/grades"
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:

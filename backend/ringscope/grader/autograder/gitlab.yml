@@ -2,8 +2,8 @@ grade:
   image: debian:12-slim
   timeout: 20 minutes
   script:
-    - bash .ringscope/setup.sh
-    - bash .ringscope/grade.sh . --book ringscope-grades --regrade
+    - bash .autograder/setup.sh
+    - bash .autograder/grade.sh . --book ringscope-grades --regrade
   artifacts:
     when: always
     expose_as: grade
