@@ -128,7 +128,7 @@ def test_a_lost_check_opens_the_replay_at_its_tick(open_page: OpenPage, graded: 
     expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "225")
     expect(page.get_by_role("group", name="Ring at tick 225", exact=True)).to_be_visible()
     expect(page.locator('[data-peer][data-status="crashed"]')).to_have_count(2)
-    expect(page.get_by_role("region", name="Grade")).to_contain_text("31")
+    expect(page.get_by_role("region", name="Grade")).to_contain_text("0 / 9")
     page.get_by_role("link", name="Back to its grade").click()
     expect(page.get_by_role("link", name="All 3 submissions")).to_be_visible()
     assert graded not in page.url
