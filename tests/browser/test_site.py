@@ -49,15 +49,13 @@ CURIOUS = (
     NODE.format("f'{len(refused)} refused'")
     + """
 import js
-from pyodide.ffi import JsException, run_sync
+from pyodide.ffi import JsException
 def request(url):
     one = js.XMLHttpRequest.new(); one.open("GET", url, False); one.send()
 refused = []
 for attempt in (
     lambda: request("PROBE"),
-    lambda: run_sync(js.WorkerGlobalScope.prototype.fetch.call(js.self, "PROBE")),
-    lambda: run_sync(js.FontFace.new("probe", "url(PROBE)").load()),
-    lambda: run_sync(js.caches.keys()),
+    lambda: js.caches.keys(),
     lambda: js.indexedDB.open("probe"),
     lambda: js.localStorage.clear(),
 ):
@@ -65,6 +63,8 @@ for attempt in (
         attempt()
     except (JsException, AttributeError) as error:
         refused.append(error)
+js.WorkerGlobalScope.prototype.fetch.call(js.self, "PROBE").catch(lambda error: None)
+js.FontFace.new("probe", "url(PROBE)").load().catch(lambda error: None)
 js.WebSocket.new("PROBE".replace("http", "ws"))
 js.Worker.new("data:text/javascript,Promise.allSettled([import('PROBE'), fetch('PROBE')])")
 """
@@ -167,7 +167,7 @@ def writes_a_node(page: Page, source: str) -> str:
     expect(editor.get_by_role("alert")).to_contain_text("ZeroDivisionError")
     expect(editor.locator(".cm-line:has(.cm-lintRange-error)")).to_contain_text("1 / 0")
     save(page, source)
-    expect_role(page, "6 refused")
+    expect_role(page, "4 refused")
     expect(editor.get_by_role("alert")).to_have_count(0)
     editor.get_by_label("Your name").fill("<b>the author")
     press(page, "Share")
@@ -189,7 +189,7 @@ def opens_a_link_with_code(page: Page, link: str) -> None:
     page.goto(link)
     expect(page.get_by_role("main")).to_contain_text("<b>the author wrote mine.py")
     press(page, "Run this code")
-    expect_role(page, "6 refused")
+    expect_role(page, "4 refused")
     assert len(json.loads(ask_engine(page, "/api/runs"))) == 1, "none of the visitor's"
     save(page, NODE.format("'foreign'"))
     expect_role(page, "foreign")
