@@ -13,7 +13,7 @@ from ringscope.benchmarks.reference import Reference, ReferenceFailedError
 from ringscope.benchmarks.suite import BENCHMARKS, LEFT_OUT, NO_REFERENCE, run_suite
 
 #: Those that need neither a server nor a browser.
-ALONE = BENCHMARKS.keys() - {"viewers", "abuse", "rewind", "page"}
+ALONE = BENCHMARKS.keys() - {"viewers", "lecture", "abuse", "rewind", "page"}
 
 
 @pytest.fixture(scope="module")
@@ -46,7 +46,7 @@ def test_what_is_missing_is_told_with_the_reason(results: BenchmarkResults) -> N
     assert results.ratios == {}
     missing = {one.name: one.why for one in results.missing if "search." not in one.name}
     assert missing == {
-        "viewers, abuse, rewind, page": LEFT_OUT,
+        "viewers, lecture, abuse, rewind, page": LEFT_OUT,
         "ratios": NO_REFERENCE,
         "membership.growth": "needs at least two sizes of 100 peers and more",
     }

@@ -24,11 +24,8 @@ def passed_by(cluster: Cluster, until: int, room: int = 10**9) -> Checkpoints:
 def test_what_goes_on_from_a_checkpoint_is_the_same_run(name: str) -> None:
     scenario = load_scenario(shipped()[name])
     checkpoints = passed_by(Cluster(scenario), scenario.ticks)
-    for kept in (
-        2 * CHECKPOINT_INTERVAL,
-        5 * CHECKPOINT_INTERVAL,
-        min(8 * CHECKPOINT_INTERVAL, checkpoints.latest_until(scenario.ticks - 1) or 0),
-    ):
+    last = checkpoints.latest_until(scenario.ticks - 1) or 0
+    for kept in sorted({min(number * CHECKPOINT_INTERVAL, last) for number in (2, 5, 8)}):
         again = Cluster(scenario)
         while again.tick < kept:
             again.step()
