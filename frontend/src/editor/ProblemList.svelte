@@ -44,7 +44,7 @@
     overflow: auto;
   }
   .old {
-    opacity: 0.75;
+    font-style: italic; /* paler text would lack contrast */
   }
   .wrong {
     color: var(--failed);

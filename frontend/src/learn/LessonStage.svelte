@@ -60,9 +60,9 @@
   /** Apply a step's selection and view. */
   function focusOn(step: LessonStep) {
     if (found) return void Object.assign(run.focus, { selection: found.selection, tab: found.tab });
-    selectKeyOf(step, run);
     const [peer] = highlightsOf(step, "peer");
-    if (peer && !run.selection && highlightsOf(step, "panel").includes("selected")) run.selectPeer(Number(peer));
+    if (peer && highlightsOf(step, "panel").includes("selected")) untrack(() => run.selectPeer(Number(peer)));
+    else selectKeyOf(step, run);
     Object.assign(run.focus, { tab: highlightsOf(step, "view")[0] ?? null, observer: Number(highlightsOf(step, "observer")[0]) || null, why: null });
   }
 
