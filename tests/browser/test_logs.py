@@ -175,7 +175,6 @@ def test_a_replay_is_read_only_and_shows_what_the_log_lacks(
     menu = selected(page)
     expect(menu).to_contain_text("read-only")
     expect(menu.get_by_role("button", name="Crash")).to_have_count(0)
-    page.keyboard.press("Escape")
     page.locator("body").press("f")
     expect(page.get_by_role("status").first).to_contain_text("read-only")
     page.get_by_role("tab", name="Members").click()

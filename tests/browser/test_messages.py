@@ -71,7 +71,7 @@ def test_without_store_messages_the_view_offers_gossip(open_page: OpenPage, read
     expect(page.get_by_text("The store sends no messages in these ticks.")).to_be_visible()
     page.get_by_role("button", name="Show gossip too").click()
     expect(page.get_by_role("combobox", name="Shown")).to_have_value("all")
-    expect(page.get_by_text(re.compile(r"^\d{3} messages in ticks"))).to_be_visible()
+    expect(page.get_by_text(re.compile(r"^[\d,]{3,5} messages in ticks"))).to_be_visible()
 
 
 def test_omitted_messages_are_counted(open_page: OpenPage, read: str) -> None:

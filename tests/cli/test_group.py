@@ -83,6 +83,8 @@ def test_serve_hands_its_options_to_the_server(
         "play": None,
         "files": [],
         "node_folders": (),
+        "guests": True,
+        "grade_programs": False,
         "log_format": "text",
         "log_level": "warning",
     }
