@@ -62,7 +62,8 @@ def test_an_operation_is_selected_everywhere(open_page: OpenPage, split: str) ->
 
 
 def test_it_is_used_by_keyboard_and_has_a_table(open_page: OpenPage, split: str) -> None:
-    page = open_page(f"{split}", viewport={"width": 360, "height": 740})
+    page = open_page(split, viewport={"width": 360, "height": 740})
+    expect(page.locator("[data-peer]")).to_have_count(6)
     page.locator("body").press("h")
     bar(page, "create green").focus()
     page.keyboard.press("ArrowRight")
