@@ -2,7 +2,7 @@
 
 It holds the snapshot after every tick, the history, and the grade at every tick. Of each snapshot
 but the first, only what differs from the one before is stored, and of the grades only those that
-differ from the last. The page puts them together again (`frontend/src/run/saved.ts`).
+differ from the last. The page puts them together again (`frontend/src/run/savedSource.ts`).
 
 The data are JSON, compressed, in base64, so nothing in them can be taken for markup. A content
 security policy inside the file allows no script but the page's own, and loads nothing.

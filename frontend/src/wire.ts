@@ -1602,7 +1602,7 @@ export interface CheckConfBody {
   name?: string;
 }
 
-/** Compute a lesson from its file in the same way, without storing it. */
+/** Compute a lesson from its file, without storing it. */
 export interface PlayLessonBody {
   text: string;
   name?: string;

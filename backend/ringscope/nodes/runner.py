@@ -1,7 +1,8 @@
 """Runs one `Node` from its start to its crash: calls its handlers, and carries out what they ask.
 
 Each message and timer belongs to the client operation that was being handled when it was made.
-From this lineage follows which peers had a part in an operation, whatever the protocol.
+From this lineage follows which peers had a part in an operation, whatever the protocol.  That is
+why nodes have handlers and not coroutines; it also keeps all their state in attributes.
 """
 
 from collections.abc import Callable, Iterable, Sequence

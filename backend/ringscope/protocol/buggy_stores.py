@@ -2,7 +2,7 @@
 
 `STORE: CASE-3` makes all peers run the third.  A case replaces one class by a small subclass, whose
 docstring states the bug.  The names of the cases do not: finding the missing rule is the task of
-the lesson *Detective*.
+the lesson *Detective*.  A new case is such a class and an entry in this module.
 """
 
 from collections.abc import Iterator, Mapping, Sequence

@@ -149,7 +149,7 @@ def read_lesson(
 def play_lesson(
     server: Services, text: LessonText, name: LessonName = "lesson"
 ) -> Annotated[bytes, Lesson]:
-    """Compute a lesson from its file in the same way, without storing it."""
+    """Compute a lesson from its file, without storing it."""
     return server.lessons.play(text, name, server.caller)
 
 
