@@ -2,6 +2,9 @@
 
 A part lies between ``<!-- generated: NAME -->`` and ``<!-- end -->``. `PARTS` has the function that
 returns its Markdown; further words after NAME are its arguments.
+
+The parts are for look-up. Details that the product shows where they are needed (``--help``, the
+OpenAPI page, the palette of faults, the explanation of a lost point) are not repeated.
 """
 
 import re
@@ -12,11 +15,10 @@ from pathlib import Path
 from textwrap import fill
 from typing import Any, get_args
 
-import click
 import msgspec
 
 from ringscope import saved_run, scenario
-from ringscope.cli import main
+from ringscope.cli.group import COMMANDS
 from ringscope.cli.sweep import MEASURES
 from ringscope.course.lessons import lesson_file
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
@@ -34,7 +36,6 @@ from ringscope.server.problems import ProblemKind
 from ringscope.server.web.openapi import openapi
 
 DOCS = Path(__file__).parent
-WIDTH = 100
 #: The site cuts longer lines of code off.
 CODE_WIDTH = 85
 _PART = re.compile(r"(<!-- generated: (.+?) -->\n).*?(?=<!-- end -->)", re.DOTALL)
@@ -81,166 +82,106 @@ def in_a_row(text: str) -> str:
     return " ".join(markdown(text).replace("|", "\\|").split())
 
 
+def first_sentence(text: str) -> str:
+    """Return the first sentence of a docstring as the cell of a table."""
+    return re.split(r"(?<=\.) ", in_a_row(text))[0].replace("None", "null")
+
+
+def names(words: Iterable[str]) -> str:
+    """Return names as code, separated by commas."""
+    return ", ".join(f"`{word}`" for word in words)
+
+
+def anchor(title: str) -> str:
+    """Return the anchor that a heading with this title would have, for a row of a table."""
+    slug = re.sub("[^a-z0-9]+", "-", title.lower())
+    return f'<a id="{slug}"></a>'
+
+
 def table(*columns: str, rows: Iterable[Sequence[str]]) -> str:
     """Return a table."""
-    lines = [columns, ["---"] * len(columns), *rows]
-    return "\n".join(f"| {' | '.join(line)} |".replace("|  |", "| |") for line in lines)
+    head, *body = (f"| {' | '.join(line)} |" for line in (columns, *rows))
+    return "\n".join([head, "|---" * len(columns) + "|", *body])
 
 
 # --- The command line -----------------------------------------------------------------------------
 
 
 def commands() -> str:
-    """Return a section for each command, from its own help."""
-    context = click.Context(main, info_name="ringscope")
-    found = {name: main.get_command(context, name) for name in main.list_commands(context)}
-    return "\n\n".join(_command(name, one, context) for name, one in found.items() if one)
-
-
-def _command(name: str, command: click.Command, context: click.Context) -> str:
-    own = click.Context(command, info_name=name, parent=context)
-    arguments = " ".join(command.collect_usage_pieces(own)[1:])  # the first is [OPTIONS]
-    usage = [f"`{own.command_path} {arguments}`"] if arguments else []
-    options = [_option(one) for one in command.params if isinstance(one, click.Option)]
-    parts = f"### {own.command_path}", *usage, *_help(command), "\n".join(options)
-    return "\n\n".join(parts).strip()
-
-
-def _help(command: click.Command) -> Iterator[str]:
-    """Yield the paragraphs of a help text; those that click does not wrap are code."""
-    for paragraph in cleandoc(command.help or "").split("\n\n"):
-        example = paragraph.removeprefix("\b\n")
-        text = re.sub(r"docs/([\w-]+\.md)", r"[\1](\1)", markdown(paragraph))
-        yield text if example == paragraph else f"```sh\n{example}\n```"
-
-
-def _option(option: click.Option) -> str:
-    names = " / ".join([*option.opts, *option.secondary_opts])
-    values = option.metavar or ("" if option.is_flag else option.type.name.split()[0].upper())
-    if isinstance(option.type, click.Choice):
-        values = "|".join(option.type.choices)
-    default = option.show_default if isinstance(option.show_default, str) else option.default
-    shown = f" (default: {default})" if option.show_default and default is not None else ""
-    return f"- `{f'{names} {values}'.strip()}`: {markdown(option.help or '')}{shown}"
+    """Return a table of the commands."""
+    rows = (
+        (f"{anchor(f'ringscope {name}')}`{name}`", summary)
+        for name, (_, summary) in COMMANDS.items()
+    )
+    return table("command", "what it does", rows=rows)
 
 
 # --- Events and the types of REST -----------------------------------------------------------------
 
 _REFERENCE = "#/components/schemas/"
-#: The types of answers that the manual explains; the server describes the others.
-TYPES = (
-    "RunInfo", "Comparison", "Explanation", "Step", "Grading", "Report", "Check", "LostPoints",
-    "LogGrading", "LogSetGrade", "LogOf", "Hunt", "Finding", "Broken",
-)  # fmt: skip
+#: The types that the reports of the command line have, too; only the server describes the others.
+TYPES = ("Check", "LostPoints")
 
 
 def events() -> str:
-    """Return a section for each event of a recording."""
-    kinds = get_args(AnyEvent)
-    _, schemas = msgspec.json.schema_components(
-        kinds, schema_hook=lambda _: {"type": "string"}, ref_template=_REFERENCE + "{name}"
-    )
-    return "\n\n".join(_struct(kind.__name__, schemas[kind.__name__]) for kind in kinds)
+    """Return a table of the events of a recording."""
+
+    def row(kind: type[msgspec.Struct]) -> tuple[str, str, str]:
+        own = (one.encode_name for one in msgspec.structs.fields(kind) if one.name != "tick")
+        name = kind.__name__
+        return f"{anchor(name)}`{name}`", names(own), first_sentence(getdoc(kind) or "")
+
+    return table("event", "fields", "meaning", rows=map(row, get_args(AnyEvent)))
 
 
 def errors() -> str:
     """Return the kinds of errors of the server."""
-    return ", ".join(f"`{kind}`" for kind in get_args(ProblemKind)) + "."
+    return f"{names(get_args(ProblemKind))}."
 
 
 def types() -> str:
-    """Return a section for each of `TYPES`."""
+    """Return a table of the fields of `TYPES`."""
     schemas = openapi()["components"]["schemas"]
-    return "\n\n".join(_struct(name, schemas[name]) for name in TYPES)
-
-
-def _struct(name: str, schema: Mapping[str, Any]) -> str:
-    columns = [
-        f"{field}: {type_name(kind)}".replace(" ", "\0")
-        for field, kind in schema["properties"].items()
-        if field != "event"
-    ]
-    listed = fill(
-        ", ".join(columns), CODE_WIDTH, break_on_hyphens=False, break_long_words=False
-    ).replace("\0", " ")
-    meaning = fields(schema.get("description", "")).replace("None", "null")
-    return f"### {name}\n\n{meaning}\n\n```ts\n{listed}\n```"
-
-
-def type_name(schema: Mapping[str, Any]) -> str:
-    """Return a JSON schema in the notation of TypeScript."""
-    if "$ref" in schema:
-        return str(schema["$ref"]).removeprefix(_REFERENCE)
-    if "enum" in schema:
-        return " | ".join(f'"{value}"' for value in schema["enum"])
-    if "anyOf" in schema:
-        return " | ".join(map(type_name, schema["anyOf"]))
-    if "prefixItems" in schema:
-        return f"[{', '.join(map(type_name, schema['prefixItems']))}]"
-    if schema.get("type") == "array":
-        item = type_name(schema.get("items", {}))
-        return f"({item})[]" if " | " in item else f"{item}[]"
-    return str(schema.get("type", "any"))
+    rows = ((f"{anchor(name)}`{name}`", names(schemas[name]["properties"])) for name in TYPES)
+    return table("type", "fields", rows=rows)
 
 
 # --- REST and sockets -----------------------------------------------------------------------------
 
+_FIELDS_COLUMN = 44
 
-def rest(tag: str) -> str:
-    """Return a table of the requests with this tag; those that do the same share a row."""
+
+def rest() -> str:
+    """Return all requests with their fields, in a paragraph for each tag."""
     document = openapi()
-    rows: dict[str, tuple[list[str], list[str]]] = {}
+    groups: dict[str, list[tuple[str, list[str]]]] = {}
     for path, methods in document["paths"].items():
         for method, operation in methods.items():
-            if operation["tags"] == [tag]:
-                paths, answers = rows.setdefault(_request(operation, document), ([], []))
-                paths.append(f"`{method.upper()} {path}`")
-                answers.append(_answer(operation))
-    return table(
-        "request",
-        "what it does, and its parameters",
-        "answer",
-        rows=(
-            ("<br>".join(paths), request, "<br>".join(dict.fromkeys(answers)))
-            for request, (paths, answers) in rows.items()
-        ),
-    )
+            request = f"{method.upper():6} {path}", _sent_with(operation, document)
+            groups.setdefault(operation["tags"][0], []).append(request)
+    listing = "\n\n".join("\n".join(_lines(group)) for group in groups.values())
+    return f"```text\n{listing}\n```"
 
 
-def _request(operation: Mapping[str, Any], document: Mapping[str, Any]) -> str:
-    """Return what a request does, and what can be sent with it."""
-    sent = {one["name"]: one["schema"] for one in operation["parameters"] if one["in"] == "query"}
+def _sent_with(operation: Mapping[str, Any], document: Mapping[str, Any]) -> list[str]:
+    """Return the fields of the body and of the query of a request."""
+    sent: list[str] = []
     for body in operation.get("requestBody", {}).get("content", {}).values():
         schema = body["schema"]
         if "$ref" in schema:
-            schema = document["components"]["schemas"][type_name(schema)]
-        sent = schema.get("properties", {}) | sent
-    parts = [in_a_row(operation["summary"]), *(_parameter(*one) for one in sent.items())]
-    return "<br>".join(parts)
+            schema = document["components"]["schemas"][schema["$ref"].removeprefix(_REFERENCE)]
+        sent += schema.get("properties", ())
+    sent += (one["name"] for one in operation["parameters"] if one["in"] == "query")
+    return [*dict.fromkeys(sent)]
 
 
-def _parameter(name: str, schema: Mapping[str, Any]) -> str:
-    """Return a parameter with its default, if that says something, and its meaning."""
-    default = f" = {schema['default']:g}" if schema.get("default") and _is_number(schema) else ""
-    kinds = [schema, *schema.get("anyOf", ())]
-    meaning = next((one["description"] for one in kinds if "description" in one), "")
-    return f"`{name}{default}`" + (f": {in_a_row(meaning)}" if meaning else "")
-
-
-def _is_number(schema: Mapping[str, Any]) -> bool:
-    return schema.get("type") in ("integer", "number")
-
-
-def _answer(operation: Mapping[str, Any]) -> str:
-    """Return the type of a good answer, with a link to it if the manual explains it."""
-    [answer, *_] = (one for code, one in operation["responses"].items() if code[0] == "2")
-    for media, content in answer.get("content", {}).items():
-        kind = type_name(content["schema"])
-        if media != "application/json":
-            return f"`{media}`"
-        name = kind.removesuffix("[]")
-        return f"[{name}](#{name.lower()}){kind[len(name) :]}" if name in TYPES else f"`{kind}`"
-    return "nothing"
+def _lines(requests: Iterable[tuple[str, list[str]]]) -> Iterator[str]:
+    """Yield requests with their fields in a second column; a long list is not repeated."""
+    before: list[str] = []
+    for request, sent in requests:
+        listed = "as above" if len(sent) > 2 and {*sent} == {*before} else ", ".join(sent)
+        before, first, blank = sent, f"{request}  ".ljust(_FIELDS_COLUMN), " " * _FIELDS_COLUMN
+        yield fill(listed, CODE_WIDTH, initial_indent=first, subsequent_indent=blank) or request
 
 
 def sockets() -> str:
@@ -249,9 +190,8 @@ def sockets() -> str:
     for name, command in EVENTS.items():
         fields = msgspec.structs.fields(command.arguments)
         payload = ", ".join(one.encode_name + "?" * (not one.required) for one in fields)
-        meaning = in_a_row(getdoc(command.function) or "")
-        rows.append((f"`{name}`", f"`{{{payload}}}`", meaning, f"`{command.return_type.__name__}`"))
-    return table("event", "payload", "what it does", "answer", rows=rows)
+        rows.append((f"`{name} {{{payload}}}`", in_a_row(getdoc(command.function) or "")))
+    return table("event and payload", "what it does", rows=rows)
 
 
 _LIMITS = """
@@ -312,29 +252,30 @@ def limits() -> str:
 
 
 def faults(on: str) -> str:
-    """Return a section for each fault that befalls ``on``, which is ``peers`` or ``network``."""
-    return "\n\n".join(_fault(fault) for fault in palette() if fault.on == on)
+    """Return a table of the faults that befall ``on``, which is ``peers`` or ``network``."""
+    return table("line", "effect", rows=(_fault(fault) for fault in palette() if fault.on == on))
 
 
-def _fault(fault: FaultForm) -> str:
-    examples = {field.name: field.example for field in fault.fields}
-    parts = [f"`AT 100 {fault.line()}`"]
-    if fault.ends not in ("", "HEAL"):
-        parts.append(f"ended by `{fault.ends.format(**examples)}`")
+def _fault(fault: FaultForm) -> tuple[str, str]:
+    """Return the shortest line of a fault, as a link to its scenario, and its effect."""
+    line = fault.line({one.name: one.example for one in fault.fields if not one.optional})
+    # GitHub and the site have no common way to escape a bar between backticks.
+    line = f"<code>{line.replace('|', '&#124;')}</code>" if "|" in line else f"`{line}`"
     if fault.demo:
         place = "faults/" * (DOCS.parent / f"testcases/faults/{fault.demo}.conf").exists()
-        parts.append(f"shown by [`{fault.demo}`](../testcases/{place}{fault.demo}.conf)")
-    return f"### {fault.title}\n\n{fill(fault.paragraph, WIDTH)}\n\n{', '.join(parts)}"
+        line = f"[{line}](../testcases/{place}{fault.demo}.conf)"
+    return anchor(fault.title) + line, first_sentence(fault.paragraph)
 
 
 def list_measures() -> str:
     """Return a table of the measures, with the columns of each."""
-    texts = {name: fields(getdoc(getattr(measures, name)) or "") for name in MEASURES}
-    rows = (
-        (f"`{name}`", text.replace("\n\n", "\n").replace("\n- ", "<br>"))
-        for name, text in texts.items()
-    )
-    return table("measure", "columns", rows=rows)
+
+    def row(name: str) -> tuple[str, str]:
+        text = fields(getdoc(getattr(measures, name)) or "")
+        columns = re.findall(r"`(\w+)`(?=(?:, `\w+`)*: )", text)
+        return f"`{name}`", names(columns)
+
+    return table("measure", "columns", rows=map(row, MEASURES))
 
 
 def official() -> str:
@@ -344,9 +285,9 @@ def official() -> str:
 
 
 def strict_rules() -> str:
-    """Return a table of the strict checks."""
+    """Return a table of the strict checks by title; a lost point comes with the whole rule."""
     return _checks(
-        (MEMBERSHIP_TESTS.get(test, test), rule.part, rule.points, rule.text)
+        (MEMBERSHIP_TESTS.get(test, test), rule.part, rule.points, rule.title)
         for test, rules in strict.RULES.items()
         for rule in rules
     )
@@ -356,12 +297,13 @@ def _checks(checks: Iterable[tuple[str, str, int, str]]) -> str:
     """Return a table of checks; those that differ only in test and points share a row."""
     rows: dict[tuple[str, str], tuple[str, dict[int, str]]] = {}
     for test, part, points, text in checks:
-        text = re.sub("the grader wants ", "", text, flags=re.IGNORECASE).format(test="operation")
+        text = re.sub("the grader wants ", "", text, flags=re.IGNORECASE)
+        text = text.format(test="operation", Test="Operation")
         text = text[0].upper() + text[1:]
         _, tests = rows.setdefault((part, text.replace("update", "read")), (text, {}))
         tests[points] = f"{tests[points]}, {test}" if points in tests else test
     cells = (
-        (f"`{part}`", "; ".join(f"{names}: {points}" for points, names in tests.items()), text)
+        (f"`{part}`", "; ".join(f"{which}: {points}" for points, which in tests.items()), text)
         for (part, _), (text, tests) in rows.items()
     )
     return table("check", "points by test", "rule", rows=cells)

@@ -110,17 +110,16 @@ def workplace(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
 
 
 @pytest.mark.parametrize(
-    "page", ["cli", "exports", "grade-log", "grading", "lessons", "properties"]
+    "page", ["cli", "exports", "grade-log", "grading", "lessons", "nodes", "properties"]
 )
 @pytest.mark.usefixtures("workplace")
 @pytest.mark.slow
 def test_commands_that_are_shown_work(page: str) -> None:
     """In one process, with fewer seeds."""
     text = (DOCS / f"{page}.md").read_text("utf-8").replace("--seeds 1-200", "--seeds 1-2")
-    text = re.sub("<!-- generated: commands.*<!-- end -->", "", text, flags=re.DOTALL)
     for line in "".join(examples(text, "sh")).splitlines():
         name, *arguments = shlex.split(line, comments=True)
-        if name == "ringscope" and arguments != ["serve"]:
+        if name == "ringscope" and arguments[0] != "serve":
             result = CliRunner().invoke(main, arguments)
             assert result.exit_code < 2, f"{line}\n{result.output}"
 

@@ -262,9 +262,11 @@ def test_ticks_are_limited_only_where_the_length_of_the_run_is_known() -> None:
 
 
 def test_every_line_of_the_manual_can_be_written() -> None:
-    manual = (Path(__file__).parents[2] / "docs" / "scenarios.md").read_text(encoding="utf-8")
+    docs = Path(__file__).parents[2] / "docs"
+    manual = "".join((docs / name).read_text("utf-8") for name in ("scenarios.md", "faults.md"))
+    manual = re.sub("</?code>", "`", manual).replace("&#124;", "|")
     verbs = "|".join({verb.split()[0] for verb in VERBS})
-    lines = re.findall(rf"`(?:AT 1\d\d )?((?:{verbs}) [^`:]+)`", manual.replace("\\|", "|"))
+    lines = re.findall(rf"`(?:AT 1\d\d )?((?:{verbs}) [^`:]+)`", manual)
     assert len(lines) > 30
     for line in lines:
         assert str(parse_action(line, 100, peers=10)) == f"AT 100 {line}"

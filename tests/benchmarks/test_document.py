@@ -6,7 +6,7 @@ import msgspec
 import pytest
 
 from ringscope.benchmarks import document
-from ringscope.benchmarks.document import PLOTS, growth, memory, ratios, rewritten
+from ringscope.benchmarks.document import HEADLINES, PLOTS, growth, memory, ratios, rewritten
 from ringscope.benchmarks.measure import BenchmarkResults, Machine, Missing, figure
 
 MACHINE = Machine(2, 25.3, "a processor", "Linux", "3.11.7", "2.4.6", compiled=True)
@@ -26,31 +26,41 @@ RESULTS = BenchmarkResults(
 NOTHING = BenchmarkResults({}, [], MACHINE, [], True, "0.1.0")
 
 TEXT = """Before.
-<!-- figures: ratio.* -->
+<!-- figures -->
 old
 <!-- end -->
 Between.
 <!-- machine -->
 <!-- end -->
-<!-- missing -->
-old
-<!-- end -->
 After.
 """
 
 
-def test_what_stands_between_the_marks_is_replaced() -> None:
+def test_what_stands_between_the_marks_is_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
+    headlines = {
+        "ratio.scenario.10": "ten",
+        "membership.10000.memory": "memory",
+        "page.ring": "ring",
+    }
+    monkeypatch.setattr(document, "HEADLINES", headlines)
     assert rewritten(TEXT, RESULTS) == (
-        "Before.\n<!-- figures: ratio.* -->\n"
-        "| figure | median | range (samples) | target | note |\n"
-        "|---|---:|---|---|---|\n"
-        "| `ratio.scenario.10` | 3 times | 2.5 to 4 (3) | **at least 5** |  |\n"
-        "| `ratio.scenario.100` | 20 times |  | **at least 30** | one turn |\n"
+        "Before.\n<!-- figures -->\n"
+        "| figure | median (range) | target |\n"
+        "|---|---|---|\n"
+        "| ten | 3 times (2.5\N{EN DASH}4) | **at least 5** |\n"
+        "| memory | 0.8 GB | at most 2 |\n"
+        "| ring | not measured |  |\n"
+        "| `ratio.scenario.100` | 20 times | **at least 30** |\n"  # a missed target
         "<!-- end -->\nBetween.\n<!-- machine -->\n"
-        "Measured with Ringscope 0.1.0 on 2 cores (a processor, Linux), 25.3 GB of memory, Python "
-        "3.11.7, numpy 2.4.6, compiled kernels; a full run.\n"
-        "<!-- end -->\n<!-- missing -->\n- `page`: no browser\n<!-- end -->\nAfter.\n"
+        "Measured with Ringscope 0.1.0 on 2 cores (a processor, Linux), 25.3 GB of memory, "
+        "Python 3.11.7, numpy 2.4.6, compiled kernels; a full run.\n"
+        "<!-- end -->\nAfter.\n"
     )
+
+
+def test_the_manual_shows_every_headline() -> None:
+    manual = (Path(__file__).parents[2] / "docs/performance.md").read_text(encoding="utf-8")
+    assert [words for words in HEADLINES.values() if f"| {words} |" not in manual] == []
 
 
 def test_rewriting_again_changes_nothing() -> None:
@@ -61,26 +71,7 @@ def test_rewriting_again_changes_nothing() -> None:
 def test_a_quick_run_is_called_one() -> None:
     text = rewritten(TEXT, NOTHING)
     assert "a quick run, little to rely on." in text
-    assert "Nothing is missing." in text
-    assert "<!-- figures: ratio.* -->\nThese were not measured in this run.\n<!-- end -->" in text
-
-
-def test_stages_have_a_column_for_each_size() -> None:
-    figures = [
-        figure("cpu.10", "s", [0.05]),
-        figure("stage.10.store", "%", [60.0]),
-        figure("stage.10.network", "%", [40.4]),
-        figure("cpu.1000", "s", [4.9]),
-        figure("stage.1000.store", "%", [99.6]),
-    ]
-    results = BenchmarkResults({}, figures, MACHINE, [], False, "0.1.0")
-    assert rewritten("<!-- stages -->\n<!-- end -->", results).splitlines()[1:-1] == [
-        "| part | 10 peers | 1,000 peers |",
-        "|---|---:|---:|",
-        "| store | 60 % | 100 % |",
-        "| network | 40 % |  |",
-        "| CPU time | 0.05 s | 4.9 s |",
-    ]
+    assert text.count("| not measured |") == len(HEADLINES)
 
 
 def test_growth_shows_both_fanouts_and_what_a_square_would_be() -> None:
@@ -113,5 +104,5 @@ def test_one_call_renews_a_document(tmp_path: Path, monkeypatch: pytest.MonkeyPa
     (tmp_path / "results.json").write_bytes(msgspec.json.encode(RESULTS))
     (tmp_path / "performance.md").write_text(TEXT, encoding="utf-8")
     document.main(str(tmp_path / "results.json"), str(tmp_path / "performance.md"))
-    assert "`ratio.scenario.10`" in (tmp_path / "performance.md").read_text(encoding="utf-8")
+    assert "| 3 times (" in (tmp_path / "performance.md").read_text(encoding="utf-8")
     assert drawn == [tmp_path]

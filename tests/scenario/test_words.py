@@ -11,7 +11,8 @@ from ringscope.scenario.scenario import conf_words
 from ringscope.scenario.settings import SETTINGS
 
 WORDS = conf_words()
-DOCUMENT = (Path(__file__).parents[2] / "docs" / "scenarios.md").read_text(encoding="utf-8")
+DOCS = Path(__file__).parents[2] / "docs"
+DOCUMENT = "".join((DOCS / name).read_text("utf-8") for name in ("scenarios.md", "faults.md"))
 
 
 def words(kind: str) -> list[ConfWord]:

@@ -1,14 +1,13 @@
 """Inserts results into a document, so that its tables and plots are those of one real run.
 
-`python -m ringscope.benchmarks.document RESULTS.json DOCUMENT.md` replaces the text between `<!--
-figures: ratio.* -->` (patterns of names), `<!-- stages -->`, `<!-- machine -->` or `<!-- missing
--->` and the next `<!-- end -->`, and draws the plots beside the document.
+`python -m ringscope.benchmarks.document RESULTS.json DOCUMENT.md` replaces the text between
+`<!-- figures -->` or `<!-- machine -->` and the next `<!-- end -->`, and draws the plots beside the
+document.
 """
 
 import re
 import sys
-from collections.abc import Callable, Mapping, Sequence
-from fnmatch import fnmatchcase
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -22,56 +21,54 @@ from ringscope.output import check_output
 
 # --- Tables ---------------------------------------------------------------------------------------
 
-_BLOCK = re.compile(
-    r"(<!-- (figures|stages|machine|missing)(?:: ([^>]*?))? -->\n).*?<!-- end -->", re.DOTALL
-)
+_BLOCK = re.compile(r"(<!-- (figures|machine) -->\n).*?<!-- end -->", re.DOTALL)
+#: The figures that matter to users, in their words; `ringscope bench` prints all others.
+HEADLINES = {
+    "ratio.scenario.10": "run of 10 peers, against C++",
+    "ratio.scenario.100": "run of 100 peers, against C++",
+    "ratio.scenario.160": "run of 160 peers, against C++",
+    "ratio.store.9000": "9,000 creates, against C++",
+    "ratio.campaign": "1,000 graded runs on all cores, against C++ on one",
+    "scenario.1000.default": "run of 1,000 peers",
+    "membership.1000.default": "tick of 1,000 peers",
+    "membership.10000.default": "tick of 10,000 peers",
+    "membership.10000.memory": "memory of 10,000 peers",
+    "store.10000": "10,000 operations",
+    "store.linear": "speed of a million operations, relative to that",
+    "grade.cold": "`ringscope grade`",
+    "search.cores": "failure search on all cores",
+    "node.store": "the example `store.py`",
+    "viewers.p95": "delay of a frame for 50 viewers, 95th percentile",
+    "abuse.p95": "answer during a flood of requests, 95th percentile",
+    "rewind.1000": "rewinding 1,000 peers",
+    "page.ring": "drawing 1,000 peers",
+}
 
 
 def rewritten(text: str, results: BenchmarkResults) -> str:
     """Return the document `text` with the tables of these results."""
-
-    def block(found: re.Match[str]) -> str:
-        opening, kind, patterns = found.groups(default="")
-        return f"{opening}{_WRITERS[kind](results, patterns.split())}\n<!-- end -->"
-
-    return _BLOCK.sub(block, text)
+    return _BLOCK.sub(lambda found: f"{found[1]}{_WRITERS[found[2]](results)}\n<!-- end -->", text)
 
 
-def _figures(results: BenchmarkResults, patterns: Sequence[str]) -> str:
-    chosen = dict.fromkeys(
-        one for pattern in patterns for one in results.figures if fnmatchcase(one.name, pattern)
-    )
-    if not chosen:
-        return "These were not measured in this run."
-    rows = ["| figure | median | range (samples) | target | note |", "|---|---:|---|---|---|"]
-    for one in chosen:
-        spread = f"{number(one.low)} to {number(one.high)} ({one.repeats})" * (one.repeats > 1)
-        target = f"**{one.target}**" if one.met is False else one.target or ""
-        cells = f"`{one.name}`", f"{number(one.median)} {one.unit}", spread, target, one.note
-        rows.append(f"| {' | '.join(cells)} |")
+def _figures(results: BenchmarkResults) -> str:
+    """The headlines, and every other figure that misses its target: the choice hides no miss."""
+    measured = {one.name: one for one in results.figures}
+    missed = [one.name for one in results.figures if one.met is False]
+    rows = ["| figure | median (range) | target |", "|---|---|---|"]
+    for name in dict.fromkeys([*HEADLINES, *missed]):
+        cells = _cells(measured[name]) if name in measured else ("not measured", "")
+        rows.append(f"| {' | '.join((HEADLINES.get(name, f'`{name}`'), *cells))} |")
     return "\n".join(rows)
 
 
-def _stages(results: BenchmarkResults, _: Sequence[str]) -> str:
-    """A column for each size, a row for each module, the largest share first."""
-    cells: dict[str, dict[str, str]] = {}
-    for one in results.figures:
-        if found := re.fullmatch(r"stage\.(\d+)\.(.+)", one.name):
-            cells.setdefault(found[2], {})[found[1]] = f"{one.median:.0f} %"
-    sizes = list(dict.fromkeys(size for row in cells.values() for size in row))
-    cells["CPU time"] = {
-        one.name.removeprefix("cpu."): f"{one.median:.2g} s"
-        for one in results.figures
-        if one.name.startswith("cpu.")
-    }
-    rows = [f"| part |{''.join(f' {int(size):,} peers |' for size in sizes)}"]
-    rows.append(f"|---|{'---:|' * len(sizes)}")
-    for name, row in cells.items():
-        rows.append(f"| {name} | {' | '.join(row.get(size, '') for size in sizes)} |")
-    return "\n".join(rows)
+def _cells(one: Measurement) -> tuple[str, str]:
+    """The value and the target, which is bold if it is missed."""
+    spread = f" ({number(one.low, 3)}\N{EN DASH}{number(one.high, 3)})" * (one.repeats > 1)
+    target = f"**{one.target}**" if one.met is False else one.target or ""
+    return f"{number(one.median, 3)} {one.unit}{spread}", target
 
 
-def _machine(results: BenchmarkResults, _: Sequence[str]) -> str:
+def _machine(results: BenchmarkResults) -> str:
     machine = results.machine
     kernels = "compiled kernels" if machine.compiled else "kernels that are not compiled"
     size = "a quick run, little to rely on" if results.quick else "a full run"
@@ -82,12 +79,7 @@ def _machine(results: BenchmarkResults, _: Sequence[str]) -> str:
     )
 
 
-def _missing(results: BenchmarkResults, _: Sequence[str]) -> str:
-    lines = [f"- `{one.name}`: {one.why}" for one in results.missing]
-    return "\n".join(lines) or "Nothing is missing."
-
-
-_WRITERS = {"figures": _figures, "stages": _stages, "machine": _machine, "missing": _missing}
+_WRITERS = {"figures": _figures, "machine": _machine}
 
 # --- Plots ----------------------------------------------------------------------------------------
 
