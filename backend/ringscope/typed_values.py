@@ -23,6 +23,8 @@ def _read(value: object, kind: inspect.Type) -> object:
             return _read(value, inner)
         case inspect.IntType(), str(text):
             return read_whole(text)
+        case inspect.IntType(), float(number) if number.is_integer():
+            return int(number)
         case inspect.FloatType(), str(text):
             return read_number(text)
         case inspect.BoolType(), str(text):

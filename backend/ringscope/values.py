@@ -98,7 +98,7 @@ def read_choice(text: str, choices: Iterable[str]) -> str:
 
 def folded(name: str) -> str:
     """Return what all spellings of a name share: `MAXNNB` for `max-nnb`."""
-    return re.sub(r"[\s_-]", "", name).upper()
+    return re.sub(r"[\s_-]|\\_", "", name).upper()
 
 
 def suggest(text: str, known: Iterable[str], synonyms: Mapping[str, str] | None = None) -> str:
@@ -135,12 +135,12 @@ def read_whole(text: str, low: int | None = None, high: int | None = None) -> in
     numbers = _whole_meanings(text)
     fitting = [n for n in numbers if (low is None or low <= n) and (high is None or n <= high)]
     if len(numbers) == len(fitting) == 1:
-        return numbers[0]
+        return int(numbers[0])
     meant = numbers if len(numbers) == 2 else ()
     raise UnreadableError(f"a whole number{_bounds(low, high)}", text, *meant)
 
 
-def _whole_meanings(text: str) -> list[int]:
+def _whole_meanings(text: str) -> list[float]:
     if len(text) > _LONGEST:
         return []
     word = text if text.isdecimal() else _bare(text)
@@ -150,9 +150,11 @@ def _whole_meanings(text: str) -> list[int]:
         number = int(word.replace(grouped[1], ""))
         if word.count(".") != 1:
             return [number]
-        return [number // 1000, number] if number % 1000 == 0 else []
+        return [number / 1000 if number % 1000 else number // 1000, number]
+    if re.fullmatch(r"[1-9]\d{0,2}((,\d{3})+\.|(\.\d{3})+,)00?", word):  # as 1,200.00
+        return [int(re.sub(r"[.,]0+$|[.,]", "", word))]
     # With more digits before its exponent it is a long number that a spreadsheet has rounded.
-    if re.fullmatch(r"[+-]?(\d+(\.0*|,0)|\d+([.,]\d\d?)?[eE]\+?\d\d?)", word):
+    if re.fullmatch(r"[+-]?(\d+(\.0*|,00?)|\d+([.,]\d\d?)?[eE]\+?\d\d?)", word):
         exact = Decimal(word.replace(",", "."))
         return [int(exact)] if exact == int(exact) else []
     return []
@@ -174,7 +176,7 @@ def read_number(text: str) -> float:
 
 def read_probability(text: str) -> float:
     """Return a probability: `0.1`, `0,1`, `10 %` or `1/10`."""
-    word, number = _bare(text), -1.0
+    word, number = _bare(text).removesuffix("."), -1.0
     share = re.sub(r" ?(%|per ?cent)$", "", word, flags=re.IGNORECASE)
     if _DECIMAL.fullmatch(share) and len(share) <= _LONGEST:
         exact = Decimal(share.replace(",", "."))

@@ -302,7 +302,7 @@ def test_paths_and_links_that_lead_out_of_a_zip_are_errors(
 
 
 @pytest.mark.filterwarnings("ignore:Duplicate name")
-@pytest.mark.parametrize("other", ["create.log", "CREATE.log", "create.log/"])
+@pytest.mark.parametrize("other", ["create.log", "./create.log", "create.log/"])
 def test_a_zip_with_the_same_name_twice_is_an_error(other: str, in_zip: InZip) -> None:
     with pytest.raises(CannotGradeError, match=r"2 members called 'create\.log'"):
         in_zip(zip_of([("create.log", b"1"), (other, b"")]))

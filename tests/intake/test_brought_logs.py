@@ -1,6 +1,9 @@
 """Logs as people copy, join, name and pack them get the points of the clean ones."""
 
+import csv
 import gzip
+import io
+import quopri
 import random
 from collections.abc import Mapping
 from pathlib import Path
@@ -76,6 +79,27 @@ def test_both_results_are_named(tmp_path: Path) -> None:
     )
 
 
+def test_a_copy_that_cannot_be_restored_is_named(tmp_path: Path) -> None:
+    [grade] = graded(tmp_path, {"read.log": READ.replace(" ", "+")})
+    assert "if it is a copy, bring the dbg.log" in grade.notes[0]
+
+
+@pytest.mark.parametrize("sign", ",;")
+def test_a_spreadsheet_may_have_split_the_records(sign: str) -> None:
+    saved = io.StringIO()
+    csv.writer(saved, delimiter=sign).writerows(line.split(" ") for line in READ.split("\n"))
+    assert records(restore_log(saved.getvalue()).text) == records(READ)
+
+
+@pytest.mark.parametrize(
+    "copy",
+    [quopri.encodestring(READ.encode()).decode(), READ.replace("[", r"\[").replace("]", r"\]")],
+    ids=["mail", "Markdown"],
+)
+def test_escapes_are_taken_off(copy: str) -> None:
+    assert restore_log(copy).text == READ
+
+
 def test_what_a_program_logs_wrongly_stays_wrong() -> None:
     chance = random.Random(1)
     garbage = ["\t", "  ", "\r", "\udca0", "\0", '"', "\n\udc9d", "\n 1.0.0.0:0 [9] \x1b[31ma\n  b"]
@@ -111,6 +135,8 @@ def test_of_two_runs_of_a_scenario_the_last_counts(tmp_path: Path) -> None:
         "ann_{1}.log",
         "dbg_{1}_10-1{0}.log",
         "{2}/dbg.log",
+        "{1}/{1}.log",
+        "{1}_test/output.txt",
         "dbg.{0}.log",
         "dbg ({0}).log",
     ],
@@ -142,6 +168,7 @@ def test_leftovers_of_a_submission_are_named_and_not_graded(tmp_path: Path) -> N
 CLASSES: dict[str, Files] = {
     "Canvas": {"ann_1234_9876_read.log": READ, "bob_1235_9877_read-1.log": READ},
     "flat": {"ann_read.log": READ, "BobRead.txt": READ},
+    "case": {"ann/read.log": READ, "bob/read.log": READ, "bob/Grader.sh": "", "bob/grader.sh": ""},
     "dots": {"./ann/read.log": READ, "./bob/read.log.gz": gzip.compress(READ.encode())},
     "nested": {
         "ann.zip": zipped({"read.log": READ}),

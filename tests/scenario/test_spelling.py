@@ -16,8 +16,10 @@ COURSE = f"{TEN}CRUD_TEST: READ\n"
 LINES = {
     "SEED: 7": 'SEED=7 ¦ seed = 7; ¦ SEED,7,, ¦ SEED;7 ¦ SEED 7 ¦ Seed\t7 ¦ SEED：７ ¦ "SEED: 7" ¦ '
     '"seed": "7", ¦ - SEED: 7 ¦ SEED: 7 // lucky ¦ SEED: 7#lucky ¦ SEED: 7 (lucky) ¦ SEED: 7. ¦ '
-    "export SEED=7 ¦ --seed 7 ¦ \u200bSEED: 7 ¦ SEED: “7” ¦ SEED:,7 ¦ **SEED**: 7 ¦ SEED := 7",
-    "TICKS: 1000": "TICKS: 1,000 ¦ TICKS: 1 000 ¦ ticks=1_000 ¦ TICKS: 1e3 ¦ TICKS: 1000 ticks",
+    "export SEED=7 ¦ --seed 7 ¦ \u200bSEED: 7 ¦ SEED: “7” ¦ SEED:,7 ¦ **SEED**: 7 ¦ SEED := 7 ¦ "
+    "* **SEED:** 7 ¦ | SEED | 7 | ¦ SEED - 7 ¦ SEED: 7,00",
+    "TICKS: 1000": "TICKS: 1,000 ¦ TICKS: 1 000 ¦ ticks=1_000 ¦ TICKS: 1e3 ¦ TICKS: 1000 ticks ¦ "
+    "TICKS: 1,000.00",
     "DROP_MSG: 1 MSG_DROP_PROB: 0.1": "DROP MSG: yes, msg-drop-prob: 10 % ¦ "
     "dropMsg=TRUE;MSG_DROP_PROB=0,1",
     "STORE: CASE-3": "STORE=CASE-3 ¦ store: case 3 ¦ STORE: CASE-3. ¦ ＳＴＯＲＥ：CASE-3",
@@ -26,7 +28,8 @@ LINES = {
     "MEMBERSHIP: ALL_TO_ALL": "membership: all-to-all ¦ MEMBERSHIP: All to all",
     "AT 120 FAIL 3": "AT120 FAIL 3 ¦ @120 FAIL 3 ¦ 120 FAIL 3 ¦ 120: fail 3 ¦ TICK 120 FAIL 3 ¦ "
     "At tick 120, fail peer 3. ¦ AT 120: FAIL node 3; ¦ t=120 FAIL 3 ¦ FAIL 3 at tick 120 ¦ "
-    "“AT 120 FAIL 3” ¦ AT,120,FAIL,3, ¦ 1. AT 120 FAIL 3 ¦ AT 120 FAIL 3 // why ¦ [120] FAIL 3",
+    "“AT 120 FAIL 3” ¦ AT,120,FAIL,3, ¦ 1. AT 120 FAIL 3 ¦ AT 120 FAIL 3 // why ¦ [120] FAIL 3 ¦ "
+    "\u200eAT 120 FAIL 3 ¦ 120 → FAIL 3 ¦ | 120 | FAIL 3 |",
     "AT 9 PARTITION 1-5 | 6,7 UNTIL 50": "AT 9 PARTITION 1–5 | 6, 7, until tick 50 ¦ "
     "AT 9 PARTITION {1..5} | {6,7} UNTIL 50 ¦ AT 9 partition peers 1 to 5|6,7 until 50",
     "AT 9 DELAY 1-4": "AT 9 DELAY 1 - 4 ticks ¦ AT 9 DELAY 1 to 4",
@@ -78,6 +81,10 @@ def test_files(name: str, clean: str) -> None:
         f"READ TEST\n=========\nAuthor: me\n{COURSE}",
         "     1\tMAX_NNB: 10\n     2\tCRUD_TEST: READ\n",
         '{"max_nnb": 10, "crud_test": "read"}',
+        "ann@lab:~$ cat read.conf\nMAX_NNB: 10\nCRUD_TEST: READann@lab:~$ ",
+        "ann@Mac mp2 % cat read.conf\nMAX_NNB: 10\nCRUD_TEST: READ%\nann@Mac mp2 % ",
+        "# mine\vMAX_NNB: 10\vCRUD_TEST: READ",
+        "MAX\\_NNB: 10\nCRUD\\_TEST: READ",
         "key,value\nMAX_NNB,10\nCRUD_TEST,READ",
     ],
 )
@@ -92,6 +99,18 @@ def test_a_remark_below_a_file_of_the_course_is_passed_over_with_a_note(remark: 
     scenario = parse_scenario(COURSE + remark, "my")
     assert scenario.text == COURSE + remark
     assert scenario.notes == (f"line 3: {remark!r} is taken for a remark",)
+
+
+@pytest.mark.parametrize(("shown", "meant"), [("0.1%", 0.1), ("10%", 0.1)])
+def test_the_end_mark_of_zsh_is_no_percentage(shown: str, meant: float) -> None:
+    copy = f"ann@Mac mp1 % cat my.conf\n{TEN}MSG_DROP_PROB: {shown}\nann@Mac mp1 % "
+    assert parse_scenario(copy, "my").drop_probability == meant
+
+
+@pytest.mark.parametrize("key", ["Tea", "tea?", "<tea>", "key=tea"])
+def test_a_key_that_only_resembles_a_created_one_is_named(key: str) -> None:
+    scenario = parse_scenario(f"{TEN}AT 60 CREATE tea hot\nAT 70 READ {key}\nAT 80 READ x", "my")
+    assert scenario.notes == (f"line 3: the key {key!r} is never created; 'tea' is",)
 
 
 def test_a_plain_text_stays_as_it_is() -> None:
@@ -112,6 +131,7 @@ def test_a_plain_text_stays_as_it_is() -> None:
         (f"sede = 7\n{TEN}", "did you mean SEED?"),
         (f"{TEN}AT 9 FAIL 3 peers", "complete before 'peers'"),
         (f"{TEN}AT 1.000 HEAL", "can mean 1 or 1000"),
+        (f"{TEN}TICKS: 1.200", "can mean 1.2 or 1200"),
         (f"{TEN}SEED:\nAT 9 HEAL", "SEED has no value"),
         (f"{TEN}SEED: 7 ; TICKS: 300", "can be a comment or count"),
         (f"{COURSE}seed=7 is lucky", "stands within other text"),

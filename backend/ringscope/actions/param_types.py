@@ -4,6 +4,7 @@
 number field on the page.
 """
 
+import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Annotated, Any, ClassVar, Literal, NamedTuple
 
@@ -389,7 +390,7 @@ class GroupsType(ParamType):
             raise line.error(self.expected)
         named: set[int] = set()  # a peer can be in one group only
         expected = f"groups of peers from 1 to {line.peers}"
-        return tuple(parse_peers(line, part, expected, named) for part in words.split("|"))
+        return tuple(parse_peers(line, part, expected, named) for part in re.split("[|｜]", words))
 
     def format(self, value: Sequence[Sequence[int]]) -> str:
         return " | ".join(map(peer_ranges, value))

@@ -20,7 +20,7 @@ _QUOTED = "|".join(
     for opening, closing in QUOTES.items()
 )
 _WORD = re.compile(
-    rf'(?P<comment>#.*)|(?:(?P<exact>"(?:[^"\\]|\\.)*")|(?P<quoted>{_QUOTED}))[,;:.]?(?!\S)|\S+',
+    rf'(?P<comment>#.*)|(?:(?P<exact>"(?:[^"\\]|\\.)*")|(?P<quoted>{_QUOTED}))(?:[:.]|[,;]*+)(?!\S)|\S+',
     re.DOTALL,
 )
 _NOUN = re.compile(
@@ -28,6 +28,8 @@ _NOUN = re.compile(
 )
 #: After a key, these belong to the sentence.
 _PUNCTUATION = ",;:"
+#: Between a key and its value.
+_SIGNS = ("=", ":", "->", "=>", "→")
 
 
 class Habits(NamedTuple):
@@ -117,7 +119,7 @@ def _respell_texts(
     words = list(_WORD.finditer(text))
     key, plain, end = min(texts), "", 0
     following = [word[0].upper() for word in words[key + 1 : key + 3] if not word["comment"]]
-    has_sign = len(following) == 2 and following[0] in ("=", ":", "->") and following[1] != "VIA"
+    has_sign = len(following) == 2 and following[0] in _SIGNS and following[1] != "VIA"
     sign = words.pop(key + 1) if has_sign else None
     for place, word in enumerate(words[: max(texts) + 1]):
         is_remark = word[0] == "//" and texts.get(place) and words[place + 1 :]

@@ -92,6 +92,14 @@ def scenario_of_folder(path: str) -> str | None:
     return folder if folder in ASSIGNMENT_OF and _PLAIN.fullmatch(_base(path)) else None
 
 
+def scenario_hinted_by_folder(path: str) -> str | None:
+    """Return the scenario of a log such as read_test/output.txt or read/read.log."""
+    folder = path.rpartition("/")[0]
+    test = _scenario_in(folder)
+    names_nothing_else = not owner_of(folder) and not owner_of(path)
+    return test if test and names_nothing_else and _scenario_in(path) in (None, test) else None
+
+
 def scenarios_in_names(paths: Iterable[str]) -> set[str]:
     """Return the scenarios that the names of these logs state, as a word or a number."""
     said = (
@@ -172,10 +180,13 @@ def _said_by_name(path: str, by_folder: bool) -> tuple[str | None, int]:
         return named[1], NAMED
     if by_folder and (test := scenario_of_folder(path)):
         return test, IN_FOLDER
-    for test, word in _WORDS.items():
-        if re.search(_as_word(word), _words(path)):
-            return test, HINTED
-    return None, 0
+    test = _scenario_in(path) or (scenario_hinted_by_folder(path) if by_folder else None)
+    return test, HINTED if test else 0
+
+
+def _scenario_in(path: str) -> str | None:
+    name = _words(path)
+    return next((test for test, word in _WORDS.items() if re.search(_as_word(word), name)), None)
 
 
 def _by_numbers(found: Sequence[FoundLog]) -> list[FoundLog]:

@@ -23,6 +23,7 @@ from ringscope.grader.log_scenarios import (
     has_log_name,
     identify_logs,
     owner_of,
+    scenario_hinted_by_folder,
     scenario_of_folder,
     scenarios_in_names,
 )
@@ -300,6 +301,9 @@ def _log_files(tree: FileTree, by_folder: bool) -> dict[str, dict[str, UserFile]
             if is_packed_alone or (by_folder and scenario_of_folder(path)):
                 folder = parent_of(folder)
             folders.setdefault(folder, {})[path] = file
+    for folder, files in [*folders.items()] if by_folder else ():
+        if len(files) == 1 and scenario_hinted_by_folder(*files) and parent_of(*files) == folder:
+            folders.setdefault(parent_of(folder), {}).update(folders.pop(folder))
     filled = set(map(parent_of, tree.files))
     for path in sorted(filter(has_log_name, tree.folders - filled - tree.problems.keys())):
         problem = f"{path.rpartition('/')[2]} is not a file"

@@ -142,7 +142,7 @@ def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMemb
             _check(entry, name)
             runs = bool(entry.external_attr >> 16 & stat.S_IXUSR)
             members.append(ArchiveMember(archive, place, path, entry.file_size, is_folder, runs))
-    for name, times in Counter(member.path.casefold() for member in members).items():
+    for name, times in Counter(member.path for member in members).items():
         if times > 1:
             raise IntakeError(f"it has {times} members called {_quote(name)}")
     guess = f"does not state the encoding of its names, which were read as {encoding}"

@@ -106,7 +106,8 @@ def wide_encoding(head: bytes) -> str | None:
 
 def _decode_narrow(data: bytes, charset: str | None) -> NotedText:
     with suppress(UnicodeDecodeError):
-        return NotedText(data.decode().lstrip("\ufeff"))
+        # An editor that knows no byte order mark saves it as three letters.
+        return NotedText(data.decode().lstrip("\ufeff").removeprefix("ï»¿"))
     if charset:
         with suppress(ValueError, LookupError):
             # Python has codecs that are no character sets, and yield half characters.

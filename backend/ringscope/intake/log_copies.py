@@ -5,12 +5,14 @@ logs wrongly must keep costing points.  So a log is changed only if that restore
 course's framework writes, whose form no solution decides.
 """
 
+import csv
+import quopri
 import re
 from collections import Counter
 from collections.abc import Callable
 
 from ringscope.intake.decoding import NotedText
-from ringscope.intake.unwrapping import TERMINAL_CODES, taken_off, without_cell_quotes
+from ringscope.intake.unwrapping import OTHER_BREAK, TERMINAL_CODES, taken_off, without_cell_quotes
 from ringscope.values import INVISIBLE
 
 _ADDRESS = r"-?\d{1,3}(?:\.-?\d{1,3}){3}:\d{1,5}"
@@ -30,12 +32,15 @@ _OTHER_LINE = re.compile(rf"\n(?! {_ADDRESS} \[\d+\] | \[0\] |\r?\n|\Z)")
 _BEFORE_END = re.compile(rf"\] (?:{_MEMBERSHIP}|{_OPERATION})(.*)")
 _SPACES = re.compile("[\t\xa0\udca0\u2000-\u200a\u202f\u3000]|&nbsp;")
 _BETWEEN_FIELDS = re.compile(r'(?:"?[,;|]"? ?| )(?=(?:transID|key|value)=)')
+_COLUMNS = re.compile(rf"(?:[,;]?{_ADDRESS})?([,;])\[\d+\]\1")
+#: Words of the framework, whatever has become of the blanks.
+_FRAMEWORK_WORDS = re.compile(r"joined\W{1,3}at\W{1,3}time|OPERATION\W{1,3}KEY")
 #: The longest margin, in characters.
 _MARGIN = 200
 
 
 def restore_log(text: str) -> NotedText:
-    """Return the log within a copy, with a note; any other text as it is, without one."""
+    """Return the log within a copy, with a note; any other text as it is."""
     if _is_plain(text):
         return NotedText(text)
     log, taken = text.replace("\r\n", "\n"), []
@@ -45,6 +50,9 @@ def restore_log(text: str) -> NotedText:
             taken.append(what)
     if _WRAPS in taken or (taken and _intact(log) > _intact(text)):
         return NotedText(log, (taken_off(taken),))
+    if _FRAMEWORK_WORDS.search(text) and not _INTACT.search(text):
+        note = "has no record as the course's program writes it; if it is a copy, bring the dbg.log"
+        return NotedText(text, (note,))
     return NotedText(text)
 
 
@@ -63,7 +71,16 @@ def _head(line: str) -> re.Match[str] | None:
     return HEAD.search(line, 0, _MARGIN)
 
 
+def _without_escapes(log: str) -> str:
+    """Those of a mail's source, and of Markdown."""
+    if "transID=3D" in log:
+        log = quopri.decodestring(log.encode(errors="surrogateescape")).decode(errors="replace")
+    return re.sub(r"\\([][_*.])", r"\1", log) if r"\[0\]" in log else log
+
+
 def _with_line_ends(log: str) -> str:
+    if not log.count("\n", 0, -1):
+        log = OTHER_BREAK.sub("\n", log)
     if log.count("\r") > log.count("\n") // 2:
         log = re.sub(r"\r\n?", "\n", log)
     if log.count("\n") < 3 < len(HEAD.findall(log, 0, 1000)):  # a form has made one line of it
@@ -73,6 +90,16 @@ def _with_line_ends(log: str) -> str:
 
 def _without_cells(log: str) -> str:
     return "\n".join(map(without_cell_quotes, log.split("\n"))) if '"' in log else log
+
+
+def _without_columns(log: str) -> str:
+    """Join the cells into which a spreadsheet has split each record at its blanks."""
+
+    def joined(line: str) -> str:
+        found = _COLUMNS.match(line) if len(line) < 10_000 and "\r" not in line else None
+        return " ".join(["", *next(csv.reader([line], delimiter=found[1]))]) if found else line
+
+    return "\n".join(map(joined, log.split("\n")))
 
 
 def _without_margin(log: str) -> str:
@@ -131,10 +158,13 @@ def _without_wraps(log: str) -> str:
     def between_words(group: list[str]) -> str:
         return " ".join([group[0].rstrip(), *map(str.strip, group[1:])])
 
+    def at_mark(group: list[str]) -> str:
+        return "".join(part.removesuffix("\\") for part in group)
+
     broken = [group for group in groups if len(group) > 1]
     mended = {
         join: sum(bool(_WHOLE.search(join(group))) for group in broken)
-        for join in (at_edge, between_words)
+        for join in (at_edge, between_words, at_mark)
     }
     join = max(mended, key=mended.__getitem__)
     # One word below the longest record may be anything, such as a greeting.
@@ -152,9 +182,11 @@ _WRAPS = "breaks in long lines"
 _STEPS: tuple[tuple[str, Callable[[str], str]], ...] = (
     ("colour codes", lambda log: TERMINAL_CODES.sub("", log)),
     ("invisible characters", lambda log: log if log.isascii() else INVISIBLE.sub("", log)),
+    ("escapes", _without_escapes),
     ("changed line ends", _with_line_ends),
     (_WRAPS, _without_wraps),
     ("quotes around lines", _without_cells),
+    ("columns", _without_columns),
     ("margin (line numbers, time stamps or the like)", _without_margin),
     ("changed blanks", lambda log: _SPACES.sub(" ", log)),
     (_WRAPS, _without_wraps),  # those that are older than the margin

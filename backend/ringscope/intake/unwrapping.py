@@ -7,18 +7,37 @@ from itertools import takewhile
 
 from ringscope.intake.decoding import NotedText
 from ringscope.phrasing import join_words
+from ringscope.values import ZERO_WIDTH
 
-#: Colours, movements of the cursor, and titles of the window.
-TERMINAL_CODES = re.compile(r"\x1b(\[[0-9;?]{0,40}[A-Za-z]|\][^\x07\x1b\n]{0,200}\x07|\(B)")
-_FENCE = re.compile(r"\s*(```|~~~)[`~]*+ ?\w*\s*")
-#: A prompt alone, or with a command that shows a file.
-_PROMPT = re.compile(
-    r"(\(\S+\) )?([$%\u276f]|\[?[\w.-]+@[\w.-]++[^$#%]*[$#%]|(PS |[A-Z]:\\)[^>]*>)"
-    r"\s*+((?i:cat|type|more|less|head|tail|nl|bat|grep|gc|get-content) .*)?"
+#: Colours, also as a pager shows them; movements of the cursor, and titles of the window.
+TERMINAL_CODES = re.compile(
+    r"\x1b(\[[0-9;:?]{0,40}[A-Za-z]|\][^\x07\x1b\n]{0,200}\x07|\(B)|(\^\[|ESC|␛)\[[0-9;]{0,40}[mK]"
 )
-_NUMBER = re.compile(r"\s*(\d{1,7})(\t|:| *[|│] ?|[.)]? |[.)]?$)")
+#: Of Word, web pages and mainframes.
+OTHER_BREAK = re.compile("[\v\x85\u2028\u2029]")
+#: Of chats and forums, and the frame of `bat`.
+_FENCE = re.compile(
+    r"\s*+((```|~~~)[`~]*+ ?\w*|\{(code(:\w+)?|noformat)\}|\[/?code\]|(</?(pre|code)>)+"
+    r"|[─┬┼┴]+|│ File: .*)\s*"
+)
+#: A prompt alone or with a command that shows or writes a file, or what such a command adds.
+_PROMPT = re.compile(
+    r"(?P<prompt>(\(\S+\) )?([$%\u276f]|\[?[\w.-]+@[\w.-]++[^$#%]*[$#%]|(PS |[A-Z]:\\)[^>]*>"
+    r"|[\w-]++:\S++ \w++\$|(ba)?sh-[\d.]++[$#]|➜ ++\S++( git:\S++)?( ✗)?))"
+    r"\s*+((?i:cat|type|more|less|head|tail|nl|bat|grep|gc|get-content) .*|exit)?"
+    r"|\S+@\S+ MINGW\d\d .*|Script (started|done) on .*|==> \S+ <==|%%writefile .*|cat ?[<>].*|EOF"
+)
+#: What zsh puts after a last line without a line end, unless that may be a percentage.
+_ZSH_MARK = re.compile(r"(?:[A-Za-z]|\b0(?:\.\d+)?) ?(%)\s*$")
+_INVISIBLE = re.compile(f"^[{ZERO_WIDTH}\u200e\u200f\u202a-\u202e]+")
+_FILE_NAME = re.compile(r"[\w./\\-]+\.(?i:conf|toml|txt):")
+_ADDED = re.compile(r"\+")
+_LINE_END = re.compile(r"(\^M\$?|\$)$")
+_NUMBER = re.compile(r"\s*\[?(\d{1,7})(\t|:|\] ?| *[|│] ?|[.)]? |[.)]?$)")
 _QUOTE = re.compile(r" ?(> ?)+")
-_TIME = re.compile(r"\[?(\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d[\d.,:+Z-]*\]? ?")
+_TIME = re.compile(
+    r"\[?(\d{4}-\d\d-\d\d[T ]|[A-Z][a-z]{2} [ \d]\d )?\d\d:\d\d:\d\d[\d.,:+Z-]*\]? ?"
+)
 _CELL = re.compile(r'"((?:[^"]|"")*+)"[,;\t]*')
 
 
@@ -27,8 +46,12 @@ def unwrap(text: str) -> NotedText:
 
     A margin is taken off only if all lines have it, a fence or prompt only above and below them.
     """
-    plain = TERMINAL_CODES.sub("", text)
-    taken = ["colour codes"] if plain != text else []
+    text_alone = text.removeprefix("\ufeff")
+    plain = TERMINAL_CODES.sub("", text_alone)
+    taken = ["colour codes"] if plain != text_alone else []
+    if len(OTHER_BREAK.findall(plain)) > max(plain.count("\n"), plain.count("\r")):
+        plain = OTHER_BREAK.sub("\n", plain)
+        taken.append("changed line ends")
     lines = re.split(r"\r{0,2}\n|\r", plain)
     written = [*filter(str.strip, lines)]
     for what, take_off in 2 * _WRAPPERS:  # they come in any order
@@ -59,6 +82,23 @@ def _without_frame(frame: re.Pattern[str], lines: list[str]) -> list[str]:
     return [""] * above + lines[above : len(lines) - below] + [""] * below
 
 
+def _without_prompts(lines: list[str]) -> list[str]:
+    """Also that after a last line without a line end."""
+    *rest, last = lines
+    if rest and (first := _PROMPT.fullmatch(rest[0])) and len(first["prompt"] or "") > 1:
+        last = last.rstrip().removesuffix(first["prompt"])
+    is_zsh = _PROMPT.fullmatch(lines[-1]) and lines[-1].rstrip().endswith("%")
+    if rest and is_zsh and (mark := _ZSH_MARK.search(rest[-1])):
+        rest[-1] = rest[-1][: mark.start(1)]
+    return _without_frame(_PROMPT, [*rest, last or lines[-1]])
+
+
+def _without_end_marks(lines: list[str]) -> list[str]:
+    """Those of `cat -A`."""
+    is_marked = len(lines) > 1 and all(map(_LINE_END.search, lines))
+    return [_LINE_END.sub("", line) for line in lines] if is_marked else lines
+
+
 def _without_margin(margin: re.Pattern[str], lines: list[str]) -> list[str]:
     return [margin.sub("", line, 1) for line in lines] if all(map(margin.match, lines)) else lines
 
@@ -77,8 +117,12 @@ def _without_cells(lines: list[str]) -> list[str]:
 
 
 _WRAPPERS: tuple[tuple[str, Callable[[list[str]], list[str]]], ...] = (
+    ("invisible characters", lambda lines: [_INVISIBLE.sub("", line) for line in lines]),
     ("code fence", partial(_without_frame, _FENCE)),
-    ("shell prompt", partial(_without_frame, _PROMPT)),
+    ("shell prompt", _without_prompts),
+    ("marks at the ends of lines", _without_end_marks),
+    ("file names", partial(_without_margin, _FILE_NAME)),
+    ("marks of a diff", partial(_without_margin, _ADDED)),
     ("quote marks", partial(_without_margin, _QUOTE)),
     ("time stamps", partial(_without_margin, _TIME)),
     ("line numbers", _without_numbers),

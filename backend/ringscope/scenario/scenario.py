@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from dataclasses import InitVar, dataclass, field, fields
@@ -11,6 +12,7 @@ from typing import Any
 
 from ringscope.actions.action import Action
 from ringscope.actions.line_parser import ScenarioError, Token
+from ringscope.actions.operations import Create
 from ringscope.actions.param_types import MAX_TICKS
 from ringscope.faults.palette import ConfWord, timeline_words
 from ringscope.faults.registry import parse_line, parse_tokens, split_tick, validate
@@ -40,7 +42,7 @@ from ringscope.scenario.settings import (
 from ringscope.scenario.spelling import respell
 from ringscope.scenario.stored_text import as_saved
 from ringscope.testcases import shipped
-from ringscope.values import suggest
+from ringscope.values import shown, suggest
 
 #: The largest file that is read, in bytes.
 MAX_FILE = 1_000_000
@@ -215,6 +217,7 @@ class Scenario(ScenarioSettings):
         placed = _timeline([entry for entry in found if entry.key is None], self, complaints)
         vars(self)["timeline"] = tuple(action for action, _ in placed)
         vars(self)["lines"] = tuple(line for _, line in placed)
+        _note_similar_keys(placed, complaints)
         return None
 
 
@@ -351,6 +354,20 @@ def _check_relations(scenario: Scenario, lines: dict[str, int], complaints: Erro
             ),
             lines.get("ticks", 0),
         )
+
+
+def _note_similar_keys(placed: Sequence[tuple[Action, int]], complaints: ErrorCollector) -> None:
+    """Name each key that is never created, but differs from one that is by case or signs only."""
+
+    def letters(key: str) -> str:
+        return re.sub(r"^key=|[\W_]", "", key.casefold()) or key
+
+    created = [action.key for action, _ in placed if isinstance(action, Create)]
+    exact, similar = set(created), {letters(key): key for key in created}
+    for action, line in placed:
+        key = vars(action).get("key")
+        if key and key not in exact and (other := similar.get(letters(key))):
+            complaints.note(f"the key {shown(key)} is never created; {shown(other)} is", line)
 
 
 def _timeline(

@@ -27,11 +27,11 @@ MAX_TITLE = 12
 
 _KEYS = {folded(name): OTHER_NAMES.get(name, name) for name in (*SETTINGS, *OTHER_NAMES)}
 _NAMES = "|".join(sorted((*SETTINGS, *OTHER_NAMES), key=len, reverse=True))
-_NAME = f"(?ai:{_NAMES.replace('_', '[-_ ]?')})"
+_NAME = f"(?ai:{_NAMES})".replace("_", r"(?:[-_ ]|\\_)?")  # Markdown escapes underscores
 _MARKS = "".join(QUOTES) + "」"
 _KEY = re.compile(
     rf"(?:(?i:export|set) |--)?[{_MARKS}*]{{0,2}}(?P<name>{_NAME})[{_MARKS}*{ZERO_WIDTH}]{{0,2}}"
-    r"(?P<sign>\s*+(?::=|=>|->|(?<!PROB):,|:,(?=0\.)|:;|[:=：＝,;])\s*+|\s++)"
+    r"(?P<sign>\s*+(?::=|=>|->|(?<!PROB):,|:,(?=0\.)|:;|:\*\*|:\"[,;]|[:=：＝,;→]|[-–—](?=\s))\s*+|\s++)"
 )
 _VALUE = re.compile(
     rf"(?P<value>[{_MARKS}][^{_MARKS}]{{1,80}}[{_MARKS}]|\d{{1,3}}(?:[^\S\t]\d{{3}}){{1,6}}\b"
@@ -43,14 +43,14 @@ _PLAIN_KEY = re.compile(rf"(?:{'|'.join(SETTINGS)})\s*:")
 _PLAIN_TICK = re.compile(r"[Aa][Tt][ \t]+\d+\s+(?=[A-Za-z])")
 _TICK = re.compile(
     r"(?P<at>(?:at|@)?[\s:,;]*+(?:(?:tick|time|t)[\s:=]*+)?)\[?"
-    r"(?P<tick>\+?\d++(?:[,._'’\s]\d{3}(?!\d))*(?:\.0)?)\]?(?:\sticks?\b)?[\s:：,;>–—-]*+",
+    r"(?P<tick>\+?\d++(?:[,._'’\s]\d{3}(?!\d))*(?:\.0)?)\]?(?:\sticks?\b)?[\s:：,;>→–—-]*+",
     re.IGNORECASE,
 )
 _TICK_LAST = re.compile(r"\s(?:at\s|@\s?)(?:tick\s)?(\d+)\b", re.IGNORECASE)
-_BULLET = re.compile(r"(?:[-*•>]|\d{1,4}[.)])\s+|\{\s*")
+_BULLET = re.compile(r"(?:[-*•◦▪–>\uf0b7]|\d{1,4}[.)])\s+|\{\s*")
 #: Comments of other languages, fences, sections, rules and empty cells.
 _NO_CONTENT = re.compile(
-    r"//|/\*|;|%|--\s|<!--|```|(?i:rem)\s|\(\D[^:=]*\)\s*$|\[[A-Za-z ]+\]\s*$|[-=_*,.{}\s\x1a]+$"
+    r"//|/\*|;|%|--\s|<!--|```|(?i:rem)\s|\(\D[^:=]*\)\s*$|\[[A-Za-z ]+\]\s*$|[-=_*,.{}|~\s\x1a]+$"
 )
 _ASSIGNMENT = re.compile(r"([A-Za-z][\w -]{0,40}?)\s*(?:([:=：])\s*\S+|[\s,]\d[\d.]*)\s*(?:#.*)?")
 
@@ -167,7 +167,8 @@ class _Speller:
 
     def _is_setting(self, name: str, key: re.Match[str], value: re.Match[str] | None) -> bool:
         """Return whether this is no prose that begins like a setting, such as `node 3 fails`."""
-        if key["name"].isupper() and key["sign"].strip():
+        has_sign = key["sign"].strip() not in ("", "-", "–", "—")
+        if key["name"].isupper() and has_sign:
             return True
         if value is None or (name in self._given and folded(key["name"]) != folded(name)):
             return False
@@ -176,11 +177,11 @@ class _Speller:
             return False
         word = _one_word(value["value"])
         if name == "NODE":
-            return bool(key["sign"].strip() or key["name"].isupper()) and not word.isdecimal()
+            return (has_sign or key["name"].isupper()) and not word.isdecimal()
         try:
             SETTINGS[name].read(word)
         except ScenarioError:
-            return word[0].isdecimal() or (bool(key["sign"].strip()) and name != "RULES")
+            return word[0].isdecimal() or (has_sign and name != "RULES")
         return True
 
     def _action(self, text: str) -> str:
@@ -236,9 +237,11 @@ class _Speller:
 
 
 def _unwrapped(text: str) -> str:
-    """Return a line without the bullet of a list, and the quotes of a spreadsheet's cell."""
+    """Return a line without the marks of a list or table, and the quotes of a cell."""
     if bullet := _BULLET.match(text):
         text = text[bullet.end() :]
+    if row := re.fullmatch(r"\|([^|]++)\|(.+)\|", text.rstrip()):
+        text = f"{row[1].strip()} {row[2].strip()}"
     cell = text.rstrip().rstrip(",;")
     is_quoted = len(cell) > 2 and cell[-1] in QUOTES.get(cell[0], "")
     if is_quoted and cell[0] not in cell[1:-1].replace('""', ""):

@@ -124,6 +124,7 @@ def _fact(text: str) -> ConditionTest:
         return lambda state: test(state) != is_negated
     for _, pattern, build in _FACTS:
         typed = pattern.replace(" ", r"\s++").replace(r"(\d+)", f"({_NUMBER})")
+        typed = typed.replace("peer", "(?:peer|node)")
         if found := re.fullmatch(f"{typed}[.,;]?", text, re.IGNORECASE):
             kinds = re.findall(r"\((?!\?)(.*?)\)", pattern)
             return build(*map(_plain, found.groups(), kinds))
@@ -139,7 +140,7 @@ def _plain(text: str, pattern: str) -> str:
         words = re.sub(_NUMBER, lambda number: str(read_whole(number[0])), text)
     except UnreadableError as error:
         raise LessonError(f"a number in a condition {error}") from None
-    return " ".join(words.upper().lower().split())
+    return " ".join(words.upper().lower().replace("node", "peer").split())
 
 
 def _tick(number: str) -> ConditionTest:

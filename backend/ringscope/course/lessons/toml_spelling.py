@@ -10,6 +10,7 @@ from ringscope.values import ZERO_WIDTH, normalize
 
 #: Each repair reads the whole file again; together they read at most so many characters.
 _MAX_READ = 1_000_000
+_TABLE = re.compile(r"(?i)\[+steps[.\w]*\]+\s*")
 _ASSIGNMENT = re.compile(r"([\w-]+)\s*[=:]\s*(.*)")
 
 
@@ -22,6 +23,7 @@ def read_toml(text: str, kind: type) -> object:
         return read_as(tomllib.loads(text), kind)
     plain = unwrap(text.rstrip("\x1a")).text
     lines = re.split(r"\r{0,2}\n|\r", re.sub("[“”„]{3}", '"""', plain))
+    lines = [line.lower() if _TABLE.fullmatch(line) else line for line in lines]
     for _ in range(_MAX_READ // len(text)):
         try:
             return read_as(tomllib.loads("\n".join(lines)), kind)
