@@ -7,7 +7,8 @@ PORT ?= 5000
 PLAY ?= two-crashes
 
 BIN := .venv/bin
-PIP := $(BIN)/python -m pip --disable-pip-version-check --quiet
+# Few of the installed modules are ever imported, and compiling all takes longer than installing them.
+INSTALL := -m pip --disable-pip-version-check --quiet install --no-compile
 PAGE := backend/ringscope/server/static/index.html
 PAGE_SOURCES := $(shell find frontend -path '*/node_modules' -prune -o -type f -print)
 export PATH := $(CURDIR)/$(BIN):$(PATH)
@@ -26,10 +27,10 @@ setup: .venv/installed .venv/compiled $(PAGE)
 	@$(PYTHON) -c 'import sys; sys.exit("Ringscope needs Python 3.11 or newer; this is " + sys.version.split()[0] + ".  Try: make PYTHON=python3.12") if sys.version_info < (3, 11) else None'
 	@echo "Creating the environment in .venv ..."
 	@$(PYTHON) -m venv .venv
-	@$(PIP) install --require-hashes -r requirements.txt
+	@$(BIN)/python $(INSTALL) --require-hashes -r requirements.txt
 	@(cd frontend && npm run --silent check-node) 2> /dev/null \
-		|| (echo "Installing Node ..." && $(PIP) install --require-hashes -r frontend/node-requirements.txt)
-	@$(PIP) install --no-deps --editable .
+		|| (echo "Installing Node ..." && $(BIN)/python $(INSTALL) --require-hashes -r frontend/node-requirements.txt)
+	@$(BIN)/python $(INSTALL) --no-deps --editable .
 	@touch $@
 
 # Compile the kernels once, here, and not in every process that needs them first.  The second run has
@@ -48,7 +49,7 @@ $(PAGE): .venv/installed $(PAGE_SOURCES)
 
 .venv/test-installed: .venv/installed tests/requirements.txt
 	@echo "Installing what the tests need ..."
-	@$(PIP) install --require-hashes -r tests/requirements.txt
+	@$(BIN)/python $(INSTALL) --require-hashes -r tests/requirements.txt
 	@touch $@
 
 # The tests that start no process and do not take long; tests/conftest.py selects them.
@@ -57,15 +58,15 @@ quick: setup .venv/test-installed
 
 # Three workers on two cores, since some wait for a browser or a server. Whoever is done takes tests of
 # the others: those in a browser come last, and one worker alone would have them all.
-test: setup .venv/test-installed
-	@$(MAKE) --no-print-directory --jobs 2 test-types test-page
+test:
+	@$(MAKE) --no-print-directory --jobs 2 setup test-types test-page
 	@RINGSCOPE_CHROMIUM="$$(python tests/browser/chromium.py)" && export RINGSCOPE_CHROMIUM \
 		&& pytest -n 3 --dist worksteal $(PYTEST)
 
 test-types: .venv/test-installed
 	@ruff check . && ruff format --check . && mypy
 
-test-page: setup
+test-page: $(PAGE)
 	@cd frontend && npm run --silent check && npm test --silent
 
 # The same with a count of what the tests reach; compiled kernels count as not reached.
@@ -83,8 +84,8 @@ manual: .venv/installed
 # The documentation as web pages in build/manual, in an environment of its own.
 docs: $(PAGE)
 	@$(PYTHON) -m venv build/docs-env
-	@build/docs-env/bin/python -m pip --disable-pip-version-check --quiet install --require-hashes -r docs/requirements.txt
-	@build/docs-env/bin/python -m pip --disable-pip-version-check --quiet install --no-deps --editable .
+	@build/docs-env/bin/python $(INSTALL) --require-hashes -r docs/requirements.txt
+	@build/docs-env/bin/python $(INSTALL) --no-deps --editable .
 	@rm -rf build/docs && mkdir build/docs
 	@cp -r README.md CONTRIBUTING.md CHANGELOG.md LICENSE docs testcases build/docs
 	@build/docs-env/bin/python docs/notebooks.py build/docs

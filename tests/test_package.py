@@ -153,7 +153,8 @@ def test_an_sdist_contains_the_page_and_needs_no_npm(fake_npm: FakeNpm, tmp_path
     sdist = build_sdist("dist")
     fake_npm("exit 1")
     with tarfile.open(f"dist/{sdist}") as archive:
-        archive.extractall(filter="data")
+        archive.extraction_filter = getattr(tarfile, "data_filter", None)  # from Python 3.11.4 on
+        archive.extractall()
     os.chdir(sdist.removesuffix(".tar.gz"))
     with zipfile.ZipFile(build_wheel(".")) as package:
         assert package.read("ringscope/server/static/index.html") == b"page\n"
