@@ -1,19 +1,16 @@
 <script lang="ts">
   /** Three cards: learn, grade, explore. */
-  import { experimentRoute, gradeRoute, LESSONS, runRoute } from "../routing/routes";
+  import { experimentRoute, gradeRoute, LESSONS } from "../routing/routes";
   import { link } from "../routing/router.svelte";
   import ChooseLogs from "../grade/ChooseLogs.svelte";
   import FindFailure from "../hunt/FindFailure.svelte";
   import { pausedLesson, readProgress } from "../learn/progress";
   import { readLessons } from "../run/api";
   import { scenarioLoader } from "../run/scenarioLoader.svelte";
-  import Icon from "../ui/Icon.svelte";
-  import type { LessonInfo, RunInfo } from "../wire";
+  import type { LessonInfo } from "../wire";
 
-  /** Scenarios for a start: a read that must fail; a partition in which both sides write. */
-  const [FIRST, SECOND] = ["two-crashes", "double-booking"];
-
-  let { playing }: { playing: RunInfo | null } = $props();
+  /** A partition in which both sides write. */
+  const SCENARIO = "double-booking";
 
   let lessons = $state.raw<LessonInfo[]>([]);
   const paused = pausedLesson();
@@ -44,8 +41,7 @@
   <section class="box" aria-labelledby="grade-logs">
     <h2 id="grade-logs"><a {...link(gradeRoute(null))}>Grade logs</a></h2>
     <p class="quiet">
-      Drop a <code>dbg.log</code> of any program, or a folder or zip of a whole class, anywhere on this page. Each lost
-      point is explained, and the log can be replayed.
+      Drop the <code>dbg.log</code> of any program here, or those of a whole class. Each lost point is explained and replayed.
     </p>
     <div class="row way"><ChooseLogs /></div>
   </section>
@@ -55,18 +51,9 @@
       Watch a scenario as a story, then inject more than twenty kinds of faults, rewind, and branch at any tick.
     </p>
     <p class="row way">
-      {#if playing}
-        <a class="watch button" {...link(runRoute(playing.id, { story: 1 }))}>
-          <Icon name="play" size={0.875} /> Watch {playing.label || playing.name}
-        </a>
-      {:else}
-        <button class="watch button" disabled={scenarioLoader.busy} onclick={() => scenarioLoader.scenario(FIRST)}>
-          <Icon name="play" size={0.875} /> Play “{FIRST}”
-        </button>
-      {/if}
-      <button disabled={scenarioLoader.busy} onclick={() => scenarioLoader.scenario(SECOND)}>Play “{SECOND}”</button>
+      <button disabled={scenarioLoader.busy} onclick={() => scenarioLoader.scenario(SCENARIO)}>Play “{SCENARIO}”</button>
       <FindFailure name="ten-peers" text={"MAX_NNB: 10\nTICKS: 200\n"} />
-      <a {...link(experimentRoute())}>Experiment</a>
+      <a class="button" {...link(experimentRoute())}>Experiment</a>
     </p>
   </section>
 </div>
@@ -80,7 +67,8 @@
   section {
     display: grid;
     grid-template-columns: minmax(0, 1fr);
-    grid-template-rows: auto 1fr auto;
+    grid-row: span 3;
+    grid-template-rows: subgrid;
     gap: 0.5rem;
     padding: 1.25rem;
     border-top: 3px solid var(--accent);
@@ -97,23 +85,22 @@
     text-decoration: underline;
   }
   .way {
+    align-content: start;
     min-height: 2.25rem;
     margin-top: 0.25rem;
   }
   .button {
     display: inline-flex;
-    gap: 0.5rem;
     align-items: center;
     min-height: 2rem;
-    padding: 0.25rem 0.875rem;
-    border: 1px solid transparent;
+    padding: 0.25rem 0.75rem;
+    border: 1px solid var(--line-strong);
     border-radius: 0.375rem;
-    background: var(--accent);
-    color: var(--on-accent);
-    font-weight: 600;
+    color: var(--text);
     text-decoration: none;
   }
   .button:hover {
-    filter: brightness(1.08);
+    border-color: var(--quiet);
+    background: var(--sunk);
   }
 </style>

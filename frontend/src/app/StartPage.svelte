@@ -4,13 +4,18 @@
   import { IS_SITE, ROOT, runRoute } from "../routing/routes";
   import { link } from "../routing/router.svelte";
   import { readRuns, readScenarios, ApiError } from "../run/api";
+  import { scenarioLoader } from "../run/scenarioLoader.svelte";
+  import Icon from "../ui/Icon.svelte";
   import Header from "../ui/Header.svelte";
   import NeedsServer from "../ui/NeedsServer.svelte";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import type { Problem, RunInfo, ScenarioInfo } from "../wire";
   import EntryCards from "./EntryCards.svelte";
+  import HeroRing from "./HeroRing.svelte";
   import ScenarioList from "./ScenarioList.svelte";
 
+  /** The scenario for a start: a read that must fail. */
+  const FIRST = "two-crashes";
   /** Maximum number of recent runs shown. */
   const MAX_RECENT = 30;
   let scenarios = $state.raw<ScenarioInfo[] | null>(null);
@@ -55,9 +60,17 @@
     {#if IS_SITE}
       <p>All of it runs in your browser. <a {...link({ name: "write", node: null })}>Write your own node</a>, or read the <a href="{ROOT}/manual/index.html">manual</a>.</p>
     {/if}
+    {#if playing}
+      <a class="watch" {...link(runRoute(playing.id, { story: 1 }))}><Icon name="play" size={0.875} /> Watch {playing.label || playing.name}</a>
+    {:else}
+      <button class="watch primary" disabled={scenarioLoader.busy} onclick={() => scenarioLoader.scenario(FIRST)}>
+        <Icon name="play" size={0.875} /> Play “{FIRST}”
+      </button>
+    {/if}
+    <div class="picture"><HeroRing /></div>
   </section>
 
-  <EntryCards {playing} />
+  <EntryCards />
 
   {#if problem}
     <section class="notice bad"><ErrorPanel {problem} again={load} home={false} /></section>
@@ -112,6 +125,33 @@
   }
   .hero {
     --gap: 0.75rem;
+    position: relative;
+  }
+  .watch {
+    display: inline-flex;
+    gap: 0.5rem;
+    align-items: center;
+    justify-self: start;
+    min-height: 2.75rem;
+    margin-top: 0.5rem;
+    padding: 0.25rem 1.5rem;
+    border-radius: 1.5rem;
+    background: var(--accent);
+    color: var(--on-accent);
+    font-size: 1rem;
+    font-weight: 600;
+    text-decoration: none;
+  }
+  .picture {
+    position: absolute;
+    top: 50%;
+    right: 2.5rem;
+    translate: 0 -50%;
+  }
+  @media (max-width: 999px) {
+    .picture {
+      display: none;
+    }
   }
   .hero p {
     max-width: 40rem;
