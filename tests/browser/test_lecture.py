@@ -59,7 +59,9 @@ def test_a_class_guesses_and_takes_the_lesson_home(open_page: OpenPage, address:
     wall.get_by_role("textbox", name="Token").fill("secret")
     wall.keyboard.press("Enter")
     path = str(wall.locator("[data-address]").get_attribute("href")).removeprefix(address)
-    phones = [open_page(path, viewport=PHONE) for _ in range(3)]
+    phones = [open_page(one, viewport=PHONE) for one in (path, path, "/join")]
+    phones[2].get_by_label("The code").fill(path.removeprefix("/join/").upper())
+    phones[2].keyboard.press("Enter")
     expect(wall.get_by_text("3 phones joined")).to_be_visible()
 
     for ask, right in ("Will peer 3 crash?", "Yes"), ("Will <b>peer 2</b> crash?", "No"):

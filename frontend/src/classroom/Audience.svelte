@@ -86,6 +86,7 @@
   section {
     display: flex;
     flex-direction: row-reverse;
+    order: -1; /* in the corner, where it stays however long the caption is */
     align-self: end;
     gap: 0.75em;
     align-items: start;

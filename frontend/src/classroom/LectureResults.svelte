@@ -19,10 +19,10 @@
 <ol class="stack">
   {#each questions as { poll, votes, scene, share, mistake } (poll.number)}
     <li class="stack">
-      <p class="apart"><strong class="wrap"><Prose plain text={poll.ask} /></strong> <span>{votes[poll.right!]} of {total(votes)} right</span></p>
+      <p class="ask"><strong class="wrap"><Prose plain text={poll.ask} /></strong> <span>{votes[poll.right!]} of {total(votes)} right</span></p>
       <span class="bar"><i style:width="{100 * share}%"></i></span>
       <p class="quiet wrap">
-        Right, in scene {scene + 1}: <Prose plain text={poll.choices[poll.right!]!} />
+        Scene {scene + 1}. The right answer: <Prose plain text={poll.choices[poll.right!]!} />
         {#if mistake >= 0}<br />{votes[mistake]} guessed: <Prose plain text={poll.choices[mistake]!} />{/if}
       </p>
     </li>
@@ -36,6 +36,11 @@
   ol {
     --gap: 1.5em;
     font-size: clamp(1rem, 1.5vw, 1.5rem);
+  }
+  .ask {
+    display: grid;
+    grid-template-columns: 1fr auto;
+    gap: 1em;
   }
   .bar {
     height: 0.6em;

@@ -1,12 +1,19 @@
 <script lang="ts">
-  /** The page at /join/CODE: the question on the wall, with a button for each choice. */
+  /** The page at /join/CODE: the question on the wall, with a button for each choice. Without a lecture it asks for the code. */
   import Prose from "../ui/Prose.svelte";
   import { Phone } from "./phone.svelte";
 
-  const phone = new Phone(location.pathname.replace(/\/join\/([^/]+)\/?$/, "/api/lectures/$1/ballot"));
-  void phone.follow();
+  const [, root, code] = /^(.*)\/join(?:\/([^/]*))?\/?$/.exec(location.pathname)!;
+  const phone = new Phone(`${root}/api/lectures/${code}/ballot`);
+  if (code) void phone.follow();
   const { ballot, pending, refusal, isOffline } = $derived(phone);
   const poll = $derived(ballot?.poll);
+  let typed = $state("");
+
+  function join(event: SubmitEvent) {
+    event.preventDefault();
+    location.assign(`${root}/join/${encodeURIComponent(typed.replace(/\s/g, ""))}`);
+  }
 </script>
 
 <main class="stack">
@@ -15,7 +22,7 @@
     {#if ballot?.revealed && !ballot.over}<span>{ballot.score} of {ballot.revealed} right</span>{/if}
   </p>
   <h1 class="wrap" aria-live="polite">
-    {#if !ballot}{refusal ? "No such lecture" : "Joining…"}
+    {#if !ballot}{!code ? "Join a lecture" : refusal ? "No such lecture" : "Joining…"}
     {:else if ballot.over}{ballot.revealed ? `You had ${ballot.score} of ${ballot.revealed} right.` : "That was all."}
     {:else if poll}<Prose plain text={poll.ask} />
     {:else}You are in.{/if}
@@ -41,6 +48,11 @@
     </div>
   {:else if ballot}
     <p class="quiet">{ballot.over ? "If the lecture goes on, its questions appear here." : "Look at the wall. Questions appear here by themselves."}</p>
+  {:else if !code || refusal}
+    <form class="stack" onsubmit={join}>
+      <label>The code at the end of the address on the wall<input required autocapitalize="none" autocomplete="off" spellcheck="false" bind:value={typed} /></label>
+      <button class="primary">Join</button>
+    </form>
   {/if}
   {#if refusal || isOffline}<p class="notice doubtful" role="alert">{refusal || "No connection. Trying again…"}</p>{/if}
 </main>
@@ -62,7 +74,14 @@
     letter-spacing: -0.02em;
     line-height: 1.2;
   }
-  button {
+  label,
+  input {
+    font-size: inherit;
+  }
+  form :is(input, button) {
+    min-height: 3rem;
+  }
+  main > button {
     display: grid;
     grid-template-columns: auto 1fr auto;
     gap: 0.875rem;
@@ -75,11 +94,11 @@
     white-space: normal;
     touch-action: manipulation;
   }
-  button.right {
+  main > .right {
     border-color: var(--alive);
     background: var(--alive-soft);
   }
-  button.wrong {
+  main > .wrong {
     border-color: var(--failed);
     background: var(--failed-soft);
   }

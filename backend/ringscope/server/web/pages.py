@@ -45,8 +45,10 @@ def pages(static: Path = STATIC_DIR) -> Blueprint:
         response.headers["Cache-Control"] = "no-cache"
         return response
 
+    @blueprint.get("/join")
+    @blueprint.get("/join/")
     @blueprint.get("/join/<_code>", strict_slashes=False)
-    def phone(_code: str) -> Response:
+    def phone(_code: str = "") -> Response:
         return index(file="join.html")
 
     @blueprint.get("/assets/<path:name>")
