@@ -185,7 +185,8 @@ def test_a_lesson_shows_the_panels_that_it_names(open_page: OpenPage, tmp_path: 
 
 def test_a_story_is_edited_where_it_stands(open_page: OpenPage, run_at: Callable[..., str]) -> None:
     page = open_page(f"{run_at(0, f'{SMALL}AT 20 CREATE tea hot', 'small')}?story=1", **STILL)
-    press(page, "Edit")
+    arrive(page, "Four peers")
+    page.get_by_role("heading", level=1).click()
     caption = page.get_by_role("textbox", name="Caption")
     expect(caption).to_be_focused()
     caption.fill("Good {morning}.")

@@ -4,7 +4,13 @@
   import Prose from "../ui/Prose.svelte";
   import { splitCaption } from "./scene";
 
-  let { lesson, step, moving }: { lesson: Lesson; step: LessonStep; moving: boolean } = $props();
+  let { lesson, step, moving, onedit }: {
+    lesson: Lesson;
+    step: LessonStep;
+    moving: boolean;
+    /** Called for a click on the headline. */
+    onedit?: (() => void) | undefined;
+  } = $props();
 
   /** A text with more characters than this is set smaller. */
   const LONG = 300;
@@ -16,7 +22,8 @@
   {#if moving && lesson.form !== "story"}
     <h1 class="quiet">…</h1>
   {:else}
-    <h1><Prose plain text={first || lesson.title} />{#if !moving && outcome}{" "}<span class:wrong={step.wrong}><Prose plain text={outcome} /></span>{/if}</h1>
+    <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions (the keyboard has the button Edit) -->
+    <h1 class:editable={onedit} title={onedit && "Click to change this caption"} onclick={() => getSelection()?.isCollapsed && onedit?.()}><Prose plain text={first || lesson.title} />{#if !moving && outcome}{" "}<span class:wrong={step.wrong}><Prose plain text={outcome} /></span>{/if}</h1>
   {/if}
   {#if !moving}<Prose text={note} />{/if}
 </div>
@@ -29,6 +36,11 @@
     line-height: 1.16;
     text-wrap: balance;
     overflow-wrap: anywhere;
+  }
+  .editable:hover {
+    border-radius: 0.15em;
+    outline: 1px dashed var(--line-strong);
+    outline-offset: 3px;
   }
   .wrong {
     color: var(--failed);

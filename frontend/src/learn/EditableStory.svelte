@@ -1,6 +1,7 @@
 <script lang="ts">
   /** The stage with *Edit*, whose result is a custom lesson, and with a class. Saved runs have the stage alone. */
   import type { ComponentProps } from "svelte";
+  import { MediaQuery } from "svelte/reactivity";
   import Audience from "../classroom/Audience.svelte";
   import InviteButton from "../classroom/InviteButton.svelte";
   import { presenter } from "../classroom/presenter.svelte";
@@ -22,6 +23,9 @@
   const origin = $derived(lesson?.name ?? run.info?.run_id ?? "");
   const title = $derived(lesson?.title ?? run.info?.name ?? "");
   const canEdit = $derived(run.info !== null && run.isSimulated && !lesson?.steps.some(({ hunt }) => hunt));
+  /** On a phone, and before a class, a touch must not open the editor. */
+  const hasMouse = new MediaQuery("(hover: hover) and (min-width: 900px)");
+  const editsByClick = $derived(canEdit && hasMouse.current && !presenter.code);
   const sceneTick = $derived(player.draft && player.step?.tick);
 
   $effect(() => {
@@ -92,7 +96,7 @@
   }
 </script>
 
-<Story {run} {lesson} {player} {...rest}>
+<Story {run} {lesson} {player} {...rest} onedit={editsByClick ? open : undefined}>
   {#snippet editTools()}
     {#if !draft}<InviteButton {title} />{/if}
     {#if draft}

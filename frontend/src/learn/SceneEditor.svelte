@@ -1,6 +1,7 @@
 <script lang="ts">
   /** A scene of a draft: its caption as fields where it stood, and its question. */
   import { onMount, untrack } from "svelte";
+  import { innerHeight, innerWidth } from "svelte/reactivity/window";
   import { showToast } from "../ui/toasts.svelte";
   import Verdict from "../ui/Verdict.svelte";
   import type { LessonDraft } from "./lessonDraft.svelte";
@@ -26,9 +27,9 @@
 
   const keep = () => draft.keep({ source: draft.withStep(index, { text: typed() }) });
 
-  /** Make a field as high as its text. */
+  /** Make a field as high as its text, whose size follows the window. */
   function fit(field: HTMLElement) {
-    void [headline, note];
+    void [headline, note, innerWidth.current, innerHeight.current];
     field.style.height = "0";
     field.style.height = `${field.scrollHeight + 2}px`;
   }
@@ -43,6 +44,7 @@
 <div class="stack editor" onchange={() => draft.check()}>
   <textarea class="first" aria-label="Caption" placeholder="Caption" readonly={draft.busy} bind:this={first} bind:value={headline} oninput={keep} {@attach fit}></textarea>
   <textarea class="quiet" aria-label="Explanation" placeholder="Add an explanation" readonly={draft.busy} bind:value={note} oninput={keep} {@attach fit}></textarea>
+  <p class="quiet">Write `key` for <code>key</code>, and *word* for <strong>word</strong>.</p>
   {#if question}
     <section class="box stack" aria-label="Question">
       <strong><Prose plain text={question.ask} /></strong>

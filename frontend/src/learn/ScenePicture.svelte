@@ -54,7 +54,7 @@
     <div class="rings" class:parts={sides.length} class:many={sides.length > 2}>
       {#each sides.length ? sides : [null] as side, i (i)}
         <div class="world">
-          {#if side && isLesson}<p class="quiet">side {"ABCD"[i]}</p>{/if}
+          {#if side && isLesson}<p>side {"ABCD"[i]}</p>{/if}
           <div><StoryRing {run} {step} {side} time={player.moving ? player.time : run.shown!.tick} {scale} /></div>
         </div>
       {/each}
@@ -100,12 +100,21 @@
   }
   .world {
     position: relative;
+    container-type: size;
     background: var(--surface);
   }
   .world p {
     padding: 0.5em 1em;
     font-size: 1.1em;
     font-weight: 600;
+  }
+  /* Where there is room above a ring, its name stands there: questions refer to it. */
+  @container (aspect-ratio < 0.8) {
+    .world p {
+      margin-top: calc(50cqh - 50cqw - 2.25em);
+      font-size: 1.5em;
+      text-align: center;
+    }
   }
   .world > div {
     position: absolute;
@@ -115,7 +124,7 @@
   .parts {
     grid-template-columns: 1fr 1fr;
     gap: 3px;
-    margin-right: 1.5em;
+    margin-inline: 0.75em 1.5em;
     background: var(--failed);
   }
   .many .world:last-child:nth-child(odd) {

@@ -18,7 +18,7 @@
   import ShareLesson from "./ShareLesson.svelte";
   import { StoryPlayer } from "./storyPlayer.svelte";
 
-  let { run, lesson = null, player = new StoryPlayer(run), editTools, editor, audience, children, onward }: {
+  let { run, lesson = null, player = new StoryPlayer(run), editTools, editor, onedit, audience, children, onward }: {
     run: Run;
     /** Lesson that the player shows instead of the run's own story. */
     lesson?: Lesson | null;
@@ -26,6 +26,8 @@
     /** Buttons in the header, and what replaces the caption of a draft. */
     editTools?: Snippet;
     editor?: Snippet;
+    /** Called for a click on the caption. */
+    onedit?: (() => void) | undefined;
     /** Above the caption. */
     audience?: Snippet;
     /** Below the caption. */
@@ -163,7 +165,7 @@
         {:else if question}
           <Quiz {question} answer={player.choice} {revealed} votes={player.votes} onanswer={(choice) => player.answer(choice)} />
         {:else if step}
-          <Caption lesson={player.lesson!} {step} {moving} />
+          <Caption lesson={player.lesson!} {step} {moving} onedit={presenting ? undefined : onedit} />
         {:else if run.story.problem}
           <ErrorPanel problem={run.story.problem} home={false} />
         {:else}
@@ -216,6 +218,9 @@
   .words::before {
     flex: 0 10000 5em;
     content: "";
+  }
+  .words:has(:global([aria-label="Class"]))::before {
+    flex-basis: 2.5em;
   }
   .when {
     margin-bottom: 0.8em;

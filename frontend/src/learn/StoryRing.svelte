@@ -153,7 +153,7 @@
     if (!idle && (!run.node || trace)) return null;
     const { kinds, sources, targets, fates, every, membership } = shown.messages;
     const plays = (i: number) => (!highlighted.size || highlighted.has(sources[i]!) || highlighted.has(targets[i]!)) && !(fates[i] && onLinks.some(({ does }) => does === "cuts"));
-    const gossip = kinds.flatMap((kind, i) => ((run.node ? here(sources[i]!) : roleOf(kind) === "gossip") && plays(i) ? [i] : []));
+    const gossip = kinds.flatMap((kind, i) => ((run.node || roleOf(kind) === "gossip") && here(sources[i]!) && plays(i) ? [i] : []));
     const some = <T,>(column: readonly T[]) => gossip.map((i) => column[i]!);
     return { kinds: some(kinds), sources: some(sources), targets: some(targets), fates: some(fates), every, membership: gossip.filter((i) => i < membership).length };
   });

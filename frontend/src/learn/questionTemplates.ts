@@ -24,11 +24,13 @@ export function questionTemplates(steps: readonly LessonStep[], index: number): 
   const later = steps.slice(index + 1);
   const named = (kind: "operation" | "peer" | "key") => [...new Set(later.flatMap((step) => highlightsOf(step, kind)))];
   const outcome = (operation: string) => {
-    const { text } = later.find((step) => highlightsOf(step, "operation").includes(operation))!;
-    const [request = ""] = splitCaption(text, "story")[0].split(/\.(?: |$)/);
+    const step = later.find((step) => highlightsOf(step, "operation").includes(operation))!;
+    const [request = ""] = splitCaption(step.text, "story")[0].split(/\.(?: |$)/);
+    const coordinator = step.asked.find(({ transaction }) => String(transaction) === operation)?.messages[0]?.source;
+    const which = coordinator && highlightsOf(step, "operation").length > 1 ? ` at peer ${coordinator}` : "";
     // Other captions may give the answer away.
-    const context = request.startsWith("A client") ? `${request}. ` : "";
-    return template(`Operation ${operation}: ${request}`, `${context}What answer will the client get?`, {
+    const context = /^(A client|Clients) /.test(request) ? `${request}. ` : "";
+    return template(`Operation ${operation}${which}: ${request}`, `${context}What answer will the client${which} get?`, {
       [`operation ${operation} succeeds`]: "That it is done",
       [`operation ${operation} fails`]: "That it is not possible",
       [`operation ${operation} times out`]: "None in time",
