@@ -33,6 +33,7 @@ def test_a_point_opens_the_run_that_was_measured(
 
     points.nth(2).click()
     expect(page.locator("[data-peer]")).to_have_count(6)
+    expect(page.get_by_role("banner")).to_contain_text("T_FAIL 5, FANOUT 2, seed")
     run = page.request.get(page.url.split("?")[0].replace(address, f"{address}/api")).json()
     assert (run["t_fail"], run["fanout"]) == (5, 2)
 

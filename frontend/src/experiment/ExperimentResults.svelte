@@ -12,6 +12,8 @@
   let asTables = $state(false);
   const { runs, measures, design, isRunning, error, axes } = $derived(experiment);
   const first = $derived(design.factors[0]!);
+  /** The setting by which the dots of *Every run* are coloured. */
+  const colors = $derived(design.factors.findLast(({ values }) => values.length <= MAX_VALUES[1]));
   const total = $derived(runCount(design));
   const varying = $derived(measures.filter((name) => runs.some(({ numbers }) => numbers[name] !== runs[0]!.numbers[name])));
   const OF_CLIENTS = ["success", "failure", "timeout", "unanswered", "reads", "stale"];
@@ -19,7 +21,7 @@
   const constant = $derived(measures.filter((name) => (hasClients || !OF_CLIENTS.includes(name)) && !varying.includes(name) && runs[0]!.numbers[name] !== null));
   const idle = $derived(runs.length === total ? design.factors.filter((factor) => hasNoEffect(runs, factor)) : []);
   const x = $derived(axes.x || varying[0]!);
-  const y = $derived(axes.y || (varying.indexOf("false_suspicions") > 0 ? "false_suspicions" : varying[1]!));
+  const y = $derived(axes.y || (["false_suspicions", "latency"].find((name) => varying.indexOf(name) > 0) ?? varying[1]!));
 
   const figure = (value: number | null | undefined) => value?.toLocaleString("en", { maximumFractionDigits: 2 }) ?? "–";
   const onpick = (_: number, { run }: RunPoint) => experiment.open(run);
@@ -64,14 +66,14 @@
         {#if asTables}
           <Table caption={measureTitle(name)} columns={COLUMNS} rows={curves.flatMap(({ points }) => points)} />
         {:else}
-          <Chart title={measureTitle(name)} {curves} xTitle={first.setting} categories={areNumbers(first.values) ? undefined : first.values} {onpick} />
+          <Chart title={measureTitle(name)} {curves} legendTitle={design.factors[1]?.setting} xTitle={first.setting} categories={areNumbers(first.values) ? undefined : first.values} {onpick} />
         {/if}
         {#if without}<p class="doubtful small">It never happened in {figure(without)} of the runs, which are left out.</p>{/if}
       </div>
     {/each}
     {#if varying.length > 1 && !asTables}
       <div class="box chart every">
-        <Chart title="Every run: {measureTitle(y).toLowerCase()}" curves={scatter(runs, design.factors.findLast(({ values }) => values.length <= MAX_VALUES[1]), x, y)} xTitle={measureTitle(x)} {onpick} />
+        <Chart title="Every run: {measureTitle(y).toLowerCase()}" curves={scatter(runs, colors, x, y)} legendTitle={colors?.setting} xTitle={measureTitle(x)} {onpick} />
         <div class="row">{@render axis("Up", "y", y)}{@render axis("Across", "x", x)}</div>
       </div>
     {/if}

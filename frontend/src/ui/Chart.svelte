@@ -7,10 +7,12 @@
   import Tooltip from "./Tooltip.svelte";
   import { Zoom, ZOOM_HINT, zoomable } from "./zoom.svelte";
 
-  let { title, curves, xTitle = "", categories, format = shortNumber, time, onpick }: {
+  let { title, curves, xTitle = "", legendTitle = "", categories, format = shortNumber, time, onpick }: {
     title: string;
     curves: readonly ChartCurve<P>[];
     xTitle?: string;
+    /** What the names of the curves are values of. */
+    legendTitle?: string | undefined;
     /** Names along the x axis; the x of a point is then an index. */
     categories?: readonly string[] | undefined;
     /** Text of a y value. */
@@ -72,7 +74,7 @@
     if (!target) return null;
     const { x: at, y: value, low, high, label } = target.point;
     const interval = low == null || high == null ? "" : ` (${format(low)} to ${format(high)})`;
-    const text = [`${xTitle} ${xText(at)}`, curves.length > 1 && curves[target.curve]!.name, label].filter(Boolean).join(", ");
+    const text = [`${xTitle} ${xText(at)}`, curves.length > 1 && `${legendTitle} ${curves[target.curve]!.name}`.trim(), label].filter(Boolean).join(", ");
     return { title: format(value) + interval, text, x: xIn(target.curve)(at), y: y(value) };
   });
 
@@ -107,9 +109,12 @@
     <strong data-picture-text>{title}</strong>
     <ul class="legend">
       {#if pointedTick !== null}<li>tick {tick}</li>{/if}
+      {#if legendTitle && curves.length > 1}<li data-picture-text>{legendTitle}</li>{/if}
       {#each time || curves.length > 1 ? curves : [] as curve, i (i)}
         <li>
-          <svg viewBox="0 0 20 4" aria-hidden="true" style={curveStyle(curve, i)}><path class="line" d="M0 2H20" /></svg>
+          <svg viewBox="0 0 20 10" aria-hidden="true" style={curveStyle(curve, i)}>
+            {#if curve.dots && !curve.points.length}<circle cx="14" cy="5" r="4.5" />{:else}<path class="line" d="M0 5H20" />{/if}
+          </svg>
           <span class="wrap" data-picture-text>{curve.name}</span>
           {#if time}<b>{countOf(curve)}</b>{/if}
         </li>

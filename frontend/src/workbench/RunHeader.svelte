@@ -36,6 +36,7 @@
         </button>
       {/if}
       {#if !saved}<OlderRules {info} />{/if}
+      {#if info.label && !info.label.startsWith("Lesson: ")}<span class="quiet one-line label" title={info.label}>{info.label}</span>{/if}
     {:else}
       <span class="quiet">{word}…</span>
     {/if}
@@ -59,6 +60,9 @@
   }
   button {
     padding: 0.25rem 0.5rem;
+  }
+  .label {
+    flex: 1;
   }
   .story {
     color: var(--accent);
@@ -87,6 +91,7 @@
   @media (max-width: 480px) {
     /* The playback controls show these states, too. */
     .pill:not(.lost, .broken),
+    .label,
     .score span {
       display: none;
     }
