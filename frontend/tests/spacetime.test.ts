@@ -257,6 +257,11 @@ describe("operations", () => {
     expect(barAt(bars, 300, 41)).toBeNull();
   });
 
+  it("have a bar of their own if they are wrong or expected", () => {
+    const judged = barsOf(some, lanes, axis, 108, { expected: new Set([2]), wrong: new Set([3]) });
+    expect(judged.map(({ judgement }) => judgement)).toEqual([null, "expected", "wrong"]);
+  });
+
   it("have a tooltip and a question", () => {
     const scene = { axis, lanes, messages: messages([]), lines: [], bars, cells: [], intervals: [] };
     expect(hitAt(scene, 150, yOf(lanes, 2)!, 6)).toMatchObject({ question: "operation=3", tooltip: { title: "read a through peer 2" } });

@@ -4,6 +4,7 @@
   import { lastTickOf } from "../routing/routes";
   import Table, { type Column } from "../ui/Table.svelte";
   import { joinWords, plural } from "../run/phrasing";
+  import type { Judged } from "../run/results";
   import type { CheckDifference, OperationDifference, OperationView } from "../wire";
   import { eventsOf, type DifferenceGroup, groupDifferences } from "./differences";
   import { type MeasureValues, letterOf, type RunPair } from "./runPair.svelte";
@@ -26,12 +27,13 @@
   const { peers, keys } = $derived(pair.differences);
   const counts = $derived([peers.length ? plural(peers.length, "peer") : "", keys.length ? plural(keys.length, "key") : ""].filter(Boolean));
 
-  function outcome(operation: OperationView | null): string {
+  function outcome(operation: OperationView | null, { wrong }: Judged): string {
     if (operation === null) return "not issued";
-    return operation.kind === "read" && operation.outcome === "success" ? `success: ${operation.value}` : (operation.outcome ?? "running");
+    const text = operation.kind === "read" && operation.outcome === "success" ? `success: ${operation.value}` : (operation.outcome ?? "running");
+    return wrong.has(operation.transaction) ? `${text} (wrong)` : text;
   }
-  const tone = (operation: OperationView | null) =>
-    !operation?.outcome ? "" : operation.outcome === "success" ? "good" : "bad";
+  const tone = (operation: OperationView | null, { wrong, expected }: Judged) =>
+    !operation?.outcome || expected.has(operation.transaction) ? "" : operation.outcome === "success" && !wrong.has(operation.transaction) ? "good" : "bad";
   const tickOf = (line: string): number => Number(/^AT (\d+)/.exec(line)?.[1] ?? 0);
   const titleOf = ({ section, check }: CheckDifference): string =>
     pair.a.model.grade?.[section === "mp1" ? "mp1" : "mp2"].checks.find(({ id }) => id === check)?.title ?? check;
@@ -43,8 +45,8 @@
       text: ({ a, b }) => `${(a ?? b)!.started} ${(a ?? b)!.kind} ${(a ?? b)!.key}`,
       open: ({ a, b }) => pair.goToMark((a ?? b)!.started),
     },
-    { title: "A", text: ({ a }) => outcome(a), tone: ({ a }) => tone(a) },
-    { title: "B", text: ({ b }) => outcome(b), tone: ({ b }) => tone(b) },
+    { title: "A", text: ({ a }) => outcome(a, pair.a), tone: ({ a }) => tone(a, pair.a) },
+    { title: "B", text: ({ b }) => outcome(b, pair.b), tone: ({ b }) => tone(b, pair.b) },
   ];
   const figure = (value: number | null) => (value === null ? "–" : value.toLocaleString("en", { maximumFractionDigits: 1 }));
   const OF_LISTS = ["suspected", "removed", "missed", "false_suspicions", "false_removals"];

@@ -64,7 +64,7 @@
   const axis: Axis = $derived({ span, left: gutter, width: Math.max(10, width - gutter - 4) });
   const lines = $derived(messages && lanes.block === 1 ? linesOf(messages, lanes, axis, run.node) : []);
   const cells = $derived(messages && lanes.block > 1 ? cellsOf(messages, lanes) : []);
-  const bars = $derived(barsOf(run.model.operations, lanes, axis, run.end));
+  const bars = $derived(barsOf(run.model.operations, lanes, axis, run.end, run));
   const scene: MessageScene = $derived({ axis, lanes, messages, lines, bars, cells, intervals });
   const reach = $derived(7 * scale.value);
   const pointed = $derived.by(() => (pointer ? hitAt(scene, pointer.x, pointer.y, reach) : null));

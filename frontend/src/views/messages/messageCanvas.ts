@@ -311,10 +311,10 @@ function paintOperations(pen: Pen, context: DrawingContext, bars: readonly Opera
   const { lanes, colors, scale } = context;
   const tall = Math.max(3 * scale, Math.min(6 * scale, lanes.pitch / 4));
   clipped(pen, context, () => {
-    for (const { operation, count, x1, x2, y } of bars) {
+    for (const { operation, judgement, count, x1, x2, y } of bars) {
       pen.globalAlpha = faded && operation.transaction !== explained ? 0.3 : 1;
-      const bad = hasFailed(operation);
-      const color = operation.outcome === null ? colors.quiet : bad ? colors.failed : colors.alive;
+      const bad = hasFailed(operation) || judgement === "wrong";
+      const color = operation.outcome === null || judgement === "expected" ? colors.quiet : bad ? colors.failed : colors.alive;
       pen.fillStyle = color;
       pen.beginPath();
       pen.roundRect(x1 - tall / 2, y - tall / 2, Math.max(tall, x2 - x1 + tall), tall, tall / 2);
@@ -332,7 +332,8 @@ function paintOperations(pen: Pen, context: DrawingContext, bars: readonly Opera
       pen.textAlign = "left";
       pen.textBaseline = "bottom";
       const words = count > 1 ? `${count} ${operation.kind}s` : `${operation.kind} ${operation.key}`;
-      label(pen, `${words}${bad ? ` · ${operation.outcome}` : ""}`, Math.max(x1, context.axis.left) + 4 * scale, y - tall / 2 - scale, color, colors.surface);
+      const outcome = judgement === "wrong" ? "wrong answer" : `${operation.outcome}${judgement ? ", as expected" : ""}`;
+      label(pen, bad ? `${words} · ${outcome}` : words, Math.max(x1, context.axis.left) + 4 * scale, y - tall / 2 - scale, color, colors.surface);
     }
     pen.globalAlpha = 1;
   });

@@ -1,4 +1,5 @@
 /** Positions of everything in the space-time diagram, and hit testing. */
+import type { Judged } from "../../run/results";
 import { type MessageFate, fateOf, HELD, isCopy, isGossip, sentIn, type MessageRole, roleOf } from "../../run/messages";
 import { whyMessage, whyOperation, whyRemoved, whySuspected } from "../../why/questions";
 import type { MessageWindow, MembershipChange, NodeInfo, OperationView, MessageRef, ExplanationStep, Explanation } from "../../wire";
@@ -145,8 +146,10 @@ function lineOfStep({ id }: MessageRef, missing: boolean, y1: number, y2: number
 
 // --- operations, on the lanes of their coordinators ---
 
-/** Operations with the same coordinator, kind, start, end and outcome. */
+/** Operations with the same coordinator, kind, start, end, outcome and judgement. */
 export interface OperationSpan {
+  /** What the outcome alone does not tell; see `Judged`. */
+  readonly judgement: keyof Judged | null;
   readonly operation: OperationView;
   readonly count: number;
   readonly x1: number;
@@ -155,15 +158,16 @@ export interface OperationSpan {
 }
 
 /** Return the operations that overlap the shown ticks. `live`: number of ticks computed. */
-export function barsOf(operations: readonly OperationView[], lanes: LaneLayout, axis: Axis, live: number): OperationSpan[] {
+export function barsOf(operations: readonly OperationView[], lanes: LaneLayout, axis: Axis, live: number, judged?: Judged): OperationSpan[] {
   const alike = new Map<string, OperationSpan>();
   for (const operation of operations) {
     const { coordinator, kind, started, ended, outcome } = operation;
     const y = yOf(lanes, coordinator);
     if (y === undefined || !within(operation, axis.span, live)) continue;
-    const name = [coordinator, kind, started, ended, outcome].join();
+    const judgement = (["wrong", "expected"] as const).find((one) => judged?.[one].has(operation.transaction)) ?? null;
+    const name = [coordinator, kind, started, ended, outcome, judgement].join();
     const x2 = ended === null ? edgeOf(axis, live) : middleOf(axis, ended);
-    const known = alike.get(name) ?? { operation, count: 0, x1: middleOf(axis, started), x2, y };
+    const known = alike.get(name) ?? { operation, judgement, count: 0, x1: middleOf(axis, started), x2, y };
     alike.set(name, { ...known, count: known.count + 1 });
   }
   return [...alike.values()];

@@ -62,7 +62,7 @@
       <li class="operation">
         <button class="link" onclick={() => run.goToMark(operation.started)}>{operation.started}</button>
         {operation.kind} via {operation.coordinator}
-        {#if operation.outcome && run.wrong.has(operation.transaction)}<span class="bad">wrong</span>{:else}<span class="quiet">{outcomeText(operation)}</span>{/if}
+        {#if operation.outcome && run.wrong.has(operation.transaction)}<span class="bad">wrong</span>{:else}<span class="quiet">{outcomeText(operation)}{operation.outcome && run.expected.has(operation.transaction) ? ", as expected" : ""}</span>{/if}
       </li>
     {/each}
   </ul>
