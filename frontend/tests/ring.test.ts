@@ -117,6 +117,13 @@ describe("discs and labels", () => {
     expect(high.radius).toBeGreaterThan(0.35 * 600);
   });
 
+  it("stay off a disc at the top edge", () => {
+    const frame = ringGeometry(900, 500, 1);
+    const nodes = layoutNodes([peer(1, { position: 0.005 })], frame, NO_PEERS);
+    const [label] = placeLabels(nodes, new Map([[1, "suspected by 7/7"]]), frame);
+    expect(label!.x - nodes[0]!.x).toBeGreaterThan(nodes[0]!.r);
+  });
+
   it("are thinned out in large clusters, except highlighted ones", () => {
     const frame = ringGeometry(760, 600, 120);
     const labels = placeLabels(layoutNodes(scattered(120), frame, NO_PEERS), new Map([[7, "failed at 9"]]), frame);

@@ -63,19 +63,17 @@
   <code class:unfinished={!isValid}>AT {run.cursor} {line}</code>
   {#if rejection}<p class="refusal small" role="alert">{rejection.detail || rejection.title}</p>{/if}
   {#if run.disabledReason}<p class="small quiet">{run.disabledReason}</p>{/if}
-  <div class="row">
-    <button class="primary" type="submit" disabled={!isValid || run.disabledReason !== null}>
-      {run.inPast || run.isOver ? "Inject here: new branch" : "Inject"}
-    </button>
-    {#if fault.demo && !run.node}
-      <button
-        type="button"
-        disabled={scenarioLoader.busy}
-        title="Starts {fault.demo}.conf as a new run"
-        onclick={() => scenarioLoader.scenario(fault.demo)}><Icon name="play" size={0.75} /> Play the demo</button
-      >
-    {/if}
-  </div>
+  <button class="primary" type="submit" disabled={!isValid || run.disabledReason !== null}>
+    {run.inPast || run.isOver ? "Inject here: new branch" : "Inject"}
+  </button>
+  {#if fault.demo && !run.node}
+    <button
+      type="button"
+      disabled={scenarioLoader.busy}
+      title="Starts {fault.demo}.conf as a new run"
+      onclick={() => scenarioLoader.scenario(fault.demo)}><Icon name="play" size={0.75} /> Play the demo</button
+    >
+  {/if}
   <datalist id="{id}-peers"><option value="ALL"></option><option value="OTHERS"></option></datalist>
 </form>
 
@@ -93,6 +91,17 @@
   }
   .fields:empty {
     display: none;
+  }
+  /* Inject stays in sight if the sidebar is lower than the form. */
+  @media (min-width: 761px) {
+    .primary {
+      position: sticky;
+      bottom: 0.25rem;
+      box-shadow: 0 0 0 0.25rem var(--raised);
+    }
+    input {
+      scroll-margin-bottom: 3rem;
+    }
   }
   .wide {
     grid-column: 1 / -1;
@@ -123,14 +132,5 @@
     padding: 0.375rem 0.5rem;
     border-left: 3px solid var(--failed);
     background: var(--failed-soft);
-  }
-  .row {
-    display: flex;
-    flex-wrap: wrap;
-    gap: 0.5rem;
-  }
-  .row button {
-    flex: 1 1 auto;
-    padding: 0.25rem 0.5rem;
   }
 </style>

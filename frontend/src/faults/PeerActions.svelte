@@ -14,7 +14,8 @@
   /** Snapshots of large clusters do not contain local views. */
   const hasLocalView = $derived(isUp(view) && blockOf(run.shown!) === 1);
   let pointed: string | null = $state(null);
-  const line = $derived(pointed ?? actions.find((action) => action.disabledReason === null)?.line);
+  const possible = $derived(actions.filter(({ disabledReason }) => disabledReason === null));
+  const action = $derived(possible.find(({ line }) => line === pointed) ?? possible[0]);
 
   /** Faults of a peer or its links. Choosing one opens its form with the peer filled in. */
   const others = $derived(
@@ -54,8 +55,8 @@
   {/if}
 </div>
 <p class="quiet small">
-  {#if line}
-    <span class="mono">AT {run.cursor} {line}</span>{run.inPast || run.isOver ? ", in a branch" : ""}
+  {#if action}
+    {action.name} adds <span class="mono">AT {run.cursor} {action.line}</span>{run.inPast || run.isOver ? ", in a branch" : ""}
   {:else}
     {run.disabledReason ?? "No action is possible now."}
   {/if}

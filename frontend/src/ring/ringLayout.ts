@@ -296,6 +296,7 @@ function resolveOverlaps(boxes: Box[], frame: RingGeometry): Box[] {
     }
   }
   for (const box of sorted) box.x = besideRing(box, frame);
+  for (const box of sorted) box.x = besideDisc(box);
   return sorted;
 }
 
@@ -306,6 +307,15 @@ function besideRing(box: Box, frame: RingGeometry): number {
   if (off >= reach) return box.x;
   const half = Math.sqrt(reach ** 2 - off ** 2);
   return box.anchor === "end" ? Math.min(box.x, frame.cx - half) : Math.max(box.x, frame.cx + half);
+}
+
+/** Keep a box that the edge of the picture has pushed back off its own disc and halo. */
+function besideDisc({ node, anchor, x, y, height }: Box): number {
+  const halo = 1.2 * node.r + 4;
+  const off = Math.max(0, Math.abs(y - node.y) - height / 2);
+  if (off >= halo) return x;
+  const half = Math.sqrt(halo ** 2 - off ** 2);
+  return anchor === "end" ? Math.min(x, node.x - half) : Math.max(x, node.x + half);
 }
 
 function overlap(a: Box, b: Box): boolean {

@@ -33,7 +33,7 @@
   <h2>
     <button class="bare" aria-expanded={shown} onclick={() => unfold(name, !shown)}>
       <span class="arrow" class:shown><Icon name="chevron" size={0.75} /></span>{title}
-      <span class="summary small {tone}">{summary}</span>
+      <span class="summary small {tone}">{#each summary.split(/(?<=,) /) as part, i (i)}{i ? " " : ""}<span>{part}</span>{/each}</span>
     </button>
   </h2>
   {#if shown}<div class="body stack">{@render children()}</div>{/if}
@@ -56,7 +56,10 @@
     font-weight: 400;
     text-align: right;
     white-space: normal;
-    text-wrap: balance;
+  }
+  /* A number stays on the line of its word. */
+  .summary span {
+    display: inline-block;
   }
   .arrow {
     display: inline-flex;

@@ -80,7 +80,7 @@
   }
   @media (max-width: 760px) {
     .bar {
-      --gap: 0.375rem 0.5rem;
+      --gap: 0.375rem 0;
       padding: 0.25rem 0.5rem;
     }
     /* The card of a peer leads to its local view, too. */
