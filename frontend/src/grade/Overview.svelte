@@ -47,7 +47,7 @@
     <div class="apart">
       <p class="small">
         {#if totals.length}
-          <strong>{bins.at(-1)!.count} of {plural(totals.length, "submission")}</strong> with full marks, median {totals[totals.length >> 1]} of {max}
+          <strong>{bins.at(-1)!.count} of {plural(totals.length, "submission")}</strong> with full marks, median {(totals[(totals.length - 1) >> 1]! + totals[totals.length >> 1]!) / 2} of {max}
         {:else}
           No submission has points here.
         {/if}

@@ -120,6 +120,8 @@
       {#each sets as set (set.kind)}
         {#if sets.length > 1}
           <h2>{ASSIGNMENTS[set.kind!]} <span class="quiet">{set[shown]!.total} / {set[shown]!.max}</span></h2>
+        {:else}
+          <h2 class="visually-hidden">Checks</h2>
         {/if}
         {#each byLog(set, shown) as one (shown + one.scenario)}{@render section(one)}{/each}
       {/each}
