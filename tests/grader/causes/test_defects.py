@@ -82,6 +82,7 @@ MEMBERSHIP = {
     "logNodeRemove are swapped": replace(r"(\S+)( \S+ Node )(\S+)( removed)", r"\3\2\1\4"),
     "gets the same address twice": replace(r"(\S+)( \S+ Node )\S+( removed)", r"\1\2\1\3"),
     "logNodeAdd when it handles a JOINREQ": drop(r"^ 1\..*joined"),
+    "instead of writing the line yourself": replace(r"\.0\.0\.0(:0 removed)", r"\1"),
     "entries were never renewed": expire(21),
     "the timeout is too short": expire(5),
     "does not set inGroup": expire(21, range(1, 2)),
@@ -94,6 +95,7 @@ STORE = {
     "must pass true for isCoordinator": ("delete", replace("coordinator:", "server:")),
     "must pass false for isCoordinator": ("delete", replace("server:", "coordinator:")),
     "each one must call logDeleteSuccess": ("delete", drop("server:")),
+    "log a read only if it fails": ("read", drop("server: read success")),
     "logUpdateSuccess is called instead": ("read", replace("r: read success", "r: update success")),
     "a reply has no key": ("create", replace(r"(coordinator.*key=)\w+", r"\1")),
     "it seems to ask only itself": ("read", ask_only_oneself),
@@ -165,3 +167,25 @@ def test_a_store_without_debuglog_has_not_stopped(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     assert explain("create", drop("Starting|Trying|@@time")(perfect["create"])) == {}
+
+
+def test_slow_gossip_is_not_called_a_heartbeat_that_stands_still(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
+    slow = replace(r"^( [2-9]\S+) \[\d+\](.*joined)", r"\1 [16]\2")(perfect["multifailure"])
+    text = causes(explain("multifailure", expire(21)(slow))["multi.accuracy"])
+    assert "Gossip more often" in text
+    assert "never renewed" not in text
+
+
+def test_an_entry_that_the_search_for_timeouts_skips(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
+    lines = perfect["multifailure"]
+    lines = without(lines, f"Node {failed(lines)[0]}.0.0.0:0 removed")
+    assert "skip an entry" in causes(explain("multifailure", lines)["multi.accuracy"])
+
+
+def test_a_value_that_replicas_garble(perfect: dict[str, Lines], explain: Explain) -> None:
+    lines = changed(perfect["read"], "value=value", "value=", "read success")
+    assert "stored or looked up wrongly" in causes(explain("read", lines)["read.1"])

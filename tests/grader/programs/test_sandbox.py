@@ -102,8 +102,9 @@ def test_standard_input_is_empty(shell: Shell) -> None:
     assert shell("if read line; then exit 1; else exit 5; fi").code == 5
 
 
-def test_a_crash_is_reported_as_a_signal(shell: Shell) -> None:
-    assert shell("kill -SEGV $$").code == -11
+def test_a_crash_is_reported_as_a_signal(shell: Shell, printed: Path) -> None:
+    assert shell("echo last words >&2; kill -SEGV $$").code == -11
+    assert printed.read_text() == "last words\n"
 
 
 def test_a_command_that_ignores_signals_is_killed_at_its_time_limit(shell: Shell) -> None:

@@ -3,7 +3,8 @@
 The first one that is found replaces the causes in `members`, which would be its consequences.
 """
 
-from collections.abc import Iterator
+import re
+from collections.abc import Iterator, Sequence
 from statistics import median_low
 
 from ringscope.grader.causes.lost_check import (
@@ -27,6 +28,7 @@ from ringscope.phrasing import capitalize, peer_set
 TREMOVE = 20
 #: Entries that are never renewed live equally long, give or take this many ticks.
 JITTER = 2
+_SHORT_ADDRESS = re.compile(r"Node -?\d+:")
 
 #: `@explains(...)` names the checks, official and strict, that a function explains.
 explains = DetectorRegistry[Detector]()
@@ -41,6 +43,20 @@ def no_group(lost: LostCheck) -> Iterator[LossCause]:
             "not handle the JOINREQ (it is empty in the template), or logNodeAdd is never called "
             "with the new member's address.",
             lost.log.records.of(StartedRecord),
+        )
+
+
+@explains(*REMOVALS)
+def short_addresses(lost: LostCheck) -> Iterator[LossCause]:
+    """Removals are logged with addresses as getAddress writes them, which the grader misses."""
+    removals = lost.log.records.of(RemovedRecord)
+    short = [one for one in removals if _SHORT_ADDRESS.search(one.line.text)]
+    if lost.is_official and nearly_all(short, removals):
+        yield LossCause(
+            f"Removals are logged as {quote_line(short[0].line)}{at_lines(short)}, but the grader "
+            "looks for addresses such as 1.0.0.0:0: call logNodeRemove instead of writing the line "
+            "yourself.",
+            short,
         )
 
 
@@ -154,7 +170,16 @@ def never_renewed(lost: LostCheck) -> Iterator[LossCause]:
     }
     usual = median_low(ages.values() or [0])
     expired = [removed for removed, age in ages.items() if abs(age - usual) <= JITTER]
-    if nearly_all(expired, entries):
+    if not nearly_all(expired, entries):
+        return
+    if _spreads_slowly(entries):
+        yield LossCause(
+            f"Peers remove live members about {usual} ticks after they added them"
+            f"{at_lines(expired)}, and news of joins is as slow: heartbeats seem not to arrive in "
+            "time. Gossip more often or to more peers, and renew an entry for a higher heartbeat.",
+            expired,
+        )
+    else:
         yield LossCause(
             f"Peers remove live members about {usual} ticks after they added them"
             f"{at_lines(expired)}, as if entries were never renewed: nodeLoopOps does not increase "
@@ -162,6 +187,13 @@ def never_renewed(lost: LostCheck) -> Iterator[LossCause]:
             "timestamp, or the timeout is not counted from that timestamp.",
             expired,
         )
+
+
+def _spreads_slowly(entries: Sequence[JoinedRecord]) -> bool:
+    """Return whether many peers first hear of a member half a timeout after the introducer."""
+    known = {one.member: one.tick for one in entries if one.peer == INTRODUCER}
+    late = [one for one in entries if one.tick - known.get(one.member, one.tick) > TREMOVE // 2]
+    return 5 * len(late) > len(entries)
 
 
 @explains("accuracy", "once")

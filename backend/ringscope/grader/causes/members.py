@@ -445,4 +445,10 @@ def _unnoticed(lost: LostCheck, failure: FailedRecord, missing: list[int]) -> Lo
         text += f". {capitalize(peer_set(unknown))} had never logged that it joined"
     elif not any(peer in removals for peer in missing):
         text += f". {verb(len(missing), 'It', 'They')} removed no peer in the whole run"
+    elif not done and any(member in group.failed for one in removals.values() for member in one):
+        text += (
+            ". Other failed peers were removed: does the search for timeouts skip an entry or "
+            "erase the wrong one, or is this entry renewed without a higher heartbeat"
+        )
+        return LossCause(f"{text}?", [failure], [failure.peer, *missing])
     return LossCause(f"{text}.", [failure, *done], [failure.peer, *missing])

@@ -309,6 +309,10 @@ def _explain_value(lost: LostCheck, request: LoggedRequest, value: str) -> str:
     creators = lost.log.requests.creators(request.key)
     if request.operation.kind == "read" and holders and creators and not holders & creators:
         return ": only new replicas have that value, so stabilisation copies it wrongly"
+    creates = lost.log.requests.for_key("create", request.key)
+    got_it = all(reply.value == written for one in creates for reply in one.replies)
+    if request.operation.kind == "read" and holders and holders == creators and got_it:
+        return ": their creates had the right value, so it is stored or looked up wrongly"
     return ""
 
 

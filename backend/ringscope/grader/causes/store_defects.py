@@ -161,17 +161,28 @@ def wrong_role(lost: LostCheck) -> Iterator[LossCause]:
 
 @explains()
 def silent_replicas(lost: LostCheck) -> Iterator[LossCause]:
-    """No replica logs any operation of the test's kind."""
+    """No replica logs any operation of the test's kind, or none of those that succeed."""
     requests, test = _tested(lost.log), lost.log.test
-    if not requests or any(one.replies for one in requests):
+    valid = [one for one in requests if one.key != INVALID_KEY]
+    if not requests or any(one.accepted for one in requests):
         return
-    reason = f"client{test.title()} does not send it, or checkMessages does not handle and log it"
-    if any(one.successes for one in requests):
+    succeeded = [one for one in valid if one.successes and not one.replies]
+    if not any(one.replies for one in requests):
         reason = (
-            f"each one must call log{test.title()}Success or log{test.title()}Fail, not only the "
-            "coordinator"
+            f"client{test.title()} does not send it, or checkMessages does not handle and log it"
         )
-    yield request_cause(requests[0], f"No replica ever logged any {test}: {reason}.")
+        if succeeded:
+            reason = (
+                f"each one must call log{test.title()}Success or log{test.title()}Fail, not only "
+                "the coordinator"
+            )
+        yield request_cause(requests[0], f"No replica ever logged any {test}: {reason}.")
+    elif succeeded and any(one in valid for one, _ in lost.requests):
+        yield request_cause(
+            succeeded[0],
+            f"Replicas log a {test} only if it fails: each one must call log{test.title()}Success, "
+            "not only the coordinator.",
+        )
 
 
 # --- who is asked ---------------------------------------------------------------------------------

@@ -252,7 +252,9 @@ def _bubblewrap(sandbox: Path, shared: Sequence[Path]) -> list[str]:
         options += ["--ro-bind", str(path), str(_SHARED / path.name)]
     options += ["--remount-ro", "/", "--chdir", str(_INSIDE / "work")]
     # The shell is the first process of the sandbox: when it ends, the kernel kills all others.
-    return ["bwrap", *options, "--", "/bin/sh", "-c", '"$@"; exit $?', "sh"]
+    # It must not report a crash, as that would pass for the program's last words.
+    first = 'exec 2>/dev/null; (exec "$@" 2>&1); exit $?'
+    return ["bwrap", *options, "--", "/bin/sh", "-c", first, "sh"]
 
 
 def _limited(limits: SandboxLimits, own_user: bool) -> list[str]:
