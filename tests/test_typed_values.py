@@ -68,9 +68,15 @@ def test_lessons() -> None:
     for plain, other in {
         'title = "Crash"': "Title: “Crash”", "= 2": '=\xa0"2"', "1000": "1,000", "1-15": "1 – 15",
         "peer 4": "Peer  4", "key tea": "key ‘tea’", "never": "Never", "\n": "\r",
+        "Peer  4 is": "node 4 is", "[[steps]]": "[[Steps]]",
     }.items():  # fmt: skip
         typed = typed.replace(plain, other)
     assert resolve_lesson(parse_lesson(typed, "my")) == resolve_lesson(parse_lesson(LESSON, "my"))
+
+
+def test_a_mistake_is_shown_whatever_ends_the_lines() -> None:
+    with pytest.raises(LessonError, match=r"line 3 cannot be read .*: minutes 2"):
+        parse_lesson(LESSON.replace("minutes =", "minutes").replace("\n", "\r"), "my")
 
 
 @pytest.mark.parametrize("sign", "[9")

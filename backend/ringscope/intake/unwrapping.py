@@ -25,7 +25,8 @@ _PROMPT = re.compile(
     r"(?P<prompt>(\(\S+\) )?([$%\u276f]|\[?[\w.-]+@[\w.-]++[^$#%]*[$#%]|(PS |[A-Z]:\\)[^>]*>"
     r"|[\w-]++:\S++ \w++\$|(ba)?sh-[\d.]++[$#]|➜ ++\S++( git:\S++)?( ✗)?))"
     r"\s*+((?i:cat|type|more|less|head|tail|nl|bat|grep|gc|get-content) .*|exit)?"
-    r"|\S+@\S+ MINGW\d\d .*|Script (started|done) on .*|==> \S+ <==|%%writefile .*|cat ?[<>].*|EOF"
+    r"|[^\s@]++@\S++ MINGW\d\d .*|Script (started|done) on .*|==> \S+ <==|%%writefile .*"
+    r"|cat ?[<>].*|EOF"
 )
 #: What zsh puts after a last line without a line end, unless that may be a percentage.
 _ZSH_MARK = re.compile(r"(?:[A-Za-z]|\b0(?:\.\d+)?) ?(%)\s*$")

@@ -16,7 +16,7 @@ from ringscope.course.lessons.conditions import (
     parse_condition,
     parse_prediction,
 )
-from ringscope.course.lessons.toml_spelling import read_toml
+from ringscope.course.lessons.toml_spelling import read_toml, split_lines
 from ringscope.history.operation_trace import OperationTrace
 from ringscope.history.properties import PROPERTIES
 from ringscope.intake import IntakeError, read_file, unwrap
@@ -223,7 +223,7 @@ def _toml_mistake(text: str, error: str) -> str:
     """Return the error of the TOML parser with the line that it is about, and the usual syntax."""
     message, _, location = error.partition(" (at ")
     if found := re.match(r"line (\d+)", location):
-        line = text.split("\n")[int(found[1]) - 1]
+        line = split_lines(text)[int(found[1]) - 1]
         message = f"{found[0]} cannot be read ({message}): {line.strip()}"
     return f"{message}\n{_SYNTAX}"
 

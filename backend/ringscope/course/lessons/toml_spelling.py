@@ -21,8 +21,7 @@ def read_toml(text: str, kind: type) -> object:
     """
     with suppress(tomllib.TOMLDecodeError):
         return read_as(tomllib.loads(text), kind)
-    plain = unwrap(text.rstrip("\x1a")).text
-    lines = re.split(r"\r{0,2}\n|\r", re.sub("[“”„]{3}", '"""', plain))
+    lines = [re.sub("[“”„]{3}", '"""', line) for line in split_lines(text)]
     lines = [line.lower() if _TABLE.fullmatch(line) else line for line in lines]
     for _ in range(_MAX_READ // len(text)):
         try:
@@ -34,6 +33,11 @@ def read_toml(text: str, kind: type) -> object:
                 raise
             lines[place] = line
     return read_as(tomllib.loads("\n".join(lines)), kind)
+
+
+def split_lines(text: str) -> list[str]:
+    """Return the lines that the errors of `read_toml` count."""
+    return re.split(r"\r{0,2}\n|\r", unwrap(text.rstrip("\x1a")).text)
 
 
 def _respelled(line: str) -> str:
