@@ -95,7 +95,7 @@ STORE = {
     "must pass true for isCoordinator": ("delete", replace("coordinator:", "server:")),
     "must pass false for isCoordinator": ("delete", replace("server:", "coordinator:")),
     "each one must call logDeleteSuccess": ("delete", drop("server:")),
-    "log a read only if it fails": ("read", drop("server: read success")),
+    "log only the reads that fail": ("read", drop("server: read success")),
     "logUpdateSuccess is called instead": ("read", replace("r: read success", "r: update success")),
     "a reply has no key": ("create", replace(r"(coordinator.*key=)\w+", r"\1")),
     "it seems to ask only itself": ("read", ask_only_oneself),
@@ -169,15 +169,6 @@ def test_a_store_without_debuglog_has_not_stopped(
     assert explain("create", drop("Starting|Trying|@@time")(perfect["create"])) == {}
 
 
-def test_slow_gossip_is_not_called_a_heartbeat_that_stands_still(
-    perfect: dict[str, Lines], explain: Explain
-) -> None:
-    slow = replace(r"^( [2-9]\S+) \[\d+\](.*joined)", r"\1 [16]\2")(perfect["multifailure"])
-    text = causes(explain("multifailure", expire(21)(slow))["multi.accuracy"])
-    assert "Gossip more often" in text
-    assert "never renewed" not in text
-
-
 def test_an_entry_that_the_search_for_timeouts_skips(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
@@ -189,3 +180,19 @@ def test_an_entry_that_the_search_for_timeouts_skips(
 def test_a_value_that_replicas_garble(perfect: dict[str, Lines], explain: Explain) -> None:
     lines = changed(perfect["read"], "value=value", "value=", "read success")
     assert "stored or looked up wrongly" in causes(explain("read", lines)["read.1"])
+
+
+def test_removals_of_other_entries_than_the_failed_ones(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
+    lines = perfect["multifailure"]
+    wrong, right = (f"Node {peers(lines)[0]}.0.0.0:0 removed" for peers in (survivors, failed))
+    own = f" {survivors(lines)[0]}.0.0.0:0 ["
+    lines = changed(without(lines, own, right), right, wrong)
+    assert "another entry's address" in causes(explain("multifailure", lines)["multi.accuracy"])
+
+
+def test_a_timeout_that_logs_success(perfect: dict[str, Lines], explain: Explain) -> None:
+    late = replace(r"\[\d+\] coordinator: delete fail", "[170] coordinator: delete success")
+    text = causes(explain("delete", late(perfect["delete"]))["delete.2"])
+    assert "the timeout logs success" in text

@@ -4,7 +4,7 @@ The first one that is found replaces the causes in `members`, which would be its
 """
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from statistics import median_low
 
 from ringscope.grader.causes.lost_check import (
@@ -170,30 +170,14 @@ def never_renewed(lost: LostCheck) -> Iterator[LossCause]:
     }
     usual = median_low(ages.values() or [0])
     expired = [removed for removed, age in ages.items() if abs(age - usual) <= JITTER]
-    if not nearly_all(expired, entries):
-        return
-    if _spreads_slowly(entries):
-        yield LossCause(
-            f"Peers remove live members about {usual} ticks after they added them"
-            f"{at_lines(expired)}, and news of joins is as slow: heartbeats seem not to arrive in "
-            "time. Gossip more often or to more peers, and renew an entry for a higher heartbeat.",
-            expired,
-        )
-    else:
+    if nearly_all(expired, entries):
         yield LossCause(
             f"Peers remove live members about {usual} ticks after they added them"
             f"{at_lines(expired)}, as if entries were never renewed: nodeLoopOps does not increase "
-            "or send the peer's own heartbeat, a higher heartbeat does not set the entry's "
-            "timestamp, or the timeout is not counted from that timestamp.",
+            "the peer's own heartbeat or gossips too rarely, a higher heartbeat does not set the "
+            "entry's timestamp, or the timeout is not counted from that timestamp.",
             expired,
         )
-
-
-def _spreads_slowly(entries: Sequence[JoinedRecord]) -> bool:
-    """Return whether many peers first hear of a member half a timeout after the introducer."""
-    known = {one.member: one.tick for one in entries if one.peer == INTRODUCER}
-    late = [one for one in entries if one.tick - known.get(one.member, one.tick) > TREMOVE // 2]
-    return 5 * len(late) > len(entries)
 
 
 @explains("accuracy", "once")

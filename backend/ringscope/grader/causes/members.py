@@ -319,6 +319,12 @@ def _pattern(lost: LostCheck, pairs: set[tuple[int, int]]) -> str:
     """Return a sentence on what the false removals, by observer and member, have in common."""
     group = lost.log.group
     observers, victims = ({pair[side] for pair in pairs} for side in (0, 1))
+    unnoticed = all(group.failed.keys() - group.removals[peer].keys() for peer in observers)
+    if unnoticed and all(one.tick > (group.first_failure or 0) for one in group.false_removals):
+        return (
+            "Each peer that does so misses a failed one: does logNodeRemove get another entry's "
+            "address?"
+        )
     many = len(pairs) >= max(2, (group.peers - 1) // 2)
     if many and len(observers) == 1:
         return (

@@ -268,10 +268,14 @@ def success_of_invalid(lost: LostCheck, request: LoggedRequest, name: str) -> It
     """The coordinator logs success for the invalid key."""
     if request.key == INVALID_KEY and request.successes:
         first = request.successes[0]
+        reason = "negative replies are sent or counted as positive ones"
+        replied = [reply.tick for reply in request.replies]
+        if replied and first.tick > max(replied) + ANSWER_DUE:
+            reason += ", or the timeout logs success: that line comes long after the replies"
         yield request_cause(
             request,
             f"The coordinator, peer {first.peer}, logged success for {name}{at_lines([first])}, "
-            "a key that does not exist: negative replies are sent or counted as positive ones.",
+            f"a key that does not exist: {reason}.",
             [first.peer],
         )
 

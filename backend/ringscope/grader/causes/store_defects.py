@@ -180,8 +180,8 @@ def silent_replicas(lost: LostCheck) -> Iterator[LossCause]:
     elif succeeded and any(one in valid for one, _ in lost.requests):
         yield request_cause(
             succeeded[0],
-            f"Replicas log a {test} only if it fails: each one must call log{test.title()}Success, "
-            "not only the coordinator.",
+            f"Replicas log only the {test}s that fail: each one must call "
+            f"log{test.title()}Success, not only the coordinator.",
         )
 
 
