@@ -33,6 +33,7 @@ from ringscope.run_engine import GRADED_PEERS, RunEngine, RunGrade
 from ringscope.run_inputs import RunInfo, RunInputs
 from ringscope.scenario import Scenario
 from ringscope.simulation.checkpoints import Checkpoints
+from ringscope.simulation.run import deferred_gc
 from ringscope.simulation.snapshot import KeyViewCache, Snapshot
 
 #: Where the frontend is built to.
@@ -212,4 +213,5 @@ def scenario_page(scenario: Scenario, seed: int, static: Path = STATIC_DIR) -> s
     inputs = RunInputs(scenario.name, scenario.text, seed, rules=scenario.rules)
     vars(inputs)["scenario"] = scenario  # or a long timeline would be parsed again
     info = inputs.info(inputs.run_id, inputs.ticks, "finished")
-    return saved_page(save_run(inputs, info), static)
+    with deferred_gc():
+        return saved_page(save_run(inputs, info), static)

@@ -11,6 +11,9 @@ from ringscope.history.rerun import ComputedTick, Rerun
 from ringscope.history.why.minimal_causes import Actions
 from ringscope.history.wrong_answers import KeyAnswers, check_answers
 
+#: An operation takes about as long to compute as this many ticks without any.
+OPERATION_TICKS = 5
+
 #: Tick, kind, key and value of an operation.
 _Request: TypeAlias = tuple[int, str, str, str | None]
 
@@ -96,7 +99,7 @@ class Alternatives:
     """Computes alternatives of a run, each at most twice for any number of operations.
 
     wanted: all operations that will be asked about; since: the first tick of any on their keys.
-    max_work: ticks and operations that may be computed.
+    max_work: ticks that may be computed, with `OPERATION_TICKS` for each operation.
     """
 
     def __init__(
@@ -134,7 +137,8 @@ class Alternatives:
 
     def count_work(self, tick: ComputedTick) -> None:
         """Count a tick that was computed for an answer."""
-        self._work_left -= 1 + sum(type(event) is OperationStarted for event in tick.events)
+        operations = sum(type(event) is OperationStarted for event in tick.events)
+        self._work_left -= 1 + OPERATION_TICKS * operations
 
 
 def _tick(wanted: RequestId) -> int:

@@ -13,7 +13,7 @@ from ringscope import phrasing
 from ringscope.events import OperationKind
 from ringscope.history.incidents import Incident
 from ringscope.history.rerun import Rerun
-from ringscope.history.why.alternatives import WorkLimitError
+from ringscope.history.why.alternatives import OPERATION_TICKS, WorkLimitError
 from ringscope.history.why.explanation import Explanation, ExplanationStep
 from ringscope.history.why.failure import failure_reasons
 from ringscope.history.why.missed_write import find_missed_write
@@ -27,8 +27,8 @@ from ringscope.protocol.messages import QueryRequest
 
 #: Rounds of an undisturbed success.
 ROUNDS: Mapping[OperationKind, int] = {"create": 2, "read": 1, "update": 2, "delete": 2}
-#: Answers about many operations share this many ticks and operations of further runs (some
-#: seconds), and those of `_SHARED_RUNS` whole runs.
+#: Answers about many operations share this many ticks of further runs (a second or two).
+#: The scenes of a story, which are few and need their causes, get `_SHARED_RUNS` whole runs more.
 _SHARED_WORK, _SHARED_RUNS = 30_000, 8
 #: A tick of users' nodes takes about as long as this many of the store.
 _NODE_SLOWDOWN = 4
@@ -53,19 +53,22 @@ class WhyOperation(msgspec.Struct, frozen=True, tag=True):
 
 def explain(rerun: Rerun, transactions: Iterable[int]) -> dict[int, Explanation]:
     """Return answers to `WhyOperation` by transaction, without those that take too many runs."""
-    return _answer_all(rerun, transactions, _explanation)
+    return _answer_all(rerun, transactions, _explanation, runs=0)
 
 
 def outcome_causes(rerun: Rerun, transactions: Iterable[int]) -> dict[int, OutcomeCauses]:
     """Return, like `explain`, the root causes of operations that have ended, for other texts."""
-    return _answer_all(rerun, transactions, lambda traced: _outcome(traced).causes)
+    return _answer_all(rerun, transactions, lambda traced: _outcome(traced).causes, _SHARED_RUNS)
 
 
 def _answer_all(
-    rerun: Rerun, transactions: Iterable[int], answer: Callable[[TracedOperation], _Answer]
+    rerun: Rerun,
+    transactions: Iterable[int],
+    answer: Callable[[TracedOperation], _Answer],
+    runs: int,
 ) -> dict[int, _Answer]:
     shared = _SHARED_WORK // (_NODE_SLOWDOWN if rerun.new_cluster().host else 1)
-    max_work = shared + _SHARED_RUNS * (rerun.until + len(rerun.cache.operations))
+    max_work = shared + runs * (rerun.until + OPERATION_TICKS * len(rerun.cache.operations))
     answers = {}
     for traced in TracedRun(rerun, transactions, max_work).traced:
         with suppress(WorkLimitError):
