@@ -106,7 +106,7 @@ class ScenarioSettings:
         0.0,
         read_probability,
         "0.1",
-        "How likely each of them is lost, from 0 to 1.",
+        "How likely a message is lost under DROP_MSG, from 0 to 1.",
         "MSG_DROP_PROB",
     )
     crud_test: str | None = setting(
