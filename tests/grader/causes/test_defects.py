@@ -11,6 +11,7 @@ from .conftest import (
     causes,
     changed,
     failed,
+    key_of,
     member_line,
     peers_logging,
     survivors,
@@ -196,3 +197,19 @@ def test_a_timeout_that_logs_success(perfect: dict[str, Lines], explain: Explain
     late = replace(r"\[\d+\] coordinator: delete fail", "[170] coordinator: delete success")
     text = causes(explain("delete", late(perfect["delete"]))["delete.2"])
     assert "the timeout logs success" in text
+
+
+def test_a_coordinator_that_asks_itself_and_has_the_first_key(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
+    lines = changed(ask_only_oneself(perfect["read"]), "read fail", "read success", "[151]")
+    [first], key = peers_logging(lines, 150, "READ"), key_of("read", lines)
+    lines = replace(rf"^ \d+(.*server: create.*key={key})", rf" {first}\1")(lines)
+    assert "ask only itself" in causes(explain("read", lines)["read.3.2"])
+
+
+def test_a_missing_key_is_not_blamed_for_a_wrong_fail(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
+    lines = replace(r"(coordinator: read) success(.*key=).*", r"\1 fail\2")(perfect["read"])
+    assert "counted as negative" in causes(explain("read", lines)["read.2"])

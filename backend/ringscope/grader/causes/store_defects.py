@@ -93,6 +93,27 @@ def other_kind(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
+@explains(*EXISTING)
+def keyless_fail(lost: LostCheck) -> Iterator[LossCause]:
+    """A read fails without its key although all replicas have it; the key is the lesser defect."""
+    fails = {
+        (one.peer, one.tick, one.transaction): one
+        for one in lost.log.requests.unmatched
+        if (one.kind, one.role, one.ok) == ("read", "coordinator", False)
+    }
+    for one, name in lost.requests:
+        if len(one.accepted) < lost.log.conditions.quorum("read") or one.refused or one.results:
+            continue
+        if fail := fails.get((one.coordinator, one.tick + 2, one.replies[0].transaction)):
+            yield LossCause(
+                f"The coordinator logged a fail for {name}{at_lines([fail])} although "
+                f"{peer_set(one.accepted)} logged success: their replies are counted as negative. "
+                "A READREPLY has only a value, neither the flag success nor the key.",
+                [*one.replies, fail],
+            )
+            return
+
+
 @explains()
 def other_key(lost: LostCheck) -> Iterator[LossCause]:
     """Results have a key that no client used."""
@@ -195,9 +216,13 @@ def _only_coordinators_answer(log: CourseLog) -> bool:
 @explains()
 def asks_itself(lost: LostCheck) -> Iterator[LossCause]:
     """All replies are the coordinator's, which has a key only if it coordinated its create."""
-    if not _only_coordinators_answer(lost.log):
+    log = lost.log
+    if not _only_coordinators_answer(log):
         return
-    if unknown := [o for o in _undisturbed(lost.log) if o.refused and not o.accepted]:
+    asked = _undisturbed(log)
+    if all(one.coordinator in log.requests.creators(one.key) for one in asked):  # by chance
+        asked += [o for o in _tested(log) if len(o.replies) >= log.copies and o.key != INVALID_KEY]
+    if unknown := [one for one in asked if one.refused and not one.accepted]:
         first = unknown[0]
         yield request_cause(
             first,
