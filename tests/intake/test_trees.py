@@ -108,8 +108,8 @@ def test_names_in_a_code_page_are_read_with_a_note(
 
 def test_canvas_keeps_namesakes_apart_and_gives_files_their_own_names(opened: Opened) -> None:
     names = ["ann_LATE_101_901_MP1Node-2.cpp", "bob_102_902_a.log", "bob_103_903_a.log"]
-    tree = opened(zipped({**dict.fromkeys(names, ""), "eve_104_904_mp.zip": zipped({"a": ""})}))
-    assert set(tree.files) == {"ann/MP1Node.cpp", "bob_102/a.log", "bob_103/a.log", "eve/mp/a"}
+    tree = opened(zipped({**dict.fromkeys(names, ""), "e2e_104_904_mp.zip": zipped({"a": ""})}))
+    assert set(tree.files) == {"ann/MP1Node.cpp", "bob_102/a.log", "bob_103/a.log", "e2e/mp/a"}
     assert tree.students["ann"] == Student("ann", "101", "Canvas", is_late=True)
 
 

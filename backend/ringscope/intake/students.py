@@ -8,7 +8,7 @@ from typing import NamedTuple
 from ringscope.intake.files import head_of
 from ringscope.intake.trees import FileTree, Student, parent_of
 
-_CANVAS = re.compile(r"([^\W\d_]\D*?\d*)(_LATE|_late)?_(\d{3,})_(\d{3,})_([^.].*)")
+_CANVAS = re.compile(r"([^\W\d_].*?)(_LATE|_late)?_(\d{3,})_(\d{3,})_([^.].*)")
 #: Canvas numbers a file whose name the student has used before: MP1Node-2.cpp.
 _CANVAS_COPY = re.compile(r"(?<=.)-\d{1,2}(?=(\.\w+)?$)")
 _MOODLE = re.compile(r"((.+)_(\d+)_assignsubmission_(?:file|onlinetext)_?)([^.].*)?")
