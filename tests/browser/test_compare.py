@@ -70,7 +70,7 @@ def test_a_run_by_older_rules_offers_those_of_today(open_page: OpenPage, run_at:
     offer = page.get_by_role("button", name=re.compile("rules 6.*compare with today's"))
     offer.click()
     read = page.get_by_role("row", name="27 read coffee")
-    expect(read.get_by_role("cell")).to_have_text(["success: old", "success: new"])
+    expect(read.get_by_role("cell")).to_have_text(["success: old (wrong)", "success: new"])
     page.get_by_role("link", name=f"rejoin, rules {NEWEST_RULES}").click()
     expect(page.get_by_role("banner")).to_contain_text("rejoin")
     expect(page.get_by_role("banner")).not_to_contain_text("rules")
