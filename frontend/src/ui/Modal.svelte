@@ -16,6 +16,13 @@
   const id = $props.id();
   const show = (dialog: HTMLDialogElement) => dialog.showModal();
 
+  // The browser's `close` event comes up to a frame late, and would then close what was opened since.
+  let isClosed = false;
+  function close() {
+    if (!isClosed) onclose();
+    isClosed = true;
+  }
+
   // Browsers return the focus when a dialog is closed, but not when it is removed while open.
   const opener = document.activeElement;
   onDestroy(async () => {
@@ -31,13 +38,14 @@
   aria-labelledby={id}
   style:width="min({width}, calc(100vw - {tall ? 1 : 2}rem))"
   {@attach show}
-  {onclose}
-  onclick={(event) => event.target === event.currentTarget && !tall && event.currentTarget.close()}
+  onclose={close}
+  oncancel={(event) => event.target === event.currentTarget && close()}
+  onclick={(event) => event.target === event.currentTarget && !tall && close()}
 >
   <div class="stack body">
     <div class="apart">
       <h2 class="wrap" {id}>{title}</h2>
-      {#if button}<form method="dialog"><button>{button}</button></form>{/if}
+      {#if button}<button type="button" onclick={close}>{button}</button>{/if}
     </div>
     {@render children()}
   </div>
