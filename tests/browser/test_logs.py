@@ -9,9 +9,11 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Browser, Page, expect
 from tests.browser.workbench import selected
+from tests.cli.test_grade_program import BROKEN, needs_make
 
+from ringscope.benchmarks.browser import serving
 from ringscope.grader.log_sets import TESTS
 from ringscope.history.debug_log import DebugLog
 from ringscope.scenario import load_scenario, shipped
@@ -244,6 +246,27 @@ def test_files_that_cannot_be_graded_are_rejected_with_a_reason(
     drop(page, {"a.cpp": "int main", "b.cpp": "int main"})
     expect(page.get_by_role("alert")).to_contain_text("no log or archive among the files")
     expect(page.locator("[data-peer]")).to_have_count(10)
+
+
+@needs_make
+def test_a_zip_of_zips_is_built_if_it_has_programs_and_else_read_for_logs(
+    browser: Browser, tmp_path: Path, student: Logs
+) -> None:
+    def download(files: Logs) -> dict[str, bytes]:
+        content = io.BytesIO()
+        with zipfile.ZipFile(content, "w", zipfile.ZIP_DEFLATED) as archive:
+            inner = zipped({"mp2": {"README": "x" * 9999, **files}})
+            archive.writestr("ann_1001_5001_mp2.zip", inner)
+        assert not any(name.encode() in content.getvalue() for name in files)
+        return {"submissions.zip": content.getvalue()}
+
+    with serving(tmp_path, "--grade-programs") as address, browser.new_page() as page:
+        page.goto(address)
+        expect(page.get_by_role("main")).to_be_visible()
+        drop(page, download({"MP2Node.cpp": "", "Makefile": BROKEN}))
+        expect(page.get_by_role("main")).to_contain_text("MP2Node.cpp:3: error")
+        drop(page, download(student))
+        expect(page.get_by_role("tab", name="Official")).to_contain_text("74 / 90")
 
 
 def test_markup_in_logs_is_shown_as_text(open_page: OpenPage, perfect: Logs) -> None:

@@ -49,7 +49,10 @@ from ringscope.intake import (
 )
 from ringscope.scenario import Scenario
 
-NO_LOGS = "there are no logs of the course's scenarios in it, such as create.log"
+NO_LOGS = (
+    "there are no logs of the course's scenarios in it, such as create.log; "
+    "`ringscope grade-program` grades sources"
+)
 #: Stands for a missing log.
 NO_LOG = LogExcerpt([], 0, 0, 0, ())
 

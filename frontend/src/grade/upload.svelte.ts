@@ -16,6 +16,7 @@ export type Phase =
 
 /** Between two looks at a grading of programs, in milliseconds. */
 const POLL = 500;
+const INVALID = 422;
 const UNREADABLE = "The files could not be read; choose them again.";
 
 class Upload {
@@ -32,34 +33,42 @@ class Upload {
   /** Upload files, unless an upload is in progress. */
   async start(files: Promise<readonly FileWithPath[]> | readonly FileWithPath[]): Promise<void> {
     if (!["idle", "rejected"].includes(this.phase.name)) return;
-    await this.attempt(async () => {
+    await this.attempt(async (signal) => {
       const all = await files;
       if (all.length && all.every(({ path }) => /\.py$/i.test(path)))
         throw new ApiError(problem(0, "No code", `A server never takes code from an upload. On your own machine, run: ringscope serve ${all[0]!.path}`));
       const content = await contentOf(all);
-      if (content.sources && content.logs !== "named") {
+      if (content.sources !== "no" && content.logs !== "named") {
         this.label = folderOf(all) ?? all[0]!.file.name;
-        if (await mayGradePrograms()) return this.form(sourcesAmong(all), "file");
-        if (!content.logs) throw new ApiError(problem(0, "No logs", NO_PROGRAMS));
-        showToast(NO_PROGRAMS, "Only the logs are graded", "bad");
+        if (await mayGradePrograms()) {
+          try {
+            return await this.gradePrograms(await this.form(sourcesAmong(all), "file"), signal);
+          } catch (error) {
+            const hasNone = error instanceof ApiError && error.problem.status === INVALID;
+            if (content.sources === "yes" || !hasNone) throw error;
+          }
+        } else if (content.sources === "yes") {
+          if (!content.logs) throw new ApiError(problem(0, "No logs", NO_PROGRAMS));
+          showToast(NO_PROGRAMS, "Only the logs are graded", "bad");
+        }
       }
       const logs = logsAmong(all);
       if (!logs.length) throw new ApiError(problem(0, "No logs", "There is no log or archive among the files."));
       const only = logs.length === 1 ? logs[0]!.file : null;
       this.label = only?.name ?? `${logs.length} files`;
       this.singleLog = only;
-      return this.form(logs, "log");
+      await this.gradeLogs(await this.form(logs, "log"), signal);
     });
   }
 
   /** Grade a single log again, as a log of `scenario`. `log`: a file, or the replay of a stored log. */
   async retryAs(scenario: string, name: string, log: File | string): Promise<void> {
-    await this.attempt(async () => {
+    await this.attempt(async (signal) => {
       this.label = name;
       const form = new FormData();
       form.append("log", typeof log === "string" ? await readLog(log) : log, name);
       form.append("conf", scenario);
-      return form;
+      await this.gradeLogs(form, signal);
     });
   }
 
@@ -69,22 +78,27 @@ class Upload {
     this.phase = { name: "idle" };
   }
 
-  private async attempt(find: () => Promise<FormData>): Promise<void> {
-    const stop = (this.stop = new AbortController());
+  private async attempt(grade: (signal: AbortSignal) => Promise<void>): Promise<void> {
+    const { signal } = (this.stop = new AbortController());
     this.phase = { name: "sending", share: 0 };
     try {
-      const form = await find();
-      if (stop.signal.aborted) return;
-      const sent = (share: number) =>
-        (this.phase = share < 1 ? { name: "sending", share } : { name: "grading" });
-      if (form.has("log")) this.finish(await sendFiles("/grade-log", form, sent, stop.signal));
-      else await this.follow(await sendFiles("/grade-program", form, sent, stop.signal), stop.signal);
+      await grade(signal);
     } catch (error) {
-      if (!stop.signal.aborted) this.fail(error);
+      if (!signal.aborted) this.fail(error);
     }
   }
 
-  private async follow(grading: ProgramGrading, signal: AbortSignal): Promise<void> {
+  private send<T>(path: string, form: FormData, signal: AbortSignal): Promise<T> {
+    signal.throwIfAborted();
+    return sendFiles(path, form, (share) => (this.phase = share < 1 ? { name: "sending", share } : { name: "grading" }), signal);
+  }
+
+  private async gradeLogs(form: FormData, signal: AbortSignal): Promise<void> {
+    this.finish(await this.send("/grade-log", form, signal));
+  }
+
+  private async gradePrograms(form: FormData, signal: AbortSignal): Promise<void> {
+    let grading: ProgramGrading = await this.send("/grade-program", form, signal);
     while (grading.state === "running") {
       this.phase = { name: "building", done: grading.done, of: grading.total };
       await new Promise((resolve) => setTimeout(resolve, POLL));
