@@ -29,12 +29,13 @@ _QUOTED, _LAST_WORDS = 160, 2000
 MAX_ERRORS = 3
 
 SANITIZER_FLAGS = "-w -g1 -O0 -fsanitize-recover=address -fsanitize=address"
-#: Stands in for a compiler, since Makefiles name theirs and its flags in many ways.  The template
-#: itself lacks `return` statements, which is fatal only in optimised code.
+#: The template itself lacks `return` statements, which is fatal only in optimised code.
+IF_OPTIMISED = "-fsanitize=return"
+#: Stands in for a compiler, since Makefiles name theirs and its flags in many ways.
 _COMPILER = f"""#!/bin/sh
-case " $*" in *" -O"[123sf\\ ]*) more=,return ;; esac
+case " $*" in *" -O"[123sf\\ ]*) more={IF_OPTIMISED} ;; esac
 PATH=${{PATH#*:}}
-exec "${{0##*/}}" "$@" {SANITIZER_FLAGS}$more
+exec "${{0##*/}}" "$@" {SANITIZER_FLAGS} $more
 """
 _COMPILERS = ("g++", "c++", "clang++", "gcc", "cc", "clang")
 _WITH_COMPILERS = ("/bin/sh", "-c", 'PATH="$PWD/../bin:$PATH"; exec "$@"', "sh")
@@ -118,7 +119,7 @@ def find_crash(
 
     confs: names of files in `testcases`, without `.conf`.  One is left out if no line of the
     student is found: the build may fail, and a crash may depend on the seed.
-    objects: a cache with `SANITIZER_FLAGS`.
+    objects: a cache with `SANITIZER_FLAGS` and `IF_OPTIMISED`.
     """
     found: dict[str, CrashReport] = {}
     with suppress(OSError, CannotGradeError):

@@ -1,4 +1,4 @@
-"""Compiles each file of the course's framework once for all students who have the same one.
+"""Compiles each file once for all students who have the same one, and the standard headers too.
 
 No student can influence another one's program: an object is compiled in a sandbox of its own, which
 has only the files that its key is made of, and in which only the compiler runs.
@@ -6,31 +6,45 @@ has only the files that its key is made of, and in which only the compiler runs.
 
 import hashlib
 import re
+import shutil
 from collections import defaultdict
 from contextlib import suppress
 from pathlib import Path
 from threading import Lock
 
 from ringscope.grader.programs.sandbox import Runner, SandboxLimits, new_sandbox, remove
-from ringscope.grader.programs.submissions import SUBMITTED_FILES
 
 #: Flags that name no file and start no other program.
 _FLAGS = r"(?: -(?:g\d?|w|W[a-z][a-z-]+|std=[a-z+0-9]+|O[0-3s]?))*"
-_COMPILE = re.compile(rf"g\+\+ -c (\w+)\.cpp{_FLAGS}")
+_COMPILE = re.compile(rf"g\+\+ -c (\w+)\.cpp({_FLAGS})")
 _LINK = re.compile(rf"g\+\+ -o Application(?: \w+\.o)+{_FLAGS}")
 _INCLUDE = re.compile(rb'#[ \t]*include[ \t]*"([^"\n]+)"')
-#: A larger source, in bytes, is none of the framework.
+#: A larger source, in bytes, is left to make.
 _MAX_SOURCE = 1 << 20
+
+#: The course's list of standard headers.  Parsing them is most of the work for each file.
+_HEADER = "stdincludes.h"
+#: Precompiled headers that are kept; each has some 40 MB.
+_MAX_HEADERS = 8
+_BLANK = rb"(?:\s|//[^\n]*|/\*.*?\*/)*+"
+_GUARD = rb"#ifndef[ \t]+(?P<guard>\w+_H_*)\s+#define[ \t]+(?P=guard)\b"
+_GUARDED = re.compile(_BLANK + _GUARD, re.DOTALL)
+_FIRST_INCLUDE = re.compile(
+    rb'%b(?:%b%b)?#include[ \t]*"(?P<name>[\w.]+)"' % (_BLANK, _GUARD, _BLANK), re.DOTALL
+)
+
+Sources = dict[str, bytes]
 
 
 class ObjectCache:
     """Compiled files in `folder`, by their command and sources.  Thread-safe.
 
     flags: added to each command.  Debugging information changes no code, and slows the linker.
+    if_optimised: added, too, if the command optimises.
     """
 
-    def __init__(self, folder: Path, flags: str = "-g0") -> None:
-        self._folder, self._flags = folder, flags
+    def __init__(self, folder: Path, flags: str = "-g0", if_optimised: str = "") -> None:
+        self._folder, self._flags, self._if_optimised = folder, flags, if_optimised
         self._locks: dict[str, Lock] = defaultdict(Lock)
         folder.mkdir()
         folder.chmod(0o711)
@@ -44,42 +58,94 @@ class ObjectCache:
         if not all(_COMPILE.fullmatch(one) or _LINK.fullmatch(one) for one in commands):
             return
         for command in filter(None, map(_COMPILE.fullmatch, commands)):
-            sources, name = _sources(work, f"{command[1]}.cpp"), f"{command[1]}.o"
-            if not sources:
+            stem, own = command.groups()
+            more = self._if_optimised if re.search("-O(?!0)", own) else ""
+            if not (sources := _sources(work, f"{stem}.cpp")):
                 continue
-            compiled = self._compiled(f"{command[0]} {self._flags}", sources, name, run, limits)
+            compiled = self._object(stem, f"{own} {self._flags} {more}", sources, run, limits)
             if not compiled:  # make will show the error
                 return
-            with suppress(OSError), open(work / name, "xb") as file:
+            with suppress(OSError), open(work / f"{stem}.o", "xb") as file:
                 file.write(compiled)
 
-    def _compiled(
-        self, command: str, sources: dict[str, bytes], name: str, run: Runner, limits: SandboxLimits
+    def _object(
+        self, stem: str, flags: str, sources: Sources, run: Runner, limits: SandboxLimits
     ) -> bytes:
-        """Return the object `name`; no bytes if the command fails."""
-        key = hashlib.sha256(repr((command, sorted(sources.items()))).encode()).hexdigest()
-        sandbox, kept = self._folder / key, self._folder / f"{key}.o"
-        with self._locks[key]:
+        """Return the object of a source; no bytes if it cannot be compiled."""
+        command = f"g++ -c {stem}.cpp {flags}"
+        kept = self._path(command, sources, ".o")
+        with self._locks[kept.name]:
             if not kept.exists():
-                work = new_sandbox(sandbox)
-                for source, content in sources.items():
-                    (work / source).write_bytes(content)
-                result = run(command.split(), sandbox, limits, sandbox.with_suffix(".txt"))
-                kept.write_bytes(b"" if result.code else (work / name).read_bytes())
-                remove(sandbox)
+                work = _sandbox_with(kept.with_suffix(""), sources)
+                if _begins_with_header(f"{stem}.cpp", sources):
+                    self._lend_header(work, flags, sources[_HEADER], run, limits)
+                    command += f" -include {_HEADER}"
+                _compile(command, work / f"{stem}.o", kept, run, limits)
         return kept.read_bytes()
 
+    def _lend_header(
+        self, work: Path, flags: str, text: bytes, run: Runner, limits: SandboxLimits
+    ) -> None:
+        """Put the precompiled header into `work`; without it, the compiler reads the text."""
+        command, name = f"g++ -x c++-header {_HEADER} {flags}", f"{_HEADER}.gch"
+        kept = self._path(command, {_HEADER: text}, ".gch")
+        with self._locks[kept.name], suppress(OSError):
+            if not kept.exists():
+                # Linking renews a file's ctime, so those that were needed last stay.
+                headers = sorted(self._folder.glob("*.gch"), key=lambda one: -one.stat().st_ctime)
+                for old in headers[_MAX_HEADERS - 1 :]:
+                    old.unlink()
+                own = _sandbox_with(kept.with_suffix(""), {_HEADER: text})
+                _compile(command, own / name, kept, run, limits)
+            if kept.stat().st_size:
+                (work / name).hardlink_to(kept)
 
-def _sources(work: Path, first: str) -> dict[str, bytes]:
-    """Return a source and those that it includes; none if one is the student's own, or unusual."""
-    found: dict[str, bytes] = {}
+    def _path(self, command: str, sources: Sources, suffix: str) -> Path:
+        key = hashlib.sha256(repr((command, sorted(sources.items()))).encode()).hexdigest()
+        return self._folder / f"{key}{suffix}"
+
+
+def _sandbox_with(sandbox: Path, sources: Sources) -> Path:
+    work = new_sandbox(sandbox)
+    for name, content in sources.items():
+        (work / name).write_bytes(content)
+    return work
+
+
+def _compile(command: str, made: Path, kept: Path, run: Runner, limits: SandboxLimits) -> None:
+    """Copy the file that `command` makes to `kept`, which is empty if it fails; end the sandbox."""
+    sandbox = made.parents[1]
+    try:
+        if run(command.split(), sandbox, limits, sandbox.with_suffix(".txt")).code:
+            kept.touch()
+        else:
+            shutil.copyfile(made, kept)  # the copy belongs to none of the users of programs
+        kept.chmod(0o444)
+    finally:
+        remove(sandbox)
+
+
+def _begins_with_header(name: str, sources: Sources) -> bool:
+    """Return whether nothing precedes `_HEADER`, so that including it first changes no code."""
+    for _ in sources:
+        if name == _HEADER:
+            return bool(_GUARDED.match(sources[name])) and not _INCLUDE.search(sources[name])
+        if not (first := _FIRST_INCLUDE.match(sources[name])):
+            break
+        name = first["name"].decode()
+    return False
+
+
+def _sources(work: Path, first: str) -> Sources:
+    """Return a source and those that it includes; none if one of them is unusual."""
+    found: Sources = {}
     waiting = [first]
     while waiting:
         name = waiting.pop()
         if name in found:
             continue
         path = work / name
-        if name in SUBMITTED_FILES or not re.fullmatch(r"\w{1,99}\.\w{1,3}", name):
+        if not re.fullmatch(r"\w{1,99}\.\w{1,3}", name):
             return {}
         if path.is_symlink() or not path.is_file() or path.stat().st_size > _MAX_SOURCE:
             return {}

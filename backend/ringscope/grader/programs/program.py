@@ -5,6 +5,7 @@ import os
 import re
 import signal
 import stat
+import time
 from collections.abc import Sequence
 from contextlib import suppress
 from io import BufferedReader, BytesIO
@@ -65,18 +66,17 @@ def build(
         for stale in work.glob(pattern):
             with suppress(OSError):
                 stale.unlink()
-    seconds = 0.0
+    began = time.monotonic()
     for target in ["clean"], []:
         if objects and not target:
             objects.supply(sandbox, run, limits)
         outcome = run(["/usr/bin/env", "make", *target], sandbox, limits, printed)
-        seconds += outcome.seconds
         if outcome.stopped:
             break
     with suppress(OSError):
         if not (work / PROGRAM).exists():
             (work / _PROGRAM_IN_C).rename(work / PROGRAM)
-    return _build_result(_failure(outcome, work / PROGRAM), printed, seconds)
+    return _build_result(_failure(outcome, work / PROGRAM), printed, time.monotonic() - began)
 
 
 def build_node(

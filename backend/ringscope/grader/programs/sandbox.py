@@ -371,5 +371,7 @@ def remove(folder: Path) -> None:
 
 def _change_owner(folder: Path, user: int) -> None:
     for place, _, names in os.walk(folder):
-        for path in (Path(place), *(Path(place, name) for name in names)):
-            os.chown(path, user, user, follow_symlinks=False)
+        os.chown(place, user, user, follow_symlinks=False)
+        for path in (Path(place, name) for name in names):
+            if path.lstat().st_nlink == 1:  # else it is only lent, to be read
+                os.chown(path, user, user, follow_symlinks=False)
