@@ -119,6 +119,9 @@ def _refusing() -> Iterator[None]:
 )
 @click.option("--regrade", is_flag=True, help="Run unchanged submissions of the book again.")
 @click.option(
+    "--all-runs", is_flag=True, help="For a book, also make runs that cannot change the points."
+)
+@click.option(
     "--format",
     "form",
     type=click.Choice(["text", "json", "csv", "html", "junit", "markdown", *_OF_ONE]),
@@ -139,6 +142,7 @@ def grade_program(
     student: str | None,
     book: Path | None,
     regrade: bool,
+    all_runs: bool,
     form: str | None,
     out: Path | None,
     **rules: Any,
@@ -166,6 +170,7 @@ def grade_program(
             )
         if students > 1 and not (book or form or out) and os.access(".", os.W_OK):
             book = Path(f"{folders[0].resolve().stem}-grades")
+        options = options._replace(all_runs=all_runs or not book or students == 1)
         _check_kept_logs(submissions, options)
         folder = BookFolder(book) if book else None
         if folder and regrade:

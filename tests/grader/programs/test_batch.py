@@ -8,7 +8,7 @@ import pytest
 from tests.grader.programs.conftest import LIMITS, MAKEFILE, PERFECT, MakeSubmission
 
 from ringscope.grader.programs.batch import Batch, BatchOptions, wait_for_next_second
-from ringscope.grader.programs.program_grade import ProgramGrade
+from ringscope.grader.programs.program_grade import CountedRun, ProgramGrade
 from ringscope.grader.programs.sandbox import MEGABYTE
 from ringscope.grader.programs.submissions import find_submissions
 
@@ -98,6 +98,25 @@ def test_a_program_that_passes_only_some_runs_is_lucky(submission: MakeSubmissio
     assert found.verdict == "lucky"
     assert {check.verdict for one in found.scenarios for check in one.checks} == {"lucky"}
     assert (found.total.min, found.total.max) == (0, 90)
+
+
+@pytest.mark.parametrize(("counted", "runs"), [("median", 3), ("best", 1), ("worst", 5)])
+def test_runs_that_cannot_change_the_points_can_be_left_out(
+    submission: MakeSubmission, counted: CountedRun, runs: int
+) -> None:
+    options = OPTIONS._replace(runs=5, counted=counted, all_runs=False)
+    [found] = grade(submission("ann"), options=options).values()
+    assert (found.totals, found.points) == ((90,) * runs, 90)
+
+
+def test_remembered_runs_are_kept_only_if_they_decide_the_points(
+    submission: MakeSubmission, tmp_path: Path
+) -> None:
+    folder = submission("ann")
+    options = OPTIONS._replace(runs=3, results=tmp_path, all_runs=False)
+    in_turn = [options._replace(counted=count) for count in ("median", "best", "worst", "best")]
+    runs = [len(grade(folder, options=one)["ann"].totals) for one in in_turn]
+    assert runs == [2, 2, 3, 3]
 
 
 def test_a_scenario_is_not_run_again_after_two_stopped_runs(submission: MakeSubmission) -> None:

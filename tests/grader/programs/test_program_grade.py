@@ -3,6 +3,8 @@
 from pathlib import Path
 
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
 
 from ringscope.course.report import Check, Section
 from ringscope.grader.programs.program import Build, ProgramRun
@@ -11,6 +13,7 @@ from ringscope.grader.programs.program_grade import (
     ProgramGrade,
     ProgramResults,
     Spread,
+    are_points_certain,
     overall,
     summarize_runs,
     summarize_submission,
@@ -100,3 +103,19 @@ def test_the_run_that_counts_is_one_that_took_place(
     grade = grade_of({"read": [run(2), run(0), run(3), run(1)]}, 4, count=count)
     assert (grade.counted_run, grade.points, grade.checks[0].points) == (number, points, points)
     assert grade.notes == (f"The runs had 2, 0, 3 and 1 points; the {count} counts, run {number}.",)
+
+
+@given(
+    st.lists(st.integers(0, 3), min_size=1, max_size=7),
+    st.sampled_from(["median", "worst", "best"]),
+)
+def test_certain_points_are_those_of_all_runs(points: list[int], count: CountedRun) -> None:
+    runs, planned = [run(one) for one in points], len(points)
+    done = next(
+        done
+        for done in range(1, planned + 1)
+        if are_points_certain({"read": runs[:done]}, done, planned, count)
+    )
+    early = ProgramResults("mp2", BUILT, {"read": runs[:done]}, skipped=planned - done)
+    of_all = grade_of({"read": runs}, planned, count=count)
+    assert summarize_submission(ANN, early, planned, count, {}).points == of_all.points

@@ -19,7 +19,7 @@ from ringscope import __version__
 from ringscope.course.editions import NEWEST_EDITION, EditionName
 from ringscope.course.official import Assignment
 from ringscope.grader.log_sources import CannotGradeError
-from ringscope.grader.programs.crash import SANITIZER_FLAGS, find_crash
+from ringscope.grader.programs.crash import IF_OPTIMISED, SANITIZER_FLAGS, find_crash
 from ringscope.grader.programs.node_python import install_python
 from ringscope.grader.programs.object_cache import ObjectCache
 from ringscope.grader.programs.own_tests import OwnTests
@@ -35,6 +35,8 @@ from ringscope.grader.programs.program_grade import (
     CountedRun,
     ProgramGrade,
     ProgramResults,
+    Runs,
+    are_points_certain,
     summarize_submission,
 )
 from ringscope.grader.programs.run_grade import ProgramTest, program_tests
@@ -70,6 +72,7 @@ class BatchOptions(NamedTuple):
     keep: folder for the log with the fewest points of each scenario; or None.
     results: folder that remembers the results, so that only changed submissions run; or None.
     logs: folder for the logs of all runs, see `log_path`; or None.
+    all_runs: False: leave out the runs that cannot change the points.
     """
 
     kind: Assignment | None
@@ -83,6 +86,7 @@ class BatchOptions(NamedTuple):
     tests: OwnTests = OwnTests()
     results: Path | None = None
     logs: Path | None = None
+    all_runs: bool = True
 
     @classmethod
     def of(
@@ -161,7 +165,7 @@ class Batch:
             raise
         self.is_isolated = self._sandboxes.bubblewrap
         self._objects = ObjectCache(self.base / "objects")
-        self._sanitized = ObjectCache(self.base / "sanitized", SANITIZER_FLAGS)
+        self._sanitized = ObjectCache(self.base / "sanitized", SANITIZER_FLAGS, IF_OPTIMISED)
         self._slots: queue.Queue[int] = queue.Queue()  # each running command has one
         for slot in range(jobs):
             self._slots.put(slot)
@@ -216,8 +220,9 @@ class Batch:
         if stored and not self._options.keep:
             with suppress(OSError, msgspec.DecodeError):
                 found = msgspec.json.decode(stored.read_bytes(), type=list[ProgramResults])
-                self.unchanged.append(submission.name)
-                return found
+                if all(self._may_skip(one.runs, one.skipped) for one in found if one.skipped):
+                    self.unchanged.append(submission.name)
+                    return found
         if submission.is_node:
             found = self._try_node(submission, folder)
         else:
@@ -243,7 +248,7 @@ class Batch:
             built = build(folder / "build", run, options.build_limits, self._objects)
         if not built.built:
             return self._unbuilt(submission, built)
-        runs, crashes = self._run_tests(submission, folder), {}
+        (runs, skipped), crashes = self._run_tests(submission, folder), {}
         scenarios = (test.scenario for test in self._tests(submission) if test.own is None)
         if crashed := [one for one in scenarios if any(run.crashed for run in runs[one.name])]:
             write_files(files, sources := new_sandbox(folder / "sources"))
@@ -256,7 +261,7 @@ class Batch:
             crashes = {name: site.text for name, site in sites.items()}
         lent = [name for name in SUBMITTED_FILES if name in files and name not in submission.files]
         notes = [f"Not handed in, and taken from the skeleton: {join_words(lent)}."] if lent else []
-        return ProgramResults(submission.kind, built, runs, crashes, notes=notes)
+        return ProgramResults(submission.kind, built, runs, crashes, notes=notes, skipped=skipped)
 
     def _try_node(self, submission: Submission, folder: Path) -> list[ProgramResults]:
         with self._python_lock:
@@ -268,7 +273,8 @@ class Batch:
             return [self._unbuilt(submission, built)]
         each = [submission._replace(kind=kind) for kind in kinds]
         each = [submission] if submission.kind else [*filter(self._tests, each)] or each
-        return [ProgramResults(one.kind, built, self._run_tests(one, folder)) for one in each]
+        tried = ((one.kind, *self._run_tests(one, folder)) for one in each)
+        return [ProgramResults(kind, built, runs, skipped=skipped) for kind, runs, skipped in tried]
 
     def _unbuilt(self, submission: Submission, built: Build) -> ProgramResults:
         why = "a program", "the program was not built", [built.error or built.reason]
@@ -280,41 +286,48 @@ class Batch:
         options = self._options
         return program_tests(submission.kind, submission.is_node, options.edition, options.tests)
 
-    def _run_tests(self, submission: Submission, folder: Path) -> dict[str, list[ProgramRun]]:
-        tests = self._tests(submission)
+    def _run_tests(self, submission: Submission, folder: Path) -> tuple[Runs, int]:
+        """Run all scenarios in rounds; return the runs, and the number of rounds left out."""
+        tests, left = self._tests(submission), self._options.runs
         if not tests:
             raise CannotGradeError("the course has no test for this kind of program")
+        runs = {test.scenario.name: list[ProgramRun]() for test in tests}
         with ThreadPoolExecutor(min(len(tests), 4 * self._jobs)) as pool:
-            runs = pool.map(partial(self._run_test, submission, folder), tests)
-            return {test.scenario.name: done for test, done in zip(tests, runs, strict=True)}
+            while True:
+                list(pool.map(partial(self._run_again, submission, folder), tests, runs.values()))
+                left -= 1
+                if not left or self._sandboxes.stopped or self._may_skip(runs, left):
+                    return runs, left
 
-    def _run_test(
-        self, submission: Submission, folder: Path, test: ProgramTest
-    ) -> list[ProgramRun]:
-        """Return the runs of a scenario; fewer than planned if `MAX_STOPPED` exceed a limit."""
-        options, done, name = self._options, list[ProgramRun](), test.scenario.name
-        while len(done) < options.runs and sum(one.stopped for one in done) < MAX_STOPPED:
-            number = len(done) + 1
-            node = [*self._python, *submission.files, str(number)] if submission.is_node else []
-            if done and not node:
-                self._wait(name)
-            sandbox = folder / f"{name}-{number}"
-            try:
-                with self._runner() as run:
-                    work = folder / "build" / "work"
-                    result = run_scenario(test, work, sandbox, run, options.limits, node)
-                worst = min((one.section.total for one in done), default=float("inf"))
-                if options.keep is not None and result.section.total < worst:
-                    with writing_log(kept := options.keep / submission.name / f"{name}.log"):
-                        _save_log(sandbox, kept)
-                if options.logs is not None and test.own is None and not result.stopped:
-                    _save_log(sandbox, log_path(options.logs, submission.name, name, number))
-            finally:
-                remove(sandbox)
-            done.append(result)
-            if self._sandboxes.stopped:
-                break
-        return done
+    def _may_skip(self, runs: Runs, left: int) -> bool:
+        planned, counted = self._options.runs, self._options.counted
+        is_allowed = not self._options.all_runs
+        return is_allowed and are_points_certain(runs, planned - left, planned, counted)
+
+    def _run_again(
+        self, submission: Submission, folder: Path, test: ProgramTest, done: list[ProgramRun]
+    ) -> None:
+        """Add a run of a scenario to `done`, unless `MAX_STOPPED` of them exceeded a limit."""
+        if sum(one.stopped for one in done) >= MAX_STOPPED:
+            return
+        options, name, number = self._options, test.scenario.name, len(done) + 1
+        node = [*self._python, *submission.files, str(number)] if submission.is_node else []
+        if done and not node:
+            self._wait(name)
+        sandbox = folder / f"{name}-{number}"
+        try:
+            with self._runner() as run:
+                work = folder / "build" / "work"
+                result = run_scenario(test, work, sandbox, run, options.limits, node)
+            worst = min((one.section.total for one in done), default=float("inf"))
+            if options.keep is not None and result.section.total < worst:
+                with writing_log(kept := options.keep / submission.name / f"{name}.log"):
+                    _save_log(sandbox, kept)
+            if options.logs is not None and test.own is None and not result.stopped:
+                _save_log(sandbox, log_path(options.logs, submission.name, name, number))
+        finally:
+            remove(sandbox)
+        done.append(result)
 
     @contextmanager
     def _runner(self) -> Iterator[Runner]:

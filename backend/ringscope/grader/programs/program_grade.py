@@ -1,7 +1,7 @@
 """The grade of a submission's program, summed up over several runs: pass, fail, or lucky."""
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from statistics import median, median_low
 from typing import Literal
 
@@ -20,6 +20,13 @@ PassVerdict = Literal["pass", "fail", "lucky"]
 CountedRun = Literal["median", "worst", "best"]
 #: Points of a whole assignment.
 FULL_MARKS = 90
+_COUNTED: Mapping[CountedRun, Callable[[Sequence[int]], int]] = {
+    "median": median_low,
+    "worst": min,
+    "best": max,
+}
+#: By scenario.
+Runs = Mapping[str, Sequence[ProgramRun]]
 
 
 class Spread(msgspec.Struct, frozen=True):
@@ -82,14 +89,16 @@ class ProgramResults(msgspec.Struct, frozen=True):
     runs: by scenario, empty if the program was not built.
     crashes: by scenario, a sentence about the line at which it crashes.
     unbuilt: its checks if it was not built.
+    skipped: runs of each scenario that were left out, since the points were certain.
     """
 
     kind: Assignment | None
     build: Build
-    runs: Mapping[str, Sequence[ProgramRun]] = {}
+    runs: Runs = {}
     crashes: Mapping[str, str] = {}
     unbuilt: Sequence[Check] = ()
     notes: Sequence[str] = ()
+    skipped: int = 0
 
 
 class ProgramGrade(msgspec.Struct, frozen=True):
@@ -136,14 +145,11 @@ def summarize_submission(
     """Return the grade of a submission.  `runs`: planned number for each scenario."""
     built, results = found.build, found.runs
     scenarios = tuple(summarize_runs(scenario, done) for scenario, done in results.items())
-    totals = tuple(
-        sum(done[run].section.total for done in results.values() if run < len(done))
-        for run in range(runs)
-    )
+    totals = _totals(results, runs - found.skipped)
     verdict = overall([check.verdict for one in scenarios for check in one.checks])
     if not scenarios:
         verdict = "fail"
-    points = {"median": median_low(totals), "worst": min(totals), "best": max(totals)}[count]
+    points = _COUNTED[count](totals)
     counted = totals.index(points)
     checks = (*found.unbuilt, *_checks_of_run(found, counted))
     luck = f"The runs had {join_words(totals, 20)} points; the {count} counts, run {counted + 1}."
@@ -175,6 +181,20 @@ def summarize_submission(
         points=points,
         checks=checks,
         notes=tuple(notes),
+    )
+
+
+def are_points_certain(results: Runs, done: int, planned: int, count: CountedRun) -> bool:
+    """Return whether the runs after the first `done`, at least one, cannot change the points."""
+    totals, full = _totals(results, done), sum(runs[0].section.max for runs in results.values())
+    lowest, highest = (_COUNTED[count]([*totals, *[rest] * (planned - done)]) for rest in (0, full))
+    return lowest == highest
+
+
+def _totals(results: Runs, runs: int) -> tuple[int, ...]:
+    return tuple(
+        sum(done[run].section.total for done in results.values() if run < len(done))
+        for run in range(runs)
     )
 
 

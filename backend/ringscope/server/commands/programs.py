@@ -18,6 +18,7 @@ from ringscope.server.services import Services
 from ringscope.server.wire import ProgramGrading
 
 RunsPerScenario = Annotated[int, Meta(ge=1, le=20)]
+AllRuns = Annotated[bool, Meta(description="in a class, also runs that cannot change the points")]
 StudentName = Annotated[str, Meta(min_length=1, max_length=100, description="who made all of it")]
 
 
@@ -42,11 +43,14 @@ def grade_programs(
     count: CountedRun = "median",
     edition: EditionName = NEWEST_EDITION,
     student: StudentName | None = None,
+    all_runs: AllRuns = False,
     wait: Wait = None,
 ) -> ProgramGrading:
     """Build, run and grade a submission or a class, as a job."""
     jobs, caller = server.program_gradings, server.caller
-    job = jobs.start(file, ProgramRules(kind, runs, count, edition, student), caller.owner)
+    job = jobs.start(
+        file, ProgramRules(kind, runs, count, edition, student, all_runs), caller.owner
+    )
     return [*jobs.progress(job, wait or 0, caller.is_connected)][-1]
 
 
@@ -66,10 +70,11 @@ def report_programs(
     count: CountedRun = "median",
     edition: EditionName = NEWEST_EDITION,
     student: StudentName | None = None,
+    all_runs: AllRuns = False,
     wait: Wait = None,
 ) -> Iterator[bytes]:
     """Grade programs, and answer in this format."""
-    job = grade_programs(server, file, kind, runs, count, edition, student).job
+    job = grade_programs(server, file, kind, runs, count, edition, student, all_runs).job
     for state in server.program_gradings.progress(
         job, wait or MAX_WAIT, server.caller.is_connected
     ):

@@ -40,6 +40,7 @@ class ProgramRules(msgspec.Struct, frozen=True):
     count: CountedRun
     edition: EditionName
     student: str | None
+    all_runs: bool
 
 
 class ProgramUpload(msgspec.Struct, frozen=True):
@@ -108,7 +109,10 @@ def _read(upload: ProgramUpload, limits: ServerLimits) -> tuple[list[Submission]
         )
     tests = _tests(private / "tests") if upload.files["tests"] else OwnTests()
     options = BatchOptions.of(rules.kind, rules.runs, skeleton, None)
-    return submissions, options._replace(counted=rules.count, edition=rules.edition, tests=tests)
+    all_runs = rules.all_runs or len({one.student[:2] for one in submissions}) == 1
+    return submissions, options._replace(
+        counted=rules.count, edition=rules.edition, tests=tests, all_runs=all_runs
+    )
 
 
 def _tests(folder: Path) -> OwnTests:
