@@ -73,7 +73,8 @@ def pytest_configure(config: pytest.Config) -> None:
     """Select the quick tests, if only they are wanted."""
     if config.option.quick:
         config.option.markexpr = "not slow"
-        config.addinivalue_line("norecursedirs", "browser")
+        for folder in "browser", "server":
+            config.addinivalue_line("norecursedirs", folder)
         # a test that ends halfway leaves things open
         config.addinivalue_line("filterwarnings", "ignore::ResourceWarning")
         config.pluginmanager.register(QuickRun())

@@ -46,6 +46,7 @@ def test_a_log_equals_its_golden_log(name: str, rules: int) -> None:
     assert text.split("\n") == path.read_text().split("\n")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2, 3, 2**63 - 1])
 def test_the_scenarios_of_the_course_get_full_marks(seed: int) -> None:
     scenarios = [load_scenario(shipped()[name]) for name in COURSE_SCENARIOS]

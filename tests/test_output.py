@@ -163,6 +163,7 @@ def test_a_scenario_is_replaced_by_another_run_of_it_only(shell: Shell) -> None:
     assert Path("small.conf").read_text() == own
 
 
+@pytest.mark.slow
 def test_a_search_keeps_its_finding_and_the_file_of_the_user(shell: Shell) -> None:
     search = "hunt --promise durability --schedules 20 --jobs 1 --out found --faults fail_half"
     command = [word.replace("_", " ") for word in search.split()]

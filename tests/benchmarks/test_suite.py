@@ -186,6 +186,7 @@ def test_only_creates_beyond_the_first_hundred_that_succeeded_count(
     assert note in figures["ratio.store.300"].note
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("seeds")
 def test_noise_larger_than_the_difference_gives_no_ratio(bench: Bench) -> None:
     bench.reference = bench.reference_9000 = Scripted(Path("app"), inserts=300)
@@ -237,6 +238,7 @@ def test_a_key_is_created_then_read_then_updated() -> None:
     assert scenario.ticks == 100
 
 
+@pytest.mark.slow
 def test_lost_operations_are_told(bench: Bench, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(whole_runs, "_operate", lambda bench, scenario: (5, 1.0))
     bench.scale = replace(TINY, operations=(6,))

@@ -123,6 +123,7 @@ question = { ask = "?", rules = ["ask first"] }
 """
 
 
+@pytest.mark.slow
 def test_where_a_lesson_hunts_a_failure_is_found(invoke: Invoke, tmp_path: Path) -> None:
     path = tmp_path / "mine.toml"
     path.write_text(HUNT, encoding="utf-8")

@@ -145,6 +145,7 @@ def test_a_damaged_log_costs_nothing_else(folder: Path) -> None:
         assert {run["id"] for run in client.get("/api/runs").json} == {*EXPECTED["runs"]}
 
 
+@pytest.mark.slow
 def test_a_folder_can_go_back_to_release_0_6_for_a_while(folder: Path) -> None:
     """That release sets the number of the last migration back to 1 after a full disk."""
     open_database(folder).close()

@@ -875,6 +875,7 @@ def test_a_story_can_be_edited_as_a_lesson(tmp_path: Path) -> None:
         assert {*edited.values} >= {*step.values}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("lines", "tick", "actions"),
     [

@@ -149,6 +149,7 @@ def test_a_duplicate_has_the_id_of_its_original() -> None:
     assert {originals[one.removesuffix("+1")] for one in copies} == {2}
 
 
+@pytest.mark.slow
 @settings(max_examples=8)
 @given(text=scenarios, firsts=st.lists(st.integers(0, 100), min_size=2, max_size=4))
 def test_an_answer_does_not_depend_on_earlier_queries(text: str, firsts: list[int]) -> None:

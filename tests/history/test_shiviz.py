@@ -53,6 +53,7 @@ def test_every_line_can_be_read_and_counts_its_host() -> None:
         assert word in events
 
 
+@pytest.mark.slow
 @settings(max_examples=5)
 @given(text=scenarios, seed=st.integers(0, 99), first=st.integers(0, 60))
 def test_happened_before_by_clocks_is_reachability_over_messages(

@@ -40,6 +40,7 @@ def test_it_says_what_is_wrong_and_shows_it_when_run(loss: Finding) -> None:
     assert (durability.kept, durability.violated_at) == (False, loss.broken.tick)
 
 
+@pytest.mark.slow
 def test_who_shares_the_work_makes_no_difference(loss: Finding) -> None:
     with ThreadPoolExecutor(1) as executor:
         assert [*hunt(LOSSES, promise=["durability"], schedules=16, executor=executor)] == [loss]

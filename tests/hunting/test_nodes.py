@@ -59,6 +59,7 @@ def test_clients_ask_only_what_a_node_handles_and_write_numbers_if_its_own_do():
     assert all(line.split()[2].isdecimal() for line in lines(Register) if "CREATE" in line)
 
 
+@pytest.mark.slow
 def test_peers_without_lists_are_fixed_and_disks_in_use_are_kept():
     assert verbs("store") - verbs("raft") >= {"JOIN", "LEAVE", "CHURN"}
     assert {line.split()[-1] for line in lines("raft") if "RESTART" in line} == {"KEEP"}

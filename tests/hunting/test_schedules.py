@@ -14,6 +14,7 @@ from ringscope.scenario import ScenarioError, load_scenario, parse_scenario, shi
 BASE = "MAX_NNB: 6\nTICKS: 200\nAT 50 CREATE tea hot VIA 2\nAT 90 FAIL 3\nAT 95 READ tea VIA 1\n"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("scenario", [quiet_scenario(), parse_scenario(BASE, "base")])
 def test_a_schedule_is_what_its_text_says(scenario: object) -> None:
     plan = RandomSchedules(scenario)  # type: ignore[arg-type]
@@ -70,6 +71,7 @@ def test_every_class_can_be_chosen_and_so_can_a_verb() -> None:
         examples("storm")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "peers", "replicas"),
     [

@@ -57,6 +57,7 @@ def test_a_stranger_s_protocol_runs_a_scenario_of_the_course(
     assert report.mp2.total == report.mp2.max == 40
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(5))
 def test_all_to_all_heartbeats_get_full_marks(seed: int) -> None:
     texts = ((name, shipped()[name].read_text()) for name in COURSE_SCENARIOS)

@@ -139,6 +139,7 @@ copies = st.builds(
 )
 
 
+@pytest.mark.slow
 @given(arrivals=st.lists(copies, min_size=1))
 def test_the_newest_version_wins_in_whatever_order_copies_arrive(arrivals: list[Copy]) -> None:
     subject = Replica()

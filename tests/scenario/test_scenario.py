@@ -285,6 +285,7 @@ def test_lines_are_counted_past_values_on_lines_of_their_own() -> None:
     assert complaint("MAX_NNB:\n\n10\nSEED:\r\n7\nFOO: 1").startswith("my.conf, line 6: ")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "text", ["word " * 30_000, "w" * 150_000, "SEED" * 30_000, ": " * 50_000, "#" * 150_000]
 )

@@ -232,6 +232,7 @@ def test_copies_lost_on_the_way_are_made_up_for_though_the_ring_stays_as_it_is()
     assert_at_rest(cluster)
 
 
+@pytest.mark.slow
 def test_writes_that_race_with_stabilisation_are_not_undone() -> None:
     """The course's program loses up to 40 of 100 acknowledged writes in these ticks."""
     for tick in range(165, 185, 2):
@@ -293,6 +294,7 @@ def test_a_delete_and_a_create_in_one_tick_happen_in_that_order() -> None:
     )
 
 
+@pytest.mark.slow
 def test_two_updates_in_one_tick_leave_the_later_one_everywhere() -> None:
     updates = (Update(100, "k", "first"), Update(100, "k", "second"))
     for seed in range(20):

@@ -64,6 +64,7 @@ def test_a_crowd_whose_introducer_crashes_before_it_answers_joins_when_it_is_bac
     assert complete(cluster)
 
 
+@pytest.mark.slow
 def test_a_fast_group_settles_sooner_and_its_lines_are_checked_accordingly() -> None:
     text = "MAX_NNB: 1000\nTICKS: 200\nAT 1 FAIL 1000\n"
     with pytest.raises(ScenarioError, match="peer 1000 only starts at tick 249"):

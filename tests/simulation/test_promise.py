@@ -120,6 +120,7 @@ def test_what_was_confirmed_stays_and_what_failed_never_was(name: str) -> None:
     assert standing["consistency"] is standing["durability"] is None
 
 
+@pytest.mark.slow
 def test_several_positions_of_a_peer_change_nothing_about_it() -> None:
     spread = parse_scenario("MAX_NNB: 10\nTICKS: 200\nVIRTUAL_NODES: 4\n", "spread")
     assert [*hunt(RandomSchedules(spread), schedules=28)] == []

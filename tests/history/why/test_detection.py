@@ -101,6 +101,7 @@ def test_a_partition_explains_missing_heartbeats() -> None:
     assert "was wrong: peer" in explanation.answer
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "line",
     [

@@ -2,6 +2,7 @@
 
 import re
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from tests.history.runs import events_of, run_of, scenarios
@@ -70,6 +71,7 @@ def test_every_suspicion_and_removal_can_be_explained(text: str, seed: int, star
         check(explanation, events, text)
 
 
+@pytest.mark.slow
 @settings(max_examples=10)
 @given(text=scenarios, seed=st.integers(0, 99))
 def test_every_operation_can_be_explained(text: str, seed: int) -> None:

@@ -1,5 +1,6 @@
 """How heartbeats spread."""
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from tests.history.runs import run_of, scenarios
@@ -9,6 +10,7 @@ from ringscope.history.why.heartbeats import HeartbeatHistory
 from ringscope.protocol.membership.registry import PROTOCOLS
 
 
+@pytest.mark.slow
 @settings(max_examples=10)
 @given(text=scenarios, member=st.integers(1, 6), seed=st.integers(0, 99))
 def test_every_known_heartbeat_has_a_route_of_messages(text: str, member: int, seed: int) -> None:
