@@ -85,17 +85,17 @@ def ended(grade: ProgramGrade) -> set[str]:
 
 
 def test_a_program_that_passes_only_some_runs_is_lucky(submission: MakeSubmission) -> None:
-    folder = submission("lucky", 'test ! -e "bad-luck-${1##*/}" || exit 1\n' + PERFECT)
+    folder = submission("lucky", 'test ! -s "bad-luck-${1##*/}" || exit 1\n' + PERFECT)
 
     def wait(scenario: str) -> None:
-        """Let every second run fail."""
+        """Let every second run fail.  The file stays, since other runs may be copying it."""
         [work] = batch.base.glob("*/build/work")
         luck = work / f"bad-luck-{scenario}.conf"
-        luck.unlink() if luck.exists() else luck.touch()
+        luck.write_text("" if luck.exists() and luck.read_text() else "yes")
 
     batch = Batch(find_submissions([folder], None), OPTIONS._replace(runs=4), 1, wait=wait)
     [found] = batch.grades()
-    assert found.verdict == "lucky"
+    assert found.verdict == "lucky", found.reason
     assert {check.verdict for one in found.scenarios for check in one.checks} == {"lucky"}
     assert (found.total.min, found.total.max) == (0, 90)
 
