@@ -66,6 +66,18 @@ def test_a_class_is_summed_up(invoke: Invoke) -> None:
 
 
 @needs_make
+@pytest.mark.slow
+@pytest.mark.parametrize(("options", "runs"), [((), "1 run"), (("--runs", "2"), "2 runs")])
+def test_runs_are_left_out_of_a_book_only_if_no_number_is_given(
+    invoke: Invoke, options: tuple[str, ...], runs: str
+) -> None:
+    hand_in("ann")
+    hand_in("bob")
+    result = invoke("class", "--count", "best", *options)
+    assert f"ann (MP2): pass, 90 of 90 points in {runs}\n" in result.output
+
+
+@needs_make
 def test_json_has_a_line_for_each_submission(invoke: Invoke) -> None:
     hand_in("ann", PERFECT + "kill -SEGV $$\n")
     hand_in("bob", makefile="all:\n\techo no; exit 1\nclean:\n")

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, TextIO
 
 import click
 import msgspec
+from click.core import ParameterSource
 
 from ringscope.cli.group import FAILED, PASSED, BadInput, edition_option, jobs_option, main
 from ringscope.cli.parallel import progress
@@ -43,7 +44,12 @@ _RULES = (
         help="TOML file with the course's own scenarios and their points.",
     ),
     edition_option(NEWEST_EDITION),
-    click.option("--runs", type=click.IntRange(1, 1000), default=5, help="Runs per scenario."),
+    click.option(
+        "--runs",
+        type=click.IntRange(1, 1000),
+        default=5,
+        help="Runs per scenario; unless given, a class's book makes only those that decide.",
+    ),
     click.option(
         "--count",
         type=click.Choice(["median", "worst", "best"]),
@@ -119,9 +125,6 @@ def _refusing() -> Iterator[None]:
 )
 @click.option("--regrade", is_flag=True, help="Run unchanged submissions of the book again.")
 @click.option(
-    "--all-runs", is_flag=True, help="For a book, also make runs that cannot change the points."
-)
-@click.option(
     "--format",
     "form",
     type=click.Choice(["text", "json", "csv", "html", "junit", "markdown", *_OF_ONE]),
@@ -142,7 +145,6 @@ def grade_program(
     student: str | None,
     book: Path | None,
     regrade: bool,
-    all_runs: bool,
     form: str | None,
     out: Path | None,
     **rules: Any,
@@ -170,7 +172,12 @@ def grade_program(
             )
         if students > 1 and not (book or form or out) and os.access(".", os.W_OK):
             book = Path(f"{folders[0].resolve().stem}-grades")
-        options = options._replace(all_runs=all_runs or not book or students == 1)
+        if (
+            book
+            and students > 1
+            and context.get_parameter_source("runs") is ParameterSource.DEFAULT
+        ):
+            options = options._replace(all_runs=False)
         _check_kept_logs(submissions, options)
         folder = BookFolder(book) if book else None
         if folder and regrade:

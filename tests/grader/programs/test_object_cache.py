@@ -1,5 +1,6 @@
 """Students share compiled files only where they share the sources."""
 
+import os
 import shutil
 from collections.abc import Sequence
 from pathlib import Path
@@ -12,14 +13,17 @@ from ringscope.grader.programs.object_cache import ObjectCache
 from ringscope.grader.programs.program import build
 from ringscope.grader.programs.sandbox import MEGABYTE, CommandResult, Sandboxes, new_sandbox
 
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(shutil.which("g++") is None, reason="g++ is not installed"),
+]
+
 FILES = {
     "Makefile": "all: Log.o\n\tg++ -o Application Log.o\nLog.o: Log.cpp\n\tg++ -c Log.cpp\n",
     "Log.cpp": '#include "Log.h"\nint main() { return CODE; }\n',
 }
 
 
-@pytest.mark.slow
-@pytest.mark.skipif(shutil.which("g++") is None, reason="g++ is not installed")
 def test_a_file_is_compiled_once_for_each_version_of_its_headers(
     sandboxes: Sandboxes, tmp_path: Path
 ) -> None:
@@ -42,8 +46,6 @@ def test_a_file_is_compiled_once_for_each_version_of_its_headers(
 HEADER = "#ifndef _STD_H_\n#define _STD_H_\n#ifndef CODE\n#define CODE 1\n#endif\n#endif\n"
 
 
-@pytest.mark.slow
-@pytest.mark.skipif(shutil.which("g++") is None, reason="g++ is not installed")
 def test_the_standard_headers_are_precompiled_once_for_files_that_begin_with_them(
     sandboxes: Sandboxes, tmp_path: Path
 ) -> None:
@@ -69,3 +71,5 @@ def test_the_standard_headers_are_precompiled_once_for_files_that_begin_with_the
         assert "g++ -c" not in sandbox.with_suffix(".txt").read_text()
         assert run(["./Application"], sandbox, LIMITS, tmp_path / "printed").code == code
     assert lent == [False, True, True, False]  # the header itself, then the three students
+    [header] = (tmp_path / "base" / "objects").glob("*.gch")
+    assert header.stat().st_uid == os.geteuid()  # no program's user may change it

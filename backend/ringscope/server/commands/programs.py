@@ -17,8 +17,9 @@ from ringscope.server.jobs.reports import SMALL_REPORT, ReportFormat, book_repor
 from ringscope.server.services import Services
 from ringscope.server.wire import ProgramGrading
 
-RunsPerScenario = Annotated[int, Meta(ge=1, le=20)]
-AllRuns = Annotated[bool, Meta(description="in a class, also runs that cannot change the points")]
+RunsPerScenario = Annotated[
+    int, Meta(ge=1, le=20, description="default: 5; in a class only those that decide the points")
+]
 StudentName = Annotated[str, Meta(min_length=1, max_length=100, description="who made all of it")]
 
 
@@ -39,18 +40,15 @@ def grade_programs(
     server: Services,
     file: Mapping[str, Any],
     kind: Assignment | None = None,
-    runs: RunsPerScenario = 5,
+    runs: RunsPerScenario | None = None,
     count: CountedRun = "median",
     edition: EditionName = NEWEST_EDITION,
     student: StudentName | None = None,
-    all_runs: AllRuns = False,
     wait: Wait = None,
 ) -> ProgramGrading:
     """Build, run and grade a submission or a class, as a job."""
     jobs, caller = server.program_gradings, server.caller
-    job = jobs.start(
-        file, ProgramRules(kind, runs, count, edition, student, all_runs), caller.owner
-    )
+    job = jobs.start(file, ProgramRules(kind, runs, count, edition, student), caller.owner)
     return [*jobs.progress(job, wait or 0, caller.is_connected)][-1]
 
 
@@ -66,15 +64,14 @@ def report_programs(
     form: ReportFormat | Literal["progress"],
     file: Mapping[str, Any],
     kind: Assignment | None = None,
-    runs: RunsPerScenario = 5,
+    runs: RunsPerScenario | None = None,
     count: CountedRun = "median",
     edition: EditionName = NEWEST_EDITION,
     student: StudentName | None = None,
-    all_runs: AllRuns = False,
     wait: Wait = None,
 ) -> Iterator[bytes]:
     """Grade programs, and answer in this format."""
-    job = grade_programs(server, file, kind, runs, count, edition, student, all_runs).job
+    job = grade_programs(server, file, kind, runs, count, edition, student).job
     for state in server.program_gradings.progress(
         job, wait or MAX_WAIT, server.caller.is_connected
     ):

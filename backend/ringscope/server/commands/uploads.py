@@ -216,7 +216,7 @@ def _programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
 
 PROGRAMS = Upload(
     _programs,
-    ("kind", "runs", "count", "edition", "student", "all_runs", "wait"),
+    ("kind", "runs", "count", "edition", "student", "wait"),
     ("multipart/form-data",),
     optional=("skeleton", "tests"),
 )

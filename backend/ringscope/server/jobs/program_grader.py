@@ -36,11 +36,10 @@ class ProgramRules(msgspec.Struct, frozen=True):
     """The options of `grade-program` that a request may choose."""
 
     kind: Assignment | None
-    runs: int
+    runs: int | None
     count: CountedRun
     edition: EditionName
     student: str | None
-    all_runs: bool
 
 
 class ProgramUpload(msgspec.Struct, frozen=True):
@@ -108,8 +107,8 @@ def _read(upload: ProgramUpload, limits: ServerLimits) -> tuple[list[Submission]
             "too-large",
         )
     tests = _tests(private / "tests") if upload.files["tests"] else OwnTests()
-    options = BatchOptions.of(rules.kind, rules.runs, skeleton, None)
-    all_runs = rules.all_runs or len({one.student[:2] for one in submissions}) == 1
+    options = BatchOptions.of(rules.kind, rules.runs or 5, skeleton, None)
+    all_runs = rules.runs is not None or len({one.student[:2] for one in submissions}) == 1
     return submissions, options._replace(
         counted=rules.count, edition=rules.edition, tests=tests, all_runs=all_runs
     )
