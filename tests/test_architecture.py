@@ -5,6 +5,7 @@ import re
 import subprocess
 import sys
 from collections.abc import Iterator
+from functools import cache
 from graphlib import CycleError, TopologicalSorter
 from pathlib import Path
 
@@ -40,21 +41,38 @@ def name_of(path: Path) -> str:
     return ".".join(parts[:-1] if parts[-1] == "__init__" else parts)
 
 
-MODULES = {
-    name_of(path): ast.parse(path.read_text(encoding="utf-8"))
-    for path in sorted(PACKAGE.rglob("*.py"))
-}
+MODULES = {name_of(path): path for path in sorted(PACKAGE.rglob("*.py"))}
 
 
-def imported(module: str) -> Iterator[str]:
-    """Yield what a module imports, anywhere in it, also if only for types."""
-    for node in ast.walk(MODULES[module]):
+@cache
+def syntax(module: str) -> ast.Module:
+    return ast.parse(MODULES[module].read_text(encoding="utf-8"))
+
+
+@cache
+def nodes(module: str) -> list[ast.AST]:
+    return [*ast.walk(syntax(module))]
+
+
+@cache
+def imported(module: str) -> set[str]:
+    """What a module imports, anywhere in it, also if only for types."""
+    found = set()
+    for node in nodes(module):
         if isinstance(node, ast.Import):
-            yield from (alias.name for alias in node.names)
+            found |= {alias.name for alias in node.names}
         elif isinstance(node, ast.ImportFrom) and node.module:
-            for alias in node.names:
-                inner = f"{node.module}.{alias.name}"
-                yield inner if inner in MODULES else node.module
+            inner = [f"{node.module}.{alias.name}" for alias in node.names]
+            found |= {name if name in MODULES else node.module for name in inner}
+    return found
+
+
+@pytest.fixture(scope="module", autouse=True)
+def forget_syntax() -> Iterator[None]:
+    """Else the garbage collector would visit 400,000 nodes during all later tests."""
+    yield
+    syntax.cache_clear()
+    nodes.cache_clear()
 
 
 def layer(module: str) -> str:
@@ -86,7 +104,7 @@ def test_imports_within_the_server_point_one_way(module: str) -> None:
 
 
 def test_no_files_import_each_other_in_a_circle() -> None:
-    graph = {module: set(imported(module)) & set(MODULES) - {module} for module in MODULES}
+    graph = {module: imported(module) & set(MODULES) - {module} for module in MODULES}
     del graph["ringscope"]  # the front door imports only what is asked for
     try:
         TopologicalSorter(graph).prepare()
@@ -105,7 +123,7 @@ def test_only_the_edge_knows(package: str, users: set[str]) -> None:
 def test_the_grader_is_entered_by_its_door() -> None:
     for module in MODULES:
         if layer(module) != "grader":
-            froms = [n.module for n in ast.walk(MODULES[module]) if isinstance(n, ast.ImportFrom)]
+            froms = [n.module for n in nodes(module) if isinstance(n, ast.ImportFrom)]
             inside = [other for other in froms if other and other.startswith("ringscope.grader.")]
             assert not inside, f"{module} reaches into {inside}"
 
@@ -114,7 +132,7 @@ def test_the_grader_is_entered_by_its_door() -> None:
 def test_a_run_knows_no_clock_no_socket_and_no_other_chance(module: str) -> None:
     impure = IMPURE - {"random"} if module in SEEDED else IMPURE
     assert not impure & {other.split(".")[0] for other in imported(module)}
-    for node in ast.walk(MODULES[module]):
+    for node in nodes(module):
         if isinstance(node, ast.Call) and isinstance(node.func, ast.Name):
             assert node.func.id != "hash", f"line {node.lineno} calls hash()"
         if isinstance(node, ast.Attribute):
@@ -136,8 +154,8 @@ def test_the_command_line_starts_without_anything_heavy() -> None:
 def test_a_public_type_has_a_name_of_its_own() -> None:
     """One word for one thing: no class or type alias is defined twice."""
     places: dict[str, list[str]] = {}
-    for module, tree in MODULES.items():
-        for name in types_of(tree):
+    for module in MODULES:
+        for name in types_of(syntax(module)):
             places.setdefault(name, []).append(module)
     assert {name: found for name, found in places.items() if len(found) > 1} == {}
 
