@@ -67,9 +67,12 @@ REJOIN = (
 
 def test_a_run_by_older_rules_offers_those_of_today(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(run_at(40, REJOIN + "RULES: 6\n", "rejoin"))
+    page.route("**/consistency?*", lambda _: None)
     offer = page.get_by_role("button", name=re.compile("rules 6.*compare with today's"))
     offer.click()
     read = page.get_by_role("row", name="27 read coffee")
+    expect(read.get_by_role("cell").first).to_have_text("success: old (not checked yet)")
+    page.unroute("**/consistency?*")  # sends the requests that were held back
     expect(read.get_by_role("cell")).to_have_text(["success: old (wrong)", "success: new"])
     page.get_by_role("link", name=f"rejoin, rules {NEWEST_RULES}").click()
     expect(page.get_by_role("banner")).to_contain_text("rejoin")

@@ -4,7 +4,7 @@
   import { lastTickOf } from "../routing/routes";
   import Table, { type Column } from "../ui/Table.svelte";
   import { joinWords, plural } from "../run/phrasing";
-  import type { Judged } from "../run/results";
+  import type { Run } from "../run/run.svelte";
   import type { CheckDifference, OperationDifference, OperationView } from "../wire";
   import { eventsOf, type DifferenceGroup, groupDifferences } from "./differences";
   import { type MeasureValues, letterOf, type RunPair } from "./runPair.svelte";
@@ -27,13 +27,14 @@
   const { peers, keys } = $derived(pair.differences);
   const counts = $derived([peers.length ? plural(peers.length, "peer") : "", keys.length ? plural(keys.length, "key") : ""].filter(Boolean));
 
-  function outcome(operation: OperationView | null, { wrong }: Judged): string {
+  function outcome(operation: OperationView | null, { wrong, isJudging }: Run): string {
     if (operation === null) return "not issued";
     const text = operation.kind === "read" && operation.outcome === "success" ? `success: ${operation.value}` : (operation.outcome ?? "running");
+    if (isJudging && operation.outcome) return `${text} (not checked yet)`;
     return wrong.has(operation.transaction) ? `${text} (wrong)` : text;
   }
-  const tone = (operation: OperationView | null, { wrong, expected }: Judged) =>
-    !operation?.outcome || expected.has(operation.transaction) ? "" : operation.outcome === "success" && !wrong.has(operation.transaction) ? "good" : "bad";
+  const tone = (operation: OperationView | null, { wrong, expected, isJudging }: Run) =>
+    !operation?.outcome || isJudging || expected.has(operation.transaction) ? "" : operation.outcome === "success" && !wrong.has(operation.transaction) ? "good" : "bad";
   const tickOf = (line: string): number => Number(/^AT (\d+)/.exec(line)?.[1] ?? 0);
   const titleOf = ({ section, check }: CheckDifference): string =>
     pair.a.model.grade?.[section === "mp1" ? "mp1" : "mp2"].checks.find(({ id }) => id === check)?.title ?? check;

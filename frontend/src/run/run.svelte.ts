@@ -40,6 +40,8 @@ const MORE_TICKS = 500;
 /** Topics that are not available for the replay of a log. */
 const SIMULATED_ONLY: readonly Topic[] = ["messages", "why", "consistency"];
 
+const isInconsistent = ({ properties }: RunModel): boolean => properties.some(({ name, standing }) => name === "consistency" && standing === "violated");
+
 export class Run extends Cursor {
   model: RunModel = $state.raw(emptyModel(""));
   /** Selection, tab and filters, as the URL holds them. */
@@ -106,6 +108,8 @@ export class Run extends Cursor {
   /** See `Judged`. */
   readonly expected = $derived(expectedFailures(this.allOperations, this.marks, this.lastGrade));
   readonly wrong: ReadonlySet<number> = $derived.by(() => new Set(this.histories.answer?.keys.flatMap(({ wrong }) => wrong)));
+  /** Some answers are wrong, and `wrong` does not know yet which. */
+  readonly isJudging = $derived.by(() => this.histories.answer === null && isInconsistent(this.model));
   /** Why no action can be injected at the cursor; null: it can. In the past it creates a branch. */
   readonly disabledReason: string | null = $derived.by(() => {
     if (this.source.offline) return "This is a saved run: it is read-only.";
@@ -474,8 +478,7 @@ export class Run extends Cursor {
   private update(message: ModelUpdate): void {
     const { operations } = this.next;
     this.next = reduce(this.next, message);
-    if (operations !== this.next.operations && this.next.properties.some(({ name, standing }) => name === "consistency" && standing === "violated"))
-      this.histories.request(`tick=${this.next.live!.tick}`);
+    if (operations !== this.next.operations && isInconsistent(this.next)) this.histories.request(`tick=${this.next.live!.tick}`);
     if (this.next.missed) void this.source.watch();
     if (message.type === "linked" && message.link === "live") void this.load();
     if (message.type === "frame" && this.next.pastTick !== null && !this.next.past) void this.fetchPast();
