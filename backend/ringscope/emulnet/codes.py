@@ -27,3 +27,14 @@ def encode(kind: int, first: int, second: int) -> int:
 def decode(codes: Codes) -> tuple[Codes, Codes, Codes]:
     """Return kinds, first peers and second peers."""
     return codes >> KIND_SHIFT, (codes >> PEER_BITS) & PEER_MASK, codes & PEER_MASK
+
+
+@kernel
+def copy_into(target: NDArray[np.integer], source: NDArray[np.integer]) -> None:
+    """Copy `source` to the start of `target`.
+
+    Kernels assign no array or tuple to a slice or row: numba takes seconds to compile the error
+    message for that.
+    """
+    for place in range(len(source)):
+        target[place] = source[place]

@@ -10,7 +10,7 @@ from typing import NamedTuple, TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
-from ringscope.emulnet.codes import PEER_MASK, Codes
+from ringscope.emulnet.codes import PEER_MASK, Codes, copy_into
 from ringscope.emulnet.effect import IN_FLIGHT
 from ringscope.emulnet.rules import (
     ANNOUNCED,
@@ -157,7 +157,8 @@ def split_arrivals(
     """
     before, most = held.shape[1], held.shape[1] + len(codes)
     messages = np.zeros((FIELDS, most), np.int64)
-    messages[:, :before] = held
+    for field in range(FIELDS):
+        copy_into(messages[field], held[field])
     count = before
     for number in range(len(codes)):
         if fates[number] == IN_FLIGHT:

@@ -11,7 +11,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from ringscope.actions.param_types import LinkSet
-from ringscope.emulnet.codes import PEER_BITS, PEER_MASK, Codes
+from ringscope.emulnet.codes import PEER_BITS, PEER_MASK, Codes, copy_into
 from ringscope.emulnet.effect import HELD, IN_FLIGHT, Effect, Places
 from ringscope.kernel import borrowed, kernel
 from ringscope.randomness import draw, draw_below
@@ -225,11 +225,12 @@ def delay_messages(
             messages[ANNOUNCED, place] = (UNKNOWN if clogged else due) if passes else 0
     passed, before = np.empty(len(codes), np.int64), held.shape[1]
     more, count = np.empty((FIELDS, before + total), np.int64), before
-    more[:, :before] = held
+    for field in range(FIELDS):
+        copy_into(more[field], held[field])
     originals = 0
     for place in range(total):
         if fates[place] in (IN_FLIGHT, HELD):
-            more[:, count] = messages[:, place]
+            copy_into(more[:, count], messages[:, place])
             count += 1
             if place < len(codes):
                 passed[originals] = codes[place]

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple, TypeAlias, cast
 import numpy as np
 from numpy.typing import NDArray
 
-from ringscope.emulnet.codes import KIND_SHIFT, PEER_BITS, PEER_MASK, Codes
+from ringscope.emulnet.codes import KIND_SHIFT, PEER_BITS, PEER_MASK, Codes, copy_into
 from ringscope.emulnet.rules import (
     CODE,
     SENT,
@@ -131,7 +131,7 @@ def run_ticks(
             if own[STATE] == DOWN:
                 continue
             if own[RESTS]:
-                report[:] = before  # its last report, to compare with the next one
+                copy_into(report, before)  # its last report, to compare with the next one
                 continue
             mine = borrowed(messages)[starts[number] : starts[number + 1]]
             own[RECEIVED] = len(mine)
@@ -158,15 +158,15 @@ def run_ticks(
                 send(facts, JOINED, number, number)  # it has started the group anew
             own[LAST_TURN] = now
         sent = outbox[1 : outbox[0] + 1]
-        counts[now - first] = len(sent), received, 0, facts[0]
+        count = counts[now - first]
+        count[0], count[1], count[2], count[3] = len(sent), received, 0, facts[0]
         if now + 1 >= until or (alert and lists_changed(facts[told + 1 : facts[0] + 1])):
             return now, outbox, facts
         arriving, carried = sent, said
         if len(effects):
             fates = np.empty(len(sent), np.int8)
             arriving = drop_messages(sent, now, MEMBERSHIP, effects, ends, fates)
-            counts[now - first, 0] = len(arriving)
-            counts[now - first, 2] = len(sent) - len(arriving)
+            count[0], count[2] = len(arriving), len(sent) - len(arriving)
         now, told = now + 1, facts[0]
 
 
@@ -196,7 +196,7 @@ def ensure_capacity(buffer: Codes, more: int) -> Codes:
     if len(buffer) >= used + more:
         return buffer
     larger = np.empty(2 * (used + more), np.int64)
-    larger[:used] = buffer[:used]
+    copy_into(larger, buffer[:used])
     return larger
 
 
