@@ -1,5 +1,6 @@
 """The group of commands; turns each failure into one sentence and an exit code."""
 
+import gc
 import os
 import sys
 from collections.abc import Callable
@@ -69,6 +70,17 @@ def edition_option(default: str) -> Callable[[Callable[..., None]], Callable[...
     return click.option("--edition", type=editions, default=default, help=words)
 
 
+def _import_for_good(module: str) -> None:
+    """Import a module out of the garbage collector's sight, which would slow start and exit."""
+    if module not in sys.modules:
+        gc.disable()
+        try:
+            import_module(module)
+        finally:
+            gc.freeze()
+            gc.enable()
+
+
 class BadInput(click.ClickException):
     """Invalid input of the user, described in one sentence."""
 
@@ -93,7 +105,7 @@ class LazyGroup(click.Group):
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
         """Return a command, which its module adds to this group."""
         if cmd_name in COMMANDS:
-            import_module(f"ringscope.cli.{COMMANDS[cmd_name][0]}")
+            _import_for_good(f"ringscope.cli.{COMMANDS[cmd_name][0]}")
         return super().get_command(ctx, cmd_name)
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
