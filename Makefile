@@ -14,6 +14,8 @@ PAGE_SOURCES := $(shell find frontend -path '*/node_modules' -prune -o -type f -
 export PATH := $(CURDIR)/$(BIN):$(PATH)
 # Many containers set this. Each of the hundreds of processes of the tests would compile all modules.
 unexport PYTHONDONTWRITEBYTECODE
+# In each of them, numpy would start threads that spin for a tenth of a second and get no work.
+quick test: export OPENBLAS_NUM_THREADS := 1
 
 .PHONY: run setup quick test test-types test-page coverage types manual docs site lock clean
 
@@ -54,7 +56,7 @@ $(PAGE): .venv/installed $(PAGE_SOURCES)
 
 # The tests that start no process and do not take long; tests/conftest.py selects them.
 quick: setup .venv/test-installed
-	@pytest -n 2 --quick $(PYTEST)
+	@pytest -n 2 --dist worksteal --quick $(PYTEST)
 
 # Three workers on two cores, since some wait for a browser or a server. Whoever is done takes tests of
 # the others: those in a browser come last, and one worker alone would have them all.

@@ -1,8 +1,10 @@
 """What all tests share: examples that are the same everywhere, and the option ``--quick``."""
 
+import gc
 import signal
 import sys
 from collections.abc import Generator
+from multiprocessing.process import BaseProcess
 
 import pytest
 from hypothesis import HealthCheck, settings
@@ -36,6 +38,8 @@ class QuickRun:
         self.active = False
         self.refused = False
         sys.addaudithook(self.refuse)
+        start = BaseProcess.start  # which tells audit hooks nothing
+        BaseProcess.start = lambda process: self.refuse("os.fork", ()) or start(process)
 
     def refuse(self, event: str, _: object) -> None:
         if self.active and event in NOT_QUICK:
@@ -67,6 +71,11 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     """Add the option of `make quick`."""
     help = "run only tests that are not slow, start no process and open no connection"
     parser.addoption("--quick", action="store_true", help=help)
+
+
+def pytest_collection_finish() -> None:
+    """Modules and tests are no garbage; each full collection would visit them for half a second."""
+    gc.freeze()
 
 
 def pytest_configure(config: pytest.Config) -> None:

@@ -72,6 +72,7 @@ def run_in_shell(commands: list[str]) -> None:
     assert done.returncode == 0, f"{done.stdout[-2000:]}\n{done.stderr[-2000:]}"
 
 
+@pytest.mark.slow
 def test_what_is_said_of_python_works(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     """With fewer seeds, and a small cluster."""
     monkeypatch.chdir(tmp_path)

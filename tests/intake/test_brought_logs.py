@@ -56,6 +56,7 @@ def records(log: str) -> list[str]:
     return [line for line in log.splitlines() if "] " in line]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("copy", LOG_COPIES)
 def test_a_copy_has_the_records_and_points_of_the_log(copy: str, tmp_path: Path) -> None:
     for log in (READ, golden("multifailure")):

@@ -12,6 +12,7 @@ from zoo.hunt import CAUGHT
 from zoo.planting import planted
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", BUGS)
 def test_a_bug_is_seen(name: str) -> None:
     bug, scenario = BUGS[name], load_scenario(CAUGHT / f"{name}.conf")

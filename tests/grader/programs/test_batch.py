@@ -183,6 +183,7 @@ def test_closing_the_grades_stops_the_remaining_programs(
     assert not batch.base.exists()
 
 
+@pytest.mark.slow
 def test_the_next_run_starts_in_another_second() -> None:
     before = int(time.time())
     wait_for_next_second("read")
