@@ -70,8 +70,8 @@ def edition_option(default: str) -> Callable[[Callable[..., None]], Callable[...
     return click.option("--edition", type=editions, default=default, help=words)
 
 
-def _import_for_good(module: str) -> None:
-    """Import a module out of the garbage collector's sight, which would slow start and exit."""
+def _import_and_freeze(module: str) -> None:
+    """Import a module and freeze the heap: collecting in it would only slow start and exit."""
     if module not in sys.modules:
         gc.disable()
         try:
@@ -105,7 +105,7 @@ class LazyGroup(click.Group):
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
         """Return a command, which its module adds to this group."""
         if cmd_name in COMMANDS:
-            _import_for_good(f"ringscope.cli.{COMMANDS[cmd_name][0]}")
+            _import_and_freeze(f"ringscope.cli.{COMMANDS[cmd_name][0]}")
         return super().get_command(ctx, cmd_name)
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:

@@ -27,14 +27,14 @@
   const { peers, keys } = $derived(pair.differences);
   const counts = $derived([peers.length ? plural(peers.length, "peer") : "", keys.length ? plural(keys.length, "key") : ""].filter(Boolean));
 
-  function outcome(operation: OperationView | null, { wrong, isJudging }: Run): string {
+  function outcome(operation: OperationView | null, { wrong, isChecking }: Run): string {
     if (operation === null) return "not issued";
     const text = operation.kind === "read" && operation.outcome === "success" ? `success: ${operation.value}` : (operation.outcome ?? "running");
-    if (isJudging && operation.outcome) return `${text} (not checked yet)`;
+    if (isChecking && operation.outcome) return `${text} (not checked yet)`;
     return wrong.has(operation.transaction) ? `${text} (wrong)` : text;
   }
-  const tone = (operation: OperationView | null, { wrong, expected, isJudging }: Run) =>
-    !operation?.outcome || isJudging || expected.has(operation.transaction) ? "" : operation.outcome === "success" && !wrong.has(operation.transaction) ? "good" : "bad";
+  const tone = (operation: OperationView | null, { wrong, expected, isChecking }: Run) =>
+    !operation?.outcome || isChecking || expected.has(operation.transaction) ? "" : operation.outcome === "success" && !wrong.has(operation.transaction) ? "good" : "bad";
   const tickOf = (line: string): number => Number(/^AT (\d+)/.exec(line)?.[1] ?? 0);
   const titleOf = ({ section, check }: CheckDifference): string =>
     pair.a.model.grade?.[section === "mp1" ? "mp1" : "mp2"].checks.find(({ id }) => id === check)?.title ?? check;

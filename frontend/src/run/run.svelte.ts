@@ -109,7 +109,7 @@ export class Run extends Cursor {
   readonly expected = $derived(expectedFailures(this.allOperations, this.marks, this.lastGrade));
   readonly wrong: ReadonlySet<number> = $derived.by(() => new Set(this.histories.answer?.keys.flatMap(({ wrong }) => wrong)));
   /** Some answers are wrong, and `wrong` does not know yet which. */
-  readonly isJudging = $derived.by(() => this.histories.answer === null && isInconsistent(this.model));
+  readonly isChecking = $derived.by(() => this.histories.answer === null && isInconsistent(this.model));
   /** Why no action can be injected at the cursor; null: it can. In the past it creates a branch. */
   readonly disabledReason: string | null = $derived.by(() => {
     if (this.source.offline) return "This is a saved run: it is read-only.";
