@@ -1,9 +1,10 @@
 """Store one of everything that a release can store, and what it shows of it.
 
-Run with the environment of that release, here 0.8.0; for 0.6.0, see this file in that of 0.8.0::
+Run with the environment of that release, here 0.9.0.  This file in each release stores the one
+before it::
 
-    git worktree add old 5b7e0cf && make -C old setup .venv/test-installed
-    old/.venv/bin/python tests/compatibility/store.py tests/compatibility/stored-0.8
+    git worktree add old 7d3e02d3 && make -C old setup .venv/test-installed
+    old/.venv/bin/python tests/compatibility/store.py tests/compatibility/stored-0.9
 """
 
 import gzip
@@ -55,6 +56,46 @@ class Mine(rs.Node):
     def read(self, client, key):
         self.reply(client, self.store[key]) if key in self.store else self.refuse(client)
 '''
+#: All peers are down, and the operator gives up the two that do not return.
+OUTAGE = """MAX_NNB: 4
+TICKS: 300
+AT 30 CREATE tea green
+AT 50 FAIL 1
+AT 50 FAIL 2
+AT 50 FAIL 3
+AT 50 FAIL 4
+AT 70 RESTART 1 KEEP
+AT 70 RESTART 2 KEEP
+AT 140 READ tea
+AT 160 FORGET 3
+AT 160 FORGET 4
+AT 240 READ tea
+"""
+#: A node of two files with a workload.
+TALLY = {
+    "tally.py": """import ringscope as rs
+from sums import total
+
+SCENARIO = "MAX_NNB: 3\\nTICKS: 120\\nAT 10 ADD 2 VIA 1\\nAT 100 READ VIA 3"
+
+
+class Tally(rs.Node):
+    workload = "g-counter"
+    counts = {}
+
+    def add(self, client, amount):
+        self.counts[self.id] = self.counts.get(self.id, 0) + amount
+        self.broadcast("count", count=self.counts[self.id])
+        self.reply(client)
+
+    def on_count(self, sender, count):
+        self.counts[sender] = count
+
+    def read(self, client):
+        self.reply(client, total(self.counts))
+""",
+    "sums.py": "def total(counts):\n    return sum(counts.values())\n",
+}
 QUESTION = {
     "ask": "Will the read succeed?",
     "choices": [
@@ -85,7 +126,14 @@ def main(folder: Path, work: Path) -> None:
     """Fill `folder`; `work` is for what is not kept."""
     (node := work / "mine.py").write_text(NODE.format(3))
     limits = ServerLimits(grades_programs=True, program_isolation=False)
-    app = create_app(Config(folder / "instance", limits=limits, files=(node,)))
+    for name, text in TALLY.items():
+        (work / name).write_text(text)
+    files = (
+        node,
+        work / "tally.py",
+        Path(shutil.copytree(ROOT / "tests/cpp/solution", work / "cpp")),
+    )
+    app = create_app(Config(folder / "instance", limits=limits, files=files))
     client = app.test_client()
 
     def post(path: str, **body: Any) -> Any:
@@ -122,6 +170,9 @@ def main(folder: Path, work: Path) -> None:
     node.write_text(NODE.format(10))
     runs.append(post(f"/runs/{runs[-1]}/renew")["id"])
     runs.append(run(150, scenario="raft"))  # a shipped node, whose file later releases change
+    runs += [run(300, text=OUTAGE, name="outage"), run(120, scenario="tally")]
+    runs.append(run(150, scenario="counter"))
+    of_cpp = run(100, scenario="cpp")
 
     small = {"name": "small.conf", "text": NOTES}
     grading = post("/grade", scenarios=[small], seeds="1-3", wait=60)
@@ -154,7 +205,7 @@ def main(folder: Path, work: Path) -> None:
     subprocess.run([*command, f"--book={folder / 'book'}"], cwd=work, check=False)
 
     seen = {}
-    for one in runs:
+    for one in *runs, of_cpp:
         info = get(f"/runs/{one}")
         tick = info["tick"]
         seen[one] = {
@@ -172,6 +223,7 @@ def main(folder: Path, work: Path) -> None:
             "points": points(get(f"/runs/{one}/grade")),
         }
     expected = {
+        "cpp": {of_cpp: seen.pop(of_cpp)},
         "runs": seen,
         "scenarios": {"own": OWN, "my-notes": NOTES},
         "grading": grading,

@@ -14,6 +14,7 @@ import ringscope as rs
 from ringscope.cli import main
 from ringscope.events import AnyEvent
 from ringscope.faults.registry import VERBS
+from ringscope.scenario.rules import RULES
 from ringscope.scenario.settings import SETTINGS
 from ringscope.server.commands import EVENTS
 from ringscope.server.web.openapi import openapi
@@ -95,6 +96,7 @@ def sockets() -> Iterator[str]:
 def scenarios() -> Iterator[str]:
     """Yield the settings of a `.conf`, and the lines of its timeline."""
     yield from (f"conf {name}: {setting.example}" for name, setting in SETTINGS.items())
+    yield from (f"conf RULES: {number}" for number in RULES)
     for verb in VERBS.values():
         yield from (f"conf AT 100 {usage}" for usage in verb.usage())
 

@@ -3,8 +3,8 @@
 import pytest
 
 import ringscope as rs
-from ringscope.nodes.code import from_source
-from ringscope.nodes.files import find_node
+from ringscope.nodes.loading.code import from_source
+from ringscope.nodes.loading.files import find_node
 from ringscope.scenario import parse_scenario
 from ringscope.scenario.with_node import parse_with_node, scenario_of
 

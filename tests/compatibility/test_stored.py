@@ -24,10 +24,18 @@ class Release(NamedTuple):
     def expected(self) -> dict[str, Any]:
         return json.loads((self.folder / "expected.json").read_text())
 
+    @property
+    def links(self) -> dict[str, Any]:
+        """The links of its static site, which `store_site.py` kept."""
+        return json.loads((self.folder / "site-links.json").read_text())
+
 
 RELEASE_0_6 = Release(Path(__file__).parent / "stored-0.6", 6, {"rules": 6})
 RELEASE_0_8 = Release(Path(__file__).parent / "stored-0.8", 7, {})
-each_release = pytest.mark.parametrize("release", [RELEASE_0_6, RELEASE_0_8], ids=["0.6", "0.8"])
+RELEASE_0_9 = Release(Path(__file__).parent / "stored-0.9", 8, {})
+RELEASES = [RELEASE_0_6, RELEASE_0_8, RELEASE_0_9]
+each_release = pytest.mark.parametrize("release", RELEASES, ids=lambda one: one.folder.name)
+since_0_8 = pytest.mark.parametrize("release", RELEASES[1:], ids=lambda one: one.folder.name)
 
 
 def operations(run: rs.Run) -> list[str]:

@@ -53,15 +53,25 @@ def seen(client: FlaskClient, run: str) -> dict[str, Any]:
     }
 
 
+def as_then(today: Any, then: Any) -> Any:
+    """Return `today` without the fields that were added since `then`."""
+    if isinstance(today, dict) and isinstance(then, dict):
+        return {name: as_then(today[name], then[name]) for name in then if name in today}
+    if isinstance(today, list) and isinstance(then, list) and len(today) == len(then):
+        return [*map(as_then, today, then)]
+    return today
+
+
 def check_all(folder: Path, expected: dict[str, Any] = EXPECTED) -> None:
     with application(Config(folder)) as client:
         assert {run: seen(client, run) for run in expected["runs"]} == expected["runs"]
         for name, text in expected["scenarios"].items():
             assert client.get(f"/api/scenarios/{name}").json["text"] == text
         job = expected["grading"]["job"]
-        assert client.get(f"/api/grade/{job}").json == expected["grading"]
+        grading = client.get(f"/api/grade/{job}").json
+        assert as_then(grading, expected["grading"]) == expected["grading"]
         graded = client.get(f"/api/grade-log/{expected['graded']['id']}").json
-        assert graded == expected["graded"]
+        assert as_then(graded, expected["graded"]) == expected["graded"]
         for log_set in graded["sets"]:
             for log in log_set["logs"]:
                 if log["replay"] is not None:
@@ -103,6 +113,7 @@ runpy.run_path(sys.argv[1])["check_all"](Path(sys.argv[2]))
 """
 
 
+@pytest.mark.slow
 def test_so_it_does_in_a_release_with_other_rules(folder: Path) -> None:
     command = [sys.executable, "-c", NEXT_RELEASE, __file__, str(folder)]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
@@ -123,6 +134,7 @@ open_database.open_database(Path(sys.argv[1]))
 """
 
 
+@pytest.mark.slow
 def test_a_migration_that_is_killed_loses_nothing(folder: Path) -> None:
     command = [sys.executable, "-c", KILLED, str(folder)]
     assert subprocess.run(command, env=os.environ).returncode == -signal.SIGKILL

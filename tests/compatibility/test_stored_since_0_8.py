@@ -1,4 +1,4 @@
-"""What release 0.8 stored besides: nodes, lectures, lessons, grade books, links with code."""
+"""What releases store since 0.8: nodes, lectures, lessons, grade books, links with code."""
 
 import base64
 import csv
@@ -11,51 +11,58 @@ import pytest
 from click.testing import CliRunner
 from tests.cli.test_grade_program import needs_make
 from tests.compatibility.store import PHONES, write_class
-from tests.compatibility.test_stored import RELEASE_0_8
-from tests.compatibility.test_stored_server import check_all
+from tests.compatibility.test_stored import RELEASE_0_9, since_0_8
+from tests.compatibility.test_stored_server import as_then, check_all, seen
 from tests.server.conftest import application
 
 from ringscope.cli import main
+from ringscope.nodes.cpp.cache import CACHE_VARIABLE
 from ringscope.server.web.factory import Config
-
-STORED, EXPECTED = RELEASE_0_8.folder, RELEASE_0_8.expected
-#: Made by `store_site.py`.
-LINKS = json.loads((STORED / "site-links.json").read_text())
 
 
 @pytest.fixture
-def folder(tmp_path):
-    return Path(shutil.copytree(STORED / "instance", tmp_path / "instance"))
-
-
-def as_then(today, then):
-    """Return `today` without the fields that were added since `then`."""
-    if isinstance(today, dict) and isinstance(then, dict):
-        return {name: as_then(today[name], then[name]) for name in then if name in today}
-    if isinstance(today, list) and isinstance(then, list) and len(today) == len(then):
-        return [*map(as_then, today, then)]
-    return today
+def folder(release, tmp_path):
+    return Path(shutil.copytree(release.folder / "instance", tmp_path / "instance"))
 
 
 @pytest.mark.slow
-def test_runs_open_with_equal_histories_also_if_their_node_is_served_no_more(folder):
-    assert len([*folder.glob("ringscope.nodes/*@*.py")]) == 3, "two of the user, one shipped"
-    check_all(folder, EXPECTED)
+@since_0_8
+def test_runs_open_with_equal_histories_also_if_their_node_is_served_no_more(release, folder):
+    assert len([*folder.glob("ringscope.nodes/mine@*.py")]) == 2
+    check_all(folder, release.expected)
 
 
-def test_a_lecture_keeps_its_votes_and_each_phone_its_score(folder):
-    lecture = f"/api/lectures/{EXPECTED['lecture']['code']}"
+@pytest.mark.skipif(not any(map(shutil.which, ("g++", "clang++"))), reason="needs a C++ compiler")
+@pytest.mark.slow
+@pytest.mark.parametrize("release", [RELEASE_0_9], ids=lambda one: one.folder.name)
+def test_a_run_of_cpp_opens_with_an_equal_history(release, folder, monkeypatch):
+    monkeypatch.setenv(CACHE_VARIABLE, str(folder.parent / "cache"))
+    [(run, then)] = release.expected["cpp"].items()
+    with application(Config(folder)) as client:
+        assert seen(client, run) == then
+
+
+@since_0_8
+def test_a_lecture_keeps_its_votes_and_each_phone_its_score(release, folder):
+    lecture = f"/api/lectures/{release.expected['lecture']['code']}"
     with application(Config(folder)) as client:
         results = client.get(lecture).json["results"]
         ballot = client.get(f"{lecture}/ballot", headers=PHONES[1]).json
-    assert as_then(results, EXPECTED["lecture"]["results"]) == EXPECTED["lecture"]["results"]
+    assert (
+        as_then(results, release.expected["lecture"]["results"])
+        == release.expected["lecture"]["results"]
+    )
     assert results[0]["votes"] == [1, 2]
     for field in ("poll", "choice", "because", "score"):
-        assert as_then(ballot[field], EXPECTED["ballot"][field]) == EXPECTED["ballot"][field]
+        assert (
+            as_then(ballot[field], release.expected["ballot"][field])
+            == release.expected["ballot"][field]
+        )
 
 
-def test_a_shared_lesson_has_its_address_and_its_scenes(folder):
-    code, then = EXPECTED["lesson"]["code"], EXPECTED["lesson"]["played"]
+@since_0_8
+def test_a_shared_lesson_has_its_address_and_its_scenes(release, folder):
+    code, then = release.expected["lesson"]["code"], release.expected["lesson"]["played"]
     with application(Config(folder)) as client:
         assert as_then(client.get(f"/api/lessons/{code}").json, then) == then
         assert code in [one["code"] for one in client.get("/api/shared-lessons").json]
@@ -65,21 +72,24 @@ def points(book):
     return {row["student"]: row["total"] for row in csv.DictReader(book.splitlines())}
 
 
-def test_a_server_keeps_the_grades_of_a_class(folder):
-    then = EXPECTED["programs"]
+@since_0_8
+def test_a_server_keeps_the_grades_of_a_class(release, folder):
+    then = release.expected["programs"]
     with application(Config(folder)) as client:
         grading = f"/api/grade-program/{then['job']}"
         assert as_then(client.get(grading).json, then) == then
         assert points(client.get(f"{grading}/grades.csv").text) == {"first": "40", "second": "0"}
 
 
+@pytest.mark.slow
 @needs_make
-def test_a_grade_book_is_continued(tmp_path):
-    book = shutil.copytree(STORED / "book", tmp_path / "book")
+@since_0_8
+def test_a_grade_book_is_continued(release, tmp_path):
+    book = shutil.copytree(release.folder / "book", tmp_path / "book")
     students = write_class(tmp_path / "class")
     shutil.copytree(students / "first", students / "late")
     done = CliRunner().invoke(main, ["grade-program", str(students), "--runs=1", f"--book={book}"])
-    then = points((STORED / "book/grades.csv").read_text("utf-8-sig"))
+    then = points((release.folder / "book/grades.csv").read_text("utf-8-sig"))
     assert points((book / "grades.csv").read_text("utf-8-sig")) == then | {"late": "40"}, (
         done.output
     )
@@ -90,8 +100,9 @@ def unpacked(link):
 
 
 @pytest.mark.parametrize("kind", ["run", "node"])
-def test_a_link_of_the_static_site_is_the_same_run_on_a_server(kind, tmp_path):
-    then, shared, files = LINKS[kind], unpacked(LINKS[kind]["link"]), ()
+@since_0_8
+def test_a_link_of_the_static_site_is_the_same_run_on_a_server(release, kind, tmp_path):
+    then, shared, files = release.links[kind], unpacked(release.links[kind]["link"]), ()
     if kind == "node":
         files = (tmp_path / f"{shared['node']}.py",)
         files[0].write_text(shared["source"])
@@ -102,8 +113,9 @@ def test_a_link_of_the_static_site_is_the_same_run_on_a_server(kind, tmp_path):
         assert client.get(f"/api/runs/{run['id']}/hash").json["hash"] == then["hash"]
 
 
-def test_a_link_of_the_static_site_is_the_same_lesson_on_a_server(tmp_path):
-    shared, then = unpacked(LINKS["lesson"]["link"]), EXPECTED["lesson"]["played"]
+@since_0_8
+def test_a_link_of_the_static_site_is_the_same_lesson_on_a_server(release, tmp_path):
+    shared, then = unpacked(release.links["lesson"]["link"]), release.expected["lesson"]["played"]
     with application(Config(tmp_path)) as client:
         lesson = client.post("/api/lessons", json={"text": shared["toml"], "name": "coffee"}).json
     assert as_then(lesson["steps"], then["steps"]) == then["steps"]
