@@ -19,6 +19,7 @@ from ringscope.actions.operations import OperationKind as OperationKind
 
 Layer = Literal["membership", "store"]
 Outcome = Literal["success", "failure", "timeout", "lost"]
+LoggedEnd = Literal["", "fail", "unclear"]
 WaitReason = Literal["outage", "hand-over"]
 
 
@@ -152,6 +153,15 @@ class FaultEnded(Event, frozen=True, gc=False, tag=True):
     fault: Action = msgspec.field(name="line")
 
 
+class FaultStruck(Event, frozen=True, gc=False, tag=True):
+    """A fault has met its first message, or a wrong clock was first read; recordings omit this.
+
+    So they stay what earlier releases wrote and can read.
+    """
+
+    fault: Action = msgspec.field(name="line")
+
+
 class MessagesSent(Event, frozen=True, gc=False, tag=True):
     """All messages of one layer sent in this tick, in sending order.
 
@@ -245,6 +255,11 @@ class OperationStarted(Event, frozen=True, gc=False, tag=True, omit_defaults=Tru
         """Whether it may change something."""
         return not self.reads if self.request else OPERATIONS[self.kind].writes
 
+    @property
+    def asked(self) -> str:
+        """What the client asks, in a few words, such as `read coffee` or `write x 3`."""
+        return self.request or f"{self.kind} {self.key}"
+
 
 class ReplicaAnswered(Event, frozen=True, gc=False, tag=True):
     """`peer` carried out its part of a client operation (`ok`), or could not.
@@ -260,7 +275,7 @@ class ReplicaAnswered(Event, frozen=True, gc=False, tag=True):
     ok: bool
 
 
-class OperationEnded(Event, frozen=True, gc=False, tag=True):
+class OperationEnded(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
     """The end of a client operation; there is at most one.
 
     success: a quorum holds the copy that was written or read.
@@ -269,6 +284,9 @@ class OperationEnded(Event, frozen=True, gc=False, tag=True):
     lost: the coordinator went down, so the client gets no answer.
 
     An operation still pending when the run ends has no end.
+
+    logged: of a timeout, what a student's C++ has logged instead of an answer: a `fail` where a
+    success was due, or something that may be right and is `unclear`.
     """
 
     transaction: int
@@ -279,6 +297,7 @@ class OperationEnded(Event, frozen=True, gc=False, tag=True):
     outcome: Outcome
     accepted: int
     answered: int
+    logged: LoggedEnd = ""
 
 
 class CopyStored(Event, frozen=True, gc=False, tag=True):
@@ -302,16 +321,18 @@ class CopyDropped(Event, frozen=True, gc=False, tag=True):
     key: str
 
 
-class WaitChanged(Event, frozen=True, gc=False, tag=True):
+class WaitChanged(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
     """`peer` serves some keys only when it has heard from the peers `awaited`; none: it goes on.
 
     reason: after an `outage` of the whole group they may have newer copies, or their `hand-over`
     does not arrive.  Waits that end by themselves within T_CLEANUP ticks are not reported.
+    wiped: members that are back without their disks, and so cannot stand in for the awaited.
     """
 
     peer: int
     awaited: Sequence[int]
     reason: WaitReason
+    wiped: Sequence[int] = ()
 
 
 # --- users' nodes ------------------------------------------------------------------------------
@@ -326,11 +347,17 @@ class NodeChanged(Event, frozen=True, gc=False, tag=True):
     attributes: Mapping[str, AttributeValue]
 
 
-class NodeSaid(Event, frozen=True, gc=False, tag=True):
-    """A user's node said a sentence about what it does, with `say`."""
+class NodeSaid(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
+    """A user's node said a sentence about what it does, with `say`.
+
+    observed: if the virtual system of a program says it, what it has seen, such as `cut`.
+    place: the `file:line` at which it has seen that, if any.
+    """
 
     peer: int
     text: str
+    observed: str = ""
+    place: str = ""
 
 
 class NodePrinted(Event, frozen=True, gc=False, tag=True):
@@ -348,10 +375,21 @@ class PeerLogged(Event, frozen=True, gc=False, tag=True):
     text: str
 
 
-class NodeFailed(Event, frozen=True, gc=False, tag=True):
+class Caller(msgspec.Struct, frozen=True, gc=False):
+    """A line of a user's code that has called another function."""
+
+    file: str
+    line: int
+    function: str
+
+
+class NodeFailed(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
     """A `handler` of a user's node raised `error`, so its peer crashes in this tick.
 
     handled: the message or client operation that it was called for, if any.
+    callers: of a student's C++, the lines that led to `line`, innermost first.
+    is_endless: the C++ was stopped in an endless loop.
+    peer_goes_on: it has only ended the thread `handler` of a program, so no crash need follow.
     """
 
     peer: int
@@ -360,14 +398,21 @@ class NodeFailed(Event, frozen=True, gc=False, tag=True):
     handler: str
     handled: str
     error: str
+    callers: Sequence[Caller] = ()
+    is_endless: bool = False
+    peer_goes_on: bool = False
 
     @property
     def text(self) -> str:
-        """All of it in two sentences."""
+        """All of it in two or three sentences."""
         handled = f", while it handled {self.handled}" if self.handled else ""
         error = self.error if self.error.endswith((".", "?")) else f"{self.error}."
         crash = f"Peer {self.peer} crashed in {self.handler} at tick {self.tick}{handled}."
-        return f"{self.file}:{self.line}: {error} {crash}"
+        if self.peer_goes_on:
+            crash = f"The thread {self.handler} of peer {self.peer} died of it at tick {self.tick}."
+        callers = ", from ".join(f"{one.function} ({one.file}:{one.line})" for one in self.callers)
+        called = f" {self.handler} was called from {callers}." if callers else ""
+        return f"{self.file}:{self.line}: {error} {crash}{called}"
 
 
 class InvariantViolated(Event, frozen=True, gc=False, tag=True):
@@ -421,6 +466,7 @@ AnyEvent = (
     | MembersRemoved
     | FaultBegan
     | FaultEnded
+    | FaultStruck
     | MessagesSent
     | MessagesHeld
     | MessagesReleased

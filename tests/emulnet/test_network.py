@@ -37,6 +37,7 @@ def lost_share(probability: float, layer: str) -> float:
     return network.lost / count
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("layer", ["membership", "store"])
 @pytest.mark.parametrize("probability", [0.0, 0.005, 0.29, 0.57, 1.0])
 def test_each_message_is_lost_with_the_probability_asked_for(

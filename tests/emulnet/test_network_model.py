@@ -3,7 +3,6 @@
 from typing import NamedTuple
 
 import numpy as np
-import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -80,7 +79,6 @@ def named(messages: list[Message]) -> list[tuple[int, int]]:
     return [(message.sent, message.number) for message in messages]
 
 
-@pytest.mark.slow
 @settings(max_examples=150)
 @given(world=st.lists(ticks, min_size=2, max_size=12))
 def test_what_arrives_and_when_is_what_the_model_says(world: list[Tick]) -> None:

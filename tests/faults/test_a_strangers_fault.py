@@ -101,4 +101,5 @@ def test_pictures_and_the_timeline_tell_of_it() -> None:
 def test_it_is_the_answer_to_why() -> None:
     scenario = parse_scenario(f"MAX_NNB: 6\nTICKS: 120\n{LINE}\n", "mute")
     told = WhyDetection("suspect", 1, 3).answer(RunInputs.of(scenario).rerun(120))
-    assert f"From tick 60 on nobody hears peer 3 ({LINE})." in told.answer
+    assert LINE in told.answer
+    assert f"From tick 60 on nobody hears peer 3 ({LINE})." in [step.text for step in told.steps]

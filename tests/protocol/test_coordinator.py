@@ -3,6 +3,7 @@
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from msgspec.structs import replace
 
 from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.coordinator import (
@@ -14,11 +15,13 @@ from ringscope.protocol.store.coordinator import (
 )
 from ringscope.protocol.store.messages import (
     Copy,
+    Promise,
     QueryRequest,
     Reply,
     StoreMessage,
     Version,
     WriteRequest,
+    declining,
 )
 
 RING = Ring(range(1, 6), 3)
@@ -64,6 +67,49 @@ def test_a_read_ends_when_a_quorum_holds_the_same() -> None:
     assert ended is not None
     assert (ended.outcome, ended.value) == ("success", "one")
     assert bench.sent == []
+
+
+def test_a_declined_repair_ends_if_a_quorum_holds_the_same() -> None:
+    bench = Bench(replace(READ, repairs=True))
+    assert bench.hear(A, V1, declining(ASKED)) is None
+    ended = bench.hear(B, V1)
+    assert ended is not None
+    assert (ended.outcome, ended.value) == ("success", "one")
+
+
+@pytest.mark.parametrize(("query", "other"), [(READ, V2), (UPDATE, V1), (DELETE, V1)])
+def test_a_declined_repair_has_no_promise_to_write_on(query: QueryRequest, other: Copy) -> None:
+    bench = Bench(replace(query, repairs=True))
+    bench.hear(A, V1, declining(ASKED))
+    assert bench.hear(B, other) is None
+    assert bench.sent == [(replica, replace(query, version=(102, 7, 9))) for replica in REPLICAS]
+
+
+def promised_by(bench: Bench, *peers: int, has_rival: bool = True) -> list[object]:
+    """Return what the coordinator sends in a tick in which these replicas reply."""
+    bench.sent.clear()
+    for peer in peers:
+        rival = Promise(V2.version) if has_rival else None
+        reply = Reply(7, ASKED, V1, dict.fromkeys(REPLICAS, 0), promise=rival)
+        bench.subject.on_reply(peer, reply, 102)
+    if bench.subject.due <= 102:
+        bench.subject.retry(102, RING)
+    return [*bench.sent]
+
+
+@pytest.mark.parametrize("query", [UPDATE, DELETE, replace(READ, repairs=True)])
+def test_a_writer_with_a_rival_and_too_few_promises_insists_once_at_all_replicas(query) -> None:
+    bench, insisting = Bench(query), replace(query, insists=True)
+    assert promised_by(bench, A) == [(replica, insisting) for replica in REPLICAS]
+    assert promised_by(bench, A) == []
+    bench.subject.retry(102 + RESEND_TICKS, RING)
+    assert [target for target, _ in bench.sent] == [B, C]
+
+
+def test_nobody_insists_who_has_a_quorum_or_no_rival_or_only_reads() -> None:
+    assert promised_by(Bench(UPDATE), A, B) == writes(NEW, *REPLICAS, does="update")
+    assert promised_by(Bench(UPDATE), A, has_rival=False) == []
+    assert promised_by(Bench(READ), A) == []
 
 
 def test_where_answers_differ_the_newest_copy_is_written_back_before_anybody_is_told() -> None:

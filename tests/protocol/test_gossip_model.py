@@ -380,7 +380,6 @@ def without_needless_lines(lines: list[str]) -> list[str]:
     return lines
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "first",
     [0, *(pytest.param(one, marks=pytest.mark.release) for one in range(SHARE, CLUSTERS, SHARE))],

@@ -106,6 +106,7 @@ def test_members_are_suspected_then_removed(age: int, said: int) -> None:
     assert seen[1:].tolist() == [m.REMOVED if age > 20 else 100 - age, m.ABSENT, m.REMOVED]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("before", "report", "facts"),
     [
@@ -147,6 +148,7 @@ def test_whoever_has_asked_everybody_in_vain_starts_the_group_anew() -> None:
 # --- gossip --------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @given(
     size=st.integers(2, 40), fanout=st.integers(1, 5), key=st.integers(0, 2**32 - 1), data=st.data()
 )

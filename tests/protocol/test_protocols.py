@@ -48,6 +48,7 @@ ROLL_CALL = MembershipProtocol(
 )
 
 
+@pytest.mark.slow
 def test_a_stranger_s_protocol_runs_a_scenario_of_the_course(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -3,10 +3,11 @@
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from msgspec.structs import replace
 
 from ringscope.actions.operations import OPERATIONS
 from ringscope.events import OperationKind
-from ringscope.protocol.store.messages import Copy, QueryRequest, Reply, Version
+from ringscope.protocol.store.messages import Copy, Promise, QueryRequest, Reply, Version
 from ringscope.protocol.store.replica import LEASE_TICKS, Replica
 
 OLD, NEW, NEWER = (10, 1, 1), (20, 2, 1), (30, 3, 1)
@@ -69,6 +70,24 @@ def test_nobody_waits_for_ever() -> None:
     assert subject.on_request(8, request("delete", NEWER), 21 + LEASE_TICKS, {}) is not None
 
 
+def test_a_writer_is_shown_the_promise_to_a_rival_but_not_its_own() -> None:
+    subject, second = replica(Copy(OLD, "old")), request("update", NEWER)
+    queries = [request("update"), second, second]
+    replies = [subject.on_request(9, query, 21, {}) for query in queries]
+    assert [reply and reply.promise for reply in replies] == [None, Promise(NEW), None]
+
+
+def test_a_query_that_insists_ends_the_lease_of_an_older_writer_only() -> None:
+    subject, latest = replica(Copy(OLD, "old")), request("delete", (40, 4, 1))
+    subject.on_request(9, request("delete"), 21, {})
+    assert subject.on_request(8, replace(request("delete", NEWER), insists=True), 22, {})
+    assert subject.rejects("key", Copy(NEW, None))
+    outbid = subject.on_request(9, replace(request("delete"), insists=True), 23, {})
+    assert outbid is not None
+    assert outbid.asked == NEWER
+    assert subject.on_request(7, latest, 23, {}) is None
+
+
 def test_who_waited_too_long_has_given_up() -> None:
     subject = replica(Copy(OLD, "old"))
     subject.on_request(9, request("update"), 21, {})
@@ -87,7 +106,7 @@ def test_who_comes_after_a_newer_writer_is_told_its_version() -> None:
     subject = replica()
     subject.on_request(9, request("create", NEWER), 21, {})
     assert subject.on_request(8, request("create"), 21, {}) == Reply(
-        2, NEWER, None, is_superseded=True
+        2, NEWER, None, is_superseded=True, promise=Promise(NEWER, NEWER)
     )
 
 

@@ -26,6 +26,7 @@ def test_a_key_belongs_to_the_first_different_peers_at_or_clockwise_of_it(
     assert Ring(members, replicas, nodes).replicas(key) == tuple(clockwise[:replicas])
 
 
+@pytest.mark.slow
 @given(members=members, replicas=replicas, nodes=virtual_nodes)
 def test_a_peer_knows_the_replica_sets_it_belongs_to(
     members: list[int], replicas: int, nodes: int

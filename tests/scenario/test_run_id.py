@@ -66,7 +66,7 @@ def test_it_depends_on_the_rules_and_not_on_the_version(monkeypatch: pytest.Monk
     assert run_id(parse_scenario(TEXT, "test", rules=6), 1) != before
     monkeypatch.setattr("ringscope.__version__", "9.9.9")
     assert run_id(scenario(), 1) == before
-    assert run_id(scenario(f"{TEXT}RULES: 8\n"), 1) == before
+    assert run_id(scenario(f"{TEXT}RULES: 9\n"), 1) == before
 
 
 def test_it_is_short_and_the_same_everywhere() -> None:

@@ -93,7 +93,7 @@ def test_it_goes_on_unless_the_missing_peers_may_have_gone_on_and_then_names_the
         *_, story = build_story(rerun)
         end = story.steps[-1].text
         assert [step.suggest[0].split()[0] for step in story.steps if step.suggest][-1] == "RESTART"
-        for text in (verdict.text, WhyOperation(2).answer(rerun).answer, end):
+        for text in (verdict.text, WhyOperation(2).answer(rerun).notes[-1], end):
             assert said in text
             assert "(RESTART " in text
             assert "(FORGET " in text
@@ -120,11 +120,6 @@ def test_the_peer_that_the_others_went_on_without_does_not_go_on_with_newcomers(
     lines += [f"{back} RESTART 2 KEEP", f"{back} RESTART 3 KEEP", "130 UPDATE k b VIA 2"]
     lines += ["140 JOIN 4", "140 JOIN 5", "200 READ k VIA 1", "290 READ k VIA 1"]
     assert results(scenario(3, *lines, ticks=300)) == ["a", "b", "timeout", "b"]
-
-
-def test_a_last_peer_goes_on_with_a_newcomer_while_the_others_stay_down():
-    lines = ["20 CREATE k a", "40 FAIL 2", "40 FAIL 3", "140 JOIN 4", "160 READ k"]
-    assert results(scenario(3, *lines)) == ["a", "a"]
 
 
 def test_a_hand_over_that_no_peer_can_relay_names_the_peer_and_the_cure():

@@ -196,6 +196,69 @@ def test_clients_do_not_outbid_each_other_to_repair_an_unconfirmed_copy(asked, g
     assert results(crowded)[3:] == ["failure"] * 8
 
 
+def half_created(peers, *lines, ticks=90, **settings):
+    """Only peer 1 stores coffee.  The others have promised the key to a create that gives up.
+
+    Of two peers, the second gets a contested copy at tick 49, and would repair it at tick 76.
+    """
+    creates = ["24 CREATE coffee first VIA 1", "26 CREATE coffee second VIA 1"]
+    delay = "26 DELAY 4-8 BETWEEN 1 AND OTHERS UNTIL 34"
+    return scenario(peers, delay, *creates, *lines, ticks=ticks, seed=425, **settings)
+
+
+@pytest.mark.parametrize(
+    ("write", "result"), [("UPDATE coffee third", "third"), ("DELETE coffee", None)]
+)
+def test_a_repair_lets_a_write_arrive_that_is_on_its_way(write, result):
+    race = half_created(2, "57 READ coffee VIA 1", f"58 {write} VIA 1")
+    assert results(race)[2:] == [result or "failure", result]
+    assert results(race.with_(rules=8))[2:] == ["first", "timeout"]
+
+
+def test_a_repair_gets_its_turn_among_writers_that_never_write():
+    creates = [f"{tick} CREATE coffee v{tick} VIA 2" for tick in range(58, 70)]
+    assert results(half_created(2, "57 READ coffee VIA 1", *creates))[2:] == [
+        "first",
+        *["failure"] * 12,
+    ]
+
+
+@pytest.mark.parametrize(
+    ("peers", "lines"),
+    [
+        (2, ["58 READ coffee VIA 1", "59 READ coffee VIA 2"]),  # behind the repair of a client
+        (2, ["74 READ coffee VIA 2"]),  # behind that of a replica
+        (3, ["40 CUT BETWEEN 2 AND 1", "64 READ coffee VIA 2"]),  # peer 2 rejects the write-back
+    ],
+)
+def test_a_read_that_meets_an_abandoned_promise_takes_three_rounds(peers, lines):
+    hasty = half_created(peers, *lines, operation_timeout=6)
+    assert results(hasty)[-1] == "first"
+    assert results(hasty.with_(rules=8))[-1] == "timeout"
+
+
+@pytest.mark.parametrize(("timeout", "read"), [(5, "timeout"), (6, "first")])
+def test_with_no_time_for_three_rounds_a_key_behind_a_cut_is_unreadable_until_written(
+    timeout, read
+):
+    lines = ["30 CUT BETWEEN 1 AND 2", "300 READ coffee VIA 2", "320 READ coffee VIA 2"]
+    lines += ["340 UPDATE coffee third VIA 2", "350 READ coffee VIA 2"]
+    hasty = half_created(3, *lines, ticks=360, operation_timeout=timeout)
+    assert results(hasty)[2:] == [read, read, "third", "third"]
+    healed = ["30 CUT BETWEEN 1 AND 2 UNTIL 250", lines[1]]
+    assert results(half_created(3, *healed, ticks=310, operation_timeout=timeout))[-1] == "first"
+
+
+def test_the_repair_of_one_read_lets_the_next_read_end_in_time():
+    assert results(load("repairs-out-of-step"))[-2:] == ["failure", "failure"]
+
+
+def test_leases_that_are_out_of_step_leave_no_jam():
+    crowded = load("leases-out-of-step")
+    assert "timeout" not in results(crowded)[-15:]
+    assert results(crowded.with_(rules=8))[-15:].count("timeout") > 10
+
+
 def test_updates_share_their_turn_again_when_a_waiting_delete_has_given_up():
     lines = ["8 CREATE tea old", "11 UPDATE tea new", "11 DELETE tea", "14 DELETE tea"]
     lines += [f"{tick} UPDATE tea v{tick}" for tick in range(17, 60, 3)]

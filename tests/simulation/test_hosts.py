@@ -9,7 +9,7 @@ from ringscope.scenario import parse_scenario
 from ringscope.scenario.capabilities import STORE_CAPABILITIES
 from ringscope.simulation.checkpoints import Checkpoints, state_hash
 from ringscope.simulation.cluster import Cluster
-from ringscope.simulation.hosts.host import Host
+from ringscope.simulation.hosts.host import LocalHost
 from ringscope.simulation.member_lists import MemberLists
 
 
@@ -28,7 +28,7 @@ class Mirror:
         pass
 
 
-class Broadcast(Host):
+class Broadcast(LocalHost):
     """Plays the turns of a tick at once.  A create goes to all; the value `boom` crashes peer 2."""
 
     def __init__(self, scenario, seed, ports):
@@ -62,7 +62,7 @@ class Broadcast(Host):
 
 @pytest.fixture
 def play(monkeypatch):
-    monkeypatch.setattr("ringscope.simulation.cluster.new_host", Broadcast)
+    monkeypatch.setattr("ringscope.simulation.cluster.host_class", lambda scenario: Broadcast)
 
     def play(*lines, until=80):
         text = "\n".join(["MAX_NNB: 4", "TICKS: 80", *lines])

@@ -115,3 +115,26 @@ def test_peers_with_several_places_on_the_ring_name_them(virtual_nodes: int, pla
 def test_too_many_places_are_not_named() -> None:
     text = "MAX_NNB: 10\nVIRTUAL_NODES: 256\n"
     assert Cluster(parse_scenario(text, "places"), trace=False).snapshot().places is None
+
+
+def snapshots_of(lines: str, ticks: int) -> list[snapshots.Snapshot]:
+    text = f"MAX_NNB: 10\nAT 60 CREATE coffee black\n{lines}"
+    cluster, found = Cluster(parse_scenario(text, "coffee"), trace=False), []
+    while cluster.tick < ticks:
+        cluster.step()
+        found.append(cluster.snapshot())
+    return found
+
+
+def test_a_stale_copy_has_its_own_value() -> None:
+    lines = "AT 100 PARTITION 1-5 | 6-10\nAT 140 UPDATE coffee white VIA 9"
+    [key] = snapshots_of(lines, 150)[-1].keys
+    assert (key.value, key.stale, key.stale_values) == ("white", [1, 4, 5], ("black",) * 3)
+
+
+def test_a_repair_leads_from_a_holder_to_the_new_replica_and_a_write_is_none() -> None:
+    all_ticks = snapshots_of("AT 70 UPDATE coffee white VIA 1\nAT 100 FAIL 6", 140)
+    repairs = {repair for one in all_ticks for repair in one.repairs}
+    assert {(one.key, one.target) for one in repairs} == {("coffee", 4)}
+    assert {one.source for one in repairs} <= {1, 9}
+    assert not any(one.repairs for one in all_ticks[:100])

@@ -93,6 +93,7 @@ print(state_hash(cluster))
 """
 
 
+@pytest.mark.slow
 def test_it_is_the_same_in_every_process(busy: Cluster) -> None:
     for salt in ("1", "2"):
         there = subprocess.run(

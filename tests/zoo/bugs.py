@@ -15,11 +15,11 @@ from ringscope.protocol.store.buggy_stores import BUGGY_STORES
 from ringscope.protocol.store.coordinator import Coordinator, PendingOperation
 from ringscope.protocol.store.decommission import Decommission
 from ringscope.protocol.store.hand_over import HandOver
-from ringscope.protocol.store.messages import QueryRequest
+from ringscope.protocol.store.messages import Promise, QueryRequest
 from ringscope.protocol.store.node import KeyValueNode
-from ringscope.protocol.store.recovery import Recovery
+from ringscope.protocol.store.recovery import OutageRecovery
 from ringscope.protocol.store.replica import Replica
-from ringscope.protocol.store.roster import Roster
+from ringscope.protocol.store.roster import PeerRoster
 from ringscope.protocol.store.stabilisation import Stabiliser
 from ringscope.simulation.active_faults import ActiveFaults
 from ringscope.simulation.cluster import Cluster
@@ -278,8 +278,8 @@ BUGS: dict[str, Bug] = {
     "delete-under-update": bug(
         "A delete is stored though a later update was told that the key exists.",
         "consistency",
-        Replica.rejects,
-        "promise.newest if copy.value is None else ",
+        Promise.rejects,
+        "self.newest if copy.value is None else ",
         "",
         faults="loss,delay",
     ),
@@ -520,15 +520,15 @@ BUGS: dict[str, Bug] = {
     "restart-founds": bug(
         "Restarted peers go on without those that are missing.",
         "consistency",
-        Recovery._missing,
+        OutageRecovery._may_have_served,
         "- ring.listed",
-        "- roster.peers",
+        "- roster",
         faults="stranded",
     ),
     "dark-for-ever": bug(
         "After all peers were down, the store never serves again.",
         "progress",
-        Recovery._missing,
+        OutageRecovery._may_have_served,
         "- ring.listed",
         "| {0}",
         faults="blackout",
@@ -537,23 +537,23 @@ BUGS: dict[str, Bug] = {
     "waits-for-one": bug(
         "After an outage the store waits even for a single peer.",
         "progress",
-        Recovery._lacks_no_write,
-        "return had_all_copies",
-        "return False",
+        OutageRecovery._lacks_no_write,
+        "return unaccounted <",
+        "return False and unaccounted <",
         faults="outage",
     ),
     "empty-disks-count": bug(
         "A peer that has lost its disk vouches for the writes before an outage.",
         "consistency",
-        Recovery._lacks_no_write,
-        "sum(one.is_wiped for one in logbooks)",
-        "0",
+        OutageRecovery._lacks_no_write,
+        " + wiped",
+        "",
         faults="outage",
     ),
     "awaits-leavers": bug(
         "A peer that has left stays on the roster.",
         "progress",
-        Roster.remove,
+        PeerRoster.remove,
         "self.peers.discard(peer)",
         "pass",
         faults="exodus",
@@ -642,7 +642,6 @@ BUGS: dict[str, Bug] = {
         "+= 1",
         "+= me.number != 2",
         faults="none",
-        promise="accuracy",
     ),
     "restart-as-before": bug(
         "The heartbeat of a peer that restarts begins at 0 again.",
@@ -668,7 +667,6 @@ BUGS: dict[str, Bug] = {
         "range(me.size)",
         "range(me.size - 1)",
         faults="none",
-        promise="accuracy",
     ),
     # --- the network ------------------------------------------------------------------------------
     "one-a-link": bug(

@@ -27,6 +27,7 @@ def test_every_scenario_has_its_bug() -> None:
     assert {path.stem for path in CAUGHT.iterdir()} == set(BUGS)
 
 
+@pytest.mark.slow
 def test_the_first_protocol_loses_a_write_in_eight_lines() -> None:
     text = (CAUGHT / "first-protocol.conf").read_text(encoding="utf-8")
     assert len([line for line in text.splitlines() if line and line[0] != "#"]) <= 8

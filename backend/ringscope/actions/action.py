@@ -66,11 +66,12 @@ class FrozenValue:
         if not named and len(values) == len(self._names):
             self.__dict__.update(zip(self._names, values))  # noqa: B905 (`strict` doubles the time)
             return
-        given = dict(zip(self._names, values, strict=False))
-        state = {**self._defaults, **given, **named}
-        if len(values) > len(self._names) or given.keys() & named or len(state) != len(self._names):
-            raise TypeError(f"{type(self).__name__} takes {', '.join(self._names)}")
-        vars(self).update(state)
+        names, state = self._names, self.__dict__
+        state.update(self._defaults)
+        state.update(zip(names, values), **named)  # noqa: B905
+        is_twice = named and not named.keys().isdisjoint(names[: len(values)])
+        if is_twice or not len(values) <= len(names) == len(state):
+            raise TypeError(f"{type(self).__name__} takes {', '.join(names)}")
 
     def __setattr__(self, name: str, value: object) -> None:
         raise AttributeError(f"{type(self).__name__} cannot be changed; make another one")
@@ -97,7 +98,7 @@ class Action(FrozenValue):
 
     def at(self, tick: int) -> Self:
         """Return the same for another tick."""
-        return self.replace(tick=tick)
+        return self if tick == self.tick else self.replace(tick=tick)
 
     def replace(self, **values: Any) -> Self:
         """Return the same action with other `values`."""

@@ -88,6 +88,11 @@ class ClientOperation(Action):
         """Return whether it is possible on a key with the `current` value (None: absent)."""
         return (current is not None) == cls.needs_key
 
+    @classmethod
+    def written(cls, current: str | None, value: str | None) -> str | None:
+        """Return what it stores in a key with the `current` value, if the client sent `value`."""
+        return value
+
     @property
     def result(self) -> str | None:
         """The value that it writes; None: a tombstone, or it does not write."""

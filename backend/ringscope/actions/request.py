@@ -1,5 +1,6 @@
 """An operation of a node's workload.  One class serves all, since a line says all about it."""
 
+from functools import lru_cache
 from typing import Any, Self
 
 from ringscope.actions.action import Parameter
@@ -54,11 +55,16 @@ class Request(ClientOperation, of_store=False):
     @property
     def request(self) -> str:
         """Its line without tick and `VIA`, and with the verb in lower case: `write x 3`."""
-        words = *[self.key] * self.has_key, *self.words
-        return " ".join([self.kind, *(quote_word(word, is_key=True) for word in words)])
+        return request_text(self.kind, (self.key, *self.words) if self.has_key else self.words)
 
     @property
     def text(self) -> str:
         """The line without its tick."""
         via = f" VIA {self.via}" if self.via else ""
         return self.kind.upper() + self.request[len(self.kind) :] + via
+
+
+@lru_cache(maxsize=1024)
+def request_text(kind: str, words: tuple[str, ...]) -> str:
+    """Return `Request.request` of an operation; `words` begin with its key, if it has one."""
+    return " ".join([kind, *(quote_word(word, is_key=True) for word in words)])

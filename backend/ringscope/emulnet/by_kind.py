@@ -5,13 +5,14 @@ have decided.  Their draws depend on tick and link, and not on messages of other
 """
 
 from collections.abc import Hashable, Iterable, Mapping, Sequence
-from typing import TypeAlias
+from typing import Any, TypeAlias
 
 import msgspec
 import numpy as np
 
 from ringscope.emulnet.effect import CUT, HELD, IN_FLIGHT, LOST, Effect
 from ringscope.emulnet.fates import ANNOUNCED, CLOGGED, DUE, NUMBER, ORIGINAL, Fates, Messages
+from ringscope.emulnet.message import Envelope
 from ringscope.randomness import draw_below
 
 _CERTAIN = 1 << 31
@@ -42,13 +43,29 @@ class KindEffects:
         self.counted: dict[Hashable, int] = {}
         self.spent: list[Hashable] = []
 
-    def update(self, active: Sequence[tuple[Hashable, int, Effect]]) -> None:
-        """Replace the effects; those that stay go on counting."""
-        self.by_kind = {}
-        for fault, key, effect in active:
-            self.by_kind.setdefault(effect.kind, []).append((fault, key, effect))
-        self.counted = {one: self.counted.get(one, 0) for one, _, effect in active if effect.only}
+    def add(self, fault: Hashable, key: int, effect: Effect) -> None:
+        """Add the effect of a fault that begins."""
+        self.by_kind.setdefault(effect.kind, []).append((fault, key, effect))
+        if effect.only:
+            self.counted.setdefault(fault, 0)
+
+    def remove(self, faults: Sequence[Hashable]) -> None:
+        """Remove the effects of these faults, which must be the very objects that were added."""
+        ended = {*map(id, faults)}
+        for kind, effects in [*self.by_kind.items()]:
+            self.by_kind[kind] = [one for one in effects if id(one[0]) not in ended]
+            if not self.by_kind[kind]:
+                del self.by_kind[kind]
+        for fault in faults:
+            self.counted.pop(fault, None)
         self.spent = [fault for fault in self.spent if fault in self.counted]
+
+    def hits_on(self, now: int, envelopes: Sequence[Envelope[Any]]) -> Hits:
+        """Return the `hits` on these messages."""
+        for envelope in envelopes if self.by_kind else ():
+            if envelope[2].kind in self.by_kind:
+                return self.hits(now, [(one, to, what.kind) for one, to, what in envelopes])
+        return {}
 
     def hits(self, now: int, messages: Iterable[tuple[int, int, str]]) -> Hits:
         """Return what befalls the messages of a layer and tick, each as source, target and kind."""

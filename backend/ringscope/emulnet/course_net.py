@@ -6,7 +6,6 @@ from typing import Any
 
 import numpy as np
 
-from ringscope.emulnet.by_kind import Hits, KindEffects
 from ringscope.emulnet.codes import PEER_BITS, Codes
 from ringscope.emulnet.effect import IN_FLIGHT
 from ringscope.emulnet.emulnet import EmulNet
@@ -33,7 +32,7 @@ class CourseNet(EmulNet):
         self.gossip_sent: Envelopes = []
         self._gossip: dict[int, Envelopes] = {}  # by tick, while some of them are held
         self._early: list[int] = []  # the numbers of the last store messages that came at once
-        self._delivered: set[object] = set()  # those of them that are under way nevertheless
+        self._delivered: set[object] = set()  # early messages whose usual arrival is to be skipped
 
     def state_for_hash(self) -> object:
         """Return the state that `state_hash` covers."""
@@ -44,7 +43,7 @@ class CourseNet(EmulNet):
         self.gossip_sent = envelopes
         if self.tap:
             self.tap(envelopes)
-        hits = self.hits["membership"] = _hits(self.kind_effects, now, envelopes)
+        hits = self.hits["membership"] = self.kind_effects.hits_on(now, envelopes)
         self.membership.send(now, _ends(envelopes), self.rules, hits)
 
     def deliver_gossip(
@@ -71,7 +70,7 @@ class CourseNet(EmulNet):
             return arriving
         trial, effects = LayerQueue(1), copy(self.kind_effects)  # no fate depends on later messages
         effects.counted, effects.spent = {**effects.counted}, []
-        trial.send(now, _ends(posted), self.rules, _hits(effects, now, posted))
+        trial.send(now, _ends(posted), self.rules, effects.hits_on(now, posted))
         self._early = [
             number
             for number, ((source, target, _), fate) in enumerate(
@@ -106,11 +105,6 @@ class CourseNet(EmulNet):
         for number in self._early:
             columns.arrivals[number] -= 1
         return columns
-
-
-def _hits(effects: KindEffects, now: int, envelopes: Envelopes) -> Hits:
-    named = ((source, target, message.kind) for source, target, message in envelopes)
-    return effects.hits(now, named) if effects.by_kind else {}
 
 
 def _ends(envelopes: Sequence[Envelope[Any]]) -> Codes:

@@ -11,18 +11,32 @@ and `deliver_store` return them.
 """
 
 from collections.abc import Callable, Sequence
+from functools import partial
 from itertools import compress
-from typing import Any
+from typing import Any, ClassVar, TypeAlias
 
 import numpy as np
 
 from ringscope.emulnet.by_kind import Hits, KindEffects
 from ringscope.emulnet.codes import PEER_BITS, PEER_MASK, Codes, decode
-from ringscope.emulnet.effect import IN_FLIGHT
-from ringscope.emulnet.fates import ORIGINAL, SENT, CompiledEffects
-from ringscope.emulnet.layer_queue import Delivery, LayerQueue, PeerMask
+from ringscope.emulnet.effect import IN_FLIGHT, LOST, Effect
+from ringscope.emulnet.fates import (
+    CLOGGED,
+    CLOGS,
+    CODE,
+    ORIGINAL,
+    SENT,
+    Column,
+    CompiledEffects,
+    compile_effects,
+    drop_messages,
+)
+from ringscope.emulnet.layer_queue import NO_CODES, Delivery, LayerQueue, PeerMask
 from ringscope.emulnet.message import Envelope
 from ringscope.emulnet.traffic import MessageColumns, membership_traffic, store_traffic
+
+#: Gets the number of a layer and the tick; returns whether an effect has met a message sent last.
+MessageTest: TypeAlias = Callable[[int, int], bool]
 
 
 class EmulNet:
@@ -35,7 +49,10 @@ class EmulNet:
     store_in_flight: store messages that arrive in the next tick.
     store_sent: all store messages of the last tick.
     envelopes: by tick, the store messages of ticks of which some are still held.
+    layers: the numbers of those that it has: 0 is membership, 1 the store.
     """
+
+    layers: ClassVar[Sequence[int]] = 0, 1
 
     def __init__(self, size: int, kinds: Sequence[str]) -> None:
         self.rules: CompiledEffects | None = None
@@ -55,6 +72,10 @@ class EmulNet:
     def grow(self, size: int) -> None:
         """Make room for `size` peers."""
         self._size = size
+
+    def set_effects(self, effects: Sequence[tuple[int, Effect]], peers: Column) -> None:
+        """Replace the effects that name no kind; each comes with the key of its random stream."""
+        self.rules = compile_effects(effects, peers) if effects else None
 
     def state_for_hash(self) -> object:
         """Return the state that `state_hash` covers."""
@@ -86,11 +107,8 @@ class EmulNet:
         self.store_sent = posted = self._posted.copy()
         self._posted.clear()
         ends = [((source - 1) << PEER_BITS) | (target - 1) for source, target, _ in posted]
-        hits: Hits = {}
-        if self.kind_effects.by_kind:
-            hits = self.kind_effects.hits(now, [(one, to, what.kind) for one, to, what in posted])
-        self.hits["store"] = hits
-        self.store.send(now, np.array(ends, np.int64), self.rules, hits)
+        hits = self.hits["store"] = self.kind_effects.hits_on(now, posted)
+        self.store.send(now, np.array(ends, np.int64) if ends else NO_CODES, self.rules, hits)
         self.store_in_flight = posted
         if self.store.sent < len(posted):
             arriving = (self.store.fates == IN_FLIGHT).tolist()
@@ -101,6 +119,20 @@ class EmulNet:
     def deliver_membership(self, now: int, resting: PeerMask | None) -> Delivery:
         """Return the membership messages that arrive in this tick."""
         return self.membership.deliver(now, resting, self.rules)
+
+    def with_early(
+        self, now: int, arriving: list[Envelope[Any]], resting: PeerMask | None
+    ) -> list[Envelope[Any]]:
+        """Return the store messages `arriving`, and any that arrive in their own tick."""
+        return arriving
+
+    def receive_store(
+        self, now: int, resting: PeerMask | None
+    ) -> tuple[Delivery | None, list[Envelope[Any]]]:
+        """Do as `deliver_store` does; without a delivery if those sent last simply arrive."""
+        if self.store.needs_delivery(resting):
+            return self.deliver_store(now, resting)
+        return None, self.store_in_flight
 
     def deliver_store(
         self, now: int, resting: PeerMask | None
@@ -138,6 +170,22 @@ class EmulNet:
     def lost(self) -> int:
         """Number of messages of the last tick that were lost or cut."""
         return self.membership.lost + self.store.lost
+
+    def message_test(self, key: int, effect: Effect, peers: Column) -> MessageTest:
+        """Return the test of an effect that names no kind; `key`: of its random stream."""
+        return partial(self._loses_any, compile_effects([(key, effect._replace(fate=LOST))], peers))
+
+    def _loses_any(self, effect: CompiledEffects, layer: int, now: int) -> bool:
+        queue = self.store if layer else self.membership
+        codes = queue.codes
+        if (
+            effect.may_delay and effect.rows[0, CLOGS]
+        ):  # it keeps what an earlier clog has held, too
+            codes = np.concatenate((codes, queue.held[CODE, queue.held[CLOGGED] > 0]))
+        if not len(codes):
+            return False
+        fates = np.empty(len(codes), np.int8)
+        return len(drop_messages(codes, now, layer, effect.rows, effect.ends, fates)) < len(codes)
 
     def sent_in(self, layer: str) -> list[Envelope[Any]]:
         """Return the envelopes of a layer that were sent in the last tick."""

@@ -52,18 +52,20 @@ class CompiledEffects(NamedTuple):
 
 def compile_effects(effects: Sequence[tuple[int, Effect]], peers: Column) -> CompiledEffects:
     """Return effects, each with the key of its random stream, in the form for kernels."""
-    rows, ends = [], []
-    for key, effect in effects:
+    rows, ends, may_delay = [], np.empty((len(effects), 2, len(peers)), np.int32), False
+    for place, (key, effect) in enumerate(effects):
         links, places = effect.links, effect.places
         both, reach = links is not None and links.both, -1 if places is None else effect.reach
         rows.append(
             (key, int(effect.probability * (1 << 32)), effect.fate, effect.copies, effect.overtaken,
              effect.clogged, *effect.late, both, reach, effect.circle, *effect.rhythm)
         )  # fmt: skip
-        ends.append(link_masks(links, peers) if places is None else (places, places))
-    table = np.array(rows, np.int64).reshape(len(rows), EVERY + 1)
-    hold = bool(table[:, [COPIES, OVERTAKES, CLOGS, MOST]].any())
-    return CompiledEffects(table, np.array(ends, np.int32).reshape(len(rows), 2, len(peers)), hold)
+        if places is None and links is not None:
+            ends[place, 0], ends[place, 1] = link_masks(links, peers)
+        else:
+            ends[place] = 1 if places is None else places
+        may_delay |= bool(effect.copies or effect.overtaken or effect.clogged or effect.late[1])
+    return CompiledEffects(np.array(rows, np.int64).reshape(-1, EVERY + 1), ends, may_delay)
 
 
 def link_masks(links: LinkSet | None, peers: Column) -> tuple[Places, Places]:

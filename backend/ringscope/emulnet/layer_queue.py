@@ -5,8 +5,9 @@ tick of arrival until its link is free.  A message whose target takes no turn wh
 *waits*.
 """
 
-from typing import NamedTuple, TypeAlias
+from typing import TypeAlias
 
+import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
@@ -37,14 +38,14 @@ from ringscope.kernel import kernel
 
 PeerMask: TypeAlias = NDArray[np.bool_]
 
-_NO_CODES: Codes = np.empty(0, np.int64)
+NO_CODES: Codes = np.empty(0, np.int64)
 _NO_FATES: Fates = np.empty(0, np.int8)
 _NO_PEERS: PeerMask = np.empty(0, np.bool_)
 _NO_MESSAGES: Messages = np.empty((FIELDS, 0), np.int64)
-_NO_EFFECTS = compile_effects([], _NO_CODES)
+_NO_EFFECTS = compile_effects([], NO_CODES)
 
 
-class Delivery(NamedTuple):
+class Delivery(msgspec.Struct, frozen=True, gc=False):
     """Held messages that change in a tick: those `delivered`, in order, and those that begin to
     wait.
     """
@@ -67,9 +68,8 @@ class LayerQueue:
     """
 
     def __init__(self, number: int) -> None:
-        self.codes = self.in_flight = _NO_CODES
-        self.fates: Fates = np.empty(0, np.int8)
-        self.held: Messages = np.empty((FIELDS, 0), np.int64)
+        self.codes = self.in_flight = NO_CODES
+        self.fates, self.held = _NO_FATES, _NO_MESSAGES
         self.sent = self.lost = 0
         self._number = number
         self._sent_in = -1  # tick of the messages sent last
@@ -84,7 +84,9 @@ class LayerQueue:
         self._holds = rules is not None and rules.may_delay and len(codes) > 0
         if hits:
             self._send_hit(now, rules or _NO_EFFECTS, hits)
-        elif rules is None or not len(codes):
+        elif not len(codes):
+            self.fates, self.in_flight = _NO_FATES, codes
+        elif rules is None:
             self.fates, self.in_flight = np.zeros(len(codes), np.int8), codes
         elif not rules.may_delay:
             self.fates = np.empty(len(codes), np.int8)
@@ -118,7 +120,7 @@ class LayerQueue:
     @property
     def copies(self) -> Codes:
         """For each copy that a fault made of a message sent last: the number of its original."""
-        return self._sent[ORIGINAL, len(self.codes) :] if self._holds else _NO_CODES
+        return self._sent[ORIGINAL, len(self.codes) :] if self._holds else NO_CODES
 
     def arrivals(self) -> list[int]:
         """Return the ticks in which the messages sent last arrive; see `events.MessagesSent`."""
@@ -142,7 +144,7 @@ class LayerQueue:
         """
         if self.held.size and np.count_nonzero(self.held[CLOGGED]):
             self._free(now, rules)
-        codes, fates = (_NO_CODES, _NO_FATES) if self._holds else (self.codes, self.fates)
+        codes, fates = (NO_CODES, _NO_FATES) if self._holds else (self.codes, self.fates)
         resting = _NO_PEERS if resting is None else resting
         taken, waiting, self.held = split_arrivals(self.held, codes, fates, now, resting)
         return Delivery(taken, waiting)

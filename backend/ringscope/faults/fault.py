@@ -100,15 +100,24 @@ class Fault(Action):
 
     title: its name in the palette; demo: the shipped scenario that shows it.
     ended_by: the line that ends it early.
+    deed: what a person did by injecting it, after "You" and before its `peer`, if it has one,
+    with its fields in braces; empty: the line is quoted instead.
+    offer: the label of a button that injects it, with its fields in braces; empty: its line.
     on: whether it affects peers or the network; does: kind of its effect.
     """
 
     title: ClassVar[str]
     demo: ClassVar[str] = ""
     ended_by: ClassVar[str] = ""
+    deed: ClassVar[str] = ""
+    offer: ClassVar[str] = ""
     on: ClassVar[Literal["peers", "network"]] = "peers"
     does: ClassVar[FaultImpact] = "crashes"
     variants: ClassVar[Sequence[FaultVariant]] = ()
+
+    def button_label(self) -> str:
+        """Return the label of a button that injects this fault."""
+        return self.offer.format_map(vars(self)) or self.text
 
     @classmethod
     def usage(cls) -> tuple[str, ...]:
@@ -135,11 +144,13 @@ class LastingFault(Fault):
     """A fault that is active until tick `until`, or until it is healed.
 
     says: what it does while it is active; ended: the sentence for its end.
+    may_miss: it has no effect until a `FaultStruck` says so.
     """
 
     ended_by = "HEAL"
     says: ClassVar[str]
     ended: ClassVar[str]
+    may_miss: ClassVar[bool] = False
 
     @property
     def end_tick(self) -> int | None:
@@ -224,7 +235,7 @@ class Peers(NamedTuple):
 class NetworkFault(LastingFault):
     """A fault that affects messages, as `effect` defines."""
 
-    on = "network"
+    on, may_miss = "network", True
 
     def effect(self, peers: Peers) -> Effect:
         """Return its effect among these peers."""

@@ -70,6 +70,7 @@ class DropMessage(MessageFault):
     links: Links | None = None
 
     title = "Lose one message"
+    deed = "dropped one message"
     says = "the {number} '{message}'{links} is lost"
     ended = "No further '{message}'{links} is lost."
 
@@ -88,6 +89,7 @@ class DelayMessage(MessageFault):
     links: Links | None = None
 
     title = "Delay one message"
+    deed = "delayed one message"
     says = "the {number} '{message}'{links} takes {by} longer"
     ended = "No further '{message}'{links} takes longer."
 
@@ -105,6 +107,7 @@ class DuplicateMessage(MessageFault):
     links: Links | None = None
 
     title = "Duplicate one message"
+    deed = "duplicated one message"
     says = "the {number} '{message}'{links} arrives twice"
     ended = "No further '{message}'{links} arrives twice."
 
@@ -123,6 +126,7 @@ class DropMessages(MessageFault):
     until: Until = None
 
     title = "Lose one kind"
+    deed = "dropped messages of one kind"
     says = "{chance} of the messages '{message}'{links} are lost"
     ended = "No more messages '{message}'{links} are lost."
 
@@ -141,6 +145,7 @@ class DelayMessages(MessageFault):
     until: Until = None
 
     title = "Delay one kind"
+    deed = "delayed messages of one kind"
     says = "{chance} of the messages '{message}'{links} take {by} longer"
     ended = "Messages '{message}'{links} take no longer than usual again."
 
@@ -159,6 +164,7 @@ class DuplicateMessages(MessageFault):
     until: Until = None
 
     title = "Duplicate one kind"
+    deed = "duplicated messages of one kind"
     says = "{chance} of the messages '{message}'{links} arrive twice"
     ended = "No more messages '{message}'{links} arrive twice."
 

@@ -1,10 +1,11 @@
 """Faults of the network: messages are lost, delayed, duplicated, reordered or cut off."""
 
-from collections.abc import Hashable
+from collections.abc import Hashable, Sequence
 from typing import Annotated, ClassVar
 
 import numpy as np
 
+from ringscope.actions.action import Action
 from ringscope.actions.param_types import (
     Groups,
     Links,
@@ -31,6 +32,7 @@ class Drop(NetworkFault):
     until: Until = None
 
     title, demo = "Loss", "lossy-writes"
+    deed = "let messages get lost"
     says = "{probability} of the messages{links} are lost"
     ended = "No more messages{links} are lost."
     variants = (
@@ -56,6 +58,10 @@ class Drop(NetworkFault):
     def exclusion_key(self) -> Hashable:
         return "loss" if self.links is None else None
 
+    def button_label(self) -> str:
+        is_plain = self.links is None and self.until is None
+        return f"Lose {10 * self.probability:g} in 10 messages" if is_plain else self.text
+
     def effect(self, peers: Peers) -> Effect:
         return Effect(fate=LOST, probability=self.probability, links=self.links)
 
@@ -70,6 +76,7 @@ class Cut(NetworkFault):
     until: Until = None
 
     title, demo = "One-way cut", "one-way-cut"
+    deed = "cut links"
     says, ended = "no message gets through{links}", "Messages get through{links} again."
     variants = (
         FaultVariant(
@@ -91,7 +98,7 @@ class Split(NetworkFault):
     """
 
     fewest: ClassVar[int] = 0
-    ended = "The network is whole again."
+    ended, deed = "The network is whole again.", "split the network"
 
     def rejection_reason(self, cluster: FaultContext) -> str | None:
         live = len(cluster.live_members())
@@ -201,6 +208,7 @@ class Delay(NetworkFault):
     until: Until = None
 
     title, demo, example = "Delay", "delay", "DELAY 3"
+    deed = "delayed messages"
     says = "messages{links} take {ticks} longer"
     ended = "Messages{links} take no longer than usual again."
     variants = (
@@ -227,6 +235,7 @@ class Duplicate(NetworkFault):
     until: Until = None
 
     title, demo = "Duplication", "duplicates"
+    deed = "duplicated messages"
     says = "{probability} of the messages{links} arrive twice"
     ended = "No more messages{links} arrive twice."
 
@@ -245,6 +254,7 @@ class Reorder(NetworkFault):
     until: Until = None
 
     title, demo = "Reordering", "reordering"
+    deed = "reordered messages"
     says = "{probability} of the messages{links} are overtaken by all that arrive with them"
     ended = "Messages{links} arrive in order again."
 
@@ -262,6 +272,7 @@ class Clog(NetworkFault):
     until: Until = None
 
     title, demo = "Clogged link", "clogged-link"
+    deed = "clogged links"
     says = "messages{links} are held back"
     ended = "Messages{links} are no longer held back; all of them arrive now."
 
@@ -281,6 +292,7 @@ class Flap(NetworkFault):
     until: Until = None
 
     title, demo, example = "Flapping peer", "flapping-peer", "FLAP 3 DOWN 12 UP 8"
+    deed = "kept disconnecting"
     says = "peer {peer} cannot be reached for {down}, then it can for {up}, and so on"
     ended = "Peer {peer} no longer flaps."
 
@@ -300,6 +312,7 @@ class Heal(Fault):
     """
 
     title, demo, on, does = "Heal", "split-halves", "network", "ends"
+    deed, offer = "ended the faults", "Heal all faults"
 
     def apply(self, cluster: FaultContext) -> str | None:
         cluster.active_faults.heal()
@@ -307,3 +320,45 @@ class Heal(Fault):
 
     def validate(self, timeline: TimelineValidator) -> None:
         timeline.end_faults(lambda fault: True)
+
+
+class HealOnly(Fault):
+    """Ends the active faults of the class `heals`, and no others."""
+
+    heals: ClassVar[type[NetworkFault]]
+
+    on, does = "network", "ends"
+
+    def apply(self, cluster: FaultContext) -> str | None:
+        cluster.active_faults.end(self._heals)
+        return None
+
+    def validate(self, timeline: TimelineValidator) -> None:
+        timeline.end_faults(self._heals)
+
+    def _heals(self, fault: Action) -> bool:
+        return isinstance(fault, self.heals)
+
+
+class HealPartition(HealOnly):
+    """The partition ends, whatever its shape, and other faults go on. It stands for one repair
+    among several. Watch the two sides find each other over a network that is still bad.
+    """
+
+    heals, title, deed = Split, "Heal the partition", "healed the split"
+
+
+class HealDrop(HealOnly):
+    """The loss that DROP began ends on all links, and other faults go on. It stands for congestion
+    that passes. Watch which of the troubles remain: those have another cause.
+    """
+
+    heals, title, deed = Drop, "Stop the loss", "stopped the loss"
+
+
+def healing_alone(fault: Action, active: Sequence[Action]) -> str | None:
+    """Return the line that ends `fault` and none of the other `active` ones, if HEAL does not."""
+    for healer in HealOnly.__subclasses__():
+        if len(active) > 1 and [one for one in active if isinstance(one, healer.heals)] == [fault]:
+            return healer.verb()
+    return None

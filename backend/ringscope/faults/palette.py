@@ -126,4 +126,4 @@ def timeline_words() -> list[ConfWord]:
             for word, means in words.items():
                 example = next((line for line in lines if word in line.split()), lines[0])
                 keywords.setdefault(word, ConfWord(word, "keyword", example, means))
-    return [*verbs.values(), *keywords.values()]
+    return [*verbs.values(), *(one for word, one in keywords.items() if word not in verbs)]

@@ -55,6 +55,7 @@ class Fail(Fault):
     peer: Peer
 
     title, demo, ended_by = "Crash", "crash", "RESTART {peer}"
+    deed, offer = "crashed", "Crash peer {peer}"
 
     def apply(self, cluster: FaultContext) -> str | None:
         reason = not_running_reason(cluster, self.peer)
@@ -72,6 +73,7 @@ class FailRandom(Crash):
     """
 
     title, demo = "Crash at random", "singlefailure"
+    deed = "crashed a random peer"
 
     def victims(self, live: Sequence[int], cluster: FaultContext) -> Sequence[int]:
         return [live[cluster.randbelow(len(live))]]
@@ -84,6 +86,7 @@ class FailHalf(Crash):
     """
 
     title, demo = "Crash of half the group", "multifailure"
+    deed = "crashed half of the group"
 
     def victims(self, live: Sequence[int], cluster: FaultContext) -> Sequence[int]:
         first = cluster.randbelow(len(live)) // 2
@@ -100,6 +103,10 @@ class FailReplicas(Crash):
     key: Key
 
     title, demo = "Crash of replicas", "read"
+    deed = "crashed {count} of the replicas of {key}"
+
+    def button_label(self) -> str:
+        return f"Crash {'a replica' if self.count == 1 else f'{self.count} replicas'} of {self.key}"
 
     def victims(self, live: Sequence[int], cluster: FaultContext) -> Sequence[int]:
         replicas = cluster.replicas(self.key)
@@ -114,6 +121,7 @@ class FailBystander(Crash):
     key: Key
 
     title, demo = "Crash of a bystander", "read"
+    deed = "crashed a peer that is no replica of {key}"
 
     def victims(self, live: Sequence[int], cluster: FaultContext) -> Sequence[int]:
         replicas = cluster.replicas(self.key)
@@ -130,6 +138,7 @@ class Restart(Fault):
     keep: Annotated[Flag, "The store of the crashed peer survived."] = False
 
     title, demo, does = "Restart, memory lost", "amnesia", "starts"
+    deed, offer = "restarted", "Restart peer {peer}"
     variants = (
         FaultVariant(
             "Restart, memory kept", "RESTART 3 KEEP", "kept-disk",
@@ -154,6 +163,7 @@ class Leave(Fault):
     peer: Peer
 
     title, demo, ended_by, does = "Leave", "leave-and-join", "JOIN {peer}", "leaves"
+    deed, offer = "sent away", "Let peer {peer} leave"
 
     def apply(self, cluster: FaultContext) -> str | None:
         if self.peer not in cluster.live_members():
@@ -174,6 +184,7 @@ class Join(Fault):
     peer: Newcomer
 
     title, demo, ended_by, does = "Join", "leave-and-join", "LEAVE {peer}", "starts"
+    deed, offer = "added", "Let peer {peer} join"
 
     def apply(self, cluster: FaultContext) -> str | None:
         return cluster.start_or_join(self.peer)
@@ -191,6 +202,7 @@ class Forget(Fault):
     peer: Peer
 
     title, demo, ended_by, does = "Forget a peer", "gone-for-good", "RESTART {peer}", "ends"
+    deed = "gave up"
 
     def apply(self, cluster: FaultContext) -> str | None:
         if not 1 <= self.peer <= cluster.size or cluster.state_of(self.peer) != "failed":
@@ -210,6 +222,7 @@ class Pause(SpeedFault):
     until: Until = None
 
     title, demo, does = "Pause", "paused-peer", "stops"
+    deed, offer = "paused", "Pause peer {peer}"
     says, ended = "peer {peer} stands still, and messages to it wait", "Peer {peer} goes on."
 
 
@@ -223,6 +236,7 @@ class Slow(SpeedFault):
     until: Until = None
 
     title, demo, does = "Slow peer", "slow-peer", "slows"
+    deed = "slowed down"
     says = "peer {peer} takes a turn only every {every}"
     ended = "Peer {peer} is as fast as the others again."
 
@@ -244,6 +258,7 @@ class Resume(Fault):
     peer: Peer
 
     title, demo, does = "Resume", "paused-peer", "ends"
+    deed, offer = "resumed", "Resume peer {peer}"
 
     def apply(self, cluster: FaultContext) -> str | None:
         if cluster.active_faults.end(self._holds_up):
@@ -273,7 +288,8 @@ class Skew(LastingFault):
     by: Annotated[Offset, "So many ticks ahead; behind if negative."]
     until: Until = None
 
-    title, demo, does = "Wrong clock", "wrong-clock", "skews"
+    title, demo, does, may_miss = "Wrong clock", "wrong-clock", "skews", True
+    deed = "set a wrong clock at"
     says, ended = "the clock of peer {peer} is {by}", "The clock of peer {peer} is right again."
 
     @property
@@ -291,6 +307,7 @@ class Churn(LastingFault):
     until: Until = None
 
     title, demo, example = "Churn", "endless-churn", "CHURN EVERY 25"
+    deed = "started the churn"
     says = "a member crashes every {every} and comes back, with empty memory, {every} later"
     ended = "The churn is over."
 

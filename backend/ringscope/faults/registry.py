@@ -88,6 +88,8 @@ register(messages.DropMessages)
 register(messages.DelayMessages)
 register(messages.DuplicateMessages)
 register(network.Heal)
+register(network.HealPartition)
+register(network.HealDrop)
 for _operation in OPERATIONS.values():
     register(_operation)
 

@@ -36,7 +36,7 @@ _PUNCTUATION = ",;:"
 _SIGNS = ("=", ":", "->", "=>", "→")
 
 
-class Habits(NamedTuple):
+class FileStyle(NamedTuple):
     """What the other lines of a file tell about punctuation.
 
     created, asked: keys as they are spelled where they are created, and read or deleted.
@@ -48,8 +48,8 @@ class Habits(NamedTuple):
     line_end: str = ""
 
     @classmethod
-    def of(cls, lines: Iterable[str]) -> "Habits":
-        """Return the habits of the file with these lines."""
+    def of(cls, lines: Iterable[str]) -> "FileStyle":
+        """Return the style of the file with these lines."""
         created, asked, last_words = set(), set(), set()
         kinds = {kind.verb(): kind for kind in OPERATIONS.values()}
         operation = re.compile(rf"(?ai)\d\W{{1,40}}({'|'.join(kinds)})\s+(\S+)")
@@ -77,7 +77,7 @@ class Habits(NamedTuple):
 
 
 def respell_action(
-    line: str, verbs: Mapping[str, type[Action]], habits: Habits | None = None
+    line: str, verbs: Mapping[str, type[Action]], style: FileStyle | None = None
 ) -> str:
     """Return `line`, an action without its tick, in the plain spelling."""
     found = _VERB.match(line)
@@ -95,7 +95,7 @@ def respell_action(
         rest = f" {rest}"
     longer = " ".join([verb, *rest.split(maxsplit=1)[:1]]).upper()
     if (action := verbs.get(longer) or verbs.get(verb.upper())) is None:
-        return verb + _respell_arguments(rest, habits or Habits())
+        return verb + _respell_arguments(rest, style or FileStyle())
     first = action.verb().count(" ")
     texts = {
         place: parameter.is_optional
@@ -103,7 +103,7 @@ def respell_action(
         if isinstance(parameter.kind, TextType)
     }
     if texts:
-        return verb + _respell_texts(rest, texts, action, habits or Habits())
+        return verb + _respell_texts(rest, texts, action, style or FileStyle())
     return verb + _respell_numbers(rest, action)
 
 
@@ -115,7 +115,7 @@ def _respell_numbers(text: str, action: type[Action]) -> str:
     if '"' in typed:
         return text
     plain = _NOUN.sub(
-        lambda noun: noun[0] * (noun[0].strip().upper() in keywords), normalize(typed)
+        lambda noun: noun[0] if noun[0].strip().upper() in keywords else "", normalize(typed)
     )
     plain = re.sub(r"(?<=[A-Za-z]) ?[:=] ?", " ", plain).replace(" percent", "%")
     plain = re.sub(r",(?= [A-Za-z])|(?<=\d) (?=%)", "", plain).rstrip(",;. ")
@@ -125,7 +125,7 @@ def _respell_numbers(text: str, action: type[Action]) -> str:
 
 
 def _respell_texts(
-    text: str, texts: Mapping[int, bool], action: type[Action], habits: Habits
+    text: str, texts: Mapping[int, bool], action: type[Action], style: FileStyle
 ) -> str:
     """texts: by the place of the key, and of the value, whether it may be left out."""
     words = list(_WORD.finditer(text))
@@ -139,25 +139,25 @@ def _respell_texts(
         if word["comment"] or is_via or is_remark:
             break
         if place == key + 1 and word[0].endswith(",") and words[key][0].endswith(","):
-            habits = habits._replace(line_end=",")
-        spelled = _respell_word(word, place == key, habits) if place in texts else word[0]
+            style = style._replace(line_end=",")
+        spelled = _respell_word(word, place == key, style) if place in texts else word[0]
         plain += text[end : word.start()] + spelled
         end = sign.end() if sign and place == key else word.end()
     return plain + _respell_numbers(text[end:], action)
 
 
-def _respell_arguments(text: str, habits: Habits) -> str:
+def _respell_arguments(text: str, style: FileStyle) -> str:
     """Return the words after the verb of a workload; all before `VIA` are spelled like keys."""
     plain, end = "", 0
     for word in _WORD.finditer(text):
         if word["comment"] or re.fullmatch(r"(?i)via([:=]\d*)?|//", word[0]):
             break
-        plain += text[end : word.start()] + _respell_word(word, True, habits)
+        plain += text[end : word.start()] + _respell_word(word, True, style)
         end = word.end()
     return plain + _respell_numbers(text[end:], Request)
 
 
-def _respell_word(word: re.Match[str], is_key: bool, habits: Habits) -> str:
+def _respell_word(word: re.Match[str], is_key: bool, style: FileStyle) -> str:
     if exact := word["exact"]:
         [token] = tokenize(exact)
         is_plain = normalize(token.text) == token.text or exact == quote_word(token.text)
@@ -172,7 +172,11 @@ def _respell_word(word: re.Match[str], is_key: bool, habits: Habits) -> str:
         raise ScenarioError(f"the quote of {shown(seen)} is not closed; close it, or leave it out")
     if not seen:
         return ""
-    meant = habits.key(seen) if is_key else seen.rstrip(habits.line_end) or seen
+    meant = style.key(seen) if is_key else seen.rstrip(style.line_end) or seen
     # Punctuation that only other lines make part of the key is quoted: those may be edited later.
     is_plain = meant == word[0] and not (is_key and meant[-1] in _PUNCTUATION)
     return meant if is_plain else quote_word(meant, is_key)
+
+
+#: Its name in release 0.9.
+Habits = FileStyle

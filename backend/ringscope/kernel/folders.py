@@ -10,8 +10,9 @@ def cache_folders(shared: bool = False) -> list[Path]:
     if chosen := os.environ.get("NUMBA_CACHE_DIR"):
         return [Path(chosen).absolute() / "ringscope"]
     folders = [] if shared else [Path(__file__).parents[1] / "__pycache__" / "kernels"]
+    moved = Path(os.environ.get("XDG_CACHE_HOME", ""))
     with suppress(RuntimeError):  # a user without a home
-        folders.append(Path.home() / ".cache" / "ringscope")
+        folders.append((moved if moved.is_absolute() else Path.home() / ".cache") / "ringscope")
     return folders
 
 

@@ -126,6 +126,11 @@ class Ring:
         """The members, as a set."""
         return frozenset(self.members)
 
+    @cached_property
+    def first(self) -> int:
+        """The member with the lowest number."""
+        return min(self.members)
+
     def without(self, peers: Collection[int]) -> "Ring":
         """Return the ring of the other members."""
         return Ring((peer for peer in self.members if peer not in peers), *self._placement)

@@ -13,10 +13,17 @@ RULES: dict[int, str] = {
     "has the store before).  A peer that starts late seeks the group and founds none (`Cluster`).",
     8: "The store has a roster, which sets its quorums and tells whom to wait for after an outage; "
     "it relays hand-overs and repairs contested copies (`store.rules7` has the store before).",
+    9: "A peer of the store knows only the roster, its disk and its messages.  Peers that go on "
+    "without a missing one begin a new term, and a repair lets a write arrive that is on its way "
+    "(`store.rules8` has the store before).  The clocks of C++ advance within a tick.",
 }
 OLDEST_RULES, NEWEST_RULES = min(RULES), max(RULES)
 #: From these rules on it is observed what a user's node does, and one that shares state is refused.
 SEPARATE_PEERS = 8
+#: From these rules on the store admits a peer only on the word of a quorum of witnesses.
+WITNESSES = 9
+#: From these rules on the clocks of a student's C++ advance within a tick.
+FINE_CLOCK = 9
 
 
 def engine_name(rules: int) -> str:

@@ -55,7 +55,8 @@ def run_id(scenario: Scenario, seed: int, by_hand: Iterable[Action] = ()) -> str
     was injected or is a line of the file makes no difference.
     """
     said = {f.name: getattr(scenario, f.name) for f in fields(ScenarioSettings) if f.name != "seed"}
-    for name in ("store", "node"):  # runs made before these settings existed keep their ids
+    # Runs made before these settings existed keep their ids.
+    for name in "store", "node", "allow":
         if said[name] == getattr(ScenarioSettings, name):
             del said[name]
     engine = engine_name(said.pop("rules"))

@@ -20,14 +20,15 @@ from ringscope.faults.validation import TimelineValidator
 from ringscope.intake import IntakeError, read_file
 from ringscope.intake.recognition import code_in
 from ringscope.intake.values import shown, suggest
-from ringscope.nodes.code import NodeCode
-from ringscope.nodes.files import before_workloads, find_node
+from ringscope.nodes.assumptions import Assumptions
+from ringscope.nodes.loading.code import NodeCode
+from ringscope.nodes.loading.files import before_workloads, find_node
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.protocol.ring import OWN_POSITIONS, ForeignPlacement, Placement
 from ringscope.scenario.capabilities import (
     STORE_CAPABILITIES,
     Capabilities,
-    habits_under,
+    features_under,
     node_capabilities,
 )
 from ringscope.scenario.conf_syntax import (
@@ -142,9 +143,9 @@ class Scenario(ScenarioSettings):
     @property
     def placement(self) -> Placement:
         """Where the ring puts copies."""
-        if self.code is None or self.code.positions is OWN_POSITIONS:
+        if (positions := self.capabilities.positions) is OWN_POSITIONS:
             return Placement(self.replicas, self.virtual_nodes)
-        return ForeignPlacement(self.replicas, self.virtual_nodes, self.code.positions)
+        return ForeignPlacement(self.replicas, self.virtual_nodes, positions)
 
     @property
     def capabilities(self) -> Capabilities:
@@ -152,6 +153,12 @@ class Scenario(ScenarioSettings):
         if self.code is None:
             return STORE_CAPABILITIES
         return node_capabilities(self.code, self.membership, self.rules)
+
+    @property
+    def assumptions(self) -> Assumptions:
+        """What its peers assume, without what `ALLOW` drops."""
+        declared = self.capabilities.assumptions
+        return declared.without(self.allow.split(",")) if self.allow else declared
 
     @property
     def message_kinds(self) -> Sequence[str] | None:
@@ -164,7 +171,7 @@ class Scenario(ScenarioSettings):
     @property
     def workload(self) -> DeclaredWorkload | None:
         """What the clients of its node ask; None: the operations of the store."""
-        return self.code.workload if self.code else None
+        return self.capabilities.workload
 
     # --- the schedule of the course ------------------------------------------------------------
 
@@ -175,8 +182,8 @@ class Scenario(ScenarioSettings):
     @property
     def first_client_tick(self) -> int:
         """The first tick in which its peers take operations."""
-        waits = self.capabilities.follows_course
-        return self.start_tick(self.peers) + SETTLE_TICKS + 1 if waits else 0
+        delay = self.capabilities.store_delay
+        return 0 if delay is None else self.start_tick(self.peers) + delay
 
     @property
     def schedule_delay(self) -> int:
@@ -254,6 +261,12 @@ class Scenario(ScenarioSettings):
             vars(self)["ticks"] = self.ticks + self.schedule_delay
         with complaints.at_line(lines.get("node") or lines.get("membership", 0)):
             vars(self).update(_node_settings(self, "membership" in values, found))
+        for name, value in self.capabilities.default_settings:
+            if SETTINGS[name].field not in lines:
+                vars(self)[SETTINGS[name].field] = value
+        if self.capabilities.assumptions.declared and "starts_per_tick" not in lines:
+            # Otherwise what the first peers send in `start` would be lost on the last ones.
+            vars(self)["starts_per_tick"] = max(self.starts_per_tick, self.peers)
         if self.code and self.code.notes:
             complaints.note("; ".join(self.code.notes))
         if {"t_fail", "t_cleanup", "replicas"} & {*lines} <= {*values}:  # no default is blamed
@@ -290,7 +303,7 @@ def _as_one(errors: Sequence[ScenarioError]) -> ScenarioError:
     """Return the first error, with the others in its message."""
     lines = [*map(str, errors[:_LISTED])]
     if more := len(errors[_LISTED:]):
-        lines.append(f"and {'at least ' * (len(errors) == MAX_ERRORS)}{more} more")
+        lines.append(f"and {'at least ' if len(errors) == MAX_ERRORS else ''}{more} more")
     errors[0].args = ("\n".join(lines),)
     return errors[0]
 
@@ -369,12 +382,19 @@ def _node_settings(
         membership = "NODE"
     if code.workload:
         check_verbs(code.workload)
-    if habits_under(code, scenario.rules).keeps_members and membership != "NODE":
-        keeps = "sets self.members" if code.language == "Python" else "keeps its member lists"
+    offered = node_capabilities(code, membership, scenario.rules)
+    keeps_members = features_under(code, scenario.rules).keeps_members
+    if keeps_members and membership != "NODE" and not offered.may_borrow_lists:
+        keeps = offered.words.keeps_members
         raise ScenarioError(f"{code.name} {keeps} itself; remove the line MEMBERSHIP")
-    follows_course = node_capabilities(code, membership, scenario.rules).follows_course
-    if follows_course and (scenario.replicas, scenario.virtual_nodes) != (3, 1):
-        raise ScenarioError(f"{code.name} has the course's ring; remove REPLICAS and VIRTUAL_NODES")
+    if scenario.has_course_schedule and not offered.has_course_points:
+        raise ScenarioError(
+            f"the course's scenarios and points do not apply to {code.name}, which has its own "
+            "pace; play its file alone, or with a scenario of AT lines"
+        )
+    fixed = dict(offered.fixed_settings)
+    if any(getattr(scenario, SETTINGS[key].field) != value for key, value in fixed.items()):
+        raise ScenarioError(f"{code.name} has the course's ring; remove {' and '.join(fixed)}")
     if scenario.store != Scenario.store:
         raise ScenarioError(f"{code.name} takes the place of the store; remove the line STORE")
     if scenario.peers > MAX_NODE_PEERS:

@@ -79,6 +79,16 @@ def _stores() -> Iterable[str]:
     return STORES
 
 
+def read_assumption_names(text: str) -> str:
+    """Return names of assumptions in their plain spelling and order, with commas between them."""
+    from ringscope.nodes.assumptions import ASSUMPTION_NAMES
+
+    known = [*ASSUMPTION_NAMES, "all"]
+    words = text.replace(",", " ").split() or [text]
+    named = {read_choice(word, known).lower() for word in words}
+    return ",".join(name for name in ASSUMPTION_NAMES if name in named or "all" in named)
+
+
 # --- the table ------------------------------------------------------------------------------------
 
 
@@ -139,6 +149,10 @@ class ScenarioSettings:
     node: str | None = setting(
         None, str, "raft", "A node written in Python, which all peers run instead of the store."
     )
+    allow: str | None = setting(
+        None, read_assumption_names, "loss",
+        "Assumptions of the node that are dropped, with commas between them, or ALL.",
+    )  # fmt: skip
     fanout: int = setting(
         3, _whole(1, MAX_PEERS), "3", "Members that a peer gossips to in each tick."
     )
@@ -167,7 +181,7 @@ class ScenarioSettings:
         10, _whole(2, MAX_TICKS), "10", "Ticks after which a coordinator gives up."
     )
     rules: int = setting(
-        NEWEST_RULES, _whole(OLDEST_RULES, NEWEST_RULES), "7",
+        NEWEST_RULES, _whole(OLDEST_RULES, NEWEST_RULES), str(NEWEST_RULES),
         "Number of the rules that the run is played by; without it the newest.",
     )  # fmt: skip
 

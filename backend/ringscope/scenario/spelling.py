@@ -11,9 +11,10 @@ import unicodedata
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.actions.operations import ClientOperation
 from ringscope.faults.registry import VERBS, suggest_verb
-from ringscope.faults.spelling import Habits, respell_action
+from ringscope.faults.spelling import FileStyle, respell_action
 from ringscope.intake import unwrap
 from ringscope.intake.values import QUOTES, ZERO_WIDTH, folded, normalize, read_word, shown
+from ringscope.nodes.assumptions import ASSUMPTION_NAMES
 from ringscope.scenario.conf_syntax import (
     ErrorCollector,
     normalize_text,
@@ -33,9 +34,11 @@ _KEY = re.compile(
     rf"(?:(?i:export|set) |--)?[{_MARKS}*]{{0,2}}(?P<name>{_NAME})[{_MARKS}*{ZERO_WIDTH}]{{0,2}}"
     r"(?P<sign>\s*+(?::=|=>|->|(?<!PROB):,|:,(?=0\.)|:;|:\*\*|:\"[,;]|[:=：＝,;→]|[-–—](?=\s))\s*+|\s++)"
 )
+_ASSUMPTION = f"(?i:{'|'.join(ASSUMPTION_NAMES)})"
 _VALUE = re.compile(
     rf"(?P<value>[{_MARKS}][^{_MARKS}]{{1,80}}[{_MARKS}]|\d{{1,3}}(?:[^\S\t]\d{{3}}){{1,6}}\b"
     rf"|[\d.,]{{1,20}}\s+%|(?i:all to all|case \d+)"
+    rf"|{_ASSUMPTION}(?:(?: ?, ?| and | ){_ASSUMPTION}\b(?!\s*[:=]))+"
     rf"|[^\s#]{{1,400}}?(?=(?:{_NAMES})\s*:|[,;]{_NAME}[:=]|[,;}}]{{0,40}}(?:\s|$|#|//)))"
     r"(?:(?<=\d) (?:peers|nodes|ticks|keys)\b(?!\s*[:=\d]))?(?:\s?[,;}]++(?=\s*$)|[,;}]*)"
 )
@@ -92,7 +95,7 @@ class _Speller:
         self.has_begun = False
         self.title: list[int] = []
         self._complaints = complaints
-        self._habits = Habits.of(lines)
+        self._style = FileStyle.of(lines)
         self._last_closing = max((n for n, line in enumerate(lines, 1) if "*/" in line), default=0)
         self._given: set[str] = set()
         self._in_comment = self._needs_value = False
@@ -155,6 +158,8 @@ class _Speller:
                 self._needs_value = text[position : position + 1] in ("", "#")
                 return plain + text[position:]
             word = _one_word(value["value"])
+            if name == "ALLOW":
+                word = ",".join(re.findall(r"\b(?!and\b)\w+", value["value"])) or word
             position = value.end()
             while text[position : position + 1].isspace():
                 position += 1
@@ -168,7 +173,8 @@ class _Speller:
                 f"{shown(rest)} can be a comment or count; begin it with #, or on a new line"
             )
         if rest.startswith("#") or _NO_CONTENT.match(rest):
-            return plain + " " * (not plain[-1].isspace()) + "# " * (rest[0] != "#") + rest
+            blank = "" if plain[-1].isspace() else " "
+            return plain + blank + (rest if rest.startswith("#") else f"# {rest}")
         if action := self._action(rest):
             return plain + action
         self._check_prose(rest)
@@ -212,7 +218,7 @@ class _Speller:
             head = f"AT {last[1]} "
         else:
             return text if re.match(r"AT(\s|$)|(?i:at)[ \t]+\d", text) else ""
-        respelled = respell_action(action, VERBS, self._habits)
+        respelled = respell_action(action, VERBS, self._style)
         has_texts = _is_operation(action) or respelled.partition(" ")[0].upper() not in VERBS
         if has_texts and respelled.replace('"', "") != action.replace('"', ""):
             self._complaints.note(f"read as {shown(respelled)}", self._number)

@@ -5,8 +5,8 @@ from textwrap import dedent
 from typing import TypeAlias
 
 from ringscope.actions.line_parser import ScenarioError
-from ringscope.nodes.code import NodeCode, from_class
-from ringscope.nodes.files import find_node, load_node
+from ringscope.nodes.loading.code import NodeCode, from_class
+from ringscope.nodes.loading.files import find_node, load_node
 from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries, with_timeline, with_value
 from ringscope.scenario.scenario import Scenario, code_for, parse_scenario, read_conf
 from ringscope.scenario.spelling import respell
@@ -41,25 +41,45 @@ def default_scenario(code: NodeCode) -> Scenario:
     return parse_with_node(_default_text(code), code.name, "the default scenario", code)
 
 
-def course_scenarios(code: NodeCode) -> list[Scenario]:
+def course_scenarios(code: NodeCode, membership: str = "NODE") -> list[Scenario]:
     """Return the course's scenarios for a node: MP1 if it keeps members, MP2 if it has clients.
 
+    membership: the protocol that takes the place of its own lists, if it may.
     Raises `ScenarioError` if neither applies.
     """
     files = shipped()
     played = [
         parse_with_node(read_conf(files[name]), name, name, code) for name in COURSE_SCENARIOS
     ]
-    is_store = code.operations and not code.workload
-    # The course grades a store in C++ by MP2's tests alone.
-    is_mp1 = code.keeps_members and not (is_store and played[0].capabilities.follows_course)
+    is_store = _is_store(code)
+    is_mp1 = code.keeps_members and (played[0].capabilities.is_graded_as_both or not is_store)
     fitting = [one for one in played if (is_store if one.single_failure is None else is_mp1)]
     if not fitting:
         raise ScenarioError(
             f"the course's rules have nothing to grade in {code.name}; set self.members for MP1, "
             "or handle create, read, update and delete for MP2"
         )
+    if membership != "NODE" and played[0].capabilities.may_borrow_lists:
+        return [with_membership(one, membership) for one in fitting]
     return fitting
+
+
+def can_be_graded(scenario: Scenario) -> bool:
+    """Return whether `course_scenarios` has any for a scenario's node, without reading them."""
+    code = scenario.code
+    if code is None or not scenario.capabilities.has_course_points:
+        return False
+    return code.keeps_members or _is_store(code)
+
+
+def _is_store(code: NodeCode) -> bool:
+    return bool(code.operations) and not code.workload
+
+
+def with_membership(scenario: Scenario, membership: str) -> Scenario:
+    """Return `scenario` with this `MEMBERSHIP`; raises `ScenarioError` if its peers take none."""
+    text = with_value(scenario.text, "MEMBERSHIP", membership.upper())
+    return parse_scenario(text, scenario.name, "--membership", rules=scenario.rules)
 
 
 def parse_with_node(text: str, name: str, source: str, code: NodeCode) -> Scenario:
@@ -82,12 +102,17 @@ def parse_with_node(text: str, name: str, source: str, code: NodeCode) -> Scenar
 
 def _default_text(code: NodeCode) -> str:
     lines = [line for line in _OPERATIONS if line.split()[1].lower() in code.operations]
+    key = "coffee"
     if workload := code.workload:
+        key = USUAL_KEY
         draws = Draws(workload, 1)
         asked = [draws.draw(tick, None) for tick in (40, 50, 60, 70, 80, 105, 120)]
-        asked.append(workload.final_read(180, USUAL_KEY, None) or draws.draw(180, None))
+        asked.append(workload.final_read(180, key, None) or draws.draw(180, None))
         lines = [f"{one.tick} {one.text}" for one in asked]
-    key = USUAL_KEY if workload else "coffee"
-    lines.append(f"100 FAIL REPLICAS 1 {key}" if code.uses_ring else "100 FAIL 4")
+    peers = code.assumptions.nearest_size(10)
+    if code.assumptions.most_crashed(peers):
+        lines.append(
+            f"100 FAIL REPLICAS 1 {key}" if code.uses_ring else f"100 FAIL {min(4, peers)}"
+        )
     lines.sort(key=lambda line: int(line.split()[0]))
-    return "MAX_NNB: 10\nTICKS: 200\n\n" + "".join(f"AT {line}\n" for line in lines)
+    return f"MAX_NNB: {peers}\nTICKS: 200\n\n" + "".join(f"AT {line}\n" for line in lines)

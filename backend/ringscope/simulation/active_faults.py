@@ -8,13 +8,15 @@ import numpy as np
 
 from ringscope.emulnet.effect import Effect, FaultImpact
 from ringscope.emulnet.emulnet import EmulNet
-from ringscope.emulnet.fates import Column, compile_effects, link_masks
+from ringscope.emulnet.fates import Column, link_masks
 from ringscope.emulnet.layer_queue import PeerMask as Mask
 from ringscope.events import AnyEvent, FaultBegan, FaultEnded
 from ringscope.faults.fault import FaultContext, LastingFault, NetworkFault, Peers, SpeedFault
+from ringscope.faults.network import healing_alone
 from ringscope.faults.peers import Skew
 from ringscope.protocol.store.coordinator import NEVER
 from ringscope.randomness import stream_key
+from ringscope.simulation.strikes import Strikes
 
 #: Links between more places than this, as on the ring of a large cluster, are not listed.
 PLACES_SHOWN = 100
@@ -59,7 +61,12 @@ class _ActiveFault(NamedTuple):
 
 
 class ActiveFaults:
-    """The active faults of a cluster, in the order in which they began."""
+    """The active faults of a cluster, in the order in which they began.
+
+    reads_clock: whether the code of the peers ever looks at the time that it is given.
+    """
+
+    reads_clock = True
 
     def __init__(
         self, cluster: FaultContext, network: EmulNet, seed: int, emit: Callable[[AnyEvent], None]
@@ -68,8 +75,11 @@ class ActiveFaults:
         self._faults: list[_ActiveFault] = []
         self._restarts: list[tuple[int, int]] = []  # (tick, peer) of scheduled restarts
         self._begun: dict[str, int] = {}
+        self.strikes = Strikes(network, emit)
         self._next_end = NEVER  # first tick in which one of them ends
         self._acts_each_tick = False  # whether a fault does more than affect messages
+        self._skews: list[Skew] = []
+        self._speeds: list[SpeedFault] = []
 
     def state_for_hash(self) -> object:
         """Return the state that `state_hash` covers."""
@@ -83,6 +93,7 @@ class ActiveFaults:
             self._acts_each_tick
             or (rules and rules.may_delay)
             or self._network.kind_effects.by_kind
+            or self.strikes.awaited
         ):
             return now + 1
         return min([self._next_end, *(tick for tick, _ in self._restarts)])
@@ -93,8 +104,8 @@ class ActiveFaults:
             return
         if self._next_end <= now:
             self.end(lambda fault: fault.end_tick is not None and fault.end_tick <= now)
-        if spent := self._network.kind_effects.spent:
-            self.end(spent.__contains__)
+        if self._network.kind_effects.spent:
+            self._end_spent()
         if self._restarts:
             due = [peer for tick, peer in self._restarts if tick <= now]
             self._restarts = [(tick, peer) for tick, peer in self._restarts if tick > now]
@@ -103,6 +114,12 @@ class ActiveFaults:
         if self._acts_each_tick:
             for fault, key, _, _ in self._faults:
                 fault.on_tick(self._cluster, key)
+
+    def _end_spent(self) -> None:
+        """End the faults whose single message has been sent."""
+        spent = {*self._network.kind_effects.spent}
+        ticks = {vars(fault)["tick"] for fault in spent}  # quicker to compare than whole faults
+        self.end(lambda fault: fault.tick in ticks and fault in spent)
 
     def begin(self, fault: LastingFault) -> str | None:
         """Begin a fault and end those that it replaces; return why it cannot begin, else None."""
@@ -123,15 +140,25 @@ class ActiveFaults:
             self._faults.append(begun)
             self._emit(FaultBegan(now, fault, live))
             fault.on_tick(self._cluster, key)
-            self._changed([begun])
+            if begun.effect and begun.effect.kind:  # thousands may wait, so leave the others alone
+                self._network.kind_effects.add(fault, key, begun.effect)
+                self._next_end = min(self._next_end, fault.end_tick or NEVER)
+                self._acts_each_tick |= _acts_each_tick(fault)
+            else:
+                self._changed([begun])
+                self._expect_strike(begun)
         return None
 
     def end(self, which: Callable[[LastingFault], bool]) -> bool:
         """End the faults that `which` selects; return whether there were any."""
         ended = [begun for begun in self._faults if which(begun.fault)]
         if ended:
-            self._faults = [begun for begun in self._faults if not which(begun.fault)]
+            gone = {*map(id, ended)}
+            self._faults = [begun for begun in self._faults if id(begun) not in gone]
+            if of_kinds := [one.fault for one in ended if one.effect and one.effect.kind]:
+                self._network.kind_effects.remove(of_kinds)
             for begun in ended:
+                self.strikes.awaited.pop(begun.fault, None)
                 self._emit(FaultEnded(self._cluster.tick, begun.fault))
             self._changed(ended)
         return bool(ended)
@@ -155,27 +182,29 @@ class ActiveFaults:
             one._replace(effect=self._effect(one.fault, one.live)) for one in self._faults
         ]
         self._changed(self._faults)
+        for begun in self._faults:
+            self._expect_strike(begun)
+
+    def _expect_strike(self, begun: _ActiveFault) -> None:
+        if begun.effect:
+            self.strikes.expect(begun.fault, begun.key, begun.effect, self._peers())
 
     def _changed(self, some: Sequence[_ActiveFault]) -> None:
         """Take into account that `some` faults have begun, ended or changed."""
         faults = [begun.fault for begun in self._faults]
         self._next_end = min((f.end_tick for f in faults if f.end_tick is not None), default=NEVER)
-        self._acts_each_tick = any(
-            isinstance(fault, SpeedFault) or type(fault).on_tick is not LastingFault.on_tick
-            for fault in faults
-        )
-        effects = [(fault, key, effect) for fault, key, _, effect in self._faults if effect]
-        if any(one.effect and one.effect.kind for one in some):
-            self._network.kind_effects.update([one for one in effects if one[2].kind])
+        self._skews = [fault for fault in faults if isinstance(fault, Skew)]
+        self._speeds = [fault for fault in faults if isinstance(fault, SpeedFault)]
+        self._acts_each_tick = any(map(_acts_each_tick, faults))
         if any(one.effect and not one.effect.kind for one in some):
-            general = [(key, effect) for _, key, effect in effects if not effect.kind]
-            self._network.rules = compile_effects(general, self._peers()) if general else None
+            general = [(key, one) for _, key, _, one in self._faults if one and not one.kind]
+            self._network.set_effects(general, self._peers())
 
     # --- turns ----------------------------------------------------------------------------------
 
     def resting(self, now: int) -> Mask | None:
         """Return by peer (from 0) whether it skips its turn in this tick; None: no peer does."""
-        if not (self._acts_each_tick and (resting := self.resting_peers(now))):
+        if not (self._speeds and (resting := self.resting_peers(now))):
             return None
         mask = np.zeros(self._cluster.size, bool)
         mask[[peer - 1 for peer in resting]] = True
@@ -183,26 +212,24 @@ class ActiveFaults:
 
     def resting_peers(self, now: int) -> list[int]:
         """Return the peers that skip their turn in this tick."""
-        faults = self._faults if self._acts_each_tick else ()
-        return [f.peer for f, _, _, _ in faults if isinstance(f, SpeedFault) and f.is_resting(now)]
+        return [one.peer for one in self._speeds if one.is_resting(now)] if self._speeds else []
 
     def pace(self, peer: int) -> int:
         """Return the number of ticks between two turns of a peer: usually 1; 0: it is paused."""
-        for fault, _, _, _ in self._faults:
-            if isinstance(fault, SpeedFault) and fault.peer == peer:
-                return fault.pace
-        return 1
+        return next((one.pace for one in self._speeds if one.peer == peer), 1)
 
     def paused(self) -> set[int]:
         """Return the peers that are paused."""
-        return {f.peer for f, _, _, _ in self._faults if isinstance(f, SpeedFault) and not f.pace}
+        return {one.peer for one in self._speeds if not one.pace}
 
     def clock(self, peer: int) -> int:
         """Return the time on the clock of `peer`, including its skew."""
         time = self._cluster.tick
-        for fault, _, _, _ in self._faults:
-            if isinstance(fault, Skew) and fault.peer == peer:
+        for fault in self._skews:
+            if fault.peer == peer:
                 time += fault.by
+                if self.reads_clock:
+                    self.strikes.report(self._cluster.tick, fault)
         return time if time > 0 else 0
 
     # --- views ----------------------------------------------------------------------------------
@@ -213,6 +240,7 @@ class ActiveFaults:
 
     def _view(self, begun: _ActiveFault, now: int) -> FaultView:
         fault, effect = begun.fault, begun.effect
+        alone = healing_alone(fault, [one.fault for one in self._faults])
         return FaultView(
             line=str(fault),
             title=fault.title,
@@ -223,7 +251,7 @@ class ActiveFaults:
             links=affected_links(effect, self._peers()) if effect and effect.is_active(now) else [],
             since=fault.tick,
             until=fault.end_tick,
-            ends=fault.format_sentence(fault.ended_by),
+            ends=alone or fault.format_sentence(fault.ended_by),
         )
 
     def _effect(self, fault: LastingFault, live: Column) -> Effect | None:
@@ -233,6 +261,10 @@ class ActiveFaults:
 
     def _peers(self) -> Column:
         return np.arange(1, self._cluster.size + 1)
+
+
+def _acts_each_tick(fault: LastingFault) -> bool:
+    return isinstance(fault, SpeedFault) or type(fault).on_tick is not LastingFault.on_tick
 
 
 def affected_links(effect: Effect, peers: Column) -> list[LinkGroup]:

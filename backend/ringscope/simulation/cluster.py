@@ -6,12 +6,11 @@ It knows its peers only through their host (see `hosts`), whatever code they run
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from itertools import groupby
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ringscope.actions.action import Action
 from ringscope.actions.operations import ClientOperation
 from ringscope.actions.request import Request
-from ringscope.emulnet.course_net import CourseNet
 from ringscope.emulnet.emulnet import EmulNet
 from ringscope.emulnet.layer_queue import PeerMask
 from ringscope.emulnet.traffic import hold_events
@@ -32,9 +31,7 @@ from ringscope.events import (
     TickEnded,
 )
 from ringscope.faults.fault import Fault
-from ringscope.faults.peers import Crash
 from ringscope.protocol.membership.lists import DOWN, JOINING, LEAVING, MEMBER
-from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.messages import QueryRequest, StoreEnvelope
 from ringscope.protocol.store.node import KeyValueNode
@@ -42,11 +39,13 @@ from ringscope.randomness import RandomStream
 from ringscope.scenario import Scenario, course_driver
 from ringscope.scenario.rules import engine_name
 from ringscope.simulation.active_faults import ActiveFaults
-from ringscope.simulation.hosts import new_host
+from ringscope.simulation.hosts import host_class
 from ringscope.simulation.hosts.host import Host, HostedNode, Inbox, Ports
-from ringscope.simulation.hosts.node_host import NodeHost
 from ringscope.simulation.member_lists import TickResults
 from ringscope.simulation.snapshot import KeyView, KeyViewCache, PeerState, Snapshot, take_snapshot
+
+if TYPE_CHECKING:
+    from ringscope.simulation.hosts.node_host import NodeHost
 
 _RUNNING_STATES: dict[int, PeerState] = {JOINING: "joining", MEMBER: "member", LEAVING: "leaving"}
 _NO_TURNS = TickResults([[0, 0, 0]], {})
@@ -61,6 +60,7 @@ class Cluster:
     actions: injected ones, each at its tick.
     trace: whether to emit events about single messages; this changes nothing else.
     counted: layer whose messages are counted per peer even without `trace`, in ticks that have any.
+    is_lean: only its events are needed, without `trace` and `counted`: no snapshot and no hash.
     """
 
     #: Attributes that may be replaced but never change, so checkpoints share them.
@@ -74,6 +74,7 @@ class Cluster:
         actions: Iterable[Action] = (),
         trace: bool = True,
         counted: Layer | None = None,
+        is_lean: bool = False,
     ) -> None:
         self.scenario = scenario
         self.seed = scenario.seed if seed is None else seed
@@ -82,12 +83,9 @@ class Cluster:
         self.trace = trace
         self.counted = counted
         self.size = scenario.peers
-        kinds = PROTOCOLS[scenario.membership].kinds
-        self._course_net = CourseNet(self.size) if scenario.capabilities.follows_course else None
-        self.network = self._course_net or EmulNet(self.size, [kind.name for kind in kinds])
-        #: Peers that crash when this tick ends, each with its `group_failure`; see `_apply_fault`.
-        self._doomed: dict[int, bool] = {}
-        self._defers_crashes = False
+        new_host = host_class(scenario)
+        new_network = new_host.new_lean_network if is_lean else new_host.new_network
+        self.network: EmulNet = new_network(scenario)
         self._crashed_late: tuple[int, Sequence[int]] = -1, ()
         self._first_client_tick = scenario.first_client_tick
         self.message_kinds = scenario.message_kinds
@@ -102,8 +100,10 @@ class Cluster:
         self._client_stream = RandomStream(self.seed, "workload")
         self._coordinators: list[int] = []  # peers that can coordinate; empty: to be computed
         faults = self.active_faults
+        faults.reads_clock = scenario.capabilities.reads_clock
         ports = Ports(self.network.post, self.events.append, faults.clock, faults.resting_peers)
-        self._host = host = new_host(scenario, self.seed, ports)
+        host: Host[Any] = new_host(scenario, self.seed, ports)
+        self._host = host
         self.capabilities, self.group, self.disks = host.capabilities, host.group, host.disks
         self.nodes: Sequence[HostedNode] = host.nodes
         self._grow_lists()
@@ -144,6 +144,18 @@ class Cluster:
         }
         self._due = {**self._due, **kept}
 
+    def replace_actions(self, others: Mapping[Action, Action]) -> None:
+        """Put other actions of the same ticks in the places of some that have not taken effect."""
+        changed = {
+            tick: [(others.get(one, one), injected) for one, injected in self._due.get(tick, ())]
+            for tick in {action.tick for action in others}
+        }
+        self._due = {**self._due, **changed}
+
+    def has_fault_in(self, ticks: range) -> bool:
+        """Return whether a fault is due in one of these ticks."""
+        return any(isinstance(one, Fault) for tick in ticks for one, _ in self._due.get(tick, ()))
+
     def step(self) -> list[AnyEvent]:
         """Compute one tick and return its events in order.
 
@@ -169,6 +181,7 @@ class Cluster:
         turns = self._membership_turns(resting, until)
         first, network, end_tick = self.tick, self.network, self._host.end_tick
         changes, is_watched = turns.changes, self.trace or self.counted == "membership"
+        strikes = self.active_faults.strikes
         for now, (sent, received, lost) in enumerate(turns.counts, first):
             self.tick = now
             if now in self._due and now > first:
@@ -181,11 +194,13 @@ class Cluster:
                 received += self._store_turns(now, resting)
                 sent += network.store.sent
                 lost += network.store.lost
+            if network.kind_effects.by_kind or strikes.awaited:
+                strikes.report_messages(now)
             if crashed := end_tick(now):
                 for peer in crashed:
                     self.fail(peer)
-            if self._doomed:
-                doomed, self._doomed = self._doomed, {}
+            if doomed := self._host.doomed:
+                self._host.doomed = {}
                 self._crashed_late = now, [*doomed]
                 for peer, group_failure in doomed.items():
                     if self.group.state[peer - 1] != DOWN:
@@ -194,7 +209,7 @@ class Cluster:
                 self._finish_leaving(now)
             self.events.append(TickEnded(now, sent, received, lost))
         self.tick += 1
-        events = list(self.events)
+        events = self.events.copy()
         self.events.clear()
         return events
 
@@ -224,7 +239,7 @@ class Cluster:
     def live_members(self) -> list[int]:
         """Return the numbers of the peers that are running members."""
         members = self.group.members()
-        if leaving := {*self.leaving, *self._doomed}:
+        if leaving := {*self.leaving, *self._host.doomed}:
             return [peer for peer in members if peer not in leaving]
         return members
 
@@ -235,7 +250,7 @@ class Cluster:
 
     def state_of(self, peer: int) -> PeerState:
         """Return the state of a peer."""
-        state = LEAVING if peer in self.leaving else int(self.group.state[peer - 1])
+        state = LEAVING if peer in self.leaving else self.group.state.item(peer - 1)
         return _RUNNING_STATES.get(state, self.down_states[peer - 1])
 
     def randbelow(self, bound: int) -> int:
@@ -272,7 +287,7 @@ class Cluster:
         """
         is_late = peer > self.scenario.peers or self.down_states[peer - 1] != "waiting"
         seeks = is_late and self.group.are_saved
-        was_alone = seeks and (self.group.was_alone(peer - 1) or self._host.is_only_peer(peer))
+        was_alone = seeks and (self._host.was_alone(peer, keep) or self._host.is_only_peer(peer))
         founder = founder or was_alone
         self.group.start(peer - 1, self.tick, founder, seeks)
         self.since[peer - 1] = self.tick
@@ -286,8 +301,7 @@ class Cluster:
 
     def fail(self, peer: int, group_failure: bool = False) -> None:
         """Crash a peer.  group_failure: as one of the course's "half the group"."""
-        if self._defers_crashes:
-            self._doomed[peer] = group_failure
+        if self._host.defer_crash(peer, group_failure):
             return
         self.events.append(PeerFailed(self.tick, peer, group_failure))
         self._host.save_disk(peer)
@@ -319,11 +333,13 @@ class Cluster:
     def forget(self, peer: int) -> str | None:
         """Go on without a crashed peer; return why that cannot be done, else None."""
         reason = self._host.forget(self.tick, peer)
-        self._admit_only_peer()
+        self._roster_shrank()
         return reason
 
-    def _admit_only_peer(self) -> None:
-        """Make a joining peer a member if no other one is left to admit it."""
+    def _roster_shrank(self) -> None:
+        """Wake the peers that wait, and make a joining one a member if no other can admit it."""
+        for peer in self._host.roster_watchers():
+            self.schedule_turn(peer, self.tick + 1)
         for peer in range(1, self.size + 1):
             if self._host.is_only_peer(peer) and self.group.state[peer - 1] == JOINING:
                 self.group.state[peer - 1] = MEMBER
@@ -365,8 +381,10 @@ class Cluster:
         return self._host
 
     @property
-    def host(self) -> NodeHost | None:
-        """The host of users' nodes in Python; None if the peers run something else."""
+    def host(self) -> "NodeHost | None":
+        """The name of release 0.8 for `hosting`, but None unless the peers run Python."""
+        from ringscope.simulation.hosts.node_host import NodeHost
+
         return self._host if isinstance(self._host, NodeHost) else None
 
     def store_node(self, peer: int) -> KeyValueNode:
@@ -405,7 +423,9 @@ class Cluster:
         for action, injected in self._due.get(now, ()):
             if isinstance(action, Fault):
                 self._coordinators = []
-                reason = self._apply_fault(action)
+                self._host.before_fault(action)
+                reason = action.apply(self)
+                self._host.before_fault(None)
             else:
                 assert isinstance(action, ClientOperation), "there are no other actions"
                 reason = self._operate(action)
@@ -413,16 +433,6 @@ class Cluster:
                 self.events.append(ActionRejected(now, action, reason))
             elif injected or isinstance(action, Fault):
                 self.events.append(ActionApplied(now, action, injected))
-
-    def _apply_fault(self, fault: Fault) -> str | None:
-        """Apply a fault.  The course's driver crashes a peer after its turn, and the points of a
-        student's C++ can depend on that last heartbeat.
-        """
-        is_of_course = self._course_net is not None and self.scenario.has_course_schedule
-        self._defers_crashes = is_of_course and isinstance(fault, Crash)
-        reason = fault.apply(self)
-        self._defers_crashes = False
-        return reason
 
     def _operate(self, action: ClientOperation) -> str | None:
         """Start a client operation at its coordinator; return why it cannot start, else None."""
@@ -462,8 +472,8 @@ class Cluster:
         disturbs.
         """
         network, group, now = self.network, self.group, self.tick
-        if self._course_net:
-            return self._hosted_membership_turns(self._course_net, resting)
+        if own := self._host.own_membership_turns(now, network, resting, self.trace):
+            return own
         if not group.has_protocol:
             return _NO_TURNS
         group.set_resting(resting)
@@ -483,21 +493,6 @@ class Cluster:
         turns.counts[-1][0::2] = network.membership.sent, network.membership.lost
         return turns
 
-    def _hosted_membership_turns(self, network: CourseNet, resting: PeerMask | None) -> TickResults:
-        """Let the host take the membership turns of this tick."""
-        now, is_up = self.tick, self.group.state != DOWN
-        arrival, arriving = network.deliver_gossip(now, resting)
-        if self.trace and arrival:
-            self.events += hold_events(now, "membership", arrival)
-        awake = (is_up if resting is None else is_up & ~resting).nonzero()[0].tolist()
-        inboxes: dict[int, list[Any]] = {place + 1: [] for place in awake}
-        for envelope in arriving:
-            if envelope[1] in inboxes:
-                inboxes[envelope[1]].append(envelope)
-        network.send_gossip(now, self._host.membership_turns(now, inboxes))
-        queue, received = network.membership, sum(map(len, inboxes.values()))
-        return TickResults([[queue.sent, received, queue.lost]], {})
-
     def _undisturbed_until(self, until: int) -> int:
         """Return the tick, at most `until`, before which the membership turns can run in one go."""
         is_starting = self.tick * self.scenario.starts_per_tick < self.scenario.peers
@@ -514,8 +509,7 @@ class Cluster:
 
     def _disturbs(self, tick: int) -> bool:
         """Return whether a fault or the first client operation is due in `tick`."""
-        has_faults = any(isinstance(action, Fault) for action, _ in self._due[tick])
-        return has_faults or self._transactions == 0
+        return self.has_fault_in(range(tick, tick + 1)) or self._transactions == 0
 
     def _lists_changed(self, changes: Sequence[AnyEvent]) -> None:
         self.events += changes
@@ -533,42 +527,45 @@ class Cluster:
 
     def _store_turns(self, now: int, resting: PeerMask | None) -> int:
         network = self.network
-        due = self._alarms.pop(now, set())
+        due: Collection[int] = self._alarms.pop(now, ())
         if resting is not None:
-            late = {peer for peer in due if resting[peer - 1]}
-            due -= late
-            self._alarms[now + 1] |= late
-        arriving = self._arriving(now, resting)
-        if self._course_net:
-            arriving = self._course_net.with_early(now, arriving, resting)
-        by_target: dict[int, list[StoreEnvelope]] = defaultdict(list)
-        for envelope in arriving:
-            by_target[envelope[1]].append(envelope)
-        inboxes: dict[int, Inbox] = {}
-        received, state = [0] * self.size, self.group.state.item
-        for peer in sorted(due.union(by_target)):
-            if state(peer - 1) != DOWN:
-                inbox = inboxes[peer] = by_target.get(peer, ())
-                received[peer - 1] = len(inbox)
+            self._alarms[now + 1].update([peer for peer in due if resting[peer - 1]])
+            due = [peer for peer in due if not resting[peer - 1]]
+        arrival, arriving = network.receive_store(now, resting)
+        if self.trace and arrival:
+            self.events += hold_events(now, "store", arrival)
+        arriving = network.with_early(now, arriving, resting)
+        inboxes, received = self._inboxes(due, arriving) if due or arriving else ({}, 0)
         if inboxes:
             for peer, tick in self._host.turns(now, inboxes):
                 if tick < self.ticks:  # `schedule_turn`, without a call for each turn
                     self._alarms[tick].add(peer)
         network.send_store(now)
+        if self.trace or (self.counted == "store" and (arriving or len(network.store.in_flight))):
+            by_peer = [len(inboxes.get(peer, ())) for peer in range(1, self.size + 1)]
+            self._count(now, "store", network.sent_by_peer(network.store), by_peer)
         if self.trace:
-            self._count(now, "store", network.sent_by_peer(network.store), received)
             self.events.append(MessagesSent(now, "store", *network.store_traffic()))
-        elif self.counted == "store" and (arriving or len(network.store.in_flight)):
-            self._count(now, "store", network.sent_by_peer(network.store), received)
-        return sum(received)
+        return received
 
-    def _arriving(self, now: int, resting: PeerMask | None) -> list[StoreEnvelope]:
-        if not self.network.store.needs_delivery(resting):
-            return self.network.store_in_flight
-        arrival, envelopes = self.network.deliver_store(now, resting)
-        if self.trace:
-            self.events += hold_events(now, "store", arrival)
-        return envelopes
+    def _inboxes(
+        self, due: Iterable[int], arriving: Sequence[StoreEnvelope]
+    ) -> tuple[dict[int, Inbox], int]:
+        """Return the messages by running peer that takes a turn, in order, and their number."""
+        by_target: dict[int, list[StoreEnvelope]] = {}
+        for envelope in arriving:
+            if (target := envelope[1]) in by_target:
+                by_target[target].append(envelope)
+            else:
+                by_target[target] = [envelope]
+        inboxes: dict[int, Inbox] = {}
+        received, state = len(arriving), self.group.state.item
+        for peer in sorted({*due, *by_target}):
+            if state(peer - 1) != DOWN:
+                inboxes[peer] = by_target.get(peer, ())
+            else:
+                received -= len(by_target.get(peer, ()))
+        return inboxes, received
 
     def _count(self, now: int, layer: Layer, sent: Sequence[int], received: Sequence[int]) -> None:
         self.events.append(MessagesCounted(now, layer, sent, received))
@@ -584,4 +581,4 @@ class Cluster:
             if said_goodbye and (self.nodes[peer - 1].is_idle or is_overdue):
                 self.stop(peer, "left")
                 self.events.append(PeerLeft(now, peer))
-                self._admit_only_peer()
+                self._roster_shrank()

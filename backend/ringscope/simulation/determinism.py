@@ -20,23 +20,26 @@ from hashlib import sha256
 from itertools import zip_longest
 from pathlib import Path
 from types import FrameType
-from typing import Any
+from typing import TYPE_CHECKING, Any, cast
 
 from ringscope import __version__
 from ringscope.events import NodeChanged, TickEnded
-from ringscope.nodes.code import NodeCode
-from ringscope.nodes.complaints import outside_complaint, sharing_complaint
-from ringscope.nodes.outside import OutsideWatch
-from ringscope.nodes.own_code import PURE_LIBRARIES
-from ringscope.nodes.places import Place
+from ringscope.nodes.inspection.complaints import outside_complaint, sharing_complaint
+from ringscope.nodes.inspection.outside import OutsideWatch
+from ringscope.nodes.inspection.own_code import PURE_LIBRARIES
+from ringscope.nodes.inspection.places import MutableObject
+from ringscope.nodes.inspection.tracing import silence, tracing
+from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.runner import NodeRunner
-from ringscope.nodes.tracing import silence, tracing
 from ringscope.nodes.values import NodeMessage, describe, shorten
 from ringscope.scenario import Scenario, ScenarioError
+from ringscope.scenario.capabilities import PeerKind
 from ringscope.scenario.rules import SEPARATE_PEERS
 from ringscope.simulation.cluster import Cluster
-from ringscope.simulation.hosts.node_host import NodeHost
 from ringscope.simulation.inputs import RunInputs
+
+if TYPE_CHECKING:
+    from ringscope.simulation.hosts.node_host import NodeHost
 
 #: Turns of peers after which the check ends that comes before every first play, and a thorough one.
 CHECKED_TURNS, THOROUGH_TURNS = 3_000, 20_000
@@ -61,7 +64,7 @@ class _Known:
 
     is_checked: bool = False
     complaint: str | None = None
-    harmless: set[Place] = field(default_factory=set)
+    harmless: set[MutableObject] = field(default_factory=set)
     examined: set[str] = field(default_factory=set)
 
 
@@ -84,39 +87,17 @@ def check_played(scenario: Scenario, seed: int) -> None:
 
 def gives_cause(scenario: Scenario) -> bool:
     """Return quickly whether `check_played` has to examine anything."""
-    if (code := scenario.code) is None or (known := _known[code]).complaint:
-        return False
-    is_new = _may_reach_outside(code) and not known.examined
-    return is_new or bool(code.shared.changed(known.harmless))
+    return _examiner(scenario).gives_cause()
 
 
 def first_complaint(scenario: Scenario, folder: Path | None = None) -> str | None:
     """Return what `check_determinism` raises, if anything; a node is examined only once."""
-    if scenario.code is None:
-        return None
-    known = _known[scenario.code]
-    if not (known.is_checked or known.complaint):
-        note = _note_of(scenario, folder) if folder else None
-        if note and os.path.exists(note):
-            if scenario.peers * scenario.ticks <= CHECKED_TURNS:
-                known.examined.add(scenario.text)
-        elif _examine(scenario, CHECKED_TURNS) is None and note:
-            with suppress(OSError):
-                note.parent.mkdir(parents=True, exist_ok=True)
-                note.touch()
-        known.is_checked = True
-    return known.complaint
+    return _examiner(scenario).first_complaint(folder)
 
 
 def complaint_after(scenario: Scenario, seed: int | None = None) -> str | None:
     """Return why a run that has been played does not count; None if it does."""
-    if (code := scenario.code) is None:
-        return None
-    known = _known[code]
-    is_open = not known.complaint and scenario.text not in known.examined
-    if is_open and (_may_reach_outside(code) or code.shared.changed()):
-        _examine(scenario, THOROUGH_TURNS, seed)
-    return known.complaint
+    return _examiner(scenario).complaint_after(seed)
 
 
 def find_nondeterminism(scenario: Scenario, turns: int = CHECKED_TURNS) -> str | None:
@@ -124,16 +105,95 @@ def find_nondeterminism(scenario: Scenario, turns: int = CHECKED_TURNS) -> str |
 
     One process cannot show a dependence on the order of a set of texts; `ringscope verify` does.
     """
-    return _examine(scenario, turns) if scenario.code else None
+    return _examiner(scenario).examine(turns)
 
 
 def find_luck(scenario: Scenario) -> str | None:
     """Return a sentence if a student's C++ repeats its runs only since its memory is the same."""
-    if scenario.code is None or scenario.code.language != "C++":
-        return None
-    from ringscope.simulation.cpp_memory import examine_memory
+    return _examiner(scenario).find_luck()
 
-    return examine_memory(scenario).finding
+
+class _Examiner:
+    """The functions of the same names for one kind of peer; the built-in store needs no check."""
+
+    def __init__(self, scenario: Scenario) -> None:
+        self.scenario = scenario
+
+    def gives_cause(self) -> bool:
+        return False
+
+    def first_complaint(self, folder: Path | None) -> str | None:
+        return None
+
+    def complaint_after(self, seed: int | None) -> str | None:
+        return None
+
+    def examine(self, turns: int) -> str | None:
+        return None
+
+    def find_luck(self) -> str | None:
+        return None
+
+
+class _PythonExaminer(_Examiner):
+    """Plays a class with and without the changes to what its peers share."""
+
+    def __init__(self, scenario: Scenario) -> None:
+        super().__init__(scenario)
+        self.code = cast(NodeCode, scenario.code)
+        self.known = _known[self.code]
+
+    def gives_cause(self) -> bool:
+        code, known = self.code, self.known
+        if known.complaint:
+            return False
+        is_new = _may_reach_outside(code) and not known.examined
+        return is_new or bool(code.shared.changed(known.harmless))
+
+    def first_complaint(self, folder: Path | None) -> str | None:
+        scenario, known = self.scenario, self.known
+        if not (known.is_checked or known.complaint):
+            note = _note_of(scenario, self.code, folder) if folder else None
+            if note and os.path.exists(note):
+                if scenario.peers * scenario.ticks <= CHECKED_TURNS:
+                    known.examined.add(scenario.text)
+            elif _examine(scenario, CHECKED_TURNS) is None and note:
+                with suppress(OSError):
+                    note.parent.mkdir(parents=True, exist_ok=True)
+                    note.touch()
+            known.is_checked = True
+        return known.complaint
+
+    def complaint_after(self, seed: int | None) -> str | None:
+        code, known = self.code, self.known
+        is_open = not known.complaint and self.scenario.text not in known.examined
+        if is_open and (_may_reach_outside(code) or code.shared.changed()):
+            _examine(self.scenario, THOROUGH_TURNS, seed)
+        return known.complaint
+
+    def examine(self, turns: int) -> str | None:
+        return _examine(self.scenario, turns)
+
+
+class _CppExaminer(_Examiner):
+    """Plays a program with scrambled memory.  That gives a warning, and never a refusal."""
+
+    def find_luck(self) -> str | None:
+        from ringscope.simulation.cpp_memory import examine_memory  # only C++ needs the import
+
+        return examine_memory(self.scenario)
+
+
+_EXAMINERS: dict[PeerKind, type[_Examiner]] = {
+    "store": _Examiner,
+    "Python": _PythonExaminer,
+    "C++": _CppExaminer,
+    "program": _Examiner,  # its trial has played it twice, and its tape compares each later play
+}
+
+
+def _examiner(scenario: Scenario) -> _Examiner:
+    return _EXAMINERS[scenario.capabilities.kind](scenario)
 
 
 def _may_reach_outside(code: NodeCode) -> bool:
@@ -147,11 +207,9 @@ def _refuse(scenario: Scenario, complaint: str | None) -> None:
         logging.getLogger("ringscope").warning("%s", complaint)
 
 
-def _note_of(scenario: Scenario, folder: Path) -> Path | None:
+def _note_of(scenario: Scenario, code: NodeCode, folder: Path) -> Path | None:
     """Return the file that marks a passed check; None if an import could change the result."""
-    if scenario.code is None or (sources := scenario.code.sources) is None:
-        return None
-    if scenario.code.language == "C++":  # its own cache knows the compiler, too
+    if (sources := code.sources) is None:
         return None
     allowed = PURE_LIBRARIES | {*sources.names}
     for text in sources.modules.values():
@@ -171,14 +229,9 @@ def _note_of(scenario: Scenario, folder: Path) -> Path | None:
 
 def _examine(scenario: Scenario, turns: int, seed: int | None = None) -> str | None:
     """Return the complaint about the first turns of a run, if there is one, and remember it."""
-    assert scenario.code is not None
-    if scenario.code.language == "C++":
-        from ringscope.simulation.cpp_memory import examine_memory
-
-        complaint = _known[scenario.code].complaint = examine_memory(scenario).complaint
-        return complaint
-    known, examination = _known[scenario.code], _Examination(scenario, seed, turns)
-    with silence(), scenario.code.shared.as_loaded():
+    code = cast(NodeCode, scenario.code)
+    known, examination = _known[code], _Examination(scenario, code, seed, turns)
+    with silence(), code.shared.as_loaded():
         complaint = examination.complaint(twice=not known.is_checked or turns == CHECKED_TURNS)
     known.complaint = known.complaint or complaint
     if turns >= min(THOROUGH_TURNS, scenario.peers * scenario.ticks):
@@ -193,13 +246,12 @@ class _Examination:
     changed: the shared places that the first play has changed, in that order.
     """
 
-    def __init__(self, scenario: Scenario, seed: int | None, turns: int) -> None:
-        assert scenario.code is not None
-        self._code, self._shared = scenario.code, scenario.code.shared
+    def __init__(self, scenario: Scenario, code: NodeCode, seed: int | None, turns: int) -> None:
+        self._code, self._shared = code, code.shared
         self._inputs = RunInputs.of(scenario, seed)
         self._ticks = max(turns // scenario.peers, 20)
         self._checked_ticks = max(CHECKED_TURNS // scenario.peers, 20)
-        self.changed: list[Place] = []
+        self.changed: list[MutableObject] = []
         self._outside = OutsideWatch()
         self._turns = self._next_look = 0
 
@@ -228,7 +280,7 @@ class _Examination:
         self._shared.reset(self._shared.initial)
         return self._steps(around)
 
-    def _depends_on(self, places: Sequence[Place], first: Sequence[_Step]) -> bool:
+    def _depends_on(self, places: Sequence[MutableObject], first: Sequence[_Step]) -> bool:
         """Return whether it is another run if these places forget after each turn."""
 
         @contextmanager
@@ -252,7 +304,7 @@ class _Examination:
     def _look(self) -> None:
         self.changed += self._shared.changed({*self.changed})
 
-    def _blame(self, place: Place) -> str:
+    def _blame(self, place: MutableObject) -> str:
         """Return the complaint about a place, with the line that first changes it."""
         self._shared.reset(self._shared.initial)
         content, files = place.read(), {*self._shared.files.values()}
@@ -287,8 +339,8 @@ class _Examination:
 
         def new_cluster() -> Cluster:
             cluster = self._inputs.cluster()
-            if around and isinstance(cluster.host, NodeHost):
-                cluster.host.make_runner = Runner
+            if around:
+                cast("NodeHost", cluster.hosting).make_runner = Runner
             return cluster
 
         rerun = replace(self._inputs.rerun(checkpoints=False), new_cluster=new_cluster)

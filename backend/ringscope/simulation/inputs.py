@@ -4,6 +4,7 @@
 tick or a cause is asked for.  All results agree, because a run is deterministic.
 """
 
+from collections import Counter
 from collections.abc import Callable, Collection, Iterable
 from contextlib import closing
 from functools import cached_property
@@ -12,11 +13,13 @@ import msgspec
 from msgspec.structs import astuple, replace
 
 from ringscope.actions.action import Action
+from ringscope.actions.operations import ClientOperation
 from ringscope.events import Layer
 from ringscope.faults.peers import Join
 from ringscope.faults.registry import parse_line
 from ringscope.scenario import Scenario, parse_scenario
 from ringscope.scenario.conf_syntax import with_value
+from ringscope.scenario.course_driver import course_timeline
 from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.scenario.run_id import run_id, run_to_conf
 from ringscope.simulation.checkpoints import Checkpoints
@@ -67,6 +70,13 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
             peers = _highest_peer(self.scenario, actions)
             actions.append(parse_line(line, peers, workload=self.scenario.workload))
         return tuple(actions)
+
+    @cached_property
+    def tested_key(self) -> str | None:
+        """The key that the scenario uses most, of several the first; None: it uses none."""
+        timeline = [*course_timeline(self.scenario, self.seed), *self.scenario.timeline]
+        uses = Counter(one.key for one in timeline if isinstance(one, ClientOperation))
+        return max(uses, key=uses.__getitem__, default=None)
 
     @cached_property
     def run_id(self) -> str:
@@ -153,7 +163,7 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
         """
         cache = RerunCache(Checkpoints() if checkpoints else None)
         end = self.ticks if until is None else until
-        return Rerun(self.scenario, self.cluster, end, yield_now, cache)
+        return Rerun(self.scenario, self.cluster, end, yield_now, cache, self.actions)
 
 
 def _highest_peer(scenario: Scenario, actions: Iterable[Action]) -> int:

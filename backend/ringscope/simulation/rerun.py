@@ -1,6 +1,6 @@
 """Runs that can be computed again, to inspect some of their ticks in detail."""
 
-from collections.abc import Callable, Collection, Container, Iterator
+from collections.abc import Callable, Collection, Container, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from typing import Any, NamedTuple
@@ -12,13 +12,19 @@ from ringscope.scenario import Scenario
 from ringscope.simulation.checkpoints import CHECKPOINT_INTERVAL, Checkpoints
 from ringscope.simulation.cluster import Cluster
 
+#: More than an interval, so that the last messages before a fault follow a checkpoint, too.
+_BEFORE_FAULT = CHECKPOINT_INTERVAL + 5
+
 
 class QueryError(ValueError):
     """A query that this run cannot answer; the message states the reason."""
 
 
 class ComputedTick(NamedTuple):
-    """A tick that has just been computed: the cluster after it, and its events."""
+    """A tick that has just been computed: the cluster after it, and its events.
+
+    In a span, the events of the ticks before it come first; no fault begins or ends between them.
+    """
 
     cluster: Cluster
     number: int
@@ -49,12 +55,12 @@ class RerunCache:
         self._checkpoints = checkpoints
         self._last: Cluster | None = None
 
-    def on_tick(self, tick: ComputedTick) -> None:
-        """Store operations and checkpoints of `tick`."""
+    def on_tick(self, tick: ComputedTick, saves: bool = True) -> None:
+        """Store the operations of `tick`; saves: and a checkpoint, if one is due."""
         for event in tick.events:
             if isinstance(event, OperationStarted):
                 self.operations[event.transaction] = event
-        if self._checkpoints is not None:
+        if saves and self._checkpoints is not None:
             self._checkpoints.save(tick.cluster)
 
     def keep_cluster(self, cluster: Cluster) -> None:
@@ -87,6 +93,7 @@ class Rerun:
 
     new_cluster: returns its cluster before the first tick.
     yield_now: called after every tick; lets a server handle other requests.
+    injected: the actions that a person added while it played.
     """
 
     scenario: Scenario
@@ -94,6 +101,7 @@ class Rerun:
     until: int
     yield_now: Callable[[], object]
     cache: RerunCache
+    injected: Sequence[Action] = ()
 
     @contextmanager
     def cluster_at(self, tick: int) -> Iterator[Cluster]:
@@ -101,12 +109,7 @@ class Rerun:
         cluster = self.cache.take_cluster(tick) or self.new_cluster()
         try:
             while cluster.tick < tick and not cluster.finished:
-                begun = cluster.tick
-                cluster.trace = False
-                events = cluster.advance(
-                    min(tick, begun - begun % CHECKPOINT_INTERVAL + CHECKPOINT_INTERVAL)
-                )
-                self.cache.on_tick(ComputedTick(cluster, begun, events))
+                self.cache.on_tick(_span(cluster, tick))
                 self.yield_now()
             yield cluster
         finally:
@@ -122,20 +125,49 @@ class Rerun:
         end = self.until if until is None else min(until, self.until)
         with self.cluster_at(since) as cluster:
             while cluster.tick < end and not cluster.finished:
-                yield self._step(cluster, cluster.tick in traced)
+                yield self._passed(_step(cluster, cluster.tick in traced))
+                self.yield_now()
+
+    def spans(self, until: int | None = None, back_to: int | None = None) -> Iterator[ComputedTick]:
+        """Yield the ticks before `until` in spans, which is faster if only their events matter.
+
+        back_to: the only tick to which the caller returns, so that one checkpoint is enough.
+        """
+        end = self.until if until is None else min(until, self.until)
+        with self.cluster_at(0) as cluster:
+            while cluster.tick < end and not cluster.finished:
+                yield self._passed(_span(cluster, end), back_to)
                 self.yield_now()
 
     def ticks_without(self, actions: Collection[Action], since: int) -> Iterator[ComputedTick]:
         """Yield the ticks of the run without `actions`, from `since` or earlier to its end."""
-        first = min(since, *(action.tick for action in actions))
+        yield from self._other_ticks(self._cluster_without(actions, since))
+
+    def spans_without(
+        self, actions: Collection[Action], since: int, until: int
+    ) -> Iterator[ComputedTick]:
+        """Yield, like `ticks_without`, the ticks before `until` in spans."""
+        with closing(self._cluster_without(actions, since)) as cluster:
+            while cluster.tick < until and not cluster.finished:
+                yield _span(cluster, until)
+                self.yield_now()
+
+    def _cluster_without(self, actions: Collection[Action], since: int) -> Cluster:
+        first = min([since, *(action.tick for action in actions)])
         cluster = self.cache.take_cluster(first) or self.new_cluster()
         cluster.cancel_actions(actions)
-        yield from self._other_ticks(cluster)
+        return cluster
 
     def ticks_with_timeout(self, ticks: int) -> Iterator[ComputedTick]:
         """Yield all ticks of the run with another `OPERATION_TIMEOUT`."""
         same, scenario = self.new_cluster(), self.scenario.with_(operation_timeout=ticks)
         return self._other_ticks(Cluster(scenario, seed=same.seed, actions=same.injected()))
+
+    def ticks_with(self, others: Mapping[Action, Action]) -> Iterator[ComputedTick]:
+        """Yield all ticks of the run with `others` in the places of some actions."""
+        cluster = self.new_cluster()
+        cluster.replace_actions(others)
+        return self._other_ticks(cluster)
 
     def _other_ticks(self, cluster: Cluster) -> Iterator[ComputedTick]:
         with closing(cluster):
@@ -143,10 +175,23 @@ class Rerun:
                 yield _step(cluster, traced=False)
                 self.yield_now()
 
-    def _step(self, cluster: Cluster, traced: bool) -> ComputedTick:
-        tick = _step(cluster, traced)
-        self.cache.on_tick(tick)
+    def _passed(self, tick: ComputedTick, back_to: int | None = None) -> ComputedTick:
+        """A checkpoint takes as long as the ticks since the last one, so a pass saves only those
+        shortly before a fault: the run without that fault begins there.
+        """
+        coming = range(tick.number + 1, tick.number + 1 + _BEFORE_FAULT)
+        is_due = coming.start % CHECKPOINT_INTERVAL == 0 and tick.cluster.has_fault_in(coming)
+        is_needed = back_to is None or back_to in coming[:CHECKPOINT_INTERVAL]
+        self.cache.on_tick(tick, is_due and is_needed)
         return tick
+
+
+def _span(cluster: Cluster, until: int) -> ComputedTick:
+    """Compute some ticks before `until`, up to the next checkpoint at most."""
+    cluster.trace = False
+    checkpoint = cluster.tick - cluster.tick % CHECKPOINT_INTERVAL + CHECKPOINT_INTERVAL
+    events = cluster.advance(min(until, checkpoint, cluster.ticks))
+    return ComputedTick(cluster, cluster.tick - 1, events)
 
 
 def _step(cluster: Cluster, traced: bool) -> ComputedTick:

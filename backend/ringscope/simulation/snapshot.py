@@ -11,6 +11,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from ringscope.emulnet.emulnet import EmulNet
+from ringscope.emulnet.traffic import MessageColumns
 from ringscope.nodes.look_view import LookView
 from ringscope.protocol.membership.lists import ABSENT, DOWN
 from ringscope.protocol.ring import FULL_CIRCLE, Positions, Ring, peer_positions
@@ -64,6 +65,7 @@ class KeyView(msgspec.Struct, frozen=True, gc=False):
 
     replicas: the replica set over the live members, primary first.
     holders: live peers with the newest version; stale: live peers with an older one.
+    stale_values: what each of `stale` holds, None for a deletion; empty if that is not known.
     """
 
     key: str
@@ -72,6 +74,15 @@ class KeyView(msgspec.Struct, frozen=True, gc=False):
     replicas: Sequence[int]
     holders: Sequence[int]
     stale: Sequence[int]
+    stale_values: Sequence[str | None] = ()
+
+
+class Repair(msgspec.Struct, frozen=True, gc=False):
+    """A message about `key`, for no client, from a holder to a replica that lacks its version."""
+
+    key: str
+    source: int
+    target: int
 
 
 class MessageView(msgspec.Struct, frozen=True, gc=False):
@@ -105,6 +116,7 @@ class Snapshot(msgspec.Struct, frozen=True, gc=False):
     places: by peer all its positions on the ring, if it has several; None: too many to draw.
     attributes: of users' nodes, by peer: the name and the shortened value of each.
     looks: of users' nodes, by peer; empty if none has a look, a timer or a list.
+    repairs: those of `keys` that were sent in the last tick and are not lost.
     unknown: what a snapshot made from a log cannot show.  Without `messages` there are none, nor
     `faults`; without `ages` there are only 0 for listed and `NOT_LISTED`; without `positions` peers
     and keys are spaced evenly in order; without `keys` the replicas are the peers that answered,
@@ -123,6 +135,7 @@ class Snapshot(msgspec.Struct, frozen=True, gc=False):
     places: Sequence[Sequence[float]] | None = ()
     attributes: Sequence[Mapping[str, str]] = ()
     looks: Sequence[LookView] = ()
+    repairs: Sequence[Repair] = ()
 
 
 def take_snapshot(
@@ -157,18 +170,20 @@ def take_snapshot(
             zip(peers, *_observer_counts(group, now), strict=True), start=1
         )
     ]
+    traffic = network.store_traffic()
     return Snapshot(
         tick,
         views,
         _ages(group, now, block) if ages else None,
         keys,
-        _messages(network),
+        _messages(network.membership_traffic(), traffic),
         len(cache.newest),
         -(-group.size // block),
         faults=faults.views(max(now, 0)),
         places=_places(group),
         attributes=host.attributes(),
         looks=host.looks(now),
+        repairs=_repairs(keys, traffic),
     )
 
 
@@ -262,8 +277,29 @@ def _fold(cells: Matrix, block: int, by: np.ufunc) -> Matrix:
     return folded
 
 
-def _messages(network: EmulNet) -> MessageView:
-    one, other = network.membership_traffic(), network.store_traffic()
+def _repairs(keys: Sequence[KeyView], sent: MessageColumns) -> Sequence[Repair]:
+    messages = zip(
+        sent.keys, sent.sources, sent.targets, sent.transactions, sent.arrivals, strict=True
+    )
+    own = [
+        (about, source, target)
+        for about, source, target, client, arrives in messages
+        if about and arrives and not client
+    ]
+    by_name = {key.key: key for key in keys} if own else {}
+    repairs = (
+        Repair(name, source, target)
+        for about, source, target in own
+        for name in about
+        if (key := by_name.get(name))
+        and source in key.holders
+        and target in key.replicas
+        and target not in key.holders
+    )
+    return tuple(dict.fromkeys(repairs))
+
+
+def _messages(one: MessageColumns, other: MessageColumns) -> MessageView:
     every = max(1, -(-len(one.kinds) // GOSSIP_SHOWN))
     return MessageView(
         one.kinds[::every] + other.kinds,
@@ -341,5 +377,6 @@ class KeyViewCache:
             is_newest = copy.value == newest.value if by_value else copy == newest
             (fresh if is_newest else stale).append(peer)
         position = positions.of_key(key) / FULL_CIRCLE
-        view = KeyView(key, position, newest.value or "", ring.replicas(key), fresh, stale)
+        older = tuple(self._holders[key][peer].value for peer in stale) if stale else ()
+        view = KeyView(key, position, newest.value or "", ring.replicas(key), fresh, stale, older)
         return self._views.setdefault(key, view)

@@ -20,6 +20,7 @@ from ringscope.protocol.store.node import KeyValueNode
 from ringscope.protocol.store.replica import Replica
 from ringscope.protocol.store.rules6 import KeyValueNode6
 from ringscope.protocol.store.rules7 import KeyValueNode7
+from ringscope.protocol.store.rules8 import KeyValueNode8
 from ringscope.protocol.store.stabilisation import Stabiliser
 
 # --- clients --------------------------------------------------------------------------------------
@@ -258,7 +259,9 @@ BUGGY_STORES: dict[str, BuggyStore] = {
         "does so under the name of blocking read repair.",
     ),
 }
-_SOUND: dict[int, type[KeyValueNode]] = {6: KeyValueNode6, 7: KeyValueNode7, 8: KeyValueNode}
+_SOUND: dict[int, type[KeyValueNode]] = {
+    6: KeyValueNode6, 7: KeyValueNode7, 8: KeyValueNode8, 9: KeyValueNode,
+}  # fmt: skip
 #: Every store by its name, and by the first rules that it is played by.
 STORES = {"SOUND": _SOUND} | {
     name: {rules: case.node_class(sound) for rules, sound in _SOUND.items()}

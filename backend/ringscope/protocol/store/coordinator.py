@@ -38,6 +38,7 @@ from ringscope.protocol.store.messages import (
     StoreMessage,
     Version,
     WriteRequest,
+    declining,
 )
 
 #: Ticks until a silent replica gets the message again; a round trip takes two.
@@ -88,7 +89,11 @@ class PendingOperation(msgspec.Struct, gc=False):
         return newest
 
     def is_settled(self, newest: Copy | None) -> bool:
-        """Return whether a quorum has confirmed `newest`, so that no later operation misses it."""
+        """Return whether a quorum has confirmed `newest`, so that no later operation misses it.
+
+        Say an update has reached only peer 1 at tick 40.  If a read of peers 1 and 2 returned the
+        new value at tick 42, a read of peers 2 and 3 would return the old one at tick 44.
+        """
         holders, replies = 0, self.replies
         for peer, copy in self.held.items():
             holders += copy == newest and not (peer in replies and replies[peer].is_contested)
@@ -98,6 +103,20 @@ class PendingOperation(msgspec.Struct, gc=False):
     def contested(self) -> list[int]:
         """The replicas of this round whose copy counts for no quorum."""
         return [p for p, reply in self.replies.items() if reply.is_contested and p in self.held]
+
+    @property
+    def is_write_back_blocked(self) -> bool:
+        """Whether promises leave too few of this round's replicas to confirm the newest copy."""
+        newest, willing = self.newest(), len(self.held)
+        for peer, copy in self.held.items():
+            if newest and copy != newest and (promise := self.replies[peer].promise):
+                willing -= promise.rejects(newest)
+        return willing < self.quorum
+
+    @property
+    def is_declined(self) -> bool:
+        """Whether a replica of this query round has declined the repair, so promised nothing."""
+        return self.goal is None and any(self.replies[peer].declines_repair for peer in self.held)
 
     @property
     def accepted(self) -> int:
@@ -156,20 +175,49 @@ class Coordinator:
             return None
         goal, asked = operation.goal, operation.request.version
         if goal is None:
-            fits_round = reply.asked == asked
+            fits_round = reply.asked == asked or self._declines_query(reply, asked)
         else:
             fits_round = reply.copy == goal and not reply.is_contested
         if fits_round:
             self._count(operation, source, reply)
-            return self._decide(operation, now) if len(operation.held) >= operation.quorum else None
+            if len(operation.held) < operation.quorum:
+                if reply.promise and self._should_insist(operation):
+                    self.due = now  # `retry` insists, unless this tick completes the quorum
+                return None
+            if operation.request.repairs and operation.is_declined:
+                return self._give_up_repair(operation, now)
+            return self._decide(operation, now)
         # Any other reply is a late one to an earlier round, unless it names a newer version.
         is_outbid = reply.asked != asked and reply.asked > (goal.version if goal else asked)
         if is_outbid and not operation.writes:
             self._on_outbid(operation, reply, now)
         return None
 
+    def _declines_query(self, reply: Reply, asked: Version) -> bool:
+        """Return whether `reply` declines the repair with the version `asked`."""
+        return reply.asked == declining(asked)
+
+    def _give_up_repair(self, operation: PendingOperation, now: int) -> OperationResult | None:
+        """Answer by the replies to a declined repair, if that needs no write; else query again.
+
+        Such replies are as good as those to a read.  Usually they show the copy that another repair
+        has just settled, so waiting for that repair takes no longer than the own one would have.
+        """
+        request = operation.request = replace(operation.request, repairs=False)
+        kind, newest = OPERATIONS[request.kind], operation.newest()
+        current = newest.value if newest else None
+        would_write = kind.writes and kind.allows(current, request.operands)
+        if operation.is_settled(newest) and not would_write:
+            return self._decide(operation, now)
+        self._restart(operation, request.version, now)
+        return None
+
     def _on_outbid(self, operation: PendingOperation, reply: Reply, now: int) -> None:
-        """Query again; as a repair if a promise was in the way, since its writer may be gone."""
+        """Query again; as a repair if a promise was in the way, since its writer may be gone.
+
+        Say peers 1 and 2 promise a key to a delete at tick 40, whose coordinator then crashes.
+        They reject every older copy for good, so a read repair needs a newer version of its own.
+        """
         goal, copy = operation.goal, reply.copy
         is_promise_in_way = goal is not None and (copy is None or copy.version <= goal.version)
         if operation.request.repairs and reply.declines_repair:
@@ -181,7 +229,10 @@ class Coordinator:
     def _count(self, operation: PendingOperation, source: int, reply: Reply) -> None:
         """Count a reply towards the quorum, together with those of replicas that know each other.
 
-        A replica that has been replaced or has restarted may have taken its copy with it.
+        A replica that has been replaced or has restarted may have taken its copy with it.  Say
+        peer 1 confirms a write at tick 40, restarts without its disk, and is handed the old copy by
+        peers 2 and 3.  If peer 2 confirms the write at tick 50, that makes two replies and one
+        copy.  But peer 2 names the new incarnation of peer 1, so the first reply is dropped.
         """
         replicas, replies = reply.replicas, operation.replies
         for peer in list(operation.held):
@@ -199,7 +250,11 @@ class Coordinator:
             operation.quorum = max(operation.quorum, min(meets_reads, len(replicas)))
 
     def _raise_quorum(self, operation: PendingOperation, replicas: int) -> None:
-        """Require the configured quorum, as far as there are `replicas`; a repair is a write."""
+        """Require the configured quorum, as far as there are `replicas`; a repair is a write.
+
+        Say peer 1 is the only peer at tick 40, so that an operation begins with a quorum of one.
+        Once peers 2 and 3 have joined, a single reply could miss what these two have confirmed.
+        """
         may_write = operation.request.repairs or OPERATIONS[operation.request.kind].writes
         quorum = self._config.write_quorum if may_write else self._config.read_quorum
         operation.quorum = max(operation.quorum, min(quorum, replicas))
@@ -218,7 +273,7 @@ class Coordinator:
         is_allowed = kind.allows(current, request.operands)
         if is_query and kind.writes and is_allowed:
             operation.writes = True
-            self._write(operation, Copy(request.version, request.value), now)
+            self._write(operation, Copy(request.version, kind.written(current, request.value)), now)
             return None
         # A value that is read and a refusal both reveal the newest copy, so a quorum must hold it.
         needs_repair = is_query and (request.repairs or not operation.is_settled(newest))
@@ -243,10 +298,11 @@ class Coordinator:
     def _needs_exclusive_repair(self, operation: PendingOperation) -> bool:
         """Return whether a repair needs a version of its own, and so holds up other writers.
 
-        A promise is in the way of the old version: that of its own query, or the one that makes a
-        copy contested.
+        A promise is in the way of the old version: that of its own query, the one that makes a
+        copy contested, or one of a replica that lacks the copy.
         """
-        return OPERATIONS[operation.request.kind].writes or bool(operation.contested)
+        writes = OPERATIONS[operation.request.kind].writes
+        return writes or bool(operation.contested) or operation.is_write_back_blocked
 
     def _repair(self, operation: PendingOperation, newest: Copy, now: int) -> None:
         """Bring the `newest` copy to a quorum."""
@@ -271,24 +327,53 @@ class Coordinator:
             yield OperationResult(operation, "timeout", operation.request.value)
 
     def retry(self, now: int, ring: Ring | None) -> None:
-        """Begin the repairs that were put off, and repeat messages to silent replicas of `ring`."""
+        """Repair or insist where that was put off; repeat messages to silent replicas of `ring`."""
         for operation in self.pending.values():
             awaits_repair = operation.goal is None and len(operation.held) >= operation.quorum
             if awaits_repair and (newest := operation.newest()):
                 self._repair(operation, newest, now)
-            if now - operation.last_sent < RESEND_TICKS:
+            insists = self._should_insist(operation)
+            if now - operation.last_sent < RESEND_TICKS and not insists:
                 continue
             key, asked = operation.request.key, operation.request.replicas
             if ring and (replicas := ring.replicas(key)) != asked:
                 self._redirect(operation, replicas, now)
+            elif insists:
+                self._insist(operation, now)
             else:
                 operation.last_sent = now
                 self._send_round(operation)
         self.due = min(map(self._due, self.pending.values()), default=NEVER)
 
+    def _should_insist(self, operation: PendingOperation) -> bool:
+        """Return whether a query that lacks its quorum has a promise, and has heard of a rival.
+
+        A query insists only once, or a writer that is cut off from its quorum would keep the key.
+        """
+        request, replies = operation.request, operation.replies
+        return (
+            operation.goal is None
+            and (request.repairs or OPERATIONS[request.kind].writes)
+            and not (request.insists or operation.is_declined)
+            and any(replies[peer].promise for peer in operation.held)
+        )
+
+    def _insist(self, operation: PendingOperation, now: int) -> None:
+        """Ask all replicas again, also those that have replied, to bring their leases in step.
+
+        Say a fault makes peer 1 grant its lease to a delete at tick 40, and peer 2 to a repair at
+        tick 42.  Neither gets a quorum, so no write ends the leases.  They run out at ticks 44 and
+        46, and go to different writers again, for as long as clients keep coming.  An insisting
+        query ends all leases in the same tick, as a write would.
+        """
+        request = operation.request = replace(operation.request, insists=True)
+        operation.last_sent = now
+        for replica in request.replicas:
+            self._send(replica, request)
+
     def _redirect(self, operation: PendingOperation, replicas: ReplicaSet, now: int) -> None:
         """Repeat the current round with a new replica set."""
-        operation.request = replace(operation.request, replicas=replicas)
+        operation.request = replace(operation.request, replicas=replicas, insists=False)
         self._raise_quorum(operation, len(replicas))
         operation.last_sent, operation.held = now, {}
         self._send_round(operation)
@@ -301,7 +386,7 @@ class Coordinator:
         """Restart the query round with a version newer than `known`."""
         time = self._restart_time(operation, known, now)
         version = (time, operation.request.transaction, self._peer)
-        operation.request = replace(operation.request, version=version)
+        operation.request = replace(operation.request, version=version, insists=False)
         operation.last_sent, operation.goal, operation.held = now, None, {}
         self._send_round(operation)
 
@@ -339,7 +424,10 @@ def _shows_pending_write(operation: PendingOperation, reply: Reply) -> bool:
 
 
 def _is_current(peer: int, own: Incarnations, other: Incarnations) -> bool:
-    """Return whether `peer`, as it knows itself, is a replica by the `other` one's knowledge."""
+    """Return whether `peer` is still a replica, and has not restarted since its reply.
+
+    own: the replicas as that reply names them; other: as the reply of another replica does.
+    """
     return peer in other and other[peer] <= own[peer]
 
 

@@ -2,7 +2,10 @@
 
 Once it is off the member lists nobody waits for its hand-over.  So, while it is still on them, it
 stops serving and sends each copy to the replica set that the key has without the peers that leave.
-Even without copies it tells one peer who the members are: it may be the last that knows the group.
+Even without copies it waits for the reply of one peer that stays.
+
+Say peers 1, 2 and 3 hold a key and all leave at tick 40.  If each sent its copy to the replica set
+without itself alone, or counted the confirmation of another leaver, the key could leave with them.
 """
 
 from collections import defaultdict

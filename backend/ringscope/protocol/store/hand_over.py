@@ -11,11 +11,22 @@ Shvartsman), but waits for all old replicas that are still listed instead of a q
 key then survives with its last holder.
 
 Who may have served a range?  A peer that serves it knows, since each later one had to ask it.  If
-none is left, every member is asked.  That proves something only in the group that founded the
-store, so restarted peers first have to meet it.  If all of it was down, `recovery` decides.
+none is left, every member is asked.  That proves something only if the member list has all peers
+that serve.  So a peer that starts late first has to *know the group*; `recovery` says when it does.
 
 A listed peer is alive, but the link to it may be cut.  So requests that stay unanswered also go by
 way of other members.
+
+The `State` of a peer changes like this:
+
+    from         to           when
+    SEEKING      TAKING_OVER  a peer that knows the group has replied, and so have enough witnesses
+    SEEKING      RECOVERING   all members have replied without that
+    RECOVERING   TAKING_OVER  `recovery` allows it, or a member has come to know the group
+    RECOVERING   SEEKING      a new round begins
+    TAKING_OVER  SERVING      the last pending range is handed over
+    SERVING      TAKING_OVER  its ring gives it a new range
+    any          SEEKING      it hears of a later term
 
 Invariants:
 
@@ -23,49 +34,73 @@ Invariants:
   begins to serve a range, and only when the peer knows the group.
 - A peer hands a range over only if its ring agrees with the requester's on the replica set.
 - Replies count only within one *round*.  A new one begins whenever copies may have moved since.
+- A peer that knows the group does so in the latest term that it has heard of.
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
+from enum import Enum, auto
 
 from ringscope.events import WaitChanged, WaitReason
 from ringscope.protocol.ranges import NOWHERE, Ranges
 from ringscope.protocol.ring import ReplicaSet, Ring, key_position
 from ringscope.protocol.store.coordinator import NEVER, RESEND_TICKS
 from ringscope.protocol.store.messages import (
+    GroupView,
     HandOverReply,
     HandOverRequest,
     Incarnations,
-    Logbook,
     Relay,
     SavedMembers,
     SendMessage,
+    TermNotice,
 )
-from ringscope.protocol.store.recovery import Recovery
+from ringscope.protocol.store.recovery import OutageRecovery, OutageWait
 
 #: Members that relay a request each time that it is repeated.
 RELAYS = 4
+#: With more members than this, not each of them asks all others in a wait that looks lasting.
+MANY_MEMBERS = 20
+
+
+class State(Enum):
+    """How far a peer is from serving all its ranges."""
+
+    #: It does not know the group, serves nothing, and waits for replies.
+    SEEKING = auto()
+    #: All members that it has to ask have replied, and it still does not know the group.
+    RECOVERING = auto()
+    #: It knows the group, and serves the ranges that are not pending.
+    TAKING_OVER = auto()
+    #: It serves all its ranges.
+    SERVING = auto()
 
 
 class HandOver:
     """The ranges that one peer serves, and those that it still has to be handed.
 
     incarnation: tick in which the peer started; 0 if the store was not in use then.
-    emit: reports for whom it waits.
+    emit: reports for whom the peer waits.
     """
 
     def __init__(
-        self, peer: int, incarnation: int, recovery: Recovery, emit: Callable[[WaitChanged], None]
-    ) -> None:
+        self, peer: int, incarnation: int, recovery: OutageRecovery,
+        emit: Callable[[WaitChanged], None],
+    ) -> None:  # fmt: skip
         self.ring: Ring | None = None
         #: Ranges that `ring` gives to this peer, but that it does not serve yet.
         self.pending = NOWHERE
-        #: Whether its member list descends from that of the group which founded the store.
+        #: Whether its member list descends from that of the group which serves in this term.
         self.knows_group = False
+        #: By newly listed member that may be in an earlier term: when to tell it the term again.
+        self.uninformed: dict[int, int] = {}
         self.recovery = recovery
-        #: The peers that it has last reported to wait for.
-        self._reported: list[int] = []
+        #: The missing peers, and those without their disks, that it has reported last.
+        self._reported: tuple[Sequence[int], Sequence[int]] = (), ()
         self._peer, self._emit = peer, emit
-        self._ring_since = 0
+        #: The tick of the last change of its ring or term.
+        self._changed_at = 0
+        #: While it is recovering: when to ask again whether a neighbour knows the group by now.
+        self._poll_at = NEVER
         #: By peer: its latest incarnation that is known here, if not 0.
         self._incarnations = {peer: incarnation}
         self._replica_sets: dict[ReplicaSet, Incarnations] = {}
@@ -74,7 +109,11 @@ class HandOver:
         self._begin_round(0)
 
     def _begin_round(self, now: int) -> None:
-        """Forget all replies: copies may have moved from a silent peer to one that has replied."""
+        """Forget all replies: copies may have moved from a silent peer to one that has replied.
+
+        Say peer 1 replies at tick 50 without the key, and peer 2 passes the key on to peer 1 and
+        leaves at tick 52.  By the old reply, nobody would have the key.
+        """
         #: The tick in which the round began; replies repeat it.
         self._round = now
         #: By peer: the ranges that it has handed over, and the tick of the last request to it.
@@ -86,15 +125,26 @@ class HandOver:
         self._vouched = NOWHERE
         #: Peers that have replied, but list members that this one does not.
         self._know_more: set[int] = set()
-        #: By peer: the ranges that it has yet to hand over; None: to be computed again.
+        #: By peer: the ranges that it has yet to hand over.  None after any news, until `_ask`.
         self._awaited: dict[int, Ranges] | None = None
+        #: Whether it leaves it to the first member to ask all others; see `_should_defer`.
+        self._defers = False
+        self.recovery.begin_round()
+
+    @property
+    def state(self) -> State:
+        """Where the peer stands; the module's docstring has the transitions."""
+        if self.knows_group:
+            return State.TAKING_OVER if self.pending else State.SERVING
+        have_all_replied = self._awaited is not None and not self._awaited
+        return State.RECOVERING if have_all_replied else State.SEEKING
 
     def state_for_hash(self) -> object:
         """Return the state that `state_hash` covers."""
-        waits = self._ring_since, self._silent_since, self._reported
-        return self._state(self.recovery), waits
+        waits = self._changed_at, self._silent_since, self._reported, self._poll_at, self._defers
+        return self._hashed(self.recovery), waits, self.uninformed
 
-    def _state(self, memory: object) -> object:
+    def _hashed(self, memory: object) -> object:
         group = self.ring, self.knows_group, memory, self._incarnations, self._displaced
         replies = self._received, self._vouched, sorted(self._know_more)
         return self.pending, group, self._round, self._asked, replies
@@ -108,22 +158,31 @@ class HandOver:
         replicas = self.ring.replicas(key)
         found = self._replica_sets.get(replicas)
         if found is None:
-            known = self._incarnations
-            found = {peer: known.get(peer, 0) for peer in replicas if self._peer in replicas}
+            found = {peer: self._incarnation(peer) for peer in replicas if self._peer in replicas}
             self._replica_sets[replicas] = found
         return found
 
-    def keeps_promises(self, voters: Incarnations) -> bool:
-        """Return whether the promises of `voters` still bind.
+    def _incarnation(self, peer: int) -> int:
+        """Return the number under which `peer` replies to coordinators, as far as is known here.
 
-        They do if this peer is a voter, or if no voter has been removed or has restarted.
+        A new term counts as a restart of all peers.  Say peer 1 is paused while peers 2 and 3 begin
+        term 70 without it.  Then it replies as incarnation 0, peer 2 expects 70 of it, and no
+        coordinator counts the two replies together (`Coordinator._count`).
         """
-        known = self._incarnations
-        has_promised = voters.get(self._peer) == known[self._peer]
+        return max(self._incarnations.get(peer, 0), self.recovery.term)
+
+    def keeps_promises(self, voters: Incarnations) -> bool:
+        """Return whether a write may be stored that rests on the promises of `voters`.
+
+        It may if this peer is a voter, or if no voter has been removed or has restarted.  Say peers
+        1 and 2 promise a key to a create at tick 40, and peer 2 then loses its disk.  Peers 2 and 3
+        could promise the key to a second create, so peer 3 must not confirm the first one any more.
+        """
+        has_promised = voters.get(self._peer) == self._incarnation(self._peer)
         if has_promised:
             return True
         listed = self.ring.listed if self.ring else ()
-        return all(peer in listed and known.get(peer, 0) <= voters[peer] for peer in voters)
+        return all(peer in listed and self._incarnation(peer) <= voters[peer] for peer in voters)
 
     def awaited(self, key: str) -> list[int]:
         """Return the peers that have yet to hand `key` over."""
@@ -132,19 +191,18 @@ class HandOver:
 
     def missing(self) -> list[int]:
         """Return the peers that it waits for because they may have served without it."""
-        if self.ring is None:
-            return []
-        return (self.recovery.missing if self._has_met_nobody else self.recovery.rivals)(self.ring)
+        return list(self.outage_wait().missing)
 
-    @property
-    def _has_met_nobody(self) -> bool:
-        """Whether all members have replied, and none of them knows the group."""
-        return not self.knows_group and self._awaited == {}
+    def outage_wait(self) -> OutageWait:
+        """Return for whom it waits because they may have served without it, and how long."""
+        if self.ring is None or self.state is not State.RECOVERING:
+            return OutageWait()
+        return self.recovery.wait(self.ring, self._changed_at)
 
-    def logbook(self, now: int) -> Logbook:
-        """Return what it remembers if it stops now."""
+    def view(self, now: int) -> GroupView:
+        """Return what it has on its disk about the group if it stops now."""
         self._note_ring(now)
-        return self.recovery.logbook()
+        return self.recovery.view()
 
     def _note_ring(self, now: int) -> None:
         if self.knows_group and self.ring:
@@ -158,21 +216,27 @@ class HandOver:
         self.pending = ring.differences(founding, self._peer)
 
     def inherit_group(self, members: Iterable[int]) -> bool:
-        """Get to know the group by the list of a member; return False if it has unlisted peers."""
-        if not self.knows_group and self.ring and self.ring.listed.issuperset(members):
-            self.knows_group, self._awaited = True, None
-        return self.knows_group
+        """Return whether to take the copies of a leaver that lists these `members`.
+
+        The leaver's word admits nobody: the group may have gone on without the leaver.
+        """
+        return True
 
     def set_ring(self, now: int, ring: Ring) -> None:
         """Stop serving the ranges that `ring` takes away; those that it adds become pending."""
         self._note_ring(now)
-        old, self.ring, self._ring_since, me = self.ring, ring, now, self._peer
+        old, self.ring, self._changed_at, me = self.ring, ring, now, self._peer
         owned, served = ring.ranges(me), old.ranges(me) - self.pending if old else NOWHERE
         changed = ring.differences(old, me) if old else owned
         if old and self._is_too_small(old):
             served, changed = NOWHERE, owned
-        elif old and self.knows_group and self._is_too_small(ring):
-            self.recovery.note_isolation(now, old)
+        self.recovery.note_new_members()
+        self._poll_at = NEVER
+        if old and self.knows_group and self.recovery.term:
+            # When the group lists a peer again that it went on without, nobody gains a range.  So
+            # no request of a hand-over would tell that peer the term.
+            told = old.listed - self.uninformed.keys()
+            self.uninformed = dict.fromkeys(sorted(ring.listed - told), now)
         self.pending = owned - served
         if changed & self.pending or not ring.listed.issuperset(self._relied_on(old)):
             self._begin_round(now)
@@ -188,7 +252,11 @@ class HandOver:
         }
 
     def _is_too_small(self, ring: Ring) -> bool:
-        """Return whether it can answer no client by `ring`, while other peers may."""
+        """Return whether this peer can answer no client by `ring`, while other peers may.
+
+        Say peer 3 is cut off, removes all others, and so takes over the whole ring from nobody.
+        When it lists them again, it has to be handed all its ranges.
+        """
         return len(ring.members) < self.recovery.roster.smallest_group
 
     def _relied_on(self, old: Ring | None) -> Iterable[int]:
@@ -196,7 +264,12 @@ class HandOver:
         return old.members if old and not self.knows_group else self._awaited or ()
 
     def _displace(self, ring: Ring, holders: Iterable[tuple[int, Ranges]]) -> None:
-        """Record the ranges that `holders` may still serve, though `ring` takes them away."""
+        """Record the ranges that `holders` may still serve, though `ring` takes them away.
+
+        Say peer 4 joins at tick 40, and the replicas 1, 2, 3 of a key become 4, 1, 2.  Peer 3 may
+        hear of that only at tick 45, and until then confirms writes together with peer 1.  So
+        peer 4 has to ask peer 3, too, though peer 3 is no replica by its ring.
+        """
         for peer, ranges in holders:
             if ranges and peer != self._peer and (lost := ranges - ring.ranges(peer)):
                 self._displaced[peer] = self._displaced.get(peer, NOWHERE) | lost
@@ -210,21 +283,62 @@ class HandOver:
         return holders
 
     def _meet(self, now: int, peer: int, incarnation: int) -> None:
-        """Record the incarnation of the sender of a message."""
+        """Record the incarnation of the sender of a message.
+
+        A peer that replied at tick 50 and restarted at 52 no longer stands by that reply: it may
+        have lost its disk, and has lost the member list on which the two had agreed.
+        """
         if incarnation > self._incarnations.get(peer, 0):
             self._incarnations[peer] = incarnation
             self._replica_sets = {}
+            self.recovery.note_new_members()
             has_restarted_in_round = incarnation > self._round and peer in self._asked
             if has_restarted_in_round:
                 self._begin_round(now)
 
+    # --- terms ------------------------------------------------------------------------------
+
+    def on_term(self, now: int, source: int, notice: TermNotice) -> TermNotice | None:
+        """Learn the term of `source`; return the reply, if it wants one."""
+        self._adopt_term(now, notice.term)
+        if notice.term == self.recovery.term:
+            self.uninformed.pop(source, None)
+        return TermNotice(self.recovery.term) if notice.wants_reply else None
+
+    def _adopt_term(self, now: int, term: int) -> None:
+        """Enter `term` if it is a later one, and serve nothing until it is handed over again."""
+        if term <= self.recovery.term:
+            return
+        self._note_ring(now)
+        self.recovery.term, self._changed_at, self._poll_at = term, now, NEVER
+        self.knows_group, self.uninformed, self._replica_sets = False, {}, {}
+        self.pending = self.ring.ranges(self._peer) if self.ring else NOWHERE
+        self._begin_round(now)
+
+    def _announce_term(self, now: int, send: SendMessage) -> int:
+        """Tell the term to the `uninformed`; return when to repeat that."""
+        for peer, due in self.uninformed.items():
+            if now >= due:
+                self.uninformed[peer] = now + RESEND_TICKS
+                send(peer, TermNotice(self.recovery.term, wants_reply=True))
+        return min(self.uninformed.values(), default=NEVER)
+
     # --- handing over -----------------------------------------------------------------------
 
-    def on_request(self, now: int, source: int, request: HandOverRequest) -> HandOverReply | None:
-        """Return the reply, still without copies and promises; None: the rings do not agree yet."""
+    def on_request(
+        self, now: int, source: int, request: HandOverRequest
+    ) -> HandOverReply | TermNotice | None:
+        """Return the reply, still without copies and promises; None: the rings do not agree yet.
+
+        Say peer 3 still lists itself as a replica of a key that the newcomer 4 asks for at tick 42.
+        If it replied, it could confirm a write at tick 43 that its reply lacks.
+        """
         self._meet(now, source, request.incarnation)
+        self._adopt_term(now, request.term)
+        if request.term < self.recovery.term:
+            return TermNotice(self.recovery.term)
         ring, their_ring = self.ring, request.ring
-        if ring is None or self.recovery.rivals(ring):
+        if ring is None or (request.is_poll and not self.knows_group):
             return None
         ranges = request.ranges - their_ring.differences(ring, source)
         for peer, held in self._displaced.items():
@@ -243,13 +357,17 @@ class HandOver:
             saved=None if self.knows_group else self._memory(their_ring),
         )
 
-    def _memory(self, their_ring: Ring) -> Logbook | SavedMembers:
+    def _memory(self, their_ring: Ring) -> GroupView | SavedMembers:
         return self.recovery.report(their_ring)
 
     # --- taking over ------------------------------------------------------------------------
 
     def on_reply(self, now: int, source: int, reply: HandOverReply) -> bool:
-        """Record a reply; return whether it counts, and so its copies have to be stored."""
+        """Record a reply; return whether it counts, and so its copies have to be stored.
+
+        A reply that names a displaced peer unknown here does not count: that peer may have the
+        newest copy, and cannot be asked before it is listed.
+        """
         self._meet(now, source, reply.incarnation)
         ring = self.ring
         is_of_round = reply.round == self._round and source in self._asked
@@ -267,56 +385,89 @@ class HandOver:
             self._know_more.add(source)
         else:
             self._know_more.discard(source)
-        if reply.saved is not None:  # the sender does not know the group
-            self._hear(source, reply.saved)
-        elif reply.served or not reply.knows_more:
-            self.knows_group = True
+        self._hear(source, reply)
         self._awaited = None
         return True
 
-    def _hear(self, source: int, memory: Logbook | SavedMembers) -> None:
-        assert isinstance(memory, Logbook)
-        self.recovery.hear(source, memory)
+    def _hear(self, source: int, reply: HandOverReply) -> None:
+        """Record what a reply says about the group, and join the group if that is enough."""
+        if not self.knows_group:
+            assert not isinstance(reply.saved, SavedMembers)
+            self.recovery.hear(source, reply.saved, bool(reply.served) or not reply.knows_more)
+            self.knows_group = self.recovery.is_admitted
 
     def run_due(self, now: int, send: SendMessage) -> int:
         """Serve what has been handed over and ask for the rest; return when to go on."""
-        ring, patience = self.ring, self.recovery.patience
+        ring, due = self.ring, self._announce_term(now, send)
         if ring is None or not self.pending:
-            return NEVER
+            return due
         if not self.recovery.roster.is_founded:
             return now + 1
-        waited = now - self._ring_since
-        if rivals := self.recovery.rivals(ring):
-            if waited >= patience:
-                self._report(now, rivals, "outage")
-            return now + RESEND_TICKS
-        if self._has_met_nobody:
-            if self._may_go_on(now, ring):
-                self.knows_group, self._awaited = True, None
-            elif now - self._round > 2 * patience:  # another member may know the group by now
-                self._begin_round(now)
-        due = self._ask(now, ring, send)
-        if not self.pending:
-            self._report(now, [], "hand-over")
-        elif self._has_met_nobody:
-            if waited >= patience and not self._may_go_on(now, ring):
-                self._report(now, self.missing(), "outage")
-            return now + RESEND_TICKS  # a person may change the roster
-        elif silent := [p for p, tick in self._silent_since.items() if now - tick >= 2 * patience]:
-            self._report(now, sorted(silent), "hand-over")
+        if self._defers and not self._should_defer(ring):  # the roster has changed
+            self._awaited = None
+        due = min(due, self._ask(now, ring, send))
+        if self.state is State.RECOVERING:
+            return self._recover(now, ring, send)
+        self._poll_at = NEVER
+        self._report_silence(now)
         return due
 
-    def _may_go_on(self, now: int, ring: Ring) -> bool:
-        """Return whether the members may serve, though none of them knows the group."""
+    def _recover(self, now: int, ring: Ring, send: SendMessage) -> int:
+        """Go on if `recovery` allows it, else report the wait; return when to look again."""
         recovery = self.recovery
-        # A missing peer that runs gets as much time as a member, before it is removed.
-        has_waited = now - self._ring_since >= recovery.patience
-        return not recovery.missing(ring) or (has_waited and recovery.lacks_no_write(ring))
+        if not self._defers:
+            recovery.note_all_replied()
+        wait = self.outage_wait()
+        if not wait.missing:
+            self.knows_group, self._awaited = True, None
+            return self.run_due(now, send)
+        if wait.ends_at is not None and now >= wait.ends_at:
+            self._adopt_term(now, max(now, recovery.term + 1))
+            return self.run_due(now, send)
+        if now - self._changed_at >= recovery.patience:
+            self._report(now, wait.missing, "outage", wait.wiped)
+        self._poll(now, ring, send)
+        reports_at = self._changed_at + recovery.patience
+        return min(self._poll_at, reports_at) if reports_at > now else self._poll_at
 
-    def _report(self, now: int, awaited: list[int], reason: WaitReason) -> None:
-        if awaited != self._reported:
-            self._reported = awaited
-            self._emit(WaitChanged(now, self._peer, awaited, reason))
+    def _poll(self, now: int, ring: Ring, send: SendMessage) -> None:
+        """Ask some members again, at growing intervals: one may know the group by now."""
+        if now >= self._poll_at:
+            request = self._request(self.pending, ring, is_poll=self._defers)
+            neighbours = ring.shared_ranges(self._peer) or self._received
+            for peer in [ring.first] if self._defers else neighbours:
+                send(peer, request)
+        elif self._poll_at != NEVER:
+            return
+        self._poll_at = now + max(RESEND_TICKS, now - self._changed_at)
+
+    def _should_defer(self, ring: Ring) -> bool:
+        """Return whether to ask only the first member instead of all, as long as that one waits.
+
+        If 180 of 300 peers are back, 32,000 requests would show 180 times that too many are
+        missing.  The first member does ask all, and admits the others if it finds a way to go on.
+        """
+        is_follower = len(ring.members) > MANY_MEMBERS and self._peer != ring.first
+        return is_follower and not self.knows_group and self.recovery.looks_lasting(ring)
+
+    def _report_silence(self, now: int) -> None:
+        """Report the end of a wait, or the peers whose hand-over is long overdue."""
+        since = now - 2 * self.recovery.patience
+        if not self.pending:
+            self._report(now, [], "hand-over")
+        elif silent := [peer for peer, tick in self._silent_since.items() if tick <= since]:
+            self._report(now, sorted(silent), "hand-over")
+
+    def _report(
+        self, now: int, awaited: Sequence[int], reason: WaitReason, wiped: Sequence[int] = ()
+    ) -> None:
+        if (wait := (tuple(awaited), tuple(wiped))) != self._reported:
+            self._reported = wait
+            self._emit(WaitChanged(now, self._peer, list(awaited), reason, tuple(wiped)))
+
+    def _request(self, ranges: Ranges, ring: Ring, is_poll: bool = False) -> HandOverRequest:
+        incarnation = self._incarnations[self._peer]
+        return HandOverRequest(self._round, incarnation, ranges, ring, self.recovery.term, is_poll)
 
     def _ask(self, now: int, ring: Ring, send: SendMessage) -> int:
         """Take over what it can and send the requests that are due; return when the next are."""
@@ -324,11 +475,11 @@ class HandOver:
             self._awaited = self._take_over(ring)
             since = self._silent_since
             self._silent_since = {peer: since[peer] for peer in self._awaited if peer in since}
-        incarnation, asked = self._incarnations[self._peer], self._asked
+        asked = self._asked
         for peer, ranges in self._awaited.items():
             if peer not in asked or now - asked[peer] >= RESEND_TICKS:
                 asked[peer] = now
-                request = HandOverRequest(self._round, incarnation, ranges, ring)
+                request = self._request(ranges, ring)
                 send(peer, request)
                 for relay in self._relays(now, ring, peer):
                     send(relay, Relay(self._peer, peer, request))
@@ -345,18 +496,26 @@ class HandOver:
         return [one for one in dict.fromkeys(some) if one not in (peer, self._peer)]
 
     def _take_over(self, ring: Ring) -> dict[int, Ranges]:
-        """Serve the pending ranges that are handed over; return by peer those still awaited."""
+        """Serve the pending ranges that are handed over; return by peer those still awaited.
+
+        Usually the other replicas of a range name all its holders.  But say peers 5, 6 and 7 join
+        at tick 40 and become all replicas of a key of peers 1, 2 and 3.  From each other they would
+        learn that the key is missing, so they ask every member.
+        """
         awaited: dict[int, Ranges] = {}
-        waiting = NOWHERE
+        waiting, self._defers = NOWHERE, False
         for peer, ranges in self._holders(ring, self.pending).items():
             if missing := ranges - self._received.get(peer, NOWHERE):
                 awaited[peer] = missing
                 waiting |= missing
         # No replica serves these ranges, so any member may have been the last one to.
-        if orphaned := self.pending - self._vouched - waiting:
+        # A peer that has too few witnesses looks for them among all members, too.
+        if orphaned := self.pending - (self._vouched if self.knows_group else NOWHERE) - waiting:
+            self._defers = self._should_defer(ring)
+            members = [ring.first] if self._defers else ring.members
             # Replies of all members prove nothing while this list lacks some; until it has caught
             # up, ask only the peers that list more.
-            for peer in sorted(self._know_more & ring.listed) or ring.members:
+            for peer in sorted(self._know_more & ring.listed) or members:
                 received = NOWHERE if peer in self._know_more else self._received.get(peer, NOWHERE)
                 if peer != self._peer and (missing := orphaned - received):
                     awaited[peer] = awaited.get(peer, NOWHERE) | missing
@@ -369,5 +528,5 @@ class HandOver:
         return awaited
 
     def _is_last_group(self, ring: Ring) -> bool:
-        """Return whether all peers that may have served last are on `ring`."""
-        return not self.recovery.missing(ring)
+        """Return whether the members, which have all replied, may serve in the present term."""
+        return not self.recovery.wait(ring, self._changed_at).missing

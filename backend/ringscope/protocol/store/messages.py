@@ -45,9 +45,16 @@ class Promise(msgspec.Struct, frozen=True, gc=False):
     newest: Version = NO_VERSION
     exclusive: Version = NO_VERSION
 
+    def rejects(self, copy: Copy) -> bool:
+        """Return whether this promise forbids to confirm `copy`.
+
+        A blind writer relies only on the key's existence, so only tombstones break its promise.
+        """
+        return copy.version < (self.newest if copy.value is None else self.exclusive)
+
 
 class SavedMembers(NamedTuple):
-    """The member list that a peer had when it went down in `tick`; it survives every restart.
+    """The member list that a peer had when it went down in `tick`.
 
     bits: one per peer, since thousands may crash at once.
     """
@@ -61,13 +68,13 @@ class SavedMembers(NamedTuple):
         return listed_peers(self.bits)
 
 
-class Logbook(msgspec.Struct, frozen=True, gc=False):
-    """What a peer remembers of the group; it survives every restart.  See `recovery`.
+class GroupView(msgspec.Struct, frozen=True, gc=False):
+    """A peer's last view of the group; see `recovery`.
 
-    ring: its last one in the group, which it had until `tick`.
-    met: by peer, the tick of the last hand-over to it.
-    whole_at: the last tick in which it served all its ranges.
-    is_wiped: it has lost its copies since then.
+    ring: the last ring that the peer had while it knew the group; tick: until when it had that.
+    met: by other peer, the tick of the last hand-over to that peer.
+    whole_at: the last tick in which the peer served all its ranges.
+    is_wiped: the peer has lost its disk, and has not served all its ranges since.
     """
 
     tick: int = -1
@@ -75,6 +82,19 @@ class Logbook(msgspec.Struct, frozen=True, gc=False):
     met: Mapping[int, int] = {}
     whole_at: int = -1
     is_wiped: bool = False
+
+
+class SavedView(GroupView, frozen=True, gc=False):
+    """What a peer keeps on its disk about the group; it is lost with the disk.
+
+    term: the latest term that the peer has heard of; ring_term: the term in which it had `ring`.
+    is_witness: no term that matters can have begun before the peer, with this disk, was on the
+    roster.  That is true of the first peers, and of any other once the group has admitted it.
+    """
+
+    term: int = 0
+    ring_term: int = 0
+    is_witness: bool = True
 
 
 class QueryRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
@@ -86,6 +106,7 @@ class QueryRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     deadline: tick in which the operation times out.
     repairs: the copy that it finds is to be written again, since no quorum has confirmed it.
     settles: no client has asked; a replica repairs a copy that the write `transaction` left.
+    insists: the coordinator has a promise but no quorum, and asks again for all leases.
     """
 
     kind: OperationKind
@@ -98,6 +119,7 @@ class QueryRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     repairs: bool = False
     operands: tuple[str, ...] = ()
     settles: bool = False
+    insists: bool = False
 
     @classmethod
     def of(cls, action: ClientOperation, version: Version) -> "QueryRequest":
@@ -143,6 +165,7 @@ class Reply(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     replicas: of the key, as the sender knows them.
     is_contested: the copy came after a newer version was announced, so it counts for no quorum.
     is_superseded: a writer has announced a version newer than the copy.
+    promise: the one that superseded the copy when the query came, unless it is to this query.
     """
 
     kind: ClassVar = "reply"
@@ -153,6 +176,7 @@ class Reply(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     replicas: Incarnations = {}
     is_contested: bool = False
     is_superseded: bool = False
+    promise: Promise | None = None
 
     @property
     def declines_repair(self) -> bool:
@@ -163,8 +187,8 @@ class Reply(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 def declining(repair: Version) -> Version:
     """Return the `Reply.asked` that declines a repair.
 
-    It is newer than the repair, so the coordinator queries again.  It belongs to no writer, so the
-    coordinator knows that it was not outbid, and makes that query an ordinary one.
+    It is newer than the repair, so the coordinator takes it for no promise.  It belongs to no
+    writer, so the coordinator knows that it was not outbid, and goes on without a repair.
     """
     return repair[TIME] + 1, NO_TRANSACTION, 0
 
@@ -229,8 +253,12 @@ class Transfer(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
         return tuple(key for key, _ in self.copies)
 
 
-class HandOverRequest(msgspec.Struct, frozen=True, gc=False):
-    """New replica to a peer that may have served these `ranges`; `ring`: that of the sender."""
+class HandOverRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
+    """New replica to a peer that may have served these `ranges`.
+
+    ring, term: those of the sender.  A peer replies only in this term.
+    is_poll: the sender has had a reply, and wants another only from a peer that knows the group.
+    """
 
     kind: ClassVar = "hand-over-request"
     keys: ClassVar[tuple[str, ...]] = ()
@@ -239,6 +267,8 @@ class HandOverRequest(msgspec.Struct, frozen=True, gc=False):
     incarnation: int
     ranges: Ranges
     ring: Ring
+    term: int = 0
+    is_poll: bool = False
 
 
 class HandOverReply(msgspec.Struct, frozen=True, gc=False):
@@ -257,13 +287,23 @@ class HandOverReply(msgspec.Struct, frozen=True, gc=False):
     served: Ranges
     displaced: Mapping[int, Ranges]
     knows_more: bool
-    saved: Logbook | SavedMembers | None
+    saved: GroupView | SavedMembers | None
     copies: tuple[tuple[str, Copy], ...] = ()
     promises: tuple[tuple[str, Promise], ...] = ()
 
     @property
     def keys(self) -> tuple[str, ...]:
         return tuple(key for key, _ in self.copies)
+
+
+class TermNotice(msgspec.Struct, frozen=True, gc=False):
+    """The term of the sender, for a peer that may be in an earlier one; see `recovery`."""
+
+    kind: ClassVar = "term"
+    keys: ClassVar[tuple[str, ...]] = ()
+    transaction: ClassVar = 0
+    term: int
+    wants_reply: bool = False
 
 
 class Relay(msgspec.Struct, frozen=True, gc=False):
@@ -273,7 +313,7 @@ class Relay(msgspec.Struct, frozen=True, gc=False):
     transaction: ClassVar = 0
     source: int
     target: int
-    message: HandOverRequest | HandOverReply
+    message: HandOverRequest | HandOverReply | TermNotice
 
     @property
     def keys(self) -> tuple[str, ...]:
@@ -313,8 +353,10 @@ class LeaveReply(msgspec.Struct, frozen=True, gc=False):
 
 StoreMessage: TypeAlias = (
     QueryRequest | WriteRequest | Reply | Digest | Offer | OfferReply | Transfer
-    | HandOverRequest | HandOverReply | Relay | LeaveTransfer | LeaveReply
+    | HandOverRequest | HandOverReply | TermNotice | Relay | LeaveTransfer | LeaveReply
 )  # fmt: skip
 StoreEnvelope: TypeAlias = Envelope[StoreMessage]
 #: Sends a message to the peer with this number.
 SendMessage: TypeAlias = Callable[[int, StoreMessage], None]
+#: The name in release 0.9.
+Logbook = GroupView

@@ -32,12 +32,12 @@ from ringscope.protocol.store.hand_over import HandOver
 from ringscope.protocol.store.messages import (
     Copy,
     Digest,
+    GroupView,
     HandOverReply,
     HandOverRequest,
     Incarnations,
     LeaveReply,
     LeaveTransfer,
-    Logbook,
     Offer,
     OfferReply,
     QueryRequest,
@@ -46,32 +46,34 @@ from ringscope.protocol.store.messages import (
     SavedMembers,
     StoreEnvelope,
     StoreMessage,
+    TermNotice,
     Transfer,
     Version,
     WriteRequest,
 )
-from ringscope.protocol.store.recovery import Recovery
+from ringscope.protocol.store.recovery import OutageRecovery
 from ringscope.protocol.store.replica import Replica
-from ringscope.protocol.store.roster import Roster
+from ringscope.protocol.store.roster import PeerRoster
 from ringscope.protocol.store.settling import Settler
 from ringscope.protocol.store.stabilisation import Stabiliser
 
 Emit = Callable[[AnyEvent], None]
 Post = Callable[[StoreEnvelope], None]
 #: The messages that a leaving peer still handles; none of them changes its copies.
-_WHILE_LEAVING = (Reply, HandOverRequest, Relay, LeaveTransfer, LeaveReply)
+_WHILE_LEAVING = (Reply, HandOverRequest, TermNotice, Relay, LeaveTransfer, LeaveReply)
 
 
 class LateStart(NamedTuple):
     """What a peer knows that starts in `tick`, when the store is in use.
 
-    saved, had_copies: when it crashed; rules 7 and 6 have these in place of the `logbook`.
+    view: from its disk.
+    saved, had_copies: as of its crash; rules 7 and 6 have these in place of the `view`.
     """
 
     tick: int = 0
     saved: SavedMembers = SavedMembers()
     had_copies: bool = False
-    logbook: Logbook = Logbook()
+    view: GroupView | None = None
 
 
 class KeyValueNode:
@@ -83,7 +85,7 @@ class KeyValueNode:
 
     #: Classes of its parts; `buggy_stores` replaces them.
     make_replica, make_coordinator, make_stabiliser = Replica, Coordinator, Stabiliser
-    make_hand_over = HandOver
+    make_hand_over, make_recovery = HandOver, OutageRecovery
 
     __slots__ = (
         "_emit",
@@ -104,7 +106,7 @@ class KeyValueNode:
     )
 
     def __init__(
-        self, peer: int, config: StoreConfig, roster: Roster, post: Post, emit: Emit,
+        self, peer: int, config: StoreConfig, roster: PeerRoster, post: Post, emit: Emit,
         late: LateStart | None = None,
     ) -> None:  # fmt: skip
         self._peer, self._roster = peer, roster
@@ -117,7 +119,7 @@ class KeyValueNode:
         self.stabiliser = self.make_stabiliser(peer, self.replica)
         self._settler = Settler(peer, self.replica)
         late = late or LateStart()
-        recovery = Recovery(peer, late.logbook, roster, config.t_cleanup)
+        recovery = self.make_recovery(peer, late.view, roster, config.t_cleanup)
         self.hand_over = self.make_hand_over(peer, late.tick, recovery, emit)
         self.decommission: Decommission | None = None
         #: Requests for keys that this peer does not serve yet: tick of arrival, sender, request.
@@ -132,6 +134,7 @@ class KeyValueNode:
             Transfer: self._on_transfer,
             HandOverRequest: self._on_hand_over_request,
             HandOverReply: self._on_hand_over,
+            TermNotice: self._on_term,
             Relay: self._on_relay,
             LeaveTransfer: self._on_leave_transfer,
             LeaveReply: self._on_leave_reply,
@@ -266,7 +269,7 @@ class KeyValueNode:
                     self._report(now, ended)
             else:
                 self._handlers[kind](now, envelope[0], envelope[2])
-        if hand_over.pending.bounds and not self.decommission:
+        if (hand_over.pending.bounds or hand_over.uninformed) and not self.decommission:
             wake = hand_over.run_due(now, self._send)
         if self._parked:
             self._unpark(now)
@@ -370,10 +373,12 @@ class KeyValueNode:
     def _on_hand_over_request(
         self, now: int, source: int, request: HandOverRequest, relay: int | None = None
     ) -> None:
-        if reply := self.hand_over.on_request(now, source, request):
+        reply = self.hand_over.on_request(now, source, request)
+        if isinstance(reply, HandOverReply):
             promises = self.replica.promises.items()
             binding = tuple(one for one in promises if key_position(one[0]) in reply.ranges)
             reply = replace(reply, copies=self.stabiliser.copies_in(reply.ranges), promises=binding)
+        if reply:
             self._send(source, reply)
             if relay:
                 self._send(relay, Relay(self._peer, source, reply))
@@ -383,8 +388,14 @@ class KeyValueNode:
             self._send(relay.target, relay)
         elif isinstance(relay.message, HandOverRequest):
             self._on_hand_over_request(now, relay.source, relay.message, source)
+        elif isinstance(relay.message, TermNotice):
+            self._on_term(now, relay.source, relay.message)
         elif not self.decommission:
             self._on_hand_over(now, relay.source, relay.message)
+
+    def _on_term(self, now: int, source: int, notice: TermNotice) -> None:
+        if reply := self.hand_over.on_term(now, source, notice):
+            self._send(source, reply)
 
     def _on_hand_over(self, now: int, source: int, reply: HandOverReply) -> None:
         if self.hand_over.on_reply(now, source, reply):

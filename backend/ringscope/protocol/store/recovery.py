@@ -1,124 +1,270 @@
-"""Recovery: when peers that have all been down may serve again.
+"""Recovery: when a peer that has started late may take its member list for that of the group.
 
-A peer that restarts cannot know what happened meanwhile.  Usually it meets a peer that has stayed
-up, and is handed its ranges.  If there is none, one rule decides: **those that are back go on as
-soon as the missing peers cannot have gone on without them.**  That is so in two cases:
+The peer knows the roster, its disk and its messages.  Usually it meets peers that know the group,
+and these *admit* it.  After an outage there are none, and the peers that are back go on as soon as
+the missing ones cannot have served without them.  That is so in two cases:
 
 - None is missing of the members that failed last (Skeen, 1985, "Determining the Last Process to
-  Fail").  A peer that has left is not missing, but anybody may have its copies.
+  Fail").  See `_may_have_served`.
 - The missing ones are too few for a quorum.  Then they have confirmed nothing by themselves, and a
-  peer that is back has every write and every promise on its disk.
-
-The same rule holds for the peer that they go on without, should it be alive and cut off: it does
-not go on with newcomers while those that it heard last have been restarted, and are a quorum.
+  peer that is back has every write and every promise on its disk.  See `_lacks_no_write`.
 
 A majority, as in Raft, would not be enough: this store goes on with any two peers that survive.
+
+In the second case a missing peer may be alive and out of reach, and notice nothing.  Two rules keep
+it from serving old copies:
+
+1. The others first begin a new *term*, named by its tick, and **all of them** write it to their
+   disks.  Replies of different terms form no quorum, and a peer that hears of a later term stops
+   serving until it is admitted and handed its ranges like a restarted one.
+2. One peer cannot admit others by its word alone.  That takes a quorum of *witnesses*: peers that
+   would have heard of a later term.  See `is_admitted`.
+
+Fewer peers than a quorum are missing when a term begins, so every quorum of witnesses has one that
+took part.  Hence the peers of an earlier term never become a quorum again.
+
+The examples below have quorums of two.
 """
+
+from collections.abc import Collection, Mapping, Sequence
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from ringscope.protocol.ring import Ring
-from ringscope.protocol.store.messages import Logbook
-from ringscope.protocol.store.roster import Roster
-
-#: Ticks beyond `T_CLEANUP` from the last heartbeat of a peer until it is removed.
-_REMOVAL_TICKS = 2
+from ringscope.protocol.store.messages import GroupView, SavedView
+from ringscope.protocol.store.roster import PeerRoster
 
 
-class Recovery:
-    """The logbook of one peer, and those of the others that do not know the group either.
+class OutageWait(NamedTuple):
+    """A peer serves nothing, since the `missing` ones may have served without it.
 
-    patience: ticks of silence after which a peer counts as crashed.
+    wiped: the members that have lost their disks.
+    ends_at: the tick in which it goes on without the missing; None: it does not by itself.
     """
 
-    def __init__(self, peer: int, logbook: Logbook, roster: Roster, patience: int) -> None:
+    missing: Sequence[int] = ()
+    wiped: Sequence[int] = ()
+    ends_at: int | None = None
+
+
+class Findings(NamedTuple):
+    """What follows from the views of all members; see the methods of the same names."""
+
+    may_have_served: list[int]
+    lacks_no_write: bool
+    wiped: list[int]
+
+
+class OutageRecovery:
+    """One peer's view of the group, and what the replies of a round have told it.
+
+    view: from its disk; None: it is one of the first peers, and starts for the first time.
+    patience: ticks of silence after which a peer counts as crashed.
+    term: the latest one that it has heard of.
+    """
+
+    def __init__(
+        self, peer: int, view: GroupView | None, roster: PeerRoster, patience: int
+    ) -> None:
         self.roster, self.patience = roster, patience
-        self._peer, self._logbook = peer, logbook
-        self._met = dict(logbook.met)
-        self._others: dict[int, Logbook] = {}
-        #: If it has been left alone and not served since: the peers that it heard last, and when.
-        self._last_heard: tuple[tuple[int, ...], int] = (), 0
-        #: The last results of `missing` and `lacks_no_write`, after the ring and the changes of the
-        #: roster that they are for.  A peer that waits asks again and again.
-        self._found: tuple[Ring, int, list[int], bool] | None = None
+        self._peer, self._view = peer, view or SavedView()
+        self.term = self._view.term if isinstance(self._view, SavedView) else 0
+        self._met = dict(self._view.met)
+        #: By peer that has replied and does not know the group either: its view.
+        self._views: dict[int, GroupView] = {}
+        #: The witnesses among the other peers that have replied.
+        self._witnesses: set[int] = set()
+        #: Whether a peer that knows the group has replied, and lists no member unknown here.
+        self._has_sponsor = False
+        #: The term in which the present members first had all replied without knowing the group.
+        self._idle_term: int | None = None
+        #: Caches, since a peer that waits asks and is asked again and again.
+        self._found: tuple[Ring, int, Findings] | None = None
+        self._report: tuple[Ring, GroupView] | None = None
 
     def state_for_hash(self) -> object:
         """Return the state that `state_hash` covers."""
-        return self.logbook(), self._others, self._last_heard
+        replies = self._views, sorted(self._witnesses), self._has_sponsor, self._idle_term
+        return self.view(), replies
 
-    # --- the own logbook --------------------------------------------------------------------
+    # --- the own view -----------------------------------------------------------------------
 
-    def logbook(self) -> Logbook:
-        """Return the logbook of this peer."""
-        return replace(self._logbook, met=dict(self._met))
+    def view(self) -> GroupView:
+        """Return the view of this peer, as it is on its disk."""
+        return replace(self._view, met=dict(self._met), term=self.term)
 
-    def report(self, ring: Ring) -> Logbook:
-        """Return the logbook for a peer with this `ring`, which asks its own members anyway."""
-        unlisted = sorted(self._met.keys() - ring.listed)
-        return replace(self._logbook, met={peer: self._met[peer] for peer in unlisted})
+    def report(self, ring: Ring) -> GroupView:
+        """Return the view for a peer with this `ring`, which asks its own members anyway."""
+        if self._report is None or self._report[0] is not ring:
+            met = {peer: self._met[peer] for peer in sorted(self._met.keys() - ring.listed)}
+            self._report = ring, replace(self._view, met=met)
+        return self._report[1]
 
     def note_ring(self, now: int, ring: Ring, is_whole: bool) -> None:
         """Note that this peer is in the group until `now`; is_whole: it serves all its ranges."""
-        self._logbook, self._found = replace(self._logbook, tick=now, ring=ring), None
+        view = replace(self._view, tick=now, ring=ring, ring_term=self.term, is_witness=True)
         if is_whole and len(ring.members) >= self.roster.smallest_group:
-            self._logbook = replace(self._logbook, whole_at=now, is_wiped=False)
-            self._last_heard = (), 0
-
-    def note_isolation(self, now: int, before: Ring) -> None:
-        """Note that it has just removed so many of the ring `before` that it cannot serve."""
-        self._last_heard = before.members, now - self.patience - _REMOVAL_TICKS
-
-    def rivals(self, ring: Ring) -> list[int]:
-        """Return the peers that may have gone on without this one since it was left alone."""
-        peers, since = self._last_heard
-        if not peers or len(absent := self.roster.peers - ring.listed) < self.roster.smallest_group:
-            return []
-        return sorted(p for p in peers if p in absent and self.roster.started[p] >= since)
+            # While a forgotten peer is listed, no new replica has taken its place.
+            whole_at = now if ring.listed <= self.roster.peers else view.whole_at
+            view = replace(view, whole_at=whole_at, is_wiped=False)
+        self._view, self._found, self._report, self._idle_term = view, None, None, None
 
     def note_hand_over(self, now: int, peer: int) -> None:
         """Note that `peer` may serve from now on, though it may not be on the last lists."""
-        self._met[peer], self._found = now, None
+        self._met[peer] = now
+        if self._report is None or peer not in self._report[0].listed:
+            self._report = None
+        if self._found and peer not in self._found[0].listed:
+            self._found = None
 
-    # --- those of the others ----------------------------------------------------------------
+    # --- the replies of a round -------------------------------------------------------------
 
-    def hear(self, peer: int, logbook: Logbook) -> None:
-        """Record the logbook in a reply of `peer`."""
-        self._others[peer], self._found = logbook, None
+    def begin_round(self) -> None:
+        """Forget the replies so far."""
+        self._views, self._witnesses, self._has_sponsor, self._found = {}, set(), False, None
 
-    def missing(self, ring: Ring) -> list[int]:
-        """Return the peers that may have served last and are not on `ring`, whose members have all
-        replied.
+    def hear(self, peer: int, view: GroupView | None, lists_no_more: bool) -> None:
+        """Record a reply of `peer`.
+
+        view: None if `peer` knows the group.
+        lists_no_more: the reply shows that `peer` knows of no holder that is unknown here.
         """
-        return self._find(ring)[0]
+        if view is None or _is_witness(view):
+            self._witnesses.add(peer)
+        if view is None:
+            self._has_sponsor |= lists_no_more
+            self._views.pop(peer, None)
+        elif self._views.get(peer) is view:
+            return
+        else:
+            self._views[peer] = view
+        self._found = None
 
-    def lacks_no_write(self, ring: Ring) -> bool:
-        """Return whether fewer peers than a quorum are absent from `ring`, or have lost disks."""
-        return self._find(ring)[1]
+    def note_all_replied(self) -> None:
+        """Note that all members have replied in the present term, and none has admitted it."""
+        if self._idle_term is None:
+            self._idle_term = self.term
 
-    def _find(self, ring: Ring) -> tuple[list[int], bool]:
+    def note_new_members(self) -> None:
+        """Note that a member has come, gone or restarted."""
+        self._idle_term = None
+
+    # --- the decisions ----------------------------------------------------------------------
+
+    @property
+    def is_admitted(self) -> bool:
+        """Whether a peer that knows the group has replied, and a quorum of witnesses.
+
+        Say peers 2 and 3 crash at tick 40, restart out of the reach of peer 1, and begin term 70.
+        Peer 1 only sees them gone.  If it admitted the newcomer 4 at tick 100, both pairs would
+        serve.  But peer 2 with its disk is a witness: it either brings term 70 along, or proves
+        that there is no such term.
+        """
+        witnesses = len(self._witnesses) + _is_witness(self._view)
+        return self._has_sponsor and witnesses >= self.roster.smallest_group
+
+    def wait(self, ring: Ring, since: int) -> OutageWait:
+        """Return for whom to wait, now that all members of `ring` have replied.
+
+        since: the tick of the last change of ring or term.  A missing peer that runs gets as much
+        time from then on as a member gets before it is removed.
+        """
+        found = self._find(ring)
+        if not found.may_have_served or (found.lacks_no_write and self._has_left_nobody_behind):
+            return OutageWait()
+        ends_at = since + self.patience if found.lacks_no_write else None
+        return OutageWait(found.may_have_served, found.wiped, ends_at)
+
+    def looks_lasting(self, ring: Ring) -> bool:
+        """Return whether the replies so far show missing peers that are enough for a quorum."""
+        if self._has_sponsor or self.roster.count_absent(ring) < self.roster.smallest_group:
+            return False
+        return bool(self._find(ring).may_have_served)
+
+    @property
+    def _has_left_nobody_behind(self) -> bool:
+        """Whether no missing peer can serve in the present term apart from the members.
+
+        Either a member serves in this term already, or the members have begun it together.  A term
+        that one of them merely brings along is not enough.  Say peers 1 and 2 begin term 70, peer 2
+        restarts, and meets only peer 3.  Peer 1 serves in term 70, so these two need a later one.
+        """
+        return self._has_sponsor or (self._idle_term is not None and self._idle_term < self.term)
+
+    def _find(self, ring: Ring) -> Findings:
         if self._found is None or self._found[:2] != (ring, self.roster.changes):
-            others = (self._others[peer] for peer in ring.members if peer in self._others)
-            logbooks = [self.report(ring), *others]
-            results = self._missing(ring, logbooks), self._lacks_no_write(ring, logbooks)
-            self._found = ring, self.roster.changes, *results
-        return self._found[2:]
+            views = {peer: self._views[peer] for peer in ring.members if peer in self._views}
+            views[self._peer] = self.report(ring)
+            self._found = ring, self.roster.changes, self._examine(ring, views)
+        return self._found[2]
 
-    def _missing(self, ring: Ring, logbooks: list[Logbook]) -> list[int]:
-        roster = self.roster
+    def _examine(self, ring: Ring, views: Mapping[int, GroupView]) -> Findings:
+        # A peer that the group went on without may have the latest tick, but not the latest term.
+        last_term = max(map(_ring_term, views.values()))
+        current = {peer: view for peer, view in views.items() if _ring_term(view) == last_term}
         # A list lacks a newcomer or a suspect for a while, so all the last ones count.
-        since = max(one.tick for one in logbooks) - self.patience
-        lists = {id(one.ring): one.ring for one in logbooks if one.ring and one.tick > since}
-        listed = {peer for one in logbooks for peer, tick in one.met.items() if tick > since}
-        listed.update(*(one.listed for one in lists.values()))
-        # Peers that were too few for a quorum were not the last to serve.
-        has_served = any(len(one.members) >= roster.smallest_group for one in lists.values())
-        return sorted(
-            (listed if has_served and listed <= roster.peers else roster.peers) - ring.listed
-        )
+        since = max(view.tick for view in current.values()) - self.patience
+        last, has_served = self._last_members(views.values(), since)
+        wiped = sorted(peer for peer, view in views.items() if view.is_wiped)
+        was_forgotten = any(view.ring and not _is_witness(view) for view in views.values())
+        is_known = has_served and not (wiped or was_forgotten or self._has_sponsor)
+        lacks_no_write = self._lacks_no_write(ring, len(wiped), last, current)
+        return Findings(self._may_have_served(ring, last, is_known), lacks_no_write, wiped)
 
-    def _lacks_no_write(self, ring: Ring, logbooks: list[Logbook]) -> bool:
+    def _last_members(self, views: Collection[GroupView], since: int) -> tuple[set[int], bool]:
+        """Return the peers that were listed or handed a range after the tick `since`, and whether
+        one of those lists was long enough for a quorum.
+        """
+        lists = {id(one.ring): one.ring for one in views if one.ring and one.tick > since}.values()
+        last = {peer for one in views for peer, tick in one.met.items() if tick > since}
+        last.update(*(one.listed for one in lists))
+        return last, any(len(one.members) >= self.roster.smallest_group for one in lists)
+
+    def _may_have_served(self, ring: Ring, last: set[int], is_known: bool) -> list[int]:
+        """Return the peers outside `ring` that may have served after its members.
+
+        Whoever served later was admitted by one of the `last` members, whose view would show it.
+        So if peers 4 and 5 crash at tick 40 and peers 1 to 3 at tick 100, these three need nobody.
+
+        Else the whole roster counts, since the last members are not known (`is_known`):
+
+        - A view is lost.  Peer 3 may have outlived peers 1 and 2, gone on with peer 4, and then
+          lost its disk.  Or it has left, or is forgotten.
+        - A member was forgotten, and is back.  Peers 4 and 5 may have gone on for that very reason.
+        - The last list is too short to have served.  If peer 1 was left alone, peers 2 and 3 may
+          have gone on without it later.
+        - A member knows the group, and has too few witnesses.
+        """
+        roster = self.roster.peers
+        return sorted((last if is_known and last <= roster else roster) - ring.listed)
+
+    def _lacks_no_write(
+        self, ring: Ring, wiped: int, last: set[int], views: Mapping[int, GroupView]
+    ) -> bool:
+        """Return whether every confirmed write is on the disk of a member of `ring`.
+
+        A quorum has stored such a write.  So it is enough that fewer peers are missing or `wiped`:
+        if peers 1 and 2 confirm a write and peer 1 is missing, peer 2 must have kept its disk.
+
+        A holder that is struck off the roster is not counted as missing.  If peer 2 is forgotten at
+        tick 50, only peer 1 has that write until a new replica is handed the key.  So the `last`
+        members must have served all their ranges since tick 50, and so must a quorum.
+        """
         roster = self.roster
-        unaccounted = len(roster.peers - ring.listed) + sum(one.is_wiped for one in logbooks)
-        whole_at = min((one.whole_at for one in logbooks if one.ring), default=-1)
-        had_all_copies = whole_at > roster.thinned + self.patience
-        return had_all_copies and unaccounted < roster.smallest_group <= len(ring.members)
+        unaccounted = roster.count_absent(ring) + wiped
+        whole_at = {peer: view.whole_at for peer, view in views.items()}
+        whole = {peer for peer in ring.members if whole_at.get(peer, -1) > roster.thinned}
+        return unaccounted < roster.smallest_group <= len(whole) and last & ring.listed <= whole
+
+
+def _is_witness(view: GroupView) -> bool:
+    return isinstance(view, SavedView) and view.is_witness
+
+
+def _ring_term(view: GroupView) -> int:
+    return view.ring_term if isinstance(view, SavedView) else 0
+
+
+#: The name in release 0.9.
+Recovery = OutageRecovery

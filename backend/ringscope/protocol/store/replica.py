@@ -18,8 +18,9 @@ from ringscope.protocol.store.messages import (
 
 #: Ticks that a replica keeps a key for one writer; its write takes two to arrive.
 LEASE_TICKS = 4
-#: Ticks from the reply to a query until the write is confirmed, if nothing delays it.
-WRITE_TICKS = 3
+#: Ticks from the reply to a query until the write arrives, and until it is confirmed, if nothing
+#: delays it.
+ARRIVAL_TICKS, WRITE_TICKS = 2, 3
 _NO_PROMISE = Promise()
 
 
@@ -41,16 +42,21 @@ class Replica:
     The reply also grants a lease: queries of other writers wait until the write arrives, at most
     `LEASE_TICKS`.  Leases only keep writers from outbidding each other.  Blind writes share theirs,
     and a writer that cannot finish in time gets none.  A repair takes the lease from a client's
-    write, which would find the same unconfirmed copy; other repairs wait for it, and are declined.
+    write that has not come in `ARRIVAL_TICKS`, since that writer has probably found the same
+    unconfirmed copy.  Other repairs wait for the repair, and are declined.  A query that
+    insists ends the lease of any older writer; see `Coordinator._insist`.
 
     Invariants for each key:
 
     - The versions of its promise only grow, and so does that of its copy until it is dropped.
     - A copy that is stored in spite of a promise is contested, and counts for no quorum.
-    - A key with a lease has a promise, and only a key with a lease has waiting queries.
+    - A key with a lease or with waiting queries has a promise.
 
     `changed`: keys changed since the caller last cleared it, with the version before (or None).
     """
+
+    #: Whether it fills in `Reply.promise`.
+    shows_promises = True
 
     __slots__ = (
         "_answered",
@@ -59,6 +65,7 @@ class Replica:
         "_leases",
         "_repaired",
         "_waiting",
+        "_write_due",
         "changed",
         "contested",
         "copies",
@@ -72,6 +79,8 @@ class Replica:
         #: Keys whose copy came in spite of a promise; see `Reply.is_contested`.
         self.contested: set[str] = set()
         self._leases: dict[str, Lease] = {}
+        #: By key: when the write of the last client that got a promise arrives, if there is one.
+        self._write_due: dict[str, int] = {}
         #: Keys whose last lease was for a repair.
         self._repaired: set[str] = set()
         #: By key: the newest repair that a write has made needless.
@@ -84,6 +93,9 @@ class Replica:
 
     def state_for_hash(self) -> tuple[object, ...]:
         """Return the state that `state_hash` covers."""
+        return *self._hashed(), self._write_due
+
+    def _hashed(self) -> tuple[object, ...]:
         answered = sorted(self._answered), sorted(self._answered_earlier)
         promises = self.promises, sorted(self.contested), sorted(self._repaired), self._declined
         return self.copies, self.changed, self._leases, self._waiting, answered, promises
@@ -94,6 +106,8 @@ class Replica:
         """Return the reply to a query; None: it waits for the lease of another writer."""
         key, version, held = request.key, request.version, self.copies.get(request.key)
         promise, stored = self.promises.get(key, _NO_PROMISE), held.version if held else NO_VERSION
+        if request.insists and version >= promise.newest:
+            self._end_lease(key, now)
         if request.repairs and self._declines(request, now):
             version = declining(version)
         elif request.repairs or OPERATIONS[request.kind].writes:
@@ -104,18 +118,47 @@ class Replica:
             is_outbid = stored > version or rival > version
             if is_outbid:
                 version = max(stored, newest)
-            elif self._take_lease(request, held, now):
+            elif self._take_turn(request, held, now):
                 self.promises[key] = Promise(newest, version if exclusive else promise.exclusive)
             else:
                 self._waiting.setdefault(key, {})[request.transaction] = now, source, request
                 return None
         is_contested, is_superseded = key in self.contested, promise.newest > stored
-        return Reply(request.transaction, version, held, replicas, is_contested, is_superseded)
+        is_shown = is_superseded and self.shows_promises and promise.newest != request.version
+        shown = promise if is_shown else None
+        return Reply(
+            request.transaction, version, held, replicas, is_contested, is_superseded, shown
+        )
 
     def _declines(self, repair: QueryRequest, now: int) -> bool:
         """Return whether a repair would hold up other writers for nothing."""
         is_needless = repair.version <= self._declined.get(repair.key, NO_VERSION)
         return is_needless or now + WRITE_TICKS > repair.deadline
+
+    def _take_turn(self, request: QueryRequest, held: Copy | None, now: int) -> bool:
+        """Return whether to promise now.  A repair lets a write arrive that may be on its way.
+
+        Say an update gets its replies at tick 59, and the repair of a read arrives at tick 60.  A
+        promise to the repair would reject the write at tick 61, and a write is never tried again.
+        The copy here does not tell whether a writer goes on to write, so the repair waits for any
+        writer; later writers wait for the repair.  Waiting is safe: to a coordinator it is the same
+        as a slow network.
+        """
+        key = request.key
+        if request.repairs:
+            return now >= self._write_due.get(key, now) and self._take_lease(request, held, now)
+        if key in self._waiting and not request.insists and self._repair_waits(request, now):
+            return False
+        if has_turn := self._take_lease(request, held, now):
+            self._write_due[key] = now + ARRIVAL_TICKS
+        return has_turn
+
+    def _repair_waits(self, writer: QueryRequest, now: int) -> bool:
+        """Return whether the repair of another operation waits for the key of `writer`."""
+        return any(
+            query.repairs and transaction != writer.transaction and now - since < LEASE_TICKS
+            for transaction, (since, _, query) in self._waiting[writer.key].items()
+        )
 
     def _take_lease(self, request: QueryRequest, held: Copy | None, now: int) -> bool:
         """Return whether it is this writer's turn; if it is going to write, keep the key for it."""
@@ -157,17 +200,22 @@ class Replica:
     def rejects(self, key: str, copy: Copy) -> bool:
         """Return whether a promise forbids to confirm `copy`.
 
-        A blind writer relies only on the key's existence, so only tombstones break its promise.
+        Say peers 1 and 2 tell a create at tick 40 that the key is missing, and peers 2 and 3 tell
+        a second create the same at tick 41.  If peer 2 still confirmed the first, both would
+        succeed.
         """
-        promise = self.promises.get(key, _NO_PROMISE)
-        return copy.version < (promise.newest if copy.value is None else promise.exclusive)
+        return self.promises.get(key, _NO_PROMISE).rejects(copy)
 
     def is_contested(self, key: str) -> bool:
         """Return whether the copy of `key` came in spite of a promise."""
         return key in self.contested
 
     def inherit(self, key: str, promise: Promise) -> None:
-        """Take over the promise of a former replica."""
+        """Take over the promise of a former replica.
+
+        Say peers 1 and 2 promise a key to a create at tick 40, and peer 4 replaces peer 1 at tick
+        42.  Without the promise, peers 3 and 4 could confirm an older create that was delayed.
+        """
         own = self.promises.get(key, _NO_PROMISE)
         self.promises[key] = Promise(
             max(own.newest, promise.newest), max(own.exclusive, promise.exclusive)
@@ -187,7 +235,12 @@ class Replica:
         return is_first
 
     def store(self, key: str, copy: Copy) -> bool:
-        """Store `copy` if it is newer than the one here; return whether it was."""
+        """Store `copy` if it is newer than the one here; return whether it was.
+
+        A copy that a promise rejects can still arrive by stabilisation, and may be a confirmed
+        one, so it is kept.  But it is contested: if it counted, a read could settle a value at
+        tick 42 that the writer, told of the copy before it at tick 40, then overwrites unseen.
+        """
         held = self.copies.get(key)
         if held is not None and held.version >= copy.version:
             return False
@@ -209,7 +262,7 @@ class Replica:
         if lease := self._leases.get(key):
             if self._outlasts_write(key, lease):
                 return []
-            self._leases[key] = Lease(lease.version, now, lease.since)
+            self._end_lease(key, now)
         if key not in self._waiting:
             return []
         waiting = self._waiting.pop(key).values()
@@ -218,6 +271,11 @@ class Replica:
         return [
             (source, request) for since, source, request in waiting if now - since < LEASE_TICKS
         ]
+
+    def _end_lease(self, key: str, now: int) -> None:
+        """Safe at any time: the promise to the holder stays."""
+        if lease := self._leases.get(key):
+            self._leases[key] = Lease(lease.version, now, lease.since)
 
     def _outlasts_write(self, key: str, lease: Lease) -> bool:
         """Return whether a newer blind write shares the lease, and has not arrived yet."""
@@ -231,7 +289,10 @@ class Replica:
     def expire_leases(self, tick: int) -> None:
         """Delete leases granted before `tick`, and answers recorded before the previous call."""
         self._answered_earlier, self._answered = self._answered, set()
-        if self._leases or self._waiting:
+        if self._leases or self._waiting or self._write_due:
             leases = {key: lease for key, lease in self._leases.items() if lease.since >= tick}
-            self._leases = leases
-            self._waiting = {key: some for key, some in self._waiting.items() if key in leases}
+            dues = {key: due for key, due in self._write_due.items() if due >= tick}
+            self._leases, self._write_due = leases, dues
+            self._waiting = {
+                key: some for key, some in self._waiting.items() if key in leases or key in dues
+            }

@@ -15,7 +15,7 @@ from msgspec.structs import astuple, replace
 
 from ringscope.actions.operations import OPERATIONS
 from ringscope.protocol.ring import FULL_CIRCLE, ReplicaSet, Ring, key_position, peer_positions
-from ringscope.protocol.store.coordinator import NEVER, Coordinator, PendingOperation, StoreConfig
+from ringscope.protocol.store.coordinator import NEVER, PendingOperation, StoreConfig
 from ringscope.protocol.store.messages import (
     NO_VERSION,
     TIME,
@@ -32,8 +32,9 @@ from ringscope.protocol.store.messages import (
 )
 from ringscope.protocol.store.node import Emit, LateStart, Post
 from ringscope.protocol.store.replica import LEASE_TICKS, Lease, Replica
-from ringscope.protocol.store.roster import Roster
+from ringscope.protocol.store.roster import PeerRoster
 from ringscope.protocol.store.rules7 import KeyValueNode7
+from ringscope.protocol.store.rules8 import Coordinator8
 from ringscope.protocol.store.stabilisation import (
     OFFER_RETRY_TICKS,
     UNDECIDED_TICKS,
@@ -88,7 +89,7 @@ class Replica6(Replica):
         return False
 
 
-class Coordinator6(Coordinator):
+class Coordinator6(Coordinator8):
     """Every reply counts, and a repair has no query of its own."""
 
     __slots__ = ()
@@ -239,7 +240,7 @@ class KeyValueNode6(KeyValueNode7):
     __slots__ = ()
 
     def __init__(
-        self, peer: int, config: StoreConfig, roster: Roster, post: Post, emit: Emit,
+        self, peer: int, config: StoreConfig, roster: PeerRoster, post: Post, emit: Emit,
         late: LateStart | None = None,
     ) -> None:  # fmt: skip
         super().__init__(peer, config, roster, post, emit)

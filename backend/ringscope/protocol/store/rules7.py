@@ -1,4 +1,6 @@
-"""The store of rules 7, as its differences from today's.  Stored runs depend on every line.
+"""The store of rules 7, as its differences from that of rules 8.
+
+Stored runs depend on every line.
 
 It has no roster.  A quorum is at most the largest group that a peer has seen, and after an outage
 of the whole group it waits for all members that failed last, also for those that have left since.
@@ -10,14 +12,15 @@ from collections.abc import Iterable
 
 from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.coordinator import NEVER, StoreConfig, effective_quorum
-from ringscope.protocol.store.hand_over import HandOver
-from ringscope.protocol.store.messages import Logbook, Promise, SavedMembers, SendMessage
-from ringscope.protocol.store.node import Emit, KeyValueNode, LateStart, Post
+from ringscope.protocol.store.messages import GroupView, Promise, SavedMembers, SendMessage
+from ringscope.protocol.store.node import Emit, LateStart, Post
+from ringscope.protocol.store.recovery import OutageWait
 from ringscope.protocol.store.replica import Replica
-from ringscope.protocol.store.roster import Roster
+from ringscope.protocol.store.roster import PeerRoster
+from ringscope.protocol.store.rules8 import HandOver8, KeyValueNode8, Replica8
 
 
-class Replica7(Replica):
+class Replica7(Replica8):
     """A promise that it is handed contests its copy, even if it has made that promise itself."""
 
     __slots__ = ()
@@ -27,16 +30,17 @@ class Replica7(Replica):
         self._contest(key)
 
 
-class HandOver7(HandOver):
+class HandOver7(HandOver8):
     """saved: the newest member list from a disk that it has heard of, at first its own."""
 
     saved = SavedMembers()
 
     def state_for_hash(self) -> object:
-        return self._state(self.saved)
+        return self._hashed(self.saved)
 
-    def missing(self) -> list[int]:
-        return [peer for peer in self.saved.members if self.ring and peer not in self.ring.listed]
+    def outage_wait(self) -> OutageWait:
+        ring = self.ring
+        return OutageWait([peer for peer in self.saved.members if ring and peer not in ring.listed])
 
     def run_due(self, now: int, send: SendMessage) -> int:
         return self._ask(now, self.ring, send) if self.ring and self.pending else NEVER
@@ -50,7 +54,7 @@ class HandOver7(HandOver):
     def _memory(self, their_ring: Ring) -> SavedMembers:
         return self.saved
 
-    def _hear(self, source: int, memory: Logbook | SavedMembers) -> None:
+    def _remember(self, source: int, memory: GroupView | SavedMembers) -> None:
         assert isinstance(memory, SavedMembers)
         self.saved = max(self.saved, memory)
 
@@ -61,7 +65,7 @@ class HandOver7(HandOver):
         return bool(self.saved.bits) and not self.missing()
 
 
-class KeyValueNode7(KeyValueNode):
+class KeyValueNode7(KeyValueNode8):
     """Remembers the largest number of members that it has seen."""
 
     make_replica: type[Replica] = Replica7
@@ -71,7 +75,7 @@ class KeyValueNode7(KeyValueNode):
     __slots__ = ("_max_members",)
 
     def __init__(
-        self, peer: int, config: StoreConfig, roster: Roster, post: Post, emit: Emit,
+        self, peer: int, config: StoreConfig, roster: PeerRoster, post: Post, emit: Emit,
         late: LateStart | None = None,
     ) -> None:  # fmt: skip
         super().__init__(peer, config, roster, post, emit, late)

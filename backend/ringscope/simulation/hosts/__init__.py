@@ -1,23 +1,50 @@
 """Hosts: all that a cluster knows of its peers.  `host` has the interface.
 
-Another kind of peer is a subclass of `Host`, its `Capabilities`, and a line in `new_host`.
+Another kind of peer is a subclass of `Host`, and a line in `_HOSTS`.
 """
 
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from ringscope.scenario import Scenario
-from ringscope.simulation.hosts.host import Host, Ports
-from ringscope.simulation.hosts.node_host import NodeHost
+from ringscope.scenario.capabilities import PeerKind
 from ringscope.simulation.hosts.store_host import StoreHost
 from ringscope.simulation.hosts.store_host7 import StoreHost7
+from ringscope.simulation.hosts.store_host8 import StoreHost8
 
 
-def new_host(scenario: Scenario, seed: int, ports: Ports) -> Host[Any]:
-    """Return the host for the peers of a run; it has none until `Host.grow`."""
-    if scenario.code is None:
-        return (StoreHost if scenario.rules > 7 else StoreHost7)(scenario, seed, ports)
-    if scenario.code.language == "C++":
-        from ringscope.simulation.hosts.cpp_host import CppHost  # other runs need none of it
+def _node_host(scenario: Scenario) -> type:
+    from ringscope.simulation.hosts.node_host import NodeHost  # only Python nodes need it
 
-        return CppHost(scenario, seed, ports)
-    return NodeHost(scenario, scenario.code, seed, ports)
+    return NodeHost
+
+
+def _cpp_host(scenario: Scenario) -> type:
+    from ringscope.simulation.hosts.cpp_host import CppHost, CppStoreHost  # only C++ needs them
+
+    return CppHost if scenario.membership == "NODE" else CppStoreHost
+
+
+def _program_host(scenario: Scenario) -> type:
+    from ringscope.simulation.hosts.program_host import ProgramHost  # only programs need it
+
+    return ProgramHost
+
+
+#: The hosts of the built-in store under older rules.
+_OLDER_STORES = {6: StoreHost7, 7: StoreHost7, 8: StoreHost8}
+#: By kind of peer, what returns its host's class for a scenario.
+_HOSTS: Mapping[PeerKind, Callable[[Scenario], type]] = {
+    "store": lambda scenario: _OLDER_STORES.get(scenario.rules, StoreHost),
+    "Python": _node_host,
+    "C++": _cpp_host,
+    "program": _program_host,
+}
+
+
+def host_class(scenario: Scenario) -> type[Any]:
+    """Return the subclass of `Host` for the peers of a run.
+
+    It is called with the scenario, the seed and `Ports`, and has no peers until `Host.grow`.
+    """
+    return _HOSTS[scenario.capabilities.kind](scenario)

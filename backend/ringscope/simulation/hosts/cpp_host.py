@@ -5,8 +5,9 @@ That order is, in each tick: all peers receive MP1's messages; from the last pee
 `checkMessages`; then the clients.  Messages are received newest first.
 """
 
+from array import array
 from collections.abc import Callable, Container, Iterable, Mapping, Sequence
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, cast
 
 from ringscope.actions.operations import ClientOperation
 from ringscope.emulnet.message import Envelope
@@ -17,11 +18,15 @@ from ringscope.nodes.cpp.messages import CppMessage
 from ringscope.nodes.cpp.peer import CppPeer
 from ringscope.nodes.cpp.process import Launch, Process, ProcessEndedError
 from ringscope.nodes.cpp.results import LoggedClients
+from ringscope.nodes.cpp.variables import PeerVariables
 from ringscope.protocol.membership.lists import DOWN
 from ringscope.protocol.store.coordinator import NEVER
 from ringscope.scenario import Scenario, course_driver
+from ringscope.scenario.rules import FINE_CLOCK
+from ringscope.simulation.hosts.course_host import CourseHost
 from ringscope.simulation.hosts.host import Host, Inbox, Ports
 from ringscope.simulation.hosts.logged_lists import LoggedLists
+from ringscope.simulation.member_lists import MemberLists
 
 
 class CppCall(NamedTuple):
@@ -29,6 +34,7 @@ class CppCall(NamedTuple):
 
     transaction: the client operation that it was for; 0: none.
     records: what the driver reported of it; sent, events: what came of these.
+    place: of the message in the inbox, in the order of receiving; -1: none.
     """
 
     tick: int
@@ -39,24 +45,27 @@ class CppCall(NamedTuple):
     records: list[wire.Record]
     sent: list[Envelope[CppMessage]]
     events: list[AnyEvent]
+    place: int = -1
 
 
-class CppHost(Host[CppPeer]):
+class CppHost(CourseHost[CppPeer]):
     """Runs all peers in one process of the solution's program, and is their `CppEnvironment`.
 
     launch: how that process is started; it may be replaced before the first tick.
+    conf: what the student's `Params` reads.
     watcher: gets each call in the ticks `watched`, for explanations and checks.
     """
 
     follows_rings = False
-    group: LoggedLists
+    lists: type[MemberLists] = LoggedLists
+    _options = 0
 
     def __init__(self, scenario: Scenario, seed: int, ports: Ports) -> None:
         code = scenario.code
         assert isinstance(code, CppCode)
-        group = LoggedLists(scenario.peers, scenario, scenario.ticks, seed)
-        super().__init__(scenario.capabilities, group)
-        self.code, self._seed, self._conf = code, seed, _course_conf(scenario)
+        group = self.lists(scenario.peers, scenario, scenario.ticks, seed)
+        super().__init__(scenario, group)
+        self.code, self._seed, self.conf = code, seed, _course_conf(scenario)
         self._post, self._emit, self.clock = ports.post, ports.emit, ports.clock
         self.clients = LoggedClients(scenario.operation_timeout, self.emit, self._is_held)
         self.requests: list[tuple[wire.Call, int]] = []
@@ -68,7 +77,7 @@ class CppHost(Host[CppPeer]):
         first, end = (tick + scenario.schedule_delay for tick in course_driver.LOSS_TICKS)
         self._lossy = range(first, end if scenario.drop_messages else 0)
         self._process: Process | None = None
-        self._is_closed = False
+        self._is_closed, self._has_fine_clock = False, scenario.rules >= FINE_CLOCK
         self._crashes: list[wire.Call] = []  # of peers that the program still takes for running
         self._gossip: list[Envelope[Any]] = []
         self._failed: list[int] = []
@@ -100,12 +109,11 @@ class CppHost(Host[CppPeer]):
         calls, self._crashes = self._crashes, []
         loops: list[wire.Call] = []
         rings: list[wire.Call] = []
-        received = self.group.arrived = [0] * len(nodes)
+        received = cast(LoggedLists, self.group).arrived = [0] * len(nodes)
         for peer, inbox in inboxes.items():
             node, time = nodes[peer - 1], clock(peer)
             if node.is_new:
-                node.is_new = False
-                calls.append((wire.CONSTRUCT, peer, time, [b""] * node.keeps_keys))
+                calls.append(self._construction(peer))
                 loops.append((wire.NODE_START, peer, time, ()))
             else:
                 loops.append((wire.FINISH if node.is_leaving else wire.NODE_LOOP, peer, time, ()))
@@ -117,6 +125,10 @@ class CppHost(Host[CppPeer]):
         self._make(now, calls + rings if now >= self._store_from else calls, inboxes)
         sent, self._gossip = self._gossip, []
         return sent
+
+    def _construction(self, peer: int) -> wire.Call:
+        (node := self.nodes[peer - 1]).is_new = False
+        return wire.CONSTRUCT, peer, self.clock(peer), [b""] if node.keeps_keys else []
 
     def start(self, now: int, peer: int, keep: bool) -> int:
         """Start a peer; the store gives it a turn in each tick."""
@@ -150,7 +162,7 @@ class CppHost(Host[CppPeer]):
         if self.reports_prints:
             for node in self.nodes:
                 node.end_line()
-        if now == self._last_tick:
+        if now == self._last_tick and self.ends_with_run:
             self.close()
         failed, self._failed = self._failed, []
         return [peer for peer in failed if self.group.state[peer - 1] != DOWN]
@@ -166,6 +178,18 @@ class CppHost(Host[CppPeer]):
         call = wire.FIND_NODES, peer, self.clock(peer), [wire.argument(key)]
         records = self._make(now, [call], {peer: ()})
         return next((record[1] for record in records if record[0] == wire.ANSWER), [])
+
+    def variables(self, now: int, peer: int) -> PeerVariables | None:
+        """Return the variables of a peer; None if it does not run, or the process has ended.
+
+        The look uses the heap, so a cluster that is looked at must serve nothing else.
+        """
+        is_there = peer <= len(self.nodes) and not self.nodes[peer - 1].is_new
+        if self._process is None or self._is_closed or not is_there:
+            return None
+        call = wire.SHOW_MEMBER, peer, self.clock(peer), ()
+        answers = (one[1] for one in self._exchange(now, [call], False) if one[0] == wire.ANSWER)
+        return next((PeerVariables.of(one, self.nodes[peer - 1].table) for one in answers), None)
 
     # --- calls and their records ----------------------------------------------------------------
 
@@ -203,7 +227,7 @@ class CppHost(Host[CppPeer]):
                 if is_watched:
                     self._events, name = [], wire.FUNCTIONS[step]
                     watched.append(
-                        CppCall(now, peer, name, transaction, handled, [], [], self._events)
+                        CppCall(now, peer, name, transaction, handled, [], [], self._events, place)
                     )
                 continue
             else:
@@ -224,10 +248,15 @@ class CppHost(Host[CppPeer]):
         if self._is_closed:
             raise RuntimeError(f"the process of {self.code.name} has ended with its run")
         if self._process is None:
-            self._process = Process(self.code.program(), self._seed, self._conf, self.launch)
-        options = wire.TELLS_ALL * tells_all + wire.TELLS_PRINTS * self.reports_prints
-        options += wire.IS_LOSSY * (now in self._lossy)
-        options += wire.TELLS_LISTS * (not self.code.logs_members)
+            self._process = Process(self.code.program(), self._seed, self.conf, self.launch)
+        wanted = {
+            wire.HAS_FINE_CLOCK: self._has_fine_clock,
+            wire.TELLS_ALL: tells_all,
+            wire.TELLS_PRINTS: self.reports_prints,
+            wire.IS_LOSSY: now in self._lossy,
+            wire.TELLS_LISTS: not self.code.logs_members,
+        }
+        options = self._options + sum(option for option, is_on in wanted.items() if is_on)
         try:
             return self._process.exchange(now, len(self.nodes), options, calls)
         except ProcessEndedError as error:
@@ -251,7 +280,7 @@ class CppHost(Host[CppPeer]):
 
     def take_members(self, now: int, peer: int, members: Iterable[int], has_joined: bool) -> None:
         """Take over the member list of a peer."""
-        for event in self.group.take_listed(now, peer, members, has_joined):
+        for event in cast(LoggedLists, self.group).take_listed(now, peer, members, has_joined):
             self.emit(event)
 
     def on_error(self, error: NodeFailed) -> None:
@@ -259,6 +288,36 @@ class CppHost(Host[CppPeer]):
         if error.peer not in self._failed:
             self.emit(error)
             self._failed.append(error.peer)
+
+
+class CppStoreHost(CppHost):
+    """Runs only a solution's MP2: a built-in protocol fills `memberList`, as the staff's MP1 does.
+
+    On the usual network, what `updateRing` sends arrives in the next tick.
+    """
+
+    lists, _options = MemberLists, wire.WITHOUT_MP1
+    new_network = staticmethod(Host.new_network)  # type: ignore[assignment]
+
+    def own_membership_turns(self, *_: Any) -> None:  # type: ignore[override]
+        """They have none."""
+
+    def take_members(self, now: int, peer: int, members: Iterable[int], has_joined: bool) -> None:
+        """The lists do not follow what the store logs."""
+
+    def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
+        """Give each peer its members, run `updateRing`, and then the store's turns."""
+        calls, self._crashes = self._crashes, []
+        for peer in inboxes:
+            node, time, ring = self.nodes[peer - 1], self.clock(peer), self.group.ring(peer - 1)
+            if node.is_new:
+                calls.append(self._construction(peer))
+            if ring is not None:
+                numbers = array("i", sorted(ring.listed)).tobytes()
+                calls.append((wire.TAKE_MEMBERS, peer, time, [numbers]))
+                calls.append((wire.UPDATE_RING, peer, time, ()))
+        self._make(now, calls, inboxes)
+        return super().turns(now, inboxes)
 
 
 def _course_conf(scenario: Scenario) -> str:

@@ -11,14 +11,21 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Generic, NamedTuple, Protocol, TypeAlias, TypeVar
 
+from ringscope.emulnet.emulnet import EmulNet
+from ringscope.emulnet.layer_queue import PeerMask
 from ringscope.emulnet.message import Envelope
+from ringscope.faults.fault import Fault
+from ringscope.nodes.cpp.variables import PeerVariables
 from ringscope.nodes.look_view import LookView
+from ringscope.nodes.node import Node
+from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.coordinator import NEVER
 from ringscope.protocol.store.messages import Copy, QueryRequest
 from ringscope.protocol.store.node import Emit
+from ringscope.scenario import Scenario
 from ringscope.scenario.capabilities import Capabilities
-from ringscope.simulation.member_lists import MemberLists
+from ringscope.simulation.member_lists import MemberLists, TickResults
 
 Inbox: TypeAlias = Sequence[Envelope[Any]]
 
@@ -66,9 +73,6 @@ class HostedNode(Protocol):
     ) -> int:
         """Coordinate a client operation; return the tick of the next turn that it needs."""
 
-    def turn(self, now: int, inbox: Inbox, ring: Ring | None) -> int:
-        """Take a turn; return the tick of the next one that it needs even without a message."""
-
     def leave(self, now: int, deadline: int) -> None:
         """Begin to leave."""
 
@@ -76,7 +80,15 @@ class HostedNode(Protocol):
         """Report the operations that it coordinates as `lost`."""
 
 
+class LocalNode(HostedNode, Protocol):
+    """A peer that lives in this process, and takes its turns on its own."""
+
+    def turn(self, now: int, inbox: Inbox, ring: Ring | None) -> int:
+        """Take a turn; return the tick of the next one that it needs even without a message."""
+
+
 NodeT = TypeVar("NodeT", bound=HostedNode)
+LocalNodeT = TypeVar("LocalNodeT", bound=LocalNode)
 
 
 class Host(ABC, Generic[NodeT]):
@@ -85,18 +97,32 @@ class Host(ABC, Generic[NodeT]):
     group: their member lists.
     nodes: by peer, at its number - 1; a peer that is down has a blank one.
     disks: by peer, what it had on disk when it crashed.
+    doomed: the peers that crash when this tick ends; see `defer_crash`.
     follows_rings: whether a peer needs a turn when its ring changes.
-    is_watched: whether to report what only people look at; no verdict depends on that.
+    is_watched: whether to report what only people look at; no violation depends on that.
     reports_prints: whether what peers print becomes events, too, which only the page needs.
+    ends_with_run: whether the last tick ends any process of the peers; else `close` does.
     """
 
     follows_rings = is_watched = True
-    reports_prints = False
+    reports_prints, ends_with_run = False, True
 
     def __init__(self, capabilities: Capabilities, group: MemberLists) -> None:
         self.capabilities, self.group = capabilities, group
         self.nodes: list[NodeT] = []
         self.disks: dict[int, dict[str, Any]] = {}
+        self.doomed: dict[int, bool] = {}
+
+    @staticmethod
+    def new_network(scenario: Scenario) -> EmulNet:
+        """Return the network for its peers, which the cluster connects them to."""
+        kinds = PROTOCOLS[scenario.membership].kinds
+        return EmulNet(scenario.peers, [kind.name for kind in kinds])
+
+    @classmethod
+    def new_lean_network(cls, scenario: Scenario) -> EmulNet:
+        """Return the fastest network that gives the same events, except those of messages."""
+        return cls.new_network(scenario)
 
     @abstractmethod
     def _new_node(self, now: int, peer: int, had_disk: bool = False) -> NodeT:
@@ -121,6 +147,15 @@ class Host(ABC, Generic[NodeT]):
         """Let a peer begin to leave; it stops when it is idle, or soon after `deadline`."""
         self.nodes[peer - 1].leave(now, deadline)
 
+    def before_fault(self, fault: Fault | None) -> None:
+        """Learn which fault the cluster applies now; None: it has been applied."""
+
+    def defer_crash(self, peer: int, group_failure: bool) -> bool:
+        """Return whether a peer that is to crash first takes its turn, and if so list it among
+        the `doomed`, with its `group_failure`.
+        """
+        return False
+
     def save_disk(self, peer: int) -> None:
         """Keep the disk of a peer that is about to crash."""
         self.disks[peer] = self.nodes[peer - 1].disk
@@ -137,6 +172,14 @@ class Host(ABC, Generic[NodeT]):
     def is_only_peer(self, peer: int) -> bool:
         """Return whether all other peers are known to be gone for good."""
         return False
+
+    def roster_watchers(self) -> Sequence[int]:
+        """Return the peers that need a turn when a peer has been struck off the roster."""
+        return ()
+
+    def was_alone(self, peer: int, keep: bool) -> bool:
+        """Return whether a peer that starts, with its disk if `keep`, was the only member."""
+        return self.group.was_alone(peer - 1)
 
     def knows_group(self, peer: int) -> bool:
         """Return whether a peer has found the group, so that its member list is worth saving."""
@@ -164,23 +207,20 @@ class Host(ABC, Generic[NodeT]):
         """
         return None
 
-    def membership_turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[Envelope[Any]]:
-        """Give each peer of `inboxes` its membership turn, and return what they sent.
-
-        Called only if they follow the course; they may post store messages, too.
+    def own_membership_turns(
+        self, now: int, network: Any, resting: PeerMask | None, trace: bool
+    ) -> TickResults | None:
+        """Let the peers take their membership turns on its `new_network`; None: they have none of
+        their own.  trace: whether to report single messages.
         """
-        return []
+        return None
 
+    @abstractmethod
     def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
         """Give each peer of `inboxes` its turn, in that order.
 
         Returns each with the tick of the next turn that it needs even without a message.
         """
-        nodes, ring = self.nodes, self.group.ring
-        return [
-            (peer, nodes[peer - 1].turn(now, inbox, ring(peer - 1)))
-            for peer, inbox in inboxes.items()
-        ]
 
     def end_tick(self, now: int) -> Sequence[int]:
         """End a tick, with or without turns; return the peers whose code has crashed in it."""
@@ -199,6 +239,41 @@ class Host(ABC, Generic[NodeT]):
         """Return by peer how it wants to be drawn after tick `now`; empty: like any peer."""
         return []
 
+    def variables(self, now: int, peer: int) -> PeerVariables | None:
+        """Return the variables of a peer that lives in another process, if it runs."""
+        return None
+
+    def running_nodes(self) -> Sequence[Node]:
+        """Return the objects of a user's class that are running, if its peers have such."""
+        return ()
+
+    def record_handlers(self) -> None:
+        """Begin to collect the `called_handlers` and the `taken_branches`."""
+
+    def taken_branches(self) -> Mapping[int, set[int]]:
+        """Return by peer the branches of the user's code that it has taken in its turns so far.
+
+        Peer 0 stands for all that runs between turns, such as invariants.  Branches are recorded
+        only inside `nodes.branches.recorder.probing`.
+        """
+        return {}
+
+    def called_handlers(self) -> Sequence[str]:
+        """Return the names of the user's handlers that have been called, as far as it can tell."""
+        return ()
+
     def disks_for_hash(self) -> object:
         """Return `disks` as `state_hash` covers them."""
         return self.disks
+
+
+class LocalHost(Host[LocalNodeT]):
+    """A host whose peers live in this process, and take one turn after the other."""
+
+    def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
+        """See `Host.turns`."""
+        nodes, ring = self.nodes, self.group.ring
+        return [
+            (peer, nodes[peer - 1].turn(now, inbox, ring(peer - 1)))
+            for peer, inbox in inboxes.items()
+        ]

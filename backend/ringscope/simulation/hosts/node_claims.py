@@ -1,12 +1,18 @@
 """Checks after each tick what the author of a node claims, and reports changes as events."""
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Sequence
+from inspect import isgenerator
+
+import numpy as np
 
 from ringscope.events import EventuallyChanged, InvariantViolated
 from ringscope.nodes.claims import Claim
-from ringscope.nodes.code import NodeCode, describe_error
+from ringscope.nodes.loading.code import NodeCode, describe_error
 from ringscope.nodes.node import Node
 from ringscope.nodes.runner import NodeRunner
+from ringscope.nodes.values import describe, shorten
+
+_TRUTH_VALUES = bool, np.bool_, Node  # a node is a witness
 
 
 class ClaimChecker:
@@ -28,20 +34,23 @@ class ClaimChecker:
 
     def check(
         self, now: int, running: Sequence[NodeRunner], paused: Collection[int]
-    ) -> Iterator[InvariantViolated | EventuallyChanged]:
-        """Yield what is new after tick `now`; paused: the peers that got no turn in it."""
-        for claim in list(self._invariants):
-            error = self._refute(claim, running, paused, is_invariant=True)
+    ) -> list[InvariantViolated | EventuallyChanged]:
+        """Return what is new after tick `now`; paused: the peers that got no turn in it."""
+        news: list[InvariantViolated | EventuallyChanged] = []
+        nodes = [one.node for one in running]
+        for claim in self._invariants:
+            error = self._refute(claim, nodes, paused, True)
             if error is not None and not self._is_due_to_pause(now, claim, running, paused):
-                self._invariants.remove(claim)
-                yield InvariantViolated(now, claim.text, error)
+                self._invariants = [one for one in self._invariants if one is not claim]
+                news.append(InvariantViolated(now, claim.text, error))
         for number, (claim, was_true) in enumerate(self._eventualities.items()):
-            error = self._refute(claim, running, paused, is_invariant=False)
+            error = self._refute(claim, nodes, paused, False)
             if (error is None) != was_true:
                 self._eventualities[claim] = error is None
-                yield EventuallyChanged(now, number, error is None, error or "")
+                news.append(EventuallyChanged(now, number, error is None, error or ""))
         for one in running:
             one.forget_reads()
+        return news
 
     def _is_due_to_pause(
         self, now: int, claim: Claim, running: Sequence[NodeRunner], paused: Collection[int]
@@ -52,18 +61,18 @@ class ClaimChecker:
         """
         if not paused or claim in self._see_pauses:
             return False
-        awake = without_overdue(now, running, paused)
+        awake = [one.node for one in without_overdue(now, running, paused)]
         return not awake or self._refute(claim, awake, paused, is_invariant=True) is None
 
     def _refute(
         self,
         claim: Claim,
-        running: Sequence[NodeRunner],
+        nodes: list[Node],
         paused: Collection[int],
         is_invariant: bool,
     ) -> str | None:
-        told = paused if claim in self._see_pauses else None
-        return refute(self._code, claim, [one.node for one in running], told, is_invariant)
+        told = paused if self._see_pauses and claim in self._see_pauses else None
+        return refute(self._code, claim, nodes.copy(), told, is_invariant)
 
 
 def without_overdue(
@@ -82,11 +91,21 @@ def refute(
 ) -> str | None:
     """Return None if the claim is true, else its exception or an empty text.
 
-    paused: None unless the claim `sees_pauses`.  An invariant that only asserts returns nothing.
+    paused: None unless the claim `sees_pauses`.  A claim that only asserts returns nothing.
+    A result that is no truth value counts as an exception.
     """
     try:
-        result = claim.function(nodes, **({} if paused is None else {"paused": {*paused}}))
-        return None if (is_invariant if result is None else result) else ""
+        function = claim.function
+        result = function(nodes) if paused is None else function(nodes, paused={*paused})
+        if result is None:  # but an eventuality with `if elected: return True` is false here
+            return None if is_invariant or claim.only_asserts else ""
+        if isinstance(result, _TRUTH_VALUES):
+            return None if result else ""
+        if not (result or is_invariant):  # as of `leaders and ...`, while there is none
+            return ""
+        # "two leaders" is true to Python, and a list may be one of leaders or one of mistakes.
+        shown = "a generator" if isgenerator(result) else shorten(describe(result))
+        raise TypeError(f"it returned {shown}; return True or False")
     except (Exception, SystemExit) as error:
         file, line = code.locate(error, claim.function)
         return f"{file}:{line}: {describe_error(error)}"

@@ -1,11 +1,15 @@
 """The host of users' nodes in Python: their code, their clients, and their author's invariants."""
 
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from functools import lru_cache
+from typing import cast
 
+from ringscope.emulnet.emulnet import EmulNet
+from ringscope.emulnet.small_net import SmallNet
 from ringscope.events import NodeFailed
+from ringscope.nodes.branches.recorder import RECORDER
 from ringscope.nodes.clients import NodeClients
-from ringscope.nodes.code import NodeCode
+from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.look_view import LookView, look_views
 from ringscope.nodes.node import Node
 from ringscope.nodes.printing import reporting_prints
@@ -13,16 +17,14 @@ from ringscope.nodes.runner import NodeRunner
 from ringscope.nodes.values import describe
 from ringscope.protocol.ring import Ring
 from ringscope.scenario import Scenario
-from ringscope.scenario.capabilities import habits_under
-from ringscope.simulation.hosts.host import Host, Inbox, Ports
+from ringscope.scenario.capabilities import features_under
+from ringscope.simulation.hosts.host import Inbox, LocalHost, Ports
 from ringscope.simulation.hosts.node_claims import ClaimChecker
-from ringscope.simulation.hosts.node_lists import NodeLists
+from ringscope.simulation.hosts.node_lists import NodeLists, known_ring
 from ringscope.simulation.member_lists import MemberLists
 
-_ring = lru_cache(maxsize=256)(Ring)
 
-
-class NodeHost(Host[NodeRunner]):
+class NodeHost(LocalHost[NodeRunner]):
     """Runs a user's `Node` on each peer, and is the `NodeEnvironment` that they share.
 
     make_runner: makes the runners of peers that start from now on; explanations replace it.
@@ -30,18 +32,27 @@ class NodeHost(Host[NodeRunner]):
     """
 
     called: set[object] | None = None
+    _branches: dict[int, set[int]] | None = None
 
-    def __init__(self, scenario: Scenario, code: NodeCode, seed: int, ports: Ports) -> None:
+    def __init__(self, scenario: Scenario, seed: int, ports: Ports) -> None:
+        code = cast(NodeCode, scenario.code)
         lists = NodeLists if scenario.membership == "NODE" else MemberLists
         group = lists(scenario.peers, scenario, scenario.ticks, seed)
         super().__init__(scenario.capabilities, group)
         self.code, self.seed, self.peers = code, seed, range(1, scenario.peers + 1)
         self.post, self.emit, self.clock, self._resting = ports
-        self.habits = habits_under(code, scenario.rules)
+        self.features = features_under(code, scenario.rules)
         self.clients = NodeClients(scenario.operation_timeout, self.emit)
         self.make_runner: Callable[[NodeHost, int], NodeRunner] = NodeRunner
         self.claims = ClaimChecker(code)
         self._failed: list[int] = []
+        self._crashed: dict[int, NodeRunner] = {}  # only to be drawn
+
+    @classmethod
+    def new_lean_network(cls, scenario: Scenario) -> EmulNet:
+        """See `Host.new_lean_network`."""
+        is_alone = scenario.membership == "NODE"  # no protocol of ours sends anything
+        return SmallNet(scenario.peers) if is_alone else cls.new_network(scenario)
 
     def _new_node(self, now: int, peer: int, had_disk: bool = False) -> NodeRunner:
         if peer not in self.peers:
@@ -53,11 +64,20 @@ class NodeHost(Host[NodeRunner]):
 
     def start(self, now: int, peer: int, keep: bool) -> int:
         """Start a peer; it needs a turn in this tick, for its handler `start`."""
+        self._crashed.pop(peer, None)
         super().start(now, peer, keep)
         return now
 
+    def save_disk(self, peer: int) -> None:
+        """Keep the disk; a peer that has something on it also keeps its cells on the page."""
+        super().save_disk(peer)
+        if self.disks[peer] and "_look_" in self.code.members:
+            self._crashed[peer] = self.nodes[peer - 1]
+
     def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
         """See `Host.turns`."""
+        if self._branches is not None:
+            return self._recorded_turns(now, inboxes, self._branches)
         if not self.reports_prints:
             return super().turns(now, inboxes)
         alarms = []
@@ -66,13 +86,40 @@ class NodeHost(Host[NodeRunner]):
                 alarms += super().turns(now, {peer: inbox})
         return alarms
 
+    def _recorded_turns(
+        self, now: int, inboxes: Mapping[int, Inbox], branches: Mapping[int, set[int]]
+    ) -> list[tuple[int, int]]:
+        nodes, ring, alarms = self.nodes, self.group.ring, []
+        for peer, inbox in inboxes.items():
+            RECORDER.add = branches[peer].add
+            alarms.append((peer, nodes[peer - 1].turn(now, inbox, ring(peer - 1))))
+        RECORDER.add = branches[0].add
+        return alarms
+
     def attributes(self) -> list[dict[str, str]]:
         """Return by peer the names and shortened values of its node's attributes."""
         return [runner.attributes() for runner in self.nodes]
 
     def looks(self, now: int) -> list[LookView]:
         """See `Host.looks`."""
-        return look_views(self.nodes, now)
+        return look_views(self.nodes, now, self._crashed)
+
+    def running_nodes(self) -> Sequence[Node]:
+        """See `Host.running_nodes`."""
+        return [runner.node for runner in self.nodes if runner.is_running]
+
+    def record_handlers(self) -> None:
+        """See `Host.record_handlers`."""
+        self.called, self._branches = set(), defaultdict(set)
+
+    def taken_branches(self) -> Mapping[int, set[int]]:
+        """See `Host.taken_branches`."""
+        return self._branches or {}
+
+    def called_handlers(self) -> Sequence[str]:
+        """See `Host.called_handlers`."""
+        members, called = self.code.members.items(), self.called or ()
+        return [name for name, one in members if callable(one) and one in called]
 
     def disks_for_hash(self) -> object:
         """Return `disks` as text, since a node may put any object there."""
@@ -85,6 +132,8 @@ class NodeHost(Host[NodeRunner]):
         if self.claims and (running := [one for one in self.nodes if one.is_running]):
             for event in self.claims.check(now, running, self._resting(now)):
                 self.emit(event)
+        if not self._failed:
+            return ()
         failed, self._failed = self._failed, []
         return failed
 
@@ -92,7 +141,7 @@ class NodeHost(Host[NodeRunner]):
 
     def ring_of(self, members: Iterable[int]) -> Ring:
         """Return the ring of these members."""
-        return _ring(frozenset(members), *self.group.placement)
+        return known_ring(frozenset(members), *self.group.placement)
 
     def take_members(self, now: int, peer: int, node: Node) -> None:
         """Take over the member list that `node` keeps."""

@@ -1,6 +1,7 @@
 """Member lists under `MEMBERSHIP: NODE`: users' nodes keep them, or have none."""
 
 from collections.abc import Iterable, Iterator, Mapping
+from functools import lru_cache
 from typing import Any
 
 from ringscope.events import (
@@ -15,6 +16,9 @@ from ringscope.protocol.membership.lists import ABSENT, JOINING, MEMBER, REMOVED
 from ringscope.protocol.ring import Ring
 from ringscope.scenario import Scenario
 from ringscope.simulation.member_lists import MemberLists
+
+#: Rings do not change, so runs share them.
+known_ring = lru_cache(maxsize=256)(Ring)
 
 
 class NodeLists(MemberLists):
@@ -33,7 +37,7 @@ class NodeLists(MemberLists):
     def grow(self, size: int) -> None:
         """Make room for `size` peers."""
         super().grow(size)
-        self._all = Ring(range(1, size + 1), *self.placement)
+        self._all = known_ring(frozenset(range(1, size + 1)), *self.placement)
 
     def start(self, peer: int, now: int, founder: bool, seeks: bool = False) -> None:
         """Start a peer; without a list to keep it is a member at once."""

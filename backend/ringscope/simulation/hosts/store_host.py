@@ -1,28 +1,30 @@
 """The host of the built-in store."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from msgspec.structs import replace
 
 from ringscope.protocol.store.buggy_stores import node_class
 from ringscope.protocol.store.coordinator import StoreConfig
-from ringscope.protocol.store.messages import Logbook, Promise, SavedMembers
+from ringscope.protocol.store.messages import GroupView, Promise, SavedMembers, SavedView
 from ringscope.protocol.store.node import KeyValueNode, LateStart
-from ringscope.protocol.store.roster import Roster
+from ringscope.protocol.store.roster import PeerRoster
 from ringscope.scenario import Scenario
-from ringscope.simulation.hosts.host import Host, Inbox, Ports
+from ringscope.simulation.hosts.host import Inbox, LocalHost, Ports
 from ringscope.simulation.member_lists import MemberLists
 
 #: Peers that found the store together, so that it outlives two crashes from its first tick on.
 FOUNDERS = 3
 
 
-class StoreHost(Host[KeyValueNode]):
+class StoreHost(LocalHost[KeyValueNode]):
     """Runs a `KeyValueNode` on each peer, and keeps the roster and the disks.
 
     Before the first operation the store is empty and its nodes take no turns, so that a run without
     clients costs only its membership protocol.
     """
+
+    make_roster = PeerRoster
 
     def __init__(self, scenario: Scenario, seed: int, ports: Ports) -> None:
         group = MemberLists(scenario.peers, scenario, scenario.ticks, seed)
@@ -37,9 +39,10 @@ class StoreHost(Host[KeyValueNode]):
             scenario.write_quorum,
             scenario.t_cleanup,
         )
-        self._roster = Roster(scenario.peers, self._config)
+        self._roster = self.make_roster(scenario.peers, self._config)
         self._running: dict[int, int] = {}  # since which tick, the oldest first
-        self._logbooks: dict[int, Logbook] = {}
+        #: By peer that has stopped or started late: its view of the group, a part of its disk.
+        self._views: dict[int, GroupView] = {}
         #: By crashed peer: the rest of its disk, its promises and the keys of contested copies.
         self._promises: dict[int, tuple[dict[str, Promise], list[str]]] = {}
         self._first_asked: int | None = None  # tick of the first turn of an unfounded store
@@ -48,37 +51,55 @@ class StoreHost(Host[KeyValueNode]):
         late, ports = None, self._ports
         if self._is_in_use:
             saved = self.group.saved.get(peer, SavedMembers())
-            late = LateStart(now, saved, had_disk, self._logbooks.get(peer, Logbook()))
+            late = LateStart(now, saved, had_disk, self._views.get(peer))
         return self._node_class(peer, self._config, self._roster, ports.post, ports.emit, late)
 
     def disks_for_hash(self) -> object:
         """Return `disks` as `state_hash` covers them."""
-        disks = self.disks, self._promises, self._logbooks
+        disks = self.disks, self._promises, self._views
         return disks, self._roster, self._running, self._first_asked
 
     # --- peers come and go ----------------------------------------------------------------------
 
     def start(self, now: int, peer: int, keep: bool) -> int:
         """Start a peer, with its disk if `keep`; return the tick in which it needs a turn."""
+        self._prepare_view(peer, keep)
         self._roster.add(now, peer)
         self._running[peer] = now
         promises, contested = self._promises.pop(peer, ({}, []))
-        has_lost_disk = peer in self.disks and not keep
-        if has_lost_disk and (logbook := self._logbooks.get(peer)):
-            had_any = bool(logbook.ring or self.disks[peer])
-            self._logbooks[peer] = replace(logbook, is_wiped=logbook.is_wiped or had_any)
         due = super().start(now, peer, keep)
         if keep:
             replica = self.nodes[peer - 1].replica
             replica.promises, replica.contested = promises, set(contested)
         return due
 
+    def _prepare_view(self, peer: int, keep: bool) -> None:
+        """Set the view that `peer` finds on its disk when it starts."""
+        roster, has_disk = self._roster, keep and peer in self.disks
+        if not has_disk:
+            self.group.saved.pop(peer, None)
+        if not roster.is_founded:  # nothing has happened yet that the peer could have missed
+            self._views.pop(peer, None)
+        elif peer not in roster.peers:  # the operator puts it into service
+            is_new = peer > roster.highest
+            view = (
+                self._views.get(peer, SavedView()) if has_disk else SavedView(is_wiped=not is_new)
+            )
+            assert isinstance(view, SavedView)
+            self._views[peer] = replace(view, is_witness=False)
+        elif peer in self.disks and not keep:
+            self._views[peer] = SavedView(is_wiped=True, is_witness=False)
+
+    def was_alone(self, peer: int, keep: bool) -> bool:
+        """Return whether a peer that starts finds on its disk that it was the only member."""
+        return keep and peer in self.disks and super().was_alone(peer, keep)
+
     def stop(self, now: int, peer: int) -> None:
         """Stop a peer, which loses its memory."""
         node = self.nodes[peer - 1]
         del self._running[peer]
         if self._is_in_use:
-            self._logbooks[peer] = node.hand_over.logbook(now)
+            self._views[peer] = node.hand_over.view(now)
         if peer in self.disks:
             self._promises[peer] = node.replica.promises, sorted(node.replica.contested)
         elif node.decommission:
@@ -91,6 +112,10 @@ class StoreHost(Host[KeyValueNode]):
             return f"Peer {peer} is forgotten already."
         self._roster.remove(now, peer, heirs=0)
         return None
+
+    def roster_watchers(self) -> Sequence[int]:
+        """Return the running peers that may be waiting for one that is missing."""
+        return [peer for peer in self._running if self._is_in_use and not self.knows_group(peer)]
 
     def is_only_peer(self, peer: int) -> bool:
         """Return whether all other peers have left or are forgotten."""

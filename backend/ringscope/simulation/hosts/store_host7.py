@@ -1,13 +1,13 @@
-"""The host of the store of rules 6 and 7, as its differences from today's."""
+"""The host of the store of rules 6 and 7, as its differences from that of rules 8."""
 # ruff: noqa: D102 (the base classes say what these methods do)
 
 from collections.abc import Mapping
 
 from ringscope.simulation.hosts.host import Host
-from ringscope.simulation.hosts.store_host import StoreHost
+from ringscope.simulation.hosts.store_host8 import StoreHost8
 
 
-class StoreHost7(StoreHost):
+class StoreHost7(StoreHost8):
     """Its nodes read no roster, and their disks have only copies."""
 
     def disks_for_hash(self) -> object:

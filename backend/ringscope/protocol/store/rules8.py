@@ -1,0 +1,227 @@
+"""The store of rules 8, as its differences from today's.  Stored runs depend on every line.
+
+It has no terms and no witnesses: one peer that knows the group admits another.  Instead, a peer
+that was left alone reads from the roster whether the others have been restarted since, which no
+real peer could.  A peer that the group went on without, and that has not removed the others,
+serves old copies when it is back.  A repair outbids a write that is on its way, which then times
+out.  Replicas that have granted their leases to different writers can stay out of step for long.
+"""
+# ruff: noqa: D102 (the base classes say what these methods do)
+
+from collections.abc import Iterable, Mapping
+
+from msgspec.structs import replace
+
+from ringscope.protocol.ring import Ring
+from ringscope.protocol.store.coordinator import (
+    NEVER,
+    RESEND_TICKS,
+    Coordinator,
+    PendingOperation,
+    StoreConfig,
+)
+from ringscope.protocol.store.hand_over import HandOver, State
+from ringscope.protocol.store.messages import (
+    Copy,
+    GroupView,
+    HandOverReply,
+    HandOverRequest,
+    QueryRequest,
+    Reply,
+    SavedMembers,
+    SendMessage,
+    TermNotice,
+    Version,
+)
+from ringscope.protocol.store.node import KeyValueNode
+from ringscope.protocol.store.recovery import Findings, OutageRecovery, OutageWait
+from ringscope.protocol.store.replica import Replica
+from ringscope.protocol.store.roster import PeerRoster
+
+#: Ticks beyond `T_CLEANUP` from the last heartbeat of a peer until it is removed.
+_REMOVAL_TICKS = 2
+
+
+class Replica8(Replica):
+    """Only leases make a query wait."""
+
+    shows_promises = False
+
+    __slots__ = ()
+
+    def state_for_hash(self) -> tuple[object, ...]:
+        return self._hashed()
+
+    def _take_turn(self, request: QueryRequest, held: Copy | None, now: int) -> bool:
+        return self._take_lease(request, held, now)
+
+
+class Coordinator8(Coordinator):
+    """Queries again as soon as one replica declines a repair, and never insists."""
+
+    __slots__ = ()
+
+    def _declines_query(self, reply: Reply, asked: Version) -> bool:
+        return False
+
+    def _should_insist(self, operation: PendingOperation) -> bool:
+        return False
+
+
+class PeerRoster8(PeerRoster):
+    """started: by peer, the tick in which it was last started."""
+
+    def __init__(self, size: int, config: StoreConfig) -> None:
+        super().__init__(size, config)
+        self.started: dict[int, int] = {}
+
+    def state_for_hash(self) -> object:
+        return sorted(self.peers), self.started, self.is_founded, self.thinned
+
+    def add(self, now: int, peer: int) -> None:
+        super().add(now, peer)
+        self.started[peer] = now
+
+    def remove(self, now: int, peer: int, heirs: int) -> None:
+        before = self.thinned
+        super().remove(now, peer, heirs)
+        if heirs >= self._quorum:
+            self.thinned = before
+
+    def _thin(self, now: int) -> None:
+        self.thinned = now
+
+
+class OutageRecovery8(OutageRecovery):
+    """Keeps the views of others from round to round, and trusts those of wiped peers."""
+
+    roster: PeerRoster8
+
+    def __init__(
+        self, peer: int, view: GroupView | None, roster: PeerRoster, patience: int
+    ) -> None:
+        super().__init__(peer, view or GroupView(), roster, patience)
+        #: If it has been left alone and not served since: the peers that it heard last, and when.
+        self._last_heard: tuple[tuple[int, ...], int] = (), 0
+
+    def state_for_hash(self) -> object:
+        return self.view(), self._views, self._last_heard
+
+    def view(self) -> GroupView:
+        return replace(self._view, met=dict(self._met))
+
+    def note_ring(self, now: int, ring: Ring, is_whole: bool) -> None:
+        self._view, self._found, self._report = replace(self._view, tick=now, ring=ring), None, None
+        if is_whole and len(ring.members) >= self.roster.smallest_group:
+            self._view = replace(self._view, whole_at=now, is_wiped=False)
+            self._last_heard = (), 0
+
+    def note_isolation(self, now: int, before: Ring) -> None:
+        """Note that this peer has removed so many of the ring `before` that it cannot serve."""
+        self._last_heard = before.members, now - self.patience - _REMOVAL_TICKS
+
+    def rivals(self, ring: Ring) -> list[int]:
+        """Return the peers that may have gone on without this one since it was left alone."""
+        peers, since = self._last_heard
+        if not peers or len(absent := self.roster.peers - ring.listed) < self.roster.smallest_group:
+            return []
+        return sorted(p for p in peers if p in absent and self.roster.started[p] >= since)
+
+    def begin_round(self) -> None:
+        pass
+
+    def _examine(self, ring: Ring, views: Mapping[int, GroupView]) -> Findings:
+        roster, since = self.roster, max(one.tick for one in views.values()) - self.patience
+        wiped = sorted(peer for peer, view in views.items() if view.is_wiped)
+        unaccounted = len(roster.peers - ring.listed) + len(wiped)
+        whole_at = min((one.whole_at for one in views.values() if one.ring), default=-1)
+        had_all_copies = whole_at > roster.thinned + self.patience
+        lacks_no_write = had_all_copies and unaccounted < roster.smallest_group <= len(ring.members)
+        missing = self._may_have_served(ring, *self._last_members(views.values(), since))
+        return Findings(missing, lacks_no_write, wiped)
+
+
+class HandOver8(HandOver):
+    """A recovering peer asks all members again from time to time."""
+
+    recovery: OutageRecovery8
+
+    def state_for_hash(self) -> object:
+        waits = self._changed_at, self._silent_since, self._reported[0]
+        return self._hashed(self.recovery), waits
+
+    def outage_wait(self) -> OutageWait:
+        if self.ring is None or self.state is State.RECOVERING:
+            return super().outage_wait()
+        return OutageWait(self.recovery.rivals(self.ring))
+
+    def inherit_group(self, members: Iterable[int]) -> bool:
+        if not self.knows_group and self.ring and self.ring.listed.issuperset(members):
+            self.knows_group, self._awaited = True, None
+        return self.knows_group
+
+    def set_ring(self, now: int, ring: Ring) -> None:
+        old = self.ring
+        super().set_ring(now, ring)
+        if old and self.knows_group and self._is_too_small(ring) and not self._is_too_small(old):
+            self.recovery.note_isolation(now, old)
+
+    def on_request(
+        self, now: int, source: int, request: HandOverRequest
+    ) -> HandOverReply | TermNotice | None:
+        self._meet(now, source, request.incarnation)
+        if self.ring and self.recovery.rivals(self.ring):
+            return None
+        return super().on_request(now, source, request)
+
+    def _hear(self, source: int, reply: HandOverReply) -> None:
+        if reply.saved is not None:
+            self._remember(source, reply.saved)
+        elif reply.served or not reply.knows_more:
+            self.knows_group = True
+
+    def _remember(self, source: int, memory: GroupView | SavedMembers) -> None:
+        assert isinstance(memory, GroupView)
+        self.recovery.hear(source, memory, False)
+
+    def run_due(self, now: int, send: SendMessage) -> int:
+        ring, patience = self.ring, self.recovery.patience
+        if ring is None or not self.pending:
+            return NEVER
+        if not self.recovery.roster.is_founded:
+            return now + 1
+        has_waited = now - self._changed_at >= patience
+        if rivals := self.recovery.rivals(ring):
+            if has_waited:
+                self._report(now, rivals, "outage")
+            return now + RESEND_TICKS
+        if self.state is State.RECOVERING:
+            if self._may_go_on(now):
+                self.knows_group, self._awaited = True, None
+            elif now - self._round > 2 * patience:
+                self._begin_round(now)
+        due = self._ask(now, ring, send)
+        if self.state is not State.RECOVERING:
+            self._report_silence(now)
+            return due
+        if has_waited and not self._may_go_on(now):
+            self._report(now, self.missing(), "outage")
+        return now + RESEND_TICKS
+
+    def _should_defer(self, ring: Ring) -> bool:
+        return False
+
+    def _may_go_on(self, now: int) -> bool:
+        wait = self.outage_wait()
+        return not wait.missing or (wait.ends_at is not None and now >= wait.ends_at)
+
+
+class KeyValueNode8(KeyValueNode):
+    """Has the replica, the coordinator, the hand-over and the recovery of rules 8."""
+
+    make_replica: type[Replica] = Replica8
+    make_coordinator: type[Coordinator] = Coordinator8
+    make_hand_over: type[HandOver] = HandOver8
+    make_recovery = OutageRecovery8
+
+    __slots__ = ()

@@ -1,0 +1,43 @@
+"""What a student's C++ declares: what the course's assignment asks of it."""
+
+from typing import TYPE_CHECKING, cast
+
+from ringscope.nodes.loading.code import NodeCode
+from ringscope.scenario.capabilities.declaration import Capabilities
+from ringscope.scenario.capabilities.python import python_capabilities
+
+if TYPE_CHECKING:
+    from ringscope.nodes.cpp.code import CppCode
+
+#: The course's driver begins with the store so many ticks after it has started the last peer.
+_STORE_DELAY = 51
+
+
+def cpp_capabilities(code: NodeCode, membership: str, rules: int) -> Capabilities:
+    """Return what a folder of C++ offers, as its differences from a class in Python."""
+    offered = python_capabilities(code, membership, rules)
+    of_store = ["replicas", "consistency", "progress"] if offered.operations else []
+    words = offered.words._replace(
+        no_answer="No peer logged a success or a failure for it",
+        no_error="The code has not crashed.",
+        keeps_members="keeps its member lists",
+        replay=f"To see it: ringscope serve {code.name}/ FINDING",
+        official_grade="The official grade, with your own Application.cpp: ringscope grade-program",
+        source=f"{code.name}/",
+        title=f"C++ in {code.name}/",
+    )
+    return offered._replace(
+        kind="C++",
+        words=words,
+        properties=[*of_store, "completeness", "accuracy", "agreement"],
+        interprets_values=False,
+        fixed_settings=[("REPLICAS", 3), ("VIRTUAL_NODES", 1)],
+        store_delay=_STORE_DELAY,
+        shows_variables=False,
+        is_graded_as_both=False,
+        writes_log=True,
+        is_remote=True,
+        make_error=cast("CppCode", code).make_error,
+        may_borrow_lists=bool(offered.operations),
+        gossip=offered.gossip if membership == "NODE" else (),
+    )

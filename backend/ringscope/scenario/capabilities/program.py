@@ -1,0 +1,39 @@
+"""What an ordinary Python program declares, as far as its class and its trial show."""
+
+from typing import TYPE_CHECKING, cast
+
+from ringscope.nodes.loading.code import NodeCode
+from ringscope.scenario.capabilities.declaration import Capabilities
+from ringscope.scenario.capabilities.python import python_capabilities
+
+if TYPE_CHECKING:
+    from ringscope.nodes.programs.code import ProgramCode
+
+_OF_LISTS = ("completeness", "accuracy", "agreement")
+
+
+def program_capabilities(code: NodeCode, membership: str, rules: int) -> Capabilities:
+    """Return what a class derived from `Program` offers, as its differences from a `Node`."""
+    offered, program = python_capabilities(code, membership, rules), cast("ProgramCode", code)
+    unjudged = [*(() if program.judges_lists else _OF_LISTS), "convergence"]
+    unjudged += ["progress"] if program.pace.settled is None else []
+    implied = [one for one in offered.properties or () if one not in unjudged]
+    words = offered.words._replace(
+        no_answer="The method for it has not returned",
+        no_error="No thread has ended with an exception.",
+        returns_with_disk="starts again, with its files",
+        returns_without_disk="starts again, without the files that it has written",
+        keeps_members="keeps its member list",
+        title=f"program {code.name}.py",
+    )
+    return offered._replace(
+        kind="program",
+        words=words,
+        properties=implied if code.cls.properties is None else offered.properties,
+        messages=None,
+        default_settings=program.defaults,
+        settle_ticks=program.settle_ticks,
+        tick_ms=program.pace.tick_ms,
+        has_course_points=False,
+        is_remote=True,
+    )

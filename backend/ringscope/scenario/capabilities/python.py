@@ -1,0 +1,92 @@
+"""What a user's class in Python declares, as far as its code shows."""
+
+from collections.abc import Sequence
+
+from ringscope.nodes.inspection.feature_use import FeatureUse
+from ringscope.nodes.loading.code import NodeCode
+from ringscope.nodes.loading.loop_guard import nested_code
+from ringscope.scenario.capabilities.declaration import Capabilities, PeerWords
+from ringscope.scenario.rules import SEPARATE_PEERS
+from ringscope.workloads.shipped import WORKLOADS
+
+
+def features_under(code: NodeCode, rules: int) -> FeatureUse:
+    """Return what a node is taken to do in a run with these rules."""
+    return code.features if rules >= SEPARATE_PEERS else code.assumed_features
+
+
+def python_capabilities(code: NodeCode, membership: str, rules: int) -> Capabilities:
+    """Return what a class derived from `Node` offers under this setting of `MEMBERSHIP`."""
+    features = features_under(code, rules)
+    gossip, messages = code.kinds
+    return Capabilities(
+        name=code.name,
+        kind="Python",
+        words=_words(code),
+        operations=code.operations,
+        properties=_node_properties(code, features),
+        invariants=[text for text, _ in code.invariants],
+        has_member_lists=features.keeps_members or membership != "NODE",
+        needs_protocol=features.uses_members and not features.keeps_members,
+        uses_ring=features.uses_ring,
+        has_versions=False,
+        has_message_sizes=False,
+        interprets_values=True,
+        uses_disk=features.uses_disk,
+        relies_on_disk=features.uses_disk,
+        may_crash=True,
+        can_be_copied=False,  # the copy of a set may iterate in another order
+        messages=messages,
+        eventualities=[text for text, _ in code.eventualities],
+        flawed_claims=code.flawed_claims,
+        recovery=code.recovery,
+        assumptions=code.assumptions,
+        workload=code.workload,
+        gossip=gossip,
+        positions=code.positions,
+        needs_calm=True,
+        may_block=code.workload is not None and code.workload.cls not in WORKLOADS.values(),
+        reads_clock=_may_read_clock(code),
+        shows_variables=True,
+    )
+
+
+def _may_read_clock(code: NodeCode) -> bool:
+    """Return False only if all code is Python, and none of it names `now`."""
+    parts = (part for one in code.functions for part in nested_code(one.__code__))
+    is_named = any("now" in (*part.co_names, *part.co_consts) for part in parts)
+    return is_named or code.language != NodeCode.language
+
+
+def _words(code: NodeCode) -> PeerWords:
+    from_file = f"ringscope run FINDING --node {code.name}.py --properties"
+    from_class = f"rs.run(finding.conf, node={code.name})"
+    return PeerWords(
+        member_list="list",
+        outcomes={
+            "failure": "is refused",
+            "timeout": "times out: no peer answered",
+            "lost": "is lost: that peer went down",
+        },
+        no_answer="No peer called reply or refuse for it",
+        joins="starts",
+        leaves="leaves",
+        returns_with_disk="starts again, with its disk",
+        returns_without_disk="starts again, with an empty disk",
+        no_error="No handler has raised an exception.",
+        keeps_members="sets self.members",
+        replay=f"To see it: {from_class if code.source is None else from_file}",
+        source=f"{code.name}.py",
+        title=f"node {code.name}.py",
+    )
+
+
+def _node_properties(code: NodeCode, features: FeatureUse) -> Sequence[str]:
+    """Return the properties that a node names, or else those that its handlers imply."""
+    if (named := code.cls.properties) is not None:
+        return [named] if isinstance(named, str) else named
+    is_judged = code.workload or {"create", "read"} <= {*code.operations}
+    of_store = ["consistency"] if is_judged else []
+    if code.operations:  # copies of a consistent store may differ for ever, if its reads know that
+        of_store += ["progress"] if of_store else ["progress", "convergence"]
+    return of_store + (["completeness", "accuracy", "agreement"] if features.keeps_members else [])

@@ -1,0 +1,48 @@
+"""What the built-in store declares."""
+
+from typing import get_args
+
+from ringscope.actions.operations import OperationKind
+from ringscope.protocol.store.messages import StoreMessage
+from ringscope.scenario.capabilities.declaration import Capabilities, PeerWords
+
+_WORDS = PeerWords(
+    member_list="ring",
+    outcomes={
+        "failure": "fails: the newest copy does not allow it",
+        "timeout": "times out: too few replicas answered",
+        "lost": "is lost: its coordinator went down",
+    },
+    no_answer="Too few replicas answered it",
+    joins="asks to join",
+    leaves="says goodbye and hands its keys over",
+    returns_with_disk="starts again, with the store it had on disk, and joins",
+    returns_without_disk="starts again, with empty memory, and joins",
+    no_error="The store has not failed.",
+    keeps_members="keeps its member lists",
+    replay="To see it, run this file with --properties, or play it and go to that tick.",
+)
+
+STORE_CAPABILITIES = Capabilities(
+    name="store",
+    kind="store",
+    words=_WORDS,
+    operations=None,
+    properties=None,
+    invariants=(),
+    has_member_lists=True,
+    needs_protocol=True,
+    uses_ring=True,
+    has_versions=True,
+    shows_rounds=True,
+    has_message_sizes=True,
+    interprets_values=False,
+    uses_disk=True,
+    relies_on_disk=False,
+    may_crash=False,
+    can_be_copied=True,
+    messages=(  # the kind of a query is that of its operation
+        *get_args(OperationKind),
+        *(one.kind for one in get_args(StoreMessage) if isinstance(one.kind, str)),
+    ),
+)

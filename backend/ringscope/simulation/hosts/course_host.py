@@ -1,0 +1,73 @@
+"""What the course's driver does differently, for the peers that are written for it."""
+
+from abc import abstractmethod
+from collections.abc import Mapping
+from typing import Any
+
+from ringscope.emulnet.course_net import CourseNet
+from ringscope.emulnet.layer_queue import PeerMask
+from ringscope.emulnet.message import Envelope
+from ringscope.emulnet.traffic import hold_events
+from ringscope.events import AnyEvent
+from ringscope.faults.fault import Fault
+from ringscope.faults.peers import Crash
+from ringscope.protocol.membership.lists import DOWN
+from ringscope.scenario import Scenario
+from ringscope.simulation.hosts.host import Host, Inbox, NodeT
+from ringscope.simulation.member_lists import MemberLists, TickResults
+
+
+class CourseHost(Host[NodeT]):
+    """A host whose peers run their own membership protocol on a `CourseNet`.
+
+    The course's driver crashes a peer after its turn, and the points of a student's program can
+    depend on that last heartbeat.  So the crashes of the course's schedule are deferred.
+    """
+
+    def __init__(self, scenario: Scenario, group: MemberLists) -> None:
+        super().__init__(scenario.capabilities, group)
+        self._has_course_schedule, self._defers_crashes = scenario.has_course_schedule, False
+
+    @staticmethod
+    def new_network(scenario: Scenario) -> CourseNet:
+        """See `Host.new_network`."""
+        return CourseNet(scenario.peers)
+
+    @abstractmethod
+    def membership_turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[Envelope[Any]]:
+        """Give each peer of `inboxes` its membership turn, and return what they sent in that layer.
+
+        They may post store messages, too.
+        """
+
+    @abstractmethod
+    def emit(self, event: AnyEvent) -> None:
+        """Report an event."""
+
+    def before_fault(self, fault: Fault | None) -> None:
+        """See `Host.before_fault`."""
+        self._defers_crashes = self._has_course_schedule and isinstance(fault, Crash)
+
+    def defer_crash(self, peer: int, group_failure: bool) -> bool:
+        """See `Host.defer_crash`."""
+        if self._defers_crashes:
+            self.doomed[peer] = group_failure
+        return self._defers_crashes
+
+    def own_membership_turns(
+        self, now: int, network: CourseNet, resting: PeerMask | None, trace: bool
+    ) -> TickResults:
+        """See `Host.own_membership_turns`."""
+        is_up = self.group.state != DOWN
+        arrival, arriving = network.deliver_gossip(now, resting)
+        if trace and arrival:
+            for event in hold_events(now, "membership", arrival):
+                self.emit(event)
+        awake = (is_up if resting is None else is_up & ~resting).nonzero()[0].tolist()
+        inboxes: dict[int, list[Any]] = {place + 1: [] for place in awake}
+        for envelope in arriving:
+            if envelope[1] in inboxes:
+                inboxes[envelope[1]].append(envelope)
+        network.send_gossip(now, self.membership_turns(now, inboxes))
+        queue, received = network.membership, sum(map(len, inboxes.values()))
+        return TickResults([[queue.sent, received, queue.lost]], {})

@@ -1,0 +1,42 @@
+"""The host of ordinary Python programs, each of whose peers is a process."""
+
+from collections.abc import Mapping, Sequence
+from typing import cast
+
+from ringscope.nodes.programs.runner import ProgramRunner
+from ringscope.scenario import Scenario
+from ringscope.simulation.hosts.host import Inbox, LocalHost, Ports
+from ringscope.simulation.hosts.node_host import NodeHost
+
+
+class ProgramHost(NodeHost):
+    """Clients, member lists and claims are those of users' nodes."""
+
+    def __init__(self, scenario: Scenario, seed: int, ports: Ports) -> None:
+        super().__init__(scenario, seed, ports)
+        self.make_runner = ProgramRunner
+        self._last_tick = scenario.ticks - 1
+
+    def stop(self, now: int, peer: int) -> None:
+        """Cut the power of a peer."""
+        cast(ProgramRunner, self.nodes[peer - 1]).close()
+        super().stop(now, peer)
+
+    def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
+        """See `Host.turns`; the runners report what is printed themselves."""
+        return LocalHost.turns(self, now, inboxes)
+
+    def end_tick(self, now: int) -> Sequence[int]:
+        """See `NodeHost.end_tick`."""
+        if now == self._last_tick:
+            self.close()
+        return super().end_tick(now)
+
+    def close(self) -> None:
+        """See `Host.close`."""
+        for runner in self.nodes:
+            cast(ProgramRunner, runner).close()
+
+    def on_end(self, peer: int) -> None:
+        """Learn that the program of a peer has ended; the peer is down after this tick."""
+        self._failed.append(peer)

@@ -1,0 +1,78 @@
+"""`SmallNet` does to the store's messages exactly what `EmulNet` does."""
+
+from random import Random
+from types import SimpleNamespace
+
+import numpy as np
+import pytest
+
+from ringscope.actions.param_types import LinkSet
+from ringscope.emulnet.effect import CUT, LOST, Effect
+from ringscope.emulnet.emulnet import EmulNet
+from ringscope.emulnet.small_net import SmallNet
+
+SIZE, KINDS = 5, ("ping", "pong")
+PEERS = np.arange(1, SIZE + 1)
+
+
+def some_links(random):
+    one, other = (tuple(random.sample(range(1, SIZE + 1), random.randint(1, 3))) for _ in "12")
+    sides = [(one, other, None), (one, None, None), (None, other, None)]
+    sources, targets, others = random.choice(
+        [*sides, (one, None, "targets"), (None, one, "sources")]
+    )
+    return random.choice([None, LinkSet(sources, targets, random.random() < 0.5, others)])
+
+
+def some_ticks(random):
+    return tuple(sorted((random.randrange(3), random.randrange(5))))
+
+
+def general_effect(random):
+    circle = {"places": np.array(random.sample(range(SIZE), SIZE)), "reach": 1, "circle": SIZE}
+    sides = {"places": np.array(random.choices(range(3), k=SIZE))}
+    whom = random.choice([circle, sides, *[{"links": some_links(random)}] * 3])
+    whats = [{"fate": LOST}, {"fate": CUT}, {"copies": 1}, {"copies": 2}, {"overtaken": True}]
+    one, other = random.choices([*whats, {"late": some_ticks(random)}, {}], k=2)
+    rhythm = random.choice([(0, 1, 1), (0, 1, 1), (1, 2, 3)])
+    if random.random() < 0.2:
+        return Effect(**whom, clogged=True, rhythm=rhythm)
+    chance = random.choice([0.3, 0.7, 1.0])
+    return Effect(**whom, **one | other, probability=chance, rhythm=rhythm)
+
+
+def effect_on_a_kind(random):
+    return Effect(
+        random.choice([0, 0, LOST]), random.randrange(2), late=some_ticks(random),
+        probability=random.choice([0.5, 1.0]), links=some_links(random), kind=random.choice(KINDS),
+        only=random.choice([0, 0, 2]),
+    )  # fmt: skip
+
+
+def play(network, seed):
+    """Yield for each tick what arrives, the counts, and the effects that have met a message."""
+    random, tests = Random(seed), []
+    for fault in range(random.randrange(4)):
+        network.kind_effects.add(fault, fault, effect_on_a_kind(random))
+    for now in range(20):
+        if random.random() < 0.3:
+            count = random.randrange(5)
+            rules = [(random.getrandbits(32), general_effect(random)) for _ in range(count)]
+            network.set_effects(rules, PEERS)
+            tests = [network.message_test(*rule, PEERS) for rule in rules]
+        if random.random() < 0.3:
+            network.drop_waiting(now, random.randint(1, SIZE))
+        resting = random.choice([None, PEERS == 2, PEERS != 5])
+        yield [*network.receive_store(now, resting)[1]]
+        for number in range(random.choice([0, 1, 2, 8])):
+            message = SimpleNamespace(kind=random.choice(KINDS), name=(now, number))
+            network.post((random.randint(1, SIZE), random.randint(1, SIZE), message))
+        network.send_store(now)
+        yield network.sent, network.lost, network.has_store_traffic, {**network.hits}
+        yield [meets(1, now) for meets in tests]
+
+
+@pytest.mark.slow
+def test_under_all_faults_at_once():
+    for seed in range(200):
+        assert [*play(SmallNet(SIZE), seed)] == [*play(EmulNet(SIZE, ()), seed)], seed

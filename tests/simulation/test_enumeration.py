@@ -1,0 +1,24 @@
+"""No short story of faults makes the store answer wrongly, or keep silent against its promise."""
+
+import pytest
+
+from models.enumeration import LONG, PAUSES, broken, main, stories, with_all_names
+
+
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "words", ["--moves 1", "--moves 2", f"--moves 3 --pauses 1 {LONG} --every 14"]
+)
+def test_the_newest_rules_keep_their_promises(words):
+    assert main(words.split()) == 0
+
+
+@pytest.mark.slow
+def test_two_moves_find_the_hole_of_rules_8():
+    absences = {
+        story.absence
+        for number, story in enumerate(with_all_names(stories(4, 2, PAUSES)))
+        if story.needs_all_names and story.ticks_of("reboot") == [31] * 3
+        if "consistency" in broken(story, story.scenario(number, rules=8))
+    }
+    assert absences >= {"paused", "mute"}

@@ -1,0 +1,220 @@
+"""A peer that the group went on without serves nothing old, by what a real peer can know."""
+
+import pytest
+
+from ringscope.events import WaitChanged
+from ringscope.hunting.guarantees import first_violation
+from ringscope.protocol.ring import Ring
+from ringscope.protocol.store.hand_over import MANY_MEMBERS, State
+from ringscope.simulation.checkpoints import state_hash
+from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.run import run
+from ringscope.why.operation import WhyOperation
+from simulation.test_availability import outage, progress
+from simulation.test_changes import at, load, results, scenario
+
+REBOOT = [f"46 FAIL {peer}" for peer in (2, 3, 4)]
+REBOOT += [f"47 RESTART {peer} KEEP" for peer in (2, 3, 4)]
+
+
+@pytest.mark.parametrize("absence", ["PAUSE 1", "CUT FROM 1 TO OTHERS"])
+def test_a_peer_that_was_out_of_reach_while_all_others_rebooted_serves_no_old_value(absence):
+    lines = ["30 CREATE coffee old", f"45 {absence} UNTIL 93", *REBOOT]
+    lines += ["80 CUT BETWEEN 2 AND 3 UNTIL 105", "80 UPDATE coffee new VIA 3"]
+    played = scenario(4, *lines, "94 READ coffee VIA 1", ticks=130)
+    assert results(played.with_(rules=8)) == ["old", "new", "old"]
+    assert results(played) == ["old", "new", "new"]
+
+
+def test_it_learns_the_term_without_a_client_and_serves_again():
+    played = scenario(4, "30 CREATE k a", "45 PAUSE 1 UNTIL 93", *REBOOT)
+
+    def standing(tick):
+        cluster = at(played, tick)
+        return [(one.hand_over.recovery.term, one.hand_over.state) for one in cluster.nodes]
+
+    assert standing(60) == [(0, State.SERVING), *[(0, State.RECOVERING)] * 3]
+    survivor, *others = standing(90)
+    assert survivor == (0, State.SERVING) != others[0]
+    assert standing(105) == [(others[0][0], State.SERVING)] * 4
+
+
+#: The state at the end as release 0.9 computed it.
+UNDER_RULES_8 = {
+    "paused-survivor": "be6f87e375a3f325",
+    "forget-then-outage": "f068bf31a7a7ea30",
+    "lost-disk-unnamed": "7cb1d9db61ccb66d",
+    "lone-peer-reboots": "120dc96b9622a1a0",
+    "leave-while-waiting": "dd71845fbd1d318c",
+}
+
+
+@pytest.mark.parametrize("name", UNDER_RULES_8)
+def test_by_rules_8_it_is_played_as_ever(name):
+    assert state_hash(run(load(name, rules=8), trace=False)) == UNDER_RULES_8[name]
+
+
+LEFT_ALONE = ["20 CREATE k a", "40 FAIL 2", "40 FAIL 3"]
+
+
+@pytest.mark.parametrize(
+    ("lines", "answer"),
+    [
+        (["100 RESTART 2 KEEP"], "a"),
+        (["100 RESTART 2"], "timeout"),
+        (["100 JOIN 4", "100 JOIN 5"], "timeout"),
+        (["100 RESTART 2", "100 RESTART 3"], "a"),
+        (["100 JOIN 4", "120 FORGET 2", "120 FORGET 3"], "a"),
+        (["100 FORGET 2", "110 RESTART 2 KEEP"], "timeout"),
+    ],
+)
+def test_a_last_peer_goes_on_with_a_witness_or_when_nobody_is_missing(lines, answer):
+    played = scenario(3, *LEFT_ALONE, *lines, "180 READ k")
+    assert results(played) == ["a", answer]
+    assert progress(played).standing == ("open" if answer == "timeout" else "holds")
+
+
+def test_the_last_of_two_peers_goes_on_with_a_newcomer():
+    assert results(scenario(2, "20 CREATE k a", "40 FAIL 2", "100 JOIN 3", "130 READ k"))[1] == "a"
+
+
+def test_a_newcomer_is_a_witness_once_it_was_admitted():
+    lines = ["20 CREATE k a", "30 JOIN 4", *(f"90 FAIL {peer}" for peer in (2, 3, 4))]
+    assert results(scenario(3, *lines, "130 RESTART 4 KEEP", "180 READ k")) == ["a", "a"]
+
+
+def test_a_leaver_that_the_group_went_on_without_admits_nobody():
+    lines = [*LEFT_ALONE, "40 CUT BETWEEN 2,3 AND OTHERS", "41 RESTART 2 KEEP", "41 RESTART 3 KEEP"]
+    lines += ["90 UPDATE k b VIA 2", "100 JOIN 4", "100 JOIN 5", "120 LEAVE 1", "180 READ k VIA 4"]
+    assert results(scenario(3, *lines)) == ["a", "b", "timeout"]
+
+
+def test_a_peer_cannot_tell_whether_the_peers_out_of_its_reach_have_restarted():
+    lines = [*LEFT_ALONE, "40 CUT BETWEEN 2,3 AND OTHERS", "100 JOIN 4"]
+    restarts = ["70 RESTART 2 KEEP", "70 RESTART 3 KEEP"]
+
+    def state_of_peer_1(*more):
+        node = at(scenario(3, *lines, *more), 150).nodes[0]
+        return state_hash([node, node.hand_over.recovery.roster])
+
+    assert state_of_peer_1() == state_of_peer_1(*restarts)
+
+
+def test_a_lost_disk_takes_all_with_it():
+    def state_of_peer_3(*past):
+        lines = ["20 CREATE k a", *past, "100 FAIL 3", "100 CUT BETWEEN 3 AND OTHERS"]
+        cluster = at(scenario(3, *lines, "101 RESTART 3"), 110)
+        return cluster.state_of(3), state_hash(cluster.nodes[2].hand_over)
+
+    assert state_of_peer_3() == state_of_peer_3("40 FAIL 1", "40 FAIL 2")
+
+
+@pytest.mark.parametrize(("disk", "answer"), [("KEEP", "a"), ("", "timeout")])
+def test_peers_that_were_removed_long_ago_are_awaited_only_if_a_disk_is_lost(disk, answer):
+    lines = ["20 CREATE k a", "40 FAIL 4", "40 FAIL 5", *(f"100 FAIL {peer}" for peer in (1, 2, 3))]
+    lines += ["105 RESTART 1 KEEP", "105 RESTART 2 KEEP", f"105 RESTART 3 {disk}", "180 READ k"]
+    assert results(scenario(5, *lines)) == ["a", answer]
+
+
+def test_one_missing_peer_is_not_awaited_after_a_recent_forget():
+    assert results(load("forget-then-outage")) == ["green", "green"]
+    assert progress(load("forget-then-outage")).standing == "holds"
+
+
+@pytest.mark.parametrize(("crash", "answer"), [(25, "a"), (40, "timeout")])
+def test_it_is_awaited_if_the_forgotten_peer_was_still_listed(crash, answer):
+    lines = ["15 CREATE k a", f"{crash} FAIL 5", "55 FORGET 5"]
+    lines += [f"60 FAIL {peer}" for peer in (1, 2, 3, 4)]
+    lines += [f"70 RESTART {peer} KEEP" for peer in (1, 2, 3)]
+    played = scenario(5, *lines, "180 READ k")
+    assert results(played) == ["a", answer]
+    assert first_violation(played, played.seed) is None
+
+
+def explanation(name):
+    found = WhyOperation(2).answer(RunInputs.of(load(name)).rerun())
+    return " ".join([found.answer, *found.notes])
+
+
+def test_a_wait_that_ends_by_itself_gets_no_cure():
+    text, played = explanation("needless-cure"), load("needless-cure")
+    wait = at(played, 66).store_node(1).hand_over.outage_wait()
+    assert "FORGET" not in text
+    assert f"goes on by itself at tick {wait.ends_at}" in text
+    assert at(played, wait.ends_at + 3).store_node(1).hand_over.state is State.SERVING
+
+
+def test_a_wait_names_the_lost_disk_that_causes_it():
+    for text in (explanation("lost-disk-unnamed"), progress(load("lost-disk-unnamed")).text):
+        assert "peer 1 came back without its disk" in text
+
+
+MANY = 2 * MANY_MEMBERS
+BACK = range(1, MANY - 4)
+
+
+@pytest.mark.slow
+def test_in_a_lasting_wait_of_many_peers_only_one_asks_all_others():
+    cluster, requests, waits = Cluster(outage(MANY, BACK, ticks=400)), 0, []
+    while not cluster.finished:
+        waits += [one for one in cluster.step() if isinstance(one, WaitChanged)]
+        requests += sum(one.kind == "hand-over-request" for *_, one in cluster.network.store_sent)
+    assert requests < len(BACK) ** 2
+    assert {tuple(one.awaited) for one in waits} == {tuple(range(MANY - 4, MANY + 1))}
+
+
+@pytest.mark.slow
+def test_the_first_member_answers_polls_only_when_it_has_news():
+    cluster, sent = at(outage(MANY, BACK, ticks=400), 150), set()
+    while not cluster.finished:
+        cluster.step()
+        sent |= {(source, to, one.kind) for source, to, one in cluster.network.store_sent}
+    assert {source for source, to, kind in sent if (to, kind) == (1, "hand-over-request")} == {
+        *BACK[1:]
+    }
+    assert {to for _, to, kind in sent if kind == "hand-over"} == {1}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "cure",
+    [
+        [f"130 FORGET {peer}" for peer in range(MANY - 4, MANY + 1)],
+        [f"110 RESTART {peer} KEEP" for peer in range(MANY - 4, MANY)],
+    ],
+)
+def test_a_lasting_wait_of_many_peers_ends_with_its_cure(cure):
+    assert results(outage(MANY, BACK, *cure)) == ["a", "a"]
+
+
+@pytest.mark.slow
+def test_one_survivor_among_many_restarted_peers_admits_them_all():
+    lines = ["30 CREATE k a", *(f"60 FAIL {peer}" for peer in range(1, MANY))]
+    played = scenario(MANY, *lines, *(f"100 RESTART {peer} KEEP" for peer in BACK))
+    cluster = at(played, 150)
+    assert {cluster.store_node(peer).hand_over.state for peer in BACK} == {State.SERVING}
+
+
+def test_forgotten_peers_that_return_do_not_take_themselves_for_the_last_members():
+    lines = ["20 CREATE k a", "30 FAIL 3", "30 FAIL 4", "90 FAIL 1", "90 FAIL 2", "91 FORGET 1"]
+    lines += ["91 FORGET 2", "95 RESTART 3 KEEP", "95 RESTART 4 KEEP", "120 UPDATE k b"]
+    lines += ["130 FAIL 3", "130 FAIL 4", "135 RESTART 1 KEEP", "135 RESTART 2 KEEP", "180 READ k"]
+    assert results(scenario(4, *lines)) == ["a", "b", "timeout"]
+
+
+def test_it_learns_the_term_though_no_other_replica_can_reach_it():
+    neighbours, others = ",".join(map(str, Ring(range(1, 9), 3).shared_ranges(8))), range(1, 8)
+    lines = ["30 CREATE k a", "45 CUT FROM 8 TO OTHERS UNTIL 93", f"80 CUT FROM {neighbours} TO 8"]
+    lines += [f"46 FAIL {peer}" for peer in others] + [f"47 RESTART {peer} KEEP" for peer in others]
+    hand_overs = [node.hand_over for node in at(scenario(8, *lines), 130).nodes]
+    assert len({one.recovery.term for one in hand_overs}) == 1
+    assert hand_overs[7].state is State.SERVING
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("reboot", [87, 90, 93, 96])
+def test_a_reboot_while_a_term_begins_costs_at_most_a_second_term(reboot):
+    lines = f"{reboot} FAIL 9", f"{reboot} RESTART 9 KEEP"
+    cluster = at(outage(MANY, range(1, MANY), *lines), 130)
+    assert {cluster.store_node(peer).hand_over.state for peer in range(1, MANY)} == {State.SERVING}
