@@ -5,7 +5,7 @@ import pytest
 from ringscope import Node
 from ringscope.history import attributes
 from ringscope.history.run_history import History, HistoryBuilder
-from ringscope.nodes.code import from_class
+from ringscope.nodes.loading.code import from_class
 from ringscope.runs.info import run_info
 from ringscope.simulation.inputs import RunInputs
 

@@ -165,7 +165,7 @@ def test_crashes_leaves_and_joins_are_disturbances_but_not_the_first_starts() ->
     ).disturbances
     assert [(one.says, one.since, one.until) for one in found] == [
         ("peer 2 is down", 20, 30),
-        ("peer 2 joins", 30, 31),
+        ("peer 2 comes back", 30, 31),
         ("peer 3 leaves", 40, 45),
         ("peer 4 joins", 50, 51),
     ]

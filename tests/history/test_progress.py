@@ -76,6 +76,7 @@ def test_what_is_a_reason_and_what_is_none(
         "on_reply",
         lambda self, source, reply, now: None if now > 100 else on_reply(self, source, reply, now),
     )
-    excused = "open" if reason in (ALONE, OUTAGE) else "holds"  # there it waits for crashed peers
-    assert progress(f"{reason}\nAT 100 CREATE tea a VIA 1").standing == excused
+    excused = progress(f"{reason}\nAT 100 CREATE tea a VIA 1")
+    assert excused.violated_at is None
+    assert (excused.kind == "wait") == (reason in (ALONE, OUTAGE))  # for crashed peers
     assert progress(f"{no_reason}\nAT 100 CREATE tea a VIA 1").standing == "violated"

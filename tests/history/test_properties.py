@@ -154,9 +154,11 @@ def test_verdicts_agree_with_the_state_of_the_cluster(
             monitored.cluster.inject(parse_action(due.pop(0)[1], tick, 6))
         monitored.step()
         standing = monitored.monitor.standing
-        assert (standing("completeness") == "holds") == monitored.complete(), tick
-        assert (standing("agreement") == "holds") == monitored.agreed(), tick
-        assert (standing("replicas") == "holds") == monitored.placed(), tick
+        now = {one.name: one for one in summarize_properties(monitored.monitor.changes)}
+        is_true = {name: one.standing == "holds" or one.is_unchecked for name, one in now.items()}
+        assert is_true["completeness"] == monitored.complete(), tick
+        assert is_true["agreement"] == monitored.agreed(), tick
+        assert is_true["replicas"] == monitored.placed(), tick
         assert (standing("durability") == "violated") == monitored.ever_lost, tick
         assert (standing("accuracy") == "violated") == monitored.ever_wrong, tick
 
@@ -183,7 +185,13 @@ def judged(text: str) -> dict[str, PropertySummary]:
 def test_all_properties_hold_in_the_scenarios_of_the_course(name: str) -> None:
     scenario = load_scenario(shipped()[name])
     history = history_of(scenario)
-    assert {one.standing for one in summarize_properties(history.properties)} == {"holds"}
+    found = summarize_properties(history.properties)
+    assert all(one.standing == "holds" or one.is_unchecked for one in found)
+    unasked = {"consistency"} if {one.kind for one in history.operations} == {"create"} else set()
+    if not history.operations:
+        unasked = {"replicas", "durability", "consistency", "progress"}
+    shipped_ones = {one.name: one for one in found[:7]}  # a contributor's may need other operations
+    assert {name for name, one in shipped_ones.items() if one.is_unchecked} == unasked
     assert not [mark for mark in history.marks if mark.lane == "property"]
 
 
@@ -207,7 +215,8 @@ def test_other_shipped_scenarios_violate_what_they_demonstrate_and_recover(name:
     scenario = load_scenario(shipped()[name])
     found = summarize_properties(history_of(scenario).properties)
     assert {one.name for one in found if one.violated_at is not None} == VIOLATED[name]
-    assert all(one.standing == "holds" for one in found if one.violated_at is None)
+    others = [one for one in found if one.violated_at is None]
+    assert all(one.standing == "holds" or one.is_unchecked for one in others)
 
 
 SETTLED = "MAX_NNB: 10\nTICKS: 400\nSEED: 3\nAT 50 CREATE k v VIA 1\n"
@@ -272,7 +281,8 @@ def test_removing_a_paused_peer_violates_accuracy() -> None:
 
 def test_peers_that_leave_or_restart_may_be_removed() -> None:
     text = f"{SETTLED}AT 100 LEAVE 3\nAT 200 FAIL 5\nAT 215 RESTART 5\n"
-    assert {one.standing for one in judged(text).values()} == {"holds"}
+    found = judged(text)
+    assert {found[name].standing for name in ("completeness", "accuracy", "agreement")} == {"holds"}
 
 
 def test_a_lasting_partition_violates_completeness_and_agreement_until_it_heals() -> None:

@@ -15,6 +15,7 @@ from ringscope.workloads.answers import answer_text
 from ringscope.workloads.checker import Conditions, TooHardError
 from ringscope.workloads.declared import DeclaredWorkload
 from ringscope.workloads.linearizable import Linearizable
+from ringscope.workloads.model_states import ModelStates
 from ringscope.workloads.workload import RefusedError
 
 
@@ -104,7 +105,7 @@ def first_mistake(workload, operations):
             continue
         seen = running[number]
         seen.ended, seen.outcome, seen.text = one.ended, one.outcome, one.text
-        if mistake := checker.end(seen, Conditions(None, {}, 50)):
+        if mistake := checker.end(seen, Conditions(None, lambda *_: True, 50)):
             return mistake
     return None
 
@@ -170,3 +171,44 @@ def test_what_is_too_hard_is_not_called_right_or_wrong(monkeypatch):
     invented = Operation(30, "dequeue", (), "dequeue", 1, 5, 6, "success", "99")
     with pytest.raises(TooHardError):
         first_mistake(DeclaredWorkload(Queue, ()), [*lost, invented])
+
+
+@pytest.mark.slow
+def test_writes_of_values_that_no_one_reads_do_not_make_a_history_hard(monkeypatch):
+    """Without merging them, 1,024 sets of these writes would have to be ruled out."""
+    monkeypatch.setattr("ringscope.workloads.linearizable.MAX_WORK", 5000)
+    writes = [Operation(n, "write", (n,), f"write {n}", 1, 0, 4, "success") for n in range(1, 11)]
+    reads = [
+        Operation(20 + n, "read", (), "read", 1, 9 * n, 9 * n, "success", f"{n}") for n in (1, 2)
+    ]
+    workload = DeclaredWorkload(LinKv, ())
+    assert first_mistake(workload, [*writes, reads[0]]) is None
+    assert first_mistake(workload, [*writes, *reads]) is not None
+
+
+@pytest.mark.parametrize("cls", [LinKv, Store])
+def test_the_search_among_merged_states_agrees_with_trying_every_order(cls, monkeypatch):
+    reorder = Linearizable._reorder
+
+    def only_merged(self, kept, new, is_choosy, merges=False):
+        if not merges:
+            raise TooHardError
+        return reorder(self, kept, new, is_choosy, merges)
+
+    monkeypatch.setattr(Linearizable, "_reorder", only_merged)
+    workload, verdicts = DeclaredWorkload(cls, ()), []
+    for seed in range(100):
+        operations = history(workload, Random(seed), 7, wrong=0.9, values=5, ticks=18)
+        verdicts.append(has_order(workload, workload.new_model(), operations))
+        assert (first_mistake(workload, operations) is None) == verdicts[-1], seed
+    assert 5 < sum(verdicts) < 97
+
+
+def test_few_states_of_a_long_queue_are_kept_and_the_others_come_back():
+    workload = DeclaredWorkload(Queue, ())
+    states, passed = ModelStates(workload, workload.new_model()), [0]
+    for n in range(1, 1001):
+        passed.append(states.apply(passed[-1], Operation(n, "enqueue", (n,), "", 1, n))[1])
+    assert len(states._kept) + len(states._recent) < 320
+    assert states.apply(passed[300], Operation(0, "enqueue", (301,), "", 1, 0))[1] == passed[301]
+    assert states.apply(passed[300], Operation(0, "dequeue", (), "", 1, 0))[0] == "1"

@@ -12,11 +12,8 @@ from hypothesis import strategies as st
 import ringscope as rs
 from ringscope.events import ActionApplied
 from ringscope.exports.recording import EventRecorder, read_recording
-from ringscope.hunting.guarantees import first_violation
-from ringscope.hunting.schedules import RandomSchedules
-from ringscope.hunting.shrink import shrink
-from ringscope.nodes.code import from_source
-from ringscope.nodes.files import find_node
+from ringscope.nodes.loading.code import from_source
+from ringscope.nodes.loading.files import find_node
 from ringscope.runs.engine import RunEngine
 from ringscope.scenario.run_id import parse_injected
 from ringscope.scenario.with_node import parse_with_node, scenario_of
@@ -58,7 +55,7 @@ class Lock(rs.Node):
 #: It tells the others once.
 SET = """
 class Set(rs.Node):
-    workload = "g-set"
+    workload, tolerates = "g-set", 1
     known = set()
     def add(self, client, element):
         self.known.add(element)
@@ -139,15 +136,17 @@ RIGHT = [
     (LOCAL_REGISTER, "5 READ x", "10 WRITE x 1 VIA 1", "20 CAS x 2 3 VIA 1", "21 CAS x 1 two VIA 1", "30 READ x VIA 1", "40 READ y"),
     (LOCAL_REGISTER, "10 WRITE x 1 VIA 1", "10 READ x VIA 2"),
     (SET, "10 ADD 7 VIA 1", "10 ADD tea VIA 3", "100 READ VIA 2"),
+    (COUNTER, "10 ADD 2 VIA 1", "10 ADD 3 VIA 2", "10 READ VIA 3", "100 READ"),
+    (TAGS, "10 ADD 7", "20 READ", "21 SIZE", "100 SIZE", "101 READ"),
+    (IDS, "10 GENERATE VIA 1", "10 GENERATE VIA 2", "11 GENERATE VIA 1"),
+]
+NOT_DUE = [
     (SET, CUT, "10 ADD 7 VIA 1", "61 READ VIA 2"),  # not calm for long enough
     (SET, "10 CUT FROM 1 TO 2", "10 ADD 7 VIA 1", "100 READ VIA 2"),
     (SET, CUT, "10 ADD 7 VIA 1", "20 FAIL 1", "100 READ VIA 2"),  # no peer that said so is left
     (SET, CUT, "10 ADD 7 VIA 1", "20 FAIL 1", "30 RESTART 1", "100 READ VIA 2"),
     (SET.replace("known = ", "recovers_within = 99\n    known = "), CUT, "10 ADD 7 VIA 1", "100 READ VIA 2"),
-    (COUNTER, "10 ADD 2 VIA 1", "10 ADD 3 VIA 2", "10 READ VIA 3", "100 READ"),
-    (TAGS, "10 ADD 7", "20 READ", "21 SIZE", "100 SIZE", "101 READ"),
     (TAGS, "10 ADD 7", "20 ABOVE 1", "100 ABOVE 8"),
-    (IDS, "10 GENERATE VIA 1", "10 GENERATE VIA 2", "11 GENERATE VIA 1"),
 ]
 WRONG = [
     ("Peer 2 confirmed “acquire bob” at tick 20. But peer 1 confirmed “acquire ann” at tick 10, and after that the model demands a refusal.",
@@ -185,6 +184,7 @@ REFUSED = [
     ("needs a peer from 1 to 3 after VIA", LOCK, "10 ACQUIRE ann VIA 4"),
     ("ADD needs a whole number from 0 on as its delta, found '-1'", COUNTER, "10 ADD -1"),
     ("there is no workload 'counter'; did you mean 'g-counter'?", COUNTER.replace("g-counter", "counter")),
+    ("g-counter only grows", COUNTER.replace("g-counter", "pn-counter")),
     ("there is no workload 'Mutex'; name store, lin-kv", LOCK.replace("= Mutex", "= 'Mutex'")),
     ("write workload = Mutex, without parentheses", LOCK.replace("= Mutex", "= Mutex()")),
     ("write class Mutex(rs.Workload)", LOCK.replace("(rs.Workload)", "")),
@@ -201,6 +201,11 @@ REFUSED = [
 def test_right_answers_hold(case):
     assert verdict(*case).standing == "holds"
     assert all(one.kept for one in rs.judge_run(scenario(*case)) if one.name == "code")
+
+
+@pytest.mark.parametrize("case", NOT_DUE)
+def test_reads_that_may_be_behind_are_neither_wrong_nor_evidence(case):
+    assert verdict(*case).is_unchecked
 
 
 @pytest.mark.parametrize("case", WRONG, ids=lambda case: case[0][:40])
@@ -289,7 +294,7 @@ def test_history_why_and_story_speak_of_its_operations():
     while not engine.cluster.finished:
         engine.advance(played.ticks)
     [before], [after] = (engine.keys(tick).keys for tick in (100, 101))
-    assert (before.standing, before.operations) == ("holds", 1)
+    assert (before.standing, before.checked, before.operations) == ("open", 0, 1)
     assert (after.standing, after.misplaced, after.wrong) == ("violated", [1, 2], [2])
     run = rs.run(played)
     assert [*run.operations.value] == ["7", "[]"]
@@ -350,9 +355,8 @@ def test_a_node_that_declares_no_other_workload_is_a_store(member):
 
 
 def test_a_finding_shrinks_to_the_operations_that_it_needs():
-    schedule = RandomSchedules(scenario(LOCK)).schedule(0)
-    broken = first_violation(schedule.scenario, 0)
-    small = shrink(schedule.scenario, 0, broken, first_violation).scenario
+    [finding] = rs.hunt(scenario(LOCK), schedules=20)
+    small = rs.load(finding.conf)
     assert (small.peers, small.timeline[0].kind) == (2, "acquire")
     assert len(small.timeline) == 2
 

@@ -8,7 +8,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 from xml.etree import ElementTree
 
-from ringscope.course.report import Check, check_details
+from ringscope.course.report import Check, Report, check_details
+from ringscope.course.verdict import all_checks, summary_of, verdict_of
 from ringscope.phrasing import escape_unprintable
 
 
@@ -21,12 +22,23 @@ class Suite(NamedTuple):
     error: str | None = None
 
 
-def junit(name: str, suites: Iterable[Suite]) -> str:
-    """Return the XML document with all `suites`; `name` is that of its root element."""
+def grading_as_junit(reports: Sequence[Report]) -> str:
+    """Return a suite for each seed. Only a grading that has passed is without failures."""
+    verdict = verdict_of(reports)
+    suites = [Suite(f"seed {report.seed}", all_checks(report)) for report in reports]
+    if verdict == "undecided":  # CI takes skipped cases for a success
+        suites.append(Suite("verdict", [Check("verdict", "", 0, 0, False, summary_of(reports))]))
+    return junit("ringscope", suites, verdict)
+
+
+def junit(name: str, suites: Iterable[Suite], verdict: str = "") -> str:
+    """Return the XML document with all `suites`; `name` and `verdict` are those of its root."""
     root = ElementTree.Element("testsuites", name=name)
     root.extend(map(_element, suites))
     for count in ("tests", "failures", "errors"):
         root.set(count, str(sum(int(suite.get(count, 0)) for suite in root)))
+    if verdict:
+        root.set("verdict", verdict)
     ElementTree.indent(root)
     text = ElementTree.tostring(root, encoding="unicode")
     return f'<?xml version="1.0" encoding="UTF-8"?>\n{text}\n'

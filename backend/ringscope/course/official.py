@@ -22,8 +22,12 @@ Assignment = Literal["mp1", "mp2"]
 TESTS: Mapping[Assignment, tuple[str, ...]] = {"mp1": tuple(MEMBERSHIP_TESTS), "mp2": STORE_TESTS}
 #: The section of an assignment that does not apply.
 EMPTY = Section.of(())
-#: Runs of more peers are not graded tick by tick: grading one would delay all other requests.
+#: The log of a live run grows with the square of its peers. With more than these, it is kept
+#: without joins and removals, and MP1's tests, which read just those, are graded only at the end.
 GRADED_PEERS = 64
+#: With more peers than these, the log that MP1's tests read takes more than half a gigabyte, so
+#: a live run only counts its lines.
+MAX_MEMBERSHIP_PEERS = 1000
 
 
 def course_test(scenario: Scenario) -> str | None:
@@ -88,6 +92,11 @@ def evaluate_rules(
         )
     else:
         results = grade_store(cast(OperationKind, test), lines, scenario.operation_timeout)
+    return if_repeatable(scenario, results)
+
+
+def if_repeatable(scenario: Scenario, results: list[OfficialResult]) -> list[OfficialResult]:
+    """Return `results`, but without points if a user's peers are not separate and repeatable."""
     if complaint := complaint_after(scenario):
         return [_without_points(one.check, complaint) for one in results]
     return results

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from math import sqrt
-from statistics import NormalDist
+from typing import Literal
 
 import msgspec
 
@@ -18,6 +18,11 @@ class LogEvidence(msgspec.Struct, frozen=True, gc=False):
     text: str
 
 
+#: The program crashes; it stops early; it may have stopped without a trace; it earns nothing where
+#: it is handed in; the code is not written yet, so this is a first step; any other defect.
+CauseKind = Literal["crash", "stop", "unseen-stop", "build", "start", ""]
+
+
 class Cause(msgspec.Struct, frozen=True, gc=False):
     """A defect that cost points.
 
@@ -26,12 +31,17 @@ class Cause(msgspec.Struct, frozen=True, gc=False):
     reasons: what in a program does that.  One: the log excludes the others.  Several: the log fits
     each of them, so the cause is uncertain.  None: there is no more to say than the finding.
     line: the line of the log that shows it best.
+    place: where a live run locates it in the code, as `file:line`.  tick, peer: where it shows.
     """
 
     title: str
     finding: str
     reasons: Sequence[str] = ()
     line: LogEvidence | None = None
+    kind: CauseKind = ""
+    place: str = ""
+    tick: int | None = None
+    peer: int | None = None
 
     @property
     def text(self) -> str:
@@ -75,6 +85,8 @@ class Check(msgspec.Struct, frozen=True, gc=False):
     reason: one sentence with what was expected and what was seen.
     tick: when it happened, None if there is no such tick.
     explanation: of lost points; None if there are none, or if none was requested.
+    expected_failures: transactions that have to fail for this check; known only where a run is
+    shown with its operations.
     """
 
     id: str
@@ -86,6 +98,7 @@ class Check(msgspec.Struct, frozen=True, gc=False):
     evidence: Sequence[LogEvidence] = ()
     tick: int | None = None
     explanation: LostPoints | None = None
+    expected_failures: Sequence[int] = ()
 
 
 class Section(msgspec.Struct, frozen=True, gc=False):
@@ -104,14 +117,16 @@ class Section(msgspec.Struct, frozen=True, gc=False):
 class Report(msgspec.Struct, frozen=True):
     """The grade of one seed: both assignments.
 
-    properties: checks without points, of the scenarios that have no test of the course.  `passed`
-    is None if the run ended before the property was decided.
+    properties: checks without points, of the scenarios that have no test of the course, or more
+    than that.  `passed` is None if the run ended before the property was decided.
+    unchecked: ids of such properties that the run did not put to the test, and need not have.
     """
 
     seed: int
     mp1: Section
     mp2: Section
     properties: Sequence[Check] = ()
+    unchecked: Sequence[str] = ()
 
 
 def wilson_interval(passed: int, total: int, confidence: float = 0.95) -> tuple[float, float]:
@@ -127,6 +142,8 @@ def wilson_interval(passed: int, total: int, confidence: float = 0.95) -> tuple[
         raise ValueError(f"a confidence lies between 0 and 1, not {confidence}")
     if total == 0:
         return 0.0, 1.0
+    from statistics import NormalDist  # most commands grade one seed, and need no interval
+
     z = NormalDist().inv_cdf((1 + confidence) / 2)
     share = passed / total
     centre = share + z * z / (2 * total)

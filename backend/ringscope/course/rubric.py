@@ -11,36 +11,41 @@ from ringscope.exports.debug_log import LogLine
 
 
 class OfficialRule(NamedTuple):
-    """A check of the course's graders.  `text` begins with "The grader wants " in most cases."""
+    """A check of the course's graders.  `text`: what it wants, in sentences."""
 
     points: int
     title: str
     text: str
+    #: The same to follow "Expected", if the text says nothing else.
+    wants: str = ""
+
+
+def _wanting(points: int, title: str, wants: str) -> OfficialRule:
+    return OfficialRule(points, title, f"The grader wants {wants}", wants)
 
 
 def _join(points: int, scenario: str) -> OfficialRule:
-    return OfficialRule(
+    return _wanting(
         points,
         f"{scenario}: all peers join",
-        "The grader wants exactly 100 different pairs of a peer and a member that it logged as "
+        "exactly 100 different pairs of a peer and a member that it logged as "
         "joined; or else each of ten peers with exactly nine others.",
     )
 
 
 def _completeness(points: int, scenario: str) -> OfficialRule:
-    return OfficialRule(
+    return _wanting(
         points,
         f"{scenario}: the other peers notice it",
-        "The grader wants at least nine different lines with the word 'removed' and the address of "
-        "the failed peer.",
+        "at least nine different lines with the word 'removed' and the address of the failed peer.",
     )
 
 
 def _all_written(test: str, more: str = "") -> OfficialRule:
-    return OfficialRule(
+    return _wanting(
         3,
         f"{test.capitalize()} three replicas of every key",
-        f"The grader wants four {test} success lines for each {test} operation, three of replicas "
+        f"four {test} success lines for each {test} operation, three of replicas "
         f"and one of the coordinator, in all and for each key.{more}",
     )
 
@@ -92,10 +97,10 @@ def _steps(test: str) -> dict[str, OfficialRule]:
 RULES: Mapping[str, OfficialRule] = {
     "single.join": _join(10, "One failure"),
     "single.completeness": _completeness(10, "One failure"),
-    "single.accuracy": OfficialRule(
+    "single.accuracy": _wanting(
         10,
         "One failure: no other peer is removed",
-        "The grader wants no line with the word 'removed' that does not name the failed peer, and "
+        "no line with the word 'removed' that does not name the failed peer, and "
         "at least one that does.",
     ),
     "multi.join": _join(10, "Half the group fails"),
@@ -115,10 +120,10 @@ RULES: Mapping[str, OfficialRule] = {
     "drop.completeness": _completeness(15, "One failure under message loss"),
     "create.1": _all_written("create"),
     "delete.1": _all_written("delete", " The delete of invalidKey is left out."),
-    "delete.2": OfficialRule(
+    "delete.2": _wanting(
         4,
         "Delete a key that does not exist",
-        "The grader wants exactly four delete fail lines about invalidKey, three of replicas and "
+        "exactly four delete fail lines about invalidKey, three of replicas and "
         "one of the coordinator.",
     ),
     **_steps("read"),
@@ -172,10 +177,10 @@ def official_result(
     evidence: lines of the log; the check keeps the first `MAX_EVIDENCE`, and the tick of the last.
     decided: see `OfficialResult.decided_at`.
     """
-    max_points, title, text = _OF_ANY_EDITION[check_id]
+    max_points, title, text, wants = _OF_ANY_EDITION[check_id]
     points = max_points * points if isinstance(points, bool) else points
     if isinstance(reason, str):
-        expected, seen = text.removeprefix("The grader wants "), reason
+        expected, seen = wants or text, reason
     else:
         expected, seen = reason
         reason = f"Expected {expected}, saw {seen}."

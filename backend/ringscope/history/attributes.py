@@ -5,7 +5,7 @@ from collections import Counter, defaultdict
 import msgspec
 
 from ringscope.events import AnyEvent, AttributeValue, NodeChanged, PeerFailed, PeerLeft, TickEnded
-from ringscope.history.marks import FEW, Mark
+from ringscope.history.marks import FEW, Mark, new_mark
 
 #: A word in an attribute with one of these names is the role of its peer.
 ROLE_ATTRIBUTES = ("role", "state", "status", "phase")
@@ -77,9 +77,9 @@ class AttributeTracker:
     def _mark_roles(self, tick: int) -> None:
         for role, peers in self._new_roles.items():
             if len(peers) > FEW:
-                self._marks.append(Mark(tick, "role", None, f"{len(peers)} peers become {role}."))
+                self._marks.append(new_mark(tick, "role", detail=role, count=len(peers)))
             else:
-                self._marks += (Mark(tick, "role", p, f"Peer {p} becomes {role}.") for p in peers)
+                self._marks += (new_mark(tick, "role", peer, detail=role) for peer in peers)
         self._new_roles.clear()
 
 

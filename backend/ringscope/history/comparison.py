@@ -1,7 +1,7 @@
 """Differences between two runs, and since when they exist."""
 
 from collections import Counter
-from collections.abc import Hashable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from itertools import groupby
 from typing import NamedTuple, TypeVar
 
@@ -58,6 +58,7 @@ class Comparison(msgspec.Struct, frozen=True):
     actions_a, actions_b: lines that only one of them has; marks_a, marks_b: marks that only one
     has.
     settings: settings and seed that differ; numbers: measures of both, also equal ones.
+    ticks_a, ticks_b: the ticks of `actions_a` and `actions_b`.
     """
 
     a: str
@@ -72,6 +73,8 @@ class Comparison(msgspec.Struct, frozen=True):
     marks_b: Sequence[Mark]
     settings: Sequence[SettingDifference] = ()
     numbers: Sequence[NumberDifference] = ()
+    ticks_a: Sequence[int] = ()
+    ticks_b: Sequence[int] = ()
 
     def __repr__(self) -> str:
         """Return it as lines: what only a (-) or only b (+) has, and what ended otherwise."""
@@ -124,8 +127,8 @@ def compare(
 
     settings: as returned by `changed_settings`.
     """
-    lines_a, lines_b = ([str(action) for action in side.actions] for side in (a, b))
-    # Marks with the same sentence are no difference, whichever observer their query names.
+    lines_a, lines_b = ([(one.tick, str(one)) for one in side.actions] for side in (a, b))
+    only_a, only_b = _only(lines_a, lines_b), _only(lines_b, lines_a)
     marks_a, marks_b = (
         [replace(mark, why="") for mark in side.history.marks if mark.tick < until]
         for side in (a, b)
@@ -135,18 +138,20 @@ def compare(
         b.run,
         until,
         differ_at,
-        _only(lines_a, lines_b),
-        _only(lines_b, lines_a),
+        [line for _, line in only_a],
+        [line for _, line in only_b],
         _operations(a.history.operations, b.history.operations, until),
         [
             CheckDifference(*check, points, b.points[check][0], most)
             for check, (points, most) in a.points.items()
             if check in b.points and b.points[check][0] != points
         ],
-        _only(marks_a, marks_b),
-        _only(marks_b, marks_a),
+        _only(marks_a, marks_b, _as_shown),
+        _only(marks_b, marks_a, _as_shown),
         settings,
         [NumberDifference(name, value, b.numbers[name]) for name, value in a.numbers.items()],
+        [tick for tick, _ in only_a],
+        [tick for tick, _ in only_b],
     )
 
 
@@ -171,16 +176,25 @@ def _by_tick(actions: Sequence[Action]) -> dict[int, list[str]]:
     return {tick: [str(action) for action in some] for tick, some in grouped}
 
 
-def _only(here: Sequence[HashableValue], there: Sequence[HashableValue]) -> list[HashableValue]:
+def _only(
+    here: Sequence[HashableValue],
+    there: Sequence[HashableValue],
+    key: Callable[[HashableValue], Hashable] = lambda value: value,
+) -> list[HashableValue]:
     """Return what is here and not there, in order; what is here twice must be there twice."""
-    left = Counter(there)
+    left = Counter(map(key, there))
     found = []
     for value in here:
-        if left[value] > 0:
-            left[value] -= 1
+        if left[key(value)] > 0:
+            left[key(value)] -= 1
         else:
             found.append(value)
     return found
+
+
+def _as_shown(mark: Mark) -> Hashable:
+    """Marks that look the same are no difference, whichever observer or transaction they have."""
+    return mark.tick, mark.lane, mark.peer, mark.text
 
 
 def _operations(

@@ -80,6 +80,10 @@ class CopyTracker:
         missing = sum((wanted - holders) * self._keys_with[holders] for holders in range(wanted))
         return self._values, missing
 
+    def stored(self) -> int:
+        """Return how many keys have a value at a running peer."""
+        return len(self._holders) - self._keys_with[0]
+
     def lost(self) -> int:
         """Return how many keys have no copy at a running peer any more."""
         return self._keys_with[0]

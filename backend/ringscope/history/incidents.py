@@ -78,16 +78,18 @@ class IncidentTracker:
     def __init__(self) -> None:
         self.all: list[Incident] = []
         self.faults: list[Incident] = []
+        self._active: dict[Action, list[Incident]] = {}  # the faults that have not ended
         self._of_peer: dict[int, list[Incident]] = defaultdict(list)
         self._errors: dict[int, NodeFailed] = {}  # of peers that are about to crash
         self._peers = 0  # that start with the run
         self._attributed = 0  # incidents before this index were followed by an action
+        self._crashing: list[Action] = []  # the actions of this tick whose crashes are deferred
         self.handlers: dict[type[Any], Callable[[Any], None]] = {
             RunStarted: self._run_started,
             FaultBegan: self._fault_began,
             FaultEnded: self._fault_ended,
             PeerStarted: self._peer_started,
-            NodeFailed: lambda event: self._errors.update({event.peer: event}),
+            NodeFailed: self._node_failed,
             PeerFailed: self._peer_failed,
             PeerLeaving: lambda event: self._begin("leaving", event.tick, event.peer),
             PeerLeft: self._peer_left,
@@ -128,6 +130,10 @@ class IncidentTracker:
 
     # --- events ----------------------------------------------------------------------------------
 
+    def _node_failed(self, event: NodeFailed) -> None:
+        if not event.peer_goes_on:
+            self._errors[event.peer] = event
+
     def _run_started(self, event: RunStarted) -> None:
         self._peers = event.peers
 
@@ -136,11 +142,11 @@ class IncidentTracker:
         fault = Incident("fault", event.tick, None, peer, event.fault, tuple(event.live))
         self.all.append(fault)
         self.faults.append(fault)
+        self._active.setdefault(event.fault, []).append(fault)
 
     def _fault_ended(self, event: FaultEnded) -> None:
-        for fault in self.faults:
-            if fault.ended is None and fault.action == event.fault:
-                fault.ended = event.tick
+        for fault in self._active.pop(event.fault, ()):
+            fault.ended = event.tick
 
     def _peer_started(self, event: PeerStarted) -> None:
         kind: IncidentKind = "started" if event.peer <= self._peers else "joined"
@@ -153,6 +159,12 @@ class IncidentTracker:
         self._begin("crashed", event.tick, event.peer)
         if error := self._errors.pop(event.peer, None):
             self.all[-1].action, self.all[-1].error = None, error
+            return
+        # A peer of the course's driver takes its turn first, so its crash follows the action.
+        due = [one for one in self._crashing if one.tick == event.tick]
+        named = [one for one in due if getattr(one, "peer", None) == event.peer]
+        if found := named or [one for one in due if not hasattr(one, "peer")]:
+            self.all[-1].action = found[0]
 
     def _peer_left(self, event: PeerLeft) -> None:
         leaving = self.last(event.peer, event.tick, "leaving")
@@ -176,7 +188,12 @@ class IncidentTracker:
 
     def _action_applied(self, event: ActionApplied) -> None:
         """Attribute what happened in this tick since the action before: an action comes last."""
-        for incident in self.all[self._attributed :]:
+        news = self.all[self._attributed :]
+        has_crashed = any(one.kind == "crashed" and one.began == event.tick for one in news)
+        is_lasting = isinstance(event.action, LastingFault)
+        if _causes(event.action, "crashes") and not (has_crashed or is_lasting):
+            self._crashing.append(event.action)
+        for incident in news:
             impact = _IMPACTS.get(incident.kind)
             if incident.began == event.tick and impact and _causes(event.action, impact):
                 incident.action = event.action

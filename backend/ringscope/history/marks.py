@@ -6,10 +6,11 @@ of a peer has one.
 
 from collections import defaultdict
 from collections.abc import Callable, Mapping
-from typing import Any, Literal
+from typing import Any
 
 import msgspec
 import numpy as np
+from msgspec.structs import replace
 from numpy.typing import NDArray
 
 from ringscope.events import (
@@ -31,40 +32,34 @@ from ringscope.events import (
 )
 from ringscope.faults.fault import LastingFault
 from ringscope.faults.peers import Forget
-from ringscope.history.incidents import IncidentTracker
+from ringscope.history import mark_words
+from ringscope.history.incidents import Incident, IncidentTracker
+from ringscope.history.mark_words import Lane as Lane
+from ringscope.history.mark_words import MarkKind
 from ringscope.history.membership_matrix import MembershipMatrix
 from ringscope.scenario import parse_scenario
-
-#: Lane of the timeline.  `unserved`: operations without success; `role`, `error` and `said` are
-#: those of users' nodes.
-Lane = Literal[
-    "failure", "detection", "operation", "unserved", "network", "peer", "property", "role", "error",
-    "said",
-]  # fmt: skip
-
+from ringscope.scenario.capabilities.declaration import PeerWords
+from ringscope.scenario.capabilities.store import STORE_CAPABILITIES
 
 #: More operations of the same kind than this in one tick share a mark.
 FEW = 3
 #: The same for peers.  The limit is higher, because each one matters.
 _MANY = 100
 
-#: Ends of the sentence about an operation, by outcome.
-OUTCOME_TEXTS: Mapping[str, str] = {
-    "failure": "fails: the newest copy does not allow it",
-    "timeout": "times out: too few replicas answered",
-    "lost": "is lost: its coordinator went down",
-}
-_NODE_OUTCOME_TEXTS: Mapping[str, str] = {
-    "failure": "is refused",
-    "timeout": "times out: no peer answered",
-    "lost": "is lost: that peer went down",
-}
-
 
 class Mark(msgspec.Struct, frozen=True, gc=False):
     """A labelled tick; `text` is a sentence, `peer` the one that it is about, if any.
 
+    The sentence is for people.  Programs read `kind` and the fields after it.
+
     why: the query of `/why` that explains it; empty if there is none.
+    by: the peer that suspects or removes `peer`.
+    count: how many peers or operations share the mark.
+    key, transaction: the operation that it is about, or that violates a property.
+    detail: what tells marks of one kind apart: the kind of an operation, the verb of a fault, a
+    rejected line, a new role, what a node said, the handler that raised, or the property.
+    injected: a person has crashed, started or removed the peer while the run played.
+    brief: a shorter sentence, if `text` quotes an exception or gives advice; else empty.
     """
 
     tick: int
@@ -72,13 +67,51 @@ class Mark(msgspec.Struct, frozen=True, gc=False):
     peer: int | None
     text: str
     why: str = ""
+    kind: MarkKind = ""
+    by: int | None = None
+    count: int = 1
+    key: str | None = None
+    transaction: int | None = None
+    detail: str = ""
+    injected: bool = False
+    brief: str = ""
+
+
+def new_mark(
+    tick: int,
+    kind: MarkKind,
+    peer: int | None = None,
+    *,
+    told: str = "",
+    request: str = "",
+    words: PeerWords = STORE_CAPABILITIES.words,
+    **fields: Any,
+) -> Mark:
+    """Return the mark with these fields, and with the lane and sentence that follow from them.
+
+    told: as in `mark_words.SENTENCES`.  request: the line of a workload's operation.
+    words: those for what the peers run.
+    """
+    lane, sentence = mark_words.SENTENCES[kind]
+    if "count" in fields:
+        sentence = mark_words.OF_MANY.get(kind, sentence)
+    elif request:
+        sentence = mark_words.OF_REQUESTS[kind]
+    name = fields.get("detail", "").capitalize()
+    text = sentence.format(peer=peer, told=told, request=request, name=name, words=words, **fields)
+    return Mark(tick, lane, peer, text, kind=kind, **fields)
+
+
+def why_removed(member: int, observer: int, tick: int) -> str:
+    """Return the query about why `observer` does not list `member` after `tick`."""
+    return f"removed={member}&by={observer}&tick={tick + 1}"
 
 
 class MarkBuilder:
     """Collects `marks` in order of time.
 
     membership, incidents: must receive each event first.
-    outcome_texts: ends of the sentences about operations.  Outcomes without one get no mark: a log,
+    outcome_texts: in place of `PeerWords.outcomes`.  Outcomes without a text get no mark: a log,
     for example, does not contain the reason of a timeout.
     """
 
@@ -86,17 +119,22 @@ class MarkBuilder:
         self,
         membership: MembershipMatrix,
         incidents: IncidentTracker,
-        outcome_texts: Mapping[str, str] = OUTCOME_TEXTS,
+        outcome_texts: Mapping[str, str] | None = None,
     ) -> None:
         self.marks: list[Mark] = []
         self._membership = membership
         self._incidents = incidents
-        self._outcome_texts = outcome_texts
-        self._has_nodes = False
+        self._words = STORE_CAPABILITIES.words
+        if outcome_texts is not None:
+            self._words = self._words._replace(outcomes=outcome_texts)
         self._suspected = _PeerSet()
         self._gone = _PeerSet()
-        self._operations: dict[tuple[str, str], list[tuple[int, str]]] = defaultdict(list)
+        #: By kind of operation and of mark, in this tick: the operations that get a mark.
+        self._operations: dict[tuple[str, MarkKind], list[OperationStarted | OperationEnded]]
+        self._operations = defaultdict(list)
         self._requests: dict[int, str] = {}  # of a workload, by transaction, while they run
+        self._over: list[int] = []  # transactions that ended in this tick
+        self._of_peers: dict[int, Incident] = {}  # by the index of its mark, in this tick
         self._ended: tuple[Mark, LastingFault] | None = None  # the last
         self._handlers: dict[type[Any], Callable[[Any], None]] = {
             RunStarted: self._run_started,
@@ -120,48 +158,50 @@ class MarkBuilder:
         if handler := self._handlers.get(type(event)):
             handler(event)
 
-    def _mark(self, tick: int, lane: Lane, peer: int | None, text: str, why: str = "") -> None:
-        self.marks.append(Mark(tick, lane, peer, text, why))
-
-    def _incident(self, tick: int, lane: Lane, peer: int | None, text: str) -> None:
-        self._mark(tick, lane, peer, text, f"incident={tick}")
-
     def _run_started(self, event: RunStarted) -> None:
-        if "NODE" in event.scenario.upper() and parse_scenario(event.scenario, event.name).code:
-            self._has_nodes, self._outcome_texts = True, _NODE_OUTCOME_TEXTS
+        if "NODE" in event.scenario.upper():  # else the store's words save reading the scenario
+            self._words = parse_scenario(event.scenario, event.name).capabilities.words
 
     # --- peers -----------------------------------------------------------------------------------
 
+    def _peer_changed(self, tick: int, kind: MarkKind, peer: int) -> None:
+        self._of_peers[len(self.marks)] = self._incidents.all[-1]
+        why = f"incident={tick}"
+        self.marks.append(new_mark(tick, kind, peer, words=self._words, why=why))
+
     def _peer_started(self, event: PeerStarted) -> None:
-        peer = event.peer
         start = self._incidents.all[-1].kind
-        if start == "returned" and self._has_nodes:
-            disk = "its" if event.keeps_store else "an empty"
-            self._incident(event.tick, "peer", peer, f"Peer {peer} starts again, with {disk} disk.")
-        elif start == "returned":
-            memory = "the store it had on disk" if event.keeps_store else "empty memory"
-            text = f"Peer {peer} starts again, with {memory}, and joins."
-            self._incident(event.tick, "peer", peer, text)
+        if start == "returned":
+            kind: MarkKind = "restarted-with-disk" if event.keeps_store else "restarted"
+            self._peer_changed(event.tick, kind, event.peer)
         elif start == "joined":
-            does = "starts" if self._has_nodes else "asks to join"
-            self._incident(event.tick, "peer", peer, f"Peer {peer} is new and {does}.")
-        self._suspected.discard(peer)
-        self._gone.discard(peer)
+            self._peer_changed(event.tick, "joined", event.peer)
+        self._suspected.discard(event.peer)
+        self._gone.discard(event.peer)
 
     def _peer_failed(self, event: PeerFailed) -> None:
-        self._incident(event.tick, "failure", event.peer, f"Peer {event.peer} crashes.")
+        self._peer_changed(event.tick, "crashed", event.peer)
 
     def _node_failed(self, event: NodeFailed) -> None:
-        self._mark(event.tick, "error", event.peer, event.text)
+        brief = f"Peer {event.peer} raised an exception in {event.handler}."
+        self.marks.append(
+            new_mark(
+                event.tick, "exception", event.peer, told=event.text, detail=event.handler,
+                brief=brief,
+            )
+        )  # fmt: skip
 
     def _peer_leaving(self, event: PeerLeaving) -> None:
-        does = "leaves" if self._has_nodes else "says goodbye and hands its keys over"
-        self._incident(event.tick, "peer", event.peer, f"Peer {event.peer} {does}.")
+        self._peer_changed(event.tick, "leaving", event.peer)
 
     def _action_applied(self, event: ActionApplied) -> None:
         if isinstance(action := event.action, Forget):
-            text = f"Peer {action.peer} is forgotten; the writes that only it has are lost."
-            self._mark(event.tick, "peer", action.peer, text)
+            mark = new_mark(event.tick, "forgotten", action.peer, injected=event.injected)
+            self.marks.append(mark)
+        for index, incident in self._of_peers.items() if event.injected else ():
+            if incident.action is action:
+                self.marks[index] = replace(self.marks[index], injected=True)
+        self._of_peers.clear()
 
     # --- detection -------------------------------------------------------------------------------
 
@@ -172,14 +212,12 @@ class MarkBuilder:
         some = new[np.sort(first)].tolist()
         self._suspected.add(members[new])
         if len(some) > _MANY:
-            text = f"{len(some)} peers are suspected for the first time."
-            self._mark(event.tick, "detection", None, text, _why_detected(event, some[0]))
+            why = _why_detected(event, some[0])
+            self.marks.append(new_mark(event.tick, "suspected", count=len(some), why=why))
             return
         for index in some:
-            observer, member = int(event.observers[index]), int(event.members[index])
-            wrongly = ", wrongly" if self._membership.is_up(member) else ""
-            text = f"Peer {observer} is the first to suspect peer {member}{wrongly}."
-            self._mark(event.tick, "detection", member, text, _why_detected(event, index))
+            is_up = self._membership.is_up(int(event.members[index]))
+            self._detected(event, index, "wrongly-suspected" if is_up else "suspected")
 
     def _members_removed(self, event: MembersRemoved) -> None:
         removed, places = np.unique(np.asarray(event.members, np.int64), return_index=True)
@@ -190,13 +228,19 @@ class MarkBuilder:
         self._gone.add(gone)
         first = places[np.searchsorted(removed, gone)].tolist()
         if len(gone) > _MANY:
-            text = f"{len(gone)} peers are now listed by no live member."
-            self._mark(event.tick, "detection", None, text, _why_detected(event, first[0]))
+            why = _why_detected(event, first[0])
+            self.marks.append(new_mark(event.tick, "removed", count=len(gone), why=why))
             return
         for member, index in zip(gone.tolist(), first, strict=True):
-            wrongly = ", although it is alive" if self._membership.is_up(member) else ""
-            text = f"All live members have removed peer {member} from their lists{wrongly}."
-            self._mark(event.tick, "detection", member, text, _why_detected(event, index))
+            is_up = self._membership.is_up(member)
+            self._detected(event, index, "wrongly-removed" if is_up else "removed")
+
+    def _detected(
+        self, event: MembersSuspected | MembersRemoved, index: int, kind: MarkKind
+    ) -> None:
+        observer, member = int(event.observers[index]), int(event.members[index])
+        why = _why_detected(event, index)
+        self.marks.append(new_mark(event.tick, kind, member, by=observer, why=why))
 
     # --- faults ----------------------------------------------------------------------------------
 
@@ -207,55 +251,61 @@ class MarkBuilder:
             mark, before = self._ended
             if mark is self.marks[-1] and mark.tick == event.tick and fault.replaces(before):
                 self.marks.pop()  # this one replaces it
-        self._fault(event.tick, fault, f"From here on {fault.format_sentence(fault.says)}.")
+        self._fault(event.tick, "fault-began", fault, fault.says)
 
     def _fault_ended(self, event: FaultEnded) -> None:
         fault = event.fault
         assert isinstance(fault, LastingFault)
-        self._fault(event.tick, fault, fault.format_sentence(fault.ended))
+        self._fault(event.tick, "fault-ended", fault, fault.ended)
         self._ended = self.marks[-1], fault
 
-    def _fault(self, tick: int, fault: LastingFault, text: str) -> None:
-        lane: Lane = "peer" if fault.on == "peers" else "network"
-        self._incident(tick, lane, getattr(fault, "peer", None), text)
+    def _fault(self, tick: int, kind: MarkKind, fault: LastingFault, words: str) -> None:
+        peer, told = getattr(fault, "peer", None), fault.format_sentence(words)
+        mark = new_mark(tick, kind, peer, told=told, detail=fault.verb(), why=f"incident={tick}")
+        self.marks.append(replace(mark, lane="peer") if fault.on == "peers" else mark)
 
     # --- operations ------------------------------------------------------------------------------
 
     def _operation_started(self, event: OperationStarted) -> None:
-        text = f"A client asks peer {event.coordinator} to {event.kind} key {event.key}."
         if event.request:
-            text = f"A client sends “{event.request}” to peer {event.coordinator}."
-            self._requests[event.transaction] = f"request “{event.request}”"
-        self._operations[event.kind, "started"].append((event.coordinator, text))
+            self._requests[event.transaction] = event.request
+        self._operations[event.kind, "started"].append(event)
 
     def _operation_ended(self, event: OperationEnded) -> None:
-        asked = self._requests.pop(event.transaction, None)
-        if event.outcome in self._outcome_texts:
-            asked = asked or f"{event.kind} of key {event.key}"
-            text = f"The {asked} through peer {event.coordinator} "
-            text += f"{self._outcome_texts[event.outcome]}."
-            self._operations[event.kind, event.outcome].append((event.coordinator, text))
+        if event.outcome != "success" and event.outcome in self._words.outcomes:
+            self._operations[event.kind, event.outcome].append(event)
+        self._over.append(event.transaction)
 
     def _action_rejected(self, event: ActionRejected) -> None:
-        self._mark(event.tick, "peer", None, f"Rejected: {event.action}. {event.reason}")
+        line = str(event.action)
+        self.marks.append(new_mark(event.tick, "rejected", told=event.reason, detail=line))
 
     def _tick_ended(self, event: TickEnded) -> None:
-        for (kind, what), some in self._operations.items():
-            lane: Lane = "operation" if what == "started" else "unserved"
+        for (detail, kind), some in self._operations.items():
             if len(some) > FEW:
-                did = "start" if what == "started" else f"end in {what}"
-                text = f"{len(some)} {kind}s {did} in this tick."
-                self._mark(event.tick, lane, None, text)
-                continue
-            for peer, text in some:
-                self._mark(event.tick, lane, peer, text)
+                self.marks.append(new_mark(event.tick, kind, detail=detail, count=len(some)))
+            else:
+                self.marks += (self._operation_mark(kind, one) for one in some)
+        for transaction in self._over:
+            self._requests.pop(transaction, None)
         self._operations.clear()
+        self._of_peers.clear()
+        self._over.clear()
+
+    def _operation_mark(self, kind: MarkKind, event: OperationStarted | OperationEnded) -> Mark:
+        return new_mark(
+            event.tick, kind, event.coordinator, told=self._words.outcomes.get(kind, ""),
+            request=self._requests.get(event.transaction, ""), detail=event.kind, key=event.key,
+            transaction=event.transaction,
+        )  # fmt: skip
 
 
 def _why_detected(event: MembersSuspected | MembersRemoved, index: int) -> str:
     """Return the query about one of the suspicions or removals of an event."""
-    what = "suspect" if isinstance(event, MembersSuspected) else "removed"
-    return f"{what}={event.members[index]}&by={event.observers[index]}&tick={event.tick + 1}"
+    member, observer = event.members[index], event.observers[index]
+    if isinstance(event, MembersRemoved):
+        return why_removed(member, observer, event.tick)
+    return f"suspect={member}&by={observer}&tick={event.tick + 1}"
 
 
 class _PeerSet:

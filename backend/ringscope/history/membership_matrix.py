@@ -155,6 +155,10 @@ class MembershipMatrix:
         self.leaving[event.peer - 1] = True
 
     def _joined(self, event: MembersJoined) -> None:
+        if len(event.members) == 1 and (peer := event.members[0]) == event.observers[0]:
+            self._grow(peer)  # as at each start, where arrays would take far longer
+            self._member[peer - 1] = True
+            return
         for observers, members in self._pairs(event):
             self._member[observers] = True
             list_members(observers, members, True, self.listed, self._weights, self._digests)

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 import msgspec
 
 from ringscope.events import AnyEvent, NodePrinted, NodeSaid, TickEnded
-from ringscope.history.marks import Mark
+from ringscope.history.marks import Mark, new_mark
 from ringscope.phrasing import blank_unprintable, capitalize, name_peers
 
 #: Marks and lines that are kept of a run; a last one says that more follow.
@@ -66,8 +66,10 @@ class OutputTracker:
     def _mark(self, tick: int, peers: Sequence[int], sentence: str) -> None:
         if self._sentences < MAX_SENTENCES:
             peer = peers[0] if len(peers) == 1 else None
-            self._marks.append(Mark(tick, "said", peer, quote(peers, sentence)))
+            told, said = quote(peers, sentence), blank_unprintable(sentence)
+            self._marks.append(
+                new_mark(tick, "said", peer, told=told, detail=said, count=len(peers))
+            )
         elif self._sentences == MAX_SENTENCES:
-            note = f"The peers have said {MAX_SENTENCES:,} sentences; later ones are not shown."
-            self._marks.append(Mark(tick, "said", None, note))
+            self._marks.append(new_mark(tick, "said-no-more", count=MAX_SENTENCES))
         self._sentences += 1

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from ringscope.actions.operations import OPERATIONS
 from ringscope.events import (
     AnyEvent,
+    LoggedEnd,
     OperationEnded,
     OperationStarted,
     Outcome,
@@ -27,6 +28,7 @@ class OperationView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     """A client operation so far; `ended` and `outcome` are null while it runs.
 
     `request`, `reads`: as in `OperationStarted`; with a request, `value` is the answer.
+    `logged`: as in `OperationEnded`.
     """
 
     transaction: int
@@ -43,6 +45,7 @@ class OperationView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     operands: tuple[str, ...] = ()
     request: str = ""
     reads: bool = False
+    logged: LoggedEnd = ""
 
     @property
     def writes(self) -> bool:
@@ -84,7 +87,11 @@ class OperationTracker:
                 if known := self.operations.get(event.transaction):
                     value = known.value if event.value is None else event.value
                     self.operations[event.transaction] = replace(
-                        known, ended=event.tick, outcome=event.outcome, value=value
+                        known,
+                        ended=event.tick,
+                        outcome=event.outcome,
+                        value=value,
+                        logged=event.logged,
                     )
             case _:
                 pass

@@ -14,7 +14,7 @@ from ringscope.events import (
 from ringscope.history.attributes import AttributeChange, AttributeTracker
 from ringscope.history.copies import CopyTracker
 from ringscope.history.incidents import IncidentTracker
-from ringscope.history.marks import OUTCOME_TEXTS, Mark, MarkBuilder
+from ringscope.history.marks import Mark, MarkBuilder
 from ringscope.history.membership_matrix import MembershipMatrix
 from ringscope.history.node_output import OutputTracker, PrintedLine
 from ringscope.history.operations import OperationTracker, OperationView
@@ -77,7 +77,7 @@ class HistoryBuilder:
     def __init__(
         self,
         placement: Placement = DEFAULT_PLACEMENT,
-        outcome_texts: Mapping[str, str] = OUTCOME_TEXTS,
+        outcome_texts: Mapping[str, str] | None = None,
     ) -> None:
         self._membership = MembershipMatrix()
         self._copies = CopyTracker(self._membership, placement)
@@ -112,6 +112,11 @@ class HistoryBuilder:
     def last_mark(self) -> int | None:
         """The tick of the last mark; None if there is none."""
         return self._marks.marks[-1].tick if self._marks.marks else None
+
+    @property
+    def property_changes(self) -> Sequence[PropertyChange]:
+        """The verdicts on the properties so far, in the order of their ticks."""
+        return self._properties.changes
 
     def full(self) -> History:
         """Return everything so far."""

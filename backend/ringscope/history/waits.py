@@ -5,17 +5,8 @@ from typing import Literal, NamedTuple
 
 import msgspec
 
-from ringscope.events import (
-    ActionApplied,
-    AnyEvent,
-    PeerFailed,
-    PeerLeaving,
-    PeerLeft,
-    PeerStarted,
-    WaitChanged,
-    WaitReason,
-)
-from ringscope.faults.peers import Forget
+from ringscope.events import AnyEvent, PeerFailed, PeerLeaving, WaitChanged, WaitReason
+from ringscope.history.presence import Presence
 from ringscope.phrasing import peer_set, pronoun, verb
 from ringscope.scenario import Scenario
 
@@ -33,12 +24,16 @@ class Wait(NamedTuple):
 
     reason: as in `WaitChanged`, or `quorum` if too few peers run.
     down: those of them that have crashed; can_forget: whether the rules have `FORGET`.
+    wiped: peers that are back without their disks, and so cannot stand in for the awaited.
+    ends_at: the tick in which the store goes on without the awaited; None: it does not by itself.
     """
 
     awaited: Sequence[int]
     reason: WaitReason | Literal["quorum"]
     down: Sequence[int]
     can_forget: bool
+    wiped: Sequence[int] = ()
+    ends_at: int | None = None
 
     @property
     def statement(self) -> str:
@@ -48,11 +43,17 @@ class Wait(NamedTuple):
             "hand-over": " to hand keys over",
             "quorum": ": too few peers are left for a quorum",
         }
-        return f"The store waits for {peer_set(self.awaited)}{why[self.reason]}."
+        text = f"The store waits for {peer_set(self.awaited)}{why[self.reason]}"
+        if not self.wiped:
+            return f"{text}."
+        disks = verb(len(self.wiped), "its disk", "their disks")
+        return f"{text}, since {peer_set(self.wiped)} came back without {disks}."
 
     @property
     def cures(self) -> tuple[Cure, ...]:
         """What helps, the harmless first; for one peer at a time."""
+        if self.ends_at is not None:
+            return ()
         if not self.down:
             return (Cure("Heal the network", "HEAL"),)
         peer = self.down[0]
@@ -65,10 +66,12 @@ class Wait(NamedTuple):
     def advice(self) -> str:
         """The `cures` in a sentence."""
         lines, down = [one.line for one in self.cures], self.down
+        if self.ends_at is not None:
+            return f"No cure is needed: the store goes on by itself at tick {self.ends_at}."
         if not down:
             return f"Heal the network ({lines[0]}), so that the messages get through."
         them, more = pronoun(down), verb(len(down), "", " and so on")
-        whom = peer_set(down) if len(down) < len(self.awaited) else them
+        whom = peer_set(down) if len(down) < len(self.awaited) or self.wiped else them
         text = f"Restart {whom} ({lines[0]}{more})"
         if not self.can_forget:
             return f"{text}."
@@ -77,39 +80,27 @@ class Wait(NamedTuple):
 
 
 class WaitTracker:
-    """Follows the roster, and the waits that peers report.
+    """Follows the waits that peers report.
 
-    running: the peers that are up and do not leave; crashed: those of the roster that are down.
+    presence: must receive each event first; by default the tracker keeps one of its own.
+    roster, running, crashed: as in `Presence`.
     """
 
-    def __init__(self, scenario: Scenario) -> None:
-        self.roster = set(range(1, scenario.peers + 1))
-        self.running: set[int] = set()
-        self.crashed: set[int] = set()
+    def __init__(self, scenario: Scenario, presence: Presence | None = None) -> None:
+        self._has_own_presence = presence is None
+        self._presence = peers = presence or Presence(scenario)
+        self.roster, self.running, self.crashed = peers.roster, peers.running, peers.crashed
         self._scenario = scenario
         self._reported: dict[int, WaitChanged] = {}
 
     def on_event(self, event: AnyEvent) -> None:
         """Process `event`."""
-        match event:
-            case WaitChanged(peer=peer):
-                self._reported.pop(peer, None)
-                if event.awaited:
-                    self._reported[peer] = event
-            case PeerStarted(peer=peer):
-                self.roster.add(peer)
-                self.running.add(peer)
-                self.crashed.discard(peer)
-            case PeerFailed(peer=peer) | PeerLeaving(peer=peer):
-                self.running.discard(peer)
-                self._reported.pop(peer, None)
-                if isinstance(event, PeerFailed):
-                    self.crashed.add(peer)
-            case PeerLeft(peer=peer) | ActionApplied(action=Forget(peer=peer)):
-                self.roster.discard(peer)
-                self.crashed.discard(peer)
-            case _:
-                pass
+        if self._has_own_presence:
+            self._presence.on_event(event)
+        if isinstance(event, WaitChanged | PeerFailed | PeerLeaving):
+            self._reported.pop(event.peer, None)
+        if isinstance(event, WaitChanged) and event.awaited:
+            self._reported[event.peer] = event
 
     def quorum(self, wanted: int) -> int:
         """Return a quorum of the scenario, or the size of the roster if that is less."""
@@ -127,7 +118,7 @@ class WaitTracker:
                 p for p in one.awaited if p in (self.roster if is_hindered else self.crashed)
             ]
             if awaited:
-                return self.wait_for(awaited, one.reason)
+                return self.wait_for(awaited, one.reason)._replace(wiped=one.wiped)
         return None
 
     def wait_for(self, awaited: Sequence[int], reason: WaitReason | Literal["quorum"]) -> Wait:

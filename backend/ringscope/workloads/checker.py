@@ -1,31 +1,44 @@
 """What all checks of answers share: they get the operations on one object as they begin and end."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Collection, Sequence
 from typing import NamedTuple
 
 from ringscope.workloads.answers import shown_answer
 from ringscope.workloads.declared import DeclaredWorkload
+from ringscope.workloads.shipped import UniqueIds
 from ringscope.workloads.workload import Operation
 
 
 class Mistake(NamedTuple):
-    """Why an answer is wrong, in a sentence, and the `others` that it contradicts."""
+    """Why an answer is wrong, in a sentence, and the `others` that it contradicts.
+
+    is_contrast: the reason tells of another operation, so that "but" has to lead to it.
+    """
 
     reason: str
     others: Sequence[Operation] = ()
+    is_contrast: bool = False
+
+    @property
+    def objection(self) -> str:
+        """The reason as it follows a sentence about the answer."""
+        return f"But {self.reason[0].lower()}{self.reason[1:]}" if self.is_contrast else self.reason
 
 
 class Conditions(NamedTuple):
     """What faults have done to a run so far.
 
-    calm_since: the tick since which all messages arrive and no peer comes or goes; None: not now.
-    remembers_since: by running peer, the tick since which it has lost nothing.
+    calm_since: the tick since which all messages arrive, no peer comes or goes, and no more are
+    down than the node tolerates; None: not now.
+    remembers(peer, tick): whether the peer is running, and has lost nothing since that tick.
     patience: the calm ticks that peers get to catch up.
+    running: the peers that are up and do not leave.
     """
 
     calm_since: int | None
-    remembers_since: Mapping[int, int]
+    remembers: Callable[[int, int], bool]
     patience: int
+    running: Collection[int] = ()
 
 
 class TooHardError(Exception):
@@ -35,10 +48,15 @@ class TooHardError(Exception):
 class Checker:
     """Checks the answers about one object by the workload's own `judge`.
 
+    checked: the right answers that a node without memory, or without sense, could have got wrong.
+    has_shown_write: a right answer has shown what a client had written, even if it was not due.
+    has_missed_write: a read has shown nothing after a write, which it may if it is not due.
     Any method may raise `WorkloadError`.
     """
 
     def __init__(self, workload: DeclaredWorkload) -> None:
+        self.checked = self._judged = 0
+        self.has_shown_write = self.has_missed_write = False
         self._workload = workload
         self._model = workload.new_model()
 
@@ -55,7 +73,12 @@ class Checker:
                 raise TypeError(
                     f"it returned {reason!r}; return a sentence, or None if all is well"
                 )
-        return Mistake(reason) if reason else None
+        if reason:
+            return Mistake(reason)
+        self._judged += not self._workload.has_idle_judge
+        if self._judged > 1 or not issubclass(self._workload.cls, UniqueIds):  # one id is unique
+            self.checked, self.has_shown_write = self._judged, True
+        return None
 
     def order(self) -> Sequence[int]:
         """Return the numbers of operations in an order that explains them, if it looks for one."""

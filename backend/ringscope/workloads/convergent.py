@@ -1,34 +1,51 @@
-"""Checks a `Convergent` workload: a read lies between what has to be there and what can be."""
+"""Checks a `Convergent` workload: a read shows all writes that are due, and some of the others."""
 
+from collections import Counter, defaultdict
 from copy import deepcopy
 from itertools import islice
 from typing import Any
 
-from ringscope.phrasing import join_words
+from ringscope.phrasing import capitalize, join_words
 from ringscope.workloads.answers import answer_text, element_order
 from ringscope.workloads.checker import Checker, Conditions, Mistake, describe_result
-from ringscope.workloads.declared import DeclaredWorkload
+from ringscope.workloads.declared import DeclaredWorkload, WorkloadError
+from ringscope.workloads.shipped import WORKLOADS
+from ringscope.workloads.sums import is_sum_of_some
 from ringscope.workloads.workload import Operation
 
 #: Elements that a sentence names, and operations that a wrong number is said to contradict.
 _NAMED = 3
+#: Writes of a user's model after which it is read, to see whether it has shrunk.
+_WATCHED_WRITES = 200
 
 
 class Converges(Checker):
     """Keeps two models: one with every write that may have happened, one with those that are due.
 
     An answer is *due* when a whole calm time has passed since, and its peer still remembers it.
+    A read counts as `checked` if an answer that changes it was due when it began.  Another peer has
+    to have given that answer, if there is one: a node that never sends knows its own writes, too.
     """
 
     def __init__(self, workload: DeclaredWorkload) -> None:
         super().__init__(workload)
         self._running: dict[Operation, None] = {}  # writes, which may still be refused
         self._successes: list[Operation] = []  # in the order of their ends
+        self._writes: list[Operation] = []  # that have ended, and were not refused
+        self._first = workload.new_model()
+        self._most: dict[str, Any] = {}  # by request, the last read of the model with all writes
+        #: By the request of a read of a number: how many of `_writes` add each amount to it.
+        self._amounts: dict[str, Counter[Any]] = {}
+        self._effects: dict[tuple[str, str], Any] = {}  # by the requests of a write and a read
         self._begin_calm(None)
 
     def _begin_calm(self, since: int | None) -> None:
         self._calm_since, self._looked_at = since, 0
         self._due: list[Operation] = []
+        self._due_writes: list[Operation] = []
+        #: The peers that gave due answers: by the request of a read, and under "" to writes.
+        self._due_peers: dict[str, set[int]] = defaultdict(set)
+        self._due_amounts: dict[str, Counter[Any]] = {}  # as `_amounts`
         self._least = self._workload.new_model()
         self._seen: dict[str, Any] = {}  # by request, all that due reads have shown
 
@@ -46,19 +63,52 @@ class Converges(Checker):
             calm = f"No fault has been in its way since tick {since}."
             return Mistake(calm) if is_calm else None
         if not self._is_read(operation):
-            self._write(self._model, operation)
+            self._add_write(operation)
         elif operation.outcome == "success":
-            mistake = self._too_much(operation)
+            mistake = self._too_much(operation) or self._repeated(operation)
             if is_calm and not mistake:
                 mistake = self._too_little(operation, conditions)
-            if mistake:
+            if mistake := mistake or self._no_sum(operation, is_calm):
                 return mistake
+            first = self._read(self._first, operation)
+            self.has_shown_write |= _value(operation) != first
+            self.has_missed_write |= _value(operation) == first and bool(self._writes)
+            self.checked += is_calm and self._had_to_learn(operation, first, conditions)
         if operation.outcome == "success":
             self._successes.append(operation)
         return None
 
+    def _had_to_learn(self, read: Operation, first: Any, conditions: Conditions) -> bool:
+        """Return whether a due answer of another peer changes `read` from the `first` answer."""
+        if (self._read(self._least, read), self._seen.get(read.request, first)) == (first, first):
+            return False
+        peers = self._due_peers[""] | self._due_peers[read.request]
+        return len(conditions.running) < 2 or bool(peers - {read.peer})
+
     def _is_read(self, operation: Operation) -> bool:
         return self._workload.operations[operation.kind].reads
+
+    def _add_write(self, write: Operation) -> None:
+        """Add a write to the model with all of them; raises `WorkloadError` if that shrinks."""
+        workload, reads = self._workload, []
+        if len(self._writes) < _WATCHED_WRITES and workload.cls not in WORKLOADS.values():
+            kinds = [one for one in workload.operations.values() if one.reads and not one.arguments]
+            reads = [Operation(0, one.kind, (), one.kind, 0, 0) for one in kinds]
+        before = [self._read(self._model, read) for read in reads]
+        self._write(self._model, write)
+        self._writes.append(write)
+        for read, old in zip(reads, before, strict=True):
+            self._check_growth(read, old, self._read(self._model, read))
+
+    def _check_growth(self, read: Operation, old: Any, new: Any) -> None:
+        if isinstance(old, set) != isinstance(new, set) or not old <= new:
+            lost = (
+                f"lost {_names(old - new)}" if type(old) is type(new) is set else f"fell to {new}"
+            )
+            raise WorkloadError(
+                f"The workload {self._workload.name} is Convergent, so “{read.request}” may only "
+                f"grow, but it {lost}; derive it from Workload, with a method judge"
+            )
 
     def _write(self, model: Any, operation: Operation) -> None:
         with self._workload.running(f"“{operation.request}”"):
@@ -74,11 +124,18 @@ class Converges(Checker):
                 raise TypeError(f"it returned {value!r}; return a number or a set")
             return value
 
-    def _too_much(self, read: Operation) -> Mistake | None:
+    def _with_running(self) -> Any:
+        """Return the model with all writes, also with those that have not ended."""
         model = deepcopy(self._model) if self._running else self._model
         for one in self._running:
             self._write(model, one)
-        most, got = self._read(model, read), _value(read)
+        return model
+
+    def _too_much(self, read: Operation) -> Mistake | None:
+        most, got = self._read(self._with_running(), read), _value(read)
+        if not self._running:
+            self._check_growth(read, self._most.get(read.request, most), most)
+            self._most[read.request] = most
         if isinstance(most, set) != isinstance(got, set) or got is None:
             kind = "a set or a list" if isinstance(most, set) else "a number"
             return Mistake(f"The answer has to be {kind}.")
@@ -87,6 +144,61 @@ class Converges(Checker):
         if isinstance(got, set):
             return Mistake(f"No client had sent {_names(got - most)}.")
         return Mistake(f"All that clients had sent comes to only {most}.")
+
+    def _repeated(self, read: Operation) -> Mistake | None:
+        """Return a mistake if a list has an element more often than clients have sent it."""
+        answer = read.answer
+        if not isinstance(answer, list) or len(answer) == len(_value(read)):
+            return None
+        writes = [*self._writes, *self._running]
+        sent = Counter(element for one in writes for element in self._effect(one, read))
+        for element, times in Counter(map(_element, answer)).items():
+            if times > max(1, sent[element]):
+                only = "once" if sent[element] < 2 else f"{sent[element]} times"
+                return Mistake(f"It has {_names({element})} {times} times, which was sent {only}.")
+        return None
+
+    def _no_sum(self, read: Operation, is_calm: bool) -> Mistake | None:
+        """Return a mistake if a number is not the due additions and some of the others."""
+        got, first = _value(read), self._read(self._first, read)
+        if type(first) is not int:
+            return None
+        others = self._tally(self._amounts, self._writes, read).copy()
+        others.update(self._effect(one, read) for one in self._running)
+        if first + _total(others) != self._read(self._with_running(), read):
+            return None  # its writes do not add up, as in a register that keeps the maximum
+        due = self._tally(self._due_amounts, self._due_writes, read) if is_calm else Counter()
+        least, others = first + _total(due), others - due
+        if any(type(one) is not int or one < 0 for one in others) or type(least) is not int:
+            return None
+        if got < first:
+            return Mistake(f"It was {first} before any addition.")
+        if got == int(got) and is_sum_of_some(int(got) - least, others):
+            return None
+        amounts = join_words(sorted(filter(None, others.elements())), 2 * _NAMED)
+        if not due:
+            return Mistake(f"No choice among the additions of {amounts} comes to that.")
+        return Mistake(
+            f"The additions that are due come to {least}, and no choice among the others "
+            f"({amounts}) makes up the rest.",
+            self._due_writes[-_NAMED:],
+        )
+
+    def _tally(
+        self, known: dict[str, Counter[Any]], writes: list[Operation], read: Operation
+    ) -> Counter[Any]:
+        """Return how many of `writes` add each amount to `read`; `known` has the earlier ones."""
+        amounts = known.setdefault(read.request, Counter())
+        amounts.update(self._effect(one, read) for one in writes[amounts.total() :])
+        return amounts
+
+    def _effect(self, write: Operation, read: Operation) -> Any:
+        """Return the elements, or the amount, that `write` alone adds to `read`."""
+        if (both := (write.request, read.request)) not in self._effects:
+            model = self._workload.new_model()
+            self._write(model, write)
+            self._effects[both] = self._read(model, read) - self._read(self._first, read)
+        return self._effects[both]
 
     def _too_little(self, read: Operation, conditions: Conditions) -> Mistake | None:
         horizon = read.started - conditions.patience
@@ -105,13 +217,15 @@ class Converges(Checker):
             though = "".join(f", though {describe_result(one, self._workload)}" for one in others)
             return Mistake(f"It lacks {_names(missing)}{though}, {calm}.", others)
         if got < least:
-            writes = [one for one in self._due if not self._is_read(one)]
+            writes = self._due_writes
             others = [one for one in writes if one.peer != read.peer] or writes
             confirmed = f"What was confirmed by tick {horizon} comes to {least}"
             return Mistake(f"{confirmed}, {calm}.", others[-_NAMED:])
         if got < seen:
             other = next(o for o in self._due if o.request == read.request and _value(o) > got)
-            return Mistake(f"But {describe_result(other, self._workload)}, {calm}.", [other])
+            return Mistake(
+                f"{capitalize(describe_result(other, self._workload))}, {calm}.", [other], True
+            )
         return None
 
     def _collect_due(self, read: Operation, horizon: int, conditions: Conditions) -> None:
@@ -120,13 +234,17 @@ class Converges(Checker):
             if (one.ended or 0) > horizon:
                 return
             self._looked_at += 1
-            if conditions.remembers_since.get(one.peer, one.started + 1) > one.started:
+            if not conditions.remembers(one.peer, one.started):
                 continue
             self._due.append(one)
             if not self._is_read(one):
                 self._write(self._least, one)
+                self._due_writes.append(one)
+                self._due_peers[""].add(one.peer)
             else:
                 new = _value(one)
+                if new != self._read(self._first, one):
+                    self._due_peers[one.request].add(one.peer)
                 old = self._seen.get(one.request, new)
                 self._seen[one.request] = old | new if isinstance(new, set) else max(old, new)
 
@@ -134,10 +252,11 @@ class Converges(Checker):
         """Return the elements that one operation has added, or has read in the same way."""
         if self._is_read(operation):
             return _value(operation) if operation.request == read.request else set()
-        model = self._workload.new_model()
-        before = self._read(model, read)
-        self._write(model, operation)
-        return self._read(model, read) - before
+        return self._effect(operation, read)
+
+
+def _total(amounts: Counter[Any]) -> Any:
+    return sum(amount * times for amount, times in amounts.items())
 
 
 def _element(value: object) -> object:

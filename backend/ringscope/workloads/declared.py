@@ -14,6 +14,7 @@ from ringscope.actions.request import Request
 from ringscope.intake.values import shown, suggest
 from ringscope.phrasing import join_words
 from ringscope.workloads.shipped import SUBJECTS, WORKLOADS, Natural
+from ringscope.workloads.vacuous import can_fail
 from ringscope.workloads.workload import Convergent, RefusedError, Workload
 
 #: Whole numbers are exact up to here in any language that reads JSON.
@@ -71,6 +72,7 @@ class Signature(NamedTuple):
     """An operation of a workload.
 
     reads: it changes nothing; has_answer: what the node replies counts.
+    may_refuse: its method calls `refuse` or a helper, so that a success says something, too.
     """
 
     kind: str
@@ -78,6 +80,7 @@ class Signature(NamedTuple):
     reads: bool
     has_answer: bool
     meaning: str
+    may_refuse: bool = False
 
 
 class DeclaredWorkload:
@@ -85,6 +88,7 @@ class DeclaredWorkload:
 
     name: the shipped name, else that of the class; subject: what its one object is called.
     rule: what it demands, in a sentence.
+    has_idle_judge: it has a `judge` of its own, which can never find a mistake.
     operations: all of them by kind; handled: the kinds that the node has a handler for.
     Raises `ScenarioError` if the class cannot be a workload.
     """
@@ -104,6 +108,8 @@ class DeclaredWorkload:
             for name, one in self._members.items()
             if isfunction(one) and name[0] != "_" and name not in vars(Workload)
         }
+        codes = [one.__code__ for one in self._members.values() if isfunction(one)]
+        self.has_idle_judge = not can_fail(cls.judge, codes, (None, ""))
         self.handled = tuple(kind for kind in self.operations if kind in handlers)
 
     def _signature(self, kind: str, method: Callable[..., object]) -> Signature:
@@ -118,7 +124,10 @@ class DeclaredWorkload:
         reads = (self.cls.reads,) if isinstance(self.cls.reads, str) else self.cls.reads
         has_answer = found.return_annotation not in (None, "None")
         meaning = _first_paragraph(getdoc(method) or "")
-        return Signature(kind, [*map(Argument.of, parameters)], kind in reads, has_answer, meaning)
+        helpers = {name for name, one in self._members.items() if isfunction(one)}
+        may_refuse = not {"refuse", *helpers}.isdisjoint(method.__code__.co_names)
+        arguments = [*map(Argument.of, parameters)]
+        return Signature(kind, arguments, kind in reads, has_answer, meaning, may_refuse)
 
     # --- lines ----------------------------------------------------------------------------------
 
@@ -139,10 +148,9 @@ class DeclaredWorkload:
         self, tick: int, kind: str, key: str, words: Sequence[str], via: int | None
     ) -> Request:
         """Return the operation with these parts, as events report them."""
-        return Request(
-            tick, key=key if self.has_keys else self.subject, via=via, kind=kind,
-            words=tuple(words), has_key=self.has_keys, writes=not self.operations[kind].reads,
-        )  # fmt: skip
+        key, writes = key if self.has_keys else self.subject, not self.operations[kind].reads
+        # A search makes thousands, and an action is made fastest with all fields by position.
+        return Request(tick, key, None, via, kind, tuple(words), self.has_keys, writes)  # type: ignore[call-arg]
 
     def arguments(self, kind: str, words: Sequence[str]) -> tuple[str | int, ...]:
         """Return what the model gets; a handler gets the client and the key, if any, before it."""
@@ -204,6 +212,8 @@ def declared_workload(
             meant = suggest(cls, WORKLOADS, _SYNONYMS)
             known = f"name {', '.join(WORKLOADS)} or, without quotes, a class of your own"
             advice = f"did you mean {meant!r}?" if meant else known
+            if re.fullmatch(r"pn[-_ ]?counter", cls, re.IGNORECASE):
+                advice = "g-counter only grows, so write a class of your own with a method judge"
             raise ScenarioError(f"{node}: there is no workload {shown(cls)}; {advice}")
         cls = WORKLOADS[cls]
     if not isinstance(cls, type) or cls is WORKLOADS["store"]:

@@ -4,23 +4,25 @@ It keeps one order that explains all answers so far, and most answers simply ext
 not, an ever longer end of the order is searched anew, and finally all of it.  The search is that of
 Wing and Gong with Lowe's memory of visited states.  Operations without an answer may take effect at
 any later time, or never; an order that reaches a state with fewer of them makes others needless.
-Only the last, complete search can call an answer wrong; the attempts before it just save time.
+Only a complete search can call an answer wrong; the attempts before it just save time.  If it is
+too hard, it is repeated with one state for all that no operation can tell apart (`find_alike`).
 """
 
 import re
 from collections import deque
-from collections.abc import Hashable, Iterator, Sequence
-from copy import copy, deepcopy
-from enum import Enum
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from heapq import heappop, heappush
-from itertools import count, islice
+from itertools import count
 from math import inf
-from typing import Any, NamedTuple
+from typing import NamedTuple, TypeAlias
 
-from ringscope.workloads.answers import answer_text, shown_answer
+from ringscope.phrasing import capitalize
+from ringscope.workloads.answers import shown_answer
 from ringscope.workloads.checker import Checker, Conditions, Mistake, TooHardError, describe_result
 from ringscope.workloads.declared import DeclaredWorkload, WorkloadError
-from ringscope.workloads.workload import Operation, RefusedError, Workload
+from ringscope.workloads.model_states import Alike, ModelStates, find_alike
+from ringscope.workloads.workload import Operation
 
 #: The work of a search is its steps; one that runs the model counts as this many.
 _MODEL_WORK = 10
@@ -29,7 +31,6 @@ _LITTLE_WORK, MAX_WORK = 2_000, 200_000
 #: Further work for each operation, so that length alone makes no history too hard.
 _WORK_EACH = 100
 _WORD = re.compile(r"\w+")
-_SCALARS = frozenset({int, str, type(None)})
 
 
 class _Step(NamedTuple):
@@ -38,6 +39,10 @@ class _Step(NamedTuple):
     operation: Operation
     answer: str | None
     state: int
+
+
+#: A step that can be next, with its bit among the needed operations and among the optional ones.
+_Move: TypeAlias = tuple[_Step, int, int]
 
 
 class _Path(NamedTuple):
@@ -52,14 +57,14 @@ class Linearizable(Checker):
 
     def __init__(self, workload: DeclaredWorkload) -> None:
         super().__init__(workload)
-        self._states = [self._model]
-        with workload.running("start"):
-            self._numbers = {_identity(self._model): 0}
+        self._states = ModelStates(workload, self._model)
         self._results: dict[tuple[int, str], tuple[str | None, int]] = {}  # by state and request
         self._order: list[_Step] = []
         self._places: dict[Operation, int] = {}  # in the order
         self._unanswered: dict[Operation, None] = {}  # that may write, in the order of their starts
         self._mentioned: set[str] = set()  # words in answered operations and their answers
+        self._is_written = False  # a write has been confirmed
+        self._alike: Alike | None = None  # during a search that uses it
         self._work = 0  # that is left for the present search
 
     def begin(self, operation: Operation) -> None:
@@ -68,6 +73,10 @@ class Linearizable(Checker):
             self._unanswered[operation] = None
 
     def end(self, operation: Operation, conditions: Conditions) -> Mistake | None:
+        """Return `check`; faults do not matter to linearizability."""
+        return self.check(operation)
+
+    def check(self, operation: Operation) -> Mistake | None:
         """Find a place in the order for an answer, or return why there is none."""
         if not operation.is_answered:
             return None
@@ -75,7 +84,23 @@ class Linearizable(Checker):
         if not self._place(operation):
             return self._mistake(operation)
         self._unanswered.pop(operation, None)
+        self._count(operation)
         return None
+
+    def _count(self, operation: Operation) -> None:
+        """Count an answer as checked, unless a node without memory could have given it."""
+        kind = self._workload.operations[operation.kind]
+        has_value = operation.outcome == "success" and kind.has_answer and operation.text != "null"
+        is_refused_write = operation.outcome == "failure" and not kind.reads
+        if self._is_written:
+            self.has_shown_write |= has_value or is_refused_write
+            self.checked += (
+                has_value or kind.may_refuse or kind.reads or operation.outcome == "failure"
+            )
+        else:
+            self.checked += has_value and not kind.reads
+            self.has_shown_write |= self.checked > 0
+        self._is_written |= operation.outcome == "success" and not kind.reads
 
     def order(self) -> Sequence[int]:
         """Return the numbers of the operations in the order that was found."""
@@ -87,27 +112,8 @@ class Linearizable(Checker):
         known = self._results.get((state, operation.request))
         if known is None:
             self._work -= _MODEL_WORK
-            known = self._results[state, operation.request] = self._apply(state, operation)
+            known = self._results[state, operation.request] = self._states.apply(state, operation)
         return _Step(operation, *known)
-
-    def _apply(self, state: int, operation: Operation) -> tuple[str | None, int]:
-        workload, kind = self._workload, self._workload.operations[operation.kind]
-        try:
-            with workload.running(f"“{operation.request}”", may_refuse=True):
-                model = _copy(self._states[state])
-                answer = getattr(model, kind.kind)(*operation.arguments)
-                text = answer_text(answer if kind.has_answer else None)
-                after = self._numbers.setdefault(_identity(model), len(self._states))
-        except RefusedError:
-            return None, state
-        if after == len(self._states):
-            self._states.append(model)
-        if kind.reads and after != state:
-            raise WorkloadError(
-                f"{workload.name}.{kind.kind} changes the model, but is one of its reads; "
-                "set reads = () in the class"
-            )
-        return None if kind.reads and answer is None else text, after
 
     def _fits(self, step: _Step) -> bool:
         """Return whether the client got the answer of the model."""
@@ -138,16 +144,17 @@ class Linearizable(Checker):
                         return True
                 except TooHardError:
                     if is_complete:
-                        raise
+                        return self._reorder(0, new, is_choosy=False, merges=True)
                 if not kept:
                     break
                 kept, dropped = max(0, valid - dropped), 4 * dropped
         return False
 
-    def _reorder(self, kept: int, new: Operation, is_choosy: bool) -> bool:
+    def _reorder(self, kept: int, new: Operation, is_choosy: bool, merges: bool = False) -> bool:
         """Continue the first `kept` steps such that all answers fit; return whether that works.
 
         is_choosy: leave out the unanswered operations of which no answer shows a trace.
+        merges: search among states that differ for these operations.
         """
         later = [step.operation for step in self._order[kept:]]
         needed = [one for one in later if one not in self._unanswered and one is not new]
@@ -159,20 +166,37 @@ class Linearizable(Checker):
             if not is_choosy or one in self._places or self._is_mentioned(one)
         ]
         is_complete = not (kept or is_choosy)
+        self._alike = self._find_alike(needed, optional) if merges else None
         self._work = _WORK_EACH * len(needed) + (MAX_WORK if is_complete else _LITTLE_WORK)
         self._work += _LITTLE_WORK * min(len(needed), 20) * is_choosy
         path = self._search(self._state_at(kept), needed, optional, is_guided=not is_complete)
         if path is None:
             return False
-        steps: deque[_Step] = deque()
+        operations: deque[Operation] = deque()
         while path:
-            steps.appendleft(path.step)
+            operations.appendleft(path.step.operation)
             path = path.before
+        steps: list[_Step] = []  # the path may have states that are only like the true ones
+        for one in operations:
+            steps.append(self._step(steps[-1].state if steps else self._state_at(kept), one))
         for one in later:
             del self._places[one]
         self._order[kept:] = steps
         self._places.update((step.operation, place) for place, step in enumerate(steps, kept))
         return True
+
+    def _find_alike(self, needed: Sequence[Operation], optional: Sequence[Operation]) -> Alike:
+        unanswered = {*optional}
+
+        def after(state: int, operation: Operation) -> int | None:
+            step = self._step(state, operation)
+            return step.state if operation in unanswered or self._fits(step) else None
+
+        # The model may raise in a state that no order reaches, and that would be no mistake.
+        with suppress(WorkloadError):
+            if alike := find_alike([*needed, *optional], after):
+                return alike
+        raise TooHardError
 
     def _is_mentioned(self, operation: Operation) -> bool:
         words = _WORD.findall(" ".join(map(str, operation.arguments)))
@@ -205,6 +229,8 @@ class Linearizable(Checker):
             if self._work < 0:
                 raise TooHardError
             moves = [*self._moves(state, needed, ready, optional, used)]
+            if self._alike:
+                moves = _without_alike(moves, state, self._alike)
             usual = min(
                 moves, key=lambda move: self._places.get(move[0].operation, inf), default=None
             )
@@ -226,8 +252,8 @@ class Linearizable(Checker):
         ready: Sequence[int],
         optional: Sequence[Operation],
         used: int,
-    ) -> Iterator[tuple[_Step, int, int]]:
-        """Yield each step that can be next, with its bit among the needed and the optional ones."""
+    ) -> Iterator[_Move]:
+        """Yield each step that can be next."""
         steps = [(self._step(state, needed[place]), 1 << place, 0) for place in ready]
         steps = [move for move in steps if self._fits(move[0])]
         for move in steps:
@@ -263,12 +289,13 @@ class Linearizable(Checker):
         other, _, state = self._order[place]
         right = self._expected(self._step(state, operation))
         if other not in self._unanswered:
-            before = describe_result(other, self._workload)
-            return Mistake(f"But {before}, and after that the model {right}.", [other])
+            before = capitalize(describe_result(other, self._workload))
+            return Mistake(f"{before}, and after that the model {right}.", [other], True)
         return Mistake(
-            f"But other answers show that “{other.request}”, which peer {other.peer} got at tick "
+            f"Other answers show that “{other.request}”, which peer {other.peer} got at tick "
             f"{other.started}, had taken effect, and after that the model {right}.",
             [other],
+            True,
         )
 
     def _expected(self, step: _Step) -> str:
@@ -278,6 +305,21 @@ class Linearizable(Checker):
             step.operation.outcome == "failure" or not self._has_answer(step.operation)
         )
         return "demands success" if is_plain else f"demands the answer {shown_answer(step.answer)}"
+
+
+def _without_alike(moves: Sequence[_Move], state: int, alike: Alike) -> list[_Move]:
+    """Return the first of each kind of alike moves, each with the first of the alike states.
+
+    Moves come in the order in which their operations end, and those without an answer last.  If an
+    order takes a later one of two alike operations first, the two can change places.
+    """
+    firsts: dict[int, _Move] = {}
+    for step, done, used in moves:
+        after = alike.states[step.state]
+        if done or after != state:
+            move = step._replace(state=after), done, used
+            firsts.setdefault(alike.operations[step.operation], move)
+    return [*firsts.values()]
 
 
 def _rivals(needed: Sequence[Operation]) -> list[list[int]]:
@@ -291,37 +333,3 @@ def _rivals(needed: Sequence[Operation]) -> list[list[int]]:
         found.append(sorted(running))
         running.discard(place)
     return found
-
-
-def _copy(model: Workload) -> Workload:
-    """Return a deep copy, which most models allow to be made quickly."""
-    containers = [one for one in vars(model).values() if type(one) not in _SCALARS]
-    is_shared = len({*map(id, containers)}) < len(containers)
-    if is_shared or hasattr(model, "__slots__") or not all(map(_is_flat, containers)):
-        return deepcopy(model)
-    other = object.__new__(type(model))
-    vars(other).update({name: copy(one) for name, one in vars(model).items()})
-    return other
-
-
-def _is_flat(value: Any) -> bool:
-    if type(value) is dict:
-        return _SCALARS.issuperset(map(type, [*value, *value.values()]))
-    return type(value) in (list, set, deque) and _SCALARS.issuperset(map(type, value))
-
-
-def _identity(value: Any) -> Hashable:
-    """Return what is equal only for states of a model that behave alike."""
-    if type(value) in _SCALARS:
-        return value  # type: ignore[no-any-return]
-    if isinstance(value, dict):
-        return type(value), *((_identity(k), _identity(v)) for k, v in value.items())
-    if isinstance(value, list | tuple | deque):
-        return type(value), *(value if _is_flat(value) else map(_identity, value))
-    if isinstance(value, set | frozenset):
-        return frozenset(map(_identity, value))
-    if isinstance(value, Workload) and not hasattr(value, "__slots__"):
-        return (*((name, _identity(one)) for name, one in sorted(vars(value).items())),)
-    if isinstance(value, bool | float | bytes | Enum) or callable(value):
-        return type(value), value
-    return type(value), _identity([*islice(value.__reduce_ex__(4), 1, 3)])  # as it would be copied

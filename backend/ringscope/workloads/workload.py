@@ -65,8 +65,8 @@ class Convergent(Workload):
 
     Operations must commute, and `read` must return a number or a set that only grows.  A read may
     show nothing that no client has sent.  When no fault has been in the way for the node's
-    `recovers_within` ticks, it must show all that was confirmed or read before them, except at
-    peers that have lost their memory since.
+    `recovers_within` ticks, and no more peers are down than it `tolerates`, the read must show all
+    that was confirmed or read before them, except at peers that have lost their memory since.
     """
 
 

@@ -5,21 +5,22 @@ from typing import Any
 
 from ringscope.events import (
     AnyEvent,
-    FaultBegan,
-    FaultEnded,
     OperationEnded,
     OperationStarted,
-    PeerFailed,
-    PeerLeaving,
-    PeerStarted,
 )
-from ringscope.history.incidents import IncidentTracker
 from ringscope.history.properties.calm import recovery_ticks
-from ringscope.history.properties.obstacles import Obstacle, find_obstacle
-from ringscope.history.properties.property import DISTURBANCES, Property, PropertyContext, Verdict
+from ringscope.history.properties.property import (
+    DISTURBANCES,
+    Disturbances,
+    Property,
+    PropertyContext,
+    Verdict,
+    holds,
+    unchecked,
+)
 from ringscope.history.properties.single_copy import Call
 from ringscope.history.properties.wrong_answers import MAX_WRONG_ANSWERS, KeyAnswers, WrongAnswer
-from ringscope.phrasing import capitalize, join_words
+from ringscope.phrasing import capitalize, join_words, verb, were_checked
 from ringscope.scenario import Scenario
 from ringscope.workloads.checker import Checker, Conditions, Mistake, TooHardError, describe_result
 from ringscope.workloads.convergent import Converges
@@ -33,6 +34,7 @@ class ObjectHistory:
 
     mistakes: by the number of the operation, in order of time.
     unchecked: the tick from which on answers are not checked; None: all are.
+    checked_by: the tick of each answer that counts as checked; see `Checker.checked`.
     error: the mistake in the workload's own code that ended the check, if one did.
     """
 
@@ -40,6 +42,7 @@ class ObjectHistory:
         self.operations: dict[int, Operation] = {}
         self.mistakes: dict[int, Mistake] = {}
         self.unchecked: int | None = None
+        self.checked_by: list[int] = []
         self.error = ""
         self._workload = workload
         self._checker: Checker | None = None
@@ -57,6 +60,18 @@ class ObjectHistory:
             self.mistakes[one.number] = mistake
             if len(self.mistakes) == MAX_WRONG_ANSWERS:
                 self.unchecked = event.tick
+        elif self._checker:
+            self.checked_by += [event.tick] * (self._checker.checked - len(self.checked_by))
+
+    @property
+    def has_shown_write(self) -> bool:
+        """See `Checker.has_shown_write`."""
+        return self._checker is not None and self._checker.has_shown_write
+
+    @property
+    def has_missed_write(self) -> bool:
+        """Whether an answer was wrong; see also `Checker.has_missed_write`."""
+        return bool(self.mistakes or (self._checker and self._checker.has_missed_write))
 
     def order(self) -> Sequence[int]:
         """Return the numbers of operations in an order that explains all right answers, if any."""
@@ -65,13 +80,13 @@ class ObjectHistory:
     def describe(self, number: int) -> str:
         """Return the wrong answer of an operation, and why it is wrong."""
         result = describe_result(self.operations[number], self._workload)
-        return f"{capitalize(result)}. {self.mistakes[number].reason}"
+        return f"{capitalize(result)}. {self.mistakes[number].objection}"
 
     def answers(self, calls: Mapping[int, Call]) -> KeyAnswers:
         """Return the mistakes as those of the store are told; `calls`: the same operations."""
         wrong = {
             number: WrongAnswer(calls[number], [calls[one.number] for one in others], reason)
-            for number, (reason, others) in self.mistakes.items()
+            for number, (reason, others, _) in self.mistakes.items()
         }
         return KeyAnswers(wrong, self.unchecked)
 
@@ -95,22 +110,25 @@ def _new_checker(workload: DeclaredWorkload) -> Checker:
 
 
 class AnswerTracker:
-    """Checks the answers in a run of a node with a workload; `objects` has them by key."""
+    """Checks the answers in a run of a node with a workload; `objects` has them by key.
+
+    disturbances: must receive each event first; by default the tracker keeps its own.
+    """
 
     events: tuple[type[Any], ...] = (OperationStarted, OperationEnded, *DISTURBANCES)
 
-    def __init__(self, scenario: Scenario) -> None:
+    def __init__(self, scenario: Scenario, disturbances: Disturbances | None = None) -> None:
         offered = scenario.capabilities
         assert offered.workload is not None
-        self.workload, self._scenario = offered.workload, scenario
+        self.workload = offered.workload
         self.objects: dict[str, ObjectHistory] = {}
         self.handlers = dict.fromkeys(self.events, self.on_event)
-        self._incidents = IncidentTracker()
-        self._obstacles: list[Obstacle] = []
-        self._changed = 0  # the last tick in which a peer came or went
-        self._running: dict[int, int] = {}  # see `Conditions.remembers_since`
-        self._stopped: dict[int, int] = {}  # the same, as it was at a crash
-        self._conditions = Conditions(0, self._running, recovery_ticks(scenario))
+        self._has_own_record = disturbances is None
+        self._run = disturbances or Disturbances(scenario)
+        presence = self._run.presence
+        self._conditions = Conditions(
+            0, presence.remembers, recovery_ticks(scenario), presence.running
+        )
 
     def on_event(self, event: AnyEvent) -> None:
         """Process `event`."""
@@ -125,20 +143,46 @@ class AnswerTracker:
         elif isinstance(event, DISTURBANCES):
             self._on_disturbance(event)
 
+    def verdict_on(self, checked: int, is_current: bool = True) -> Verdict:
+        """Return the verdict on answers that were all right, and of which so many were checked.
+
+        is_current: it is about now, so it can name the faults that are in force.
+        """
+        workload = self.workload
+        if workload.cls.judge is not Workload.judge:
+            lacking = "Too few clients have got an answer."
+        elif not issubclass(workload.cls, Convergent):
+            lacking = "No client has got an answer that depends on an earlier write."
+        elif checked:
+            due = verb(
+                checked, "1 read was due, and it was", f"{checked:,} reads were due, and all were"
+            )
+            return holds(checked, f"{workload.rule} {due} right.")
+        else:
+            lacking = f"No read was due. {self._what_is_due(is_current)}"
+        if not checked:
+            return unchecked(lacking)
+        return holds(checked, f"{workload.rule} {were_checked(checked, 'answer')}")
+
+    def _what_is_due(self, is_current: bool) -> str:
+        run = self._run
+        faults = [one.incident.action for one in run.obstacles if one.incident.ended is None]
+        if is_current and faults:
+            are = verb(len(faults), "is", "are")
+            return f"None is due while {join_words(faults, 3)} {are} in force."
+        if is_current and (down := run.too_many_down()):
+            return f"None is due while {down}."
+        ticks = self._conditions.patience
+        other = " at another peer" if len(run.presence.running) > 1 else ""
+        return f"A read is due if it begins {ticks} calm ticks after a write was confirmed{other}."
+
     def _on_disturbance(self, event: AnyEvent) -> None:
-        self._incidents.on_event(event)
-        if isinstance(event, FaultBegan):
-            self._obstacles += filter(None, [find_obstacle(self._incidents.faults[-1])])
-        elif not isinstance(event, FaultEnded):
-            self._changed = event.tick
-        if isinstance(event, PeerStarted):
-            before = self._stopped.pop(event.peer, event.tick)
-            has_disk = event.keeps_store and self._scenario.capabilities.uses_disk
-            self._running[event.peer] = before if has_disk else event.tick
-        elif isinstance(event, PeerFailed | PeerLeaving) and event.peer in self._running:
-            self._stopped[event.peer] = self._running.pop(event.peer)
-        since = max([self._changed, *(one.cleared for one in self._obstacles)])
-        is_calm = all(one.incident.ended is not None for one in self._obstacles)
+        run = self._run
+        if self._has_own_record:
+            run.on_disturbance(event)
+        since = max([run.presence.changed, *(one.cleared for one in run.obstacles)])
+        is_calm = all(one.incident.ended is not None for one in run.obstacles)
+        is_calm = is_calm and not run.too_many_down()
         self._conditions = self._conditions._replace(calm_since=int(since) if is_calm else None)
 
 
@@ -146,26 +190,45 @@ class WorkloadConsistency(Property):
     """Clients get the answers that the node's workload allows."""
 
     events = AnswerTracker.events
+    unit = "answer"
 
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
-        self._answers = AnswerTracker(context.scenario)
+        self._answers = AnswerTracker(context.scenario, context)
         workload = self._answers.workload
         others = join_words(kind for kind in workload.operations if kind not in workload.handled)
-        untried = f" The node has no handler for {others}." if others else ""
-        self._verdict = Verdict("holds", workload.rule + untried)
+        self._untried = f" The node has no handler for {others}." if others else ""
+        self._problem: Verdict | None = None  # a violation, or that a check has ended
+        self._checked = 0
+
+    def cases(self, now: int) -> int:
+        return self._checked + sum(len(one.mistakes) for one in self._answers.objects.values())
 
     def on_event(self, event: AnyEvent) -> None:
-        if self._verdict.standing == "violated":
+        context, is_violated = self.context, self._problem and self._problem.standing == "violated"
+        if is_violated and not context.answers_are_empty:
             return
+        if not isinstance(event, OperationStarted | OperationEnded):
+            self._answers.on_event(event)
+            return
+        known = self._answers.objects.get(event.key)
+        self._checked -= len(known.checked_by) if known else 0
         self._answers.on_event(event)
-        if isinstance(event, OperationStarted | OperationEnded):
-            history = self._answers.objects[event.key]
-            if history.mistakes or history.unchecked is not None:
-                self._verdict = object_verdict(history, event.key)
+        history = self._answers.objects[event.key]
+        self._checked += len(history.checked_by)
+        context.has_shown_write |= history.has_shown_write
+        context.has_missed_write |= history.has_missed_write
+        if not is_violated and (history.mistakes or history.unchecked is not None):
+            self._problem = object_verdict(history, event.key)
+
+    def can_wait(self) -> bool:
+        return self._problem is None
 
     def judge(self, now: int) -> Verdict:
-        return self._verdict
+        if self._problem:
+            return self._problem
+        verdict = self._answers.verdict_on(self._checked)
+        return verdict._replace(text=verdict.text + self._untried)
 
 
 # It takes the place of the store's, so scripts, the search and the page know it by that name.
@@ -175,12 +238,15 @@ WorkloadConsistency.name = "consistency"
 def object_verdict(history: ObjectHistory, key: str) -> Verdict:
     """Return the verdict on an object that has a mistake, or whose check has ended."""
     if history.mistakes:
-        return Verdict("violated", history.describe(next(iter(history.mistakes))), key)
+        one = history.operations[next(iter(history.mistakes))]
+        text = history.describe(one.number)
+        return Verdict("violated", text, key, "wrong-answer", (one.peer,), one.number)
     if history.error:
-        return Verdict("violated", history.error, key)
+        return Verdict("violated", history.error, key, "workload-error")
     return Verdict(
         "open",
         f"From tick {history.unchecked} on, too many operations on {key} were concurrent or "
         "without an answer to check whether an order explains the answers.",
         key,
+        "too-hard",
     )

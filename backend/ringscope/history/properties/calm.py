@@ -12,7 +12,7 @@ For a verdict on all liveness properties, a run has to end like this:
 """
 
 from ringscope import phrasing
-from ringscope.events import AnyEvent, PeerFailed, PeerLeft, PeerStarted
+from ringscope.events import AnyEvent
 from ringscope.history.properties.property import (
     DISTURBANCES,
     Property,
@@ -45,18 +45,11 @@ class CalmProperty(Property):
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
         self.patience = recovery_ticks(context.scenario)
-        self._is_up: dict[int, bool] = {}
         self._unrest: str | None = None  # None: to be found out
 
     def on_event(self, event: AnyEvent) -> None:
         if type(event) in DISTURBANCES:
             self._unrest = None
-        if isinstance(event, PeerStarted | PeerFailed | PeerLeft):
-            self._is_up[event.peer] = isinstance(event, PeerStarted)
-
-    def running(self) -> list[int]:
-        """Return the peers that are up."""
-        return sorted(peer for peer, is_up in self._is_up.items() if is_up)
 
     def unrest(self) -> str:
         """Return a sentence about why this is no calm period; empty if it is one."""
@@ -65,21 +58,15 @@ class CalmProperty(Property):
         return self._unrest
 
     def _find_unrest(self) -> str:
-        scenario = self.context.scenario
-        if faults := [one.action for one in self.context.incidents.faults if one.ended is None]:
+        context = self.context
+        active = (one.action for one in context.incidents.faults if one.ended is None)
+        if faults := [one for one in active if one not in context.unstruck]:
             are = phrasing.verb(len(faults), "is", "are")
             return f"That is not due while {phrasing.join_words(faults, 3)} {are} in force."
-        if len(self._is_up) < scenario.peers:
+        if len(context.presence.lives) < context.scenario.peers:
             return "That is not due before all peers have started."
-        down = sorted(peer for peer, is_up in self._is_up.items() if not is_up)
-        most = scenario.capabilities.recovery.may_be_down(len(self._is_up))
-        if len(down) <= most:
-            return ""
-        are = phrasing.verb(len(down), "is", "are")
-        text = f"That is not due while {phrasing.peer_list(down, 6)} {are} down"
-        if scenario.capabilities.recovery.tolerates or len(down) == len(self._is_up):
-            return f"{text}."
-        return f"{text}, unless the class sets tolerates = {len(down)}."
+        down = context.too_many_down()
+        return f"That is not due while {down}." if down else ""
 
     def calm_since(self) -> int:
         """Return the tick in which the last disturbance was over."""
@@ -87,12 +74,10 @@ class CalmProperty(Property):
         late = (int(one.cleared) for one in context.obstacles if one.incident.ended is not None)
         return max([context.last_disturbance, *late])
 
-    def verdict_on(self, now: int, problem: str, since: int, key: str | None = None) -> Verdict:
-        """Return the verdict on a `problem` whose time runs from tick `since`, if that is calm."""
+    def verdict_on(self, now: int, problem: Verdict, since: int) -> Verdict:
+        """Return the verdict on an open `problem` whose time runs from tick `since`, if calm."""
         if unrest := self.unrest():
             self.open_until = self.context.scenario.ticks
-            return Verdict("open", f"{problem} {unrest}", key)
-        self.open_until = deadline = max(since, self.calm_since()) + self.patience - 1
-        if now <= deadline:
-            return Verdict("open", f"{problem} Recovery has time until tick {deadline}.", key)
-        return Verdict("violated", f"{problem} Recovery had time until tick {deadline}.", key)
+            return problem._replace(text=f"{problem.text} {unrest}")
+        self.open_until = max(since, self.calm_since()) + self.patience - 1
+        return problem.with_deadline(now, self.open_until)

@@ -15,9 +15,15 @@ from ringscope.events import (
     PeerLeft,
 )
 from ringscope.history.properties.calm import CalmProperty
-from ringscope.history.properties.property import DISTURBANCES, PropertyContext, Verdict
+from ringscope.history.properties.property import (
+    DISTURBANCES,
+    PropertyContext,
+    Verdict,
+    holds,
+    unchecked,
+)
 from ringscope.nodes.values import shorten
-from ringscope.phrasing import join_words, peer_set, verb
+from ringscope.phrasing import join_words, peer_set, verb, were_checked
 
 
 class Convergence(CalmProperty):
@@ -30,6 +36,7 @@ class Convergence(CalmProperty):
     events = (
         OperationStarted, OperationEnded, CopyStored, CopyDropped, MembersJoined, *DISTURBANCES,
     )  # fmt: skip
+    unit = "key"
 
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
@@ -40,6 +47,7 @@ class Convergence(CalmProperty):
         self._differing: dict[str, int] = {}  # by key, since when, or since its last write
         self._stored: dict[str, int] = {}  # by key, when a copy last changed
         self._partial: dict[str, None] = {}  # keys with equal copies, but not at all peers
+        self._equal: set[str] = set()  # keys with two copies or more, all equal
         self._violation: Verdict | None = None
 
     def on_event(self, event: AnyEvent) -> None:
@@ -77,17 +85,24 @@ class Convergence(CalmProperty):
             key = min(self._differing, key=self._differing.__getitem__)
             since = self._differing[key]
             # The values change in most ticks of a recovery, and the verdict should not.
-            verdict = self.verdict_on(now, f"The copies of key {key} differ.", since, key)
+            problem = Verdict("open", f"The copies of key {key} differ.", key, "copies-differ")
+            verdict = self.verdict_on(now, problem, since)
             if verdict.standing == "violated":
-                verdict = self._violation = self.verdict_on(now, self._describe(key), since, key)
+                problem = problem._replace(text=self._describe(key))
+                verdict = self._violation = self.verdict_on(now, problem, since)
             return verdict
         self.open_until = self.context.scenario.ticks
         if (partial := next(iter(self._partial), None)) is not None:
             text = f"Not all peers have key {partial}, and no client has asked the others for it."
-            return Verdict("open", text)
+            return unchecked(text)
         if not self._values:
-            return Verdict("open", "No peer has had a key in its store yet.")
-        return Verdict("holds", "All copies of each key are equal.")
+            return unchecked("No peer has had a key in its store yet.")
+        if not (keys := len(self._equal)):
+            return unchecked("No key has two copies that could differ.")
+        return holds(keys, f"All copies of each key are equal. {were_checked(keys, 'key')}")
+
+    def cases(self, now: int) -> int:
+        return len(self._equal) + len(self._differing)
 
     def _serves(self, peer: int, key: str) -> None:
         self._serving[key].add(peer)
@@ -100,14 +115,24 @@ class Convergence(CalmProperty):
         else:
             self._differing.pop(key, None)
         held = len(self._values.get(key, ()))
-        if 0 < held < len(self.running()) and not self.context.scenario.capabilities.uses_ring:
+        if held > 1 and len(values) == 1:
+            self._equal.add(key)
+        else:
+            self._equal.discard(key)
+        if (
+            0 < held < len(self.context.presence.up)
+            and not self.context.scenario.capabilities.uses_ring
+        ):
             self._partial[key] = None
         else:
             self._partial.pop(key, None)
 
     def _copies(self, key: str) -> list[tuple[str | None, list[int]]]:
         """Return each value of `key` (None: it is missing) with the peers that count for it."""
-        held, peers = self._values.get(key, {}), self._serving[key].intersection(self.running())
+        held, peers = (
+            self._values.get(key, {}),
+            self._serving[key].intersection(self.context.presence.up),
+        )
         if self.context.scenario.capabilities.uses_ring:
             peers = {*self.context.copies.replica_set(key)}
         found: list[tuple[str | None, list[int]]] = []

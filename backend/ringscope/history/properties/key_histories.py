@@ -1,7 +1,8 @@
 """Histories of keys: whether the operations on each are linearizable, and what disturbed them."""
 
+from bisect import bisect_left
 from collections.abc import Callable, Mapping, Sequence
-from itertools import takewhile
+from itertools import dropwhile, takewhile
 from typing import Any
 
 import msgspec
@@ -15,6 +16,7 @@ from ringscope.history.properties import PropertyStatus
 from ringscope.history.properties.answers import AnswerTracker, object_verdict
 from ringscope.history.properties.linearizability import calls_as_of, check_history
 from ringscope.history.properties.single_copy import Call
+from ringscope.history.properties.store import consistent
 from ringscope.history.properties.wrong_answers import check_answers
 from ringscope.scenario import Scenario
 
@@ -52,7 +54,7 @@ _DISTURBING: Mapping[IncidentKind, tuple[FaultImpact, str]] = {
     "crashed": ("crashes", "is down"),
     "leaving": ("leaves", "leaves"),
     "joined": ("starts", "joins"),
-    "returned": ("starts", "joins"),
+    "returned": ("starts", "comes back"),
 }
 
 
@@ -83,11 +85,12 @@ class KeyVerdict(msgspec.Struct, frozen=True, gc=False):
     """Whether the operations on `key` are linearizable.
 
     operations: their number.
-    standing: `open` if that is too hard to compute.
+    standing: `open` if that is too hard to compute, or if no answer could be `checked`.
     since: tick of the first result that no order explains.
     misplaced: transactions whose results contradict each other; the last one does not fit `order`.
     order: transactions in an order that explains all results, or as many as possible.
     wrong: transactions with a wrong answer; at most 25, of over 100 operations only the first.
+    checked: if it holds, the answers that this rests on; 0: none; null for any other verdict.
     """
 
     key: str
@@ -98,6 +101,7 @@ class KeyVerdict(msgspec.Struct, frozen=True, gc=False):
     misplaced: Sequence[int]
     order: Sequence[int]
     wrong: Sequence[int] = ()
+    checked: int | None = None
 
 
 class KeyHistories(msgspec.Struct, frozen=True):
@@ -208,20 +212,31 @@ def _workload_verdict(answers: AnswerTracker, key: str, tick: int) -> KeyVerdict
         text, since = history.describe(wrong[0]), known[wrong[0]].ended
         return KeyVerdict(key, len(known), "violated", text, since, misplaced, order, wrong)
     if history.unchecked is None or history.unchecked >= tick:
-        return KeyVerdict(key, len(known), "holds", answers.workload.rule, None, (), order)
-    standing, text, _ = object_verdict(history, key)
+        checked = bisect_left(history.checked_by, tick)
+        standing, text, *_ = answers.verdict_on(checked, is_current=False)
+        return KeyVerdict(key, len(known), standing, text, None, (), order, checked=checked)
+    standing, text, *_ = object_verdict(history, key)
     return KeyVerdict(key, len(known), standing, text, history.unchecked, (), ())
 
 
 def _verdict(key: str, calls: Sequence[Call]) -> KeyVerdict:
     history = check_history(key, calls)
     since = history.since
-    standing: PropertyStatus = (
-        "holds" if since is None else "violated" if history.misplaced else "open"
-    )
+    if since is None:
+        standing, text, *_ = found = consistent(_count_checked(calls), history.text)
+        return KeyVerdict(
+            key, len(calls), standing, text, None, (), history.order, (), found.checked
+        )
+    standing = "violated" if history.misplaced else "open"
     wrong = tuple(history.misplaced[-1:])
     if wrong and len(calls) <= _FULLY_CHECKED:
         wrong = tuple(check_answers(calls).wrong)
     return KeyVerdict(
         key, len(calls), standing, history.text, since, history.misplaced, history.order, wrong
     )
+
+
+def _count_checked(calls: Sequence[Call]) -> int:
+    """Return how many answers came after the first confirmed write, as `Consistency` counts."""
+    answered = sorted((call for call in calls if call.answered), key=lambda call: call.ended or 0)
+    return len([*dropwhile(lambda call: call.observes, answered)][1:])

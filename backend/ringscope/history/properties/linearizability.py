@@ -2,8 +2,9 @@
 
 Checked is what clients see: the operations, when they started and ended, and their results.  Rings,
 versions and copies are not used, so that a mistake of the store cannot hide in the check.
-`single_copy` has the model and `order_search` the search.  This module checks histories, complete
-or while they grow, and describes contradictions.
+The model is `workloads.Store`, and `model_check` hands calls to the checker of all workloads.  Keys
+with only the course's four operations take the faster `order_search`, which a test holds to the
+same verdicts.  This module checks histories, complete or while they grow, and words contradictions.
 """
 
 from bisect import bisect_left
@@ -15,13 +16,13 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope import phrasing
+from ringscope.history.properties.model_check import Contradiction, ModelCheck
 from ringscope.history.properties.order_search import (
     BEAM_WIDTHS,
     UNREAD,
     Linearizations,
     SearchLimitError,
     extend_with,
-    has_conditions,
     history_entries,
 )
 from ringscope.history.properties.single_copy import CALL_RULES, REFUSED, Call, State, apply_call
@@ -35,6 +36,7 @@ class LinearizabilityResult(msgspec.Struct, frozen=True):
     text: the verdict in a sentence.
     since: tick of the result that caused the contradiction; if nothing is misplaced, of the one
     that was too hard to check; None: linearizable.
+    reason: as in `Contradiction`.
     """
 
     key: str
@@ -43,15 +45,18 @@ class LinearizabilityResult(msgspec.Struct, frozen=True):
     misplaced: Sequence[int]
     text: str
     since: int | None = None
+    reason: str = ""
+
+
+_LINEARIZABLE = "A single copy could have given all these results, one operation after the other."
+_TOO_HARD = "There were too many concurrent operations to check whether an order explains them."
 
 
 # --- histories ------------------------------------------------------------------------------------
 
 
 def _values_read(calls: Collection[Call]) -> set[str | None]:
-    """Return the results of successful reads; a condition may have read any value."""
-    if has_conditions(calls):
-        return {call.value for call in calls}
+    """Return the results of successful reads."""
     return {call.value for call in calls if call.returns}
 
 
@@ -82,18 +87,19 @@ class LinearizabilityMonitor:
         self._used: set[int] = set()  # those of them in that order
         self._doubtful = False
         self._read: set[str | None] = set()  # as by `_values_read`
-        self._has_conditions = False
+        self._model_check: ModelCheck | None = None  # from the first call that is not plain
         self._begin(BEAM_WIDTHS[0])
 
     def add_call(self, call: Call) -> None:
         """Add a call when it starts, and again when it has ended."""
+        rule = CALL_RULES[call.kind]
+        if not (rule.is_plain or self._model_check):
+            self._model_check = _model_check(self._calls.values())
+        if self._model_check:
+            self._model_check.add_call(call)
+            return
         self._calls[call.transaction] = call
         self._recent[call.transaction] = call
-        rule = CALL_RULES[call.kind]
-        if self._has_conditions:
-            self._read.add(call.value)
-        elif rule.condition:
-            self._has_conditions, self._read = True, _values_read(self._calls.values())
         if not call.answered:
             if not rule.reads:
                 self._writes[call.transaction] = call
@@ -104,11 +110,13 @@ class LinearizabilityMonitor:
         if not self._doubtful:
             self._doubtful = not self._extends(call)
 
-    def contradiction(self, now: int) -> "Contradiction | None":
+    def contradiction(self, now: int) -> Contradiction | None:
         """Return the contradiction after tick `now`; None if there is none.
 
         Raises `SearchLimitError` if that is too hard to check.
         """
+        if self._model_check:
+            return self._model_check.contradiction()
         if not self._doubtful:
             return None
         failed = self._search(now)
@@ -184,12 +192,11 @@ class LinearizabilityMonitor:
 def check_history(key: str, calls: Sequence[Call]) -> LinearizabilityResult:
     """Return whether `calls` are linearizable, with an order or the first contradiction."""
     try:
+        if not all(call.rule.is_plain for call in calls):
+            return _check_with_model(key, calls)
         orders, failed = _explained(calls)
         if failed is None:
-            text = (
-                "A single copy could have given all these results, one operation after the other."
-            )
-            return LinearizabilityResult(key, calls, orders.transactions(), (), text)
+            return LinearizabilityResult(key, calls, orders.transactions(), (), _LINEARIZABLE)
         # Find the first result with which there was a contradiction.
         ticks = sorted({call.ended or 0 for call in calls if call.answered})
         place = bisect_left(
@@ -199,8 +206,7 @@ def check_history(key: str, calls: Sequence[Call]) -> LinearizabilityResult:
         orders, failed = _explained(then, looks_ahead=False)
         assert failed is not None
     except SearchLimitError as hard:
-        text = "There were too many concurrent operations to check whether an order explains them."
-        return LinearizabilityResult(key, calls, (), (), text, hard.since)
+        return LinearizabilityResult(key, calls, (), (), _TOO_HARD, hard.since)
     found = smallest_contradiction(then, failed, ticks[place])
     misplaced = tuple(call.transaction for call in found.calls)
     if found.calls[-1].observes and misplaced[-1] in orders.transactions():
@@ -211,6 +217,22 @@ def check_history(key: str, calls: Sequence[Call]) -> LinearizabilityResult:
     return LinearizabilityResult(
         key, calls, orders.transactions(), misplaced, found.text, ticks[place]
     )
+
+
+def _model_check(calls: Iterable[Call]) -> ModelCheck:
+    check = ModelCheck()
+    for call in calls:
+        check.add_call(call)
+    return check
+
+
+def _check_with_model(key: str, calls: Sequence[Call]) -> LinearizabilityResult:
+    check = _model_check(calls)
+    found, order = check.contradiction(), tuple(check.checker.order())
+    if found is None:
+        return LinearizabilityResult(key, calls, order, (), _LINEARIZABLE)
+    misplaced, since = tuple(call.transaction for call in found.calls), found.calls[-1].ended
+    return LinearizabilityResult(key, calls, order, misplaced, found.text, since, found.reason)
 
 
 def calls_as_of(calls: Iterable[Call], tick: int) -> list[Call]:
@@ -245,13 +267,6 @@ def _explained(
 # --- contradictions -------------------------------------------------------------------------------
 
 
-class Contradiction(NamedTuple):
-    """As few calls as possible that no order explains, and a sentence about them."""
-
-    calls: tuple[Call, ...]
-    text: str
-
-
 class _KeyState(NamedTuple):
     """The state that a result requires; value: None for any value, or if the key must not exist."""
 
@@ -272,11 +287,6 @@ class _KeyState(NamedTuple):
         if self.value is None:
             return not call.rule.exists
         return call.rule.stores and call.value == self.value
-
-
-def _shows_state(call: Call) -> bool:
-    """Return whether `_before` and `_after` know `call`: it has a result, and no condition."""
-    return call.answered and not call.rule.condition
 
 
 def _before(call: Call) -> _KeyState:
@@ -300,8 +310,8 @@ def smallest_contradiction(calls: Sequence[Call], failed: Call, tick: int) -> Co
     """
     for last in (failed, *(call for call in calls if call.answered and call.ended == tick)):
         undone = replace(last, outcome=None)
-        others = (one for one in calls if _shows_state(one) and _before(one).made_by(undone))
-        for call in filter(_shows_state, (last, *others)):
+        others = (one for one in calls if one.answered and _before(one).made_by(undone))
+        for call in (last, *others):
             if found := _alone(calls, call) or _pair(calls, call):
                 return found
     few = sorted(_fewest(calls), key=lambda call: call.ended or 0)
@@ -331,7 +341,7 @@ def _alone(calls: Sequence[Call], call: Call) -> Contradiction | None:
 
 def _pair(calls: Sequence[Call], call: Call) -> Contradiction | None:
     """Return a contradiction if `call` can come neither before nor after another one."""
-    others = [other for other in calls if _shows_state(other) and other is not call]
+    others = [other for other in calls if other.answered and other is not call]
     for other in sorted(others, key=lambda one: (one.observes, -(one.ended or 0))):
         if _blocked(calls, other, call) and _blocked(calls, call, other):
             first, then = sorted((call, other), key=lambda one: one.ended or 0)
@@ -391,13 +401,10 @@ def _describe(call: Call) -> str:
     rule, client, when = call.rule, f"peer {call.client}", f"at {call.ended}"
     if call.returns:
         return f"{client} read '{call.value}' {when}"
-    name = " ".join([call.kind, *(f"of '{operand}'" for operand in call.operands)])
     if call.outcome == "failure":
-        if rule.condition:
-            return f"the {name} by {client} was refused {when}"
         if rule.exists:
             return f"{client} did not find the key {when}"
         return f"{client} found the key {when} and did not {call.kind} it"
     if rule.deletes:
-        return f"a {name} was confirmed {when}"
-    return f"the {name} {'to' if rule.exists else 'of'} '{call.value}' was confirmed {when}"
+        return f"a {call.kind} was confirmed {when}"
+    return f"the {call.kind} {'to' if rule.exists else 'of'} '{call.value}' was confirmed {when}"

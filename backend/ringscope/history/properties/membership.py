@@ -16,6 +16,8 @@ from ringscope.history.properties.property import (
     Property,
     PropertyContext,
     Verdict,
+    holds,
+    unchecked,
 )
 
 
@@ -23,32 +25,39 @@ class _ListProperty(LivenessProperty):
     """A property of all member lists, checked when any of them has changed."""
 
     events = (MembersJoined, MembersRemoved, *DISTURBANCES)
+    unit = "list"
 
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
         self._rings: RingViews | None = None
-        self._problem: str | None = None
+        self._problem: Verdict | None = None
 
-    def find_problem(self, now: int) -> str | None:
+    def cases(self, now: int) -> int:
+        return len(self.context.presence.running)
+
+    def find_problem(self, now: int) -> Verdict | None:
         rings = self.context.membership.rings()
         if rings is not self._rings:
             self._rings, self._problem = rings, self._compare(rings)
         return self._problem
 
-    def _compare(self, rings: RingViews) -> str | None:
+    def _compare(self, rings: RingViews) -> Verdict | None:
         raise NotImplementedError
 
 
 class Completeness(_ListProperty):
     """Running peers form one group, in which each lists all others and no other peer."""
 
-    def describe_ok(self) -> str:
+    def judge_sound(self) -> Verdict:
         count = len(self.context.membership.rings().members)
-        if count < 2:
-            return "The only live member lists no other peer." if count else "There is no member."
-        return f"Each of the {count} live members lists the other {count - 1} and no other peer."
+        if count > 1:
+            lists = f"lists the other {count - 1} and no other peer"
+            return holds(count, f"Each of the {count} live members {lists}.")
+        if count and self.context.presence.down:
+            return holds(1, "The only live member lists no other peer.")
+        return unchecked("There is only one peer." if count else "There is no member.")
 
-    def _compare(self, rings: RingViews) -> str | None:
+    def _compare(self, rings: RingViews) -> Verdict | None:
         pairs = zip(rings.members, rings.numbers, strict=True)
         wrong = [member for member, number in pairs if number != rings.expected]
         if not wrong:
@@ -65,34 +74,37 @@ class Completeness(_ListProperty):
             state = "is leaving" if membership.leaving[member] else "has not joined yet"
             text = f"lists peer {member + 1}, which {state}"
         others = f" ({len(wrong)} lists are wrong)" if len(wrong) > 1 else ""
-        return f"Peer {wrong[0] + 1} {text}{others}."
+        text, peers = f"Peer {wrong[0] + 1} {text}{others}.", (int(wrong[0]) + 1, member + 1)
+        return Verdict("open", text, None, "unlisted" if live[member] else "still-listed", peers)
 
-    def _find_outsider(self, rings: RingViews) -> str | None:
+    def _find_outsider(self, rings: RingViews) -> Verdict | None:
         membership = self.context.membership
         running = membership.up & ~membership.leaving
         count = int(np.count_nonzero(running))
         if count < 2 or count == len(rings.members):
             return None
         if not rings.members:
-            return f"{count} peers are running, but they have formed no group."
+            text = f"{count} peers are running, but they have formed no group."
+            return Verdict("open", text, kind="no-group")
         outsider = int(np.argmax(running & ~membership.live_members()))
-        return f"Peer {outsider + 1} is running, but has not joined the group."
+        text = f"Peer {outsider + 1} is running, but has not joined the group."
+        return Verdict("open", text, kind="outsider", peers=(outsider + 1,))
 
 
 class Agreement(_ListProperty):
     """All live members have the same ring."""
 
-    def describe_ok(self) -> str:
+    def judge_sound(self) -> Verdict:
         count = len(self.context.membership.rings().members)
         if count < 2:
-            return f"There is one {self._noun}." if count else "There is no member."
-        return f"All {count} live members have the same {self._noun}."
+            return unchecked(f"There are no two live members whose {self._noun}s could differ.")
+        return holds(count, f"All {count} live members have the same {self._noun}.")
 
     @property
     def _noun(self) -> str:
-        return "list" if self.context.scenario.code else "ring"
+        return self.context.scenario.capabilities.words.member_list
 
-    def _compare(self, rings: RingViews) -> str | None:
+    def _compare(self, rings: RingViews) -> Verdict | None:
         members, numbers, _ = rings
         different = dict.fromkeys(numbers)
         if len(different) < 2:
@@ -100,11 +112,12 @@ class Agreement(_ListProperty):
         pair = [members[numbers.index(number)] for number in [*different][:2]]
         listed = self.context.membership.listed
         one, other = (int(np.count_nonzero(listed[peer])) + 1 for peer in pair)
-        return (
+        text = (
             f"There are {len(different)} different {self._noun}s among {len(members)} live "
             f"members: that of peer {pair[0] + 1} has {one} members, "
             f"that of peer {pair[1] + 1} has {other}."
         )
+        return Verdict("open", text, None, "different-lists", (int(pair[0]) + 1, int(pair[1]) + 1))
 
 
 class Accuracy(Property):
@@ -116,22 +129,35 @@ class Accuracy(Property):
     within the last `T_CLEANUP` ticks, because the removal concerns the peer before its restart.
     """
 
-    events = (PeerStarted, MembersRemoved)
+    events = (PeerStarted, MembersJoined, MembersRemoved)
+    unit = "list"
 
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
-        self._verdict = Verdict("holds", "No live member was ever removed from a list.")
+        self._violation: Verdict | None = None
+        self._has_entries = False  # a peer has listed another one
+        self._lists = 0  # the most that there were at once
         self._started: dict[int, float] = {}  # last restart of each peer
 
     def on_event(self, event: AnyEvent) -> None:
         match event:
             case PeerStarted(tick=tick, peer=peer):
                 self._started[peer] = tick if peer in self._started else -np.inf
-            case MembersRemoved() if self._verdict.standing == "holds":
+            case MembersJoined() if not self._has_entries:
+                self._has_entries = not np.array_equal(event.observers, event.members)
+            case MembersRemoved() if self._violation is None:
                 self._check(event)
 
     def judge(self, now: int) -> Verdict:
-        return self._verdict
+        if self._violation:
+            return self._violation
+        self._lists = max(self._lists, len(self.context.membership.rings().members))
+        if not self._has_entries or self._lists < 2:
+            return unchecked("No live member has listed another one, so none could be removed.")
+        return holds(self._lists, f"No live member was ever removed from the {self._lists} lists.")
+
+    def cases(self, now: int) -> int:
+        return max(self._lists, len(self.context.membership.rings().members))
 
     def _check(self, event: MembersRemoved) -> None:
         members = np.asarray(event.members, np.intp)
@@ -146,15 +172,17 @@ class Accuracy(Property):
             text = f"Peer {observer} removed peer {member} at tick {event.tick} though it is alive"
             more = f" There were {len(pairs)} such removals in that tick." if len(pairs) > 1 else ""
             why = self._reason(observer, member, event.tick)
-            self._verdict = Verdict("violated", f"{text}{why}.{more}")
+            self._violation = Verdict(
+                "violated", f"{text}{why}.{more}", None, "removed-alive", pairs[0]
+            )
 
     def _reason(self, observer: int, member: int, tick: int) -> str:
         links = ((observer, member), (member, observer))
-        active = self.context.incidents.faults_during(tick, tick)
+        active = self.context.faults_in_force(tick, tick)
         for one in active:
             if isinstance(one.action, NetworkFault) and all(
                 one.action.can_explain(CUT, *link, tick, one.live) for link in links
             ):
-                return ": they are cut off from each other"
+                return ": they were cut off from each other"
         faults = " and ".join(one.action.text for one in active if one.action)
         return f", while {faults} was active" if faults else ""

@@ -1,5 +1,7 @@
 """Properties of users' nodes."""
 
+from collections.abc import Sequence
+
 from ringscope.events import (
     AnyEvent,
     EventuallyChanged,
@@ -9,28 +11,64 @@ from ringscope.events import (
     OperationStarted,
 )
 from ringscope.history.properties.calm import CalmProperty
-from ringscope.history.properties.property import DISTURBANCES, Property, PropertyContext, Verdict
+from ringscope.history.properties.property import (
+    DISTURBANCES,
+    EMPTY_ANSWERS,
+    Property,
+    PropertyContext,
+    Verdict,
+    holds,
+    unchecked,
+)
+from ringscope.phrasing import were_checked
+
+_IDLE = "No peer has sent a message, answered a client or changed a variable since its start."
 
 
-class Code(Property):
+class _EachTick(Property):
+    """A property that is checked after every tick; the verdict has their number in the end."""
+
+    unit = "tick"
+
+    def cases(self, now: int) -> int:
+        return now + 1
+
+    def _judge_sound(self, now: int, text: str) -> Verdict:
+        last = self.context.scenario.ticks - 1
+        self.looks_again, self.open_until = now < last, last - 1
+        if not self.context.have_acted:
+            self.open_until = now
+            return unchecked(_IDLE)
+        if self.needs_sense and self.context.answers_are_empty:
+            return unchecked(f"{text.removesuffix('.')}, but {EMPTY_ANSWERS}.")
+        counted = were_checked(now + 1, "tick") if now >= last else "Each tick so far was checked."
+        return holds(now + 1, f"{text} {counted}")
+
+
+class Code(_EachTick):
     """No handler of a node raises an exception."""
 
-    events = (NodeFailed,)
+    events, needs_sense = (NodeFailed,), True
     _error: NodeFailed | None = None
 
     def on_event(self, event: AnyEvent) -> None:
         if isinstance(event, NodeFailed):
             self._error = self._error or event
 
+    def can_wait(self) -> bool:
+        return self._error is None
+
     def judge(self, now: int) -> Verdict:
-        if self._error:
-            return Verdict("violated", self._error.text)
-        if self.context.scenario.capabilities.follows_course:
-            return Verdict("holds", "The code has not crashed.")
-        return Verdict("holds", "No handler has raised an exception.")
+        if one := self._error:
+            brief = f"Peer {one.peer} raised an exception in {one.handler} at tick {one.tick}."
+            place = f"{one.file}:{one.line}"
+            return Verdict(
+                "violated", one.text, None, "exception", (one.peer,), place=place, brief=brief
+            )
+        return self._judge_sound(now, self.context.scenario.capabilities.words.no_error)
 
 
-class Invariant(Property):
+class Invariant(_EachTick):
     """What the author of a node states about all nodes is true after every tick."""
 
     events = (InvariantViolated,)
@@ -40,21 +78,29 @@ class Invariant(Property):
         if isinstance(event, InvariantViolated):
             self._violation = self._violation or event
 
+    def can_wait(self) -> bool:
+        return self._violation is None
+
     def judge(self, now: int) -> Verdict:
-        if self._violation:
-            return Verdict("violated", self._violation.text)
-        return Verdict("holds", " ".join(self.context.scenario.capabilities.invariants))
+        if one := self._violation:
+            return Verdict("violated", one.text, kind="false-claim", claim=one.invariant)
+        offered = self.context.scenario.capabilities
+        if cure := offered.flawed_claims.get(self.name):
+            return unchecked(cure)
+        return self._judge_sound(now, _sentences(offered.invariants))
 
 
 class Eventually(CalmProperty):
     """What the author of a node expects becomes true when faults and operations are over."""
 
     events = (EventuallyChanged, OperationStarted, OperationEnded, *DISTURBANCES)
+    unit = "claim"
 
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
         self._claims = context.scenario.capabilities.eventualities
         self._false: dict[int, EventuallyChanged] = {}  # by number, the oldest first
+        self._true_since: int | None = None  # None: no claim was ever false
         self._last_operation = 0  # the tick in which one began or ended
         self._violations: dict[int, Verdict] = {}  # each lasts until its claim is true
 
@@ -64,20 +110,43 @@ class Eventually(CalmProperty):
         elif not isinstance(event, EventuallyChanged):
             super().on_event(event)
         elif event.is_true:
-            self._false.pop(event.number, None)
+            if self._false.pop(event.number, None):
+                self._true_since = event.tick
             self._violations.pop(event.number, None)
         else:
             self._false[event.number] = event
 
+    def can_wait(self) -> bool:
+        return not self._false
+
     def judge(self, now: int) -> Verdict:
+        self.looks_again = False
         if self._violations:
             return next(iter(self._violations.values()))
         if not self._false:
-            return Verdict("holds", " ".join(self._claims))
+            return self._judge_true(now)
         one = next(iter(self._false.values()))
-        problem = f"“{self._claims[one.number].removesuffix('.')}” has been false since tick "
-        problem += f"{one.tick} ({one.error})." if one.error else f"{one.tick}."
+        claim = self._claims[one.number]
+        text = f"“{claim.removesuffix('.')}” has been false since tick "
+        text += f"{one.tick} ({one.error})." if one.error else f"{one.tick}."
+        problem = Verdict("open", text, kind="false-claim", claim=claim)
         verdict = self.verdict_on(now, problem, max(one.tick, self._last_operation))
         if verdict.standing == "violated":
             self._violations[one.number] = verdict
         return verdict
+
+    def cases(self, now: int) -> int:
+        return len(self._claims)
+
+    def _judge_true(self, now: int) -> Verdict:
+        if cure := self.context.scenario.capabilities.flawed_claims.get(self.name):
+            return unchecked(cure)
+        if self._true_since is None and not self.context.have_acted:
+            self.looks_again, self.open_until = True, now
+            return unchecked(_IDLE)
+        since = "from the start" if self._true_since is None else f"since tick {self._true_since}"
+        return holds(len(self._claims), f"{_sentences(self._claims)} That has been true {since}.")
+
+
+def _sentences(claims: Sequence[str]) -> str:
+    return " ".join(one if one.endswith((".", "!", "?")) else f"{one}." for one in claims)

@@ -15,11 +15,14 @@ from ringscope.history.incidents import Incident
 class Obstacle(NamedTuple):
     """A fault that stops or delays messages.
 
+    began: the tick from which on it is in the way; for a fault of the network, that of the first
+    message that it meets.
     delay: most ticks that it adds to a message; loss: probability that it loses one.  Both are 0
     if it lets nothing pass, since more time would not help.
     """
 
     incident: Incident
+    began: int
     delay: int = 0
     loss: float = 0.0
 
@@ -45,11 +48,14 @@ def _is_between(fault: NetworkFault, live: tuple[int, ...], one: int, other: int
     return any(applies_to_link(rows, ends, 0, *link, effect.rhythm[0]) for link in links)
 
 
-def find_obstacle(incident: Incident) -> Obstacle | None:
-    """Return the obstacle that a fault is; None if all messages still arrive in time."""
-    fault = incident.fault
+def find_obstacle(incident: Incident, now: int | None = None) -> Obstacle | None:
+    """Return the obstacle that a fault is; None if all messages still arrive in time.
+
+    now: the tick in which it first strikes, if that is not its beginning.
+    """
+    fault, now = incident.fault, incident.began if now is None else now
     if isinstance(fault, SpeedFault):
-        return Obstacle(incident, max(fault.pace - 1, 0))
+        return Obstacle(incident, now, max(fault.pace - 1, 0))
     if not isinstance(fault, NetworkFault):
         return None
     peers = np.arange(1, max((1, *fault.peers, *incident.live)) + 1)
@@ -57,4 +63,4 @@ def find_obstacle(incident: Incident) -> Obstacle | None:
     if effect.does == "alters":
         return None
     is_lossy = effect.fate == LOST and effect.probability < 1
-    return Obstacle(incident, effect.late[1], effect.probability if is_lossy else 0.0)
+    return Obstacle(incident, now, effect.late[1], effect.probability if is_lossy else 0.0)

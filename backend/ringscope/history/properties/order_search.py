@@ -1,4 +1,4 @@
-"""Search for linearizations: orders in which a single copy of a key could execute all operations.
+"""The fast path of the check of linearizability, for keys that have only the course's operations.
 
 The search processes results in order of time.  An *order* is one way to place the operations so
 far; what matters of it is the value that it leaves, and which running operations it contains.  An
@@ -9,8 +9,8 @@ happened.  So there are few orders even with many timeouts.
 One order is easier to find than all of them, so the search begins with a few (beam search).  It
 also looks ahead: an order that overwrites a value which is read later cannot be extended.
 
-Two shortcuts hold only while nothing but a read looks at a value: that unread values are alike, and
-that a write is placed only if it helps another call.  A call with a `condition` turns them off.
+Two shortcuts hold only because nothing but a read looks at a value: that unread values are alike,
+and that a write is placed only if it helps another call.  So all calls have to be plain ones.
 """
 
 from collections import Counter
@@ -21,6 +21,7 @@ from typing import Any, Final, NamedTuple
 import msgspec
 
 from ringscope.history.properties.single_copy import CALL_RULES, REFUSED, Call, State, apply_call
+from ringscope.workloads.checker import TooHardError
 
 #: Stands for all values that are never read; a scenario cannot contain it.
 UNREAD: Final = "\0"
@@ -46,15 +47,10 @@ def history_entries(calls: Iterable[Call]) -> list[HistoryEntry]:
     return sorted(found)
 
 
-def has_conditions(calls: Iterable[Call]) -> bool:
-    """Return whether a value can matter to one of `calls` without being read."""
-    return any(CALL_RULES[kind].condition for kind in {call.kind for call in calls})
-
-
 def _overwrites(call: Call) -> bool:
     """Return whether `call` is an update: it replaces any value, so several fit in one place."""
     rule = CALL_RULES[call.kind]
-    return rule.exists and rule.stores and not rule.condition
+    return rule.exists and rule.stores
 
 
 def _possible_after(calls: Iterable[Call]) -> Callable[[State], bool]:
@@ -80,7 +76,7 @@ BEAM_WIDTHS = (8, 64, 512, 1 << 30)
 MAX_STEPS = 200_000
 
 
-class SearchLimitError(Exception):
+class SearchLimitError(TooHardError):
     """The search exceeded `MAX_STEPS` at a result of tick `since`."""
 
     def __init__(self, since: int | None) -> None:
@@ -130,13 +126,12 @@ class Linearizations:
         self._observing: dict[int, Call] = {}  # calls that do not, by bit
         self._unanswered: list[Call] = []  # writes without a result
         # Bits of equal writes without a result; the first one is used first.
-        self._alike: dict[tuple[str, str | None, tuple[str, ...]], int] = {}
+        self._alike: dict[tuple[str, str | None], int] = {}
         self._storing: dict[str | None, int] = {}  # bits of writes without a result, by value
         # Calls that start later: reads that return a value, and writes of it.
         self._to_read: Counter[str | None] = Counter()
         self._to_write: Counter[str | None] = Counter()
         self._is_all = False
-        self._has_conditions = False
 
     def look_ahead(self, entries: Iterable[HistoryEntry], is_all: bool = True) -> None:
         """Use later entries to drop orders that cannot be extended.
@@ -147,7 +142,6 @@ class Linearizations:
         self._to_read = Counter(call.value for call in coming if call.returns)
         self._to_write = Counter(call.value for call in coming if not call.observes)
         self._is_all = is_all
-        self._has_conditions = self._has_conditions or has_conditions(coming)
 
     def copy(self) -> "Linearizations":
         """Return an independent copy."""
@@ -160,15 +154,13 @@ class Linearizations:
     def start(self, call: Call) -> None:
         """Add a call that can be placed from now on."""
         rule, observes = CALL_RULES[call.kind], call.observes
-        if rule.condition:
-            self._has_conditions = True
         if call.returns:
             self._to_read[call.value] -= 1
         elif not observes:
             self._to_write[call.value] -= 1
         if not call.answered:
             if not rule.reads:
-                alike, bit = (call.kind, call.value, call.operands), 1 << len(self._unanswered)
+                alike, bit = (call.kind, call.value), 1 << len(self._unanswered)
                 self._alike[alike] = self._alike.get(alike, 0) | bit
                 if rule.stores:
                     self._storing[call.value] = self._storing.get(call.value, 0) | bit
@@ -262,10 +254,8 @@ class Linearizations:
             for choice, after in possible:
                 # A spare write need not be placed here: it has no result, has had a free place, or
                 # gets one before the next write.
-                spare = (
-                    choice.used != bit
-                    and (choice.spent or choice.used & free or _overwrites(choice.call))
-                    and not self._has_conditions
+                spare = choice.used != bit and (
+                    choice.spent or choice.used & free or _overwrites(choice.call)
                 )
                 if spare and detour is None and not (needed and helps(after)):
                     continue  # no call that is refused now is possible after it
@@ -288,7 +278,7 @@ class Linearizations:
         while left:  # most are spent, and those cost nothing
             first = left & -left
             call = self._unanswered[first.bit_length() - 1]
-            alike = self._alike[call.kind, call.value, call.operands]
+            alike = self._alike[call.kind, call.value]
             firsts[alike & -alike] = _Choice(0, first, call)
             left &= ~alike
         return choices + [firsts[place] for place in sorted(firsts)]
@@ -296,7 +286,7 @@ class Linearizations:
     def _worth(self, value: State) -> State:
         """Return `value`, or `UNREAD` if no later call depends on it."""
         is_read = value is None or not self._is_all or self._to_read[value] > 0
-        return value if is_read or self._has_conditions else UNREAD
+        return value if is_read else UNREAD
 
     def _must_stay(self, value: State, used: int, spent: int) -> bool:
         """Return whether a later read returns `value`, and no call can write it again."""

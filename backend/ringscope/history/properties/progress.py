@@ -1,6 +1,7 @@
 """The property progress: a timeout needs a reason."""
 
 from collections import defaultdict, deque
+from collections.abc import Collection
 
 from ringscope import phrasing
 from ringscope.actions.operations import OPERATIONS
@@ -18,7 +19,14 @@ from ringscope.events import (
     WaitChanged,
 )
 from ringscope.history.properties.outages import Outages
-from ringscope.history.properties.property import DISTURBANCES, Property, PropertyContext, Verdict
+from ringscope.history.properties.property import (
+    DISTURBANCES,
+    Property,
+    PropertyContext,
+    Verdict,
+    holds,
+    unchecked,
+)
 from ringscope.history.waits import Wait, WaitTracker
 from ringscope.protocol.store.replica import LEASE_TICKS
 
@@ -28,7 +36,6 @@ ROUNDS_TICKS = 6
 QUIET_READ_TICKS = 4
 #: In larger groups it takes too long to find out whether a peer can relay all hand-overs.
 _MAX_RELAYING = 50
-_HOLDS = Verdict("holds", "No operation has timed out without a reason.")
 
 
 class Progress(Property):
@@ -44,6 +51,7 @@ class Progress(Property):
         OperationStarted, OperationEnded, MembersJoined, MembersRemoved, ActionApplied, WaitChanged,
         *DISTURBANCES,
     )  # fmt: skip
+    unit = "operation"
 
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
@@ -56,10 +64,12 @@ class Progress(Property):
         self._changed: int | None = None  # tick of the last change of members
         self._is_founding = True  # nothing has happened but the first starts
         self._is_in_use = False
-        self._peers = WaitTracker(context.scenario)
-        self._outages = Outages(context, self._peers, self._had_time)
+        self._peers = WaitTracker(context.scenario, context.presence)
+        self._roster_size = len(context.presence.roster)
+        self._outages = Outages(context, self._had_time)
         self._wait: Wait | None = None
         self._is_silent = False  # the last operation timed out after an outage
+        self._answers = self._timeouts = 0
         self._has_news = False  # about `_wait`
 
     def on_event(self, event: AnyEvent) -> None:
@@ -80,7 +90,9 @@ class Progress(Property):
         started = self._pending.pop(event.transaction, None)
         if started and event.outcome == "timeout":
             self._timed_out.append(started)
+            self._timeouts += 1
         elif event.outcome != "lost":
+            self._answers += 1
             if OPERATIONS[event.kind].writes:
                 self._served[event.key] = event.tick
             if self._is_silent:
@@ -89,11 +101,11 @@ class Progress(Property):
                 self._outages.on_recovery()
 
     def _on_group(self, event: AnyEvent) -> None:
-        size = len(self._peers.roster)
         self._outages.on_event(event)
         self._peers.on_event(event)
         self._has_news = True
-        is_resized = len(self._peers.roster) != size
+        is_resized = len(self._peers.roster) != self._roster_size
+        self._roster_size = len(self._peers.roster)
         if is_resized or isinstance(event, PeerFailed | PeerLeaving | PeerLeft | MembersRemoved):
             self._is_founding, self._changed = False, event.tick
         elif isinstance(event, MembersJoined | PeerStarted) and not self._is_founding:
@@ -102,18 +114,39 @@ class Progress(Property):
     def judge(self, now: int) -> Verdict:
         for one in self._timed_out:
             if self._violation is None and not self._may_time_out(one, now):
-                self._violation = Verdict("violated", self._describe(one, now), one.key)
+                self._violation = Verdict(
+                    "violated",
+                    self._describe(one, now),
+                    one.key,
+                    "timeout",
+                    (one.coordinator,),
+                    one.transaction,
+                )
         self._timed_out.clear()
         if self._has_news and self._is_in_use:
             self._has_news, self._wait = False, self._find_wait()
         wait = self._wait
         self.cures = wait.cures if wait else ()
         if wait is None:
-            return self._violation or _HOLDS
+            return self._violation or self._judge_sound()
         self.open_until, text = self.context.scenario.ticks, f"{wait.statement} {wait.advice}"
+        verdict = Verdict("open", text, kind="wait", peers=tuple(wait.awaited))
         if broken := self._violation:
-            return broken._replace(text=f"{text} {broken.text}")
-        return Verdict("open", text)
+            verdict = broken._replace(text=f"{text} {broken.text}")
+        return verdict._replace(brief=wait.statement, advice=wait.advice)
+
+    def cases(self, now: int) -> int:
+        return self._answers + self._timeouts
+
+    def _judge_sound(self) -> Verdict:
+        excused = f"{self._timeouts:,} timed out, with a reason"
+        if not self._answers:
+            return unchecked(
+                f"No operation has got an answer{f'; {excused}' if self._timeouts else ''}."
+            )
+        answered = f"{self._answers:,} {phrasing.verb(self._answers, 'was', 'were')} answered"
+        counts = f"{answered}, and {excused}" if self._timeouts else answered
+        return holds(self._answers, f"No operation has timed out without a reason. {counts}.")
 
     def _find_wait(self) -> Wait | None:
         peers = self._peers
@@ -161,7 +194,7 @@ class Progress(Property):
         if writers and writers[0].tick < first:
             # A fault may have held the query of an older writer until now.
             first = min([first, *(
-                one.incident.began - context.scenario.operation_timeout
+                one.began - context.scenario.operation_timeout
                 for one in context.obstacles
                 if one.cleared > first
             )])  # fmt: skip
@@ -183,10 +216,10 @@ class Progress(Property):
         context, rings = self.context, self.context.membership.rings()
         if context.membership.leaving.any() or {*rings.numbers} != {rings.expected}:
             return False
-        return self._had_time(self._changed, tick)
+        return self._had_time(self._changed, tick, context.presence.running)
 
-    def _had_time(self, since: int | None, tick: int) -> bool:
-        """Return whether a hand-over (None: none) had its time before `tick`.
+    def _had_time(self, since: int | None, tick: int, running: Collection[int]) -> bool:
+        """Return whether a hand-over (None: none) among these peers had its time before `tick`.
 
         Obstacles hold it up, unless a peer can relay all its messages.
         """
@@ -194,18 +227,19 @@ class Progress(Property):
             return True
         context, undisturbed = self.context, float(since)
         for one in context.obstacles:
-            if one.incident.began < undisturbed + context.limits.handover:
+            if one.began < undisturbed + context.limits.handover:
                 undisturbed = max(undisturbed, one.cleared)
         if undisturbed + context.limits.handover <= tick:
             return True
         # The members take turns as relays, one for each tick.
-        running = self._peers.running
-        return since + context.limits.handover + len(running) <= tick and self._has_relay(since)
+        return since + context.limits.handover + len(running) <= tick and self._has_relay(
+            since, running
+        )
 
-    def _has_relay(self, since: int) -> bool:
+    def _has_relay(self, since: int, running: Collection[int]) -> bool:
         """Return whether a peer has had no obstacle between it and any other one `since` a tick."""
         obstacles = [one for one in self.context.obstacles if one.cleared > since]
-        peers = sorted(self._peers.running)
+        peers = sorted(running)
         return 2 < len(peers) <= _MAX_RELAYING and any(
             not any(one.is_between(relay, p) for p in peers if p != relay for one in obstacles)
             for relay in peers

@@ -1,47 +1,63 @@
-"""The model that linearizability is checked against: calls on a single copy of a key.
+"""Calls on a single copy of a key, which linearizability is checked against.
 
-`CALL_RULES` repeats on purpose what `actions.operations` declares for the store: if both read the
-same table, a mistake in it would pass the check.
+Their meaning is the model `workloads.Store`.  That repeats on purpose what `actions.operations`
+declares for the store: if both read the same table, a mistake in it would pass the check.
 """
 
-from collections.abc import Callable, Mapping
-from typing import Any, Final, NoReturn, TypeAlias
+from collections.abc import Mapping
+from typing import Any, Final, TypeAlias
 
 import msgspec
 from msgspec.structs import replace
 
+from ringscope.actions.line_parser import quote_word
 from ringscope.events import OperationEnded, OperationStarted, Outcome
+from ringscope.workloads.declared import DeclaredWorkload
+from ringscope.workloads.shipped import Store
+from ringscope.workloads.workload import Operation, RefusedError
+
+STORE_MODEL = DeclaredWorkload(Store, ())
+#: These ask only whether the key exists, and write what the client has sent.  `order_search` is a
+#: faster way to check a history that has no others.
+_PLAIN_KINDS = ("create", "read", "update", "delete")
 
 
 class CallRule(msgspec.Struct, frozen=True, gc=False):
     """What a kind of operation does to a single copy: it `reads`, `stores` or `deletes`.
 
     exists: whether the key has to exist, or to be absent.
-    condition: on the value of the key and the operands of the call, if existence is not enough.
+    is_plain: that is all its meaning; otherwise only `reads` is known.
     """
 
     exists: bool
     reads: bool = False
     stores: bool = False
     deletes: bool = False
-    condition: Callable[[str, tuple[str, ...]], bool] | None = None
+    is_plain: bool = False
 
 
 class _CallRules(dict[str, CallRule]):
-    def __missing__(self, kind: str) -> NoReturn:
-        raise ValueError(
-            f"the checker of linearizability does not know the operation {kind!r}; "
-            "add it to CALL_RULES in history/properties/single_copy.py"
-        )
+    def __missing__(self, kind: str) -> CallRule:
+        if (found := STORE_MODEL.operations.get(kind)) is None:
+            raise ValueError(
+                f"the checker of linearizability does not know the operation {kind!r}; "
+                "add it to Store in workloads/shipped.py"
+            )
+        if kind not in _PLAIN_KINDS:
+            return CallRule(exists=True, reads=found.reads)
+        model, arguments = Store(), ["new"] * len(found.arguments)
+        model.value = "old"
+        try:
+            getattr(model, kind)(*arguments)
+        except RefusedError:
+            self[kind] = CallRule(exists=False, stores=True, is_plain=True)
+        else:
+            self[kind] = CallRule(True, found.reads, model.value == "new", not model.value, True)
+        return self[kind]
 
 
-#: By kind; an unknown one raises `ValueError`.
-CALL_RULES: Mapping[str, CallRule] = _CallRules(
-    create=CallRule(exists=False, stores=True),
-    read=CallRule(exists=True, reads=True),
-    update=CallRule(exists=True, stores=True),
-    delete=CallRule(exists=True, deletes=True),
-)
+#: By kind, as the model shows them; an unknown one raises `ValueError`.
+CALL_RULES: Mapping[str, CallRule] = _CallRules()
 
 
 class Call(msgspec.Struct, frozen=True, gc=False):
@@ -75,6 +91,13 @@ class Call(msgspec.Struct, frozen=True, gc=False):
         value = event.value if self.reads or self.of_workload else self.value
         return replace(self, value=value, ended=event.tick, outcome=event.outcome)
 
+    def as_operation(self) -> Operation:
+        """Return its start as `STORE_MODEL` takes it."""
+        wanted = len(STORE_MODEL.operations[self.kind].arguments)
+        words = (*self.operands, self.value or "")[:wanted]
+        request = " ".join([self.kind, *map(quote_word, words)])
+        return Operation(self.transaction, self.kind, words, request, self.client, self.started)
+
     @property
     def rule(self) -> CallRule:
         """That of its kind."""
@@ -107,15 +130,12 @@ REFUSED: Final = object()
 
 
 def apply_call(value: str | None, call: Call) -> State:
-    """Return the value of the key after `call`, or `REFUSED`; None: the key does not exist.
+    """Return the value of the key after a plain `call`, or `REFUSED`; None: the key does not exist.
 
     A write without a result counts as executed.
     """
     rule = CALL_RULES[call.kind]
-    if value is None:
-        is_possible = not rule.exists
-    else:
-        is_possible = rule.exists and (not rule.condition or rule.condition(value, call.operands))
+    is_possible = rule.exists == (value is not None)
     if call.outcome == "failure":
         return REFUSED if is_possible else value
     if not is_possible:

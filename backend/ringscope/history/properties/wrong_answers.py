@@ -17,7 +17,7 @@ MAX_WRONG_ANSWERS = 25
 class WrongAnswer(NamedTuple):
     """A call, and the `others` whose results it contradicts, in the order of their ends.
 
-    reason: why it is wrong, if a workload has said so.
+    reason: why it is wrong, if a model has said so.
     """
 
     call: Call
@@ -27,14 +27,18 @@ class WrongAnswer(NamedTuple):
     def describe(self, quote: str) -> str:
         """Return a sentence about why it is wrong, with each value between two `quote`s."""
         if self.reason:
-            return f"That is wrong. {capitalize(self.reason.removeprefix('But '))}"
+            return f"That is wrong. {capitalize(self.reason)}"
+        return f"That is wrong: {self.contradiction(quote)}"
+
+    def contradiction(self, quote: str) -> str:
+        """Return what it contradicts, as the end of a sentence; `quote` as in `describe`."""
+        if self.reason:
+            return self.reason[0].lower() + self.reason[1:]
         clauses = [self._describe_other(other, quote) for other in self.others]
         if not self.call.rule.exists and self.call.outcome == "success":
-            return f"That is wrong: the key existed, as {join_words(clauses)}."
+            return f"the key existed, as {join_words(clauses)}."
         never = "written that" if self.call.returns else "created the key"
-        if self.call.rule.condition:
-            never = "written a value that explains it"
-        return f"That is wrong: {join_words(clauses) or f'no client had {never}'}."
+        return f"{join_words(clauses) or f'no client had {never}'}."
 
     def _describe_other(self, other: Call, quote: str) -> str:
         value, when = f"{quote}{other.value}{quote}", f"at tick {other.ended}"
@@ -71,6 +75,6 @@ def check_answers(calls: Iterable[Call]) -> KeyAnswers:
         if not result.misplaced or len(wrong) == MAX_WRONG_ANSWERS:
             return KeyAnswers(wrong, result.since)
         *others, call = (known[transaction] for transaction in result.misplaced)
-        wrong[call.transaction] = WrongAnswer(call, others)
+        wrong[call.transaction] = WrongAnswer(call, others, result.reason)
         value = None if call.reads else call.value
         known[call.transaction] = replace(call, outcome="timeout", value=value)

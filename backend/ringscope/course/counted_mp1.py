@@ -1,0 +1,110 @@
+"""MP1's rules for a group whose log would not fit in memory: its lines are counted, not written.
+
+The points are those of `official_mp1` for any number of peers but ten, by the newest edition. The
+checks have no lines of the log as evidence.
+"""
+
+from collections.abc import Callable, Sequence
+
+import numpy as np
+from numpy.typing import NDArray
+
+from ringscope.course.editions import EDITIONS, NEWEST_EDITION
+from ringscope.course.official_mp1 import MembershipTest
+from ringscope.course.rubric import OfficialResult, official_result
+from ringscope.events import AnyEvent, MembersJoined, MembersRemoved, PeerFailed, PeerStarted
+from ringscope.exports.debug_log import address
+from ringscope.phrasing import pluralize
+
+
+class CountedLog:
+    """Observes a run of `peers` peers, and counts the lines that MP1's rules would read."""
+
+    def __init__(self, peers: int) -> None:
+        self._peers = peers
+        self._joined = np.zeros((peers + 1, peers + 1), np.bool_)  # by logger and member
+        self._named = np.zeros(peers + 1, np.int64)  # by peer, the removals that name it
+        self._removals = 0
+        self._failed: list[int] = []
+        self.handlers: dict[type, Callable[..., None]] = {
+            PeerStarted: self._peer_started,
+            PeerFailed: lambda event: self._failed.append(event.peer),
+            MembersJoined: self._members_joined,
+            MembersRemoved: self._members_removed,
+        }
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Count the lines of `event`, if it has any."""
+        if handler := self.handlers.get(type(event)):
+            handler(event)
+
+    def _peer_started(self, event: PeerStarted) -> None:
+        if (more := event.peer + 1 - len(self._named)) > 0:
+            self._joined = np.pad(self._joined, (0, more))
+            self._named = np.pad(self._named, (0, more))
+        self._joined[event.peer, event.peer] = True
+
+    def _members_joined(self, event: MembersJoined) -> None:
+        self._joined[_pairs(event.observers, event.members)] = True
+
+    def _members_removed(self, event: MembersRemoved) -> None:
+        observers, members = _pairs(event.observers, event.members)
+        self._removals += len(members)
+        np.add.at(self._named, observers, 1)
+        np.add.at(self._named, members, 1)
+
+    def results(self, test: MembershipTest) -> list[OfficialResult]:
+        """Return the results of the rules for the run so far."""
+        join = self._join(test)
+        if test == "multi":
+            return [join, *self._of_half()]
+        completeness, accuracy = self._of_one(test)
+        if test == "single":
+            return [join, completeness, accuracy]
+        return [one.worth(EDITIONS[NEWEST_EDITION].drop_points) for one in (join, completeness)]
+
+    def _join(self, test: MembershipTest) -> OfficialResult:
+        peers, pairs = self._peers, int(np.count_nonzero(self._joined))
+        others = np.count_nonzero(self._joined, axis=1) - self._joined.diagonal()
+        passed = pairs == peers**2 or int(np.count_nonzero(others == peers - 1)) == peers
+        reason = f"{peers**2} different pairs of a peer and a member that joined", str(pairs)
+        return official_result(f"{test}.join", passed, reason, decided=None)
+
+    def _of_one(self, test: MembershipTest) -> tuple[OfficialResult, OfficialResult]:
+        """Return completeness and accuracy in a test in which one peer fails."""
+        is_one = len(self._failed) == 1
+        seen = int(self._named[self._failed[0]]) if is_one else 0
+        noticed = f"at least {self._peers - 1} lines that remove the failed peer", str(seen)
+        false = "no removal but that of the failed peer", pluralize(self._removals - seen, "other")
+        if not is_one:
+            noticed = false = "one failed peer", str(len(self._failed))
+        return (
+            official_result(f"{test}.completeness", seen >= self._peers - 1, noticed, decided=None),
+            official_result("single.accuracy", 0 < seen == self._removals, false, decided=None),
+        )
+
+    def _of_half(self) -> tuple[OfficialResult, OfficialResult]:
+        """Return completeness and accuracy in the test in which half of the peers fail."""
+        expected, survivors = self._peers // 2, self._peers - self._peers // 2
+        named = self._named[sorted(self._failed, key=address)]
+        wanted = survivors * (expected - 1)
+        noticed = int(np.count_nonzero(named[: expected + 1] >= survivors))
+        exact = min(expected, int(np.count_nonzero(self._removals - named == wanted)))
+
+        def result(rule: str, good: int, wants: str) -> OfficialResult:
+            reason = f"for each of {expected} failed peers {wants}", f"that for {good}"
+            return official_result(f"multi.{rule}", 10 * good // expected, reason, decided=None)
+
+        return (
+            result("completeness", noticed, f"at least {survivors} lines that remove it"),
+            result("accuracy", exact, f"exactly {wanted} removals of other peers"),
+        )
+
+
+def _pairs(
+    observers: Sequence[int], members: Sequence[int]
+) -> tuple[NDArray[np.int64], NDArray[np.int64]]:
+    """Return both columns without what a peer notes about itself, which the log leaves out."""
+    first, second = np.asarray(observers, np.int64), np.asarray(members, np.int64)
+    others = first != second
+    return first[others], second[others]

@@ -1,0 +1,106 @@
+"""Breaches: where a run leaves the assumptions of its peers."""
+
+from typing import Any, NamedTuple
+
+from ringscope.events import (
+    AnyEvent,
+    FaultBegan,
+    FaultEnded,
+    FaultStruck,
+    NodeFailed,
+    PeerFailed,
+    PeerLeaving,
+    PeerStarted,
+)
+from ringscope.faults.breaches import breached_by, is_steady_delay, still_delaying
+from ringscope.faults.fault import Fault, LastingFault
+from ringscope.nodes.assumptions import Assumptions
+from ringscope.phrasing import peer_set, pluralize, verb
+
+
+class Breach(NamedTuple):
+    """The first moment in which a run is outside the assumption `name`; `cause`: a clause."""
+
+    name: str
+    tick: int
+    cause: str
+
+
+class BreachTracker:
+    """Collects in `breaches`, by name and in order of time, where a run leaves what is `assumed`.
+
+    peers: the number that the run begins with.
+    most_crashed: the most that have been down at one time.  A crash by an exception is the node's
+    own doing, and counts for nothing.
+    """
+
+    def __init__(self, assumed: Assumptions, peers: int) -> None:
+        kinds: list[Any] = [
+            FaultBegan,
+            FaultEnded,
+            FaultStruck,
+            NodeFailed,
+            PeerFailed,
+            PeerLeaving,
+            PeerStarted,
+        ]
+        self.handlers = dict.fromkeys(kinds, self.on_event)
+        self.assumed, self.most_crashed = assumed, 0
+        self.breaches: dict[str, Breach] = {}
+        self._group = set(range(1, peers + 1))
+        self._crashed: set[int] = set()
+        self._raised: set[int] = set()
+        self._faults: dict[Fault, int | None] = {}  # each with its end
+        self._check_size(0)
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Record `event`."""
+        assumed, now = self.assumed, event.tick
+        match event:
+            case FaultBegan(fault=LastingFault(may_miss=True)):
+                pass  # until it strikes, the run is the same as without it
+            case FaultBegan(fault=Fault() as fault) | FaultStruck(fault=Fault() as fault):
+                others = still_delaying(self._faults.items(), now) if assumed.delay else ()
+                does = "begins" if now == fault.tick else "strikes"
+                for name in breached_by(fault, assumed, others):
+                    self._breach(name, now, f"{fault.text} {does}")
+                self._faults[fault] = None
+            case FaultEnded(fault=Fault() as fault) if fault in self._faults:
+                self._faults[fault] = now
+                if not assumed.reordering and is_steady_delay(fault):
+                    self._breach("reordering", now, f"{fault.text} ends, and messages can overtake")
+            case NodeFailed(peer_goes_on=False):
+                self._raised.add(event.peer)
+            case PeerFailed() if event.peer not in self._raised:
+                self._crash(now, event.peer)
+            case PeerLeaving():
+                self._group.discard(event.peer)
+                self._check_size(now)
+            case PeerStarted():
+                if event.peer in self._crashed | self._raised and not assumed.restarts:
+                    self._breach("restarts", now, f"peer {event.peer} starts again")
+                self._crashed.discard(event.peer)
+                self._raised.discard(event.peer)
+                self._group.add(event.peer)
+                self._check_size(now)
+            case _:
+                pass
+
+    def _crash(self, now: int, peer: int) -> None:
+        crashed = self._crashed
+        crashed.add(peer)
+        self.most_crashed = max(self.most_crashed, len(crashed))
+        if self.assumed.crashes is not None and len(crashed) > self.assumed.most_crashed(
+            len(self._group)
+        ):
+            self._breach(
+                "crashes", now, f"{peer_set(crashed)} {verb(len(crashed), 'is', 'are')} down"
+            )
+
+    def _check_size(self, now: int) -> None:
+        size = len(self._group)
+        if self.assumed.peers and self.assumed.nearest_size(size) != size:
+            self._breach("peers", now, f"the group has {pluralize(size, 'peer')}")
+
+    def _breach(self, name: str, tick: int, cause: str) -> None:
+        self.breaches.setdefault(name, Breach(name, tick, cause))

@@ -1,0 +1,71 @@
+"""The kinds of marks, with the lane and the sentence of each."""
+
+from collections.abc import Mapping
+from typing import Literal
+
+#: Lane of the timeline.  `unserved`: operations without success; `role`, `error` and `said` are
+#: those of users' nodes.
+Lane = Literal[
+    "failure", "detection", "operation", "unserved", "network", "peer", "property", "role", "error",
+    "said",
+]  # fmt: skip
+
+#: What a mark tells.  `wrongly-`: the peer is alive.  `removed`: by all live members.
+MarkKind = Literal[
+    "", "crashed", "restarted", "restarted-with-disk", "joined", "leaving", "forgotten",
+    "suspected", "wrongly-suspected", "removed", "wrongly-removed", "fault-began", "fault-ended",
+    "started", "failure", "timeout", "lost", "rejected", "exception", "role", "said",
+    "said-no-more", "wait", "violated", "never-struck", "outside",
+]  # fmt: skip
+
+#: The lane of each kind, and its sentence.  Braces name fields of the mark, the `PeerWords` of the
+#: run, or `told`: a text that a fault, an event or a verdict has worded.
+SENTENCES: Mapping[MarkKind, tuple[Lane, str]] = {
+    "crashed": ("failure", "Peer {peer} crashes."),
+    "restarted": ("peer", "Peer {peer} {words.returns_without_disk}."),
+    "restarted-with-disk": ("peer", "Peer {peer} {words.returns_with_disk}."),
+    "joined": ("peer", "Peer {peer} is new and {words.joins}."),
+    "leaving": ("peer", "Peer {peer} {words.leaves}."),
+    "forgotten": ("peer", "Peer {peer} is forgotten; the writes that only it has are lost."),
+    "suspected": ("detection", "Peer {by} is the first to suspect peer {peer}."),
+    "wrongly-suspected": ("detection", "Peer {by} is the first to suspect peer {peer}, wrongly."),
+    "removed": ("detection", "All live members have removed peer {peer} from their lists."),
+    "wrongly-removed": (
+        "detection",
+        "All live members have removed peer {peer} from their lists, although it is alive.",
+    ),
+    "fault-began": ("network", "From here on {told}."),
+    "fault-ended": ("network", "{told}"),
+    "started": ("operation", "A client asks peer {peer} to {detail} key {key}."),
+    "failure": ("unserved", "The {detail} of key {key} through peer {peer} {told}."),
+    "timeout": ("unserved", "The {detail} of key {key} through peer {peer} {told}."),
+    "lost": ("unserved", "The {detail} of key {key} through peer {peer} {told}."),
+    "rejected": ("peer", "Rejected: {detail}. {told}"),
+    "exception": ("error", "{told}"),
+    "role": ("role", "Peer {peer} becomes {detail}."),
+    "said": ("said", "{told}"),
+    "said-no-more": ("said", "The peers have said {count:,} sentences; later ones are not shown."),
+    "outside": ("network", "{told}"),
+    "never-struck": ("network", "{told}"),
+    "wait": ("peer", "{told}"),
+    "violated": ("property", "{name} is violated. {told}"),
+}  # fmt: skip
+
+#: Other sentences for the operations of a workload.
+OF_REQUESTS: Mapping[MarkKind, str] = {
+    "started": "A client sends “{request}” to peer {peer}.",
+    "failure": "The request “{request}” through peer {peer} {told}.",
+    "timeout": "The request “{request}” through peer {peer} {told}.",
+    "lost": "The request “{request}” through peer {peer} {told}.",
+}
+
+#: Other sentences for a mark that many peers or operations share.
+OF_MANY: Mapping[MarkKind, str] = {
+    "suspected": "{count} peers are suspected for the first time.",
+    "removed": "{count} peers are now listed by no live member.",
+    "started": "{count} {detail}s start in this tick.",
+    "failure": "{count} {detail}s end in failure in this tick.",
+    "timeout": "{count} {detail}s end in timeout in this tick.",
+    "lost": "{count} {detail}s are lost in this tick.",
+    "role": "{count} peers become {detail}.",
+}

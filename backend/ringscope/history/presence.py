@@ -1,0 +1,121 @@
+"""Presence: the one record of which peers are up, leaving or down, and what they remember."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any, Literal
+
+from ringscope.events import (
+    ActionApplied,
+    AnyEvent,
+    PeerFailed,
+    PeerLeaving,
+    PeerLeft,
+    PeerStarted,
+)
+from ringscope.faults.peers import Forget
+from ringscope.scenario import Scenario
+
+
+@dataclass(slots=True)
+class Life:
+    """A peer from one start to its next crash or departure.
+
+    origin: `first`: one of the peers that the run begins with; `back`: it had crashed; `new`: it
+    was not on the roster, because it is new, had left, or was forgotten.
+    has_disk: it started with the disk of its life before.
+    remembers_since: the tick since which the peer has lost nothing.  A peer that started at 0,
+    crashed at 10 and came back at 20 has 0 if it kept a disk that its code uses, and 20 otherwise.
+    is_leaving: it has announced that it leaves.  stopped: the tick of its end; None: it is up.
+    """
+
+    started: int
+    origin: Literal["first", "back", "new"]
+    has_disk: bool
+    remembers_since: int
+    is_leaving: bool = False
+    stopped: int | None = None
+
+    @property
+    def has_lost_disk(self) -> bool:
+        """Whether the peer came back from a crash without its disk."""
+        return self.origin == "back" and not self.has_disk
+
+
+class Presence:
+    """Follows the starts and stops of peers; `handlers`: the events that it needs.
+
+    A leaving peer still takes turns, so it is `up`; no one may count on it, so it is not `running`.
+
+    lives: the last life of each peer that has ever started.
+    up: the lives of the peers that take turns, oldest first.
+    running: the peers that are up and do not leave.
+    down: the peers that have crashed or left, and have not started again.
+    roster: the peers that the group counts on: all of the scenario and those that joined, without
+    those that have left or were forgotten.
+    crashed: the peers of the roster that are down.
+    changed: the last tick in which a peer started, crashed, began to leave or left.
+    """
+
+    def __init__(self, scenario: Scenario) -> None:
+        self.lives: dict[int, Life] = {}
+        self.up: dict[int, Life] = {}
+        self.running: set[int] = set()
+        self.down: set[int] = set()
+        self.roster = set(range(1, scenario.peers + 1))
+        self.crashed: set[int] = set()
+        self.changed = 0
+        self._uses_disk = scenario.capabilities.uses_disk
+        self.handlers: dict[type[Any], Callable[[Any], None]] = {
+            PeerStarted: self._started,
+            PeerLeaving: self._leaving,
+            PeerFailed: self._stopped,
+            PeerLeft: self._stopped,
+            ActionApplied: self._action_applied,
+        }
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Process `event`."""
+        if handler := self.handlers.get(type(event)):
+            handler(event)
+
+    def remembers(self, peer: int, tick: int) -> bool:
+        """Return whether `peer` is running, and has lost nothing since `tick`."""
+        return peer in self.running and self.lives[peer].remembers_since <= tick
+
+    def _started(self, event: PeerStarted) -> None:
+        peer, now, before = event.peer, event.tick, self.lives.get(event.peer)
+        since = before.remembers_since if before and event.keeps_store and self._uses_disk else now
+        life = Life(now, "new", event.keeps_store, since)
+        if peer in self.roster:
+            life.origin = "back" if peer in self.crashed else "first"
+        self.lives[peer] = self.up[peer] = life
+        self.running.add(peer)
+        self.roster.add(peer)
+        self.down.discard(peer)
+        self.crashed.discard(peer)
+        self.changed = now
+
+    def _leaving(self, event: PeerLeaving) -> None:
+        if life := self.up.get(event.peer):
+            life.is_leaving = True
+        self.running.discard(event.peer)
+        self.changed = event.tick
+
+    def _stopped(self, event: PeerFailed | PeerLeft) -> None:
+        if life := self.up.pop(event.peer, None):
+            life.stopped = event.tick
+        self.running.discard(event.peer)
+        self.down.add(event.peer)
+        if isinstance(event, PeerFailed):
+            self.crashed.add(event.peer)
+        else:
+            self._strike_off(event.peer)
+        self.changed = event.tick
+
+    def _action_applied(self, event: ActionApplied) -> None:
+        if isinstance(event.action, Forget):
+            self._strike_off(event.action.peer)
+
+    def _strike_off(self, peer: int) -> None:
+        self.roster.discard(peer)
+        self.crashed.discard(peer)

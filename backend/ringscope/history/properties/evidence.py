@@ -1,0 +1,29 @@
+"""What a run has to have checked to count as a success."""
+
+from collections.abc import Sequence
+
+from ringscope.actions.operations import ClientOperation
+from ringscope.history.properties import PropertySummary, faults
+from ringscope.history.properties.nodes import Code, Eventually, Invariant
+from ringscope.history.properties.store import Consistency, Replicas
+from ringscope.scenario import Scenario
+
+
+def lacking_evidence(
+    scenario: Scenario, properties: Sequence[PropertySummary]
+) -> list[PropertySummary]:
+    """Return the properties that a run has not put to the test, and cannot pass without.
+
+    A run without keys says nothing about durability, and may pass by its member lists.  But not to
+    raise an exception is too little, and an author's claims must be checked.  So must some answers
+    if clients ask, unless they only write and their copies were checked.
+    """
+    unchecked = [one for one in properties if one.is_unchecked and one.name != faults.NAME]
+    holding = {one.name for one in properties if one.standing == "holds"}
+    if holding <= {Code.name}:
+        return unchecked
+    needed = {Invariant.name, Eventually.name}
+    asked = [one for one in scenario.timeline if isinstance(one, ClientOperation)]
+    if asked and not (Replicas.name in holding and all(one.writes for one in asked)):
+        needed.add(Consistency.name)
+    return [one for one in unchecked if one.name in needed]

@@ -1,0 +1,12 @@
+"""Two runs differ only in what a reader would call a difference."""
+
+import ringscope as rs
+
+RUN = "MAX_NNB: 6\nTICKS: 120\n"
+
+
+def test_a_mark_with_the_same_sentence_is_no_difference_if_its_operation_has_another_number():
+    lines = "AT 20 CREATE tea hot VIA 1\nAT 40 READ tea VIA 2\n"
+    one = rs.run(RUN + lines)
+    found = one.compare(one.branch(30, "READ tea VIA 3"))
+    assert (found.marks_a, [mark.tick for mark in found.marks_b]) == ([], [30])

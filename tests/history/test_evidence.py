@@ -1,0 +1,285 @@
+"""A property holds only if the run has put it to the test, and its verdict says how often."""
+
+import pytest
+from click.testing import CliRunner
+
+import ringscope as rs
+from history.verdicts import Flood, Forgetful, status, verdicts
+from ringscope.cli import main
+from ringscope.history.properties import (
+    NODE_LIVENESS,
+    NODE_PROPERTIES,
+    PROPERTIES,
+    summarize_properties,
+)
+from ringscope.hunting.schedules import RandomSchedules
+from ringscope.hunting.search import search
+from ringscope.simulation.inputs import RunInputs
+from ringscope.teaching.story.build import build_story
+from ringscope.workloads.shipped import WORKLOADS
+
+#: For each shipped workload, operations that put it to the test.
+ASKED = {
+    "store": "20 CREATE k v; 40 UPDATE k w; 150 READ k",
+    "lin-kv": "20 WRITE k 1; 40 CAS k 1 2; 150 READ k",
+    "g-counter": "20 ADD 2; 40 ADD 5; 150 READ",
+    "g-set": "20 ADD 2; 40 ADD 5; 150 READ",
+    "broadcast": "20 BROADCAST 2; 40 BROADCAST 5; 150 READ",
+    "unique-ids": "20 GENERATE; 40 GENERATE",
+}
+ALL = sorted({one.name for one in PROPERTIES + NODE_LIVENESS})
+
+
+def node_that(answers, workload, **members):
+    """Return a node that handles each operation with `answers(node, client)`."""
+
+    def handle(self, client, *arguments):
+        answers(self, client)
+
+    kinds = {line.split()[1].lower() for line in ASKED[workload].split(";")}
+    return type(
+        "Peer", (rs.Node,), {"workload": workload, **dict.fromkeys(kinds, handle), **members}
+    )
+
+
+def true(nodes):
+    return len(nodes) > 0
+
+
+def test_each_shipped_workload_is_tried():
+    assert {*ASKED} == {*WORKLOADS}
+
+
+def idle(workload):
+    def start(self):
+        self.members = {}
+
+    claims = dict.fromkeys(("invariant", "eventually"), staticmethod(true))
+    return node_that(lambda *_: None, workload, properties=ALL, start=start, **claims)
+
+
+def talking_nonsense(answer, workload):
+    """Return a node with nonsense in its answers, copies, lists and claims."""
+
+    def answers(self, client):
+        return self.refuse(client) if answer == "refusal" else self.reply(client, answer)
+
+    def start(self):
+        self.members = {}
+
+    def tick(self):
+        self.store["k"] = f"junk {self.id}"
+        self.members = {self.id % 3 + 1: 0} if self.now < 60 else {}
+
+    claims = dict.fromkeys(("invariant", "eventually"), staticmethod(lambda nodes: "nonsense"))
+    return node_that(answers, workload, properties=ALL, start=start, tick=tick, **claims)
+
+
+NONSENSE = ["refusal", None, "nonsense", 0, 3, [], [9], {"a": 1}, True]
+
+
+@pytest.mark.parametrize("workload", ASKED)
+@pytest.mark.parametrize("answer", ["silence", *NONSENSE], ids=str)
+def test_no_property_holds_for_a_node_that_does_nothing_or_answers_nonsense(workload, answer):
+    node = idle(workload) if answer == "silence" else talking_nonsense(answer, workload)
+    found = verdicts(ASKED[workload], node, ticks=170)
+    assert {*found} == {one.name for one in PROPERTIES + NODE_PROPERTIES + NODE_LIVENESS}
+    assert [name for name, one in found.items() if one.standing == "holds"] == []
+    assert (found["consistency"].standing == "violated") == (answer != "silence")
+    assert found["code"].kept  # and nonsense is blamed only where it is wrong
+    assert found["progress"].kept or answer == "silence"
+
+
+def test_an_empty_read_that_is_not_due_is_no_evidence_either():
+    found = verdicts("20 BROADCAST 1 VIA 1; 30 READ VIA 2", Forgetful)
+    assert all(one.is_unchecked for one in found.values())
+    found = verdicts("20 BROADCAST 1 VIA 1; 20 READ VIA 2; 30 READ VIA 2", Flood)
+    assert [name for name, one in found.items() if one.is_unchecked] == ["consistency"]
+
+
+@pytest.mark.parametrize("workload", ["store", "lin-kv"])
+@pytest.mark.parametrize(
+    "reads", ["30 READ k VIA 1; 40 READ k VIA 2", "30 READ k VIA 2; 40 READ k VIA 1"]
+)
+def test_a_store_that_gives_up_consistency_still_makes_progress(workload, reads):
+    def write(self, client, key, value):
+        self.store[key] = value
+        self.reply(client)
+
+    def read(self, client, key):
+        self.reply(client, self.store.get(key))
+
+    verb = "create" if workload == "store" else "write"
+    node = type("Local", (rs.Node,), {"workload": workload, verb: write, "read": read})
+    found = verdicts(f"20 {verb.upper()} k 1 VIA 1; {reads}", node, ticks=50)
+    assert {name: one.standing for name, one in found.items()} == {
+        "code": "holds", "consistency": "violated", "progress": "holds",
+    }  # fmt: skip
+
+
+@pytest.mark.parametrize(
+    ("peers", "reader", "expected"), [(3, 1, "not checked"), (3, 2, "holds"), (1, 1, "holds")]
+)
+def test_a_read_is_evidence_only_of_what_another_peer_knew(peers, reader, expected):
+    timeline = f"20 BROADCAST 1 VIA 1; 90 READ VIA {reader}"
+    assert status("consistency", timeline, Flood, peers=peers, ticks=95) == expected
+
+
+def test_a_judge_that_never_objects_checks_nothing():
+    class Idle(rs.Workload):
+        def take(self): ...
+
+        def judge(self, operation):
+            self.is_wrong = operation.answer < 0
+
+    class Strict(Idle):
+        def judge(self, operation):
+            return "It is negative." if operation.answer < 0 else None
+
+    for workload, expected in (Idle, "not checked"), (Strict, "holds"):
+        members = {"workload": workload, "take": lambda self, client: self.reply(client, 1)}
+        assert status("consistency", "20 TAKE", type("Peer", (rs.Node,), members)) == expected
+
+
+def test_a_store_without_clients_is_checked_only_for_its_members():
+    found = verdicts("", ticks=40)
+    assert {name for name, one in found.items() if one.is_unchecked} == {
+        "replicas", "durability", "consistency", "progress",
+    }  # fmt: skip
+    assert {one.checked for one in found.values()} == {0, 3}
+
+
+def test_each_verdict_that_holds_has_its_count_in_its_words():
+    lines = (
+        "20 CREATE a v; 20 CREATE b v; 30 UPDATE a w; 40 READ a; 40 READ b; 40 READ b; 45 READ c"
+    )
+    found = verdicts(lines, peers=5, ticks=60)
+    assert {name: one.checked for name, one in found.items()} == {
+        "replicas": 2, "durability": 3, "consistency": 4, "progress": 7,
+        "completeness": 5, "accuracy": 5, "agreement": 5,
+    }  # fmt: skip
+    assert all(f" {one.checked} " in one.text for one in found.values())
+    of_node = verdicts("20 BROADCAST 1 VIA 1; 90 READ VIA 2; 95 READ VIA 3", Flood)
+    assert {name: one.checked for name, one in of_node.items()} == {
+        "code": 200, "consistency": 2, "progress": 3,
+    }  # fmt: skip
+    assert all(f" {one.checked} " in one.text for one in of_node.values())
+
+
+def test_a_verdict_that_is_violated_or_recovering_has_its_count_too():
+    writes = "20 CREATE a v; 20 CREATE b v; 30 READ a"
+    lost = f"{writes}; 35 FAIL 1; 35 FAIL 2; 35 FAIL 3; 36 RESTART 1; 36 RESTART 2; 36 RESTART 3"
+    found = verdicts(f"{lost}; 70 READ a; 80 READ b", ticks=90)
+    wrong = {name: one.checked for name, one in found.items() if not one.kept}
+    assert wrong == {"durability": 2, "consistency": 2}
+    assert found["durability"].text_with_count.endswith(" 2 writes were checked.")
+    found = verdicts(f"{writes}; 35 FAIL 1; 35 FAIL 2; 40 READ a", peers=6, ticks=45)
+    recovering = {name: one.checked for name, one in found.items() if one.standing == "open"}
+    assert (recovering["replicas"], recovering["completeness"]) == (2, 4)
+
+
+@pytest.mark.parametrize("workload", ASKED)
+def test_each_verdict_that_is_not_unchecked_has_a_count(workload):
+    found = verdicts(ASKED[workload], talking_nonsense(3, workload), ticks=170)
+    assert all(one.checked > 0 or one.is_unchecked for one in found.values())
+
+
+def test_the_page_counts_along_and_ends_with_the_same_verdicts():
+    run = rs.run("MAX_NNB: 3\nTICKS: 60\nAT 20 CREATE k v\nAT 30 READ k\nAT 40 READ k\n")
+    counts = [one.checked for one in run.history.properties if one.name == "consistency"]
+    assert counts == [0, 1, 2]
+    assert summarize_properties(run.history.properties) == rs.judge_run(run.scenario)
+
+
+@pytest.mark.parametrize(
+    ("workload", "timeline"),
+    [
+        ("store", "20 CREATE a v; 30 CREATE b v"),
+        ("lin-kv", "20 WRITE k 1; 30 WRITE k 2"),
+        ("g-set", "20 ADD 1"),
+        ("unique-ids", "20 GENERATE"),
+    ],
+)
+def test_confirmations_alone_check_nothing(workload, timeline):
+    node = node_that(lambda self, client: self.reply(client, 1), workload)
+    assert status("consistency", timeline, node) == "not checked"
+
+
+@pytest.mark.parametrize(
+    ("end", "expected"),
+    [
+        ("30 DELETE k", "holds"),
+        ("30 FAIL 1; 30 FAIL 2; 30 FAIL 3", "not checked"),
+        ("30 FAIL 1; 30 FAIL 2; 30 FAIL 3; 35 RESTART 2 KEEP", "not checked"),
+    ],
+)
+def test_a_deleted_key_was_checked_but_a_lost_or_homeless_one_is_not(end, expected):
+    assert status("replicas", f"20 CREATE k v; {end}", ticks=60) == expected
+
+
+def test_one_peer_shows_nothing_about_member_lists():
+    found = verdicts("", peers=1, ticks=30)
+    assert all(one.is_unchecked for one in found.values())
+
+
+# --- outputs --------------------------------------------------------------------------------------
+
+
+def test_the_shell_and_the_notebook_say_what_was_not_checked(tmp_path):
+    conf = tmp_path / "quiet.conf"
+    conf.write_text("MAX_NNB: 3\nTICKS: 30\nAT 20 DROP MESSAGE read\n")
+
+    def output(*options):
+        return CliRunner().invoke(main, ["run", str(conf), "--out", str(tmp_path), *options]).output
+
+    assert "never struck" in output()
+    assert output("--properties").count("not checked") == 5
+    seeds = CliRunner().invoke(
+        main, ["run", str(conf), "--properties", "--seeds", "1-2", "--jobs", "1"]
+    )
+    assert seeds.output.count("not checked") == 5
+    run = rs.run("MAX_NNB: 3\nTICKS: 60\nAT 20 BROADCAST 1\nAT 30 READ\n", node=Forgetful)
+    assert "does not check code, consistency, progress" in repr(run)
+    assert "AT 20 DROP MESSAGE read never struck" in repr(rs.run(conf))
+    grade = CliRunner().invoke(main, ["grade", str(conf)])
+    assert "never struck" in grade.output.splitlines()[-1]
+
+
+@pytest.mark.parametrize("seeds", [[], ["--seeds", "1-2", "--jobs", "1"]])
+@pytest.mark.parametrize(
+    ("lines", "code"),
+    [
+        ("MAX_NNB: 3", 0),
+        ("MAX_NNB: 1", 1),
+        ("MAX_NNB: 3\nAT 20 CREATE k v", 0),
+        ("MAX_NNB: 3\nAT 20 CREATE k v\nAT 30 READ other", 1),
+        ("MAX_NNB: 3\nAT 20 CREATE k v\nAT 30 READ k", 0),
+    ],
+)
+def test_a_run_that_has_checked_too_little_is_no_success(tmp_path, lines, code, seeds):
+    (conf := tmp_path / "mine.conf").write_text(f"TICKS: 40\n{lines}\n")
+    options = ["--properties", "--out", str(tmp_path), *seeds]
+    run = CliRunner().invoke(main, ["run", str(conf), *options])
+    assert (run.exit_code, "is undecided" in run.stderr) == (code, bool(code))
+    assert CliRunner().invoke(main, ["grade", str(conf)]).exit_code == code
+
+
+def test_a_story_ends_with_what_was_not_checked():
+    def end(read):
+        text = f"MAX_NNB: 3\nTICKS: 90\nAT 20 BROADCAST 1 VIA 1\nAT {read} READ VIA 2\n"
+        story = [*build_story(RunInputs.of(rs.load(text, node=Flood)).rerun())][-1]
+        return story.steps[-1].text
+
+    assert "consistency was not checked" in end(30)
+    assert "not checked" not in end(80)
+
+
+def test_a_search_names_what_none_of_its_schedules_has_checked():
+    class Unread(rs.Node):
+        workload = "broadcast"
+
+        def broadcast(self, client, message):
+            self.reply(client)
+
+    *_, last = search(RandomSchedules(rs.load("MAX_NNB: 3", node=Unread)), schedules=3)
+    assert last.coverage.unchecked == ["consistency"]

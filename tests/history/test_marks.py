@@ -1,0 +1,55 @@
+"""Marks and verdicts carry their facts as fields."""
+
+from typing import get_args
+
+from history.runs import HEAD, STALE_READ
+from ringscope.faults.registry import parse_line
+from ringscope.history.mark_words import SENTENCES, MarkKind
+from ringscope.history.run_history import HistoryBuilder
+from ringscope.scenario import parse_scenario
+from ringscope.simulation.inputs import RunInputs
+
+
+def history_of(text, *injected):
+    builder = HistoryBuilder()
+    RunInputs.of(parse_scenario(text, "test"), None, [*map(parse_line, injected)]).play([builder])
+    return builder.full()
+
+
+def marks_of(history, kind):
+    return [one for one in history.marks if one.kind == kind]
+
+
+def test_each_kind_has_a_sentence():
+    assert {*SENTENCES} == {*get_args(MarkKind)} - {""}
+
+
+def test_a_crash_says_whether_a_person_injected_it():
+    history = history_of(f"{HEAD}AT 30 FAIL 2\n", "AT 30 FAIL 3")
+    crashes = {(one.peer, one.injected) for one in marks_of(history, "crashed")}
+    assert crashes == {(2, False), (3, True)}
+    assert {one.peer for one in marks_of(history, "removed")} == {2, 3}
+
+
+def test_the_removal_of_a_live_member_names_both_peers_and_its_question():
+    history = history_of(f"{HEAD}AT 20 PAUSE 4\n")
+    verdict = next(one for one in history.properties if one.kind == "removed-alive")
+    observer, member = verdict.peers
+    mark = next(one for one in marks_of(history, "violated") if one.detail == "accuracy")
+    assert (member, mark.why) == (4, f"removed=4&by={observer}&tick={verdict.tick}")
+    assert [one.peer for one in marks_of(history, "wrongly-suspected")] == [4]
+
+
+def test_a_wrong_answer_names_its_operation():
+    history = history_of(STALE_READ)
+    verdict = next(one for one in history.properties if one.kind == "wrong-answer")
+    assert (verdict.key, verdict.transaction, verdict.peers) == ("coffee", 3, (3,))
+    mark = next(one for one in marks_of(history, "violated") if one.detail == "consistency")
+    assert mark.why == "operation=3"
+
+
+def test_a_wait_has_its_statement_and_its_advice_apart():
+    history = history_of("MAX_NNB: 3\nTICKS: 40\nAT 15 CREATE k v\nAT 30 FAIL 2\nAT 30 FAIL 3\n")
+    wait = next(one for one in history.properties if one.kind == "wait")
+    assert wait.peers == (2, 3)
+    assert wait.text == f"{wait.brief} {wait.advice}"
