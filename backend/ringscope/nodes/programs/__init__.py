@@ -1,0 +1,1 @@
+"""Ordinary Python programs as peers.  `program` has what users write; `guest` runs in a peer."""

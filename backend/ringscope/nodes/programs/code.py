@@ -1,0 +1,239 @@
+"""One version of a program with the class that describes it, and what follows from its pace."""
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from hashlib import sha256
+from inspect import isfunction, signature
+from math import ceil
+from pathlib import Path
+from typing import Any, cast
+
+import msgspec
+
+from ringscope.actions.line_parser import ScenarioError
+from ringscope.actions.request import Request
+from ringscope.nodes.assumptions import Assumptions
+from ringscope.nodes.inspection.feature_use import FeatureUse
+from ringscope.nodes.loading.code import LOADED, NodeCode
+from ringscope.nodes.loading.folder import NodeFolder
+from ringscope.nodes.loading.frozen_class import own_members
+from ringscope.nodes.loading.sources import NodeSources
+from ringscope.nodes.node import Node
+from ringscope.nodes.programs.life import starts_at
+from ringscope.nodes.programs.machine import GUEST, check_system
+from ringscope.nodes.programs.settings import MAX_PEERS, settings_of
+from ringscope.nodes.programs.trial import SHORT_TICK, Pace, measure
+from ringscope.phrasing import seconds_of
+from ringscope.workloads.declared import DeclaredWorkload
+from ringscope.workloads.draws import Draws
+from ringscope.workloads.shipped import WORKLOADS
+
+#: What a program with a member list is taken to assume, unless it says: the course's requirement.
+_OF_A_DETECTOR = Assumptions(
+    loss=False, duplication=False, reordering=False, delay=0, crashes=3, restarts=False, skew=0
+)
+#: A deadline is so many times what the trial has measured.
+_SLACK = 3
+
+
+class ProgramCode(NodeCode):
+    """A class derived from `Program`, with the files of its program.  Making one plays a trial.
+
+    files: its `sources`; class_name: of the user's class; size: of its usual group.
+    judges_lists: its member list is known well enough to be judged.
+    """
+
+    language = "program"
+
+    @classmethod
+    def gather(cls, node: type[Node], file: str, folder: NodeFolder) -> None:
+        """Add the program's folder and its libraries."""
+        folder.include(settings_of(file, own_members(node)).folders)
+
+    def __init__(
+        self,
+        reference: str,
+        cls: type[Node],
+        sources: NodeSources | None = None,
+        scenario: str | None = None,
+    ) -> None:
+        if sources is None:
+            name = cls.__name__
+            raise ScenarioError(f"{name}: a Program has to be in a file of its own; name that file")
+        check_system(sources.main)
+        self.files, self.class_name = sources, cls.__name__
+        self.settings = settings = settings_of(sources.main, declared := own_members(cls))
+        if not all(one in sources.folders for one in settings.folders):
+            raise ScenarioError(f"{sources.main}: this copy lacks its program; name the original")
+        super().__init__(reference, _with_clients(cls), sources, scenario)
+        del LOADED[reference]  # until the trial is over
+        self._check_operations(declared)
+        given = re.search(r"(?:MAX_NNB|PEERS|NODES)\s*:\s*(\d+)", scenario or "", re.IGNORECASE)
+        named = len(settings.hosts)
+        usual = named if named < MAX_PEERS else 3 if self.operations else 10
+        self.size = int(given[1]) if given else self.assumptions.nearest_size(min(usual, 10))
+        guesses = declared.get("keeps_members", not (self.operations or "view" in declared))
+        self.pace = pace = self._measured(settings.member_list or "*" * guesses)
+        has_lists, uses_disk = bool(pace.member_list), bool(declared.get("uses_disk"))
+        self.features = self.assumed_features = FeatureUse(has_lists, has_lists, False, uses_disk)
+        is_named = bool(settings.member_list) or pace.member_list == "view"
+        self.judges_lists = has_lists and (is_named or pace.detected is not None)
+        if not any(type(one) is Assumptions for one in declared.values()):
+            is_detector = has_lists and not self.operations
+            self.assumptions = _OF_A_DETECTOR if is_detector else Assumptions(restarts=uses_disk)
+        self.recovery = self.recovery._replace(ticks=self.recovery.ticks or self._recovery_ticks)
+        self.notes = [*self.notes, *self._remarks(guesses)]
+        self.scenario = scenario or self._usual_scenario()
+        LOADED[reference] = self
+
+    def _check_handlers(self) -> None:
+        """Check nothing: the methods of a program may wait."""
+
+    def _check_operations(self, declared: dict[str, Any]) -> None:
+        for kind in self.operations:
+            if not isinstance(self.workload, DeclaredWorkload):
+                cure = 'name the workload that it belongs to, as in workload = "lin-kv"'
+                raise ScenarioError(f"{self.files.main}: the class has a method {kind}; {cure}")
+            names = ["self", *self.workload.usage(kind).split()[1:]]
+            try:
+                signature(declared[kind]).bind(*names)
+            except TypeError:
+                cure = f"write def {kind}({', '.join(names)}), which returns the answer"
+                raise ScenarioError(f"{self.files.main}: in a Program, {cure}") from None
+
+    def describe_build(self) -> str:
+        """Return a sentence on what the trial has shown."""
+        pace = self.pace
+        seen = [f"a tick is {pace.tick_ms} ms"]
+        if pace.member_list not in ("", "view"):
+            seen.append(f"its member list is {pace.member_list}")
+        times = {
+            "answers clients after" if self.operations else "forms its group in": pace.settled,
+            "notices a crash in": pace.detected,
+        }
+        measured = ((what, ticks) for what, ticks in times.items() if ticks is not None)
+        seen += (f"it {what} {seconds_of(ticks, pace.tick_ms)}" for what, ticks in measured)
+        return f"{self.name}: {'; '.join(seen)}."
+
+    # --- times ----------------------------------------------------------------------------------
+
+    def ticks(self, seconds: float) -> int:
+        """Return the ticks of so many seconds."""
+        return ceil(seconds * 1000 / self.pace.tick_ms)
+
+    @property
+    def settle_ticks(self) -> int:
+        """The tick, a round one, by which its group works unless something is in the way."""
+        started = self.ticks(starts_at(self, self.size) + 1)
+        return _rounded(max(started, (self.pace.settled or self.ticks(5)) * 3 // 2))
+
+    @property
+    def _recovery_ticks(self) -> int:
+        """A run without faults shows no timer for connecting again, so it gets 300 at least."""
+        if self.operations:
+            return max(300, self.ticks(10), _SLACK * self.settle_ticks)
+        return self._cleanup_ticks + self.settle_ticks
+
+    @property
+    def _cleanup_ticks(self) -> int:
+        measured = self.pace.detected or self.ticks(20 if self.pace.member_list else 5)
+        return _rounded(max(_SLACK * measured, self.settle_ticks, self.ticks(5), 20))
+
+    @property
+    def defaults(self) -> Sequence[tuple[str, int]]:
+        """The keys of a `.conf` that follow from its pace, each with its value."""
+        lasting = 500 if self.operations else self._cleanup_ticks + 100
+        return (
+            ("TICKS", self.settle_ticks + lasting),
+            ("STARTS_PER_TICK", MAX_PEERS),
+            ("T_CLEANUP", self._cleanup_ticks),
+            ("OPERATION_TIMEOUT", _rounded(max(20, _SLACK * (self.pace.answered or 0)))),
+        )
+
+    # --- the trial ------------------------------------------------------------------------------
+
+    def _measured(self, member_list: str) -> Pace:
+        """Return the pace, which is kept for later processes."""
+        ours = [one.read_bytes() for one in sorted(GUEST.parent.rglob("*.py"))]
+        key = sha256(repr((self.reference, self.settings.python, ours)).encode()).hexdigest()
+        kept = [folder / key for folder in _pace_folders()]
+        for path in kept if key not in _PACES else ():
+            with suppress(OSError, msgspec.DecodeError):
+                _PACES[key] = msgspec.json.decode(path.read_bytes(), type=Pace)
+        if key not in _PACES:
+            _PACES[key] = measure(self, self.size, member_list, self._calls())
+            for path in kept:
+                with suppress(OSError):
+                    path.parent.mkdir(parents=True, exist_ok=True)
+                    path.write_bytes(msgspec.json.encode(_PACES[key]))
+        return _PACES[key]
+
+    def _requests(self) -> Iterator[Request]:
+        """Yield random operations without end, if it has any."""
+        draws = Draws(cast(DeclaredWorkload, self.workload), 1)
+        while self.operations:
+            yield draws.draw(0, None)
+
+    def _calls(self) -> Iterator[tuple[str, list[Any]]]:
+        """Yield the `_requests` as the names of methods with their arguments."""
+        workload = cast(DeclaredWorkload, self.workload)
+        for one in self._requests():
+            key = [one.key] if workload.has_keys else []
+            yield one.kind, [*key, *workload.arguments(one.kind, one.words)]
+
+    def _remarks(self, guesses: bool) -> Iterator[str]:
+        name, pace = self.name, self.pace
+        if self.settings.tick_ms is None and pace.tick_ms == SHORT_TICK:
+            yield f"{name}: its timeouts need a quick network, so a tick is {SHORT_TICK} ms"
+        if self.settings.member_list and not pace.member_list:
+            raise ScenarioError(
+                f"{self.files.main}: no variable {self.settings.member_list} ever names a peer by "
+                "host, address or port; check member_list, or return members from a method view"
+            )
+        if pace.member_list and not self.judges_lists:
+            lacks = "never had all peers" if pace.settled is None else "kept a crashed peer"
+            yield (
+                f"{name}: {pace.member_list} {lacks} in a trial, and is not judged; if that is the "
+                f'member list, write member_list = "{pace.member_list}"'
+            )
+        elif guesses and not pace.member_list and not (self.invariants or self.eventualities):
+            yield f"{name}: no member list was found; name it in member_list, or write view"
+        if pace.error:
+            yield f"{name}: in a trial, clients got no answers after a thread died at {pace.error}"
+        if self.operations and pace.settled is None:
+            yield f"{name}: some peer never answers clients, so progress is not judged"
+
+    def _usual_scenario(self) -> str:
+        """Return a crash once the group works, and some operations around it."""
+        first, gap = self.settle_ticks, dict(self.defaults)["OPERATION_TIMEOUT"]
+        ticks = [first + n * gap for n in range(3)] + [first + 400 + n * 10 for n in range(5)]
+        lines = [(tick, one.text) for tick, one in zip(ticks, self._requests(), strict=False)]
+        if self.assumptions.most_crashed(self.size) and self.size > 2:
+            lines.append((first + 3 * gap * bool(lines), f"FAIL {min(4, self.size)}"))
+        timeline = "".join(f"AT {tick} {line}\n" for tick, line in sorted(lines))
+        return f"MAX_NNB: {self.size}\n\n{timeline}"
+
+
+#: By digest of all that they depend on.
+_PACES: dict[str, Pace] = {}
+
+
+def _pace_folders() -> list[Path]:
+    from ringscope.kernel.folders import cache_folders  # the static site has none
+
+    return [folder / "paces" for folder in cache_folders(shared=True)[:1]]
+
+
+def _rounded(ticks: int) -> int:
+    return ceil(ticks / 10) * 10
+
+
+def _with_clients(cls: type[Node]) -> type[Node]:
+    """Return a subclass whose operations look like the handlers of a node; none is called."""
+    members = own_members(cls)
+    workload = members.get("workload", "store")
+    model = WORKLOADS.get(workload) if isinstance(workload, str) else workload
+    kinds = [name for name, one in members.items() if isfunction(one) and hasattr(model, name)]
+    handlers: dict[str, Callable[..., None]] = dict.fromkeys(kinds, lambda self, client, *_: None)
+    return type(cls.__name__, (cls,), {**handlers, "__module__": cls.__module__})

@@ -1,0 +1,206 @@
+"""Writes the class for a program from what its files show.  Nothing of it is executed."""
+
+import ast
+import json
+import re
+import warnings
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from pathlib import Path
+from typing import NamedTuple
+
+from ringscope.actions.line_parser import ScenarioError
+from ringscope.nodes.loading.whole_folder import read_folder
+
+#: A host whose first label ends with a number, or with a field for one; and its domain.
+_HOST = re.compile(
+    r"\b([a-z][a-z0-9-]*?)(\d\d?|\{[^{}]*\}|%\d*[ds])"
+    r"((?:\.[a-z][a-z0-9-]+)*\.(?:edu|org|com|net|local))\b"
+)
+#: A whole name in quotes, with a digit in its first label: one with a domain, or one before a port.
+_NAMED_HOST = re.compile(
+    r"['\"]([a-z][a-z-]*\d[a-z0-9-]*)"
+    r"(?:((?:\.[a-z][a-z0-9-]+)*\.(?:edu|org|com|net|local|internal))['\":]|(?:['\"], ?|:)\d{4})"
+)
+_PORT = re.compile(r"(?i)(?:port\w* = |\d[\w.-]*(?:', |:))([1-9]\d{3,4})\b")
+_ADDRESS = re.compile(
+    r"(?<![\d.])(?!0\.|127\.|255\.|8\.8\.|1\.1\.1)(?:\d{1,3}\.){3}\d{1,3}(?![\d.])"
+)
+_LOCAL_PORT = re.compile(r"(?:localhost|127\.0\.0\.1)\W{1,4}(\d{4,5})\b")
+_GROUP = re.compile(r"\[[^\n]*\.(?:edu|org|com|net|local)[^\n]* in range\(1, ?(\d+)\)")
+
+
+class Guess(NamedTuple):
+    """A line of the class, and the reason for it."""
+
+    name: str
+    value: str
+    reason: str
+
+
+def guess_class(folder: Path, named: str) -> tuple[str, list[Guess]]:
+    """Return the text of a file for the program in `folder`, which it calls `named`, and what is
+    guessed in it.  Raises `ScenarioError` if there is no Python.
+    """
+    files = read_folder(folder, 1_000_000).files
+    texts = {
+        Path(path).relative_to(folder).as_posix(): content.decode(errors="replace")
+        for path, content in files.items()
+    }
+    modules = {path: _code_of(text) for path, text in texts.items() if path.endswith(".py")}
+    modules = {path: text for path, text in modules.items() if "import ringscope" not in text}
+    if not modules:
+        raise ScenarioError(
+            f"{folder}: has no file of Python; only such a program can be the peers"
+        )
+    main = max(modules, key=lambda path: _score(path, modules))
+    source = "\n".join(modules[one] for one in _reached(main, modules))
+    data = (text for path, text in texts.items() if _is_data(Path(path), source))
+    places = [*_places("\n".join([source, *data]))]
+    [(port, _)] = Counter(_PORT.findall(source)).most_common(1) or [("9000", 0)]
+    known = {one.name: one.value for one in places} | {"port": port}
+    if re.search(r"(?i)introducer\w*\.r?split\(':'", source):
+        known["introducer"] = "{host}:{port}"
+    arguments = [*_arguments(modules[main], known)]
+    reason = "the likeliest main file" + (", and its arguments by their names" if arguments else "")
+    guesses = [Guess("command", json.dumps(" ".join([main, *arguments])), reason), *places]
+    guesses += _commands(source) if re.search(r"input\(|stdin", source) else ()
+    name = "".join(map(str.capitalize, re.findall("[A-Za-z][A-Za-z0-9]*", folder.name))) or "Mine"
+    lines = [f"folder = {json.dumps(named)}", *(f"{one.name} = {one.value}" for one in guesses)]
+    body = "".join(f"    {line}\n" for line in lines)
+    return f"import ringscope as rs\n\n\nclass {name}(rs.Program):\n{body}", guesses
+
+
+def _tree_of(text: str) -> ast.Module | None:
+    with (
+        suppress(SyntaxError, ValueError, RecursionError),
+        warnings.catch_warnings(action="ignore"),
+    ):
+        return ast.parse(text)
+    return None
+
+
+def _code_of(text: str) -> str:
+    """Return a module without its comments, which often have the settings of earlier times."""
+    with suppress(RecursionError):
+        if tree := _tree_of(text):
+            return ast.unparse(tree)
+    return text
+
+
+def _is_data(path: Path, source: str) -> bool:
+    """Return whether the program may read a file; notes and licences name other hosts."""
+    is_likely = path.name in source or re.search("host|peer|node|member|conf|intro", path.stem)
+    return bool(is_likely) and path.suffix not in (".py", ".md")
+
+
+def _commands(source: str) -> Iterator[Guess]:
+    """Yield what is typed to join and to leave: that word, or its number in a menu."""
+    for name, word in (("types", "join"), ("leaves", "leave")):
+        for typed in (word, *re.findall(rf"(?i)(\d)[.):] ?{word}", source)):
+            if re.search(rf"(?:[=!]=|case|in [(\[]|startswith\() ?['\"]{typed}['\"]", source):
+                yield Guess(name, f'"{typed}"', "it reads such a command")
+                break
+
+
+def _reached(main: str, modules: Mapping[str, str]) -> list[str]:
+    """Return a file, and those that it seems to import, directly or not."""
+    found = [main]
+    for path in found:  # grows
+        words = {
+            *re.findall(r"\w+", " ".join(re.findall(r"(?m)^\s*(?:from|import) .*", modules[path])))
+        }
+        found += (one for one in modules if Path(one).stem in words and one not in found)
+    return found
+
+
+def _score(path: str, modules: Mapping[str, str]) -> tuple[object, ...]:
+    source = "".join(modules[one] for one in _reached(path, modules))
+    is_imported = any(path in _reached(other, modules)[1:] for other in modules if other != path)
+    is_tool = re.search("client|test|setup|plot|grep|log|kill|control", path)
+    serves = re.search(r"\.bind\(|start_server|create_\w+_endpoint|\.run\(|Server\(", source)
+    starts = "__main__" in modules[path] or not is_imported
+    return bool(serves), starts, not is_tool, "SOCK_DGRAM" in source, len(source)
+
+
+def _hosts(text: str) -> str:
+    """Return the value for `hosts`; empty if the text names none."""
+    patterns = Counter[str]()
+    for stem, number, domain in _HOST.findall(text):
+        has_zero = len(number) == 2 if number.isdecimal() else "02" in number or "zfill" in number
+        patterns[f"{stem}{{n{':02' * has_zero}}}{domain}"] += 1
+    pattern = max(patterns, key=patterns.__getitem__, default="")
+    adds_domain = re.search(r"hostname(?:\(\))? \+ '\.", text)
+    found = _NAMED_HOST.findall(text)
+    named = [*{label: label if adds_domain else label + domain for label, domain in found}.values()]
+    if len(named) > 2 and {*named} - {pattern.format(n=n) for n in range(1, 11)}:
+        return json.dumps(named[:10])
+    if pattern and (end := _GROUP.search(text)):
+        return f"[f{json.dumps(pattern)} for n in range(1, {end[1]})]"
+    return pattern and json.dumps(pattern)
+
+
+def _places(text: str) -> Iterator[Guess]:
+    """Yield the names, addresses or ports of the peers."""
+    if hosts := _hosts(text):
+        yield Guess("hosts", hosts, "it names such hosts")
+    if ips := [*dict.fromkeys(_ADDRESS.findall(text))][:10]:
+        net, _, last = ips[-1].rpartition(".")
+        more = [f"{net}.{(int(last) + n) % 254 + 1}" for n in range(20)] if len(ips) < 3 else []
+        reason = (
+            "it names these addresses" if not more else f"it names {ips[0]}; others are made up"
+        )
+        yield Guess("ips", json.dumps([*dict.fromkeys([*ips, *more])][:10]), reason)
+    if not (hosts or ips) and re.search(r"localhost|127\.0\.0\.1", text):
+        ports = [*dict.fromkeys(map(int, _LOCAL_PORT.findall(text)))][:10]
+        first = ports[0] if ports else 5001
+        value = str(ports) if len(ports) > 2 else f"range({first}, {first + 5})"
+        yield Guess("ports", value, "it names localhost, and no other host")
+
+
+def _arguments(text: str, places: Mapping[str, str]) -> Iterator[str]:
+    """Yield the words that `argparse` demands, `getopt` takes, or that come from `sys.argv`."""
+    nodes = ast.walk(tree) if (tree := _tree_of(text)) else ()
+    calls = [one for one in nodes if isinstance(one, ast.Call) and one.args]
+    for call in sorted(calls, key=lambda call: call.lineno):
+        if getattr(call.func, "attr", "") == "add_argument":
+            name = ast.unparse(call.args[-1]).strip("'")
+            options = {one.arg: ast.unparse(one.value) for one in call.keywords}
+            if name[0] == "-" and options.get("required") == "True":
+                yield from (name, _value(name, places))
+            elif name[0] != "-" and options.get("nargs") not in ("'?'", "'*'"):
+                yield _value(name, places)
+        elif ast.unparse(call.func).endswith("getopt"):
+            for name in re.findall(r"'([\w-]+)='", ast.unparse(call)):
+                if (value := _value(name, places)) != name.upper():
+                    yield from (f"--{name}", value)
+    taken = {int(at): name for name, at in re.findall(r"(\w+) *=[^=\n]*?argv\[([1-9])\]", text)}
+    for place in range(1, 1 + max(taken, default=0)):
+        yield _value(taken.get(place, "argument"), places)
+
+
+def _value(name: str, places: Mapping[str, str]) -> str:
+    """Return what an argument of this name may be; its name in capitals if nothing fits.
+
+    places: the guesses by name, the usual `port`, and the form of the `introducer` if it shows.
+    """
+    words = {*re.findall("[a-z]+", re.sub("(?<=[a-z])(?=[A-Z])", "_", name).lower())}
+    is_local = "ports" in places
+    if words & {"introducer", "intro", "seed", "contact", "bootstrap", "leader"}:
+        first = re.search(r"\d+", places["ports"]) if is_local else None
+        host = places.get("hosts", '"vm{n}"').split('"')[1].format(n=1)
+        port = first[0] if first else places["port"]
+        host = "127.0.0.1" if is_local else host
+        form = "{port}" if "port" in words else places.get("introducer", "{host}")
+        return form.format(host=host, port=port)
+    if "port" in words:
+        return "{port}" if is_local else places["port"]
+    for some, value in (
+        ({"ip", "address", "addr"}, "{ip}"),
+        ({"host", "hostname"}, "{host}"),
+        ({"id", "number", "num", "index", "vm", "name"}, "{n}"),
+    ):
+        if words & some:
+            return value
+    return name.strip("-").upper()

@@ -1,0 +1,90 @@
+"""Keeps a peer from the real network, other processes and others' files.
+
+That stops accidents, and is no sandbox: code in C, or code that wants to, gets past it.
+"""
+
+import os
+import sys
+from collections.abc import Collection
+from typing import Any
+
+from .journal import unsupported
+
+#: Libraries whose C code has sockets, clocks or threads of its own.
+REFUSED_LIBRARIES = (
+    "grpc", "zmq", "uvloop", "gevent", "eventlet", "pycurl", "pynng", "nanomsg", "curl_cffi",
+    "pycares", "aiodns", "psycopg", "psycopg2", "MySQLdb", "confluent_kafka", "mpi4py", "ray",
+    "pyuv", "netifaces",
+)  # fmt: skip
+#: By audit event, what a peer cannot do.
+_REFUSED = {
+    **dict.fromkeys(("os.fork", "os.forkpty", "os.system", "os.exec"), "start a process"),
+    **dict.fromkeys(("os.posix_spawn", "subprocess.Popen"), "start a process"),
+    **dict.fromkeys(("os.kill", "os.killpg"), "signal a process"),
+    **dict.fromkeys(("socket.__new__", "socket.bind", "socket.connect"), "use a real socket"),
+    **dict.fromkeys(("socket.sendto", "socket.sendmsg"), "use a real socket"),
+    **dict.fromkeys(("socket.getaddrinfo", "socket.gethostbyname"), "ask a real name server"),
+    **dict.fromkeys(("socket.gethostbyaddr", "socket.getnameinfo"), "ask a real name server"),
+}
+#: By audit event, which of its arguments are paths that change.
+_CHANGING = {
+    **dict.fromkeys(("open", "os.remove", "os.rmdir", "os.mkdir", "os.truncate"), (0,)),
+    "os.chmod": (0,),
+    "shutil.rmtree": (0,),
+    "os.rename": (0, 1),
+    **dict.fromkeys(("os.link", "os.symlink"), (1,)),
+}
+_WATCHED = frozenset({*_REFUSED, *_CHANGING})
+
+
+class RefusedLibraryError(ImportError):
+    """A library would bypass the virtual system."""
+
+
+class Guard:
+    """An audit hook, and a finder of modules.
+
+    is_on: False while the template does its own work; folders: in which files may change.
+    left_out: the files of the program that were too large to be copied.
+    """
+
+    def __init__(self) -> None:
+        self.is_on = True
+        self.folders: Collection[str] = ()
+        self.left_out: Collection[str] = ()
+
+    def install(self) -> None:
+        """Begin to watch."""
+
+        def hook(event: str, arguments: tuple[Any, ...]) -> None:  # a function is called faster
+            if event in _WATCHED and self.is_on:
+                self._check(event, arguments)
+
+        sys.meta_path.insert(0, self)
+        sys.addaudithook(hook)
+
+    def find_spec(self, name: str, *_: object) -> None:
+        """Raise `RefusedLibraryError` if `name` is such a library, and no module of the user."""
+        own = (os.path.join(one, name + end) for one in sys.path[:1] for end in ("", ".py"))
+        if name in REFUSED_LIBRARIES and not any(map(os.path.exists, own)):
+            raise RefusedLibraryError(
+                f"{name} would bypass the virtual network and reach the real one, so Ringscope "
+                "cannot play a program that needs it",
+                name=name,
+            )
+
+    def _check(self, event: str, arguments: tuple[Any, ...]) -> None:
+        if what := _REFUSED.get(event):
+            unsupported(what)
+        writes = event != "open" or arguments[2] & (os.O_WRONLY | os.O_RDWR)
+        for named in (arguments[at] for at in _CHANGING[event] if writes or self.left_out):
+            path = os.devnull if isinstance(named, int) else os.path.abspath(os.fsdecode(named))
+            if not writes and path in self.left_out and not os.path.exists(path):
+                unsupported(f"read {named}", "that file is too large to be copied, so shorten it")
+            is_inside = any(f"{path}/".startswith(f"{folder}/") for folder in self.folders)
+            is_void = path == os.devnull or (event == "os.mkdir" and os.path.isdir(path))
+            if writes and not (is_inside or is_void):
+                unsupported(f"change {named} outside its folder", "give it a relative path")
+
+
+GUARD = Guard()

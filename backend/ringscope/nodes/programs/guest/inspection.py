@@ -1,0 +1,180 @@
+"""Finds the variables of a running program, and reads those that may be its member list."""
+
+import marshal
+import re
+import sys
+from collections import deque
+from collections.abc import Iterator, Mapping
+from enum import Enum
+from functools import lru_cache
+from typing import Any
+
+from .journal import FORMAT, OWN_FILES, frames
+from .loops import is_own, locals_of
+from .network import NETWORK
+from .threads import SCHEDULER
+
+#: The members of a list, and those of them that are suspected.
+Listed = tuple[list[int], list[int]]
+
+_LIST_NAME = re.compile("(?i)member|peers|nodes|neighbo|alive|live|active|table|group|ring|^ml$")
+_GONE = re.compile("(?i)fail|dead|left|leav|down$|crash|remov|offline|inactive|not (alive|active)")
+_SUSPECTED = re.compile("(?i)sus$|suspect|suspici")
+_BOXES = (dict, list, tuple, set, frozenset, deque)
+
+
+def variables() -> Iterator[tuple[object, dict[str, Any]]]:
+    """Yield the user's modules and objects, the nearest first, each with its variables.
+
+    The variables of a running function have None in the place of an object.
+    """
+    waiting, seen = deque[Any]([sys.modules["__main__"]]), set[int]()
+    for task in SCHEDULER.tasks:
+        own = (one for one in frames(task.gr_frame) if one.f_code.co_filename in OWN_FILES)
+        waiting += (locals_of(one) for one in own if one.f_code.co_flags & 1)
+        waiting += filter(is_own, [task.thread])
+    waiting += map(locals_of, _coroutines())
+    kept = []  # so that no address comes twice
+    while waiting:
+        if id(holder := waiting.popleft()) not in seen:
+            seen.add(id(holder))
+            kept.append(holder)
+            names = holder if type(holder) is dict else vars(holder)
+            yield None if names is holder else holder, names
+            waiting += filter(is_own, [*names.values()])
+
+
+def event_loop() -> Any:
+    """Return the loop of asyncio that runs in one of the threads; None if there is none."""
+    every = (frame for task in SCHEDULER.tasks for frame in frames(task.gr_frame))
+    running = (one for one in every if one.f_code.co_qualname == "BaseEventLoop.run_forever")
+    return next((locals_of(one)["self"] for one in running), None)
+
+
+def _coroutines() -> list[Any]:
+    """Return the frames of the user's coroutines that tasks of asyncio run."""
+    loop = "asyncio" in sys.modules and event_loop()
+    tasks = sorted(sys.modules["asyncio.tasks"].all_tasks(loop), key=hash) if loop else ()
+    found = (getattr(one.get_coro(), "cr_frame", None) for one in tasks)
+    return [one for one in found if one and one.f_code.co_filename in OWN_FILES]
+
+
+def plain(value: Any, depth: int = 8) -> Any:
+    """Return a copy that has only built-in types."""
+    if value is None or type(value) in (str, int, float, bool, bytes):
+        return value
+    if isinstance(value, Enum):
+        return value.name
+    if depth and isinstance(value, Mapping):
+        return {_key(key, depth): plain(one, depth - 1) for key, one in value.items()}
+    if depth and isinstance(value, set | frozenset):
+        return {_key(one, depth) for one in value}
+    if depth and isinstance(value, list | tuple | deque | type({}.keys()) | type({}.values())):
+        return (tuple if isinstance(value, tuple) else list)(plain(one, depth - 1) for one in value)
+    if depth and is_own(value):
+        return plain(vars(value), depth - 1)
+    return re.sub(" at 0x[0-9a-f]+", "", str(value))
+
+
+def _key(value: object, depth: int) -> object:
+    found = plain(value, depth - 1)
+    return found if found.__hash__ else str(found)
+
+
+def _words(value: Any, depth: int = 3) -> list[Any]:
+    """Return the texts and whole numbers in a value; a truth value counts as its name."""
+    if (kind := type(value)) is str or kind is int:
+        return [value]
+    if isinstance(value, Enum):
+        return [value.name]
+    if not depth or kind is float:
+        return []
+    value = value if isinstance(value, _BOXES) else vars(value) if is_own(value) else ()
+    if not isinstance(value, dict):
+        return [word for one in value for word in _words(one, depth - 1)]
+    found = []
+    for name, one in value.items():
+        if type(one) is bool:
+            name = str(name).strip("_").removeprefix("is_")
+            found.append(name if one else f"not {name}")
+        else:
+            found += _words(one, depth - 1)
+    return found
+
+
+class MemberLists:
+    """Reads the variable `name`; for "*", all whose names suggest a member list."""
+
+    def __init__(self, name: str) -> None:
+        self._name, self._searched = name, -1.0
+        self._holders: dict[str, tuple[dict[str, Any], str]] = {}
+        self._last: dict[str, tuple[bytes, Listed]] = {}
+        self._peers = {str(port): peer for port, peer in NETWORK.owners.items()}
+        if not self._peers:
+            self._peers = {host.partition(".")[0]: peer for peer, host in NETWORK.hosts.items()}
+            self._peers |= {ip: peer for peer, ip in NETWORK.ips.items()}
+        names = "|".join(map(re.escape, self._peers))
+        self._pattern = re.compile(rf"(?<![\d.])({names})(?!\d)")
+        self._meaning = lru_cache(4096)(self._meaning_of)
+
+    def _meaning_of(self, word: str) -> tuple[int, bool, bool]:
+        found = self._pattern.search(word)
+        is_gone, is_suspected = bool(_GONE.match(word)), bool(_SUSPECTED.match(word))
+        return self._peers[found[1]] if found else 0, is_gone, is_suspected
+
+    def peers_in(self, values: Any) -> list[int]:
+        """Return the peers that the user's `view` names by number, host, address or port."""
+        numbers = {one for one in values if type(one) is int and 0 < one <= len(NETWORK.hosts)}
+        return sorted({*numbers, *(self._read([*values]) or ([], []))[0]})
+
+    def _read(self, value: Any) -> Listed | None:
+        """Return None if no entry names a peer."""
+        if not isinstance(value, _BOXES):
+            return None
+        members, suspects, names_peers = set(), set(), False
+        for entry in value.items() if isinstance(value, dict) else value:
+            peer, is_gone, is_suspected = 0, False, False
+            for word in _words(entry, 4):
+                if type(word) is str:
+                    named, gone, suspected = self._meaning(word)
+                    peer, is_gone = peer or named, is_gone or gone
+                    is_suspected |= suspected
+                else:
+                    peer = peer or NETWORK.owners.get(word, 0)
+            names_peers |= peer > 0
+            if peer and not is_gone:
+                members.add(peer)
+                suspects.update([peer] * is_suspected)
+        return (sorted(members), sorted(suspects)) if names_peers else None
+
+    def read(self) -> dict[str, Listed]:
+        """Return by name of the variable what it lists."""
+        if SCHEDULER.now - self._searched >= (1 if self._holders else 0.1):
+            self._searched, self._holders = SCHEDULER.now, dict(self._search())
+        found = {label: names.get(name) for label, (names, name) in self._holders.items()}
+        return {label: self._read_again(label, value) for label, value in found.items()}
+
+    def _read_again(self, label: str, value: Any) -> Listed:
+        """Most looks find a list as it was, which its bytes show much sooner."""
+        try:
+            content = marshal.dumps(value, FORMAT)
+        except ValueError:  # it has objects
+            return self._read(value) or ([], [])
+        if label not in self._last or self._last[label][0] != content:
+            self._last[label] = content, self._read(value) or ([], [])
+        return self._last[label][1]
+
+    def _search(self) -> Iterator[tuple[str, tuple[dict[str, Any], str]]]:
+        """Yield the variables, each once; one in a class such as `Members` has that in its name."""
+        labels = set()
+        for holder, names in variables():
+            owner = type(holder).__name__
+            for name, value in [*names.items()]:
+                is_vague = "member" in owner.lower() and "member" not in name.lower()
+                label = f"{owner}.{name}" if is_vague else name
+                fits = self._name in (name, f"{owner}.{name}")
+                fits = fits or (self._name == "*" and bool(_LIST_NAME.search(label)))
+                if fits and label not in labels and self._read(value):
+                    labels.add(label)
+                    # Other variables of a function must not outlive it.
+                    yield label, (names if holder is not None else {name: value}, name)

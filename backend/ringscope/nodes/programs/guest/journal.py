@@ -1,0 +1,113 @@
+"""What a peer tells Ringscope, and the pipe between them.
+
+A request and its reply are plain values in `marshal`'s format, each after its length.  The reply to
+a turn is `(wake, steps)`: the tick of the next turn, and `(cause, number, threads, records)` for
+each packet, each client, and the rest of the tick.  A record is a tuple that begins with its tag.
+"""
+
+import marshal
+import os
+import shutil
+import sys
+from collections.abc import Iterator
+from types import FrameType
+from typing import Any, NoReturn
+
+#: The newest format in which equal values have equal bytes.
+FORMAT = 2
+#: The records of the current step.
+RECORDS: list[tuple[Any, ...]] = []
+#: The names under which the user's files were compiled.
+OWN_FILES: set[str] = set()
+#: Modules that only pass a call on to the system, so that their caller has asked for it.
+_WRAPPERS = (
+    "subprocess", "os", "socket", "ssl", "multiprocessing", "asyncio", "concurrent", "logging",
+    "pathlib", "shutil", __package__,
+)  # fmt: skip
+
+real_exit = os._exit
+_noted: set[tuple[str, str]] = set()
+
+
+class UnsupportedError(OSError):
+    """The virtual system lacks something, so the program is not to blame."""
+
+
+class Pipe:
+    """The peer's end.  When Ringscope closes the other one, the peer ends as in a power cut."""
+
+    fd, home = -1, ""
+
+    def receive(self) -> Any:
+        """Return the next request."""
+        return marshal.loads(self._read(int.from_bytes(self._read(4), "big")))
+
+    def send(self, reply: Any) -> None:
+        """Answer the last request."""
+        data = marshal.dumps(reply, FORMAT)
+        rest = memoryview(len(data).to_bytes(4, "big") + data)
+        try:
+            while rest:
+                rest = rest[os.write(self.fd, rest) :]
+        except OSError:
+            self._end()
+
+    def _read(self, size: int) -> bytes:
+        data = b""
+        while len(data) < size:
+            try:
+                data += os.read(self.fd, size - len(data)) or self._end()
+            except OSError:
+                self._end()
+        return data
+
+    def _end(self) -> NoReturn:
+        shutil.rmtree(self.home, ignore_errors=True)
+        real_exit(0)
+
+
+PIPE = Pipe()
+
+
+def frames(frame: FrameType | None) -> Iterator[FrameType]:
+    """Yield a frame and its callers."""
+    while frame:
+        yield frame
+        frame = frame.f_back
+
+
+def place(frame: FrameType | None = None) -> str:
+    """Return `file:line` of the innermost call in the user's code; empty if there is none."""
+    frame = frame or sys._getframe(1)
+    while frame:  # `f_code` is slow, since each look at it calls the guard
+        if "_is_own_" in frame.f_globals and (file := frame.f_code.co_filename) in OWN_FILES:
+            return f"{file}:{frame.f_lineno}"
+        frame = frame.f_back
+    return ""
+
+
+def observe(kind: str, sentence: str, where: str | None = None) -> None:
+    """Tell the user what the system sees, once for each kind and line."""
+    where = place() if where is None else where
+    if (kind, where) not in _noted:
+        _noted.add((kind, where))
+        RECORDS.append(("observed", kind, where, sentence))
+
+
+def give_up(sentence: str, where: str) -> NoReturn:
+    """End the run for a reason that is no fault of the program."""
+    reply = f"{where}: {sentence}" if where else sentence
+    while True:
+        PIPE.send(reply)
+        PIPE.receive()
+
+
+def unsupported(what: str, cure: str = "replace that call in prepare") -> NoReturn:
+    """Refuse `what`.  The run ends if the user's own code asks for it; a library may do without."""
+    sentence = f"a peer cannot {what}, which is a limit of Ringscope and no fault of the program"
+    for frame in frames(sys._getframe(1)):
+        if frame.f_code.co_filename in OWN_FILES:
+            give_up(f"{sentence}; {cure}", place(frame))
+        if str(frame.f_globals.get("__name__")).partition(".")[0] not in _WRAPPERS:
+            break
+    raise UnsupportedError(f"{sentence}; {cure}")

@@ -1,0 +1,176 @@
+"""Compiles the user's files so that no loop stops the clock, and no set depends on addresses.
+
+Each `while` reports its rounds.  A loop *polls* if, without having waited, it finds the same values
+in two rounds in a row.  Its thread then dozes until something may have changed.
+"""
+
+import ast
+import builtins
+import marshal
+import os
+import sys
+import weakref
+from collections import deque
+from functools import cache
+from hashlib import sha256
+from itertools import count
+from types import CodeType, FrameType, ModuleType
+from typing import Any
+
+from greenlet import getcurrent
+
+from .journal import OWN_FILES, observe
+from .threads import SCHEDULER
+
+#: Rounds after which a loop is examined: at first, and once it is known to poll.
+_SUSPICIOUS, _KNOWN = 1_000, 3
+#: Rounds that a loop which computes gets in a tick.
+_ROUNDS = 100_000
+_SIZED = (list, dict, set, deque, bytearray)
+
+_polling: set[str] = set()
+_numbers: dict[int, int] = {}  # by address
+_serial = count(1)
+_getpid = os.getpid  # the real one
+
+
+def locals_of(frame: FrameType) -> dict[str, Any]:
+    """Return its variables.  Up to Python 3.12 the frame would keep them alive, so it forgets."""
+    found = dict(names := frame.f_locals)
+    if type(names) is dict and frame.f_code.co_flags & 1:  # the frame of a function
+        names.clear()
+    return found
+
+
+def is_own(value: Any) -> bool:
+    """Return whether it is a module of the user, or an object of a class in one."""
+    kind: Any = type(value)
+    return bool(vars(value).get("_is_own_")) if kind is ModuleType else _is_own_class(kind)
+
+
+@cache
+def _is_own_class(kind: Any) -> bool:
+    return bool(kind.__dictoffset__) and is_own(sys.modules.get(kind.__module__))
+
+
+@cache
+def _telling_part(kind: Any) -> str:
+    """Return what shows whether an object of this class has changed; empty if nothing does."""
+    if kind in (int, str, bytes, bool, float, ModuleType):
+        return {float: "rounded", ModuleType: "module"}.get(kind, "value")
+    if issubclass(kind, _SIZED):
+        return "length"
+    return "variables" * (kind.__module__ == "queue" or _is_own_class(kind))
+
+
+def _state(values: Any, depth: int) -> list[object]:
+    found: list[object] = []
+    for one in values:
+        kind: Any = type(one)
+        if not (part := _telling_part(kind)):
+            continue
+        if part == "value":
+            found.append(one)
+        elif part == "length":
+            found.append(len(one))
+        elif part == "rounded":  # a look at the clock changes little
+            found.append(round(one, 2))
+        elif depth and (part == "variables" or is_own(one)):
+            found += _state(getattr(one, "__dict__", {}).values(), depth - 1)
+    return found
+
+
+def _on_entry(where: str) -> None:
+    if loops := getattr(getcurrent(), "loops", None):
+        loops.pop(where, None)
+
+
+def _on_round(where: str) -> None:
+    if (loops := getattr(getcurrent(), "loops", None)) is None:
+        return
+    if (loop := loops.get(where)) is None:
+        loop = loops[where] = [0, None]
+    rounds = loop[0] = loop[0] + 1
+    every = _KNOWN if where in _polling and rounds < _SUSPICIOUS else _SUSPICIOUS
+    if rounds < every or rounds % every > 1:
+        return
+    frame = sys._getframe(1)
+    named = map(frame.f_globals.get, frame.f_code.co_names)
+    state = _state([*locals_of(frame).values(), *named], 2)
+    if rounds % every == 0:
+        loop[1] = state
+    elif state == loop[1]:
+        _polling.add(where)
+        observe("polling", "This loop polls without ever waiting, and so burns a core.", where)
+        loop[0] = 1
+        SCHEDULER.doze()
+    elif rounds > _ROUNDS:
+        SCHEDULER.wait(None, SCHEDULER.until - SCHEDULER.now + 1e-3)
+
+
+def _number(self: object) -> int:
+    if (number := _numbers.get(address := id(self))) is None:
+        number = _numbers[address] = next(_serial)
+        weakref.finalize(self, _numbers.pop, address)
+    return number
+
+
+def numbered(cls: Any) -> Any:
+    """Let the objects of a class hash to the order in which they are first hashed."""
+    is_plain = isinstance(cls, type) and not issubclass(cls, type) and cls.__weakrefoffset__
+    if is_plain and cls.__hash__ is object.__hash__:
+        cls.__hash__ = _number
+    return cls
+
+
+class _Hooks(ast.NodeTransformer):
+    def __init__(self, name: str) -> None:
+        self._name = name
+
+    def visit_While(self, node: ast.While) -> list[ast.AST]:
+        where = f"{self._name}:{node.lineno}"
+        calls = ast.parse(f"_on_entry_({where!r}); _on_round_({where!r})")
+        for part in ast.walk(calls):
+            ast.copy_location(part, node)
+        self.generic_visit(node)
+        node.body.insert(0, calls.body[1])
+        return [calls.body[0], node]
+
+    def visit_ClassDef(self, node: ast.ClassDef) -> ast.AST:
+        first = node.decorator_list[0] if node.decorator_list else node
+        node.decorator_list.insert(0, ast.copy_location(ast.Name("_numbered_", ast.Load()), first))
+        return self.generic_visit(node)
+
+
+class Compiler:
+    """Compiles the files below `roots`, and keeps the results in the folder `cache`."""
+
+    def __init__(self) -> None:
+        self.roots: list[str] = []
+        self.cache = ""
+        self._known: dict[tuple[str, bytes], CodeType] = {}  # by name and text
+        vars(builtins).update(_on_entry_=_on_entry, _on_round_=_on_round, _numbered_=numbered)
+
+    def name_of(self, path: str) -> str:
+        """Return how messages name a file of the user; empty for any other file."""
+        path = os.path.abspath(path)
+        return next((path[len(one) + 1 :] for one in self.roots if path.startswith(one + "/")), "")
+
+    def code_of(self, path: str) -> CodeType:
+        """Return the code of a file of the user."""
+        OWN_FILES.add(name := self.name_of(path))
+        with open(path, "rb") as file:
+            source = file.read()
+        if (name, source) not in self._known:
+            kept = os.path.join(self.cache, sha256(name.encode() + b"\0" + source).hexdigest())
+            if not os.path.exists(kept):
+                tree = _Hooks(name).visit(ast.parse(source, name))
+                with open(draft := f"{kept}.{_getpid()}", "wb") as file:
+                    marshal.dump(compile(tree, name, "exec", dont_inherit=True), file)
+                os.replace(draft, kept)
+            with open(kept, "rb") as file:
+                self._known[name, source] = marshal.loads(file.read())
+        return self._known[name, source]
+
+
+COMPILER = Compiler()

@@ -1,0 +1,201 @@
+"""Names, addresses and ports, and UDP over EmulNet's packets.
+
+A packet is `(kind, from port, to port, data, header)`, and may be lost, late or duplicated.
+"""
+
+import _socket
+import errno
+import os
+from collections import deque
+from itertools import count
+from math import inf
+from typing import Any
+
+from .journal import RECORDS, observe, place, unsupported
+from .threads import LONG, SCHEDULER
+
+Address = tuple[str, int]
+Packet = tuple[str, int, int, bytes, tuple[int, ...]]
+
+UDP, TCP = _socket.SOCK_DGRAM, _socket.SOCK_STREAM
+#: As for `poll`.
+READ, WRITE, ERROR = 1, 4, 8
+ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
+#: Numbers of virtual files begin here, and leave the smaller ones to real files.
+FIRST_FD = 1000
+#: As on Linux: the bytes of a receive buffer, and what a datagram takes there besides its own.
+_BUFFER, _OVERHEAD = 212_992, 768
+#: Among peers on one host, a port that the system chooses leaves the peer's number as remainder.
+_SHARES = 64
+
+
+def failure(number: int) -> OSError:
+    """Return the exception for an error number."""
+    return OSError(number, os.strerror(number))
+
+
+class End:
+    """What the system keeps for a socket; as such, one of UDP.
+
+    host, port: it is bound to; chosen_at: the line for which the system has chosen that port.
+    queue: datagrams with their senders, or the connections that wait to be accepted.
+    """
+
+    type: int = UDP
+    _fds = count(FIRST_FD)
+
+    def __init__(self) -> None:
+        self.host, self.port, self.fd = ANY, 0, next(self._fds)
+        self.chosen_at: str | None = None
+        self.remote: Address | None = None
+        self.queue: deque[Any] = deque()
+        self.options: dict[tuple[int, int], Any] = {}
+        self.error, self.at_end = 0, False
+
+    def events(self) -> int:
+        """Return what would not block."""
+        return WRITE | (READ if self.queue or self.at_end else 0)
+
+    def bind(self, host: str = ANY, port: int = 0) -> None:
+        """Take a port; 0: any free one."""
+        if not port:
+            port, self.chosen_at = NETWORK.free_port(self.type), place()
+        if other := NETWORK.bound.get((self.type, port)):
+            reuse = _socket.SOL_SOCKET, _socket.SO_REUSEADDR
+            if not (self.type == UDP and self.options.get(reuse) and other.options.get(reuse)):
+                raise failure(errno.EADDRINUSE)
+        self.host, self.port, NETWORK.bound[self.type, port] = host, port, self
+
+    def close(self) -> None:
+        """Give up the port."""
+        NETWORK.open.pop(self.fd, None)
+        if NETWORK.bound.get((self.type, self.port)) is self:
+            del NETWORK.bound[self.type, self.port]
+            if self.chosen_at is not None and self.type == UDP:
+                NETWORK.closed_at[self.port] = self.chosen_at
+
+
+class Network:
+    """The network as peer `me` sees it.
+
+    hosts, ips: by peer; owners: by port its peer, if they all share one host, else empty.
+    open: by number of the file; bound: by type and port; closed_at: by port, its socket's line.
+    is_up: the program has begun, so that a packet which nothing takes is worth a remark.
+    """
+
+    def __init__(self) -> None:
+        self.me, self.size, self.is_up = 0, 0, False
+        self.hosts: dict[int, str] = {0: "localhost"}
+        self.ips: dict[int, str] = {0: LOOPBACK}
+        self.owners: dict[int, int] = {}
+        self.open: dict[int, End] = {}
+        self.bound: dict[tuple[int, int], End] = {}
+        self.closed_at: dict[int, str] = {}
+        self._peers: dict[str, int] = {}  # by address, and by name without its domain
+        self._unanswered: tuple[float, int, str] | None = None  # the first packet: time, peer, line
+        self._has_heard = False
+
+    def configure(self, setup: dict[str, Any]) -> None:
+        """Take over the names of the peers."""
+        self.me, self.size = setup["id"], len(setup["peers"])
+        self.hosts, self.ips = (dict(enumerate(setup[name], 1)) for name in ("hosts", "ips"))
+        self.owners = {port: peer for peer, some in enumerate(setup["ports"], 1) for port in some}
+        self._peers = {host.partition(".")[0].lower(): peer for peer, host in self.hosts.items()}
+        self._peers |= {ip: peer for peer, ip in self.ips.items()}
+
+    def resolve(self, name: Any) -> str:
+        """Return the address of a host."""
+        name = name.decode() if isinstance(name, bytes) else name or ANY
+        if not isinstance(name, str):
+            raise TypeError(f"str, bytes or bytearray expected, not {type(name).__name__}")
+        if name.replace(".", "").isdecimal():
+            return name
+        if known := {"localhost": LOOPBACK, "<broadcast>": "255.255.255.255"}.get(name):
+            return known
+        if peer := self._peers.get(name.partition(".")[0].lower()):
+            return self.ips[peer]
+        if ":" not in name or name.count(":") == 1:  # else a library tries IPv6
+            observe("unknown-host", f"No peer is called {name!r}; name the peers in hosts.")
+        raise _socket.gaierror(_socket.EAI_NONAME, "Name or service not known")
+
+    def peer_at(self, ip: str) -> int:
+        """Return the peer with an address; 0 if there is none."""
+        is_local = ip in (ANY, self.ips[self.me]) or ip.startswith("127.")
+        return self.me if is_local else self._peers.get(ip, 0)
+
+    def route(self, type: int, ip: str, port: int) -> int:
+        """Return the peer that gets what is sent there; 0 if none does."""
+        if 224 <= int(ip.partition(".")[0]) < 240:
+            unsupported("use multicast")
+        if not (peer := self.peer_at(ip)):
+            observe("unknown-host", f"No peer has the address {ip}; name the peers in ips.")
+        if not (peer and self.owners) or (type, port) in self.bound:
+            return peer
+        if port in self.owners:
+            return self.owners[port]
+        # A further port of each peer lies as far from its declared one as here.
+        mine = next(one for one, peer in self.owners.items() if peer == self.me)
+        fixed = (one.port for one in self.bound.values() if one.chosen_at is None)
+        others = (self.owners.get(port - own + mine) for own in fixed)
+        return next(filter(None, others), port % _SHARES if port >= 32768 else self.me)
+
+    def free_port(self, type: int) -> int:
+        """Return a port that no socket has."""
+        for _ in range(1000):
+            port = SCHEDULER.random.randrange(32768, 60928)
+            port += self.me - port % _SHARES if self.owners else 0
+            if (type, port) not in self.bound and port not in self.owners:
+                return port
+        raise failure(errno.EADDRINUSE)
+
+    def send(self, peer: int, packet: Packet, where: str) -> None:
+        """Hand a packet for another peer to EmulNet; `where`: the line that has sent it."""
+        if peer:
+            RECORDS.append(("sent", peer, packet, where))
+            if not (self._has_heard or self._unanswered):
+                self._unanswered = SCHEDULER.now, peer, where
+
+    def listener(self, type: int, peer: int, port: int) -> End | None:
+        """Return the socket that takes a packet from `peer`."""
+        end = self.bound.get((type, port))
+        if end and end.host == LOOPBACK and peer != self.me and not self.owners:
+            sentence = f"Port {port} is bound to localhost, so no other peer can reach it."
+            observe("localhost", sentence, "")
+            return None
+        if not end and type == UDP:
+            if (where := self.closed_at.get(port)) is not None:
+                observe("closed", "An answer has come for this socket, which is closed.", where)
+            elif peer == self.me and self.is_up:
+                sentence = f"This datagram stays on this host, where port {port} is not open."
+                observe("nobody", f"{sentence} If the peers share one host, declare their ports.")
+            elif self.is_up:
+                observe("nobody", f"A datagram has come for port {port}, which is not open.", "")
+        return end
+
+    def deliver(self, peer: int, sender: Address, port: int, data: bytes) -> None:
+        """Queue a datagram, if a socket takes it and has room."""
+        end = self.listener(UDP, peer, port)
+        if end and end.remote in (None, sender):
+            if sum(len(one) + _OVERHEAD for one, _ in end.queue) < _BUFFER:
+                end.queue.append((data, sender))
+            else:
+                observe("overflow", f"Port {port} is read too slowly, so datagrams are lost.", "")
+
+    def note_packet(self) -> None:
+        """Learn that another peer has sent something."""
+        self._has_heard, self._unanswered = True, None
+
+    def check_silence(self) -> float:
+        """Remark on a first packet that nothing has followed; return when to look again."""
+        if self._unanswered is None:
+            return inf
+        since, peer, where = self._unanswered
+        if SCHEDULER.until <= since + LONG:
+            return since + LONG
+        sentence = f"Its first packet went to peer {peer}, and in {LONG} s no peer has sent it one."
+        observe("unanswered", sentence, where)
+        self.note_packet()
+        return inf
+
+
+NETWORK = Network()

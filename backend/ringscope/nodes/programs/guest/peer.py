@@ -1,0 +1,326 @@
+"""One life of a peer: it starts the program, and takes a turn for each request."""
+
+import gc
+import os
+import random
+import select
+import shlex
+import shutil
+import sys
+import threading
+import traceback
+from collections.abc import Callable, Iterator
+from functools import partial
+from importlib.util import find_spec
+from math import inf
+from types import CoroutineType, ModuleType
+from typing import Any, NoReturn
+
+from greenlet import getcurrent
+
+from . import tcp
+from .adapter import Program, RefusedError, hide_ringscope
+from .guard import GUARD, RefusedLibraryError
+from .inspection import MemberLists, event_loop, plain
+from .journal import OWN_FILES, PIPE, RECORDS, UnsupportedError, give_up, observe, place
+from .loops import COMPILER
+from .network import NETWORK, Packet
+from .sockets import Socket
+from .system import CHANCE, Terminal
+from .threads import SCHEDULER, wait
+
+#: Seconds between two packets of one tick at most.
+_GAP = 1e-4
+#: Seconds that a program has to start before anything is typed, or the next one starts.
+_STARTUP = 0.5
+#: So many threads of a tick get a step of their own; a look after each of all would be slow.
+_APART = 3
+#: Turns between two searches for garbage; those of Python would depend on what is cached.
+_COLLECT_EVERY = 50
+
+
+class Peer:
+    """`setup` has the program's place and the settings of this life; see `nodes.programs.life`."""
+
+    def __init__(self, setup: dict[str, Any]) -> None:
+        self._setup, self._length, self._home = setup, setup["tick_ms"] / 1000, PIPE.home
+        self._steps: list[tuple[Any, ...]] = []
+        self._seen: dict[str, object] = {}  # by tag, the last record about its variables
+        self._has_ended = self._is_leaving = self._has_view = self._has_joined = False
+        self._turns = 0
+        for name, generator in {"own": random, "os": CHANCE, "threads": SCHEDULER.random}.items():
+            generator.seed(f"{setup['seed']}/{name}")  # type: ignore[attr-defined]
+        SCHEDULER.now = (setup["tick"] + SCHEDULER.random.random() / 2) * self._length
+        SCHEDULER.on_error = self._on_error
+        tcp.Stream.timeout = max(tcp.Stream.timeout, 3 * self._length)
+        NETWORK.configure(setup)
+        self._lists = MemberLists(setup["member_list"])
+        self._make_home()
+        vars(os)["_exit"] = self._exit
+        main: Any = threading.main_thread()
+        main._task = SCHEDULER.spawn(self._start, main, "main")
+
+    # --- files ----------------------------------------------------------------------------------
+
+    def _make_home(self) -> None:
+        home, setup = self._home, self._setup
+        GUARD.folders = home, COMPILER.cache
+        GUARD.left_out = {os.path.join(home, one) for one in setup["left_out"]}
+        shutil.copytree(setup["folder"], home, copy_function=shutil.copyfile)
+        os.chdir(home)
+        for path, content in setup["disk"].items():
+            os.makedirs(os.path.dirname(path) or ".", exist_ok=True)
+            if content is None:
+                os.remove(path)
+            elif not path.endswith("/"):
+                with open(path, "wb") as file:
+                    file.write(content)
+        os.environ.update(HOME=home, TMPDIR=home, HOSTNAME=NETWORK.hosts[NETWORK.me])
+        COMPILER.roots.insert(0, home)
+
+    def disk(self) -> dict[str, bytes | None]:
+        """Return the files and folders that differ from the program's; None for a removed file."""
+        now, before = (dict(_contents(one)) for one in (self._home, self._setup["folder"]))
+        gone = dict.fromkeys(one for one in before if one not in now and not one.endswith("/"))
+        return {path: one for path, one in now.items() if before.get(path) != one} | gone
+
+    # --- the program ----------------------------------------------------------------------------
+
+    def _start(self) -> None:
+        setup = self._setup
+        hide_ringscope()
+        OWN_FILES.add(setup["file"])
+        module = sys.modules["ringscope_settings"] = ModuleType("ringscope_settings")
+        vars(module)["_is_own_"] = False  # its lines are named, but its objects are not searched
+        try:
+            exec(compile(setup["source"], setup["file"], "exec"), vars(module))
+            adapter = self._adapter = object.__new__(vars(module)[setup["class"]])
+            Program.__init__(adapter, setup)
+            sys.modules["__main__"] = adapter.main
+            settings = (adapter.environment or {}).items()
+            os.environ.update({name: adapter._text(str(one)) for name, one in settings})
+            wait(None, max(0, setup["starts_at"] - SCHEDULER.now))
+            *helpers, command = adapter._text(adapter.command).split(" & ")
+            typed = adapter._text(adapter.types)
+            adapter.prepare()
+        except Exception as error:
+            self._give_up_on(error)
+            give_up(f"{_describe(error)}; that is in the class, not in the program", _place(error))
+        for one in helpers:
+            _spawn(partial(self._run, one, ModuleType("__main__")), "main")
+            wait(None, _STARTUP)
+        self._has_joined = not typed
+        _spawn(partial(self._type, typed), "")
+        try:
+            self._run(command, adapter.main)
+        except SystemExit as error:
+            if not isinstance(error.code, int | None):
+                print(error.code, file=sys.stderr)
+        finally:
+            _spawn(_shut_down, "", daemon=False)
+
+    def _type(self, text: str) -> None:
+        wait(None, _STARTUP)
+        NETWORK.is_up = True
+        for line in text.splitlines():
+            self._adapter.type(line or "\n")
+            wait(None, _STARTUP)
+        self._has_joined = True
+
+    def _run(self, command: str, module: ModuleType) -> None:
+        words = shlex.split(command)
+        while words and (words[0] == "-u" or os.path.basename(words[0]).startswith("python")):
+            if words[0].endswith(".py"):
+                break
+            del words[0]
+        if words[:1] == ["-m"] and words[1:]:
+            sys.path.insert(0, self._home)
+            spec = find_spec(words[1])
+            if spec and spec.submodule_search_locations:
+                spec = find_spec(f"{words[1]}.__main__")
+            module.__spec__, module.__package__ = spec, spec.parent if spec else None
+            words[:2] = [spec.origin if spec and spec.origin else words[1]]
+        elif words:
+            sys.path.insert(0, os.path.dirname(os.path.abspath(words[0])))
+        if not (words and os.path.isfile(words[0]) and COMPILER.name_of(words[0])):
+            sentence = f"the command {command!r} names no file of the program's folder"
+            give_up(f"{sentence}; write what follows `python` there", self._setup["file"])
+        sys.argv = words
+        vars(module).update(__file__=os.path.abspath(words[0]), _is_own_=True)
+        exec(COMPILER.code_of(words[0]), vars(module))
+
+    def _exit(self, status: int = 0) -> NoReturn:
+        """Stands for `os._exit`."""
+        SCHEDULER.tasks.clear()
+        while True:
+            wait()
+
+    def _on_error(self, error: BaseException, thread: str) -> None:
+        """Report an exception that nothing has caught; the other threads go on."""
+        self._give_up_on(error)
+        where, text = _place(error), _describe(error)
+        if where.rpartition(":")[0] == self._setup["file"]:
+            give_up(f"{text}; that is in the class, not in the program", where)
+        # The call of a thread's function or of a callback may fail before any of its lines runs.
+        where = where or place() or getattr(getcurrent(), "started_at", "")
+        print(f"Exception in thread {thread}, at {where}: {text}", file=sys.stderr)
+        # A thread that serves one connection may well end with it.
+        is_cut_off = isinstance(error, ConnectionError | TimeoutError) and thread != "main"
+        if is_cut_off or self._is_leaving:
+            observe("dead-thread", f"The thread {thread} has ended with {text}.", where)
+        else:
+            RECORDS.append(("error", where, thread, text, True))
+
+    def _give_up_on(self, error: BaseException) -> None:
+        """End the run if an exception comes from the virtual system, and not from the program."""
+        where, owner = _place(error), getattr(error, "obj", None)
+        if isinstance(error, UnsupportedError | RefusedLibraryError):
+            give_up(str(error.args[-1]), where)
+        if isinstance(error, ModuleNotFoundError):
+            cure = "install it, name its folder in libraries, or give it a stand-in in prepare"
+            give_up(f"the program needs the module {error.name}; {cure}", where)
+        is_ours = owner is select or isinstance(owner, Socket | Terminal)
+        if isinstance(error, AttributeError) and is_ours and error.name in _LEFT_OUT:
+            give_up(f"a peer has no {error.name}, which is a limit of Ringscope", where)
+
+    def _serve(self, client: int, name: str, arguments: list[Any]) -> None:
+        """Carry out a client's operation, in a thread that may wait."""
+        wait(lambda: hasattr(self, "_adapter"))
+        try:
+            answer = getattr(self._adapter, name)(*arguments)
+            if isinstance(answer, CoroutineType):
+                import asyncio
+
+                wait(event_loop)
+                answer = asyncio.run_coroutine_threadsafe(answer, event_loop()).result()
+            RECORDS.append(("answer", client, True, plain(answer)))
+        except RefusedError:
+            RECORDS.append(("answer", client, False, None))
+        except Exception as error:  # the outcome is unknown
+            self._give_up_on(error)
+            RECORDS.append(("unknown", client, _place(error), _describe(error)))
+
+    def _leave(self) -> None:
+        self._is_leaving = wait(lambda: hasattr(self, "_adapter"))
+        self._adapter.leave()
+
+    # --- turns ----------------------------------------------------------------------------------
+
+    def turn(
+        self, tick: int, skew: int, packets: list[tuple[int, Packet]], requests: list[Any]
+    ) -> tuple[int | None, list[tuple[Any, ...]]]:
+        """Run through one tick; return the tick of the next turn, if any, and the steps."""
+        length, scheduler = self._length, SCHEDULER
+        scheduler.now, scheduler.skew = max(scheduler.now, tick * length), skew * length
+        until = scheduler.until = (tick + 1) * length
+        gap, self._steps = min(_GAP, length / (2 * len(packets) + 2)), []
+        for number, (peer, packet) in enumerate(packets):  # as a program that keeps up sees them
+            kind, source, port, data, _ = packet
+            NETWORK.note_packet()
+            if kind == "udp":
+                NETWORK.deliver(peer, (NETWORK.ips[peer], source), port, data)
+            else:
+                tcp.receive(peer, packet)
+            scheduler.news += 1
+            self._step("packet", number, min(until, scheduler.now + gap))
+        for client, name, arguments in requests:
+            _spawn(partial(self._serve, client, name, arguments) if client else self._leave, name)
+            self._step("client", client, min(until, scheduler.now + gap))
+        self._turns += 1
+        if self._turns % _COLLECT_EVERY == 0:
+            gc.collect()
+        wake = -inf
+        for number in range(_APART + 1):
+            if wake < until:
+                wake = self._step("time", 0, until, once=number < _APART)
+        wake = min(wake, tcp.flush(), NETWORK.check_silence())
+        if all(task.thread.daemon for task in scheduler.tasks) and not self._has_ended:
+            self._has_ended = True
+            scheduler.tasks.clear()
+            for end in [*NETWORK.open.values()]:
+                end.close()
+            RECORDS.append(("ended",))
+        self._end_step("system", 0)
+        return None if wake == inf else max(tick + 1, int(wake / length)), self._steps
+
+    def _step(self, cause: str, number: int, until: float, once: bool = False) -> float:
+        wake = SCHEDULER.run(until, once)
+        if SCHEDULER.ran and hasattr(self, "_adapter"):
+            self._look()
+        self._end_step(cause, number)
+        return wake
+
+    def _end_step(self, cause: str, number: int) -> None:
+        if RECORDS or cause == "packet":
+            records = [
+                ("printed", one[1].replace(self._home, "~")) if one[0] == "printed" else one
+                for one in RECORDS
+            ]
+            self._steps.append((cause, number, [*filter(None, SCHEDULER.ran)], records))
+            RECORDS.clear()
+        SCHEDULER.ran.clear()
+
+    def _look(self) -> None:
+        """Report the view and the member lists, if they have changed."""
+        lists = self._lists.read() if self._setup["member_list"] else {}
+        try:
+            view = dict(self._adapter.view())
+            if "members" in view:
+                named = (view.pop(name, ()) for name in ("members", "suspects"))
+                members, suspects = map(self._lists.peers_in, named)
+                lists = {"view": (members, suspects)}
+            self._report("view", plain(view))
+            self._has_view = True
+        except Exception as error:  # while a program starts or leaves, there is little to see
+            self._report("no view", f"{_place(error) or self._setup['file']}: {_describe(error)}")
+            if self._has_view and not self._is_leaving:
+                sentence = f"The method view of your class has raised {_describe(error)}."
+                observe("view", f"{sentence} The page shows its last result.", _place(error))
+            lists = lists or self._seen.get("lists", {})  # type: ignore[assignment]
+        if self._has_joined and not self._is_leaving:  # those commands may well empty a list
+            self._report("lists", lists)
+
+    def _report(self, tag: str, value: object) -> None:
+        if tag not in self._seen or self._seen[tag] != value:
+            self._seen[tag] = value
+            RECORDS.append((tag, value))
+
+
+#: What real sockets, `select` and terminals have, and the virtual ones lack.
+_LEFT_OUT = ("epoll", "kqueue", "sendmsg", "recvmsg", "recvmsg_into", "ioctl", "buffer")
+
+
+def _spawn(function: Callable[[], object], title: str, daemon: bool = True) -> None:
+    thread: Any = threading.Thread(target=function, daemon=daemon)
+    thread.start()
+    thread._task.title = title
+
+
+def _shut_down() -> None:
+    """Do what Python does when the main thread has ended: stop the pools of threads."""
+    for function in reversed(vars(threading)["_threading_atexits"]):
+        function()
+
+
+def _contents(folder: str) -> Iterator[tuple[str, bytes]]:
+    """Yield the files below a folder, and its folders with a slash and without content."""
+    for inner, _, names in sorted(os.walk(folder)):
+        prefix = f"{inner}/"[len(folder) + 1 :]
+        yield from [(prefix, b"")] if prefix else []
+        for name in sorted(names):
+            if os.path.isfile(path := os.path.join(inner, name)):
+                with open(path, "rb") as file:
+                    yield prefix + name, file.read()
+
+
+def _place(error: BaseException) -> str:
+    """Return the line of the user's code that has raised an exception."""
+    if isinstance(error, SyntaxError) and error.filename in OWN_FILES:
+        return f"{error.filename}:{error.lineno}"
+    lines = [(one.f_code.co_filename, line) for one, line in traceback.walk_tb(error.__traceback__)]
+    return next((f"{file}:{line}" for file, line in reversed(lines) if file in OWN_FILES), "")
+
+
+def _describe(error: BaseException) -> str:
+    text = " ".join(str(error.msg if isinstance(error, SyntaxError) else error).split())
+    return f"{type(error).__name__}: {plain(ValueError(text))}"[:300].removesuffix(": ")

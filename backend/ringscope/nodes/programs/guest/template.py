@@ -1,0 +1,117 @@
+"""The process that is forked for each start of a peer, so that Python starts only once.
+
+It gets the pipe of each new peer over its channel.  When that closes, Ringscope has ended, perhaps
+killed; the template then ends its peers, and removes all files.
+"""
+
+import _socket
+import ast
+import gc
+import os
+import shutil
+import signal
+import sys
+from contextlib import suppress
+from typing import Any, NoReturn
+
+from . import system
+from .guard import GUARD
+from .journal import PIPE, give_up, place, real_exit
+from .loops import COMPILER
+
+#: Modules that do something when they are imported, or that stand for something else in a peer.
+_NOT_AHEAD = ("antigravity", "this", "ringscope", "__main__", "tkinter", "turtle", "readline")
+
+
+def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: list[str]) -> None:
+    """Serve the channel.
+
+    root: the folder of all files; patience: the real seconds that a turn may take.
+    roots: the folders with the user's code; scripts: the files whose imports are done ahead.
+    """
+    channel, alarm, children = _socket.socket(fileno=channel_fd), signal.alarm, set[int]()
+    os.set_blocking(channel_fd, True)
+    signal.signal(signal.SIGALRM, lambda _, frame: _on_hang(patience, frame))
+    system.install()
+    from .peer import Peer  # only now may it import `threading`
+
+    sys.dont_write_bytecode = True
+    GUARD.install()
+    own: dict[str, None] = {}
+    for script in scripts:
+        _import_ahead(script, [os.path.dirname(script), *roots], own)
+    COMPILER.roots, COMPILER.cache, GUARD.is_on = roots, os.path.join(root, "compiled"), False
+    for file in own:
+        with suppress(Exception):  # the program will meet that itself
+            COMPILER.code_of(file)
+    sys.path[:0] = COMPILER.roots = roots[1:]  # a peer has a copy of the first
+    gc.disable()
+    gc.freeze()
+    for number in range(sys.maxsize):
+        if not (rights := channel.recvmsg(1, 64)[1]):
+            break
+        fd = int.from_bytes(rights[0][2][:4], sys.byteorder)
+        if (child := os.fork()) == 0:
+            channel.close()
+            os.set_blocking(fd, True)
+            PIPE.fd, PIPE.home = fd, os.path.join(root, f"{os.getppid()}-{number}")
+            GUARD.is_on = True
+            _serve(Peer, alarm, patience)
+        os.close(fd)
+        children = {one for one in (*children, child) if not os.waitpid(one, os.WNOHANG)[0]}
+    for child in children:
+        os.kill(child, signal.SIGKILL)
+        os.waitpid(child, 0)
+    shutil.rmtree(root, ignore_errors=True)
+    real_exit(0)
+
+
+def _serve(new_peer: Any, alarm: Any, patience: int) -> NoReturn:
+    try:
+        peer = new_peer(PIPE.receive())
+        PIPE.send(None)
+        while True:
+            request = PIPE.receive()
+            alarm(patience)
+            reply = peer.turn(*request) if request else peer.disk()
+            alarm(0)
+            PIPE.send(reply)
+    except BaseException as error:
+        give_up(f"the virtual system has failed with {error!r}; that is a bug of Ringscope", "")
+
+
+def _on_hang(patience: int, frame: Any) -> None:
+    sentence = f"one tick has taken {patience} real seconds here. Time passes only while a program"
+    sentence += " waits in a way that Ringscope knows, or runs a loop with `while`"
+    give_up(sentence, place(frame))
+
+
+def _import_ahead(file: str, roots: list[str], seen: dict[str, None]) -> None:
+    """Import the libraries that a file imports at its top level, also by way of the user's files.
+
+    The user's own files are only read, and added to `seen`.
+    """
+    seen[file] = None
+    try:
+        with open(file, "rb") as source:
+            statements = ast.parse(source.read()).body
+    except (OSError, SyntaxError, ValueError):
+        return
+    for one in statements:  # grows
+        statements += (*one.body, *one.orelse) if isinstance(one, ast.Try | ast.If) else ()
+        statements += (x for y in getattr(one, "handlers", ()) for x in y.body)
+        if not isinstance(one, ast.Import | ast.ImportFrom):
+            continue
+        module, level = getattr(one, "module", None) or "", getattr(one, "level", 0)
+        folders = [os.path.join(os.path.dirname(file), *[".."] * (level - 1))] if level else roots
+        for name in [module] * bool(module) + [f"{module}.{x.name}".strip(".") for x in one.names]:
+            parts = name.split(".")
+            stems = [os.path.join(f, *parts[: n + 1]) for f in folders for n in range(len(parts))]
+            paths = [os.path.normpath(s + end) for s in stems for end in (".py", "/__init__.py")]
+            for path in filter(os.path.isfile, paths):
+                if path not in seen:
+                    _import_ahead(path, roots, seen)
+            is_own = level or any(map(os.path.exists, (*stems, *paths)))
+            if not is_own and parts[0] not in _NOT_AHEAD:
+                with suppress(Exception):  # the program will meet that itself
+                    __import__(name)

@@ -1,0 +1,164 @@
+"""The processes of one version of a program: templates, and the peers that are forked from them."""
+
+import marshal
+import os
+import shutil
+import socket
+import subprocess
+import sys
+import weakref
+from contextlib import suppress
+from pathlib import Path
+from posixpath import dirname, join
+from tempfile import mkdtemp
+
+from ringscope.actions.line_parser import ScenarioError
+from ringscope.nodes.loading.sources import NodeSources
+from ringscope.nodes.programs.guest.journal import FORMAT
+from ringscope.nodes.programs.settings import Settings
+
+GUEST = Path(__file__).with_name("guest")
+#: Real seconds that one turn may take.
+PATIENCE = 60
+#: As on real machines, `hash` of a text differs between peers; each seed needs a template.
+_HASH_SEEDS = 4
+_START = """
+import sys
+from importlib.util import find_spec, module_from_spec, spec_from_file_location
+if sys.version_info < (3, 11) or not find_spec("greenlet"):
+    sys.exit(3)
+sys.path[:] = filter(None, sys.path)
+spec = spec_from_file_location("ringscope_guest", {init!r})
+sys.modules[spec.name] = module_from_spec(spec)
+from ringscope_guest.template import main
+main(*{arguments!r})
+"""
+
+
+def encode(value: object) -> bytes:
+    """Return a request as it is sent."""
+    return marshal.dumps(value, FORMAT)  # type: ignore[arg-type]
+
+
+def check_system(file: str) -> None:
+    """Raise `ScenarioError` if no program can run here."""
+    if not hasattr(os, "fork") or sys.platform == "emscripten":
+        raise ScenarioError(
+            f"{file}: a program needs processes of its own, which Windows and the static site "
+            "lack; use Linux, macOS or WSL"
+        )
+
+
+class Machine:
+    """Has the files in a folder of its own, which ends with it, as all of its processes do."""
+
+    def __init__(self, sources: NodeSources, settings: Settings) -> None:
+        self._root = Path(mkdtemp(prefix="ringscope-program-")).resolve()
+        self._settings, self._file = settings, sources.main
+        self._templates: dict[int, tuple[socket.socket, subprocess.Popen[bytes]]] = {}
+        self.close = weakref.finalize(self, _end, self._templates, self._root, os.getpid())
+        sources.write(self._root / "files")
+        (self._root / "compiled").mkdir()
+        places = [*(sources.folders[one] for one in settings.folders), dirname(sources.main)]
+        self._roots = [os.path.normpath(self._root / "files" / one) for one in places]
+        self.folder = self._roots[0]
+
+    def start(self, peer: int) -> "Process":
+        """Return a new process for a peer."""
+        channel, template = self._template(1 + (peer - 1) % _HASH_SEEDS)
+        ours, theirs = socket.socketpair()
+        with theirs, suppress(OSError):  # reading from `ours` will tell
+            socket.send_fds(channel, [b"."], [theirs.fileno()])
+        return Process(ours, self, template)
+
+    def _template(self, seed: int) -> tuple[socket.socket, "subprocess.Popen[bytes]"]:
+        if seed not in self._templates:
+            ours, theirs = socket.socketpair()
+            scripts = [join(self.folder, one) for one in self._settings.scripts]
+            arguments = theirs.fileno(), str(self._root), PATIENCE, self._roots, scripts
+            start = _START.format(init=str(GUEST / "__init__.py"), arguments=arguments)
+            # On macOS, a forked process must not ask the system for proxies.
+            variables = {"PYTHONHASHSEED": str(seed), "PYTHONUTF8": "1", "no_proxy": "*"}
+            variables |= {"TZ": "UTC", "USER": "peer"}
+            python = shutil.which(self._settings.python) or self._settings.python
+            try:
+                with theirs:
+                    self._templates[seed] = ours, subprocess.Popen(
+                        [os.path.abspath(python), "-c", start], pass_fds=[theirs.fileno()],
+                        stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, cwd=self._root,
+                        env=variables, start_new_session=True,
+                    )  # fmt: skip
+            except OSError as error:
+                ours.close()
+                reason = f"{python} cannot be started ({error.strerror}); check python"
+                raise ScenarioError(f"{self._file}: {reason}") from None
+        return self._templates[seed]
+
+    def describe_loss(self, template: "subprocess.Popen[bytes]") -> str:
+        """Return why a peer has not answered."""
+        with suppress(subprocess.TimeoutExpired):
+            if template.wait(1) == 3:
+                python = self._settings.python
+                return f"{self._file}: {python} must be Python 3.11 or later, and have greenlet"
+        return (
+            f"{self._file}: the process of a peer has died or hangs; does the program use a "
+            "library in C that waits or has threads of its own?"
+        )
+
+
+#: By reference and process, those of the last two versions; an older one ends with its last peer.
+_MACHINES: dict[tuple[str, int], Machine] = {}
+
+
+def machine_of(reference: str, sources: NodeSources, settings: Settings) -> Machine:
+    """Return the machine of a version."""
+    key = reference, os.getpid()
+    machine = _MACHINES.pop(key) if key in _MACHINES else Machine(sources, settings)
+    _MACHINES[key] = machine
+    for old in [*_MACHINES][:-2]:
+        del _MACHINES[old]
+    return machine
+
+
+class Process:
+    """A peer.  It ends as in a power cut when it is closed or forgotten."""
+
+    def __init__(
+        self, pipe: socket.socket, machine: Machine, template: "subprocess.Popen[bytes]"
+    ) -> None:
+        self._pipe, self._machine, self._template = pipe, machine, template
+        self.close = weakref.finalize(self, _hang_up, pipe, os.getpid())
+        pipe.settimeout(2 * PATIENCE)
+
+    def ask(self, request: bytes) -> bytes:
+        """Return the reply to a request; raises `ScenarioError` if the process is lost."""
+        try:
+            self._pipe.sendall(len(request).to_bytes(4, "big") + request)
+            data = bytearray()
+            while len(data) < 4 or len(data) - 4 < int.from_bytes(data[:4], "big"):
+                if not (part := self._pipe.recv(65536)):
+                    raise ConnectionError
+                data += part
+        except OSError:
+            raise ScenarioError(self._machine.describe_loss(self._template)) from None
+        return bytes(data[4:])
+
+
+def _hang_up(pipe: socket.socket, owner: int) -> None:
+    if os.getpid() == owner:  # a forked worker may have the pipe open, too
+        with suppress(OSError):
+            pipe.shutdown(socket.SHUT_RDWR)
+    pipe.close()
+
+
+def _end(
+    templates: dict[int, tuple[socket.socket, "subprocess.Popen[bytes]"]], root: Path, owner: int
+) -> None:
+    for channel, _ in templates.values():
+        _hang_up(channel, owner)
+    if os.getpid() == owner:
+        for _, template in templates.values():
+            with suppress(subprocess.TimeoutExpired):
+                template.wait(5)
+            template.kill()
+        shutil.rmtree(root, ignore_errors=True)

@@ -1,0 +1,54 @@
+"""`Program`, the base class with which an ordinary Python program becomes the peers."""
+
+from collections.abc import Mapping, Sequence
+from typing import Any, ClassVar
+
+from ringscope.nodes.node import Node
+from ringscope.nodes.programs.code import ProgramCode
+
+
+class Program(Node):
+    """A program with sockets, threads and a clock, which each peer runs with its source unchanged.
+
+    The class says how to start it.  Its methods run inside the peer, and are all optional:
+
+    - `prepare(self)`: before the program starts, as for stand-ins.
+    - `view(self)`: returns a dict, whose entries become the attributes that the page shows and
+      invariants read.  `members` and `suspects` among them are its member list.
+    - `leave(self)`: by `LEAVE`, instead of typing `leaves`.
+    - each operation of the `workload`, without `client`.  It may wait or be `async`, and returns
+      the answer or calls `self.refuse()`.  After an exception the outcome is unknown.
+
+    They have `main`, the program's module; `find("Class")`, its object of that class; `type(text)`;
+    `id`, `peers`, `host`, `ip` and `port`; and `host_of`, `ip_of` and `port_of` for other peers.
+    Invariants, `assumes`, `properties`, `tolerates` and `uses_disk` are as for a `Node`.
+
+    Attributes:
+        folder: The program's folder, from that of this file.  Each peer works in a copy.
+        command: What follows `python` there; `a.py & b.py` starts both on one peer.  Like `types`
+            and `leaves` it may have `{n}`, `{host}`, `{ip}` and `{port}`, or be a method.
+        hosts, ips: The names and addresses of the peers: a list, or a text with `{n}`.
+        ports: For peers that share `localhost`, the port of each, or several of each in a tuple.
+        types, leaves: The lines that are typed at its prompt after its start, and by `LEAVE`.
+        environment: Its environment variables, whose values are like `command`.
+        member_list: The name of the variable with its member list, if the guess is wrong.
+        libraries: Further folders to import from.
+        python: The interpreter, if not that of Ringscope; it needs greenlet.
+        tick_ms: The milliseconds of a tick, which is the longest that a message usually takes.
+            Without it a tick has 100, or 10 if the program works only then.
+    """
+
+    folder: ClassVar[str]
+    command: ClassVar[Any]
+    hosts: ClassVar[str | Sequence[str]]
+    ips: ClassVar[str | Sequence[str]]
+    ports: ClassVar[Sequence[int | Sequence[int]]]
+    types: ClassVar[Any]
+    leaves: ClassVar[Any]
+    environment: ClassVar[Mapping[str, object]]
+    member_list: ClassVar[str]
+    libraries: ClassVar[Sequence[str]]
+    python: ClassVar[str]
+    tick_ms: ClassVar[int]
+
+    __code_class__ = ProgramCode

@@ -1,0 +1,152 @@
+"""Runs one peer of a program: gives its life packets and clients, and reports what it does."""
+
+from collections.abc import Sequence
+from typing import Any, cast
+
+from ringscope.emulnet.message import Envelope
+from ringscope.events import NodeChanged, NodeFailed, NodePrinted, NodeSaid
+from ringscope.nodes.node import Node
+from ringscope.nodes.printing import MAX_CHARACTERS
+from ringscope.nodes.programs.code import ProgramCode
+from ringscope.nodes.programs.life import Birth, Life, Step
+from ringscope.nodes.programs.packet import Packet
+from ringscope.nodes.runner import NodeRunner
+from ringscope.nodes.values import without_addresses
+from ringscope.protocol.ring import Ring
+from ringscope.protocol.store.coordinator import NEVER
+
+#: Seconds that a program has for leaving, unless it ends sooner.
+_LEAVING = 3
+
+
+class ProgramRunner(NodeRunner):
+    """The `node` only has the entries of the program's view, and `is_running` once these are known.
+
+    files: those that it starts with, as its `Life` has them.
+    """
+
+    def __init__(self, host: Any, peer: int) -> None:
+        super().__init__(host, peer)
+        self._program, self._life = cast(ProgramCode, host.code), cast(Life | None, None)
+        self._environment, self.files = host, dict[str, Any]()
+        self._asked: list[tuple[int, str, list[Any]]] = []
+        self._wake, self._line = NEVER, ""  # what is printed of the current line
+        self._leaves_until: int | None = None
+        self._has_ended = False
+        self.node.members, self.node.peers = set(), [*host.peers]
+        self._shown: set[str] = set()
+
+    @property
+    def disk(self) -> dict[str, Any]:
+        """The files that it has written."""
+        return dict(self._life.disk()) if self._life else self.files
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether it has had its time for leaving."""
+        return self._has_ended or self._now >= (self._leaves_until or 0)
+
+    def state_for_hash(self) -> object:
+        """Return the state that `state_hash` covers."""
+        return self._life and self._life.digest.hex()
+
+    def restore_from_disk(self, now: int, disk: dict[str, Any]) -> None:
+        """Give the program the files of its last crash."""
+        self.files = disk
+
+    def leave(self, now: int, deadline: int) -> None:
+        """Tell the program in its next turn that it leaves."""
+        says_goodbye = any(self._program.members.get(one) for one in ("leave", "leaves"))
+        self._leaves_until = now + self._program.ticks(_LEAVING * says_goodbye)
+        self._request("leave")
+
+    def is_overdue(self, now: int) -> bool:
+        """Return whether a peer that got no turn in this tick has a thread that is due."""
+        return self._wake <= now
+
+    def close(self) -> None:
+        """End its process."""
+        if self._life:
+            self._life.close()
+
+    def _request(self, name: str, transaction: int = 0, arguments: tuple[Any, ...] = ()) -> None:
+        self._asked.append((transaction, name, [*arguments[1:]]))
+
+    def turn(self, now: int, inbox: Sequence[Envelope[Any]], ring: Ring | None) -> int:
+        """Let the program run through this tick; return the tick of its next turn."""
+        host, pace = self._environment, self._program.pace
+        self._now, self.node.now = now, host.clock(self._peer)
+        if self._life is None:
+            variable = "" if pace.member_list == "view" else pace.member_list
+            born = self._peer, len(host.peers), host.seed, now
+            self._life = Life(self._program, Birth(*born, pace.tick_ms, variable, self.files))
+        asked, self._asked = self._asked, []
+        packets = [(source, packet.raw) for source, _, packet in inbox]
+        wake, steps = self._life.turn(now, self.node.now - now, packets, asked)
+        for step in steps:
+            self._take_step(step, inbox[step[1]] if step[0] == "packet" else None, asked)
+        if pace.member_list:
+            host.take_members(now, self._peer, self.node)
+        if host.is_watched and (changes := self._attributes.changes(self.node)):
+            host.emit(NodeChanged(now, self._peer, changes))
+        self._wake = NEVER if wake is None else wake
+        return self._wake if self._leaves_until is None else now + 1
+
+    def _take_step(
+        self, step: Step, handled: Envelope[Packet] | None, asked: Sequence[Any]
+    ) -> list[Envelope[Packet]]:
+        """Carry out the records of a step; return what it has sent."""
+        cause, number, _, records = step
+        host, now, peer, sent = self._environment, self._now, self._peer, []
+        transaction = handled[2].transaction if handled else number if cause == "client" else 0
+        self._transaction = transaction if transaction in host.clients.recent else 0
+        for record in records:
+            match record:
+                case "sent", target, raw, place if target in host.peers:
+                    sent.append((peer, target, Packet(raw, place, self._transaction)))
+                    host.post(sent[-1])
+                case "printed", text if host.reports_prints:
+                    self._print(text)
+                case "view", view:
+                    self._show(view)
+                case "lists", lists:
+                    listed = lists.get(self._program.pace.member_list, ((), ()))
+                    members, suspects = ({*one} & {*host.peers} for one in listed)
+                    self.node.members = members
+                    vars(self.node).update({"suspects": suspects} if lists else {})
+                case "answer", client, is_done, value:
+                    self.answer(client, "success" if is_done else "failure", value)
+                case "unknown", client, place, error if host.reports_prints:
+                    self._print(f"Operation {client} has ended at {place} with {error}\n")
+                case "observed", kind, place, sentence:
+                    self._observe(kind, place, sentence)
+                case "error", place, thread, error, goes_on:
+                    file, _, line = place.rpartition(":")
+                    where = file or self._program.name, int(line or 0)
+                    failed = NodeFailed(now, peer, *where, thread, "", error, peer_goes_on=goes_on)
+                    host.emit(failed)
+                case ("ended",):
+                    self._has_ended = True
+                    if self._leaves_until is None:
+                        self._observe("ended", "", "The program has ended.")
+                        host.on_end(peer)
+        return sent
+
+    def _show(self, view: dict[Any, Any]) -> None:
+        """Make the entries of a view the attributes of the node."""
+        shown = {str(name): one for name, one in view.items() if name not in Node.__slots__}
+        for name in self._shown - {*shown}:
+            del vars(self.node)[name]
+        vars(self.node).update(shown)
+        self._shown, self.is_running = {*shown}, True
+
+    def _observe(self, kind: str, place: str, sentence: str) -> None:
+        if self._environment.is_watched:
+            text = f"{place}: {sentence}" if place else sentence
+            self._environment.emit(NodeSaid(self._now, self._peer, text, kind, place))
+
+    def _print(self, text: str) -> None:
+        *lines, rest = (self._line + without_addresses(text)).split("\n")
+        self._line = rest[:MAX_CHARACTERS]
+        for line in lines:
+            self._environment.emit(NodePrinted(self._now, self._peer, line))

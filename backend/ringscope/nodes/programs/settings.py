@@ -1,0 +1,129 @@
+"""What a class derived from `Program` says about its program, checked."""
+
+import os
+import re
+import sys
+from collections.abc import Mapping, Sequence
+from inspect import isfunction
+from typing import Any, NamedTuple
+
+from ringscope.actions.line_parser import ScenarioError
+from ringscope.intake.values import suggest
+
+#: Each peer is a process with a pipe, and macOS lets a process open 256 files.
+MAX_PEERS = 50
+_NAMES = (
+    "folder", "command", "hosts", "ips", "ports", "types", "leaves", "environment", "member_list",
+    "libraries", "python", "tick_ms",
+)  # fmt: skip
+_MEANT = {"HOST": "hosts", "IP": "ips", "PORT": "ports", "ENV": "environment", "CMD": "command"}
+_ADDRESS = re.compile(r"(?!127\.)\d{1,3}(\.\d{1,3}){3}")
+
+
+class Settings(NamedTuple):
+    """See `Program`.  hosts, ips, ports: by peer, for as many as there can be; ports may be none.
+
+    folders: the program's, then its libraries, as they are written; tick_ms: None if not given.
+    scripts: the files of Python that the command names, as far as that shows without a peer.
+    """
+
+    folders: Sequence[str]
+    hosts: Sequence[str]
+    ips: Sequence[str]
+    ports: Sequence[Sequence[int]]
+    member_list: str
+    python: str
+    tick_ms: int | None
+    scripts: Sequence[str]
+
+
+def settings_of(file: str, members: Mapping[str, Any]) -> Settings:
+    """Return the settings among the `members` of a class; raises `ScenarioError` at a mistake."""
+    try:
+        return _settings(members)
+    except ValueError as error:
+        raise ScenarioError(f"{file}: {error}") from None
+
+
+def _settings(members: Mapping[str, Any]) -> Settings:
+    _check_names(members)
+    variables = members.get("environment", {})
+    _expect(isinstance(variables, Mapping), "environment", '{"NODE_ID": "{n}"}')
+    texts = {name: members.get(name, "") for name in ("command", "types", "leaves")}
+    for name, text in (*texts.items(), *(("environment", str(x)) for x in variables.values())):
+        if not isfunction(text):
+            _filled(name, text, "server.py {ip}", n=1, host="", ip="", port=1)
+    libraries = members.get("libraries", ())
+    folders = [members.get("folder", "."), *([libraries] if _is_path(libraries) else libraries)]
+    _expect(all(map(_is_path, folders)), "folder" if len(folders) == 1 else "libraries", '"mp2"')
+    tick_ms, name = members.get("tick_ms"), members.get("member_list", "")
+    _expect(tick_ms is None or (type(tick_ms) is int and 0 < tick_ms <= 1000), "tick_ms", "10")
+    _expect(isinstance(name, str), "member_list", '"membership_list"')
+    _expect(_is_path(python := members.get("python", sys.executable)), "python", '"python3.12"')
+    ports = _ports(members.get("ports", ()))
+    hosts, ips = _by_peer(members, "hosts", "vm{n}"), _by_peer(members, "ips", "10.0.0.{n}")
+    _expect(all(map(_ADDRESS.fullmatch, ips)), "ips", '"10.0.0.{n}"; for localhost, write ports')
+    if ports:
+        if "hosts" in members or "ips" in members:
+            raise ValueError(
+                "peers with ports share localhost; remove either ports or hosts and ips"
+            )
+        hosts, ips = ["localhost"] * len(ports), ["127.0.0.1"] * len(ports)
+    size, command = min(len(hosts), len(ips), MAX_PEERS), members["command"]
+    words = command.__code__.co_consts if isfunction(command) else [command]
+    scripts = re.findall(r"[\w./-]+\.py\b", " ".join(x for x in words if isinstance(x, str)))
+    return Settings(
+        [*map(os.fspath, folders)], hosts[:size], ips[:size], ports[:size], name,
+        os.path.expanduser(python), tick_ms, scripts,
+    )  # fmt: skip
+
+
+def _check_names(members: Mapping[str, Any]) -> None:
+    known = {*_NAMES, "properties", "tolerates", "workload", "view", "prepare", "leave"}
+    for name in (one for one in members if one not in known and not isfunction(members[one])):
+        meant = name.islower() and suggest(name, _NAMES, _MEANT)
+        if meant and meant not in members:
+            raise ValueError(f"a Program has no setting {name}; did you mean {meant}?")
+    if not members.get("command"):
+        raise ValueError('the class has no command; write for example command = "server.py {ip}"')
+    for name in ("start", "tick", "__init__"):
+        if name in members:
+            raise ValueError(f"a Program has no handler {name}; to act before it, write prepare")
+
+
+def _is_path(value: object) -> bool:
+    return isinstance(value, str | os.PathLike)
+
+
+def _expect(is_right: object, name: str, example: str) -> None:
+    if not is_right:
+        raise ValueError(f"{name} has no valid value; write for example {name} = {example}")
+
+
+def _filled(name: str, text: Any, example: str, **values: object) -> str:
+    _expect(isinstance(text, str), name, f'"{example}"')
+    try:
+        return str(text.format(**values))
+    except (LookupError, ValueError, AttributeError):
+        known = ", ".join(f"{{{one}}}" for one in values)
+        raise ValueError(f"{name} may have only {known}; write other braces twice") from None
+
+
+def _by_peer(members: Mapping[str, Any], name: str, usual: str) -> list[str]:
+    given = members.get(name, usual)
+    if not isinstance(given, list | tuple):
+        given = [_filled(name, given, usual, n=n) for n in range(1, MAX_PEERS + 1)]
+    _expect(given and all(isinstance(one, str) and one for one in given), name, f'"{usual}"')
+    short = {one if name == "ips" else one.partition(".")[0] for one in given}
+    if len(short) < len(given):
+        raise ValueError(f'{name} must differ from peer to peer, as in "{usual}"; else write ports')
+    return [*given]
+
+
+def _ports(given: Any) -> list[list[int]]:
+    _expect(isinstance(given, list | tuple | range), "ports", "range(5001, 5011)")
+    ports = [[*one] if isinstance(one, list | tuple) else [one] for one in given[:MAX_PEERS]]
+    every = [port for some in ports for port in some]
+    are_ports = all(ports) and all(type(one) is int and 0 < one < 65536 for one in every)
+    _expect(are_ports and len({*every}) == len(every), "ports", "range(5001, 5011)")
+    return ports

@@ -1,0 +1,263 @@
+"""Measures the pace of a program on a perfect network, so that it is judged by its own times.
+
+The trial also chooses the member list, and shows mistakes in the user's class before any run.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from contextlib import closing
+from math import ceil
+from typing import Any, TypeAlias
+
+import msgspec
+
+from ringscope.actions.line_parser import ScenarioError
+from ringscope.nodes.programs.life import Birth, Life, RawPacket, Version, starts_at
+from ringscope.nodes.programs.machine import Machine
+from ringscope.nodes.programs.packet import kind_of
+
+#: The operations of clients, each with its arguments.
+Calls: TypeAlias = Iterator[tuple[str, list[Any]]]
+
+#: The milliseconds of a tick: the usual ones, and those for a program with short timeouts.
+USUAL_TICK, SHORT_TICK = 100, 10
+#: Seconds for forming a group or answering clients, for noticing a crash, and without any change.
+_SETTLING, _DETECTING, _QUIET = 30, 60, 4
+#: The seed of a scenario without one, whose first ticks the tape then knows.
+_SEED = 425
+
+
+class Pace(msgspec.Struct, frozen=True):
+    """What a trial has shown; times are in ticks, and None if that did not happen.
+
+    settled: from the start until all lists were complete, or all peers answered clients.
+    detected: from a crash until no list had that peer; answered: the longest that a client waited.
+    member_list: the variable with the list, "view" if that method gives it; empty: there is none.
+    is_steady: no list lost a live member; kinds: of its packets.
+    error: the first exception that ended a thread, after its place, if clients went unanswered.
+    """
+
+    tick_ms: int
+    settled: int | None = None
+    detected: int | None = None
+    answered: int | None = None
+    member_list: str = ""
+    is_steady: bool = True
+    kinds: Sequence[str] = ()
+    error: str = ""
+
+
+def measure(version: Version, size: int, member_list: str, calls: Calls) -> Pace:
+    """Return the pace of `size` peers; raises `ScenarioError` if they cannot play.
+
+    member_list: as in `Birth`.
+    """
+    given = version.settings.tick_ms
+    with closing(_Trial(version, size, given or USUAL_TICK, member_list, calls)) as trial:
+        pace = trial.play()
+        trial.repeat()
+    if given is None and (version.operations or pace.member_list) and not _goes_well(pace):
+        with closing(_Trial(version, size, SHORT_TICK, member_list, calls)) as quicker:
+            if _goes_well(other := quicker.play(gives_up=True)):
+                return other
+    trial.check_operations()
+    return pace
+
+
+def _goes_well(pace: Pace) -> bool:
+    return pace.settled is not None and pace.is_steady
+
+
+class _Trial:
+    """Peers whose packets all arrive in the next tick."""
+
+    def __init__(
+        self, version: Version, size: int, tick_ms: int, member_list: str, calls: Calls
+    ) -> None:
+        self._version, self._tick_ms, self._calls = version, tick_ms, calls
+        self._member_list, self._has_clients = member_list, bool(version.operations)
+        self._peers, self._now = range(1, size + 1), 0
+        self._lives = {
+            peer: Life(version, Birth(peer, size, _SEED, 0, tick_ms, member_list, {}))
+            for peer in self._peers
+        }
+        self._wakes: dict[int, int | None] = dict.fromkeys(self._peers, 0)  # of running peers
+        self._inboxes: dict[int, list[tuple[int, RawPacket]]] = {}
+        self._kinds: dict[str, None] = {}
+        self._last_words: dict[int, str] = defaultdict(str)  # printed, or an exception
+        self._view_error: str | None = ""  # None: `view` has worked
+        self._lists: dict[str, dict[int, set[int]]] = defaultdict(dict)  # by name and peer
+        self._complete: dict[str, int] = {}  # by name, the tick since which all have listed all
+        self._unsteady: set[str] = set()
+        self._grown = 0  # the tick in which an incomplete list last got a member
+        self._clients: list[tuple[int, int, str]] = []  # tick, peer and operation
+        self._waited: dict[int, int] = {}  # by client that was answered
+        self._mistakes: dict[str, str] = {}  # by operation, its exception in the user's class
+        self._error = ""
+
+    def close(self) -> None:
+        for life in self._lives.values():
+            life.close()
+
+    def _ticks(self, seconds: float) -> int:
+        return ceil(seconds * 1000 / self._tick_ms)
+
+    def play(self, gives_up: bool = False) -> Pace:
+        """Return the pace; gives_up: only if all goes well without a crash."""
+        started = self._ticks(starts_at(self._version, len(self._peers)))
+        quiet, limit = self._ticks(_QUIET), started + self._ticks(_SETTLING)
+        while self._now < limit and not self._has_settled(started, quiet):
+            self._step([*self._requests()])
+        self._check_start()
+        settled, answered = self._service()
+        names = sorted(self._lists, key=self._rank)
+        if gives_up and not self._has_clients and not {*self._complete} - self._unsteady:
+            return Pace(self._tick_ms)
+        detected = self._crash([one for one in names if one in self._complete])
+        likely = [one for one in names if one in detected or self._is_named(one)]
+        name = next((one for one in likely if one in detected), likely[0] if likely else "")
+        if name and not self._has_clients:
+            settled = self._complete.get(name)
+        return Pace(
+            self._tick_ms, settled, detected.get(name), answered, name,
+            name not in self._unsteady, [*self._kinds], self._error if self._unanswered() else "",
+        )  # fmt: skip
+
+    def repeat(self) -> None:
+        """Raise `ScenarioError` unless two peers live the same life again."""
+        with closing(Machine(self._version.files, self._version.settings)) as machine:
+            for peer in self._peers[:5:4]:
+                self._lives[peer].repeat(machine)
+
+    def _has_settled(self, started: int, quiet: int) -> bool:
+        if self._now < started + quiet or not self._wakes:
+            return not self._wakes
+        if self._has_clients:
+            settled, _ = self._service()
+            return settled is not None and not self._unanswered() and self._now > settled + quiet
+        named = [*filter(self._is_named, self._lists)]
+        is_formed = any(one in self._complete for one in named or self._lists)
+        is_formed |= not (self._lists or self._member_list or self._view_error)  # none is to come
+        return is_formed and self._now > self._grown + quiet
+
+    def _is_named(self, name: str) -> bool:
+        """Return whether the user or its name says that a variable is the member list."""
+        return (
+            name == "view" or "member" in name.lower() or bool(self._version.settings.member_list)
+        )
+
+    def _rank(self, name: str) -> tuple[bool, ...]:
+        is_complete = name in self._complete
+        return name != "view", not is_complete, not self._is_named(name), name in self._unsteady
+
+    def _crash(self, names: list[str]) -> dict[str, int]:
+        """Crash a peer, and return by list how long it took until all had dropped that peer."""
+        victim, since, detected = len(self._peers) // 2 + 1, self._now, dict[str, int]()
+        self._wakes.pop(victim, None)
+        names = [one for one in names if one not in self._unsteady or self._is_named(one)]
+        unsteady = {*self._unsteady}
+        # Any other variable may well be a constant.
+        end = since + self._ticks(_DETECTING if any(map(self._is_named, names)) else _SETTLING)
+        while names and names[0] not in detected and self._now < end:
+            self._step([])
+            for name in names:
+                if not any(victim in self._lists[name].get(peer, ()) for peer in self._wakes):
+                    detected.setdefault(name, self._now - since)
+        self._unsteady = unsteady
+        return detected
+
+    # --- clients --------------------------------------------------------------------------------
+
+    def _requests(self) -> Iterator[tuple[int, tuple[int, str, list[Any]]]]:
+        """Yield a client for each peer, once a second."""
+        for peer in self._wakes if self._has_clients and self._now % self._ticks(1) == 0 else ():
+            kind, arguments = next(self._calls)
+            self._clients.append((self._now, peer, kind))
+            yield peer, (len(self._clients), kind, arguments)
+
+    def _service(self) -> tuple[int | None, int | None]:
+        """Return since when all peers have answered, and the longest wait of a later client."""
+        first: dict[int, int] = {}
+        for client, waited in self._waited.items():
+            tick, peer, _ = self._clients[client - 1]
+            first.setdefault(peer, tick + waited)
+        since = max(first.values(), default=0)
+        later = [
+            one for client, one in self._waited.items() if self._clients[client - 1][0] >= since
+        ]
+        longest = max(later or self._waited.values(), default=None)
+        return since if len(first) == len(self._peers) else None, longest
+
+    def _unanswered(self) -> set[str]:
+        """Return the operations that have never succeeded."""
+        return {*self._version.operations} - {self._clients[one - 1][2] for one in self._waited}
+
+    def check_operations(self) -> None:
+        """Raise `ScenarioError` if a method of the user's class has only ever raised exceptions.
+
+        Once a thread of the program has died, that is the likelier cause.
+        """
+        for kind, mistake in self._mistakes.items():
+            if kind in self._unanswered() and not self._error:
+                raise ScenarioError(f"{mistake}; no {kind} has succeeded even without faults")
+
+    def _check_start(self) -> None:
+        file, ended = self._version.files.main, [*({*self._peers} - {*self._wakes})]
+        if 2 * len(ended) > len(self._peers) and not self._kinds:
+            words = " ".join(self._last_words[min(ended)].split())[-300:]
+            raise ScenarioError(
+                f"{file}: the program ends before it has sent anything; check command and types. "
+                + (f"Peer {min(ended)} has printed: {words}" if words else "It prints nothing.")
+            )
+        if self._view_error:
+            raise ScenarioError(f"{self._view_error}; the method view has never worked")
+
+    # --- ticks ----------------------------------------------------------------------------------
+
+    def _step(self, requests: list[tuple[int, Any]]) -> None:
+        inboxes, self._inboxes = self._inboxes, defaultdict(list)
+        for peer, wake in [*self._wakes.items()]:
+            asked, packets = [one for at, one in requests if at == peer], inboxes.get(peer, [])
+            if asked or packets or (wake is not None and wake <= self._now):
+                self._wakes[peer], steps = self._lives[peer].turn(self._now, 0, packets, asked)
+                for *_, records in steps:
+                    for record in records:
+                        self._take(peer, record)
+        self._now += 1
+
+    def _take(self, peer: int, record: tuple[Any, ...]) -> None:
+        match record:
+            case "sent", target, raw, _:
+                self._inboxes[target].append((peer, raw))
+                self._kinds[kind_of(raw)] = None
+            case "printed", text:
+                self._last_words[peer] = (self._last_words[peer] + text)[-400:]
+            case "observed", _, where, sentence:
+                self._last_words[peer] += f" ({where}: {sentence})" if where else ""
+            case "lists", lists:
+                for name, (members, _) in lists.items():
+                    self._take_list(name, peer, {peer, *members} & {*self._peers})
+            case "view", _:
+                self._view_error = None
+            case "no view", error if self._view_error is not None:
+                self._view_error = error
+            case "answer", client, _, _:
+                self._waited[client] = self._now - self._clients[client - 1][0]
+            case "unknown", client, where, error:
+                if where.startswith(self._version.files.main.rpartition("/")[2] + ":"):
+                    self._mistakes[self._clients[client - 1][2]] = f"{where}: {error}"
+            case "error", where, _, error, _:
+                self._error = self._error or f"{where}: {error}"
+            case ("ended",):
+                del self._wakes[peer]
+
+    def _take_list(self, name: str, peer: int, members: set[int]) -> None:
+        lists = self._lists[name]
+        before, lists[peer] = lists.get(peer, set()), members
+        has_begun = self._now > self._ticks(starts_at(self._version, len(self._peers)) + 1)
+        if before - members and has_begun:
+            self._unsteady.add(name)
+        if members - before and name not in self._complete and name not in self._unsteady:
+            self._grown = self._now
+        if all(len(lists.get(one, ())) == len(self._peers) for one in self._peers):
+            self._complete.setdefault(name, self._now)

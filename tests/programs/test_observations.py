@@ -1,0 +1,187 @@
+"""The virtual system says what it sees, with file and line, and whose fault that is."""
+
+import os
+import socket
+import subprocess
+import sys
+
+import pytest
+from click.testing import CliRunner
+
+import ringscope as rs
+from ringscope.cli import main
+from ringscope.nodes.programs import machine
+
+UDP = "socket.socket(type=socket.SOCK_DGRAM)"
+
+
+def test_it_names_the_lines_of_usual_mistakes(write, play):
+    program = f"""
+        (mine := {UDP}).bind(("", 7))
+        first, second = threading.Lock(), threading.Lock()
+        def take(one, other):
+            with one:
+                time.sleep(1)
+                other.acquire()
+        if sys.argv[1] == "2":
+            {UDP}.sendto(bytes(2000), ("vm1", 7))
+            threading.Thread(target=take, args=[first, second]).start()
+            take(second, first)
+        if sys.argv[1] == "3":
+            mine.sendto(b"join", ("vm1", 8))
+            mine.sendto(b"join", ("192.0.2.1", 7))
+            threading.Event().wait()
+        while True:
+            mine.sendto(b"ack", mine.recvfrom(1024)[1])
+    """
+    played = play(write(program, peers=3))
+    assert {key: one.peer for key, one in played.observed.items()} == {
+        ("cut", "main.py:17"): 1,
+        ("closed", "main.py:9"): 2,
+        ("lock", "main.py:7"): 2,
+        ("nobody", ""): 1,
+        ("unknown-host", "main.py:14"): 3,
+        ("unanswered", "main.py:13"): 3,
+    }
+    assert (
+        "took at main.py:5; that thread waits at main.py:7"
+        in played.observed["lock", "main.py:7"].text
+    )
+    assert played.errors == []
+
+
+def test_a_dead_thread_is_an_error_and_no_crash(write, play):
+    program = """
+        def lose_connection():
+            raise ConnectionResetError
+        async def main():
+            asyncio.get_running_loop().call_later(2, lambda: [][0])
+            await asyncio.sleep(9)
+            print("alive")
+            await asyncio.Event().wait()
+        threading.Timer(1, lambda: 1 / 0).start()
+        threading.Thread(target=lose_connection).start()
+        threading.Thread(target=lose_connection, args=["one too many"]).start()
+        asyncio.run(main())
+    """
+    played = play(write(program))
+    assert [(one.line, one.tick, one.peer_goes_on) for one in played.errors] == [
+        (11, 0, True),
+        (9, 10, True),
+        (5, 20, True),
+    ]
+    assert (played.printed[-1], [*played.observed]) == ("alive", [("dead-thread", "main.py:3")])
+    assert not any(type(one) is rs.events.PeerFailed for one in played.events)
+
+
+def test_the_class_is_not_blamed_for_clients_that_a_dead_thread_leaves_unanswered(write):
+    program = "threading.Thread(target=lambda: 1 / 0).start(); input()"
+    file = write(program, "workload = 'g-set'\ndef read(self): return self.main.elements")
+    told = CliRunner().invoke(main, ["run", str(file), "--out", str(file.parent / "runs")])
+    assert told.exit_code == 1
+    assert told.output.startswith("mine: in a trial, clients got no answers after a thread died")
+    assert "at main.py:2: ZeroDivisionError" in told.output
+
+
+@pytest.mark.parametrize(("data", "lines"), [('b"same"', [4]), ('b"%d" % n', [])])
+def test_a_storm_stops_its_peer_and_a_file_does_not(write, play, data, lines):
+    program = f"""
+        mine = {UDP}
+        for n in range(3000):
+            mine.sendto({data}, ("vm2", 7))
+        threading.Event().wait()
+    """
+    assert [one.line for one in play(write(program, peers=1)).errors] == lines
+
+
+@pytest.mark.parametrize(
+    ("program", "settings", "said"),
+    [
+        ("import zmq", "", "main.py:2: zmq would bypass the virtual network"),
+        ("import absent", "", "main.py:2: the program needs the module absent"),
+        (
+            "try: os.system('true')\nexcept OSError: pass",
+            "",
+            "main.py:2: a peer cannot start a pro",
+        ),
+        ("open('../outside', 'w')", "", "main.py:2: a peer cannot change ../outside outside"),
+        ("socket.socket(socket.AF_INET6)", "", "main.py:2: a peer has only UDP and TCP over IPv4"),
+        ("select.epoll()", "", "main.py:2: a peer has no epoll, which is a limit of Ringscope"),
+        ("sys.exit('Usage: main.py PORT')", "", "ends before it has sent .* Usage: main.py PORT"),
+        ("", "def prepare(self): self.typo", "mine.py:5: AttributeError.* in the class, not in"),
+        ("input()", "def view(self): return self.main.typo", "mine.py:5: .* view has never worked"),
+        ("input()", "member_list = 'typo'", "no variable typo ever names a peer"),
+        ("input()", "workload = 'g-set'\ndef read(self): self.typo", "mine.py:6: .* no read has"),
+        ("", "workload = 'g-set'\ndef read(self, client): pass", r"write def read\(self\)"),
+        ("", "command = 'typo.py'", "the command 'typo.py' names no file"),
+        ("", "command = 'main.py {id}'", "command may have only {n}"),
+        ("", "host = 'vm{n}'", "no setting host; did you mean hosts"),
+        ("", "hosts = 'localhost'", "hosts must differ from peer to peer"),
+        ("", "ports = 5001", "ports has no valid value"),
+        ("", "folder = 'typo'", "there is no folder"),
+        ("", "python = 'absent'", "absent cannot be started"),
+    ],
+)
+def test_what_is_no_fault_of_the_program_gets_no_verdict(write, program, settings, said):
+    with pytest.raises(rs.ScenarioError, match=said):
+        rs.load(write(program, settings))
+
+
+def test_a_loop_without_end_is_named(write, monkeypatch):
+    monkeypatch.setattr(machine, "PATIENCE", 2)
+    monkeypatch.setattr(socket.socket, "settimeout", lambda *_: None)  # the machine may be busy
+    with pytest.raises(rs.ScenarioError, match="one tick has taken 2 real seconds"):
+        rs.load(write("os.read(os.pipe()[0], 1)"))
+
+
+def test_it_never_reaches_a_real_socket(write, play):
+    with (
+        socket.create_server(("127.0.0.1", 0)) as tcp,
+        socket.socket(type=socket.SOCK_DGRAM) as udp,
+    ):
+        udp.bind(("127.0.0.1", 0))
+        program = f"""
+            {UDP}.sendto(b"x", {udp.getsockname()})
+            print(socket.socket().connect_ex({tcp.getsockname()}) != 0)
+            threading.Event().wait()
+        """
+        assert play(write(program)).printed == ["True"]
+        real = "next(c for c in object.__subclasses__() if c.__module__ == '_socket')"
+        with pytest.raises(rs.ScenarioError, match=r"main.py:2: a peer cannot use a real socket"):
+            rs.load(write(f"{real}().connect({tcp.getsockname()})"))
+        for listener, take in ((tcp, tcp.accept), (udp, lambda: udp.recv(1))):
+            listener.setblocking(False)
+            with pytest.raises(BlockingIOError):
+                take()
+
+
+def test_no_process_and_no_folder_outlives_a_killed_ringscope(write, tmp_path):
+    (scratch := tmp_path / "scratch").mkdir()
+    script = f"""
+import os, ringscope as rs
+cluster = rs.Cluster(rs.load({str(write("input()", peers=2))!r}, seed=7))
+cluster.step()
+print(len(os.listdir({str(scratch)!r})), flush=True)
+os.kill(os.getpid(), 9)
+"""
+    # The pipe for errors closes when the last process that has inherited it has ended.
+    ended = subprocess.run(
+        [sys.executable, "-c", script], capture_output=True, env={**os.environ, "TMPDIR": scratch}
+    )
+    assert (ended.stdout, ended.stderr, [*scratch.iterdir()]) == (b"1\n", b"", [])
+
+
+def test_a_version_is_all_its_files_but_none_of_ringscopes_output(write, play, tmp_path):
+    file = write("print(open('data.txt').read()); input()")
+    (tmp_path / "app" / "data.txt").write_text("old")
+    old = rs.load(file)
+    for name in ("runs/mine/dbg.txt", "found.conf", "node.log", ".git/HEAD"):
+        (path := tmp_path / "app" / name).parent.mkdir(parents=True, exist_ok=True)
+        path.write_text("MAX_NNB: 3")
+    assert rs.load(file).node == old.node
+    (tmp_path / "app" / "data.txt").write_text("new")
+    assert rs.load(file).node != old.node
+    assert (play(old, seed=9).printed, play(file, seed=9).printed) == (["old"], ["new"])
+    (tmp_path / "app" / "data.txt").write_text("x" * 200_000)
+    with pytest.raises(rs.ScenarioError, match="too large to be copied"):
+        rs.load(file)

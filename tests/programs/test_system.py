@@ -1,0 +1,185 @@
+"""The virtual system behaves as the real one, and repeats."""
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+import ringscope as rs
+from ringscope.nodes.programs import life, machine
+
+BOTH_WAYS = Path(__file__).with_name("both_ways.py")
+#: Further interpreters with greenlet, separated as in `PATH`.
+PYTHONS = [sys.executable, *filter(None, os.environ.get("RINGSCOPE_TEST_PYTHONS", "").split(":"))]
+FOREVER = "\nthreading.Event().wait()\n"
+
+
+@pytest.mark.parametrize("python", PYTHONS)
+def test_sockets_threads_and_asyncio_do_what_real_ones_do(write, play, python):
+    real = subprocess.check_output([python, "-W", "ignore", BOTH_WAYS], text=True).splitlines()
+    file = write(f"import both{FOREVER}", f"python = {python!r}", both=BOTH_WAYS.read_text())
+    assert play(file).printed == real
+    assert real[-1] == r"streams_of_asyncio (b'HELLO\n', 6)"
+
+
+CHANCES = """
+    import datetime, secrets, uuid
+    class Plain: pass
+    def work(n):
+        time.sleep(1)
+        print(n, random.random(), random.Random().random(), uuid.uuid4(), secrets.token_hex(2))
+    things = [Plain() for _ in range(20)]
+    print([things.index(one) for one in set(things)], [*{"a", "b", "c"}], datetime.datetime.now())
+    for n in range(4):
+        threading.Thread(target=work, args=[n]).start()
+    threading.Event().wait()
+"""
+
+
+@pytest.mark.parametrize("python", PYTHONS)
+def test_the_seed_decides_all_chance(write, play, python, monkeypatch):
+    file = write(CHANCES, f"python = {python!r}")
+    first = play(file, seed=1).printed
+    monkeypatch.setattr(life, "_TAPE", life._Tape())
+    monkeypatch.setattr(machine, "_MACHINES", {})
+    assert play(file, seed=1).printed == first != play(file, seed=2).printed
+    assert len(first) == 5
+
+
+def test_a_program_that_does_not_repeat_is_told_the_line(write):
+    program = """
+        socket.socket(type=socket.SOCK_DGRAM).sendto(os.getcwd().encode(), ("vm2", 7))
+        threading.Event().wait()
+    """
+    with pytest.raises(rs.ScenarioError, match=r"same run twice: what peer 1 sends at main.py:2"):
+        rs.load(write(program, peers=2))
+
+
+def test_a_run_that_was_played_starts_no_process_again(write, play, monkeypatch):
+    file = write(CHANCES)
+    first = play(file).events
+    monkeypatch.setattr(life, "machine_of", None)
+    assert play(file).events == first
+
+
+def test_only_waiting_takes_time_and_skew_moves_only_the_wall_clock(write, play):
+    program = """
+        wall, steady = time.time(), time.monotonic()
+        time.sleep(2.345)
+        print(round(time.time() - wall, 3), round(time.monotonic() - steady, 3))
+    """
+    assert play(write(program + "    time.sleep(99)"), "AT 5 SKEW 1 BY 10").printed == [
+        "3.345 2.345"
+    ]
+
+
+STREAM = """
+    if sys.argv[1] == "1":
+        server = socket.create_server(("", 80))
+        while True:
+            with server.accept()[0] as connection:
+                print(connection.makefile().read())
+    time.sleep(1)
+    with socket.create_connection(("vm1", 80)) as connection:
+        for n in range(30):
+            connection.sendall(b"%d," % n)
+            time.sleep(0.05)
+    threading.Event().wait()
+"""
+
+
+def test_tcp_delivers_each_byte_once_and_in_order_under_all_faults(write, play):
+    faults = "AT 0 DROP 0.3\nAT 0 DUPLICATE 0.3\nAT 0 DELAY 0-6\nAT 25 CUT FROM 2 TO 1 UNTIL 60"
+    file = write(STREAM, peers=2)
+    for seed in range(12):
+        sent = "".join(f"{n}," for n in range(30))
+        assert play(file, faults, seed=seed, ticks=1500).printed == [sent]
+
+
+def test_a_connection_to_a_peer_that_has_restarted_is_reset(write, play):
+    [error] = play(write(STREAM, peers=2), "AT 25 FAIL 1\nAT 27 RESTART 1").errors
+    assert (error.peer, error.line, error.error[:20]) == (2, 10, "ConnectionResetError")
+
+
+def test_each_peer_has_its_files_which_survive_only_with_keep(write, play, tmp_path):
+    program = """
+        with open("starts", "a") as file:
+            file.write(sys.argv[1])
+        print(open("starts").read(), os.path.isdir("empty"))
+        try:
+            threading.Event().wait()
+        finally:
+            os.remove("starts")
+    """
+    file = write(program, peers=2)
+    (tmp_path / "app" / "empty").mkdir()
+    lines = "AT 30 FAIL 1\nAT 31 RESTART 1 KEEP\nAT 40 FAIL 1\nAT 41 RESTART 1"
+    assert play(file, lines).printed == ["1 True", "2 True", "11 True", "1 True"]
+    assert not (tmp_path / "app" / "starts").exists()
+
+
+def test_peers_may_differ_only_by_their_port(write, play):
+    program = """
+        n = int(sys.argv[1])
+        near, far = (socket.socket(type=socket.SOCK_DGRAM) for _ in "12")
+        near.bind(("localhost", 5000 + n))
+        far.bind(("localhost", 6000 + n))
+        if n == 1:
+            time.sleep(2)
+            for port in (5002, 6002):
+                (asking := socket.socket(type=socket.SOCK_DGRAM)).sendto(b"?", ("127.0.0.1", port))
+                print(*asking.recvfrom(9))
+        for one in (near, far):
+            one.sendto(b"%d" % n, one.recvfrom(9)[1])
+        threading.Event().wait()
+    """
+    printed = play(write(program, "ports = range(5001, 5003)", peers=2)).printed
+    assert printed == ["b'2' ('127.0.0.1', 5002)", "b'2' ('127.0.0.1', 6002)"]
+
+
+def test_it_gets_its_arguments_variables_and_typed_lines(write, play):
+    settings = """
+        command = "python3 -u helper.py & main.py {host} '{ip} x'"
+        hosts, types, leaves = "pc{n:02}.example.org", "join {n}\\nlist", "bye"
+        environment = {"ID": "id{n}"}
+        def view(self): return {"members": []}
+    """
+    program = """
+        print(json.dumps([*sys.argv[1:], os.environ["ID"], socket.gethostname()]))
+        while (line := input()) != "bye":
+            print(line)
+    """
+    played = play(write(program, settings, helper="print(__name__)"), "AT 50 LEAVE 1")
+    helper, given, *typed = played.printed
+    assert json.loads(given) == ["pc01.example.org", "10.0.0.1 x", "id1", "pc01.example.org"]
+    assert (helper, typed) == ("__main__", ["join 1", "list"])
+    assert [one.tick for one in played.events if type(one) is rs.events.PeerLeft] == [50]
+
+
+@pytest.mark.parametrize(("leaves", "printed"), [("", 6), ("leaves = 'bye'", 9)])
+def test_only_a_program_with_a_goodbye_has_time_for_leaving(write, play, leaves, printed):
+    program = "while True: print('up'); time.sleep(1)"
+    assert len(play(write(program, leaves), "AT 55 LEAVE 1").printed) == printed
+
+
+def test_a_loop_that_polls_lets_time_pass_and_keeps_up(write, play):
+    program = """
+        jobs, done = [], []
+        def poll():
+            while True:
+                if jobs:
+                    done.append(jobs.pop())
+        threading.Thread(target=poll).start()
+        time.sleep(1)
+        jobs += range(5000)
+        time.sleep(0.001)
+        x = 1.0
+        while x < 9000:
+            x += 1
+        print(len(done))
+    """
+    played = play(write(program))
+    assert (played.printed, [*played.observed]) == (["5000"], [("polling", "main.py:4")])
