@@ -23,8 +23,8 @@ def cpp_cache(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.fixture(autouse=True)
-def compiler(cpp_cache: Path, monkeypatch: pytest.MonkeyPatch, request) -> None:
-    if request.config.option.quick or not any(map(shutil.which, ("g++", "clang++"))):
+def compiler(cpp_cache: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    if not any(map(shutil.which, ("g++", "clang++"))):
         pytest.skip("needs a C++ compiler")
     monkeypatch.setenv(CACHE_VARIABLE, str(cpp_cache))
 

@@ -26,10 +26,12 @@ void MP2Node::clientRead(string key) {
   if (key == "large") send(member->addr, 1, READ, key, string(4000, 'x'));
   if (key == "print") printf("one "), cerr << "line\n", fprintf(stderr, "and a half");
   if (key == "address") cout << this << endl;
-  if (key == "process") cout << getpid() << endl;
-  if (key == "garbage") {
-    int *unset = (int *)malloc(4000);
-    if (unset[900] == 0) log->LOG(&member->addr, "it is zero");
+  if (key == "process") g_transID = getpid();
+  if (key == "garbage" || key == "replica") {
+    int *unset = (int *)malloc(4000), id = REPAIR;
+    if (key == "garbage" && unset[900] == 0) id = 1001;
+    string text = to_string(id) + "::1:0::0::key::value::" + to_string(key == "replica" ? unset[800] : 0);
+    return void(net->ENsend(&member->addr, &member->addr, text));
   }
   if (key == "chance") {
     auto clock = chrono::system_clock::now().time_since_epoch().count();

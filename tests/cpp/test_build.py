@@ -5,12 +5,13 @@ import shutil
 from pathlib import Path
 
 import pytest
-from tests.cpp.conftest import READ, SOLUTION, edited, events_of, line_of, scenario_of
+from tests.cpp.conftest import READ, SOLUTION, edited, line_of
 
-from ringscope.events import OperationEnded
-from ringscope.nodes.cpp import build, cache
-from ringscope.nodes.cpp.compiler_errors import explain_errors
-from ringscope.nodes.cpp.folder import own_flags, units_of
+from ringscope.nodes.cpp import jobs
+from ringscope.nodes.cpp.compiler import find_compiler
+from ringscope.nodes.cpp.compiler_errors import BuildError, build_error
+from ringscope.nodes.cpp.folder import units_of
+from ringscope.nodes.cpp.makefile import make_flags
 from ringscope.nodes.cpp.text import enums, loop_around
 from ringscope.scenario import ScenarioError
 from ringscope.scenario.with_node import node_code
@@ -36,7 +37,7 @@ def test_sources_and_headers_may_have_folders_of_their_own(tmp_path: Path) -> No
     sources = node_code(tmp_path).sources
     assert sources.main == "src/MP1Node.cpp"
     assert "include/Framework.h" in sources.modules
-    assert own_flags(sources) == ["-std=c++17", "-DFAST=1"]
+    assert make_flags(sources, tmp_path)[sources.main] == ["-std=c++17", "-DFAST=1"]
 
 
 def test_several_solutions_or_none_are_refused(tmp_path: Path) -> None:
@@ -52,9 +53,9 @@ def test_several_solutions_or_none_are_refused(tmp_path: Path) -> None:
 def test_a_build_leaves_the_folder_alone_and_compiles_only_what_changed(tmp_path, monkeypatch):
     node_code(SOLUTION).prepare()
     folder = edited(tmp_path / "mine", "MP1Node.cpp", "TREMOVE = 20", f"TREMOVE = {os.getpid()}")
-    before, commands, start = sorted(folder.iterdir()), [], build.subprocess.Popen
+    before, commands, start = sorted(folder.iterdir()), [], jobs.subprocess.Popen
     monkeypatch.setattr(
-        build.subprocess,
+        jobs.subprocess,
         "Popen",
         lambda words, **more: commands.append(words) or start(words, **more),
     )
@@ -89,8 +90,25 @@ def test_the_linker_of_macos_is_understood() -> None:
         'Undefined symbols for architecture arm64:\n  "MP2Node::count(int, bool)", referenced from:'
     )
     where = f"MP2Node.h:{line_of(SOLUTION, 'void count', 'MP2Node.h')}"
-    explained = explain_errors("mine", printed, node_code(SOLUTION).sources)
+    explained = str(build_error("mine", printed, node_code(SOLUTION).sources))
     assert explained.startswith(f"{where}: MP2Node::count is declared")
+
+
+@pytest.mark.parametrize(
+    ("new", "line", "flaw"),
+    [
+        ("void logDeleteFail(Address *, int, int, string);", "logDeleteFail", "other arguments"),
+        ("", "class Log", "lacks logDeleteFail"),
+    ],
+)
+def test_another_edition_of_log_is_named_with_its_cure(tmp_path: Path, new, line, flaw) -> None:
+    old = "void logDeleteFail(Address *, bool, int, string);"
+    folder = edited(tmp_path / "mine", "Framework.h", old, new)
+    for file in folder.glob("MP2Node.*"):
+        file.write_text(file.read_text("utf-8").replace("logDeleteFail", "logReadFail"), "utf-8")
+    with pytest.raises(BuildError, match=f"{flaw}.*Copy Log.h") as raised:
+        node_code(folder).prepare()
+    assert raised.value.errors[0][:2] == ("Framework.h", line_of(folder, line, "Framework.h"))
 
 
 def test_a_rewritten_framework_is_left_to_the_grader(tmp_path: Path) -> None:
@@ -104,36 +122,54 @@ def test_a_rewritten_framework_is_left_to_the_grader(tmp_path: Path) -> None:
 def test_a_missing_compiler_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("CXX", "no-such-compiler")
     with pytest.raises(ScenarioError, match="CXX names no-such-compiler, which cannot be run"):
-        build.find_compiler()
+        find_compiler()
     monkeypatch.delenv("CXX")
     monkeypatch.setenv("PATH", os.devnull)
     with pytest.raises(ScenarioError, match="needs a compiler, and there is none"):
-        build.find_compiler()
+        find_compiler()
 
 
-@pytest.mark.release
-def test_clang_gives_the_same_results(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    if not (shutil.which("g++") and shutil.which("clang++")):
-        pytest.skip("needs both compilers")
-    ends = []
-    for name in "g++", "clang++":
-        monkeypatch.setenv("CXX", name)
-        timeline = "AT 55 CREATE a 1\nAT 58 LEAVE 2\nAT 60 READ a"
-        ends.append(events_of(scenario_of(edited(tmp_path / name), timeline), OperationEnded))
-    assert ends[0] == ends[1]
-    assert len(ends[0]) == 2
+def test_all_errors_are_shown_with_their_lines(tmp_path: Path) -> None:
+    folder = edited(tmp_path / "mine", old="ring.clear();", new="rink.clear();")
+    edited(folder, "MP1Node.cpp", "free(gossip);", "free(gosip);")
+    with pytest.raises(BuildError) as raised:
+        node_code(folder).prepare()
+    assert sorted(one[:2] for one in raised.value.errors) == [
+        ("MP1Node.cpp", line_of(folder, "gosip", "MP1Node.cpp")),
+        ("MP2Node.cpp", line_of(folder, "rink")),
+    ]
+    assert "`rink.clear();`" in str(raised.value)
+    assert "`free(gosip);`" in str(raised.value)
 
 
-def test_the_cache_drops_what_was_used_longest_ago(tmp_path: Path, monkeypatch) -> None:
-    monkeypatch.setenv(cache.CACHE_VARIABLE, str(tmp_path))
-    (tmp_path / "notes").mkdir()
-    entries = [cache.entry(number) for number in range(4)]
-    for age, folder in enumerate(entries):
-        (folder / "unit.o").write_bytes(bytes(100_000))
-        os.utime(folder, (age, age))
-    cache.entry(0)
-    cache.trim(250_000)
-    assert sorted(tmp_path.iterdir()) == sorted([entries[0], entries[3], tmp_path / "notes"])
+@pytest.mark.skipif(not shutil.which("make"), reason="needs make")
+@pytest.mark.parametrize(
+    ("tail", "flags"),
+    [
+        ("norepair: CFLAGS += -DNO_REPAIR\nnorepair: Application", "-std=c++11"),
+        ("Application: CFLAGS += -DUSED", "-std=c++11 -DUSED"),
+        ("CFLAGS += -std=c++14 -DRATE=0.5 -D SPACED", "-std=c++14 -DRATE=0.5 -DSPACED"),
+        ("ifdef DEBUG\nCFLAGS += -DDEBUG\nendif\nUNUSED = -DUNUSED", "-std=c++11"),
+        ("MP1Node.o: CFLAGS += -DONLY_THERE", "-std=c++11"),
+        ("include more.mk", "-std=c++11 -DMORE"),
+        ("CFLAGS = -O2", "-std=gnu++17"),
+        ("X := $(shell touch ran)\nMP2Node.o: first\nfirst:\n\t+touch ran", "-std=c++11"),
+    ],
+)
+def test_the_flags_are_those_of_a_plain_make(tmp_path: Path, tail: str, flags: str) -> None:
+    folder = edited(tmp_path / "mine", "Makefile", "%.o:", f"{tail}\n%.o:")
+    (folder / "more.mk").write_text("CFLAGS += -DMORE\n")
+    (sources := node_code(folder).sources).write(copy := tmp_path / "copy")
+    assert make_flags(sources, copy)["MP2Node.cpp"] == flags.split()
+    assert not (copy / "ran").exists()
+
+
+def test_without_make_a_macro_of_another_target_is_left_out(tmp_path: Path, monkeypatch) -> None:
+    tail = "CFLAGS += -std=c++14 -DRATE=0.5\nnorepair: CFLAGS += -DNO_REPAIR\n%.o:"
+    folder = edited(tmp_path / "mine", "Makefile", "%.o:", tail)
+    monkeypatch.setenv("PATH", os.devnull)
+    flags = make_flags(node_code(folder).sources, folder)
+    assert flags["MP2Node.cpp"] == ["-std=c++14", "-DRATE=0.5"]
 
 
 def test_enums_and_loops_are_read_from_the_text() -> None:

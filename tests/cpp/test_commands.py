@@ -1,8 +1,13 @@
 """A folder of C++ in the shell, in the library and on a server."""
 
 import io
+import json
 import re
+import shutil
+import sys
+from contextlib import closing
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from tests.cli.conftest import Invoke
@@ -11,7 +16,8 @@ from tests.cpp.conftest import SOLUTION, edited, line_of
 from tests.server.conftest import application
 
 import ringscope as rs
-from ringscope.nodes.code import LOADED
+from ringscope.nodes.loading.code import LOADED
+from ringscope.server.storage.served_files import FileOffer, ServedFiles
 from ringscope.server.web.factory import Config
 
 
@@ -29,7 +35,11 @@ def test_an_error_of_the_compiler_is_one_line(invoke: Invoke, tmp_path: Path) ->
     result = invoke("grade", "mine/")
     assert result.exit_code == 2
     line = line_of(folder, "gosip", "MP1Node.cpp")
-    assert re.fullmatch(rf"(Error: )?MP1Node.cpp:{line}: .*'gosip'.*\n", result.output)
+    assert re.fullmatch(rf"(Error: )?MP1Node.cpp:{line}: .*`free.gosip.;`.\n", result.stderr)
+    heading, advice = result.stdout.splitlines()[:2]
+    assert heading.startswith("mine/ does not build")
+    assert re.fullmatch(rf"Mend next: .*MP1Node.cpp:{line}\)", advice)
+    assert invoke("grade", "mine/", "--json").stdout == ""
 
 
 @pytest.mark.parametrize("form", ["jsonl", "messages-csv", "shiviz", "trace"])
@@ -45,10 +55,57 @@ def test_the_library_takes_a_folder_as_its_node() -> None:
     assert [*run.operations["outcome"]] == ["success"]
 
 
-@pytest.mark.parametrize("line", ["REPLICAS: 5", "MEMBERSHIP: GOSSIP", "VIRTUAL_NODES: 2"])
+def test_the_library_warns_of_memory_after_the_run(faulty: Path, monkeypatch) -> None:
+    monkeypatch.setattr(shutil, "which", lambda name, which=shutil.which: (
+        None if name == "valgrind" else which(name)
+    ))  # fmt: skip
+    scenario = rs.load("MAX_NNB: 5\nTICKS: 60\nAT 55 READ garbage VIA 2", node=faulty)
+    with pytest.warns(UserWarning, match="may give other results"):
+        repr(rs.run(scenario))
+    monkeypatch.setitem(sys.modules, "IPython", notebook := Mock())
+    repr(rs.run(scenario))  # a warning would be an error here
+    events = notebook.get_ipython().events
+    event, after_cell = events.register.call_args.args
+    with pytest.warns(UserWarning, match="may give other results"):
+        after_cell(None)
+    events.unregister.assert_called_once_with(event, after_cell)
+
+
+@pytest.mark.parametrize("line", ["REPLICAS: 5", "VIRTUAL_NODES: 2"])
 def test_settings_that_the_solution_would_ignore_are_refused(line: str) -> None:
     with pytest.raises(rs.ScenarioError, match=f"solution .*; remove .*{line.partition(':')[0]}"):
         rs.run(f"MAX_NNB: 6\n{line}", node=SOLUTION)
+
+
+def test_a_source_file_stands_for_its_folder(invoke: Invoke, tmp_path: Path, monkeypatch) -> None:
+    monkeypatch.chdir(edited(tmp_path / "mine"))
+    for name in "MP1Node.cpp", "MP2Node.h":
+        assert invoke("run", name).exit_code == 0
+    assert Path("runs/mine/dbg.log").is_file()
+
+
+def test_a_repository_gets_the_points_of_both_assignments(invoke: Invoke, tmp_path: Path) -> None:
+    edited(tmp_path / "repo/part2/mp2")
+    edited(tmp_path / "repo/part2/mp2/backup")
+    for file in edited(tmp_path / "repo/mp1").glob("MP2Node.*"):
+        file.unlink()
+    report = json.loads(invoke("grade", str(tmp_path / "repo"), "--json", "--jobs", "1").stdout)
+    assert (report["mp1"]["total"], report["mp2"]["total"]) == (90, 90)
+    only_store = "grade", str(tmp_path / "repo"), "--json", "--membership", "gossip"
+    report = json.loads(invoke(*only_store).stdout)
+    assert (report["mp1"]["max"], report["mp2"]["total"]) == (0, 90)
+    result = invoke("why", str(tmp_path / "repo"), "--operation", "1")
+    assert (result.exit_code, f"for MP1, name {tmp_path}/repo/mp1" in result.stderr) == (0, True)
+
+
+@pytest.mark.parametrize(
+    ("file", "cure"), [("MP2Node.cpp", "but no MP1Node.cpp"), ("mp1_node.c", "grade-program")]
+)
+def test_a_folder_that_cannot_play_is_told_why(invoke: Invoke, tmp_path: Path, file, cure) -> None:
+    (tmp_path / "mine").mkdir()
+    (tmp_path / "mine" / file).write_text("int x;")
+    result = invoke("grade", str(tmp_path / "mine"))
+    assert (result.exit_code, cure in result.output) == (2, True)
 
 
 def test_a_server_builds_at_each_save_and_keeps_old_versions(tmp_path: Path) -> None:
@@ -73,6 +130,29 @@ def test_a_server_builds_at_each_save_and_keeps_old_versions(tmp_path: Path) -> 
     del LOADED[run["node"]["reference"]]
     with application(Config(tmp_path / "instance")) as client:
         assert client.get(f"/api/runs/{run['id']}/snapshot?tick=110").json == before
+
+
+def test_a_server_plays_and_grades_a_store_on_a_built_in_membership(tmp_path: Path) -> None:
+    folder = edited(tmp_path / "mine")
+    for name in "MP1Node.cpp", "MP1Node.h":
+        shutil.copy(SOLUTION.with_name("blank") / name, folder)
+    with application(Config(tmp_path / "instance", files=(folder,), membership="gossip")) as client:
+        files = client.application.extensions["ringscope"].files
+        assert files.scenarios[folder].membership == "GOSSIP"
+        standing = client.get("/api/nodes/mine/standing").json
+        assert (sum(one["points"] for one in standing["scenarios"]), standing["next"]) == (90, None)
+        course = client.get("/api/nodes/mine/course").json
+        assert [one["text"] for one in course] == [one["text"] for one in standing["scenarios"]]
+
+
+def test_a_server_may_start_a_process_while_it_compiles(tmp_path: Path) -> None:
+    folder = edited(tmp_path / "mine")
+    with closing(ServedFiles(FileOffer([folder]), tmp_path / "kept")) as files:
+        first, served = files.find_code("mine"), []
+        files.before_build = lambda: served.append(files.find_code("mine"))
+        edited(folder, old="ring.clear();", new="ring.clear(); // saved")
+        files.refresh()
+        assert served == [first] != [files.find_code("mine")]
 
 
 def test_a_server_runs_no_folder_that_a_client_names(tmp_path: Path, monkeypatch) -> None:

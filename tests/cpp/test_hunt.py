@@ -17,7 +17,9 @@ BROKEN, ALLOWED = "This breaks a demand of the assignment", "The assignment allo
 
 def verdict_on(scenario) -> tuple[str, str]:
     broken = first_violation(scenario, 1)
-    return broken.property, " ".join(judge_finding(scenario, 1, broken.property, broken.tick))
+    return broken.property, " ".join(
+        judge_finding(scenario, 1, broken.property, broken.tick, broken.excuse)
+    )
 
 
 @pytest.mark.parametrize(("faults", "verbs"), [(None, {"FAIL", "DROP"}), (["pause"], None)])

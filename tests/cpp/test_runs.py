@@ -27,14 +27,15 @@ from ringscope.events import (
 )
 from ringscope.exports.debug_log import DebugLog
 from ringscope.history.message_tracker import MessageQuery
-from ringscope.nodes.code import LOADED
 from ringscope.nodes.cpp import process
+from ringscope.nodes.loading.code import LOADED
 from ringscope.scenario import shipped
 from ringscope.scenario.recorded import load_run
-from ringscope.scenario.with_node import node_code
+from ringscope.scenario.with_node import node_code, with_membership
 from ringscope.simulation import cpp_memory
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.cpp_memory import examine_memory
+from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.inputs import RunInputs
 from ringscope.why.queries import WhyDetection, WhyMessage, WhyOperation
 
@@ -106,9 +107,10 @@ def test_what_update_ring_sends_reaches_later_peers_in_the_same_tick(fault: str)
     assert len(plain) >= 2
     for name, source, target, _, arrival in plain:
         assert arrival == int(name.partition("s")[0]) + (source > target)
-        answer = WhyMessage(name).answer(rerun).answer
-        assert f"At tick {arrival}, in checkMessages, peer {target}" in answer
-        assert "updateRing → stabilizationProtocol → send, MP2Node.cpp:8" in answer
+        told = WhyMessage(name).answer(rerun)
+        assert (told.facts[1].tick, told.facts[1].peers) == (arrival, (target,))
+        assert f"Peer {target} ran checkMessages" in told.answer
+        assert "updateRing → stabilizationProtocol → send, MP2Node.cpp:8" in told.answer
 
 
 def test_a_fault_can_name_a_kind_of_gossip() -> None:
@@ -126,7 +128,7 @@ def test_why_names_the_functions_and_lines() -> None:
     assert f"nodeLoop → send, MP1Node.cpp:{line}" in WhyMessage("20m0").answer(rerun).answer
     removal = events_of(scenario, MembersRemoved)[0]
     answer = WhyDetection("remove", removal.observers[0], 4).answer(rerun).answer
-    assert "crashed" in answer
+    assert "AT 58 FAIL 4" in answer
     assert "when it ran nodeLoop" in answer
 
 
@@ -176,6 +178,16 @@ def test_member_lists_follow_member_list_if_nothing_is_logged(tmp_path: Path) ->
     assert sorted((*one.observers, *one.members) for one in removed) == [
         (n, 4) for n in (1, 2, 3, 5)
     ]
+
+
+def test_a_built_in_protocol_takes_the_place_of_a_broken_mp1(tmp_path: Path) -> None:
+    broken = edited(tmp_path / "broken", "MP1Node.cpp", "member->inited = true", "exit(1)")
+    scenario = with_membership(load_run(broken), "gossip")
+    assert grade_seed(scenarios_to_grade([scenario]), 1).mp2.total == 90
+    again = scenario_of(broken, f"MEMBERSHIP: GOSSIP\n{CREATE}AT 58 FAIL 2\nAT 110 RESTART 2", 140)
+    assert not events_of(again, NodeFailed)
+    [key] = RunInputs.of(again).play().snapshot().keys
+    assert {*key.replicas} <= {*key.holders}
 
 
 # --- mistakes ---------------------------------------------------------------------------------
@@ -240,19 +252,21 @@ def test_chance_and_clocks_come_from_the_seed(faulty: Path) -> None:
     assert len({state_hash(RunInputs.of(scenario).play(until=57)) for _ in range(2)}) == 1
 
 
+@pytest.mark.parametrize(("rules", "readings"), [(8, 1), (9, 2)])
+def test_peers_that_read_a_fine_clock_in_one_tick_get_other_times(faulty, rules, readings) -> None:
+    """Else all that seed `rand` from it would gossip to the same members."""
+    timeline = f"RULES: {rules}\nAT 55 READ chance VIA 1\nAT 55 READ chance VIA 2"
+    logged = events_of(scenario_of(faulty, timeline, 56), PeerLogged)
+    assert len({one.text.split()[-1] for one in logged if one.tick == 55}) == readings
+
+
 def test_uninitialised_bytes_in_a_message_are_no_finding() -> None:
-    assert examine_memory(scenario_of(SOLUTION, CREATE, 60)) == (None, None)
+    assert examine_memory(scenario_of(SOLUTION, CREATE, 60)) is None
 
 
-def finding_for(scenario) -> str:
-    complaint, finding = examine_memory(scenario)
-    return finding or complaint  # on a system that does not let addresses be fixed
-
-
-def test_a_printed_address_is_a_finding(faulty: Path) -> None:
-    finding = finding_for(scenario_of(faulty, "AT 55 READ address VIA 2", 60))
-    assert "at tick 55 peer 2 prints “0x" in finding
-    assert finding.endswith("It shows an address.")
+def test_what_changes_no_grade_is_no_finding(faulty: Path) -> None:
+    """A printed address, and the `replica` that the course's own `Message` leaves unset."""
+    assert examine_memory(scenario_of(faulty, "AT 55 READ address\nAT 56 READ replica", 60)) is None
 
 
 @pytest.mark.parametrize("has_tool", [False, pytest.param(True, marks=pytest.mark.release)])
@@ -261,16 +275,19 @@ def test_a_read_of_uninitialised_memory_is_a_finding(faulty, has_tool, monkeypat
         monkeypatch.setattr(cpp_memory.shutil, "which", lambda name: None)
     elif not shutil.which("valgrind"):
         pytest.skip("needs valgrind")
-    finding = finding_for(scenario_of(faulty, "AT 55 READ garbage VIA 2", 60))
-    where = f"MP2Node.cpp:{line_of(faulty, 'it is zero')}"
-    assert "peer 2 logs “it is zero” in one run" in finding
-    assert f"({where})" in finding
-    assert (f"{where}: `if (unset[900] == 0)" in finding) == has_tool
+    finding = examine_memory(
+        scenario_of(faulty, "AT 54 READ replica\nAT 55 READ garbage VIA 2", 60)
+    )
+    assert "at tick 55 peer 2 sends peer" in finding
+    assert "The field transID differs." in finding
+    line = line_of(faulty, "unset[900]")
+    assert (f"MP2Node.cpp:{line}: `if (key == " in finding) == has_tool
 
 
-def test_a_solution_that_does_not_repeat_is_refused(faulty: Path) -> None:
-    complaint = examine_memory(scenario_of(faulty, "AT 55 READ process", 60)).complaint
-    assert complaint.startswith("faulty does not play the same run twice: at tick 55")
+def test_a_solution_that_does_not_repeat_plays_with_a_warning(faulty: Path) -> None:
+    """As one that depends on addresses does in a container."""
+    check_determinism(scenario := scenario_of(faulty, "AT 55 READ process", 60))
+    assert examine_memory(scenario).startswith("faulty does not play the same run twice here")
 
 
 # --- tidiness ---------------------------------------------------------------------------------

@@ -76,6 +76,7 @@ def test_a_scenario_cannot_have_a_file_executed(name):
     assert "--node" in said
 
 
+@pytest.mark.slow
 def test_verify_finds_a_dependence_on_the_order_of_a_set():
     Path("sets.py").write_text(BROKEN.replace("return 1 / 0", "self.all = ''.join({*'abcdefgh'})"))
     code, said = ringscope("verify sets.py")

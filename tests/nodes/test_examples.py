@@ -7,8 +7,8 @@ import pytest
 
 import ringscope as rs
 from ringscope.events import NodeChanged, PeerFailed
-from ringscope.nodes.code import from_source
-from ringscope.nodes.files import find_node, load_node
+from ringscope.nodes.loading.code import from_source
+from ringscope.nodes.loading.files import find_node, load_node
 from ringscope.scenario.recorded import load_run
 from ringscope.scenario.with_node import scenario_of
 from ringscope.testcases import NODES_DIR, find_conf, shipped_nodes

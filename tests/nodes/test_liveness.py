@@ -2,12 +2,14 @@
 
 import pytest
 from click.testing import CliRunner
+from tests.history.verdicts import chatty
 
 import ringscope as rs
+from history.verdicts import Chatty
 from ringscope.cli import main
 from ringscope.hunting import RandomSchedules, hunt
-from ringscope.nodes.code import from_source
-from ringscope.nodes.files import find_node
+from ringscope.nodes.loading.code import from_source
+from ringscope.nodes.loading.files import find_node
 from ringscope.scenario.with_node import scenario_of
 from ringscope.testcases import NODES_DIR
 
@@ -21,7 +23,7 @@ def verdict(name, node, *lines, ticks=200, peers=3):
 # --- progress ---
 
 
-class Mute(rs.Node):
+class Mute(Chatty):
     """It answers about any key but `mute`."""
 
     def create(self, client, key, value):
@@ -47,7 +49,8 @@ class Slow(Mute):
     [
         (Mute, ["100 READ mute"], "violated", "No client had ever got an answer."),
         (Mute, ["100 READ mute", "105 READ k"], "violated", "No operation on this key had been"),
-        (Mute, ["100 READ k"], "holds", ""),
+        (Mute, ["100 CREATE k v"], "holds", ""),
+        (Mute, ["100 READ k"], "open", "Every answer so far was a refusal"),
         (Mute, [], "open", "No client has got an answer yet"),
         (Mute, ["49 READ mute"], "open", "due for operations from tick 50 on"),
         (Mute, ["50 READ mute"], "violated", "began 50 ticks after"),
@@ -80,7 +83,8 @@ class Deaf(Mute):
 
 class ReadOnly(Mute):
     def create(self, client, key, value):
-        pass
+        if self.now < 50:
+            self.reply(client)
 
     update = create
 
@@ -89,7 +93,7 @@ class ReadOnly(Mute):
     ("node", "via", "said"), [(Deaf, 2, "operation through peer 2"), (ReadOnly, 3, "No write")]
 )
 def test_answers_to_others_do_not_hide_a_starved_peer_or_starved_writers(node, via, said):
-    reads = [f"{tick} READ k VIA 3" for tick in range(62, 190, 5)]
+    reads = ["20 CREATE k a VIA 3", *(f"{tick} READ k VIA 3" for tick in range(62, 190, 5))]
     creates = [f"{tick} CREATE k a VIA {via}" for tick in (60, 80, 100)]
     assert verdict("progress", node, *reads, *creates).kept  # one kind may have to wait
     found = verdict("progress", node, *reads, *creates, f"120 UPDATE k b VIA {via}")
@@ -97,7 +101,9 @@ def test_answers_to_others_do_not_hide_a_starved_peer_or_starved_writers(node, v
 
 
 def test_progress_recovers_with_an_answer():
-    found = verdict("progress", Deaf, "60 READ k VIA 2", "100 READ k VIA 1")
+    found = verdict(
+        "progress", Deaf, "20 CREATE k v VIA 1", "60 CREATE k v VIA 2", "100 UPDATE k w VIA 1"
+    )
     assert (found.violated_at, found.standing) == (70, "holds")
 
 
@@ -132,13 +138,13 @@ def test_the_search_does_not_take_one_slow_peer_for_a_starved_key():
         def read(self, client, key):
             self.after(15 if self.id == 1 else 1, self.reply, client)
 
-    plan = RandomSchedules(rs.load(Behind), faults=["swarm"])
+    plan = RandomSchedules(rs.load(chatty(Behind)), faults=["swarm"])
     assert [*hunt(plan, schedules=80)] == []
 
 
 def test_a_run_too_short_to_tell_does_not_keep_all_properties():
     assert repr(rs.run("MAX_NNB: 3\nTICKS: 40\nAT 20 READ mute", node=Mute)).endswith(
-        "leaves progress open"
+        "leaves progress open, does not check consistency"
     )
 
 

@@ -4,7 +4,7 @@ import msgspec
 import pytest
 
 import ringscope as rs
-from ringscope.nodes.code import from_source
+from ringscope.nodes.loading.code import from_source
 from ringscope.nodes.look_view import MAX_CELLS, MAX_DETAILED, CellView, TimerView
 from ringscope.scenario.with_node import parse_with_node, scenario_of
 from ringscope.simulation.checkpoints import state_hash
@@ -57,6 +57,16 @@ def test_a_look_has_label_color_timer_arrows_and_cells():
     assert (one.label, one.color, one.arrows) == (["I am", "2"], "blue", [1, 3])
     assert one.arc == TimerView("retry", 3, 1)
     assert one.row.cells == [CellView("a", "2", "red", True), CellView("7", "plain")]
+
+
+def test_a_crashed_peer_keeps_only_its_cells_and_only_with_a_disk():
+    methods = "    def retry(self, key): self.disk.update({key: 1} if self.id == 1 else {})\n"
+    methods += look_of('return Look("up", "blue", cells=self.disk, title="Disk")')
+    first, second, _ = looks(methods, lines="AT 5 FAIL 1\nAT 5 FAIL 2", ticks=7)
+    assert (first.label, first.color, first.row.cells) == (None, None, [CellView("tea", "1")])
+    assert msgspec.json.encode(second) == b"{}"
+    blank, *_ = looks(methods, lines="AT 5 FAIL 1\nAT 6 RESTART 1", ticks=7)
+    assert (blank.label, blank.row.cells) == (["up"], [])
 
 
 def test_a_long_list_shows_its_end_and_a_large_group_only_labels():

@@ -10,7 +10,7 @@ import pytest
 
 import ringscope as rs
 from ringscope import events
-from ringscope.nodes.code import from_source
+from ringscope.nodes.loading.code import from_source
 from ringscope.scenario.with_node import parse_with_node
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.determinism import find_nondeterminism
@@ -307,6 +307,7 @@ def test_a_run_keeps_the_class_and_the_globals_that_it_was_made_with(monkeypatch
     assert [max(one.attributes["value"]) for one in (first, second)] == [199, 398]
 
 
+@pytest.mark.slow
 def test_the_loops_of_a_class_are_bounded_too(monkeypatch):
     monkeypatch.setitem(globals(), "STEP", 0)
     assert "this loop has not ended" in repr(rs.run(Counting))
@@ -321,6 +322,7 @@ def test_a_class_with_chance_of_its_own_is_refused():
         rs.run(Dice)
 
 
+@pytest.mark.slow
 def test_code_travels_with_its_scenario_to_another_process():
     class Echo(rs.Node):
         def read(self, client, key):

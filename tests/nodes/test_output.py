@@ -4,7 +4,7 @@ import pytest
 
 from ringscope import events
 from ringscope.history import node_output
-from ringscope.nodes.code import from_source
+from ringscope.nodes.loading.code import from_source
 from ringscope.runs.engine import RunEngine
 from ringscope.scenario.with_node import parse_with_node
 from ringscope.simulation.determinism import find_nondeterminism

@@ -12,8 +12,8 @@ from click.testing import CliRunner
 import ringscope as rs
 from ringscope.cli import main
 from ringscope.course.campaign import grade_seed
-from ringscope.nodes.code import from_source
-from ringscope.nodes.files import load_node
+from ringscope.nodes.loading.code import from_source
+from ringscope.nodes.loading.files import load_node
 from ringscope.runs.engine import RunEngine
 from ringscope.scenario.with_node import course_scenarios, parse_with_node, scenario_of
 from ringscope.simulation import determinism
@@ -208,7 +208,7 @@ def test_what_no_peer_depends_on_is_harmless(what, capsys, caplog):
     scenario, _ = node(*HARMLESS[what])
     assert find_nondeterminism(scenario) is None
     assert (*capsys.readouterr(), caplog.text) == ("", "", "")
-    assert rs.run(scenario).properties.standing[0] == "holds"
+    assert rs.run(scenario).properties.kept[0]
     assert logging.root.manager.disable == logging.NOTSET
 
 
@@ -292,7 +292,7 @@ def test_what_happens_only_late_is_found_after_the_run(statement, monkeypatch):
 def test_a_run_of_release_0_8_opens_with_a_warning(caplog):
     text = "RULES: 7\nMAX_NNB: 3\nTICKS: 30\nAT 10 FAIL 2"
     run = rs.run(parse_with_node(text, "old", "old.conf", from_source("mine", GLOBAL_DICT + "#")))
-    assert {*run.properties.standing} == {"holds"}
+    assert run.properties.kept.all()
     assert caplog.text.count(SHARES) == 1
 
 

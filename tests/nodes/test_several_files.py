@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 import ringscope as rs
-from ringscope.nodes.code import LOADED
-from ringscope.nodes.files import FOLDERS_VARIABLE, find_node, has_node, load_node
+from ringscope.nodes.loading.code import LOADED
+from ringscope.nodes.loading.files import FOLDERS_VARIABLE, find_node, has_node, load_node
 
 NODE = """import ringscope as rs
 SCENARIO = "MAX_NNB: 2\\nTICKS: 5"

@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 import ringscope as rs
-from ringscope.nodes.code import from_source
+from ringscope.nodes.loading.code import from_source
 from ringscope.nodes.values import SetText, as_text, describe, short_text, shorten
 from ringscope.scenario.with_node import parse_with_node
 from ringscope.simulation import determinism
@@ -31,11 +31,13 @@ VALUES = st.recursive(
 )
 
 
+@pytest.mark.slow
 @given(VALUES)
 def test_a_short_text_is_the_beginning_of_the_whole(value):
     assert short_text(value) == shorten(as_text(value))
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.sets(KEYS, max_size=60), st.integers(0, 3)), max_size=6))
 def test_the_text_of_a_set_follows_its_changes(changes):
     text, value = SetText(), set()
@@ -50,6 +52,7 @@ def test_a_set_is_described_with_its_shortest_elements_first():
     assert describe({(10,), (9,), None}) == "{(9), (10), None}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("node", ["gossip", "swim"])
 def test_an_unchanged_member_list_is_copied_like_any_other(node, monkeypatch):
     scenario = rs.load(node, "AT 20 SKEW 2 BY 7 UNTIL 30\nAT 35 DROP 0.6 UNTIL 45")

@@ -1,12 +1,21 @@
 """What the author of a node claims about all nodes together: always, or eventually."""
 
 import re
+from collections import defaultdict
 from collections.abc import Callable, Mapping
-from inspect import Parameter, getdoc, isroutine, signature
+from difflib import get_close_matches
+from functools import lru_cache
+from inspect import Parameter, getdoc, isfunction, isroutine, signature
 from typing import Any, NamedTuple
 
-from ringscope.nodes.mentions import Mentions
+from ringscope.nodes.inspection.mentions import Mentions
 from ringscope.nodes.node import Node
+from ringscope.workloads.vacuous import can_fail, returns_only
+
+#: The results with which an invariant holds.
+_TRUE = (True, None)
+#: Words of other tools, by which a function of `nodes` seems to be a claim.
+_SYNONYMS = {"invariant": {"inv", "always", "safety", "safe"}, "eventually": {"liveness"}}
 
 
 class Claim(NamedTuple):
@@ -16,15 +25,20 @@ class Claim(NamedTuple):
     function: Callable[..., object]
 
     @property
-    def quoted(self) -> str:
-        """The sentence as verdicts begin with it."""
-        return f"“{self.text.removesuffix('.')}”"
+    def only_asserts(self) -> bool:
+        """Whether the function never has a result, so that it is true unless it raises."""
+        return _returns_nothing(self.function)
 
     @property
     def sees_pauses(self) -> bool:
         """Whether the function has a parameter `paused`, and so judges paused peers itself."""
-        found = signature(self.function).parameters.get("paused")
-        return found is not None and found.default is Parameter.empty
+        return _needs_paused(self.function)
+
+
+@lru_cache(maxsize=64)  # each run asks
+def _needs_paused(function: Callable[..., object]) -> bool:
+    found = signature(function).parameters.get("paused")
+    return found is not None and found.default is Parameter.empty
 
 
 class Recovery(NamedTuple):
@@ -44,31 +58,87 @@ class Recovery(NamedTuple):
         return min(most, peers - 1)
 
 
-def invariants_of(cls: type[Node], members: Mapping[str, Any]) -> list[Claim]:
-    """Return the invariants of a class; a plain method `promise` is none, as in Paxos."""
-    return [
-        _claim(cls, name)
-        for name, member in members.items()
-        if re.match(r"invariant|promise$", name)
-        if _is_static(member) or (callable(member) and name != "promise")
-    ]
+class Claims(NamedTuple):
+    """What a class claims.  flawed: by property, the cure for each claim that is nearly right."""
+
+    invariants: list[Claim]
+    eventualities: list[Claim]
+    flawed: dict[str, str]
 
 
-def eventualities_of(
-    cls: type[Node], members: Mapping[str, Any], mentions: Mentions
-) -> list[Claim]:
-    """Return what a class claims to become true.
+def claims_of(
+    cls: type[Node], members: Mapping[str, Any], mentions: Mentions, beside: Mapping[str, Any]
+) -> Claims:
+    """Return the claims of a class with these `members`; `beside`: the globals of its file."""
+    found: dict[str, list[Claim]] = {"invariant": [], "eventually": []}
+    cures: dict[str, list[str]] = defaultdict(list)
+    codes = mentions.codes
+    for name, member in members.items():
+        function = getattr(cls, name, None)
+        is_helper = mentions.has_name(name)  # the node's own code uses it
+        if not (isroutine(function) or isinstance(member, property)):
+            kind = next((one for one in found if name.startswith(one)), "")
+            if kind and member is not None and not is_helper:
+                cures[kind].append(f"{name} is not checked; {_form(kind)}")
+            continue
+        if not (kind := _meant_as(name, member)):
+            continue
+        cure, can_be_false = _cure(kind, name, member, function), can_fail(function, codes, _TRUE)
+        if cure:
+            if can_be_false and not is_helper:
+                cures[kind].append(f"{name} is not checked; {cure}")
+        elif kind == "invariant" or not is_helper or _first(function) == "nodes":
+            claim = _claim(cls, name)
+            if kind == "eventually" and claim.only_asserts and not can_be_false:
+                cures[kind].append(f"{name} returns nothing; return whether it is true")
+                continue
+            found[kind].append(claim)
+            if not can_fail(function, codes, _TRUE if kind == "invariant" else (True,)):
+                cures[kind].append(f"{name} can never be false; return whether it is true")
+    for name, function in beside.items():
+        kind = next((one for one in found if name.startswith(one)), "")
+        is_ignored = kind and not found[kind] and not mentions.has_name(name)
+        if is_ignored and isfunction(function) and function.__module__ == cls.__module__:
+            cure = f"move it into the class {cls.__name__}, under @staticmethod"
+            cures[kind].append(f"{name} is not checked; {cure}")
+    flawed = {kind: f"The function {'. The function '.join(some)}." for kind, some in cures.items()}
+    return Claims(found["invariant"], found["eventually"], flawed)
 
-    A method with `self` is an ordinary one, and so is a helper that the node's own code calls.
-    """
-    return [
-        _claim(cls, name)
-        for name in members
-        if name.startswith("eventually") and isroutine(function := getattr(cls, name))
-        for first in [next(iter(signature(function).parameters), "")]
-        if first == "nodes" or not mentions.has_name(name)
-        if first != "self" or _is_static(members[name])
-    ]
+
+def _meant_as(name: str, member: Any) -> str:
+    """Return the property whose claim a function seems to be by its name; empty: none."""
+    if name == "promise":  # the name of release 0.8; a plain method is none, as in Paxos
+        return "invariant" if _is_static(member) else ""
+    if name.startswith(("on_", "__")):
+        return ""
+    words = re.findall("[a-z]+", re.sub("(?<=[a-z])(?=[A-Z])", "_", name).lower())
+    for kind in ("invariant", "eventually"):
+        if name.startswith(kind) or get_close_matches(kind, words, cutoff=0.85):
+            return kind
+        if _SYNONYMS[kind] & {*words} and _is_static(member) and _first(member.__func__) == "nodes":
+            return kind
+    return ""
+
+
+def _form(name: str) -> str:
+    return f"write @staticmethod and def {name}(nodes), which gets all running nodes"
+
+
+def _cure(kind: str, name: str, member: object, function: Any) -> str:
+    """Return what to change so that a function is checked as a claim; empty: nothing."""
+    is_named = name.startswith(kind) or name == "promise"
+    form = _form(name if is_named else kind)
+    if isinstance(member, property) or (_first(function) == "self" and not _is_static(member)):
+        return form
+    try:
+        signature(function).bind([], **({"paused": ()} if Claim("", function).sees_pauses else {}))
+    except TypeError:
+        return form
+    return "" if is_named else f"its name has to begin with {kind}"
+
+
+def _first(function: Any) -> str:
+    return next(iter(signature(function).parameters), "")
 
 
 def recovery_of(name: str, members: Mapping[str, Any], notes: list[str]) -> Recovery:
@@ -96,6 +166,11 @@ def recovery_of(name: str, members: Mapping[str, Any], notes: list[str]) -> Reco
 def _claim(cls: type[Node], name: str) -> Claim:
     function = getattr(cls, name)
     return Claim(" ".join((getdoc(function) or name).split()), function)
+
+
+@lru_cache(maxsize=64)  # it is asked after every tick
+def _returns_nothing(function: Callable[..., object]) -> bool:
+    return returns_only(function, [None])
 
 
 def _is_static(member: object) -> bool:

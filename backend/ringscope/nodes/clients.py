@@ -68,8 +68,9 @@ class NodeClients:
 
     def expire(self, now: int) -> None:
         """End the operations that have reached the timeout."""
-        for transaction, call in list(self.recent.items()):
-            if now - call.started.tick < self._timeout:
+        while self.recent:
+            transaction = next(iter(self.recent))
+            if now - self.recent[transaction].started.tick < self._timeout:
                 return
             self.end(now, transaction, "timeout")
             del self.recent[transaction]

@@ -12,7 +12,7 @@ from typing import Any, NoReturn
 import msgspec
 
 from ringscope.nodes.attributes import attributes_of
-from ringscope.nodes.code import describe_error
+from ringscope.nodes.loading.code import describe_error
 from ringscope.nodes.look import COLORS, Cell, Color, Look
 from ringscope.nodes.node import Node
 from ringscope.nodes.runner import NodeRunner
@@ -75,11 +75,18 @@ class LookView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     error: str = ""
 
 
-def look_views(runners: Sequence[NodeRunner], now: int) -> list[LookView]:
-    """Return the looks of all peers at the end of tick `now`; none if nothing is to be drawn."""
+def look_views(
+    runners: Sequence[NodeRunner], now: int, crashed: Mapping[int, NodeRunner] | None = None
+) -> list[LookView]:
+    """Return the looks of all peers at the end of tick `now`; none if nothing is to be drawn.
+
+    crashed: by peer, the runners of those that are down and keep their last cells.
+    """
     if len(runners) > MAX_PEERS:
         return []
     views = [_view(one, now, len(runners)) if one.is_running else LookView() for one in runners]
+    for peer, runner in (crashed or {}).items():
+        views[peer - 1] = LookView(row=_view(runner, now, len(runners)).row)
     return views if any(view != LookView() for view in views) else []
 
 

@@ -39,6 +39,8 @@ class Node:
         tolerates: Set in the class, how many peers may be down while the others still have to
             recover: a number, or `"minority"`.
         recovers_within: Set in the class, the ticks that they have for it, if not the usual ones.
+        assumes: Set in the class, the `Assumptions` that it is written for, such as channels that
+            lose nothing.  Without them the failure search tries all faults.
         workload: Set in the class, a `Workload` or the name of a shipped one, such as `"lin-kv"`.
             Clients then ask for its operations instead of those of the store.
     """
@@ -57,6 +59,7 @@ class Node:
     tolerates: ClassVar[int | str]
     recovers_within: ClassVar[int | None]
     workload: ClassVar[Any]
+    assumes: ClassVar[Any]
     _runner: Any
 
     def send(self, to: int | Iterable[int], kind: str, /, **fields: Any) -> None:

@@ -15,12 +15,13 @@ from typing import Any, NoReturn, Protocol
 
 import msgspec
 
+from ringscope.actions.request import request_text
 from ringscope.emulnet.message import Envelope
 from ringscope.events import NodeChanged, NodeFailed, NodeSaid, OperationStarted, Outcome
 from ringscope.nodes.attributes import AttributeWatcher, attributes_of
 from ringscope.nodes.clients import NodeClients
-from ringscope.nodes.code import NodeCode, describe_error
-from ringscope.nodes.habits import Habits
+from ringscope.nodes.inspection.feature_use import FeatureUse
+from ringscope.nodes.loading.code import NodeCode, describe_error
 from ringscope.nodes.node import Node
 from ringscope.nodes.store_watcher import StoreWatcher
 from ringscope.nodes.values import (
@@ -44,13 +45,14 @@ from ringscope.workloads.answers import answer_text
 MAX_MESSAGES = 50_000
 #: Values of these types are equal exactly if their descriptions are.
 _PLAIN = frozenset({int, str, type(None)})
+_CONTAINERS = list, dict, set
 
 
 class NodeEnvironment(Protocol):
     """What the nodes of a run share; see `simulation.hosts.node_host`."""
 
     code: NodeCode
-    habits: Habits
+    features: FeatureUse
     seed: int
     peers: range
     is_watched: bool
@@ -105,7 +107,7 @@ class NodeRunner:
 
     def __init__(self, host: NodeEnvironment, peer: int) -> None:
         self._host, self._peer, self._code = host, peer, host.code
-        self._keeps_members = host.habits.keeps_members
+        self._keeps_members = host.features.keeps_members
         self._store = StoreWatcher(peer, host.clients, host.emit)
         self._attributes = AttributeWatcher()
         self._sets: dict[str, SetText] = defaultdict(SetText)  # by name of the attribute
@@ -117,6 +119,7 @@ class NodeRunner:
         self._receivers: dict[str, Callable[..., object]] = {}  # handlers by kind of message
         self._requests: list[_Call] = []
         self._timers: dict[object, _Call] = {}
+        self._next_timer = NEVER  # no timer is due before this tick
         self._outbox: list[Envelope[NodeMessage]] = []
         # The current call: its tick, operation, handler and message.
         self._now = self._transaction = 0
@@ -177,17 +180,19 @@ class NodeRunner:
     ) -> int:
         """Queue the call of the operation's handler; return the tick of the turn that makes it."""
         client, kind, key, value = request.transaction, request.kind, request.key, request.value
-        replicas, quorum = (ring.replicas(key), quorum) if self._host.habits.uses_ring else ((), 0)
-        started = OperationStarted(
-            now, client, kind, key, shown, self._peer, replicas, quorum, request.operands
+        replicas, quorum = (
+            (ring.replicas(key), quorum) if self._host.features.uses_ring else ((), 0)
         )
-        given = (client, key, *request.operands)
+        operands = request.operands
+        started = OperationStarted(
+            now, client, kind, key, shown, self._peer, replicas, quorum, operands
+        )
+        given = (client, key, *operands)
         if workload := self._code.workload:
-            asked = workload.request(now, kind, key, request.operands, None)
-            started = msgspec.structs.replace(
-                started, request=asked.request, reads=not asked.writes
-            )
-            given = (*given[: 1 + workload.has_keys], *workload.arguments(kind, request.operands))
+            keys, reads = (key,) * workload.has_keys, workload.operations[kind].reads
+            text = request_text(kind, (*keys, *operands))
+            started = msgspec.structs.replace(started, request=text, reads=reads)
+            given = (client, *keys, *workload.arguments(kind, operands))
         self._host.clients.start(started, value)
         self._request(kind, client, given if value is None else (*given, value))
         return now
@@ -216,13 +221,17 @@ class NodeRunner:
         try:
             if ring is not self._ring or not self.is_running:
                 self._start_or_update(ring)
-            if inbox or self._requests or self._timers:
-                self._handle(now, inbox)
+            if inbox:
+                self._receive(inbox)
+            if self._requests:
+                self._serve()
+            if self._next_timer <= now:
+                self._fire_timers(now)
             if self._tick:
                 self._call(0, self._tick)
             if self._keeps_members:
                 host.take_members(now, self._peer, node)
-            elif type(node.members) is not _GivenMembers and host.habits.are_observed:
+            elif type(node.members) is not _GivenMembers and host.features.are_observed:
                 raise TypeError(
                     "it sets self.members, which it did not do at its start; write "
                     "keeps_members = True in its class"
@@ -238,13 +247,12 @@ class NodeRunner:
             for envelope in self._outbox:
                 host.post(envelope)
             self._outbox.clear()
-        if self._tick:
-            return now + 1
         due = NEVER
         for timer in self._timers.values():  # `min` takes three times as long
             if timer.due < due:
                 due = timer.due
-        return due
+        self._next_timer = due
+        return now + 1 if self._tick else due
 
     # --- handlers ---------------------------------------------------------------------------
 
@@ -273,43 +281,50 @@ class NodeRunner:
         if self._keeps_members and "members" not in self._code.members:
             node.members = {}
         for name, value in self._code.members.items():
-            if isinstance(value, list | dict | set) and not (name == "disk" and node.disk):
+            if isinstance(value, _CONTAINERS) and not (name == "disk" and node.disk):
                 setattr(node, name, deepcopy(value))  # else all peers, and all runs, would share it
         for handler in filter(None, map(self._handler, ("__init__", "start"))):
             self._call(0, handler)
 
-    def _handle(self, now: int, inbox: Sequence[Envelope[NodeMessage]]) -> None:
+    def _receive(self, inbox: Sequence[Envelope[NodeMessage]]) -> None:
         for envelope in inbox:
             sender, _, message = self._envelope = envelope
             if (handler := self._receivers.get(message.kind)) is None:
                 handler = self._receivers[message.kind] = self._handler("on_" + message.kind)
-            self._call(message.transaction, handler, sender, **message.fields())
+            self._call(message.transaction, handler, (sender,), message.fields())
         self._envelope = None
-        if self._requests:
-            requests, self._requests = self._requests, []
-            for call in requests:
-                self._call(call.transaction, call.handler, *call.arguments)
-        for call in self._timers.values():
-            if call.due <= now:
-                return self._fire_timers(now)
-        return None
+
+    def _serve(self) -> None:
+        requests, self._requests = self._requests, []
+        for call in requests:
+            self._call(call.transaction, call.handler, call.arguments)
 
     def _fire_timers(self, now: int) -> None:
         due = [timer for timer in self._timers.items() if timer[1].due <= now]
-        for key, call in sorted(due, key=lambda timer: timer[1].due):
+        if len(due) > 1:
+            due.sort(key=lambda timer: timer[1].due)
+        for key, call in due:
             if self._timers.get(key) is call:  # else an earlier one has replaced it
                 del self._timers[key]
-                self._call(call.transaction, call.handler, *call.arguments)
+                self._call(call.transaction, call.handler, call.arguments)
 
     def _call(
-        self, transaction: int, handler: Callable[..., object], /, *arguments: Any, **fields: Any
+        self,
+        transaction: int,
+        handler: Callable[..., object],
+        arguments: tuple[Any, ...] = (),
+        fields: dict[str, Any] | None = None,
     ) -> None:
-        if transaction and transaction not in self._host.clients.recent:
+        host = self._host
+        if transaction and transaction not in host.clients.recent:
             transaction = 0  # else a timer that sets itself again would belong to it for ever
         self._transaction, self._current = transaction, handler
-        if (called := self._host.called) is not None:
+        if (called := host.called) is not None:
             called.add(getattr(handler, "__func__", None))
-        handler(*arguments, **fields)
+        if fields:
+            handler(*arguments, **fields)
+        else:
+            handler(*arguments)
         store = self._store.store
         if store.touched or self.node.store is not store:
             self._report_store()
@@ -348,7 +363,10 @@ class NodeRunner:
         key, peers, outbox = fields.get("key"), self._host.peers, self._outbox
         keys = (key,) if type(key) is str else ()
         message = NodeMessage(kind, keys, self._transaction, pack(kind, fields))
-        for peer in (to,) if type(to) is int else to if type(to) is list else _targets(to):
+        if type(to) is int and to in peers and len(outbox) < MAX_MESSAGES:  # as most messages are
+            outbox.append((self._peer, to, message))
+            return
+        for peer in to if type(to) is list else _targets(to):
             if peer not in peers:
                 raise ValueError(f"cannot send {kind!r} to {peer!r}; peers are 1 to {len(peers)}")
             outbox.append((self._peer, int(peer), message))
@@ -367,6 +385,8 @@ class NodeRunner:
             raise ValueError(f"after takes a whole number of ticks from 1 on, found {ticks!r}")
         call = _Call(self._now + int(ticks), self._transaction, method, arguments, self._now)
         self._timers[_timer_key(method, arguments)] = call
+        if call.due < self._next_timer:  # another node may have set it, between this one's turns
+            self._next_timer = call.due
 
     def cancel_timer(self, method: Any, arguments: tuple[Any, ...]) -> None:
         """See `Node.cancel`."""

@@ -128,6 +128,11 @@ class NodeMessage:
         fields: dict[str, Any] = pickle.loads(self.body)
         return fields
 
+    def details(self) -> str:
+        """Return it like `text`, with more room for each field."""
+        fields = (f"{name}={shorten(describe(one))}" for name, one in self.fields().items())
+        return f"{self.kind}({', '.join(fields)})"
+
     def text(self) -> str:
         """Return it as in `vote(term=3)`."""
         fields = ", ".join(f"{name}={describe(value)}" for name, value in self.fields().items())

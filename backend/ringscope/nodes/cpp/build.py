@@ -1,188 +1,174 @@
-"""Builds a solution with the driver, outside of its folder; only what has changed is compiled.
-
-The Makefile is never run.  Nothing is optimised, since the course's template lacks `return`
-statements, and lines and callers are to be found.
-"""
+"""Builds a solution with the driver, outside of its folder; only what has changed is compiled."""
 
 import os
 import re
-import shlex
 import shutil
-import signal
-import subprocess
 import sys
-from collections import deque
 from collections.abc import Sequence
 from contextlib import suppress
-from functools import lru_cache
+from functools import partial
 from pathlib import Path
 from posixpath import basename, dirname, join
-from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
+import msgspec
+
 from ringscope.actions.line_parser import ScenarioError
-from ringscope.nodes.cpp.cache import entry, trim
-from ringscope.nodes.cpp.compiler_errors import explain_errors
-from ringscope.nodes.cpp.folder import included, own_flags, units_of
-from ringscope.nodes.sources import NodeSources
+from ringscope.nodes.cpp import cache
+from ringscope.nodes.cpp.compiler import Compiler, find_compiler
+from ringscope.nodes.cpp.compiler_errors import Diagnostic, build_error, warnings_in
+from ringscope.nodes.cpp.folder import included
+from ringscope.nodes.cpp.jobs import CompilerError, Job, run_jobs
+from ringscope.nodes.cpp.makefile import make_flags
+from ringscope.nodes.loading.sources import NodeSources
+from ringscope.nodes.scratch import ScratchFolder, spare_root
 
 DRIVER = Path(__file__).with_name("driver")
-#: The most seconds for one command.
-MAX_SECONDS = 120
 _OF_DRIVER, _OF_GLUE = ("driver.cpp", "seam.h", "system.h"), ("glue.cpp", "seam.h")
 _IS_MAC = sys.platform == "darwin"
-_FOR_LINES = ("-gdwarf-4", "-g1", "-fno-omit-frame-pointer", "-fno-stack-protector")
+#: Enough to find lines and callers.
+_FOR_LINES = ("-gdwarf-4", "-g1", "-fno-omit-frame-pointer")
+#: What a compiler says of a precompiled header that is older than the system's headers.
+_STALE_HEADER = re.compile(r"error: .*(precompiled header|PCH file|AST file)")
 
 
-class Compiler(NamedTuple):
-    """`tolerance`: flags with which it accepts what the course's g++ accepts, such as a function
-    that ends without `return`.
+class Built(NamedTuple):
+    """A `program`, the name of its `compiler`, and by unit the `flags` from the Makefile."""
+
+    program: Path
+    compiler: str
+    flags: dict[str, list[str]]
+    warnings: list[Diagnostic]
+
+
+def build(name: str, sources: NodeSources, home: Path | None = None) -> Built:
+    """Return the build of the solution `name`; raises `BuildError`, or `ScenarioError`.
+
+    If the cache is to blame for a failure, it builds once more without the cache.
+    home: for a build with variables, the folder in which a debugger is to find the sources.
     """
-
-    command: Sequence[str]
-    version: str
-    tolerance: Sequence[str]
-
-
-class _Job(NamedTuple):
-    """A command that makes the file `made`; the path to write is added to it."""
-
-    made: Path
-    command: Sequence[str | Path]
-
-
-def find_compiler() -> Compiler:
-    """Return the compiler that `CXX` names, else g++ or clang++; raises `ScenarioError`."""
-    if os.name != "posix":
-        raise ScenarioError("a folder of C++ runs on Linux and macOS; on Windows use WSL")
-    return _compiler(os.environ.get("CXX", ""), os.environ.get("PATH", ""))
-
-
-@lru_cache
-def _compiler(named: str, _path: str) -> Compiler:
-    for command in [shlex.split(named)] if named.strip() else (["g++"], ["clang++"], ["c++"]):
-        with suppress(OSError, subprocess.SubprocessError):
-            version = subprocess.run(
-                [*command, "-v"], capture_output=True, text=True, errors="replace", check=True,
-                env=_environment(),
-            ).stderr  # fmt: skip
-            if "clang version" in version:
-                return Compiler(command, version, ("-Wno-everything", "-fno-strict-return"))
-            major = re.search(r"gcc version (\d+)", version)
-            traps = ["-fno-unreachable-traps"] if major and int(major[1]) >= 13 else []
-            return Compiler(command, version, ("-w", *traps))
-    if named.strip():
-        raise ScenarioError(f"CXX names {named}, which cannot be run; set it to g++ or clang++")
-    advice = "run `xcode-select --install`" if _IS_MAC else "install g++ or clang"
-    raise ScenarioError(f"a folder of C++ needs a compiler, and there is none; {advice}")
-
-
-def build(name: str, sources: NodeSources) -> Path:
-    """Return the program of the solution `name`; raises `ScenarioError` with the first error."""
     compiler = find_compiler()
-    ours = {path.name: path.read_text("utf-8") for path in sorted(DRIVER.glob("*.[ch]*"))}
     try:
-        program = entry(compiler, ours, sources.text) / "peers"
-        if not program.exists():
-            with TemporaryDirectory(prefix="ringscope-") as folder:
-                sources.write(Path(folder))
-                if said := _make(program, compiler, ours, sources, Path(folder)):
-                    raise ScenarioError(explain_errors(name, said, sources))
-            trim()
+        with suppress(OSError):
+            return _Build(compiler, sources, cache.cache_root(), home is None, home).result()
+        return _Build(compiler, sources, spare_root(), False, home).result()
+    except CompilerError as error:
+        raise build_error(name, str(error), sources) from None
     except OSError as error:
-        raise ScenarioError(f"{name} cannot be built: {error}") from None
-    return program
+        raise ScenarioError(
+            f"this machine cannot build {name} now: {error.strerror or error}; try again, make "
+            f"room, or name other folders in {cache.CACHE_VARIABLE} and TMPDIR"
+        ) from error
 
 
-def _make(
-    program: Path, compiler: Compiler, ours: dict[str, str], sources: NodeSources, folder: Path
-) -> str:
-    """Compile and link in `folder`; return what the first command that failed has printed."""
-    texts, home = sources.modules, dirname(sources.main)
-    command = [*compiler.command, *compiler.tolerance, *_FOR_LINES]
-    plain = [*command, "-O0", *own_flags(sources)]
-    prelude = entry(compiler, plain, ours["prelude.h"]) / "prelude.h"
-    if not prelude.exists():
-        _copy(DRIVER / prelude.name, prelude)
-    header = _Job(prelude.with_suffix(".h.gch"), [*plain, "-x", "c++-header", prelude])
-    driver = _Job(
-        entry(compiler, command, [ours[one] for one in _OF_DRIVER]) / "driver.o",
-        [*command, "-O1", "-std=c++11", "-c", DRIVER / "driver.cpp"],
-    )
-    folders = [f"-I{one or '.'}" for one in dict.fromkeys([home, *sorted(map(dirname, texts))])]
+class _Build:
+    """One attempt, with the cache in `root`; `precompiles`: the standard headers, in 60 MB."""
 
-    def compiled(unit: str | Path, roots: Sequence[str], *more: str) -> _Job:
+    def __init__(
+        self,
+        compiler: Compiler,
+        sources: NodeSources,
+        root: Path,
+        precompiles: bool,
+        home: Path | None,
+    ) -> None:
+        self._compiler, self._sources, self._precompiles = compiler, sources, precompiles
+        self._ours = {one.name: one.read_text("utf-8") for one in sorted(DRIVER.glob("*.[ch]*"))}
+        self._entry = partial(cache.entry, compiler, compiler.flags, root=root)
+        self._home, self._debugging = home, list[str]()
+        self._headers: dict[Path, Job] = {}
+
+    def result(self) -> Built:
+        """Raises `CompilerError` and `OSError`."""
+        program = self._entry(self._ours, self._sources.text, self._home) / "peers"
+        if (note := cache.note_on(program)) is None:
+            with ScratchFolder() as folder:
+                self._sources.write(folder)
+                note = self._make(program, folder)
+            cache.trim()
+        if not os.access(program, os.X_OK):
+            raise OSError(f"no program may be run in {program.parents[1]}")
+        flags, printed = msgspec.json.decode(note)
+        warnings = warnings_in(printed, self._sources.modules)
+        return Built(program, self._compiler.name, flags, warnings)
+
+    def _make(self, program: Path, folder: Path) -> str:
+        """Compile and link in `folder`; return the program's note."""
+        texts, command = self._sources.modules, self._compiler.command
+        flags = make_flags(self._sources, folder)
+        if self._home:
+            self._debugging = [*variable_flags(self._compiler)]
+            self._debugging += (
+                f"-fdebug-prefix-map={one}={self._home}" for one in {folder, folder.resolve()}
+            )
+        objects = [
+            self._unit(unit, [unit], flags[unit])
+            for unit in sorted(flags, key=lambda unit: -len(texts[unit]))
+        ]
+        store = join(dirname(self._sources.main), "MP2Node.cpp")
+        headers = [one for one in texts if basename(one) in ("MP1Node.h", "MP2Node.h")]
+        usual = flags.get(store) or next(iter(flags.values()), [])
+        more = "-fno-access-control", f"-DRINGSCOPE_STORE={store in texts:d}"
+        objects.append(self._unit(DRIVER / "glue.cpp", headers, usual, *more))
+        driver = Job(
+            self._entry([self._ours[one] for one in _OF_DRIVER], bool(self._home)) / "driver.o",
+            [*command, *_FOR_LINES, *self._debugging, *self._compiler.flags, "-O1", "-std=c++11",
+             "-c", DRIVER / "driver.cpp"],
+        )  # fmt: skip
+        run_jobs([*self._headers.values(), driver], folder)
+        try:
+            printed = run_jobs(objects, folder)
+        except CompilerError as error:
+            if not (self._headers and _STALE_HEADER.search(str(error))):
+                raise
+            for header in self._headers.values():
+                header.made.unlink(missing_ok=True)
+            run_jobs([*self._headers.values()], folder)
+            printed = run_jobs(objects, folder)
+        made, fixed = (one.made for one in (driver, *objects)), [] if _IS_MAC else ["-no-pie"]
+        run_jobs([Job(linked := folder / "linked", [*command, *made, "-pthread", *fixed])], folder)
+        if _IS_MAC:  # its linker leaves the lines in the objects, which the cache may drop
+            run_jobs([Job(program.with_suffix(".dwarf"), ["dsymutil", "--flat", linked])], folder)
+        note = msgspec.json.encode([flags, printed]).decode()
+        cache.keep(Path(shutil.copy(linked, cache.draft_of(program))), program, note)
+        return note
+
+    def _unit(self, unit: str | Path, roots: Sequence[str], flags: list[str], *more: str) -> Job:
+        """Return the job for a `unit` that includes the student's files `roots`."""
+        texts, tolerance = self._sources.modules, self._compiler.flags
+        command = [*self._compiler.command, *_FOR_LINES, *flags]
+        prelude = self._prelude(command)
         read = {
             one: texts[one] for root in roots for one in included(root, texts, texts.__getitem__)
         }
-        read |= {} if unit in texts else {one: ours[one] for one in _OF_GLUE}
-        made = entry(prelude, basename(unit), more, sorted(read.items())) / "unit.o"
-        return _Job(made, [*plain, *more, *folders, "-include", prelude, "-c", unit])
+        read |= {} if unit in texts else {one: self._ours[one] for one in _OF_GLUE}
+        made = (
+            self._entry(prelude, basename(unit), more, sorted(read.items()), self._home) / "unit.o"
+        )
+        places = include_flags(self._sources)
+        command += self._debugging
+        return Job(made, [*command, *more, *places, "-include", prelude, *tolerance, "-c", unit])
 
-    units = sorted(units_of(sources), key=lambda unit: -len(texts[unit]))
-    has_store = join(home, "MP2Node.cpp") in texts
-    headers = [one for one in texts if basename(one) in ("MP1Node.h", "MP2Node.h")]
-    store = f"-DRINGSCOPE_STORE={has_store:d}"
-    objects = [compiled(unit, [unit]) for unit in units]
-    objects.append(compiled(DRIVER / "glue.cpp", headers, "-fno-access-control", store))
-    linked: list[str | Path] = [
-        *compiler.command,
-        *(one.made for one in (driver, *objects)),
-        "-pthread",
-    ]
-    if _IS_MAC:  # its linker leaves the lines in the objects, which the cache may drop
-        draft = program.with_name("linked")
-        symbols = _Job(program.with_suffix(".dwarf"), ["dsymutil", "--flat", draft])
-        last = [[_Job(draft, linked)], [symbols], [_Job(program, linked)]]
-    else:
-        last = [[_Job(program, [*linked, "-no-pie"])]]
-    stages = (_run_all(jobs, folder) for jobs in ([header, driver], objects, *last))
-    return next(filter(None, stages), "")
+    def _prelude(self, command: Sequence[str]) -> Path:
+        """Return the header that precedes each unit, and plan to precompile it."""
+        text = self._ours["prelude.h"]
+        prelude = self._entry(command, text) / "prelude.h"
+        if cache.note_on(prelude) is None:
+            (draft := cache.draft_of(prelude)).write_text(text, "utf-8")
+            os.utime(draft, (1e9, 1e9))  # clang refuses a header that seems to have changed
+            cache.keep(draft, prelude)
+        if self._precompiles:
+            compiling = [*command, *self._compiler.flags, "-x", "c++-header", str(prelude)]
+            self._headers[prelude] = Job(prelude.with_suffix(".h.gch"), compiling)
+        return prelude
 
 
-def _run_all(jobs: Sequence[_Job], folder: Path) -> str:
-    """Run those jobs whose file is missing, one on each core; return the first one's errors."""
-    waiting = deque(job for job in jobs if not job.made.exists())
-    running: deque[tuple[_Job, Path, subprocess.Popen[bytes]]] = deque()
-    try:
-        while waiting or running:
-            while waiting and len(running) < (os.cpu_count() or 1):
-                draft = _draft_of((job := waiting.popleft()).made)
-                process = subprocess.Popen(
-                    [*job.command, "-o", draft], cwd=folder, env=_environment(folder),
-                    stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                    start_new_session=True,
-                )  # fmt: skip
-                running.append((job, draft, process))
-            job, draft, process = running[0]
-            try:
-                said = process.communicate(timeout=MAX_SECONDS)[0].decode(errors="replace")
-            except subprocess.TimeoutExpired:
-                return f"the compiler has not finished within {MAX_SECONDS} seconds"
-            if process.returncode:
-                return said or f"the compiler ended with code {process.returncode}"
-            draft.replace(running.popleft()[0].made)
-    finally:
-        for _, draft, process in running:
-            if process.poll() is None:
-                os.killpg(process.pid, signal.SIGKILL)
-            process.__exit__(None, None, None)  # closes its pipe, and waits for it
-            draft.unlink(missing_ok=True)
-    return ""
+def variable_flags(compiler: Compiler) -> list[str]:
+    """Return the flags for debug information with types and variables; they change no code."""
+    return ["-gdwarf-4", "-g2", *(["-fstandalone-debug"] if "clang" in compiler.name else [])]
 
 
-def _copy(source: Path, target: Path) -> None:
-    """Copy a header, always with the same date: clang refuses one that seems to have changed."""
-    shutil.copyfile(source, draft := _draft_of(target))
-    os.utime(draft, (1e9, 1e9))
-    draft.replace(target)
-
-
-def _draft_of(path: Path) -> Path:
-    """Return where a file is written, so that no other process reads half of it."""
-    return path.with_name(f"{os.urandom(4).hex()}-{path.name}")
-
-
-def _environment(temporary: Path | None = None) -> dict[str, str]:
-    """Return the variables for a compiler, whose messages are read in English."""
-    return {**os.environ, "LC_ALL": "C", **({"TMPDIR": str(temporary)} if temporary else {})}
+def include_flags(sources: NodeSources) -> list[str]:
+    """Return the flags with which a compiler finds the headers of a solution."""
+    folders = dirname(sources.main), *sorted(map(dirname, sources.modules))
+    return [f"-I{one or '.'}" for one in dict.fromkeys(folders)]

@@ -1,21 +1,26 @@
 """One version of a solution in C++, and what follows from its text."""
 
 import re
+import shlex
 from collections import Counter
 from collections.abc import Sequence
+from itertools import chain
 from pathlib import Path
 from posixpath import basename
 from typing import Any
 
-from ringscope.nodes.code import LOADED, NodeCode, reference_of
-from ringscope.nodes.cpp.build import build
+from ringscope.nodes.cpp.build import Built, build
+from ringscope.nodes.cpp.layouts import Layout, message_layouts
 from ringscope.nodes.cpp.lines import Lines
 from ringscope.nodes.cpp.positions import AskedPositions
+from ringscope.nodes.cpp.review import Review, review
 from ringscope.nodes.cpp.text import enums, without_comments
 from ringscope.nodes.cpp.wire import KINDS
-from ringscope.nodes.habits import Habits
+from ringscope.nodes.inspection.feature_use import FeatureUse
+from ringscope.nodes.loading.code import LOADED, NodeCode, reference_of
+from ringscope.nodes.loading.sources import NodeSources
 from ringscope.nodes.node import Node
-from ringscope.nodes.sources import NodeSources
+from ringscope.parallel.locks import once
 from ringscope.protocol.ring import Positions
 
 #: By network, the kind of a message whose own cannot be told.
@@ -52,9 +57,12 @@ class CppCode(NodeCode):
         texts = {basename(path): text for path, text in sorted(sources.modules.items())}
         has_store = "MP2Node.cpp" in texts
         super().__init__(reference, Node, sources, _STORE if has_store else _DETECTOR)
-        self.source, self._sources, self._program = None, sources, Path()
+        self.source, self._sources = None, sources
+        self._built: Built | None = None
+        self._review = once(lambda: review(sources, self.built()))
+        self._layouts: dict[int, list[Layout]] = {}
         self.operations = KINDS if has_store else ()
-        self.habits = self.assumed_habits = Habits(
+        self.features = self.assumed_features = FeatureUse(
             keeps_members=True, uses_members=True, uses_ring=has_store, uses_disk=False
         )
         self.lines, self._asked = Lines(sources, self.program), AskedPositions(self.program)
@@ -85,11 +93,47 @@ class CppCode(NodeCode):
         if self.operations:
             self._asked.prepare(keys)
 
+    def built(self) -> Built:
+        """Return its build; raises `ScenarioError` with the compiler's errors."""
+        if self._built is None or not self._built.program.is_file():
+            self._built = build(self.name, self._sources)
+        return self._built
+
     def program(self) -> Path:
-        """Return its build; raises `ScenarioError` with the compiler's first error."""
-        if not self._program.is_file():
-            self._program = build(self.name, self._sources)
-        return self._program
+        """Return the program of `built`."""
+        return self.built().program
+
+    @property
+    def review(self) -> Review:
+        """What `make` and the course would say.  It takes a second, so a thread may ask ahead."""
+        return self._review()
+
+    def layouts(self, channel: int) -> Sequence[Layout]:
+        """Return the structures that its messages on one of the two networks may have."""
+        if channel not in self._layouts:
+            flags, kinds = self.built().flags, self.names[channel].values()
+            units = (one for one in flags if basename(one) == f"{UNNAMED[channel]}Node.cpp")
+            found = (message_layouts(self._sources, one, flags[one], kinds) for one in units)
+            self._layouts[channel] = next(found, [])
+        return self._layouts[channel]
+
+    def describe_build(self) -> str:
+        """Return a sentence with the compiler, and the flags from the Makefile."""
+        built = self.built()
+        flags = shlex.join(dict.fromkeys(chain(*built.flags.values())))
+        return f"{self.name} is built with {built.compiler} and {flags}."
+
+    def make_error(self) -> str:
+        """Return the first error with which its own `make` fails, if any."""
+        return "".join(map(str, self.review.errors[:1]))
+
+    def obstacles(self) -> list[str]:
+        """Return why it would not build by `make`, or when it is handed in."""
+        return self.review.obstacles
+
+    def warnings(self) -> list[str]:
+        """Return the compiler's warnings that matter."""
+        return [*map(str, self.built().warnings)]
 
 
 def from_sources(name: str, sources: NodeSources) -> NodeCode:

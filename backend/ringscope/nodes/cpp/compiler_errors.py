@@ -1,10 +1,13 @@
-"""Turns what a compiler or linker has printed into one sentence with the student's line."""
+"""Turns what a compiler or linker has printed into sentences with the student's lines."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from posixpath import basename
+from typing import NamedTuple
 
-from ringscope.nodes.sources import NodeSources
+from ringscope.actions.line_parser import ScenarioError
+from ringscope.nodes.cpp.text import FRAMEWORK
+from ringscope.nodes.loading.sources import NodeSources
 from ringscope.phrasing import blank_unprintable
 
 _ERROR = re.compile(r"^(.+?):(\d+):(?:\d+:)? (?:fatal )?error: (.*)", re.MULTILINE)
@@ -16,20 +19,126 @@ _UNDEFINED = re.compile(
 )
 _TWICE = re.compile(r"^(.*)(?:multiple definition of [`']|duplicate symbol:? '?)([^'\n]+)", re.M)
 _OF_REPLACED = re.compile(r"(Application|EmulNet|Log)::")
-_QUOTED = 300
+#: As g++ and clang say that `Log.h` lacks a function that the driver defines.
+_OTHER_LOG = re.compile(r"matches 'void Log::(log\w+)|definition of '(log\w+)' does not match")
+#: By the beginning of an error, a cure that the compiler does not name.
+_CURES = dict.fromkeys(
+    ("assigning to an array from an initializer list", "array type '"),
+    "; assign its elements one by one, or make it a std::array or a vector",
+)
+_QUOTED, _MAX_ERRORS = 300, 20
+_WARNING = re.compile(r"^(.+?):(\d+):(?:\d+:)? warning: .*\[-W([\w-]+)=?\]$", re.MULTILINE)
+_LOCAL = "returns the address of a local variable, which is gone by then"
+#: The warnings that matter, by the compilers' names for them.
+_WARNINGS = {
+    "return-type": "ends a function without `return`; built by `make` with g++ 13 or clang, the "
+    "program crashes here",
+    "uninitialized": "uses a variable that was never set",
+    "return-local-addr": _LOCAL,
+    "return-stack-address": _LOCAL,
+    "sizeof-pointer-memaccess": "takes the size of a pointer, and not of what it points to",
+}
 
 
-def explain_errors(name: str, printed: str, sources: NodeSources) -> str:
-    """Return the first error that was `printed` while the solution `name` was built."""
+class Diagnostic(NamedTuple):
+    """What the compiler says about a `line`; `kind`: "error", "hand-in", or a warning's name."""
+
+    file: str
+    line: int
+    kind: str
+    text: str
+
+    def __str__(self) -> str:
+        return f"{self.file}:{self.line}: {self.text}"
+
+
+def warnings_in(printed: str, paths: Iterable[str]) -> list[Diagnostic]:
+    """Return the warnings that matter about the student's own files among `paths`, each once."""
+    own = {basename(one): one for one in paths}
+    own = {name: one for name, one in own.items() if not FRAMEWORK.fullmatch(name.split(".")[0])}
+    found = {
+        Diagnostic(own[basename(file)], int(line), kind, f"This line {_WARNINGS[kind]}.")
+        for file, line, kind in _WARNING.findall(printed)
+        if kind in _WARNINGS and basename(file) in own
+    }
+    return sorted(found)
+
+
+class BuildError(ScenarioError):
+    """A solution does not build.  `errors`: those that have a line; the message has them, too."""
+
+    name = ""
+    errors: Sequence[Diagnostic] = ()
+
+
+def errors_in(printed: str, sources: NodeSources) -> list[Diagnostic]:
+    """Return the compiler's errors at the student's lines, one for each line."""
     files = {basename(path): path for path in sources.modules}
-    if error := _ERROR.search(printed):
-        if "glue.cpp:" in printed:  # the student's own files have compiled
-            return _rewritten(name, error[3])
+    errors, found = [*_ERROR.finditer(printed)], dict[str, Diagnostic]()
+    for number, error in enumerate(errors):
         # An error in a template of the library names the student's line before or after it.
-        before, after = printed[: error.start()], printed[error.end() :]
+        before = printed[errors[number - 1].end() if number else 0 : error.start()]
+        after = printed[error.end() :].partition("error: ")[0]
         required = "\n".join(re.findall(r".*required from here", before)[-1:])
-        where = _place(error[0], files) or _place(required + after + before, files)
-        return f"{where or name}: {_quote(error[3])}"
+        near = required + after + ("" if found else before)
+        if where := _place(error[0], files) or _place(near, files):
+            hint = re.search(r"#include <[\w./]+>(?='|$)", after, re.MULTILINE)
+            advice = f"; add {hint[0]}" if hint and "did you forget" in after else ""
+            advice += "".join(cure for words, cure in _CURES.items() if error[3].startswith(words))
+            found.setdefault(where, _error_at(where, _quote(error[3]) + advice, sources))
+    return [*found.values()]
+
+
+def build_error(name: str, printed: str, sources: NodeSources) -> BuildError:
+    """Return the error for all that was `printed` while the solution `name` was built."""
+    own, of_glue = _apart_from_glue(printed)
+    errors = errors_in(own, sources) or _other_log(of_glue, sources)
+    if not errors and (first := _ERROR.search(own) or _ERROR.search(of_glue)):
+        is_own = _ERROR.search(own)
+        return BuildError(f"{name}: {_quote(first[3])}" if is_own else _rewritten(name, first[3]))
+    if not errors:
+        where, _, text = (said := _explain_linker(name, printed, sources)).partition(": ")
+        if not _PLACE.fullmatch(basename(where)):
+            return BuildError(said)
+        errors = [_error_at(where, text, sources)]
+    more = [f"… and {len(errors) - _MAX_ERRORS} more"] if len(errors) > _MAX_ERRORS else []
+    error = BuildError("\n".join([*map(str, errors[:_MAX_ERRORS]), *more]))
+    error.name, error.errors = name, errors
+    return error
+
+
+def _other_log(of_glue: str, sources: NodeSources) -> list[Diagnostic]:
+    """Return an error if `Log` is not today's, as that of a first draft of MP2, or that of MP1."""
+    if (found := _OTHER_LOG.search(of_glue)) is None:
+        return []
+    function = found[1] or found[2]
+    declared = _mention(f"Log::{function}", sources, r"void\s+{}\b")
+    if not (where := declared or _mention("Log::Log", sources, r"class\s+{}\s*\{{")):
+        return []
+    file, _, line = where.rpartition(":")
+    text = (
+        f"This Log {'has other arguments for' if declared else 'lacks'} {function}, unlike that of "
+        "today's MP2, whose lines the course's graders read. Copy Log.h and Log.cpp from today's "
+        "MP2 template, and call its functions with address, isCoordinator, transID and key."
+    )
+    return [Diagnostic(file, int(line), "error", text)]
+
+
+def _apart_from_glue(printed: str) -> tuple[str, str]:
+    """Split the output where that for `glue.cpp` begins, which is compiled last."""
+    found = re.search(r"^.*glue\.cpp:", printed, re.MULTILINE)
+    return (printed[: found.start()], printed[found.start() :]) if found else (printed, "")
+
+
+def _error_at(where: str, text: str, sources: NodeSources) -> Diagnostic:
+    file, _, line = where.rpartition(":")
+    source = "".join(sources.modules[file].split("\n")[int(line) - 1 : int(line)])
+    quoted = f", in `{_quote(source)}`" if source.strip() else ""
+    return Diagnostic(file, int(line), "error", f"{text}{quoted}.")
+
+
+def _explain_linker(name: str, printed: str, sources: NodeSources) -> str:
+    files = {basename(path): path for path in sources.modules}
     if missing := _UNDEFINED.search(printed):
         symbol = re.sub(r"\[abi:\w+\]|\(.*", "", missing[2] or missing[4])
         if _OF_REPLACED.match(symbol):
@@ -57,12 +166,12 @@ def _place(text: str, files: Mapping[str, str]) -> str:
     )
 
 
-def _mention(symbol: str, sources: NodeSources) -> str:
-    """Return the first line of a header, else of any file, that has the name of `symbol`."""
+def _mention(symbol: str, sources: NodeSources, use: str = r"(?<!\w){}\s*[(;=]") -> str:
+    """Return the first line of a header, else of any file, with this `use` of `symbol`'s name."""
     owner, _, word = symbol.rpartition("::")
     for path in sorted(sources.modules, key=lambda one: (owner not in one, ".h" not in one, one)):
         text = sources.modules[path]
-        if found := re.search(rf"(?<!\w){re.escape(word)}\s*[(;=]", text):
+        if found := re.search(use.format(re.escape(word)), text):
             line = text.count("\n", 0, found.start()) + 1
             return f"{path}:{line}"
     return ""

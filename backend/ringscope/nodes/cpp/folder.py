@@ -2,21 +2,24 @@
 
 import re
 from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
 from pathlib import Path
 from posixpath import basename, dirname, join, normpath, splitext
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.intake import IntakeError, UserFile, decode, open_tree, upwards
 from ringscope.nodes.cpp.text import without_comments
-from ringscope.nodes.sources import NodeSources
-from ringscope.testcases import CPP_MAIN
+from ringscope.nodes.loading.sources import NodeSources
+from ringscope.testcases import CPP_MAIN, CPP_STORE, solutions_among
 
 #: The framework's files whose place the driver takes.
 REPLACED = ("Application", "EmulNet", "Log")
 #: The most bytes of all files of a solution.
 MAX_BYTES = 900_000
 _UNITS = (".cpp", ".cc", ".cxx")
-_BUILD_FILES = ("Makefile", "makefile", "GNUmakefile", "CMakeLists.txt")
+#: In the order in which make looks for them.
+BUILD_FILES = ("GNUmakefile", "makefile", "Makefile", "CMakeLists.txt")
+_MAKE_INCLUDE = re.compile(r"^-?include[ \t]+(\S+)", re.MULTILINE)
 _INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*["<]([^">\n]+)[">]', re.MULTILINE)
 _MAIN = re.compile(r"\bint\s+main\s*\(")
 
@@ -42,9 +45,11 @@ def read_solution(path: Path, looked_at: set[Path]) -> NodeSources:
             texts[name] = _text(files[name], path / name)
         return texts[name]
 
-    places = (join(folder, name) for folder in upwards(home) for name in _BUILD_FILES)
+    places = (join(folder, name) for folder in upwards(home) for name in BUILD_FILES)
     recipes = [name for name in places if name in files][:1]
-    recipe = _without_remarks("".join(map(read, recipes)))
+    for part in _MAKE_INCLUDE.findall("".join(map(read, recipes))):
+        recipes += filter(files.__contains__, [normpath(join(dirname(recipes[0]), part))])
+    recipe = without_remarks("".join(map(read, recipes)))
     units = [
         name
         for name in files
@@ -53,9 +58,10 @@ def read_solution(path: Path, looked_at: set[Path]) -> NodeSources:
     ]
     needed = {one for unit in (main, *units) for one in included(unit, files, read)}
     top = dirname(recipes[0]) if recipes else home
+    needed.update(recipes)
     top = next(one for one in upwards(top) if all(one in upwards(name) for name in needed))
     start = len(top) + bool(top)  # a zip of the folder has the same digest
-    return NodeSources(main[start:], {name[start:]: texts[name] for name in (*needed, *recipes)})
+    return NodeSources(main[start:], {name[start:]: texts[name] for name in needed})
 
 
 def included(unit: str, files: Mapping[str, object], read: Callable[[str], str]) -> Iterator[str]:
@@ -79,31 +85,39 @@ def units_of(sources: NodeSources) -> list[str]:
     return sorted(name for name in texts if name.endswith(_UNITS) and basename(name) not in inner)
 
 
-def own_flags(sources: NodeSources) -> list[str]:
-    """Return the standard and the macros that the Makefile names; the course's is C++11."""
-    texts = (text for name, text in sources.modules.items() if basename(name) in _BUILD_FILES)
-    recipe = _without_remarks("".join(texts))
-    named = re.search(r"-std=((?:c|gnu)\+\+\w\w)\b|CMAKE_CXX_STANDARD\s+(\d\d)", recipe)
-    standard = "c++11" if named is None else named[1] or f"gnu++{named[2]}"
-    macros = re.findall(r"(?<=[\s=])-D[A-Za-z]\w*(?:=\w+)?(?!\S)", recipe)
-    return [f"-std={standard}", *dict.fromkeys(macros)]
+def folder_of(sources: NodeSources, path: Path) -> Path | None:
+    """Return the folder at or below `path` in which the paths of `sources` begin, if unchanged."""
+    with suppress(ScenarioError):
+        if path.is_dir() and read_solution(path, set()) == sources:
+            main = path / _main_file(path, open_tree(path).files)
+            return main.parents[sources.main.count("/")]
+    return None
 
 
 def _main_file(path: Path, files: Mapping[str, UserFile]) -> str:
-    found = [name for name in files if basename(name) == CPP_MAIN]
-    if not found:
+    """Return the main file of the one solution; of a repository with MP1 and MP2, that of MP2."""
+    detectors, stores = solutions_among(files)
+    if len(detectors) > 1 or len(stores) > 1:
+        first, second, *_ = max(detectors, stores, key=len)
         raise ScenarioError(
-            f"{path}: has no {CPP_MAIN}; name the folder with your C++ files, or use `ringscope "
-            "grade-log` for logs"
+            f"{path}: has several solutions, such as {first} and {second}; name the folder of "
+            "one, or use `ringscope grade-program` for a class"
         )
-    depth = min(name.count("/") for name in found)
-    first, *others = sorted(name for name in found if name.count("/") == depth)
-    if others:
+    if found := stores or detectors:
+        return join(found[0], CPP_MAIN)
+    names = {*map(basename, files)}
+    if CPP_STORE in names:
+        advice = "copy your MP1Node files and the course's framework beside it"
+        raise ScenarioError(f"{path}: has {CPP_STORE}, but no {CPP_MAIN}; {advice}")
+    if any(name.endswith(".c") for name in names):
         raise ScenarioError(
-            f"{path}: has several solutions, such as {dirname(first)} and {dirname(others[0])}; "
-            "name the folder of one, or use `ringscope grade-program` for a class"
+            f"{path}: is written for the course's old framework in C, which cannot run live; "
+            "`ringscope grade-program` grades it"
         )
-    return first
+    raise ScenarioError(
+        f"{path}: has no {CPP_MAIN}; name the folder with your C++ files, or use `ringscope "
+        "grade-log` for logs"
+    )
 
 
 def _is_built(name: str, recipe: str) -> bool:
@@ -115,7 +129,8 @@ def _is_built(name: str, recipe: str) -> bool:
     return not names_files or bool(re.search(rf"(?<![\w-]){re.escape(stem)}\.[oc]", recipe))
 
 
-def _without_remarks(recipe: str) -> str:
+def without_remarks(recipe: str) -> str:
+    """Return a Makefile without its comments."""
     return re.sub(r"#.*", "", recipe)
 
 

@@ -11,7 +11,7 @@ from posixpath import basename
 from typing import NamedTuple
 
 from ringscope.nodes.cpp.text import FRAMEWORK, loop_around
-from ringscope.nodes.sources import NodeSources
+from ringscope.nodes.loading.sources import NodeSources
 from ringscope.phrasing import blank_unprintable
 
 #: Where macOS puts a program, unless it moves it by chance.
@@ -65,6 +65,16 @@ class Lines:
         """Return the text of a line, in backticks."""
         text = self._texts[place.file].split("\n")[place.line - 1]
         return f"`{blank_unprintable(' '.join(text.split())[:_QUOTED])}`"
+
+    def text(self, file: str, line: int) -> str:
+        """Return a line that another tool names, also of the framework; empty if there is none."""
+        texts = (text for path, text in self._texts.items() if basename(path) == basename(file))
+        return "".join(next(texts, "").split("\n")[line - 1 : line])
+
+    def before(self, place: Place) -> str:
+        """Return the text of a function up to one of its lines."""
+        text = "\n".join(self._texts[place.file].split("\n")[: place.line])
+        return text[max(0, text.rfind(f"::{place.function}")) :]
 
     def endless_loop(self, samples: Sequence[bytes]) -> Place | None:
         """Return the first line of the innermost loop that all these stacks are in."""

@@ -1,11 +1,13 @@
-"""The messages of a solution: bytes, of which only the kind and any text can be read."""
+"""The messages of a solution: bytes, with their kind, and any text or fields."""
 
 import re
 from typing import Any
 
 from ringscope.nodes.cpp.code import UNNAMED, CppCode
+from ringscope.nodes.cpp.layouts import read_message
 from ringscope.nodes.cpp.wire import MP2
 from ringscope.nodes.values import shorten
+from ringscope.phrasing import blank_unprintable
 
 _TEXT = re.compile(rb"[ -~\n\t\xc2-\xf4][ -~\n\t\x80-\xf4]*\0?")
 #: What `Message::toString` writes: transID, sender, kind, and the rest.
@@ -13,12 +15,25 @@ _COURSE_TEXT = re.compile(rb"(-?\d+)::-?\d+:-?\d+::(\d+)::(.*?)(?:::|\Z)", re.DO
 _FIRST_NUMBER = re.compile(rb"\d{1,2}\b")
 #: Its first kinds, from CREATE to DELETE, have a key.
 _WITH_KEY = 4
+#: The most characters of a field.
+_SHOWN = 800
+#: By its kind, the fields of that text after the first three.
+_FIELDS = dict.fromkeys("02", ("key", "value", "replica")) | dict.fromkeys("13", ("key",))
+_FIELDS |= {"4": ("success",), "5": ("value",)}
+
+
+def named_parts(text: str) -> dict[str, str]:
+    """Return the fields in a text of the course's `Message::toString`; none if it is another."""
+    parts = text.split("::")
+    names = "transID", "fromAddr", "type", *_FIELDS.get("".join(parts[2:3]), ())
+    is_usual = len(names) == len(parts) > 3 and _COURSE_TEXT.match(text.encode())
+    return dict(zip(names, parts, strict=True)) if is_usual else {}
 
 
 class CppMessage:
     """What was given to `ENsend` on the network `channel`; see `emulnet.message.Message`.
 
-    payload: may contain addresses and padding, so it is never shown or compared unless it is text.
+    payload: may contain addresses and padding, so it is never compared unless it is text.
     stack: the calls that sent it.
     transaction: the client operation that was being handled when it was sent.
     """
@@ -59,9 +74,25 @@ class CppMessage:
             return {"text": self.payload.rstrip(b"\0").decode(errors="replace")}
         return {"bytes": len(self.payload)}
 
+    def contents(self) -> dict[str, str]:
+        """Return its fields by name, as far as they can be told, and else its bytes.
+
+        Only for people: the first call compiles, and padding or unset fields may show.
+        """
+        if text := self.fields().get("text"):
+            return named_parts(text) or {"text": text}
+        sender = "".join(map(self.code.lines.before, self.code.lines.of(self.stack)))
+        return read_message(self.payload, self.code.layouts(self.channel), sender)
+
     def state_for_hash(self) -> object:
         """Return the state that `state_hash` covers."""
         return self.kind, self.transaction, self.fields()
+
+    def details(self) -> str:
+        """Return it like `text`, with its `contents`."""
+        fields = ", ".join(f"{name}={value[:_SHOWN]}" for name, value in self.contents().items())
+        parts = f"{len(self.payload)} bytes", fields, self.code.lines.origin(self.stack)
+        return f"{self.kind} ({blank_unprintable('; '.join(filter(None, parts)))})"
 
     def text(self) -> str:
         """Return it as in `PING (40 bytes; nodeLoop → ping, MP1Node.cpp:323)`."""

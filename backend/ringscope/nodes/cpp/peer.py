@@ -1,11 +1,13 @@
 """One peer of a solution, as far as Ringscope knows it: turns the driver's records into events."""
 
 from collections.abc import Callable, Sequence
-from typing import Any, Protocol
+from itertools import dropwhile
+from typing import Any, NamedTuple, Protocol
 
 from ringscope.emulnet.message import Envelope
 from ringscope.events import (
     AnyEvent,
+    Caller,
     NodeFailed,
     NodePrinted,
     NodeSaid,
@@ -49,6 +51,7 @@ class CppPeer(StoreWatcher):
 
     transaction: the operation that the current call is for; 0: none.
     handled: the message that it handles, if any.
+    table: its `hashTable`, with the entries as they are.
     """
 
     may_say_goodbye = True
@@ -60,6 +63,7 @@ class CppPeer(StoreWatcher):
         self.members: set[int] = set()
         self.now = self.step = self.transaction = 0
         self.handled: Envelope[CppMessage] | None = None
+        self.table: dict[str, str] = {}
         self._line = ""  # printed, and not ended yet
         self._refused: set[bytes] = set()
 
@@ -95,10 +99,6 @@ class CppPeer(StoreWatcher):
         arguments = wire.argument(key), wire.argument(value or "")
         self._host.requests.append(((step, self._peer, clock, arguments), number))
         return now
-
-    def turn(self, now: int, inbox: Sequence[Any], ring: Ring | None) -> int:
-        """Not for one peer: the course interleaves the turns of all."""
-        raise NotImplementedError
 
     def leave(self, now: int, deadline: int) -> None:
         """Let `finishUpThisNode` be its next turn."""
@@ -161,8 +161,7 @@ class CppPeer(StoreWatcher):
             address,
             f"{'coordinator' if is_coordinator else 'server'}: {kind} {'success' if ok else 'fail'}"
             f" at time {self._host.clock(self._peer)}, transID={own}, key={key}"
-            + f", value={logged}"
-            * has_value,
+            + (f", value={logged}" if has_value else ""),
         )
         clients = self._host.clients
         value = clients.value_in(key, logged) if has_value else None
@@ -172,6 +171,10 @@ class CppPeer(StoreWatcher):
     def _on_stored(self, raw_key: bytes, entry: bytes | None = None) -> None:
         key, clients = text_of(raw_key), self._host.clients
         clients.sees_copies = True
+        if entry is None:
+            self.table.pop(key, None)
+        else:
+            self.table[key] = text_of(entry)
         value = None if entry is None else clients.value_in(key, text_of(entry))
         if value == (self.copies[key].value if key in self.copies else None):
             return
@@ -202,17 +205,19 @@ class CppPeer(StoreWatcher):
 
     def _on_crashed(self, reason: bytes, stacks: Sequence[bytes]) -> None:
         lines = self._host.code.lines
+        places = lines.of(stacks[-1]) if stacks else []
         if reason:
-            place, error = next(iter(lines.of(stacks[0])), None), text_of(reason)
+            place, error = next(iter(places), None), text_of(reason)
         else:
             place, error = lines.endless_loop(stacks), "never ends"
         function = wire.FUNCTIONS[self.step]
         file, line, function = place or (self._host.code.name, 0, function)
         error = f"{lines.quote(place) if place else function} {error}"
         self.end_line()
-        self._host.on_error(
-            NodeFailed(self.now, self._peer, file, line, function, self._task(), error)
-        )
+        outer = dropwhile(lambda one: one.function != function, places)
+        callers = [Caller(*one) for one in dict.fromkeys(outer)][1:]
+        where = self.now, self._peer, file, line, function
+        self._host.on_error(NodeFailed(*where, self._task(), error, callers, is_endless=not reason))
 
 
 _HANDLERS: dict[int, Callable[..., None]] = {
@@ -227,6 +232,23 @@ _HANDLERS: dict[int, Callable[..., None]] = {
     wire.ANSWER: lambda peer, numbers: None,
     wire.CRASHED: CppPeer._on_crashed,
 }
+
+
+class LoggedMember(NamedTuple):
+    """A call of `logNodeAdd` or `logNodeRemove`; `CppCode.lines` reads its `stack`."""
+
+    member: int
+    is_added: bool
+    stack: bytes
+
+
+def logged_members(records: Sequence[wire.Record]) -> list[LoggedMember]:
+    """Return the joins and removals that one call has logged, in order."""
+    return [
+        LoggedMember(int.from_bytes(one[2][:4], "little"), bool(one[3]), one[4])
+        for one in records
+        if one[0] == wire.MEMBER
+    ]
 
 
 def _address(raw: bytes) -> str:

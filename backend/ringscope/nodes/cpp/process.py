@@ -15,10 +15,13 @@ from typing import NamedTuple
 import msgspec
 
 from ringscope.actions.line_parser import ScenarioError
+from ringscope.nodes.cpp.machine import fault_of_machine
 from ringscope.nodes.cpp.wire import Call, Record
 
 #: The driver ends a call that computes too long; this limit is for one that waits.
 MAX_SECONDS = 60
+#: The driver's exit code if the system refuses its buffers.
+_NO_MEMORY = 71
 _LIBRARY_PATHS = ("LD_LIBRARY_PATH", "DYLD_LIBRARY_PATH")
 #: For the C libraries of Linux and macOS: fill new and freed memory.
 _SCRAMBLING = {
@@ -35,10 +38,12 @@ class Launch(NamedTuple):
 
     is_scrambled: with other addresses, and other values in uninitialised memory.
     tool: a command that runs it, and makes it much slower.
+    tapes: if it is given, each process adds a list with the requests that it gets.
     """
 
     is_scrambled: bool = False
     tool: Sequence[str] = ()
+    tapes: list[list[bytes]] | None = None
 
 
 class ProcessEndedError(Exception):
@@ -52,8 +57,11 @@ class Process:
     """
 
     def __init__(self, program: Path, seed: int, conf: str, launch: Launch) -> None:
+        try:
+            folder = mkdtemp(prefix="ringscope-")
+        except OSError as error:
+            raise _not_started(error) from error
         (its_in, self._to), (self._back, its_out) = os.pipe(), os.pipe()
-        folder = mkdtemp(prefix="ringscope-")
         # The lengths of these move the stack, so they must be the same in each run.
         settings = {"FROM": its_in, "TO": its_out, "SEED": seed % 2**64}
         settings |= {"SCRAMBLED": launch.is_scrambled, "TOOL": bool(launch.tool)}
@@ -61,6 +69,11 @@ class Process:
         variables |= {name: os.environ[name] for name in _LIBRARY_PATHS if name in os.environ}
         null = subprocess.DEVNULL
         processes: list[subprocess.Popen[bytes]] = []
+        self._processes = processes
+        self._tape: list[bytes] | None = None
+        if launch.tapes is not None:
+            self._tape = []
+            launch.tapes.append(self._tape)
         self.close = weakref.finalize(
             self, _end, os.getpid(), processes, folder, self._to, self._back
         )
@@ -75,7 +88,7 @@ class Process:
             )  # fmt: skip
         except OSError as error:
             self.close()
-            raise ScenarioError(f"{program} cannot be started ({error.strerror})") from None
+            raise _not_started(error) from error
         finally:
             os.close(its_in)
             os.close(its_out)
@@ -84,10 +97,16 @@ class Process:
             self._answers.register(self._back, select.POLLIN)
 
     def exchange(self, now: int, peers: int, options: int, calls: Sequence[Call]) -> list[Record]:
-        """Have the calls made, and return what happened; raises `ProcessEndedError`."""
+        """Have the calls made, and return what happened; raises `ProcessEndedError`.
+
+        Raises `ScenarioError` if the machine has ended the process, so that no peer is blamed.
+        """
         request = _encode((now, peers, options, calls))
+        request = len(request).to_bytes(4) + request
+        if self._tape is not None:
+            self._tape.append(request)
         try:
-            unsent = memoryview(len(request).to_bytes(4) + request)
+            unsent = memoryview(request)
             while unsent:
                 unsent = unsent[os.write(self._to, unsent) :]
             answer = bytearray(self._read())
@@ -95,7 +114,18 @@ class Process:
                 answer += self._read()
             return _decode(memoryview(answer)[4:])
         except (BrokenPipeError, msgspec.DecodeError):
+            self._check_machine()
             raise ProcessEndedError("has ended, probably because memory is damaged") from None
+
+    def _check_machine(self) -> None:
+        with suppress(subprocess.TimeoutExpired):  # it lives, and has written nonsense
+            code = self._processes[0].wait(1)
+            if why := "it got too little memory" if code == _NO_MEMORY else fault_of_machine(code):
+                self.close()
+                raise ScenarioError(
+                    f"the process of all peers has ended, and not by their code: {why}; play the "
+                    "run again"
+                )
 
     def _read(self) -> bytes:
         if self._answers:  # `select` takes no large numbers of files
@@ -107,6 +137,13 @@ class Process:
         if more := os.read(self._back, 1 << 16):
             return more
         raise BrokenPipeError
+
+
+def _not_started(error: OSError) -> ScenarioError:
+    return ScenarioError(
+        f"this machine cannot start the peers now: {error.strerror}; try again, make room, or name "
+        "another folder in TMPDIR"
+    )
 
 
 def _end(owner: int, processes: "list[subprocess.Popen[bytes]]", folder: str, *pipes: int) -> None:

@@ -4,12 +4,60 @@ import re
 from collections import defaultdict
 from collections.abc import Callable
 
-from ringscope.events import OperationStarted, Outcome, ReplicaAnswered
+from msgspec.structs import replace
+
+from ringscope.events import (
+    AnyEvent,
+    LoggedEnd,
+    OperationEnded,
+    OperationStarted,
+    Outcome,
+    ReplicaAnswered,
+)
 from ringscope.nodes.clients import ClientCall, NodeClients
 from ringscope.protocol.store.node import Emit
 
 #: Replicas that have to refuse an operation for a "fail" to be about its key.
 _QUORUM = 2
+#: By kind of operation, whether its key exists after it.
+_LEAVES = {"create": True, "delete": False}
+
+
+class KeyPresence:
+    """Whether keys exist, by what their clients were told; None: that does not tell."""
+
+    def __init__(self) -> None:
+        self._exists: dict[str, bool | None] = {}
+        #: By key and pending operation, whether the key exists apart from that operation.
+        self._met: dict[str, dict[int, bool | None]] = defaultdict(dict)
+        self._changing: dict[int, bool] = {}  # by pending create or delete, what it would leave
+        self._raced: set[int] = set()  # those of them that overlap with an opposite one
+
+    def start(self, one: OperationStarted) -> None:
+        """Note that an operation has begun."""
+        met, before = self._met[one.key], self._exists.get(one.key, False)
+        if (after := _LEAVES.get(one.kind)) is not None:
+            self._changing[one.transaction] = after
+            if rivals := [other for other in met if self._changing.get(other) is (not after)]:
+                self._raced.update(rivals, [one.transaction])
+            met.update({other: None for other, exists in met.items() if exists != after})
+            self._exists[one.key] = before if before == after else None
+        met[one.transaction] = before
+
+    def met_by(self, one: OperationStarted) -> bool | None:
+        """Return whether the key has existed all the time since a pending operation began."""
+        return self._met[one.key][one.transaction]
+
+    def end(self, one: OperationEnded) -> None:
+        """Note an outcome; that of a create which races with a delete tells nothing."""
+        number = one.transaction
+        before, after = self._met[one.key].pop(number), self._changing.pop(number, None)
+        if number in self._raced:
+            self._raced.remove(number)
+        elif after is not None and one.outcome == "success":
+            self._exists[one.key] = after
+        elif after is not None and one.outcome == "failure":
+            self._exists[one.key] = before
 
 
 class LoggedClients(NodeClients):
@@ -20,7 +68,9 @@ class LoggedClients(NodeClients):
     """
 
     def __init__(self, timeout: int, emit: Emit, is_held: Callable[[str], bool]) -> None:
-        super().__init__(timeout, emit)
+        super().__init__(timeout, self._report)
+        self._pass_on, self._presence = emit, KeyPresence()
+        self._logged: dict[int, LoggedEnd] = {}  # by pending operation
         self._is_held, self.sees_copies = is_held, False
         self._alike: dict[tuple[str, str], list[int]] = defaultdict(list)  # by kind and key
         self._ids: dict[int, int] = {}  # by operation, the student's `transID`
@@ -29,6 +79,7 @@ class LoggedClients(NodeClients):
         """Record and report a new operation."""
         alike = self._alike[started.kind, started.key]
         alike[:] = [*filter(self.recent.__contains__, alike), started.transaction]
+        self._presence.start(started)
         return super().start(started, value)
 
     def learn_id(self, transaction: int, own: int | None) -> None:
@@ -63,20 +114,41 @@ class LoggedClients(NodeClients):
             *(one for one in fitting if one == answer.transaction or self._ids.get(one) == own),
             *(one for one in fitting if one in self.pending and one not in self._ids),
         ]
-        if guesses:
-            outcome = self._outcome(self.recent[guesses[0]], answer.ok and answer.value != "")
-            self.end(
-                answer.tick, guesses[0], outcome, answer.value if outcome == "success" else None
-            )
+        if not guesses:
+            self._note_stray(answer, own)
+        elif (number := guesses[0]) in self.pending:
+            if answer.ok and answer.value != "":
+                self.end(answer.tick, number, "success", answer.value)
+            else:
+                self.end(answer.tick, number, self._outcome_of_fail(self.pending[number]))
 
-    def _outcome(self, call: ClientCall, ok: bool) -> Outcome:
+    def _note_stray(self, answer: ReplicaAnswered, own: int) -> None:
+        """A result with another kind or key may still be meant for an operation of this peer."""
+        for number in self.waiting_at(answer.peer):
+            if self._ids.get(number) == own:
+                self._logged[number] = "unclear"
+
+    def _outcome_of_fail(self, call: ClientCall) -> Outcome:
         """The course logs "fail" both for a missing key and for missing answers.
 
-        It is a claim about the key only if the replicas refused, and no running peer has the key.
+        It is the right answer for a key that is absent.  Otherwise it is a claim about the key only
+        if the replicas refused, and no running peer has the key.
         """
-        if ok:
-            return "success"
+        one = call.started
+        exists, needs_key = self._presence.met_by(one), one.kind != "create"
+        if needs_key and exists is False:
+            return "failure"
         is_refused = len(call.answers) >= _QUORUM and not any(call.answers.values())
-        key = call.started.key
-        may_be_held = self._is_held(key) if self.sees_copies else ("create", key) in self._alike
-        return "failure" if is_refused and not may_be_held else "timeout"
+        may_be_held = self._is_held(one.key) if self.sees_copies else exists is not False
+        if is_refused and not may_be_held:
+            return "failure"
+        # A create may be refused because its key exists.
+        self._logged[one.transaction] = "fail" if exists is needs_key else "unclear"
+        return "timeout"
+
+    def _report(self, event: AnyEvent) -> None:
+        if isinstance(event, OperationEnded):
+            self._presence.end(event)
+            logged = self._logged.pop(event.transaction, "")
+            event = replace(event, logged=logged) if event.outcome == "timeout" else event
+        self._pass_on(event)

@@ -10,6 +10,8 @@ FRAMEWORK = re.compile(
 _NO_CODE = re.compile(r"""//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])'""", re.DOTALL)
 _ENUM = re.compile(r"\benum\s+(?:class\s+|struct\s+)?(\w*)[^{;()]*\{([^}]*)\}\s*(\w*)")
 _LOOP = re.compile(r"\b(?:(?:for|while)\s*(?=\()|do\b)")
+_BOUNDARY = re.compile(r"[{};]|^[ \t]*#.*", re.MULTILINE)
+_METHOD = re.compile(r"\w+::(?:operator\s*[^\s(]+|~?\w+)(?=\s*\()")
 _TOKEN = re.compile(r"[(){};]")
 
 
@@ -29,6 +31,18 @@ def enums(texts: Iterable[str]) -> dict[str, dict[int, str]]:
                 names.setdefault(number, word)
                 number += 1
     return found
+
+
+def methods(text: str) -> Iterator[tuple[str, int, str]]:
+    """Yield name, first line and code, without blanks, of each method defined outside a class."""
+    code, depth, start = without_comments(text), 0, 0
+    for token in _BOUNDARY.finditer(code):
+        if depth := depth + (token[0] == "{") - (token[0] == "}"):
+            continue
+        if token[0] == "}" and (name := _METHOD.search(code, start, token.end())):
+            line = code.count("\n", 0, name.start()) + 1
+            yield name[0], line, "".join(code[start : token.end()].split())
+        start = token.end()
 
 
 def loop_around(text: str, first: int, last: int) -> int | None:

@@ -15,13 +15,15 @@ Record: TypeAlias = list[Any]
 FUNCTIONS = (
     "the constructor", "nodeStart", "recvLoop", "nodeLoop", "finishUpThisNode", "updateRing",
     "recvLoop", "checkMessages", "clientCreate", "clientRead", "clientUpdate", "clientDelete",
-    "findNodes", "the crash", "hashFunction", "computeHashCode",
+    "findNodes", "the crash", "hashFunction", "computeHashCode", "the membership", "a look",
 )  # fmt: skip
 (
     CONSTRUCT,  # with an argument it gets back the keys that it had
     NODE_START, RECEIVE_MP1, NODE_LOOP, FINISH, UPDATE_RING, RECEIVE_MP2, CHECK_MESSAGES,
     CLIENT_CREATE, CLIENT_READ, CLIENT_UPDATE, CLIENT_DELETE,
     FIND_NODES, CRASH, PLACE_KEY, PLACE_PEER,
+    TAKE_MEMBERS,  # its argument has the peers for `memberList`, four bytes each
+    SHOW_MEMBER,  # answers `inGroup`, `heartbeat`, and each entry's id, heartbeat and timestamp
 ) = range(len(FUNCTIONS))  # fmt: skip
 #: The course's operations, in the order of their steps and of their numbers in a `RESULT`.
 KINDS = ("create", "read", "update", "delete")
@@ -41,8 +43,9 @@ KINDS = ("create", "read", "update", "delete")
     CRASHED,  # the reason and its stack; without a reason, samples of a call that never returns
 ) = range(12)
 
-#: Options: messages get lost; report also messages without effect; `LISTED`; `PRINTED`.
-IS_LOSSY, TELLS_ALL, TELLS_LISTS, TELLS_PRINTS = 1, 2, 4, 8
+#: Options: messages get lost; report also messages without effect; `LISTED`; `PRINTED`; peers get
+#: no `MP1Node`; clocks advance within a tick.
+IS_LOSSY, TELLS_ALL, TELLS_LISTS, TELLS_PRINTS, WITHOUT_MP1, HAS_FINE_CLOCK = 1, 2, 4, 8, 16, 32
 #: The course's two networks.
 MP1, MP2 = 0, 1
 #: The most bytes of a message that they take.

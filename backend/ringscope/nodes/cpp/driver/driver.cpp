@@ -1,6 +1,7 @@
 // All peers of one run in one process, since students' pointers and globals cross peers.  It reads
 // a list of calls, makes them, and writes what happened in them; `wire.py` describes both.
 #include <cxxabi.h>
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,9 +21,13 @@
 
 using namespace ringscope;
 
+// For the conditions of breakpoints: the current call, and the place in its inbox of the message
+// that it handles; -1: none.
+int ringscope_tick, ringscope_peer, ringscope_message;
+
 namespace {
 enum Record { CALL, SENT, REFUSED, TEXT, MEMBER, RESULT, STORED, LISTED, JOINED, PRINTED, ANSWER, CRASHED };
-enum Option { IS_LOSSY = 1, TELLS_ALL = 2, TELLS_LISTS = 4, TELLS_PRINTS = 8 };
+enum Option { IS_LOSSY = 1, TELLS_ALL = 2, TELLS_LISTS = 4, TELLS_PRINTS = 8, WITHOUT_MP1 = 16, HAS_FINE_CLOCK = 32 };
 // The limits of the course's network: bytes of a message, and messages under way.
 const int MAX_PAYLOAD = 3983, MAX_SENT = 30000;
 const size_t ROOM = 1 << 28;  // for a request, and for an answer
@@ -52,6 +57,9 @@ Slot *slots;
 Stack samples[SAMPLES];
 int records, now, peers, options, sent, printed_size, sample_count, patience = ALARMS;
 bool is_scrambled, is_under_tool;
+// A debugger replays a run from the file `tape`, and shows what is printed from this tick on.
+bool is_replay;
+int shown_from;
 // Under valgrind, the messages as they were sent: a pipe loses which of their bytes were never set.
 std::vector<std::string> originals;
 sigjmp_buf escape;
@@ -68,7 +76,15 @@ struct {
   volatile int alarms;
 } call;
 
-uint64_t setting(const char *name) { return strtoull(getenv(name), 0, 10); }
+// A setting is a variable of the environment, or in a replay a file; else it is 0.
+uint64_t setting(const char *name) {
+  if (const char *given = getenv(name)) return strtoull(given, 0, 10);
+  char text[32] = {};
+  int file = open(name, O_RDONLY);
+  bool is_there = file >= 0 && read(file, text, sizeof text - 1) > 0;
+  if (file >= 0) close(file);
+  return is_there ? strtoull(text, 0, 10) : 0;
+}
 
 // --- MessagePack
 
@@ -176,7 +192,7 @@ void tell_changes(bool is_last) {
 }
 
 void begin_part(int handled) {
-  call.handled = handled, call.is_told = false, call.start = {end, records, false};
+  call.handled = ringscope_message = handled, call.is_told = false, call.start = {end, records, false};
   call.alarms = sample_count = 0;
 }
 
@@ -193,6 +209,7 @@ void sample(void *context) {
 // Ends the current call and its peer.  No reason: it has not returned in time.
 [[noreturn]] void crash(const char *why, void *context = 0) {
   if (!call.is_running) _exit(70);
+  if (is_replay && !context) raise(SIGTRAP);  // at a signal, the debugger has stopped already
   call.is_running = false;
   if (why != reason) snprintf(reason, sizeof reason, "%s", why);
   if (*why) sample_count = 0, sample(context);
@@ -251,14 +268,14 @@ void construct(Slot &slot, bool keeps_table) {
   slot = Slot();
   slot.chance = setting("RINGSCOPE_SEED") * 1000003 + call.peer * 7919ull + ((uint64_t)now << 40);
   slot.told_table = new Table, slot.told_list = new std::vector<long>;
-  slot.peer = new_peer(call.peer), slot.is_running = true;
+  slot.peer = new_peer(call.peer, !(options & WITHOUT_MP1)), slot.is_running = true;
   if (keeps_table && disk && table(slot.peer)) *table(slot.peer) = *disk;
 }
 
 // Makes the next call of the request.
 __attribute__((noinline)) void make_call(int number) {
   take_array();
-  call.number = number, call.step = Step(take_number()), call.peer = take_number();
+  call.number = number, call.step = Step(take_number()), call.peer = ringscope_peer = take_number();
   const int clock = take_number(), count = take_array();
   Arrival *const given = next_arrival;
   for (int i = 0; i < count; i++) *next_arrival++ = {take_bytes(), 0};
@@ -266,13 +283,14 @@ __attribute__((noinline)) void make_call(int number) {
   if (!slot.is_running && call.step != Step::construct) return;
   call.frame = (char *)__builtin_frame_address(0), call.is_seeded = false;
   begin_part(-1);
-  if (sigsetjmp(escape, 0)) return tell_crash();
+  if (sigsetjmp(escape, SAVES_SIGNALS)) return tell_crash();
   if (is_scrambled) scramble_stack();
   call.is_running = true;
   set_world(clock, peers, options & IS_LOSSY);
   if (call.step == Step::construct) construct(slot, count > 0);
   if (call.step == Step::receiveMp1 || call.step == Step::receiveMp2)
     slot.inboxes[call.step == Step::receiveMp2] = {given, count, 0};
+  if (call.step == Step::takeMembers) take_members(slot.peer, given->payload.data, given->payload.size / 4);
   auto text = [&](int i) { return i < count ? given[i].payload.data : ""; };
   std::vector<long> answer = run(slot.peer, call.step, text(0), text(1));
   if (!answer.empty()) record(ANSWER, answer);
@@ -283,7 +301,7 @@ __attribute__((noinline)) void make_call(int number) {
 
 void answer_request() {
   take_array();
-  now = take_number(), peers = take_number(), options = take_number();
+  now = ringscope_tick = take_number(), peers = take_number(), options = take_number();
   next_arrival = arrivals, sent = records = 0, end = out + 9;
   for (int peer = 1; peer <= peers; peer++) slots[peer].inboxes[0] = slots[peer].inboxes[1] = Inbox();
   for (int number = 0, count = take_array(); number < count; number++) make_call(number);
@@ -292,7 +310,7 @@ void answer_request() {
 template <class Move> void transfer(Move move, int pipe, char *data, size_t size) {
   for (ssize_t moved; size; data += moved, size -= moved)
     if ((moved = move(pipe, data, size)) <= 0) {  // Ringscope has gone, and cannot tidy up
-      if (!unlink("course.conf")) rmdir(getcwd(0, 0));
+      if (!is_replay && !unlink("course.conf")) rmdir(getcwd(0, 0));
       _exit(0);
     }
 }
@@ -313,6 +331,7 @@ int id_of(const char *address) {
 // --- output
 
 void print(const char *text, size_t size) {
+  if (is_replay && now >= shown_from && write(1, text, size) < 0) return;
   size = std::min(size, sizeof printed - printed_size);
   memcpy(printed + printed_size, text, size), printed_size += size;
 }
@@ -409,13 +428,20 @@ REPLACE(long, random, ()) { return our_rand(); }
 REPLACE(void, srand, (unsigned seed)) { call.is_seeded = true, call.chance = seed; }
 REPLACE(void, srandom, (unsigned seed)) { our_srand(seed); }
 
-// Time: a tick is a millisecond, since a run of the course takes about a second.
-static std::chrono::microseconds moment() {
+// Time: a tick is a millisecond, since a run of the course takes about a second.  A fine clock
+// advances with each reading, or all peers that seed from it would draw the same numbers.
+static int microseconds_in_tick() {
+  static int tick, readings;
+  if (tick != now) tick = now, readings = 0;
+  return options & HAS_FINE_CLOCK && readings < 999 ? ++readings : readings;
+}
+static std::chrono::microseconds tick_start() {
   static const uint64_t start = 1400000000 + setting("RINGSCOPE_SEED") % 100000000;
   return std::chrono::seconds(start) + std::chrono::milliseconds(now);
 }
+static std::chrono::microseconds moment() { return tick_start() + std::chrono::microseconds(microseconds_in_tick()); }
 REPLACE(time_t, time, (time_t *to)) {
-  time_t seconds = moment().count() / 1000000;
+  time_t seconds = tick_start().count() / 1000000;
   return to ? *to = seconds : seconds;
 }
 REPLACE(int, gettimeofday, (timeval *to, void *)) {
@@ -426,7 +452,7 @@ REPLACE(int, clock_gettime, (int, timespec *to)) {
   to->tv_sec = our_time(0), to->tv_nsec = moment().count() % 1000000 * 1000;
   return 0;
 }
-REPLACE(clock_t, clock, ()) { return now * (CLOCKS_PER_SEC / 1000); }
+REPLACE(clock_t, clock, ()) { return now * (CLOCKS_PER_SEC / 1000) + microseconds_in_tick(); }
 REPLACE(unsigned, sleep, (unsigned)) { return 0; }
 REPLACE(int, usleep, (unsigned)) { return 0; }
 REPLACE(int, nanosleep, (const timespec *, timespec *)) { return 0; }
@@ -446,8 +472,10 @@ int main(int, char **arguments) {
   is_scrambled = setting("RINGSCOPE_SCRAMBLED"), is_under_tool = setting("RINGSCOPE_TOOL");
   if (is_under_tool) patience *= 50;
   // Uninitialised variables often hold parts of addresses, so these must be the same in each run.
-  if (!is_scrambled) restart_with_fixed_addresses(arguments);
-  const int from = setting("RINGSCOPE_FROM"), to = setting("RINGSCOPE_TO");
+  is_replay = !getenv("RINGSCOPE_FROM"), shown_from = is_replay ? setting("RINGSCOPE_SHOWN") : 0;
+  if (!is_scrambled && !is_replay) restart_with_fixed_addresses(arguments);
+  const int from = is_replay ? open("tape", O_RDONLY) : setting("RINGSCOPE_FROM");
+  const int to = is_replay ? open("/dev/null", O_WRONLY) : setting("RINGSCOPE_TO");
   in = reserve(ROOM), out = reserve(ROOM), arrivals = (Arrival *)reserve(ROOM);
   slots = (Slot *)reserve(ROOM / 16);
   rlimit memory = {3ull << 30, 3ull << 30}, core = {0, 0};
@@ -468,7 +496,7 @@ int main(int, char **arguments) {
   std::set_terminate(on_terminate);
   sample(0);  // loads the unwinder while the heap is sound
   itimerval alarms = {{0, ALARM_MICROSECONDS}, {0, ALARM_MICROSECONDS}};
-  setitimer(ITIMER_PROF, &alarms, 0);
+  if (!(is_replay && setting("RINGSCOPE_PATIENT"))) setitimer(ITIMER_PROF, &alarms, 0);
 
   for (;;) {
     transfer(read, from, at = in, 4);

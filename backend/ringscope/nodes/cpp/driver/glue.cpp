@@ -44,11 +44,12 @@ void set_world(int clock, int peers, bool is_lossy) {
   params->MAX_NNB = params->EN_GPSZ = peers;
 }
 
-Peer *new_peer(int id) {
+Peer *new_peer(int id, bool has_mp1) {
   Peer *peer = make<Peer>();
   peer->member = make<Member>();
   peer->member->inited = false;
-  peer->mp1 = make<MP1Node>(peer->member, params, networks[0], logger, address_of(id));
+  if (has_mp1) peer->mp1 = make<MP1Node>(peer->member, params, networks[0], logger, address_of(id));
+  else peer->member->addr = *address_of(id), peer->member->bFailed = false;
 #if RINGSCOPE_STORE
   peer->mp2 = make<MP2Node>(peer->member, params, networks[1], logger, address_of(id));
 #endif
@@ -63,6 +64,38 @@ std::vector<long> member_list(Peer *peer) {
   return ids;
 }
 
+// The template's fields, unless the student has taken them out.
+#define RINGSCOPE_FIELD(name)                                                                     \
+  template <class T> static auto name##_of(T &one, int) -> decltype((long)one.name) { return one.name; } \
+  template <class T> static long name##_of(T &, long) { return -1; }                              \
+  template <class T> static auto set_##name(T &one, int value) -> decltype(void(one.name = value)) { one.name = value; } \
+  template <class T> static void set_##name(T &, long) {}
+RINGSCOPE_FIELD(heartbeat)
+RINGSCOPE_FIELD(timestamp)
+#undef RINGSCOPE_FIELD
+
+template <class List> static auto add_member(List &list, int id, int)
+    -> decltype(void(typename List::value_type())) {
+  list.push_back(typename List::value_type());
+  list.back().id = id;
+  set_heartbeat(list.back(), (int)params->globaltime), set_timestamp(list.back(), (int)params->globaltime);
+}
+template <class List> static void add_member(List &, int, long) {}
+
+void take_members(Peer *peer, const char *numbers, int count) {
+  peer->member->inited = peer->member->inGroup = true;
+  peer->member->memberList.clear();
+  for (int i = 0, id; i < count; i++)
+    memcpy(&id, numbers + i * sizeof id, sizeof id), add_member(peer->member->memberList, id, 0);
+}
+
+static std::vector<long> variables_of(Member &member) {
+  std::vector<long> numbers = {member.inGroup, heartbeat_of(member, 0)};
+  for (auto &entry : member.memberList)
+    numbers.insert(numbers.end(), {(long)entry.id, heartbeat_of(entry, 0), timestamp_of(entry, 0)});
+  return numbers;
+}
+
 std::vector<long> run(Peer *peer, Step step, const char *key, const char *value) {
   static char introducer[30];
   std::vector<long> answer;
@@ -72,6 +105,7 @@ std::vector<long> run(Peer *peer, Step step, const char *key, const char *value)
     case Step::receiveMp1: peer->mp1->recvLoop(); break;
     case Step::nodeLoop: peer->mp1->nodeLoop(); break;
     case Step::finishUpThisNode: peer->mp1->finishUpThisNode(); break;
+    case Step::showMember: answer = variables_of(*peer->member); break;
     case Step::crash: peer->member->bFailed = true; break;
 #if RINGSCOPE_STORE
     case Step::updateRing: if (is_in_group(peer)) peer->mp2->updateRing(); break;

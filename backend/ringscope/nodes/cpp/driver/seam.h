@@ -9,17 +9,19 @@ namespace ringscope {
 enum class Step {
   construct, nodeStart, receiveMp1, nodeLoop, finishUpThisNode, updateRing, receiveMp2,
   checkMessages, clientCreate, clientRead, clientUpdate, clientDelete, findNodes, crash,
-  placeKey, placePeer
+  placeKey, placePeer, takeMembers, showMember
 };
 typedef std::map<std::string, std::string> Table;
 struct Peer;
 
 // --- glue.cpp
 void set_world(int clock, int peers, bool is_lossy);
-Peer *new_peer(int id);
+Peer *new_peer(int id, bool has_mp1);
 // Returns the numbers that the step asks for, if any.
 std::vector<long> run(Peer *peer, Step step, const char *key, const char *value);
 bool is_in_group(Peer *peer);
+// Gives it this `memberList` in place of MP1's: `count` numbers of peers.
+void take_members(Peer *peer, const char *numbers, int count);
 std::vector<long> member_list(Peer *peer);
 Table *table(Peer *peer);  // null if it cannot be found
 

@@ -17,6 +17,9 @@
 #include <spawn.h>
 #include <sys/ucontext.h>
 
+// After a jump out of a handler that does not restore them, macOS never uses the signal stack again.
+const int SAVES_SIGNALS = 1;
+
 #define REPLACE_FAILED_ASSERTION(text) \
   REPLACE(void, __assert_rtn, (const char *, const char *, int, const char *text))
 
@@ -61,6 +64,8 @@ inline void restart_with_fixed_addresses(char **arguments) {
 #else
 #include <execinfo.h>
 #include <sys/personality.h>
+
+const int SAVES_SIGNALS = 0;  // which spares a system call for each of the student's calls
 
 #define REPLACE_FAILED_ASSERTION(text) \
   REPLACE(void, __assert_fail, (const char *text, const char *, unsigned, const char *))

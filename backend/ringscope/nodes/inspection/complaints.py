@@ -4,9 +4,9 @@ import ast
 import linecache
 from collections.abc import Iterable
 
-from ringscope.nodes.code import NodeCode
-from ringscope.nodes.outside import OutsideCall, only_prints
-from ringscope.nodes.places import Label
+from ringscope.nodes.inspection.outside import OutsideCall, only_prints
+from ringscope.nodes.inspection.places import Label
+from ringscope.nodes.loading.code import NodeCode
 from ringscope.phrasing import join_words
 
 

@@ -24,7 +24,7 @@ class Label(NamedTuple):
     near: int = 0
 
 
-class Place:
+class MutableObject:
     """The state of `holder`.  Contents are shallow, so that comparing them is quick.
 
     is_endless: it cannot be written, but never repeats itself, so a second play shows its effect.
@@ -54,7 +54,7 @@ class Place:
         return self.label
 
 
-class _Container(Place):
+class _Container(MutableObject):
     """A list, set, dict or the like."""
 
     def read(self) -> list[Any]:
@@ -83,7 +83,7 @@ class _Container(Place):
         return isinstance(self.holder, dict)
 
 
-class Namespace(Place):
+class Namespace(MutableObject):
     """The variables of a module, as a dict, or the attributes of a class or an object.
 
     only: the names that count; None: all.
@@ -97,7 +97,7 @@ class Namespace(Place):
         self._slots = {one.__name__: one for one in members}
 
     def read(self) -> dict[str, Any]:
-        """See `Place.read`."""
+        """See `MutableObject.read`."""
         found = self.holder if self._is_dict else getattr(self.holder, "__dict__", {})
         if self._only is not None:
             return {name: found[name] for name in self._only if name in found}
@@ -108,7 +108,7 @@ class Namespace(Place):
         return content
 
     def write(self, content: dict[str, Any]) -> None:
-        """See `Place.write`."""
+        """See `MutableObject.write`."""
         holder, now = self.holder, self.read()
         for name in (name for name in now if name not in content):
             if self._is_class:
@@ -135,7 +135,7 @@ class Namespace(Place):
         return self.label._replace(name=whole)
 
     def label_of_change(self, content: dict[str, Any]) -> Label:
-        """See `Place.label_of_change`."""
+        """See `MutableObject.label_of_change`."""
         now = self.read()
         changed = (one for one in now | content if now.get(one, now) is not content.get(one, now))
         return next(map(self.label_of, changed), self.label)
@@ -145,12 +145,12 @@ class LibraryNamespace(Namespace):
     """The data in a module of a library; modules and functions come there when they are needed."""
 
     def read(self) -> dict[str, Any]:
-        """See `Place.read`."""
+        """See `MutableObject.read`."""
         found = super().read().items()
         return {n: one for n, one in found if not (callable(one) or isinstance(one, ModuleType))}
 
 
-class _Cell(Place):
+class _Cell(MutableObject):
     """A variable of a closure."""
 
     def read(self) -> list[Any]:
@@ -163,7 +163,7 @@ class _Cell(Place):
             del self.holder.cell_contents
 
 
-class _Generator(Place):
+class _Generator(MutableObject):
     """A `random.Random`."""
 
     def read(self) -> object:
@@ -173,7 +173,7 @@ class _Generator(Place):
         self.holder.setstate(content)
 
 
-class _Cache(Place):
+class _Cache(MutableObject):
     """That of `functools.cache`; it can only be emptied."""
 
     def read(self) -> int:
@@ -183,7 +183,7 @@ class _Cache(Place):
         self.holder.cache_clear()
 
 
-class _Numbers(Place):
+class _Numbers(MutableObject):
     """An array or a generator of numpy."""
 
     def __init__(self, holder: Any, label: Label) -> None:
@@ -199,7 +199,7 @@ class _Numbers(Place):
             self.holder[...] = pickle.loads(content)
 
 
-class _Opaque(Place):
+class _Opaque(MutableObject):
     """An object with hidden state, such as an iterator."""
 
     def __init__(self, holder: Any, label: Label) -> None:
@@ -221,7 +221,7 @@ _KEPT_BY_PYTHON = frozenset({
 })  # fmt: skip
 
 
-def places_of(value: Any, label: Label) -> Iterable[Place]:
+def places_of(value: Any, label: Label) -> Iterable[MutableObject]:
     """Yield the places of an object that is neither a module nor a class."""
     kind, names = type(value), {base.__name__ for base in type(value).__mro__}
     if isinstance(value, list | dict | set | deque | bytearray | array):
@@ -244,3 +244,7 @@ def _slots(cls: type) -> Iterator[MemberDescriptorType]:
     bases = (vars(base) for base in cls.__mro__ if "__slots__" in vars(base))
     members = (one for base in bases for one in base.values())
     return (one for one in members if type(one) is MemberDescriptorType)
+
+
+#: Its name in release 0.9.
+Place = MutableObject

@@ -25,10 +25,16 @@ from types import (
 )
 from typing import Any
 
-from ringscope.nodes.loop_guard import nested_code
-from ringscope.nodes.outside import global_generator
-from ringscope.nodes.own_code import PURE_LIBRARIES, is_of_file, is_own, library_of
-from ringscope.nodes.places import Label, LibraryNamespace, Namespace, Place, places_of
+from ringscope.nodes.inspection.outside import global_generator
+from ringscope.nodes.inspection.own_code import PURE_LIBRARIES, is_of_file, is_own, library_of
+from ringscope.nodes.inspection.places import (
+    Label,
+    LibraryNamespace,
+    MutableObject,
+    Namespace,
+    places_of,
+)
+from ringscope.nodes.loading.loop_guard import nested_code
 
 #: Objects that are looked at, the nearest first.
 MAX_OBJECTS = 50_000
@@ -56,13 +62,15 @@ class SharedState:
     size: the number of values in all places, to which the time of `changed` is proportional.
     modules: those of the author.
     files: by module of the author, the name that its code was compiled with.
+    functions: those of the author.
     """
 
     def __init__(self, cls: type) -> None:
-        self.initial: dict[Place, Any] = {}
+        self.initial: dict[MutableObject, Any] = {}
         self.may_reach_outside = False
         self.modules: set[str] = set()
         self.files: dict[str, str] = {}
+        self.functions: list[FunctionType] = []
         self.size, self._cls = 0, cls
         self._seen: dict[int, object] = {}  # keeps them, so that no other object gets their id
         self._waiting: deque[tuple[Any, Label]] = deque()
@@ -79,12 +87,12 @@ class SharedState:
             self._add_library(self._libraries.pop())
             self._explore()
 
-    def changed(self, ignored: Collection[Place] = ()) -> list[Place]:
+    def changed(self, ignored: Collection[MutableObject] = ()) -> list[MutableObject]:
         """Return the places that do not have their initial content."""
         found = self.initial.items()
         return [one for one, content in found if one not in ignored and one.differs(content)]
 
-    def reset(self, places: Iterable[Place]) -> None:
+    def reset(self, places: Iterable[MutableObject]) -> None:
         """Give places their initial content."""
         for place in places:
             if place.differs(self.initial[place]):
@@ -140,6 +148,7 @@ class SharedState:
         code, module = function.__code__, str(function.__globals__.get("__name__"))
         name, line = function.__name__, code.co_firstlineno
         if is_own(module):
+            self.functions.append(function)
             codes = [*nested_code(code)]
             words = {word for one in codes for word in one.co_names}
             self._words |= words | {w for one in codes for w in one.co_consts if type(w) is str}
@@ -209,7 +218,7 @@ class SharedState:
         if library_of(name) not in _HARMLESS:
             self._add(LibraryNamespace(vars(module), Label(name), words))
 
-    def _add(self, place: Place) -> None:
+    def _add(self, place: MutableObject) -> None:
         content = self.initial[place] = place.read()
         self.size += 30 + (len(content) if isinstance(content, Sized) else 0)
         if isinstance(place, Namespace):

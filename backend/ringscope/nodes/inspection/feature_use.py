@@ -12,9 +12,9 @@ from random import Random
 from types import FrameType
 from typing import Any, NamedTuple
 
-from ringscope.nodes.mentions import Mentions
+from ringscope.nodes.inspection.mentions import Mentions
+from ringscope.nodes.inspection.tracing import silence, tracing
 from ringscope.nodes.node import Node
-from ringscope.nodes.tracing import silence, tracing
 from ringscope.nodes.values import kind_name
 
 _PEERS, _TICKS = range(1, 6), 40
@@ -24,10 +24,12 @@ _VALUES = {1: "1", 30: "1", 35: 1}
 _MAX_CALLS, _MAX_ERRORS = 3_000, 10
 
 
-class Habits(NamedTuple):
-    """keeps_members: it sets `members` itself; uses_members: it reads them, or `replicas`.
+class FeatureUse(NamedTuple):
+    """Which features of `Node` a class uses.
+
+    keeps_members: it sets `members` itself; uses_members: it reads them, or `replicas`.
     uses_ring: it calls `replicas`; uses_disk: it reads or sets `disk`.
-    are_observed: False for those that release 0.8 has assumed.
+    are_observed: False if these are only what release 0.8 assumed from the names in its code.
     """
 
     keeps_members: bool
@@ -37,19 +39,19 @@ class Habits(NamedTuple):
     are_observed: bool = True
 
     @classmethod
-    def of(cls, uses: Iterable[str], are_observed: bool = True) -> "Habits":
-        """Return those of a node that does this; see `Mentions.uses`."""
+    def of(cls, uses: Iterable[str], are_observed: bool = True) -> "FeatureUse":
+        """Return the features of a node with these `uses`; see `Mentions.uses`."""
         found = {*uses}
         reads = not found.isdisjoint(("members", "replicas"))
         return cls("members=" in found, reads, "replicas" in found, "disk" in found, are_observed)
 
 
-def habits_of(
+def features_of(
     cls: type[Node], members: Mapping[str, Any], operations: Iterable[str], mentions: Mentions
-) -> Habits:
-    """Return the habits of a class with these `members`; what its peers share is changed."""
-    # One that its own code uses is a setting of the author's, as in a node for release 0.8.
-    names = [name for name in Habits._fields[:4] if not mentions.has_name(name)]
+) -> FeatureUse:
+    """Return the features of a class with these `members`; this changes its shared state."""
+    # A name that the node's own code uses is the author's setting, as in a node for release 0.8.
+    names = [name for name in FeatureUse._fields[:4] if not mentions.has_name(name)]
     declared = {name: members[name] for name in names if type(members.get(name)) is bool}
     keeps = declared.get("keeps_members", "members=" in mentions.uses())
 
@@ -70,8 +72,8 @@ def habits_of(
 
         with tracing(mentions.is_in, on_line):
             observe(keeps)
-    habits = Habits.of(seen | mentions.uses(executed))._replace(**declared)
-    return habits._replace(uses_members=habits.uses_members or habits.uses_ring)
+    features = FeatureUse.of(seen | mentions.uses(executed))._replace(**declared)
+    return features._replace(uses_members=features.uses_members or features.uses_ring)
 
 
 class _Trial:
@@ -179,3 +181,7 @@ class _TrialRunner:
     def replicas(self, key: str) -> Iterable[int]:
         self._trial.uses.add("replicas")
         return _PEERS[:3]
+
+
+#: Names of release 0.9.
+Habits, habits_of = FeatureUse, features_of

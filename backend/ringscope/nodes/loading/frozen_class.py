@@ -8,9 +8,9 @@ from functools import lru_cache
 from types import CodeType, FunctionType, ModuleType
 from typing import Any
 
-from ringscope.nodes.loop_guard import compile_guarded, nested_code
+from ringscope.nodes.inspection.own_code import is_own
+from ringscope.nodes.loading.loop_guard import compile_guarded, nested_code
 from ringscope.nodes.node import Node
-from ringscope.nodes.own_code import is_own
 from ringscope.nodes.values import describe
 
 
@@ -93,14 +93,26 @@ def _words(code: CodeType) -> object:
     return code.co_names, code.co_freevars, constants
 
 
+def is_compiled_from(code: CodeType, source: str) -> bool:
+    """Return whether `source` has the function of `code`, with or without bounded loops."""
+    with suppress(SyntaxError, KeyError):
+        pair = _compiled(source, code.co_filename)[code.co_qualname, code.co_firstlineno]
+        return any(_is_alike(one, code) for one in pair)
+    return False
+
+
 def _guarded(code: CodeType) -> CodeType:
     """Return `code` with bounded loops, if its source can be found and has not changed."""
     source = "".join(linecache.getlines(code.co_filename))
     with suppress(SyntaxError, KeyError):
         plain, guarded = _compiled(source, code.co_filename)[code.co_qualname, code.co_firstlineno]
-        if _words(plain) == _words(code) and _operators(plain) == _operators(code):
+        if _is_alike(plain, code):
             return guarded
     return code
+
+
+def _is_alike(one: CodeType, other: CodeType) -> bool:
+    return _words(one) == _words(other) and _operators(one) == _operators(other)
 
 
 def _operators(code: CodeType) -> list[str]:

@@ -20,9 +20,9 @@ if _rounds_ > {MAX_ROUNDS}:
 """
 
 
-def compile_guarded(source: str, filename: str) -> CodeType:
+def compile_guarded(source: str | ast.Module, filename: str) -> CodeType:
     """Return the code of a module whose loops are bounded; raises `SyntaxError`."""
-    tree = _LoopGuard().visit(ast.parse(source, filename))
+    tree = _LoopGuard().visit(ast.parse(source, filename) if isinstance(source, str) else source)
     code: CodeType = compile(tree, filename, "exec", dont_inherit=True)
     return code
 

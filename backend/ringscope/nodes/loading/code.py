@@ -1,15 +1,18 @@
 """One version of the code of a node, and what follows from it."""
 
+import atexit
+import linecache
 import re
 import sys
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import ExitStack, nullcontext, suppress
-from functools import cached_property
+from functools import cache, cached_property
 from hashlib import sha256
 from inspect import iscoroutinefunction, isfunction, isgeneratorfunction, signature
 from operator import attrgetter
 from pathlib import Path, PurePath
-from tempfile import TemporaryDirectory
+from shutil import rmtree
+from tempfile import mkdtemp
 from traceback import walk_tb
 from typing import Any, get_args
 
@@ -17,17 +20,19 @@ import cloudpickle
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.events import OperationKind
-from ringscope.nodes.claims import eventualities_of, invariants_of, recovery_of
-from ringscope.nodes.folder import MoreFiles, NodeFolder
-from ringscope.nodes.frozen_class import freeze, own_members
-from ringscope.nodes.habits import Habits, habits_of
-from ringscope.nodes.importer import NodeImporter
-from ringscope.nodes.mentions import Mentions
+from ringscope.nodes.assumptions import assumptions_of
+from ringscope.nodes.claims import claims_of, recovery_of
+from ringscope.nodes.inspection.feature_use import FeatureUse, features_of
+from ringscope.nodes.inspection.mentions import Mentions
+from ringscope.nodes.inspection.outside import OutsideCall
+from ringscope.nodes.inspection.own_code import is_of_file
+from ringscope.nodes.inspection.shared import SharedState
+from ringscope.nodes.loading.folder import MoreFiles, NodeFolder
+from ringscope.nodes.loading.frozen_class import freeze, own_members
+from ringscope.nodes.loading.importer import NodeImporter
+from ringscope.nodes.loading.sources import NodeSources, may_hide_files
 from ringscope.nodes.node import Node
-from ringscope.nodes.outside import OutsideCall
-from ringscope.nodes.own_code import is_of_file
-from ringscope.nodes.shared import SharedState
-from ringscope.nodes.sources import NodeSources, may_hide_files
+from ringscope.nodes.scratch import spare_root
 from ringscope.nodes.values import without_addresses
 from ringscope.protocol.ring import OWN_POSITIONS
 from ringscope.workloads.declared import declared_workload
@@ -37,8 +42,6 @@ DIGEST_DIGITS = 12
 _HANDLER = re.compile(r"on_.*|start|tick|leave|members_changed|create|read|update|delete")
 #: All versions that this process has loaded, by reference.
 LOADED: dict[str, "NodeCode"] = {}
-#: The files of those that use `__file__`; they are deleted when the process ends.
-_COPIES: list[TemporaryDirectory[str]] = []
 
 
 class NodeCode:
@@ -50,6 +53,9 @@ class NodeCode:
     operations: the client operations that it handles; workload: theirs, None for the store's.
     shared: what all its peers can reach.
     outside: where it asked for the time or for randomness when its files were executed.
+    functions: the author's that it led to when it was loaded.
+    texts: by file, the texts that these were compiled from, as far as they are known.
+    entered_at_import: file and first line of the functions that the execution of its files called.
     notes: sentences about what its class declares in vain.
     language: `nodes.cpp` has the subclass for C++; positions: of peers and keys on its ring.
     """
@@ -73,18 +79,31 @@ class NodeCode:
         self._files.update(sources.modules if sources else ())
         self.shared = SharedState(cls)
         self.outside: Collection[OutsideCall] = ()
+        self.functions = [*self.shared.functions]
+        self.texts = sources.modules if sources else self._cached_texts()
+        self.entered_at_import: Collection[tuple[str, int]] = ()
         kinds: Sequence[str] = get_args(OperationKind)
         self.operations = tuple(kind for kind in kinds if callable(self.members.get(kind)))
         reserved = {*dir(Node), "start", "tick", "leave", "members_changed"}
         self.workload = declared_workload(self.name, self.members, reserved)
+        self.model_classes: tuple[type, ...] = ()
         if self.workload:
             self.operations = self.workload.handled
-        self.invariants = invariants_of(cls, self.members)
-        self.eventualities = eventualities_of(cls, self.members, self._mentions)
-        notes: list[str] = []
+            self.model_classes = self.workload.cls.__mro__
+        # In a notebook or a script, a function beside the class may belong to another class.
+        module = sys.modules.get(cls.__module__) if sources else None
+        claims = claims_of(cls, self.members, self._mentions, vars(module) if module else {})
+        self.invariants, self.eventualities, self.flawed_claims = claims
+        notes = [f"{self.name}: t{cure[1:-1]}" for cure in claims.flawed.values()]
         self.recovery, self.notes = recovery_of(self.name, self.members, notes), notes
+        is_own = self._mentions.has_name("assumes")
+        self.assumptions = assumptions_of(self.name, self.members, is_own, notes)
         self._check_handlers()
         LOADED[reference] = self
+
+    @classmethod
+    def gather(cls, node: type[Node], file: str, folder: NodeFolder) -> None:
+        """Add to `folder` what the class `node` in `file` needs besides its imports."""
 
     def __reduce__(self) -> tuple[Any, ...]:
         if self.sources:
@@ -92,7 +111,12 @@ class NodeCode:
         # These are unpickled before the class.
         bases = [LOADED.get(base.__module__.partition(".")[0]) for base in self.cls.__mro__]
         cls = cloudpickle.dumps(self.cls)
-        return _from_pickle, (self.reference, cls, self.scenario, bases, self._with_modules)
+        whole = self._with_modules
+        return _from_pickle, (self.reference, cls, self.scenario, bases, whole, self.texts)
+
+    def _cached_texts(self) -> Mapping[str, str]:
+        paths = dict.fromkeys(one.__code__.co_filename for one in self.functions)
+        return {path: "".join(linecache.getlines(path)) for path in paths}
 
     @cached_property
     def _with_modules(self) -> bytes | None:
@@ -107,20 +131,21 @@ class NodeCode:
         return None
 
     @cached_property
-    def habits(self) -> Habits:
+    def features(self) -> FeatureUse:
         """What it does with `members`, `replicas` and `disk`; a subclass may set it."""
         with self.shared.as_loaded():
-            return habits_of(self.cls, self.members, self.operations, self._mentions)
+            return features_of(self.cls, self.members, self.operations, self._mentions)
 
     @cached_property
-    def assumed_habits(self) -> Habits:
-        """The `habits` that release 0.8 took it to have."""
-        return Habits.of(self._mentions.uses(), are_observed=False)
+    def assumed_features(self) -> FeatureUse:
+        """The `features` that release 0.8 took it to have."""
+        return FeatureUse.of(self._mentions.uses(), are_observed=False)
 
-    keeps_members = property(attrgetter("habits.keeps_members"))
-    uses_members = property(attrgetter("habits.uses_members"))
-    uses_ring = property(attrgetter("habits.uses_ring"))
-    uses_disk = property(attrgetter("habits.uses_disk"))
+    habits = property(attrgetter("features"))  # its name in release 0.9
+    keeps_members = property(attrgetter("features.keeps_members"))
+    uses_members = property(attrgetter("features.uses_members"))
+    uses_ring = property(attrgetter("features.uses_ring"))
+    uses_disk = property(attrgetter("features.uses_disk"))
 
     @property
     def kinds(self) -> tuple[Sequence[str], Sequence[str]]:
@@ -130,10 +155,22 @@ class NodeCode:
     def prepare(self, keys: Sequence[str] = ()) -> None:
         """Do what takes long before a run with these keys; raises `ScenarioError`."""
 
+    def describe_build(self) -> str:
+        """Return a sentence on how it is compiled, if it is."""
+        return ""
+
+    def obstacles(self) -> list[str]:
+        """Return why it would earn nothing when it is handed in, a line each."""
+        return []
+
+    def warnings(self) -> list[str]:
+        """Return what its compiler has warned of, a line each."""
+        return []
+
     def locate(self, error: BaseException, handler: object) -> tuple[str, int]:
         """Return file and line of the author's code that raised `error`, else of `handler`."""
-        code = getattr(handler, "__code__", None)
-        found = (code.co_filename, code.co_firstlineno) if code else (self.name, 0)
+        compiled = getattr(handler, "__code__", None)
+        found = (compiled.co_filename, compiled.co_firstlineno) if compiled else (self.name, 0)
         for frame, line in walk_tb(error.__traceback__):
             if frame.f_code.co_filename in self._files:
                 found = frame.f_code.co_filename, line
@@ -145,6 +182,10 @@ class NodeCode:
             return self.name
         return path if path in self.sources.modules else PurePath(path).name
 
+    def is_handler(self, name: str) -> bool:
+        """Return whether Ringscope calls a method of this name."""
+        return bool(_HANDLER.fullmatch(name)) or name in self.operations
+
     def _check_handlers(self) -> None:
         for name, member in self.members.items():
             is_method = isfunction(member) or (isinstance(member, property) and name != "members")
@@ -152,7 +193,7 @@ class NodeCode:
                 raise ScenarioError(
                     f"{self.name}: Ringscope sets self.{name}; rename the method {name}"
                 )
-            if not (isfunction(member) and (_HANDLER.fullmatch(name) or name in self.operations)):
+            if not (isfunction(member) and self.is_handler(name)):
                 continue
             where = "{}:{}".format(*self.locate(Exception(), member))
             if iscoroutinefunction(member) or isgeneratorfunction(member):
@@ -183,14 +224,22 @@ def from_source(name: str, source: str) -> NodeCode:
         return LOADED[reference]
     sources, folder = _sources_of(reference, source), Path()
     if sources.mention("__file__"):
-        _COPIES.append(TemporaryDirectory(prefix="ringscope-"))
-        sources.write(folder := Path(_COPIES[-1].name, "node"))
+        sources.write(folder := _copies() / reference / "node")
     importer = NodeImporter(reference, sources, folder.absolute())
     try:
         return _execute(reference, sources, importer)
     except BaseException:
         importer.unload()
         raise
+
+
+@cache
+def _copies() -> Path:
+    """Return the folder for the files of versions that use `__file__`; it ends with the process."""
+    if sys.platform not in ("win32", "emscripten"):  # these cannot lock a folder
+        return spare_root()
+    atexit.register(rmtree, folder := mkdtemp(prefix="ringscope-"), ignore_errors=True)
+    return Path(folder)
 
 
 def from_folder(name: str, folder: NodeFolder) -> NodeCode:
@@ -205,9 +254,9 @@ def from_folder(name: str, folder: NodeFolder) -> NodeCode:
         try:
             with suppress(MoreFiles):
                 with folder.watching() if sources.mention("__file__") else nullcontext():
-                    code = _execute(reference, sources, importer)
+                    code = _execute(reference, sources, importer, folder)
                     if may_hide_files(text):
-                        _ = code.habits  # its trial shows what the handlers need
+                        _ = code.features  # its trial shows what the handlers need
                 is_complete = True
         finally:
             importer.on_missing = None
@@ -222,7 +271,14 @@ def _sources_of(reference: str, text: str) -> NodeSources:
     return NodeSources.of(reference.partition("@")[0] + ".py", text)
 
 
-def _execute(reference: str, sources: NodeSources, importer: NodeImporter) -> NodeCode:
+def _code_class(cls: type[Node]) -> type[NodeCode]:
+    """Return the class for the code of a node; `Program` has another one."""
+    return getattr(cls, "__code_class__", NodeCode)
+
+
+def _execute(
+    reference: str, sources: NodeSources, importer: NodeImporter, folder: NodeFolder | None = None
+) -> NodeCode:
     try:
         module = importer.load()
     except (Exception, SystemExit) as error:
@@ -242,10 +298,14 @@ def _execute(reference: str, sources: NodeSources, importer: NodeImporter) -> No
             f"{sources.main}: has no class derived from ringscope.Node; `ringscope new store` "
             "writes one"
         )
-    code = NodeCode(reference, nodes[-1], sources, _scenario(sources.main, nodes[-1], module))
+    cls, make = nodes[-1], _code_class(nodes[-1])
+    if folder:
+        make.gather(cls, sources.main, folder)
+    code = make(reference, cls, sources, _scenario(sources.main, cls, module))
     code.outside, importer.on_loaded = importer.outside.calls, code.shared.add
     for one in importer.modules:
         code.shared.add(one)
+    code.functions, code.entered_at_import = [*code.shared.functions], {*importer.outside.entered}
     return code
 
 
@@ -255,7 +315,8 @@ def from_class(cls: type) -> NodeCode:
         raise ScenarioError(f"{cls.__name__} is no node; write class {cls.__name__}(rs.Node)")
     frozen, fingerprint = freeze(cls)
     reference = reference_of(cls.__name__, fingerprint)
-    return LOADED.get(reference) or NodeCode(reference, frozen, None, _scenario(cls.__name__, cls))
+    scenario = _scenario(cls.__name__, cls)
+    return LOADED.get(reference) or _code_class(cls)(reference, frozen, None, scenario)
 
 
 def describe_error(error: BaseException) -> str:
@@ -277,13 +338,26 @@ def _scenario(where: str, *places: object) -> str | None:
 
 
 def _from_pickle(
-    reference: str, cls: bytes, scenario: str | None, _bases: object, whole: bytes | None = None
+    reference: str,
+    cls: bytes,
+    scenario: str | None,
+    _bases: object,
+    whole: bytes | None = None,
+    texts: Mapping[str, str] | None = None,
 ) -> NodeCode:
-    """Unpickle a class; `whole` has its modules, too, which is slower, for if ours differ."""
-    if reference in LOADED:
-        return LOADED[reference]
+    """Unpickle a class; `whole` has its modules, too, which is slower, for if ours differ.
+
+    texts: its `NodeCode.texts`, since only the process of a notebook has the cells.
+    """
+    if reference not in LOADED:
+        code = NodeCode(reference, _unpickled_class(reference, cls, whole), None, scenario)
+        code.texts = texts or code.texts
+    return LOADED[reference]
+
+
+def _unpickled_class(reference: str, cls: bytes, whole: bytes | None) -> Any:
     with suppress(*(ImportError, AttributeError) if whole else ()):
         frozen = cloudpickle.loads(cls)
         if not whole or reference_of(frozen.__name__, freeze(frozen.__base__)[1]) == reference:
-            return NodeCode(reference, frozen, None, scenario)
-    return NodeCode(reference, cloudpickle.loads(whole), None, scenario)
+            return frozen
+    return cloudpickle.loads(whole)

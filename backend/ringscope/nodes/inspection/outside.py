@@ -6,10 +6,11 @@ import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import cache
+from inspect import CO_OPTIMIZED
 from types import FrameType, ModuleType
 from typing import Any, NamedTuple
 
-from ringscope.nodes.own_code import is_own, library_of
+from ringscope.nodes.inspection.own_code import is_own, library_of
 
 #: Libraries that ask on behalf of their caller.  Others, such as `logging`, ask for themselves.
 _MIDDLEMEN = {"datetime", "pydatetime", "numpy", "random", "secrets", "timeit", "uuid"}
@@ -33,10 +34,12 @@ class OutsideWatch:
     """Collects such `calls`, in their order.  It makes code slower, so no real run has one.
 
     is_loading: the files are being executed, where draws after `random.seed(1)` are constants.
+    entered: file and first line of each function that was called then.
     """
 
     def __init__(self, is_loading: bool = False) -> None:
         self.calls: dict[OutsideCall, None] = {}
+        self.entered: set[tuple[str, int]] = set()
         self._is_loading, self._is_seeded = is_loading, False
 
     @contextmanager
@@ -67,6 +70,8 @@ class OutsideWatch:
                 self._note(frame, "")
         elif event == "call" and frame.f_code.co_qualname == "Random.seed":
             self._on_seed(frame)
+        elif event == "call" and self._is_loading and frame.f_code.co_flags & CO_OPTIMIZED:
+            self.entered.add((frame.f_code.co_filename, frame.f_code.co_firstlineno))
 
     def _on_seed(self, frame: FrameType) -> None:
         given, caller = frame.f_locals, frame.f_back

@@ -5,8 +5,8 @@ from textwrap import dedent
 import pytest
 
 import ringscope as rs
-from ringscope.nodes.code import from_source
-from ringscope.nodes.files import load_node
+from ringscope.nodes.loading.code import from_source
+from ringscope.nodes.loading.files import load_node
 from ringscope.scenario.capabilities import node_capabilities
 from ringscope.scenario.with_node import parse_with_node, scenario_of
 from ringscope.testcases import NODES_DIR
@@ -54,7 +54,7 @@ def test_a_run_of_release_0_8_keeps_what_that_assumed():
 
 
 @pytest.mark.parametrize(
-    ("body", "habits"),
+    ("body", "features"),
     [
         ("def start(self): setattr(self, 'mem' + 'bers', set())", "keeps_members"),
         ("def start(self): self.after(20, Tool.save, self)", "uses_disk"),
@@ -68,12 +68,12 @@ def test_a_run_of_release_0_8_keeps_what_that_assumed():
         ("uses_disk = False\n def on_rare(self, sender): self.disk.clear()", ""),
     ],
 )
-def test_it_is_known_what_a_node_does(body, habits):
+def test_it_is_known_what_a_node_does(body, features):
     code = code_of(
         "class Tool:\n members = replicas = disk = 3\n def save(node): node.disk['a'] = 1\n"
         f" def place(node, key): node.replicas(key)\nclass D(rs.Node):\n {body}"
     )
-    assert " ".join(name for name in code.habits._fields[:4] if getattr(code, name)) == habits
+    assert " ".join(name for name in code.features._fields[:4] if getattr(code, name)) == features
 
 
 def test_members_that_are_set_unexpectedly_get_advice():

@@ -4,7 +4,7 @@ That text is what a digest covers, and what travels to workers and into stored r
 one file it is that file, so such a node needs no other form.
 """
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 import msgspec
@@ -21,12 +21,16 @@ class NodeSources(msgspec.Struct, frozen=True, omit_defaults=True):
     modules: by path the text of each file of Python, also of `main`.
     names: by the name that imports it, the path of a module or package, without `.py`.
     data: by path the content of each other file that the node reads.
+    folders: by the name that the class of a program gives it, the path of each of its folders.
+    listed: the folders in these, with a final slash, and the files that are too large for `data`.
     """
 
     main: str
     modules: Mapping[str, str]
     names: Mapping[str, str] = {}
     data: Mapping[str, bytes] = {}
+    folders: Mapping[str, str] = {}
+    listed: Sequence[str] = ()
 
     @classmethod
     def of(cls, file: str, text: str) -> "NodeSources":
@@ -35,7 +39,8 @@ class NodeSources(msgspec.Struct, frozen=True, omit_defaults=True):
             return cls(file, {file: text})
         try:
             found = msgspec.json.decode(text.removeprefix(_HEADER), type=cls)
-            paths = (*found.modules, *found.data)
+            paths = (*found.modules, *found.data, *found.folders.values())
+            paths += tuple(one.removesuffix("/") for one in found.listed)
             if found.main in found.modules and all(map(_is_inside, paths)):
                 return found
         except msgspec.DecodeError:
@@ -45,7 +50,7 @@ class NodeSources(msgspec.Struct, frozen=True, omit_defaults=True):
     @property
     def is_one_file(self) -> bool:
         """Whether `main` needs no other file."""
-        return len(self.modules) == 1 and not self.names and not self.data
+        return len(self.modules) == 1 and not (self.names or self.data or self.folders)
 
     def mention(self, word: str) -> bool:
         """Return whether a module contains the word."""
@@ -57,6 +62,9 @@ class NodeSources(msgspec.Struct, frozen=True, omit_defaults=True):
         for path, content in {**encoded, **self.data}.items():
             (folder / path).parent.mkdir(parents=True, exist_ok=True)
             (folder / path).write_bytes(content)
+        for path in self.listed:
+            if path.endswith("/"):
+                (folder / path).mkdir(parents=True, exist_ok=True)
 
     @property
     def text(self) -> str:

@@ -14,7 +14,10 @@ from importlib.util import find_spec
 from posixpath import dirname, join
 
 #: A node in the usual spelling; it shows also in a file with a syntax error.
-_NODE_CLASS = re.compile(r"^class \w+\([^)]*\bNode\b", re.MULTILINE)
+_NODE_CLASS = re.compile(
+    r"^class \w+\([^)]*\b(Node|rs\.Program|ringscope\.Program)\b", re.MULTILINE
+)
+_BASES = ("Node", "Program")
 #: Aliases and bases that are followed from a class to `Node`; this also ends cycles.
 _MAX_STEPS = 12
 
@@ -77,7 +80,8 @@ class Outline:
         if not (is_package or is_folder) and self._has(f"{place}.py"):
             self.add_file(f"{place}.py")
             return f"{place}.py", [*parts]
-        if file := join(place, "__init__.py") * is_package:
+        file = join(place, "__init__.py") if is_package else ""
+        if file:
             self.add_file(file)
         if parts and any(self._has(join(place, parts[0] + end)) for end in (".py", "")):
             inner, rest = self.descend(join(place, parts[0]), parts[1:])
@@ -109,7 +113,7 @@ class Outline:
                         is_plain = isinstance(one, ast.Import) and alias == parts[0]
                         whole = [*parts, *name[alias != "*" :]] if not is_plain else [*name]
                         if alias in (name[0], "*") and whole:
-                            if not level and whole[0] == "ringscope" and whole[-1] == "Node":
+                            if not level and whole[0] == "ringscope" and whole[-1] in _BASES:
                                 return []
                             meanings.append(self.find(whole, level, path))
             for file, inner in meanings:

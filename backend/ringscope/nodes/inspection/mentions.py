@@ -9,7 +9,7 @@ from inspect import isfunction
 from types import CodeType
 from typing import Any, NamedTuple
 
-from ringscope.nodes.loop_guard import nested_code
+from ringscope.nodes.loading.loop_guard import nested_code
 from ringscope.nodes.node import Node
 
 _NAMES = frozenset({"members", "replicas", "disk"})

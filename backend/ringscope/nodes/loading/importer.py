@@ -15,9 +15,9 @@ from posixpath import splitext
 from types import ModuleType
 from typing import Any
 
-from ringscope.nodes.loop_guard import compile_guarded
-from ringscope.nodes.outside import OutsideWatch
-from ringscope.nodes.sources import NodeSources
+from ringscope.nodes.inspection.outside import OutsideWatch
+from ringscope.nodes.loading.loop_guard import compile_guarded
+from ringscope.nodes.loading.sources import NodeSources
 
 
 class NodeImporter:

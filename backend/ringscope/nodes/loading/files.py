@@ -15,7 +15,7 @@ from tokenize import detect_encoding
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.intake import IntakeError, decode
-from ringscope.nodes.code import (
+from ringscope.nodes.loading.code import (
     DIGEST_DIGITS,
     LOADED,
     NodeCode,
@@ -23,8 +23,8 @@ from ringscope.nodes.code import (
     from_source,
     reference_of,
 )
-from ringscope.nodes.folder import NodeFolder
-from ringscope.nodes.sources import NodeSources, is_packed, may_hide_files
+from ringscope.nodes.loading.folder import NodeFolder
+from ringscope.nodes.loading.sources import NodeSources, is_packed, may_hide_files
 from ringscope.testcases import CPP_MAIN, NODES_DIR, is_solution
 
 #: Lists folders like `PATH`; worker processes inherit it.
@@ -141,7 +141,7 @@ def before_workloads(code: NodeCode) -> NodeCode:
 
 def _may_have_other_files(path: Path) -> bool:
     sources = NodeFolder(path, read_source, set(), MAX_SOURCE).sources()
-    return not sources.is_one_file or may_hide_files(sources.text)
+    return not sources.is_one_file or may_hide_files(sources.text) or sources.mention("Program")
 
 
 def read_source(path: Path) -> str:
@@ -172,4 +172,4 @@ def write_source(path: Path, source: str) -> None:
         draft.write_text(source, encoding=encoding)
         draft.replace(path)
     except OSError as error:
-        raise ScenarioError(f"{path.name}: cannot be kept ({error.strerror})") from None
+        raise ScenarioError(f"{path.name}: cannot be kept ({error.strerror})") from error

@@ -8,15 +8,16 @@ import builtins
 import io
 import os
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from posixpath import commonpath, dirname, join, relpath
 from typing import Any
 
 from ringscope.actions.line_parser import ScenarioError
-from ringscope.nodes.outline import Outline
-from ringscope.nodes.sources import NodeSources
+from ringscope.nodes.loading.outline import Outline
+from ringscope.nodes.loading.sources import NodeSources
+from ringscope.nodes.loading.whole_folder import read_folder
 
 
 class MoreFiles(BaseException):
@@ -37,6 +38,8 @@ class NodeFolder:
         self._path, self._read, self._looked_at, self._most = path, read, looked_at, most
         self._main = Path(os.path.realpath(path)).as_posix()
         self._data: dict[str, bytes] = {}
+        self._folders: dict[str, str] = {}  # as in `NodeSources`, and so is `_listed`
+        self._listed: list[str] = []
         self._search_path = [*sys.path]
         self.outline = Outline(self._main, self._listing, self._text)
 
@@ -44,7 +47,7 @@ class NodeFolder:
     def top(self) -> Path:
         """The innermost folder that contains all files."""
         paths = *self.outline.modules, *self._data, *self._places().values()
-        return Path(commonpath([*map(dirname, paths)]))
+        return Path(commonpath([*map(dirname, paths), *self._folders.values()]))
 
     def sources(self) -> NodeSources:
         """Return the files as one value; raises `ScenarioError` if they are too large."""
@@ -55,6 +58,8 @@ class NodeFolder:
             {relpath(path, top): text for path, text in self.outline.modules.items()},
             {name: relpath(place, top) for name, place in self._places().items()},
             {relpath(path, top): content for path, content in self._data.items()},
+            {name: relpath(place, top) for name, place in self._folders.items()},
+            tuple(relpath(path, top) + "/" * path.endswith("/") for path in self._listed),
         )
         if not sources.is_one_file and len(sources.text.encode()) > self._most:
             sizes = {path: len(one) for path, one in {**sources.modules, **sources.data}.items()}
@@ -63,6 +68,24 @@ class NodeFolder:
                 f"which {max(sizes, key=sizes.__getitem__)} is the largest; make that smaller"
             )
         return sources
+
+    def include(self, folders: Sequence[str]) -> None:
+        """Add whole folders, named from that of the main file; raise `MoreFiles` if any is new."""
+        new = [name for name in folders if name not in self._folders]
+        for name in new:
+            place = Path(os.path.realpath(Path(self._main).parent / os.path.expanduser(name)))
+            self._looked_at.add(place)
+            if not place.is_dir():
+                raise ScenarioError(f"{self._path}: there is no folder {place}; check the path")
+            # As text, the files take a third more.
+            found = read_folder(place, self._most * 2 // 3 - sum(map(len, self._data.values())))
+            own = self.outline.modules
+            self._data |= {path: one for path, one in found.files.items() if path not in own}
+            self._folders[name] = place.as_posix()
+            self._listed += found.listed
+            self._looked_at.update(found.paths)
+        if new:
+            raise MoreFiles
 
     def on_missing(self, parts: list[str], is_inside: bool) -> None:
         """Raise `MoreFiles` if an import means a file here; see `NodeImporter`."""

@@ -1,0 +1,143 @@
+"""`Assumptions`: the system model that the author of a node has written it for."""
+
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, fields, replace
+from typing import Any, Literal
+
+from ringscope.phrasing import pluralize
+
+
+@dataclass(frozen=True, kw_only=True, repr=False)
+class Assumptions:
+    """What a node assumes about its world; write `assumes = rs.Assumptions(...)` in its class.
+
+    Whatever is left out may happen.  The failure search stays within the assumptions, and a run
+    that leaves them says so and blames the node for nothing from then on.
+
+    Attributes:
+        loss: False: no message to a running peer is lost, so no link is cut either.
+        duplication: False: no message arrives twice.
+        reordering: False: the messages from one peer to another arrive in the order of sending.
+        delay: The most ticks by which a message is late, or for which a peer stands still.
+        crashes: The most peers that are down after a crash at one time: a number, or `"minority"`.
+        restarts: False: a peer that has crashed stays down.
+        skew: The most ticks by which a clock is wrong.
+        peers: The size of the group, or its least and most size; the most may be None.
+    """
+
+    loss: bool = True
+    duplication: bool = True
+    reordering: bool = True
+    delay: int | None = None
+    crashes: int | Literal["minority"] | None = None
+    restarts: bool = True
+    skew: int | None = None
+    peers: int | tuple[int, int | None] | None = None
+
+    def __post_init__(self) -> None:
+        for name, value in vars(self).items():
+            if expected := _expected(name, value):
+                raise ValueError(f"the assumption {name} must be {expected}, not {value!r}")
+
+    def __repr__(self) -> str:
+        values = (f"{name}={getattr(self, name)!r}" for name in self.declared)
+        return f"rs.Assumptions({', '.join(values)})".replace("'", '"')
+
+    @property
+    def declared(self) -> list[str]:
+        """The names of the assumptions that rule something out."""
+        return [one.name for one in fields(self) if getattr(self, one.name) is not one.default]
+
+    def without(self, names: Collection[str]) -> "Assumptions":
+        """Return the same without the assumptions of these names."""
+        dropped: dict[str, Any] = {
+            one.name: one.default for one in fields(self) if one.name in names
+        }
+        return replace(self, **dropped)
+
+    def most_crashed(self, peers: int) -> int:
+        """Return how many of so many peers may be down after a crash at one time."""
+        if self.crashes is None:
+            return peers
+        return (peers - 1) // 2 if self.crashes == "minority" else self.crashes
+
+    def nearest_size(self, peers: int) -> int:
+        """Return the size of a group within the assumptions that is closest to `peers`."""
+        least, most = self._sizes
+        return max(least, min(peers, most or peers))
+
+    def describe(self, name: str) -> str:
+        """Return one of the `declared` assumptions as a clause, such as "no message is lost"."""
+        match name:
+            case "delay" if self.delay:
+                return f"no message or peer is more than {pluralize(self.delay, 'tick')} late"
+            case "crashes" if self.crashes == "minority":
+                return "only a minority of the peers is down at a time"
+            case "crashes" if self.crashes:
+                are = "peer is" if self.crashes == 1 else "peers are"
+                return f"at most {self.crashes} {are} down at a time"
+            case "skew" if self.skew:
+                return f"no clock is wrong by more than {pluralize(self.skew, 'tick')}"
+            case "peers":
+                least, most = self._sizes
+                if most in (None, least):
+                    return f"the group has {'' if most else 'at least '}{pluralize(least, 'peer')}"
+                return f"the group has {least} to {most} peers"
+        return _NEVER[name]
+
+    @property
+    def _sizes(self) -> tuple[int, int | None]:
+        if isinstance(self.peers, int):
+            return self.peers, self.peers
+        return self.peers or (1, None)
+
+
+#: The names of all assumptions, in the order in which sentences list them.
+ASSUMPTION_NAMES = tuple(one.name for one in fields(Assumptions))
+
+_NEVER = {
+    "loss": "no message is lost",
+    "duplication": "no message arrives twice",
+    "reordering": "each link keeps the order of its messages",
+    "delay": "no message or peer is late",
+    "crashes": "no peer crashes",
+    "restarts": "a crashed peer stays down",
+    "skew": "all clocks are right",
+}
+
+
+def _expected(name: str, value: Any) -> str:
+    """Return what an assumption has to be; empty if `value` is that."""
+
+    def is_from(number: object, least: int) -> bool:
+        return type(number) is int and number >= least
+
+    if name in ("loss", "duplication", "reordering", "restarts"):
+        return "" if type(value) is bool else "False, or True if that may happen"
+    if value is None or is_from(value, 1 if name == "peers" else 0):
+        return ""
+    if name == "crashes":
+        return "" if value == "minority" else 'a number of peers such as 0, or "minority"'
+    if name != "peers":
+        return "a number of ticks such as 0"
+    is_pair = type(value) is tuple and len(value) == 2 and is_from(value[0], 1)
+    if is_pair and (value[1] is None or is_from(value[1], value[0])):
+        return ""
+    return "a number of peers, or the least and the most as in (3, 7) or (3, None)"
+
+
+def assumptions_of(
+    name: str, members: Mapping[str, Any], is_own: bool, notes: list[str]
+) -> Assumptions:
+    """Return what the class `name` with these `members` declares.
+
+    Only an `Assumptions` declares anything, so any other `assumes` stays the author's.
+    is_own: its code uses that name; otherwise `notes` gets a sentence about such a value.
+    """
+    found = [one for one in (members.get("assumes"), *members.values()) if type(one) is Assumptions]
+    if not found and "assumes" in members and not is_own:
+        notes.append(
+            f"{name}: assumes declares nothing; write for example "
+            "assumes = rs.Assumptions(loss=False, crashes=0)"
+        )
+    return found[0] if found else Assumptions()

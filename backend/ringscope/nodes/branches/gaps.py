@@ -1,0 +1,145 @@
+"""What runs have left out of a node's code: lines, and outcomes of conditions."""
+
+from collections.abc import Iterable, Iterator, Sequence
+from functools import lru_cache
+from itertools import groupby
+from typing import Literal
+
+import msgspec
+
+from ringscope.nodes.branches.probes import Function
+from ringscope.nodes.branches.recorder import probed_code
+from ringscope.nodes.loading.code import NodeCode
+
+#: Methods that are called to show a node, which a search does not do.
+_FOR_SHOW = "_look_", "__repr__", "__str__", "__format__"
+#: Characters of code that a line of text shows.
+_SHOWN = 50
+
+
+class Gap(msgspec.Struct, frozen=True):
+    """Lines that were never reached, or a condition that always had the same outcome.
+
+    file: for a class of a notebook its name; the lines are then those of the function's cell.
+    text: the first of the lines, or the condition.
+    """
+
+    kind: Literal["never-reached", "always-true", "always-false"]
+    file: str
+    line: int
+    last_line: int
+    function: str
+    text: str
+
+    def __str__(self) -> str:
+        lines = f"{self.line}-{self.last_line}" if self.last_line > self.line else self.line
+        text = self.text if len(self.text) <= _SHOWN else self.text[: _SHOWN - 1] + "…"
+        name, kind = self.function.rpartition(".")[2], self.kind.replace("-", " ")
+        return f"{self.file}:{lines} in {name}, {kind}: {text}"
+
+
+class CodeCoverage(msgspec.Struct, frozen=True):
+    """How much of a node's protocol runs have reached; all is 0 if its text is unknown.
+
+    lines: number of those on which a statement begins; reached_lines: of these, the executed ones.
+    conditions: number of the operands of tests; varied_conditions: those that were true and false.
+    gaps: in the order of the files.
+    """
+
+    lines: int = 0
+    reached_lines: int = 0
+    conditions: int = 0
+    varied_conditions: int = 0
+    gaps: Sequence[Gap] = ()
+
+    def describe(self, most: int | None = None) -> Iterator[str]:
+        """Yield the counts, then `most` of the gaps, lines before conditions; None: all."""
+        if not self.lines:
+            return
+        lines = f"Lines reached: {self.reached_lines} of {self.lines}."
+        varied = f"Conditions both true and false: {self.varied_conditions} of {self.conditions}."
+        yield f"{lines} {varied}" if self.conditions else lines
+        shown = sorted(self.gaps, key=lambda one: one.kind != "never-reached")[:most]
+        yield from (f"  {one}" for one in shown)
+        if rest := len(self.gaps) - len(shown):
+            yield f"  and {rest} more"
+
+
+@lru_cache(maxsize=8)  # a search asks after each batch, and most add nothing
+def code_coverage(code: NodeCode, taken: frozenset[int]) -> CodeCoverage:
+    """Return what runs have reached that have `taken` these branches."""
+    lines = missed = conditions = varied = 0
+    gaps: tuple[Gap, ...] = ()
+    for function in protocol_functions(code):
+        file = function.file if code.sources else code.name
+        found = [*_missed_lines(function, taken, file), *_fixed_conditions(function, taken, file)]
+        gaps += tuple(sorted(found, key=lambda one: one.line))
+        starts = {one.lines[0] for one in function.statements}
+        lines += len(starts)
+        missed += len(starts - _reached_lines(function, taken))
+        conditions += len(function.conditions)
+        varied += sum({one.if_true, one.if_false} <= taken for one in function.conditions)
+    return CodeCoverage(lines, lines - missed, conditions, varied, gaps)
+
+
+def _reached_lines(function: Function, taken: frozenset[int]) -> set[int]:
+    reached = (one for one in function.statements if not taken.isdisjoint(one.ways))
+    return {line for one in reached for line in one.lines}
+
+
+def _missed_lines(function: Function, taken: frozenset[int], file: str) -> Iterator[Gap]:
+    reached = _reached_lines(function, taken)
+    statements = sorted(function.statements, key=lambda one: one.lines[0])
+    for is_missed, group in groupby(statements, lambda one: reached.isdisjoint(one.lines)):
+        if is_missed:
+            first, *_ = some = [*group]
+            last = max(one.lines[-1] for one in some)
+            yield Gap("never-reached", file, first.lines[0], last, function.name, first.text)
+
+
+def _fixed_conditions(function: Function, taken: frozenset[int], file: str) -> Iterator[Gap]:
+    for line, text, if_true, if_false in function.conditions:
+        if if_true in taken and if_false not in taken:
+            yield Gap("always-true", file, line, line, function.name, text)
+        elif if_false in taken and if_true not in taken:
+            yield Gap("always-false", file, line, line, function.name, text)
+
+
+@lru_cache(maxsize=8)
+def protocol_functions(code: NodeCode) -> Sequence[Function]:
+    """Return the methods of a node and the functions that these name, if they have probes.
+
+    Left out are those that ran at import, where nothing is recorded, and those that only judge or
+    show the node: its claims, the model of its workload, `_look_`, and their helpers.
+    """
+    probed = probed_code(code)
+    functions = [one for one in probed.functions if (one.file, one.lines[0]) in probed.places]
+    claims = (*code.invariants, *code.eventualities)
+    outside = {*_FOR_SHOW, *(getattr(one.function, "__name__", "") for one in claims)}
+    outside.update(one.__name__ for one in code.model_classes)
+    observers = [one for one in probed.functions if not outside.isdisjoint(_names(one))]
+    others = [one for one in functions if one not in observers]
+    helpers, classes = _closure(observers, others), {one.__name__ for one in code.cls.__mro__}
+    methods = (one for one in others if not classes.isdisjoint(_names(one)[:-1]))
+    roots = [one for one in methods if one not in helpers or code.is_handler(_names(one)[-1])]
+    used = _closure(roots, others)
+    return [
+        one
+        for one in others
+        if one in used and (one.file, one.lines[0]) not in code.entered_at_import
+    ]
+
+
+def _names(function: Function) -> list[str]:
+    return function.name.split(".")
+
+
+def _closure(roots: Iterable[Function], functions: Sequence[Function]) -> set[Function]:
+    """Return `roots` with the `functions` that these name or whose class they name, and so on."""
+    found = {*roots}
+    new = [*found]
+    while new:
+        mentioned = {name for one in new for name in one.mentions}
+        new = [one for one in functions if one not in found and mentioned & {*_names(one)}]
+        found.update(new)
+    return found

@@ -1,0 +1,138 @@
+"""What the course's script leaves behind: it submits four files, and builds them with its own.
+
+The course's files are not here, so they are known only by names and checksums.
+"""
+
+import re
+import zlib
+from collections.abc import Iterator, Mapping
+from posixpath import basename, splitext
+
+from ringscope.nodes.cpp.compiler_errors import Diagnostic
+from ringscope.nodes.cpp.folder import BUILD_FILES, included, units_of
+from ringscope.nodes.cpp.text import FRAMEWORK, enums, methods, without_comments
+from ringscope.nodes.loading.sources import NodeSources
+
+#: The files that the course's script submits.
+SUBMITTED_FILES = ("MP1Node.cpp", "MP1Node.h", "MP2Node.cpp", "MP2Node.h")
+_SUBMITS = "the course's script submits only the MP1Node and MP2Node files"
+_LIST_OF_HEADERS = "stdincludes.h"
+#: The standard headers that the course's files include, in any edition.
+_HEADERS = frozenset(
+    """
+    algorithm assert.h execinfo.h fcntl.h fstream iostream map math.h queue signal.h stdarg.h
+    stdexcept stdio.h stdlib.h string string.h time.h unistd.h unordered_map vector
+    """.split()  # noqa: SIM905
+)
+#: What `_declared` finds in the course's headers, in any edition.  One has the last line's names
+#: in `Member.h`.
+_NAMES = frozenset(
+    """
+    Address COMMON_H_ CREATE CREATE_TEST CRUDTEST DBG_LOG DEBUGLOG DELETE DELETE_TEST DROP_MSG
+    EM ENBUFFSIZE EN_GPSZ ENcleanup ENinit ENrecv ENsend EmulNet Entry FAILURE Foo HASHTABLE_H_
+    HashTable LOG LOG_FILE_LOCATION Log MAGIC_NUMBER MAXWRITES MAX_MSG_SIZE MAX_NNB MAX_NODES
+    MAX_TIME MEMBER_H_ MESSAGE_H_ MSG_DROP_PROB Member MemberListEntry Message NODE_H_ Node
+    PORTNUM PRIMARY Params QUEUE_H_ Queue READ READREPLY READ_TEST REPLY RING_SIZE SECONDARY
+    SINGLE_FAILURE STATS_LOG STDCLLBKARGS STDCLLBKRET STEP_RATE SUCCESS TERTIARY TRACE_H_ Trace
+    UPDATE UPDATE_TEST addr allNodesJoined bFailed buff clear computeHashCode convertToString
+    count create currbuffsize currentSize deleteKey delimiter dropmsg element elt emulnet
+    enInited en_msg enqueue f_rc firstTime firsteltindex from fromAddr funcEntry funcExit
+    g_transID getAddress getCurrBuffSize getFirstEltIndex getHashCode getNextId getcurrtime
+    getheartbeat getid getport gettimestamp globaltime hashFunc hashTable heartbeat i id inGroup
+    init inited isEmpty key logCreateFail logCreateSuccess logDeleteFail logDeleteSuccess logF
+    logNodeAdd logNodeRemove logReadFail logReadSuccess logUpdateFail logUpdateSuccess
+    memberList mp1q mp2q myPos nextid nnb nodeAddress nodeHashCode operator par pingCounter port
+    pos printToTrace q_elt read recv_msgs replica retPrimaryPairs retSecondaryPairs
+    retTertiaryPairs sent_msgs setAddress setFirstEltIndex setHashCode setNextId setheartbeat
+    setid setparams setport settCurrBuffSize settimestamp size std success testTypeMap
+    timeOutCounter timestamp timeval to toString traceFileClose traceFileCreate transID type
+    update value
+    DUMMYLASTMSGTYPE JOINREP JOINREQ MessageHdr UPDATEREP UPDATEREQ msgType
+    """.split()  # noqa: SIM905
+)
+#: The course's sources that a run executes and that its editions have in common, unlike `Params`.
+_COMPARED = ("Entry.cpp", "HashTable.cpp", "Member.cpp", "Message.cpp", "Node.cpp")
+#: The CRC-32 of each of their `methods`, in any edition.
+_CHECKSUMS = frozenset(
+    """
+    0036c270 03d2963e 07d77234 0eb043fa 123e6348 1ade76b6 1e8a4337 2940ccfe 2b063d5a 2cb7ee55
+    2d1e90c9 2d79ea4b 30f4db61 33b00844 3652dd6a 367c8caf 3add9045 3b3c57c5 3b49932c 3e9cd1a3
+    4c2e9244 4c692f97 50eb2e81 604432b7 7284ff3f 7641bf27 7723bcde 789a82a0 7d7ac73a 844268fc
+    87fec26f 8f38efcd 9174f2c5 97dd7945 a3d72b3c a6a00aeb ab008b1d ad192fac b3d9bf03 b49f6579
+    b4d59a40 b6b5c189 ba2168c4 bcc68ba0 bcd64109 be72cf2d d2d32990 d52e394b d8eb6914 d90d44e2
+    daf691ab dbee9ebf df688464 e71b068b eae7e76e eba6c395 fd0d68cf fe539452 fefa44c4
+    """.split()  # noqa: SIM905
+)
+_STANDARD_INCLUDE = re.compile(r"^[ \t]*#[ \t]*include[ \t]*<([^>\n]+)>", re.MULTILINE)
+_GLOBAL = re.compile(r"(?:#[ \t]*define|\bclass|\bstruct)[ \t]+([A-Za-z]\w*)")
+_MEMBER = re.compile(r"\b(?!return|else|new|delete|using)\w+(?:[ \t>*&]+)([A-Za-z]\w*) *[;(=\[]")
+
+
+def lost_parts(sources: NodeSources) -> Iterator[Diagnostic]:
+    """Yield what the submitted files need, and the course's own files lack."""
+    texts = sources.modules
+    if not _has_framework(texts):
+        return
+    submitted = {path: texts[path] for path in sorted(texts) if basename(path) in SUBMITTED_FILES}
+    needed = {one for path in submitted for one in included(path, texts, texts.__getitem__)}
+    for path in sorted(needed.union(units_of(sources)) - {*submitted}):
+        if not _is_of_course(path):
+            text = f"This file is not handed in: {_SUBMITS}. Move its code into them."
+            yield Diagnostic(path, 1, "hand-in", text)
+    code = {path: without_comments(text) for path, text in submitted.items()}
+    own = {name for text in code.values() for name in _declared(text)}
+    for header in sorted(one for one in needed if _is_of_course(one)):
+        for name, use in _declared(without_comments(texts[header])).items():
+            if name in _NAMES or name in own:
+                continue
+            for path, text in code.items():
+                if found := re.search(use, text):
+                    yield Diagnostic(
+                        path, text.count("\n", 0, found.end()) + 1, "hand-in",
+                        f"{name} is declared in your {basename(header)}, and probably not in the "
+                        f"course's; {_SUBMITS}. Declare it in them.",
+                    )  # fmt: skip
+                    break
+
+
+def lost_changes(sources: NodeSources) -> Iterator[Diagnostic]:
+    """Yield the methods in the course's sources that no known edition has in this form."""
+    texts = sources.modules
+    compared = (one for one in sorted(texts) if basename(one) in _COMPARED)
+    for path in compared if _has_framework(texts) else ():
+        for name, line, code in methods(texts[path]):
+            if f"{zlib.crc32(code.encode()):08x}" not in _CHECKSUMS:
+                yield Diagnostic(
+                    path, line, "hand-in",
+                    f"{name} is not as in the editions of the course that Ringscope knows. If you "
+                    f"have changed or added it, that is lost: {_SUBMITS}.",
+                )  # fmt: skip
+
+
+def with_course_includes(sources: NodeSources) -> NodeSources:
+    """Return the sources without the standard headers that were added to the course's files."""
+
+    def original(text: str) -> str:
+        return _STANDARD_INCLUDE.sub(lambda found: found[0] if found[1] in _HEADERS else "", text)
+
+    if not _has_framework(texts := sources.modules):
+        return sources
+    changed = {path: original(texts[path]) for path in texts if _is_of_course(path)}
+    return NodeSources(sources.main, {**texts, **changed})
+
+
+def _has_framework(texts: Mapping[str, str]) -> bool:
+    return _LIST_OF_HEADERS in map(basename, texts)
+
+
+def _is_of_course(path: str) -> bool:
+    name = basename(path)
+    is_listed = name in (_LIST_OF_HEADERS, "common.h", *BUILD_FILES)
+    return is_listed or bool(FRAMEWORK.fullmatch(splitext(name)[0]))
+
+
+def _declared(code: str) -> dict[str, str]:
+    """Return the names that `code` seems to declare, each with the pattern of a use."""
+    constants = (name for one in enums([code]).values() for name in one.values())
+    members = {name: rf"(\.|->|::)\s*{name}\b" for name in _MEMBER.findall(code)}
+    return members | {name: rf"\b{name}\b" for name in (*_GLOBAL.findall(code), *constants)}

@@ -1,0 +1,75 @@
+"""Runs the compiler for the files that the cache lacks, on all cores."""
+
+import os
+import signal
+import subprocess
+from collections import deque
+from collections.abc import Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+from ringscope.nodes.cpp.cache import draft_of, keep, note_on
+from ringscope.nodes.cpp.compiler import tool_environment
+from ringscope.nodes.cpp.machine import fault_of_machine
+
+#: The most seconds for one command.
+MAX_SECONDS = 120
+
+
+class Job(NamedTuple):
+    """A command that makes the file `made`; the path to write is added to it."""
+
+    made: Path
+    command: Sequence[str | Path]
+
+
+class CompilerError(Exception):
+    """Commands have failed; the text is what they have printed."""
+
+
+def run_jobs(jobs: Sequence[Job], folder: Path) -> str:
+    """Make the files of `jobs` in the working `folder`; return all warnings, also earlier ones.
+
+    Raises `CompilerError` when all have run, and at once `OSError` if the machine is to blame.
+    """
+    said = {job.made: note_on(job.made) for job in jobs}
+    waiting = deque({job.made: job for job in jobs if said[job.made] is None}.values())
+    running: deque[tuple[Job, Path, subprocess.Popen[bytes]]] = deque()
+    errors = ""
+    try:
+        while waiting or running:
+            while waiting and len(running) < (os.cpu_count() or 1):
+                draft = draft_of((job := waiting.popleft()).made)
+                process = subprocess.Popen(
+                    [*job.command, "-o", draft], cwd=folder, env=tool_environment(folder),
+                    stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                    start_new_session=True,
+                )  # fmt: skip
+                running.append((job, draft, process))
+            job, draft, process = running[0]
+            printed = said[job.made] = _output_of(process)
+            if not process.returncode:
+                draft.touch()  # a mere check makes no file
+                keep(draft, job.made, printed)
+            elif why := fault_of_machine(process.returncode, printed):
+                raise OSError(why)
+            else:
+                errors += printed or f"the compiler ended with code {process.returncode}\n"
+            draft.unlink(missing_ok=True)
+            running.popleft()
+    finally:
+        for _, draft, process in running:
+            if process.poll() is None:
+                os.killpg(process.pid, signal.SIGKILL)
+            process.__exit__(None, None, None)  # closes its pipe, and waits for it
+            draft.unlink(missing_ok=True)
+    if errors:
+        raise CompilerError(errors)
+    return "".join(filter(None, said.values()))
+
+
+def _output_of(process: "subprocess.Popen[bytes]") -> str:
+    try:
+        return process.communicate(timeout=MAX_SECONDS)[0].decode(errors="replace")
+    except subprocess.TimeoutExpired:
+        raise CompilerError(f"the compiler has not finished within {MAX_SECONDS} seconds") from None

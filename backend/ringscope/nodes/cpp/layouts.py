@@ -1,0 +1,209 @@
+"""Reads the fields of a binary message, by the structures in the solution's debug information.
+
+`ENsend` only gets bytes.  So a structure is taken for the message if it begins with the message's
+kind, and has its size; else only the header that all messages share is read.
+"""
+
+import re
+import shutil
+import struct
+import subprocess
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from math import prod
+from pathlib import Path
+from typing import Literal
+
+import msgspec
+
+from ringscope.nodes.cpp import cache
+from ringscope.nodes.cpp.build import DRIVER, include_flags, variable_flags
+from ringscope.nodes.cpp.compiler import find_compiler, tool_environment
+from ringscope.nodes.cpp.folder import included
+from ringscope.nodes.cpp.jobs import CompilerError, Job, run_jobs
+from ringscope.nodes.loading.sources import NodeSources
+from ringscope.nodes.scratch import ScratchFolder
+
+#: As `readelf` and as `dwarfdump` begin an entry, and give one of its attributes.
+_ENTRY = re.compile(r" <(\d+)><(\w+)>: .*DW_TAG_(\w+)|0x(\w+): ( *)DW_TAG_(\w+)")
+_ATTRIBUTE = re.compile(r"\s+(?:<\w+>\s+)?DW_AT_(\w+)\s*[:(]\s*(?:\(indirect[^)]*\): )?(.*)")
+_RECORDS = ("structure_type", "class_type")
+#: The most bytes, and the most elements of an array, that are shown.
+_BYTES, _ELEMENTS = 96, 12
+
+
+class Layout(msgspec.Struct, frozen=True):
+    """A type of `size` bytes.  `parts`: name, offset and type; an array has one, without a name."""
+
+    kind: Literal["signed", "unsigned", "float", "pointer", "enum", "record", "array", "unknown"]
+    name: str = ""
+    size: int = 0
+    parts: list[tuple[str, int, "Layout"]] = []
+    constants: dict[int, str] = {}
+
+
+@dataclass
+class _Entry:
+    tag: str
+    is_global: bool
+    values: dict[str, str] = field(default_factory=dict)
+    children: list["_Entry"] = field(default_factory=list)
+
+    @property
+    def name(self) -> str:
+        return self.values.get("name", "").strip('")')
+
+    def number(self, name: str, base: int = 0) -> int | None:
+        found = re.match(r"<?(-?(?:0x[0-9a-f]+|\d+))", self.values.get(name, ""))
+        return int(found[1], base) if found else None
+
+
+def message_layouts(
+    sources: NodeSources, unit: str, flags: Sequence[str], kinds: Collection[str]
+) -> list[Layout]:
+    """Return the structures of a `unit` that may be messages; it is compiled once more for that."""
+    compiler, texts = find_compiler(), sources.modules
+    read = sorted((one, texts[one]) for one in included(unit, texts, texts.__getitem__))
+    if known := cache.recall(*(inputs := ("layouts", compiler, flags, read, sorted(kinds)))):
+        return msgspec.json.decode(known, type=list[Layout])
+    words = [*flags, *variable_flags(compiler), "-fno-eliminate-unused-debug-types"]
+    words += [*include_flags(sources), "-include", str(DRIVER / "prelude.h"), *compiler.flags]
+    with suppress(OSError, CompilerError), ScratchFolder() as folder:
+        sources.write(folder)
+        run_jobs([Job(made := folder / "types.o", [*compiler.command, *words, "-c", unit])], folder)
+        if found := _layouts_in(made, kinds):
+            cache.remember(msgspec.json.encode(found).decode(), *inputs)
+        return found
+    return []
+
+
+def _layouts_in(compiled: Path, kinds: Collection[str]) -> list[Layout]:
+    """Return the structures in an object file that begin with an enum which has these `kinds`."""
+    entries = _entries(compiled)
+    names = {one.number("type"): one.name for one in entries.values() if one.tag == "typedef"}
+    records = (at for at, one in entries.items() if one.tag in _RECORDS and one.is_global)
+    found = [_layout(entries, at, names.get(at, "")) for at in records]
+    return [one for one in found if kinds and {*kinds} <= {*_first(one).constants.values()}]
+
+
+def read_message(payload: bytes, layouts: Collection[Layout], sender: str) -> dict[str, str]:
+    """Return the fields of a message as texts, and under "bytes" what no structure explains.
+
+    sender: the code that sent it; of several structures with its size, the one named there counts.
+    """
+    fitting = [one for one in layouts if one.size == len(payload)]
+    if len(fitting) > 1:
+        fitting = [one for one in fitting if re.search(rf"\b{re.escape(one.name)}\b", sender)]
+    if len(fitting) != 1:
+        header = min(layouts, key=lambda one: one.size, default=Layout("unknown"))
+        is_shared = header.name == "MessageHdr" or len(layouts) == 1
+        fitting = [header if is_shared and header.size <= len(payload) else Layout("unknown")]
+    [layout] = fitting
+    fields = {name: _value(part, payload[at:]) for name, at, part in layout.parts}
+    return fields | ({"bytes": _hex(payload[layout.size :])} if layout.size < len(payload) else {})
+
+
+def _value(layout: Layout, data: bytes) -> str:
+    data = data[: layout.size]
+    number = int.from_bytes(data, "little", signed=layout.kind != "unsigned")
+    match layout.kind:
+        case "record" if layout.name == "Address" and len(data) == 6:
+            return "{}:{}".format(*struct.unpack("<ih", data))
+        case "record":
+            parts = (f"{name}={_value(part, data[at:])}" for name, at, part in layout.parts)
+            return f"{{{', '.join(parts)}}}"
+        case "array" if (element := layout.parts[0][2]).size > 1:
+            starts = range(0, len(data), element.size)
+            shown = [_value(element, data[at:]) for at in starts[:_ELEMENTS]]
+            return f"[{', '.join(shown)}{', …' if len(starts) > _ELEMENTS else ''}]"
+        case "signed" | "unsigned" | "enum":
+            return layout.constants.get(number, str(number))
+        case "float" if len(data) in (4, 8):
+            return f"{struct.unpack('<f' if len(data) == 4 else '<d', data)[0]:g}"
+        case "pointer":
+            return "a pointer" if number else "null"
+        case "unknown" if layout.name:
+            return f"a {layout.name}"
+        case _:
+            return _hex(data)
+
+
+def _hex(data: bytes) -> str:
+    return data[:_BYTES].hex(" ") + (" …" if len(data) > _BYTES else "")
+
+
+def _first(layout: Layout) -> Layout:
+    return _first(layout.parts[0][2]) if layout.kind == "record" and layout.parts else layout
+
+
+def _layout(entries: dict[int, _Entry], at: int | None, name: str = "") -> Layout:
+    if at not in entries:
+        return Layout("unknown")
+    entry = entries[at]
+    name, size, inner = entry.name or name, entry.number("byte_size") or 0, entry.number("type")
+    match entry.tag:
+        case "typedef" | "const_type" | "volatile_type":
+            return _layout(entries, inner, name if entry.tag == "typedef" else "")
+        case "base_type":
+            if "float" in name or "double" in name:
+                return Layout("float", name, size)
+            return Layout("unsigned" if "unsigned" in name else "signed", name, size)
+        case "pointer_type" | "reference_type":
+            return Layout("pointer", name, 8)
+        case "enumeration_type":
+            constants = {one.number("const_value") or 0: one.name for one in entry.children}
+            return Layout("enum", name, size, constants=constants)
+        case "array_type":
+            element = _layout(entries, inner)
+            length = prod(map(_length, entry.children))
+            return Layout("array", name, length * element.size, [("", 0, element)])
+        case tag if tag in _RECORDS and entry.is_global:
+            return Layout("record", name, size, [*_members(entries, entry)])
+        case _:  # such as a vector, whose elements are not in the message
+            return Layout("unknown", name.partition("<")[0], size)
+
+
+def _length(dimension: _Entry) -> int:
+    last = dimension.number("upper_bound")
+    return dimension.number("count") or (0 if last is None else last + 1)
+
+
+def _members(entries: dict[int, _Entry], record: _Entry) -> Iterator[tuple[str, int, Layout]]:
+    for one in record.children:
+        offset = one.number("data_member_location")
+        if offset is None or "bit_size" in one.values:
+            continue
+        part = _layout(entries, one.number("type"))
+        if one.tag == "inheritance":
+            yield from ((name, offset + at, inner) for name, at, inner in part.parts)
+        elif one.tag == "member":
+            yield one.name or "union", offset, part
+
+
+def _entries(compiled: Path) -> dict[int, _Entry]:
+    """Return the entries of the debug information by their offsets; none without a tool."""
+    entries: dict[int, _Entry] = {}
+    parents: list[_Entry] = []
+    for line in _dump(compiled).splitlines():
+        if found := _ENTRY.match(line):
+            del parents[int(found[1]) if found[1] else len(found[5]) // 2 :]
+            is_global = all(one.name != "std" for one in parents)
+            entry = entries[int(found[2] or found[4], 16)] = _Entry(found[3] or found[6], is_global)
+            if parents:
+                parents[-1].children.append(entry)
+            parents.append(entry)
+        elif parents and (found := _ATTRIBUTE.match(line)):
+            parents[-1].values[found[1]] = found[2].strip()
+    return entries
+
+
+def _dump(compiled: Path) -> str:
+    command = ["readelf", "--debug-dump=info"] if shutil.which("readelf") else ["dwarfdump"]
+    with suppress(OSError):
+        ran = subprocess.run(
+            [*command, compiled], capture_output=True, stdin=subprocess.DEVNULL, check=False,
+            env=tool_environment(),
+        )  # fmt: skip
+        return ran.stdout.decode(errors="replace")
+    return ""

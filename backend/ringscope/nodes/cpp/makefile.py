@@ -1,0 +1,86 @@
+"""The flags with which a plain `make` would compile each file of a solution.
+
+`make --dry-run` tells them.  It gets no shell, so no command of the Makefile is run.
+"""
+
+import re
+import shlex
+import shutil
+import subprocess
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+from posixpath import basename, dirname
+
+from ringscope.nodes.cpp.compiler import DEFAULT_STANDARD
+from ringscope.nodes.cpp.folder import BUILD_FILES, units_of, without_remarks
+from ringscope.nodes.loading.sources import NodeSources
+
+#: For a folder without a Makefile.
+_COURSE_STANDARD = "-std=c++11"
+_MAX_SECONDS = 20
+#: The library's own macros are left out: they change its types, which the driver shares.
+_KEPT = re.compile(r"-[DU](?!_GLIBCXX|_LIBCPP)[A-Za-z_].*|-fpermissive", re.DOTALL)
+_STANDARD = re.compile(r"--?std=((?:c|gnu)\+\+\w\w)")
+#: Lines that count for every target, and not only for one.
+_ASSIGNMENT = re.compile(r"^(?:\w+ *[:+?]?=|\s*(?:set|add_\w+|target_\w+) *\()(.*)", re.MULTILINE)
+#: At the start of a line, `-include` is a directive of make and no flag of the compiler.
+_FORCED_HEADER = re.compile(r'[ \t="]-include\b|precompile_headers')
+#: Read after the Makefile, so that make does not miss the files that the driver replaces.
+_ANY_FILE = b".DEFAULT:\n\t@:\n"
+
+
+def make_flags(sources: NodeSources, folder: Path) -> dict[str, list[str]]:
+    """Return the standard and the macros by unit; `folder` holds a copy of the sources."""
+    units = units_of(sources)
+    recipe = next((name for name in sources.modules if basename(name) in BUILD_FILES), None)
+    if recipe is None:
+        return {unit: [_COURSE_STANDARD] for unit in units}
+    commands = _dry_run(folder / dirname(recipe), basename(recipe))
+
+    def compiling(unit: str) -> list[str]:
+        return next((one for one in commands if basename(unit) in map(basename, one)), [])
+
+    usual = compiling(sources.main) or _assigned(sources.modules[recipe])
+    return {unit: _flags(compiling(unit) or usual) for unit in units}
+
+
+def forces_headers(sources: NodeSources) -> bool:
+    """Return whether its recipe has the compiler include headers that the sources do not name."""
+    recipes = (text for name, text in sources.modules.items() if basename(name) in BUILD_FILES)
+    return any(_FORCED_HEADER.search(without_remarks(recipe)) for recipe in recipes)
+
+
+def _dry_run(folder: Path, recipe: str) -> list[list[str]]:
+    """Return the words of each command of the default target; none if make cannot tell."""
+    make, no_shell = shutil.which("make"), shutil.which("true")
+    if recipe == "CMakeLists.txt" or not (make and no_shell):
+        return []
+    with suppress(OSError, subprocess.SubprocessError):
+        printed = subprocess.run(
+            [make, "--dry-run", "--keep-going", "-f", recipe, "-f", "-", f"SHELL={no_shell}"],
+            cwd=folder, env={}, input=_ANY_FILE, capture_output=True, timeout=_MAX_SECONDS,
+            check=False,
+        ).stdout.decode(errors="replace")  # fmt: skip
+        commands = map(_words, printed.replace("\\\n", " ").splitlines())
+        return [words for words in commands if words and words[0] not in ("echo", "printf", ":")]
+    return []
+
+
+def _assigned(recipe: str) -> list[str]:
+    """Return the words in the variables of a Makefile, or in the settings of CMake."""
+    text = re.sub(r"CMAKE_CXX_STANDARD\s+", "-std=gnu++", without_remarks(recipe))
+    values = _ASSIGNMENT.findall(text.replace("\\\n", " "))
+    return [word for one in values for word in re.split(r'[\s")]+', one)]
+
+
+def _words(command: str) -> list[str]:
+    try:
+        return shlex.split(re.sub(r"(?<!\S)(-[DU]) +", r"\1", command))
+    except ValueError:
+        return []
+
+
+def _flags(words: Sequence[str]) -> list[str]:
+    standards = [f"-std={found[1]}" for found in map(_STANDARD.fullmatch, words) if found]
+    return [(standards or [DEFAULT_STANDARD])[-1], *filter(_KEPT.fullmatch, words)]

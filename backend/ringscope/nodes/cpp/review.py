@@ -1,0 +1,79 @@
+"""Would a solution build by its own `make`, and when it is handed in?
+
+The live peers are built with a prelude of standard headers, which hides a missing `#include`.  So
+the student's files are compiled once more without it.
+"""
+
+from collections.abc import Sequence
+from contextlib import suppress
+from posixpath import basename
+from typing import NamedTuple
+
+from ringscope.nodes.cpp import cache
+from ringscope.nodes.cpp.build import Built, include_flags
+from ringscope.nodes.cpp.compiler import find_compiler
+from ringscope.nodes.cpp.compiler_errors import Diagnostic, errors_in
+from ringscope.nodes.cpp.folder import included
+from ringscope.nodes.cpp.hand_in import lost_changes, lost_parts, with_course_includes
+from ringscope.nodes.cpp.jobs import CompilerError, Job, run_jobs
+from ringscope.nodes.cpp.makefile import forces_headers
+from ringscope.nodes.cpp.text import FRAMEWORK
+from ringscope.nodes.loading.sources import NodeSources
+from ringscope.nodes.scratch import ScratchFolder
+
+
+class Review(NamedTuple):
+    """What stands between a solution that plays here and its points in the course.
+
+    errors: those with which `make` fails.
+    hand_in: why it fails with the course's own framework, although `make` does not.
+    warnings: the few that matter.
+    changes: in the course's sources; it may build without them, and then do something else.
+    """
+
+    errors: Sequence[Diagnostic] = ()
+    hand_in: Sequence[Diagnostic] = ()
+    warnings: Sequence[Diagnostic] = ()
+    changes: Sequence[Diagnostic] = ()
+
+    @property
+    def obstacles(self) -> list[str]:
+        """A line for each of `errors`, `hand_in` and `changes`."""
+        return [
+            *(f"It plays here, but `make` fails, so it would earn 0. {one}" for one in self.errors),
+            *(f"It plays here, but may not build when handed in. {one}" for one in self.hand_in),
+            *(f"It plays here, but may differ when handed in. {one}" for one in self.changes),
+        ]
+
+
+def review(sources: NodeSources, built: Built) -> Review:
+    """Return the review of a solution; it compiles only the files that have changed."""
+    errors, hand_in = _errors(sources, built), [*lost_parts(sources)]
+    if not errors and (handed_in := with_course_includes(sources)) != sources:
+        advice = "It needs an #include that you have added to the course's files; add it to yours."
+        lacking = _errors(handed_in, built)
+        hand_in += (one._replace(kind="hand-in", text=f"{one.text} {advice}") for one in lacking)
+    return Review(errors, hand_in, built.warnings, [*lost_changes(sources)])
+
+
+def _errors(sources: NodeSources, built: Built) -> list[Diagnostic]:
+    """Return the errors in the student's own units; none if that cannot be told here."""
+    if forces_headers(sources):
+        return []
+    compiler, texts = find_compiler(), sources.modules
+    # That header is a tolerance, too, and the student's `make` has none.
+    tolerance = " ".join(compiler.flags).replace("-include stdint.h", "").split()
+
+    def check(unit: str) -> Job:
+        words = [*built.flags[unit], *include_flags(sources), *tolerance, "-fsyntax-only", unit]
+        read = sorted((one, texts[one]) for one in included(unit, texts, texts.__getitem__))
+        return Job(cache.entry(compiler, words, read) / "checked", [*compiler.command, *words])
+
+    own = (one for one in built.flags if not FRAMEWORK.fullmatch(basename(one).split(".")[0]))
+    try:
+        with suppress(OSError), ScratchFolder() as folder:
+            sources.write(folder)
+            run_jobs([*map(check, own)], folder)
+    except CompilerError as error:
+        return errors_in(str(error), sources)
+    return []

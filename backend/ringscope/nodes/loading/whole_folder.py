@@ -1,0 +1,69 @@
+"""Which files of a whole folder belong to a version of a program."""
+
+import os
+from collections.abc import Iterator
+from pathlib import Path
+from typing import NamedTuple
+
+from ringscope.actions.line_parser import ScenarioError
+
+#: The most files of a folder, and the most bytes of one that is no code.
+MAX_FILES, MAX_DATA = 2_000, 100_000
+#: What a program or its tools have written, and no program reads.
+_OUTPUT = (".log", ".pyc", ".out", ".pdf", ".swp", "~")
+
+
+class FolderContent(NamedTuple):
+    """files: by path, their content; listed: see `NodeSources`; paths: all that were looked at."""
+
+    files: dict[str, bytes]
+    listed: list[str]
+    paths: list[Path]
+
+
+def read_folder(folder: Path, room: int) -> FolderContent:
+    """Return all code below a folder, and as many small files as fit into `room` bytes with it.
+
+    Raises `ScenarioError` if it cannot be read, or has too many files.
+    """
+    try:
+        paths = [*_paths(folder)]
+        sizes = {path: path.stat().st_size for path in paths if path.is_file()}
+        found = FolderContent(
+            {}, [f"{one.as_posix()}/" for one in paths if one not in sizes], paths
+        )
+        for path in sorted(sizes, key=lambda path: (path.suffix != ".py", sizes[path], path)):
+            if path.suffix != ".py" and sizes[path] > min(MAX_DATA, room):
+                found.listed.append(path.as_posix())
+            elif not _is_scenario(path, content := path.read_bytes()):
+                found.files[path.as_posix()], room = content, room - len(content)
+    except OSError as error:
+        raise ScenarioError(f"{error.filename}: cannot be read ({error.strerror})") from None
+    return found
+
+
+def _paths(top: Path) -> Iterator[Path]:
+    count = 0
+    for place, folders, files in os.walk(top):
+        folders[:] = sorted(one for one in folders if not _is_foreign(Path(place, one)))
+        names = sorted(one for one in files if _is_plain(one) and not one.endswith(_OUTPUT))
+        if (count := count + 1 + len(names)) > MAX_FILES:
+            raise ScenarioError(f"{top}: has more than {MAX_FILES:,} files; name a smaller folder")
+        yield Path(place)
+        yield from filter(Path.is_file, (Path(place, name) for name in names))
+
+
+def _is_plain(name: str) -> bool:
+    return name[0] != "." and not {"\\", ":"} & {*name}
+
+
+def _is_foreign(folder: Path) -> bool:
+    """Return whether a folder belongs to a tool, or has the runs that Ringscope has written."""
+    if not _is_plain(folder.name) or folder.name in ("__pycache__", "node_modules", "runs"):
+        return True
+    return (folder / "pyvenv.cfg").exists()
+
+
+def _is_scenario(path: Path, content: bytes) -> bool:
+    """Saving a finding beside the program must not make it another version."""
+    return path.suffix == ".conf" and b"MAX_NNB" in content.upper()

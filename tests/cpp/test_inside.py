@@ -1,0 +1,164 @@
+"""A look into a solution: its variables, the fields of its messages, and a debugger."""
+
+import json
+import shlex
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+from tests.cli.conftest import Invoke
+from tests.cli.conftest import invoke as invoke
+from tests.cpp.conftest import SOLUTION, edited, events_of, line_of, scenario_of
+from tests.server.conftest import application
+
+from ringscope.events import NodeFailed
+from ringscope.nodes.cpp import layouts
+from ringscope.nodes.cpp.debugger import debugger_command
+from ringscope.nodes.cpp.layouts import Layout, read_message
+from ringscope.nodes.cpp.peer import logged_members
+from ringscope.server.web.factory import Config
+from ringscope.simulation.inputs import RunInputs
+
+pytestmark = pytest.mark.slow
+CONF = "MAX_NNB: 5\nTICKS: 70\nAT 55 CREATE tea green VIA 2\nAT 57 FAIL 5\nAT 60 READ null VIA 3\n"
+
+
+def calls_of(scenario, tick: int) -> list:
+    cluster, calls = RunInputs.of(scenario).cluster(), []
+    cluster.hosting.watched, cluster.hosting.watcher = [tick], calls.append
+    while not cluster.finished:
+        cluster.step()
+    return calls
+
+
+def test_a_crash_has_its_callers(tmp_path: Path) -> None:
+    folder = edited(tmp_path / "mine", old="  string head", new="  *(int *)0 = 1;\n  string head")
+    [crash] = events_of(scenario_of(folder, "AT 55 READ a", 60), NodeFailed)
+    assert (crash.handler, [(one.function, one.line) for one in crash.callers]) == (
+        "send",
+        [
+            ("ask", line_of(folder, "g_transID, type")),
+            ("clientRead", line_of(folder, "clientRead")),
+        ],
+    )
+    assert "send was called from ask (MP2Node.cpp:" in crash.text
+
+
+def test_a_logged_removal_has_its_line() -> None:
+    scenario = scenario_of(SOLUTION, "", 3)
+    logged = [one for call in calls_of(scenario, 1) for one in logged_members(call.records)]
+    assert {(one.is_added, scenario.code.lines.of(one.stack)[0].line) for one in logged} == {
+        (True, line_of(SOLUTION, "logNodeAdd", "MP1Node.cpp"))
+    }
+
+
+def test_messages_show_their_fields() -> None:
+    calls = calls_of(scenario_of(SOLUTION, "AT 55 READ tea VIA 2", 56), 55)
+    sent = {call.name: call.sent[0] for call in calls if call.sent and not call.handled}
+    gossip, read = sent["nodeLoop"], sent["clientRead"]
+    fields = gossip[2].contents()
+    assert (fields["type"], fields["sender"], fields["count"]) == ("GOSSIP", str(gossip[0]), "5")
+    assert fields["entries"].startswith(f"[{{id={gossip[0]}, heartbeat=55, timestamp=55}}, ")
+    assert read[2].contents()["text"].endswith("::tea::")
+
+
+@pytest.mark.release
+@pytest.mark.skipif(not shutil.which("llvm-dwarfdump"), reason="needs the tool of macOS")
+def test_the_tools_of_linux_and_macos_tell_the_same_fields(tmp_path: Path, monkeypatch) -> None:
+    made = tmp_path / "types.o"
+    subprocess.run(
+        ["c++", "-gdwarf-4", "-w", "-c", SOLUTION / "MP1Node.cpp", "-o", made], check=True
+    )
+    of_linux = layouts._layouts_in(made, ["GOSSIP"])
+    dumped = subprocess.run(["llvm-dwarfdump", made], capture_output=True, text=True).stdout
+    monkeypatch.setattr(layouts, "_dump", lambda compiled: dumped)
+    assert layouts._layouts_in(made, ["GOSSIP"]) == of_linux != []
+
+
+KIND = "kind", 0, Layout("enum", "MsgTypes", 4, constants={1: "PING"})
+SHAPES = [
+    Layout("record", "MessageHdr", 4, [KIND]),
+    *(
+        Layout("record", name, 8, [KIND, (name.lower(), 4, Layout("signed", "int", 4))])
+        for name in ("Ping", "Ack")
+    ),
+]
+
+
+@pytest.mark.parametrize(
+    ("size", "sender", "shapes", "fields"),
+    [
+        (8, "Ack reply;", SHAPES, {"kind": "PING", "ack": "7"}),
+        (8, "", SHAPES, {"kind": "PING", "bytes": "07 00 00 00"}),
+        (6, "Ack reply;", SHAPES, {"kind": "PING", "bytes": "07 00"}),
+        (6, "", [], {"bytes": "01 00 00 00 07 00"}),
+    ],
+)
+def test_bytes_are_shown_where_no_structure_is_certain(size, sender, shapes, fields) -> None:
+    assert read_message(bytes([1, 0, 0, 0, 7, 0, 0, 0])[:size], shapes, sender) == fields
+
+
+def test_a_server_shows_variables_and_a_review_and_names_the_command(
+    tmp_path: Path, invoke
+) -> None:
+    with application(Config(tmp_path / "instance", files=(edited(tmp_path / "mine"),))) as client:
+        run = client.post("/api/runs", json={"scenario": "mine", "tick": 250, "paused": True}).json
+        at = f"/api/runs/{run['id']}"
+        [key] = client.get(f"{at}/snapshot?after=110").json["keys"]
+        peer = key["holders"][0]
+        seen = client.get(f"{at}/variables?peer={peer}&after=110").json["variables"]
+        assert (seen["member_count"], seen["table"]) == (10, [["coffee", "black"]])
+        assert {"id": peer, "heartbeat": 109, "timestamp": 109} in seen["members"]
+        last = [client.get(f"{at}/variables?peer={n}&after=250").json for n in range(1, 12)]
+        assert sum(one["variables"] is not None for one in last) == 9
+        review = client.get(f"{at}/review").json
+        assert (review["blocking"], len(review["warnings"])) == ([], 1)
+        command = shlex.split(client.post(f"{at}/debug").json["command"])
+    assert command[-2:] == ["--node", str(tmp_path / "mine")]
+    result = invoke(*command[1:], "--tick", "100", "--peer", "99", "--debugger", "none")
+    assert (result.exit_code, "peer 99 does not run at tick 100" in result.output) == (2, True)
+
+
+@pytest.mark.parametrize(
+    ("words", "complaint"),
+    [
+        (["read"], "no C++ to debug"),
+        ([str(SOLUTION)], "does not crash in this run"),
+        ([str(SOLUTION), "--tick", "3"], "give --tick with --peer"),
+        ([str(SOLUTION), "--tick", "250", "--peer", "1"], "has the ticks 0 to 249"),
+        ([str(SOLUTION), "--message", "20s0"], "no such message"),
+    ],
+)
+def test_a_moment_that_does_not_exist_is_refused(invoke: Invoke, words, complaint) -> None:
+    result = invoke("debug", *words, "--debugger", "none")
+    assert (result.exit_code, complaint in result.output) == (2, True)
+
+
+@pytest.mark.parametrize("name", ["gdb", pytest.param("lldb", marks=pytest.mark.release)])
+def test_a_debugger_stops_at_a_turn_at_a_message_and_at_a_crash(invoke: Invoke, faulty, name):
+    if not shutil.which(name):
+        pytest.skip(f"needs {name}")
+    Path("x.conf").write_text(CONF, "utf-8")
+
+    def printed(expression: str, *where: str) -> str:
+        result = invoke("debug", "x.conf", "--node", str(faulty), "--debugger", "none", *where)
+        assert result.exit_code == 0, result.output
+        more = ["-batch", "-ex"] if name == "gdb" else ["--batch", "--one-line-on-crash", "f", "-o"]
+        said = subprocess.run(
+            [*debugger_command(name), *more, f"p {expression}"], cwd="runs/debug", text=True,
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+        ).stdout  # fmt: skip
+        if "ptrace" in said or "'A' packet" in said:
+            pytest.skip("this machine allows no debugger")
+        return said
+
+    now = "par->globaltime * 100 + member->addr.addr[0]"
+    turn = printed(now, "--tick", "30", "--peer", "4")
+    assert ("MP1Node::nodeLoop" in turn, "= 3004" in turn) == (True, True), turn
+    assert "= 5502" in printed(now, "--tick", "55", "--peer", "2")
+    assert "= 0" in printed("*(char *)message.elt - '1'", "--message", "55s1")
+    assert 'if (key == "null") *none = 1;' in printed("zero")
+    launch = json.loads(Path("runs/debug/launch.json").read_text("utf-8"))
+    assert all(Path(one["program"]).is_file() for one in launch["configurations"])
+    assert launch["configurations"][0]["unknownBreakpointHandling"] == "stop"

@@ -1,0 +1,107 @@
+"""A solution that plays here is told what `make` and the course's script would make of it."""
+
+import json
+import zlib
+from pathlib import Path
+
+import pytest
+from tests.cli.conftest import Invoke
+from tests.cli.conftest import invoke as invoke
+from tests.cpp.conftest import READ, SOLUTION, edited, line_of
+
+from ringscope.nodes.cpp import hand_in
+from ringscope.nodes.cpp.hand_in import lost_changes, lost_parts
+from ringscope.nodes.loading.sources import NodeSources
+from ringscope.scenario.with_node import node_code
+
+pytestmark = pytest.mark.slow
+RANDOM = READ.replace("{", "{ mt19937 chance;")
+COURSE = {
+    "MP1Node.cpp": '#include "stdincludes.h"\n#include "common.h"\nint a = READ + b.heartbeat;\n',
+    "stdincludes.h": "#include <vector>\n",
+    "common.h": "enum MessageType { CREATE, READ };\nclass Member { long heartbeat; };",
+}
+
+
+def test_the_test_solution_only_lacks_a_return() -> None:
+    review = node_code(SOLUTION).review
+    line = line_of(SOLUTION, "finishUpThisNode", "MP1Node.h")
+    assert [one[:3] for one in review.warnings] == [("MP1Node.h", line, "return-type")]
+    assert not review.errors
+    assert not review.hand_in
+
+
+def test_a_missing_include_plays_and_is_told(invoke: Invoke, tmp_path: Path) -> None:
+    folder = edited(tmp_path / "mine", old=READ, new=RANDOM)
+    [error] = node_code(folder).review.errors
+    assert error[:3] == ("MP2Node.cpp", line_of(folder, "mt19937"), "error")
+    result = invoke("run", str(folder), "--out", str(tmp_path))
+    assert result.exit_code == 0
+    assert f"`make` fails, so it would earn 0. {error}" in result.stderr
+    assert " and -std=c++11." in result.stderr
+
+
+@pytest.mark.parametrize(
+    ("line", "fails"), [("CFLAGS += -include random", False), ("-include more.mk", True)]
+)
+def test_a_header_that_the_makefile_forces_is_not_missed(tmp_path: Path, line, fails) -> None:
+    folder = edited(tmp_path / "mine", old=READ, new=RANDOM)
+    edited(folder, "Makefile", "Application:", f"{line}\nApplication:")
+    assert bool(node_code(folder).review.errors) is fails
+
+
+def test_a_grade_fails_if_make_does_although_the_runs_earn_all_points(
+    invoke: Invoke, tmp_path: Path
+) -> None:
+    folder = edited(tmp_path / "mine", old=READ, new=RANDOM)
+    result = invoke("grade", "create", "--node", str(folder))
+    assert result.exit_code == 1
+    assert "Failed (3 of 3 points). Build of mine: `make` fails" in result.stdout
+    report = json.loads(invoke("grade", "create", "--node", str(folder), "--json").stdout)
+    assert (report["verdict"], report["properties"][0]["id"]) == ("failed", "mine.make")
+    assert invoke("grade", "create", "--node", str(SOLUTION)).exit_code == 0
+
+
+def test_an_include_that_was_added_to_the_framework_is_not_handed_in(tmp_path: Path) -> None:
+    folder = edited(tmp_path / "mine", old=READ, new=RANDOM)
+    (folder / "Framework.h").rename(folder / "stdincludes.h")
+    edited(folder, "stdincludes.h", "#include <map>", "#include <map>\n#include <random>")
+    for header in "MP1Node.h", "MP2Node.h":
+        edited(folder, header, "Framework.h", "stdincludes.h")
+    review = node_code(folder).review
+    assert not review.errors
+    assert [one.line for one in review.hand_in if "#include" in one.text] == [
+        line_of(folder, "mt19937")
+    ]
+
+
+@pytest.mark.parametrize(
+    ("more", "lost"),
+    [
+        ({}, []),
+        ({"common.h": "enum More { REPAIR };"}, []),
+        ({"common.h": "enum More { REPAIR };", "MP1Node.cpp": "int c = REPAIR;"}, [4]),
+        ({"common.h": "struct Entry { int age; };", "MP1Node.cpp": "int c = e->age;"}, [4]),
+        ({"common.h": "void f() { int age; }", "MP1Node.cpp": "struct A { int age; }; a.age"}, []),
+        ({"common.h": "enum MsgTypes { JOINREQ };", "MP1Node.cpp": "int c = JOINREQ;"}, []),
+        ({"Pending.h": "", "MP1Node.cpp": '#include "Pending.h"'}, [1]),
+    ],
+)
+def test_what_the_script_does_not_submit_is_named_if_it_is_needed(more, lost) -> None:
+    texts = {name: COURSE.get(name, "") + more.get(name, "") for name in COURSE | more}
+    assert [one.line for one in lost_parts(NodeSources("MP1Node.cpp", texts))] == lost
+
+
+@pytest.mark.parametrize(
+    ("file", "text", "lost"),
+    [
+        ("Node.cpp", "#include <map>\r\n/* { */ int  Node::size()\n{ // mine\n return 1; }", []),
+        ("Node.cpp", "int Node::size() { return 1; }\n\nint Node::size() { return 2; }", [3]),
+        ("Node.cpp", "int a;\nbool Node::operator ==(Node &) { if (a) { a--; } return a; }", [2]),
+        ("MP2Node.cpp", "int Node::size() { return 2; }", []),
+    ],
+)
+def test_a_change_in_the_sources_of_the_course_is_named(file, text, lost, monkeypatch) -> None:
+    monkeypatch.setattr(hand_in, "_CHECKSUMS", {f"{zlib.crc32(b'intNode::size(){return1;}'):08x}"})
+    sources = NodeSources("MP1Node.cpp", COURSE | {file: text})
+    assert [one.line for one in lost_changes(sources)] == lost

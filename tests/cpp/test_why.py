@@ -1,0 +1,71 @@
+"""Why a student's C++ loses a check: in its own words, and down to its lines."""
+
+from collections import Counter
+
+import pytest
+from tests.cpp.conftest import edited, line_of
+from tests.why.played import Played
+from tests.why.random_questions import false_facts, judge_facts
+
+from ringscope.grader import causes_of_check
+from ringscope.scenario.with_node import node_code, parse_with_node
+from ringscope.simulation.inputs import RunInputs
+from ringscope.why.check import explain_check
+from ringscope.why.facts.clients import NoCopySent
+from ringscope.why.facts.membership import ListChanged
+from ringscope.why.queries import WhyOperation, WhyProperty
+
+pytestmark = pytest.mark.slow
+
+
+def run_of(folder, test, ticks):
+    text = f"MAX_NNB: 10\n{test}\nTICKS: {ticks}\n"
+    return Played(RunInputs.of(parse_with_node(text, "test", "test", node_code(folder))))
+
+
+def checked(told, run):
+    assert not [*false_facts(told, run, Counter())]
+    return told
+
+
+@pytest.mark.parametrize("seed", range(2))
+def test_no_answer_about_a_random_run_has_a_false_fact(seed):
+    assert [false for some in judge_facts("C++", seed, Counter()) for false in some] == []
+
+
+def test_replicas_that_lack_the_key_are_named_with_what_to_mend(tmp_path):
+    folder = edited(tmp_path / "mp2", old="  stabilizationProtocol();\n")
+    run = run_of(folder, "CRUD_TEST: READ\nKEYS: 3", 300)
+    run.defects = ["Lost copies are not replaced"]
+    told = explain_check(run.inputs, "read.3.2", 300, advise=causes_of_check)
+    behind, defect, *_ = checked(told, run).facts
+    assert (len(behind.detail.agreed), len(behind.detail.lacking)) == (1, 2)
+    assert defect.title in run.defects
+    assert any(isinstance(step.fact, NoCopySent) for step in told.steps)
+    told = checked(WhyOperation(told.transaction).answer(run.inputs.rerun()), run)
+    assert told.facts[0].lacking
+    assert (told.question.endswith("not succeed?"), told.steps[-1].fact.logged) == (True, "fail")
+
+
+def test_a_dead_peer_that_gossip_brings_back_leads_to_the_line_that_adds_it(tmp_path):
+    removal = "log->logNodeRemove("
+    folder = edited(
+        tmp_path / "mp1", "MP1Node.cpp", removal, f"heartbeats.erase(list[i].id); {removal}"
+    )
+    run = run_of(folder, "SINGLE_FAILURE: 0", 170)
+    told = checked(WhyProperty("completeness").answer(run.inputs.rerun()), run)
+    assert told.without == ("AT 100 FAIL HALF",)
+    again = [one.fact for one in told.steps if isinstance(one.fact, ListChanged)][-1]
+    assert again.trigger.startswith("handled GOSSIP")
+    assert again.place.endswith(f"MP1Node.cpp:{line_of(folder, 'logNodeAdd', 'MP1Node.cpp')}")
+
+
+def test_an_introducer_that_does_not_answer_is_shown_with_the_request(tmp_path):
+    folder = edited(tmp_path / "mp1", "MP1Node.cpp", "send(gossip->sender, GOSSIP)", "")
+    edited(folder, "MP1Node.cpp", "i < par->FANOUT", "i < 0")
+    run = run_of(folder, "CRUD_TEST: CREATE\nKEYS: 1", 110)
+    end = checked(WhyProperty("completeness").answer(run.inputs.rerun()), run).facts[1]
+    assert (end.peers, end.trigger.message[:7], end.sent_nothing) == ((1,), "JOINREQ", True)
+    told = checked(WhyOperation(1).answer(run.inputs.rerun()), run)
+    assert "took no turn" not in told.answer
+    assert "refuse" not in told.answer

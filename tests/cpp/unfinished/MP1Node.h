@@ -1,0 +1,1 @@
+../blank/MP1Node.h
