@@ -48,12 +48,8 @@ def test_it_is_measured_in_a_process_of_its_own() -> None:
     assert point.memory >= 0
 
 
-def die(*_: int) -> None:
-    os._exit(1)
-
-
 def test_a_process_that_dies_gives_no_answer(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(membership, "measure_settled", die)
+    monkeypatch.setattr(membership, "measure_settled", lambda *_: os._exit(1))
     assert in_a_process(8, 0, 2) is None
 
 

@@ -13,7 +13,9 @@ from ringscope.benchmarks.reference import Reference, ReferenceFailedError
 from ringscope.benchmarks.suite import BENCHMARKS, LEFT_OUT, NO_REFERENCE, run_suite
 
 #: Those that need neither a server nor a browser; the waits have tests of their own.
-ALONE = BENCHMARKS.keys() - {"viewers", "lecture", "abuse", "rewind", "page", "waits", "bugs"}
+ALONE = BENCHMARKS.keys() - {
+    "viewers", "lecture", "abuse", "rewind", "page", "waits", "bugs", "mutants",
+}  # fmt: skip
 
 
 @pytest.fixture(scope="module")

@@ -39,7 +39,7 @@ def scenario_of(lines: str) -> Scenario:
         ),
         (  # the only replica crashes while its confirmation is on its way
             "MAX_NNB: 2; REPLICAS: 1; AT 20 CREATE tea v VIA 1; AT 24 FAIL 2; AT 90 READ tea",
-            "All replicas that had a key had crashed",
+            "All replicas that had key tea had crashed",
         ),
         (
             "MAX_NNB: 3; READ_QUORUM: 1; AT 20 CUT FROM 2 TO 1 UNTIL 26; AT 20 CREATE k v VIA 2; "
@@ -122,9 +122,13 @@ def test_a_finding_explains_the_wrong_answer_and_not_another_of_its_tick() -> No
     )
     broken = first_violation(scenario, scenario.seed)
     assert broken is not None
-    assert "# Why did operation 3 " in make_finding(scenario, scenario.seed, broken, 0, "").conf
+    assert (
+        "Peer 2 copied 'old' from peer 1"
+        in make_finding(scenario, scenario.seed, broken, 0, "").conf
+    )
 
 
+@pytest.mark.slow
 def test_python_hunts_under_the_given_rules() -> None:
     [found] = rs.hunt(rules=6, first=17, schedules=1)
     assert "RULES: 6\n" in found.conf

@@ -23,6 +23,7 @@ def loss() -> Finding:
     return finding
 
 
+@pytest.mark.slow
 def test_a_finding_is_small_and_reads_as_a_sentence(loss: Finding) -> None:
     scenario = parse_scenario(loss.conf, "loss")
     create, *crashes = [action.text for action in scenario.timeline]
@@ -41,6 +42,7 @@ def test_it_says_what_is_wrong_and_shows_it_when_run(loss: Finding) -> None:
     assert (durability.kept, durability.violated_at) == (False, loss.broken.tick)
 
 
+@pytest.mark.slow
 def test_findings_are_a_generator_as_in_release_0_8(loss: Finding) -> None:
     findings, closed = (hunt(LOSSES, promise=["durability"], schedules=16) for _ in range(2))
     assert isinstance(findings, Generator)
@@ -57,6 +59,7 @@ def test_who_shares_the_work_makes_no_difference(loss: Finding) -> None:
         assert [*hunt(LOSSES, promise=["durability"], schedules=16, executor=executor)] == [loss]
 
 
+@pytest.mark.slow
 def test_a_first_finding_waits_for_few_other_schedules(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sys.modules[search.__module__], "AHEAD", 8)
     submitted: list[object] = []
@@ -90,7 +93,7 @@ def test_nor_about_a_value_that_was_read_but_never_confirmed() -> None:
     assert first_violation(parse_scenario(text, "all"), 425) is None
     broken = first_violation(parse_scenario(text, "all"), 425, ["consistency"])
     assert broken is not None
-    assert broken.excuse == "All replicas that had a key had crashed by tick 22."
+    assert broken.excuse_name == "lost-replicas"
 
 
 def test_without_findings_it_only_counts(loss: Finding) -> None:

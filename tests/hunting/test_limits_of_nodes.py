@@ -11,8 +11,8 @@ from ringscope.faults.peers import Fail, Restart
 from ringscope.hunting import RandomSchedules, hunt
 from ringscope.hunting.guarantees import first_violation
 from ringscope.hunting.swarm import Swarm
-from ringscope.nodes.code import from_source
-from ringscope.nodes.files import find_node
+from ringscope.nodes.loading.code import from_source
+from ringscope.nodes.loading.files import find_node
 from ringscope.scenario import parse_scenario
 from ringscope.scenario.with_node import scenario_of
 from ringscope.simulation.inputs import RunInputs

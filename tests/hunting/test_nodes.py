@@ -56,6 +56,7 @@ def verbs(node, **plan):
     return {line.split()[0] for line in lines(node, **plan)}
 
 
+@pytest.mark.slow
 def test_clients_ask_only_what_a_node_handles_and_write_numbers_if_its_own_do():
     assert verbs(Register, faults=["none"]) == {"CREATE", "READ"}
     assert all(line.split()[2].isdecimal() for line in lines(Register) if "CREATE" in line)
@@ -94,8 +95,9 @@ def test_a_false_removal_without_a_fault_counts():
     assert first_violation(rs.load(Hasty, peers=4), 1).property == "accuracy"
 
 
+@pytest.mark.slow
 def test_an_exception_is_a_finding_whatever_is_promised(capsys):
-    [found] = rs.hunt(Careless, promise=["consistency"], schedules=20)
+    [found] = rs.hunt(Careless, promise=["progress"], schedules=20)
     assert "KeyError" in found.broken.text
     assert [one.verb() for one in rs.load(found.conf).timeline] == ["READ"]
     assert "reading" not in capsys.readouterr().out

@@ -7,11 +7,11 @@ import pytest
 
 import ringscope as rs
 from ringscope.benchmarks.planted import planted_scenario
-from ringscope.events import ActionApplied, FaultBegan, FaultEnded, RunStarted
+from ringscope.events import ActionApplied, FaultBegan, FaultEnded, FaultStruck, RunStarted
 from ringscope.hunting import RandomSchedules, hunt, search
 from ringscope.hunting.guarantees import first_violation, play_unwatched
+from ringscope.hunting.parts import Phase, Start, Tactic, Target, Trigger, Weather
 from ringscope.hunting.survey import survey
-from ringscope.hunting.tactics import Cue
 from ringscope.scenario import parse_scenario
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventDispatcher
@@ -19,9 +19,9 @@ from ringscope.simulation.play import EventDispatcher
 
 class Events(list):
     def on_event(self, event):
-        # Only the lines of cuts that were ended early differ.
+        # Only the lines of faults that were ended early differ.
         if not isinstance(event, RunStarted | ActionApplied):
-            is_fault = isinstance(event, FaultBegan | FaultEnded)
+            is_fault = isinstance(event, FaultBegan | FaultEnded | FaultStruck)
             self.append((event.tick, event.fault.verb()) if is_fault else repr(event))
 
 
@@ -71,9 +71,55 @@ def test_its_text_plays_the_same_run(node):
 
 
 def test_it_learns_who_is_prominent_and_how_small_the_group_may_be():
-    sizes, cues = survey(rs.load(Monarchy))
+    sizes, triggers = survey(rs.load(Monarchy))
     assert {*sizes} == {4, 5}
-    assert cues.prominent == [Cue("role", "role = king")]
+    assert triggers.prominent == [Trigger("role", "role = king")]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("node", "servers"), [("backup", [0]), ("vr", []), ("abd", [])])
+def test_a_server_is_a_peer_whose_job_no_other_takes_over(node, servers):
+    assert survey(planted_scenario(node)).triggers.servers == servers
+
+
+def faults_of(phase, scenario, monkeypatch, **features):
+    """Return the faults, other than weather, of some schedules that repeat `phase`."""
+    tactic = Tactic(40, [phase], own_group=100, **features)
+    monkeypatch.setattr("ringscope.hunting.swarm.draw_tactic", lambda *_: tactic)
+    plan = RandomSchedules(scenario, faults=["swarm"], operations=0)
+    timelines = [plan.schedule(number).scenario.timeline for number in range(1, 5)]
+    return [one for timeline in timelines for one in timeline if one.tick >= 10]
+
+
+def test_a_shunned_peer_loses_only_the_server_which_is_spared(monkeypatch):
+    phase = Phase(Start(patience=10), Target("any"), "shun")
+    cuts = faults_of(phase, planted_scenario("backup"), monkeypatch, spares_servers=True)
+    assert {(one.verb(), one.links.targets, one.links.both) for one in cuts} == {
+        ("CUT", (1,), True)
+    }
+    assert {one.links.sources for one in cuts} == {(2,), (3,), (4,)}
+
+
+def test_the_messages_of_a_peer_that_lags_are_late_and_not_lost(monkeypatch):
+    phase = Phase(Start(patience=10), Target("any"), "lag")
+    delays = faults_of(phase, planted_scenario("paxos"), monkeypatch)
+    assert {one.verb() for one in delays} == {"DELAY"}
+    assert all(10 <= one.ticks[0] == one.ticks[1] <= 45 for one in delays)
+
+
+@pytest.mark.parametrize(("skew", "jumps"), [(None, set()), (0, set()), (7, {-7, 7})])
+def test_clocks_jump_with_a_fault_by_the_bound_that_a_node_assumes(skew, jumps, monkeypatch):
+    class Clocks(rs.Node):
+        SCENARIO = "MAX_NNB: 3\nTICKS: 60"
+        assumes = rs.Assumptions(skew=skew)
+
+        def tick(self):
+            self.seen = self.now
+
+    faults = faults_of(
+        Phase(Start(patience=10), Target("any"), "isolate"), rs.load(Clocks), monkeypatch
+    )
+    assert {one.by for one in faults if one.verb() == "SKEW"} == jumps
 
 
 def test_the_lines_and_the_group_of_a_users_scenario_stay():
@@ -151,3 +197,29 @@ def test_a_finding_is_the_same_elsewhere_and_shrinks_step_by_step():
     assert lines[-1] == finding.conf.count("\nAT ") <= 4
     scenario = parse_scenario(finding.conf, "finding")
     assert first_violation(scenario, scenario.seed) == finding.broken
+
+
+@pytest.mark.slow
+def test_duplication_ends_before_it_floods_peers_that_forward(monkeypatch):
+    class Relay(rs.Node):
+        SCENARIO = "MAX_NNB: 3\nTICKS: 100"
+
+        def start(self):
+            self.count = 0
+            self.on_token(0)
+
+        def on_token(self, sender):
+            self.count += 1
+            self.send(self.id % len(self.peers) + 1, "token")
+
+        @staticmethod
+        def invariant(nodes):
+            """There is no flood."""
+            return all(node.count < 100_000 for node in nodes)
+
+    tactic = Tactic(70, [Phase(Start(), Target(), "heal")], Weather(twice=100))
+    monkeypatch.setattr("ringscope.hunting.swarm.draw_tactic", lambda *_: tactic)
+    plan = RandomSchedules(rs.load(Relay), faults=["swarm"])
+    schedules = [plan.schedule(number) for number in range(2)]
+    assert all("DUPLICATE MESSAGES" in one.scenario.text for one in schedules)
+    assert [first_violation(*one[:2]) for one in schedules] == [None] * 2

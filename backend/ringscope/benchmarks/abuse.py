@@ -114,7 +114,7 @@ def misused(address: str, idle: int, hasty: int = _HASTY) -> Iterator[IO[bytes]]
     Its value is a file with a line for each time that the flooding socket was disconnected.
     """
     program = f"from ringscope.benchmarks import abuse; abuse.misuse({address!r}, {idle}, {hasty})"
-    process = subprocess.Popen([sys.executable, "-c", program], stdout=subprocess.PIPE)
+    process = subprocess.Popen([sys.executable, "-P", "-c", program], stdout=subprocess.PIPE)
     assert process.stdout is not None
     try:
         process.stdout.readline()

@@ -12,7 +12,6 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 import urllib.request
 from collections import defaultdict
 from collections.abc import Callable, Iterator
@@ -26,6 +25,7 @@ import msgspec
 from ringscope.benchmarks.measure import Bench, nothing_collected
 from ringscope.benchmarks.whole_runs import SEED, create
 from ringscope.history.run_history import HistoryBuilder
+from ringscope.parallel.start import python_command
 from ringscope.runs.saved import STATIC_DIR
 from ringscope.server.runs.frames import FrameBuilder
 from ringscope.simulation.cluster import Cluster
@@ -79,7 +79,7 @@ def serving(instance: Path, *options: str) -> Iterator[str]:
 @contextmanager
 def started(instance: Path, *options: str) -> Iterator[tuple[str, int]]:
     """Start a server; its address and the number of its process are the value."""
-    command = [sys.executable, "-m", "ringscope.cli", "serve", "--port", "0"]
+    command = python_command("ringscope.cli", "serve", "--port", "0")
     process = subprocess.Popen(
         [*command, "--instance", str(instance), *options],
         stdin=subprocess.DEVNULL,

@@ -1,16 +1,24 @@
-"""How soon the failure search finds the `planted` bugs, and whether it blames the sound nodes.
+"""How soon the search finds `planted` bugs and `mutants`, and whether it blames sound nodes.
 
 The search has its default options and one process.  Times are processor times until a schedule
 violates a guarantee; shrinking comes on top.
 """
 
 import time
+from collections.abc import Iterator
 from contextlib import closing
+from itertools import islice
+from random import Random
 
 from ringscope.benchmarks.measure import Bench
-from ringscope.benchmarks.planted import BUGS, SOUND, planted_scenario
+from ringscope.benchmarks.mutants import Mutant, mutants_of
+from ringscope.benchmarks.planted import BUGS, SOUND, planted_scenario, planted_source
 from ringscope.hunting import RandomSchedules, search
+from ringscope.hunting.guarantees import first_violation
 from ringscope.hunting.survey import survey
+from ringscope.nodes.loading.code import from_source
+from ringscope.scenario import Scenario
+from ringscope.scenario.with_node import scenario_of
 
 #: Seeds of the search for each bug, at most.
 SEEDS = 5
@@ -21,17 +29,43 @@ def bugs(bench: Bench) -> None:
     scale, seeds = bench.scale, range(1, min(SEEDS, bench.scale.repeats) + 1)
     names, found = [*BUGS][: scale.bugs], dict.fromkeys(seeds, 0)
     for name in names:
-        times = {seed: seconds_to_find(name, seed, scale.bug_seconds) for seed in seeds}
+        scenario = planted_scenario(name)
+        times = {seed: seconds_to_find(scenario, seed, scale.bug_seconds) for seed in seeds}
         for seed, seconds in times.items():
             found[seed] += seconds is not None
         missed = sum(seconds is None for seconds in times.values())
-        note = f"{missed} of {len(seeds)} searches gave up, and count with their limit" * bool(
-            missed
-        )
+        gave_up = f"{missed} of {len(seeds)} searches gave up, and count with their limit"
+        note = gave_up if missed else ""
         values = [scale.bug_seconds if one is None else one for one in times.values()]
         bench.add(f"bug.{name}", "s", values, note)
     note = f"of {len(names)} bugs, within {scale.bug_seconds:g} s each"
     bench.add("bugs.found", "%", [100 * count / len(names) for count in found.values()], note)
+
+
+def mutants(bench: Bench) -> None:
+    """Measure the share of some fresh mutants of the sound nodes that the search convicts."""
+    scale = bench.scale
+    seed = Random().randrange(1_000_000) if scale.mutant_seed is None else scale.mutant_seed
+    survivors = [
+        f"{name}.py:{mutant.line} ({mutant.kind})"
+        for name, mutant, scenario in islice(fresh_mutants(seed), scale.mutants)
+        if seconds_to_find(scenario, 1, scale.mutant_seconds) is None
+    ]
+    note = f"of {scale.mutants} from --seed {seed}, within {scale.mutant_seconds:g} s each"
+    note += f"; harmless or missed: {', '.join(survivors)}" if survivors else ""
+    bench.add("mutants.convicted", "%", [100 - 100 * len(survivors) / scale.mutants], note)
+
+
+def fresh_mutants(seed: int) -> Iterator[tuple[str, Mutant, Scenario]]:
+    """Yield in random order each sound node's name with a mutant that passes its own scenario.
+
+    The other mutants need no search.
+    """
+    every = [(name, one) for name in SOUND for one in mutants_of(planted_source(name))]
+    for name, mutant in Random(seed).sample(every, len(every)):
+        scenario = scenario_of(from_source(name, mutant.source))
+        if first_violation(scenario, scenario.seed) is None:
+            yield name, mutant, scenario
 
 
 def alarms(bench: Bench) -> None:
@@ -48,9 +82,9 @@ def alarms(bench: Bench) -> None:
     bench.add("alarms", "schedules", [total], f"of {count:,} for each of {len(SOUND)} sound nodes")
 
 
-def seconds_to_find(name: str, seed: int, limit: float) -> float | None:
+def seconds_to_find(scenario: Scenario, seed: int, limit: float) -> float | None:
     """Return the processor time until the search sees a bug; None: not within `limit`."""
-    plan = RandomSchedules(planted_scenario(name), seed)
+    plan = RandomSchedules(scenario, seed)
     survey.cache_clear()
     began = time.process_time()
     with closing(search(plan, findings=0)) as searching:

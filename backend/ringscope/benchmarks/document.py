@@ -16,7 +16,7 @@ import plotly.graph_objects as go
 from plotly.offline import get_plotlyjs
 
 from ringscope.benchmarks.browser import CannotMeasureError, browsing
-from ringscope.benchmarks.measure import AT_LEAST, FULL, BenchmarkResults, Measurement, number
+from ringscope.benchmarks.measure import FULL, BenchmarkResults, Measurement, number
 from ringscope.output import check_output
 
 # --- Tables ---------------------------------------------------------------------------------------
@@ -90,7 +90,7 @@ def rewritten(text: str, results: BenchmarkResults) -> str:
 
 
 def _figures(results: BenchmarkResults) -> str:
-    """The headlines, and every other figure that misses its target: the choice hides no miss."""
+    """The headlines, and every other figure that misses its target: no weak spot is left out."""
     measured = {one.name: one for one in results.figures}
     shown = {name for row in HEADLINES.values() for name in row}
     missed = [one.name for one in results.figures if one.met is False and one.name not in shown]
@@ -102,13 +102,12 @@ def _figures(results: BenchmarkResults) -> str:
 
 
 def _cell(one: Measurement | None) -> str:
-    """The median, its range, and the target if that is missed."""
+    """The median and its range."""
     if one is None:
         return "not measured"
     unit = "" if one.unit == "times" else f" {one.unit}"
-    spread = f" ({number(one.low, 3)}\N{EN DASH}{number(one.high, 3)})" * (one.repeats > 1)
-    target = f", **should be {one.target}**" * (one.met is False)
-    return f"{number(one.median, 3)}{unit}{spread}{target}"
+    spread = f" ({number(one.low, 3)}\N{EN DASH}{number(one.high, 3)})" if one.repeats > 1 else ""
+    return f"{number(one.median, 3)}{unit}{spread}"
 
 
 def _machine(results: BenchmarkResults) -> str:
@@ -157,13 +156,11 @@ def memory(results: BenchmarkResults) -> go.Figure | None:
 
 
 def ratios(results: BenchmarkResults) -> go.Figure | None:
-    """Plot the speed relative to the reference, and the targets."""
+    """Plot the speed relative to the reference."""
     found = {name: one for one in results.figures if (name := one.name).startswith("ratio.")}
     if not found:
         return None
     medians = [one.median for one in found.values()]
-    aims = {name: AT_LEAST[name] for name in found if name in AT_LEAST}
-    upright = {"symbol": "line-ns", "size": 14, "line": {"width": 2, "color": _AMBER}}
     plot = _plot(
         "Against the C++ reference, turn by turn",
         ("times as fast as the reference (1: the same)", ""),
@@ -171,9 +168,6 @@ def ratios(results: BenchmarkResults) -> go.Figure | None:
             name="measured", x=medians, y=list(found), error_x=_spread(found), mode="markers+text",
             marker={"color": _BLUE, "size": 10}, text=[f"{one:.3g}" for one in medians],
             textposition="top center",
-        ),
-        go.Scatter(
-            name="target", x=list(aims.values()), y=list(aims), mode="markers", marker=upright
         ),
     )  # fmt: skip
     plot.add_vline(1, line=_DOTTED)

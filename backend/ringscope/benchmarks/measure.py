@@ -78,6 +78,9 @@ class Scale:
     waits: int = 3
     bugs: int | None = None  # how many of the planted ones; None: all
     bug_seconds: float = 20.0
+    mutants: int = 40
+    mutant_seconds: float = 5.0
+    mutant_seed: int | None = None  # None: a new one each time
     sound_schedules: int = 5_000
 
 
@@ -88,7 +91,7 @@ QUICK = Scale(
     repeats=3, turns=2, versus=(10, 100), groups=(10, 100, 300, 1_000), huge=0, whole_run=200,
     operations=(2_000, 20_000), campaign=60, seeds=3, schedules=28, viewers=10, users=10,
     phones=20, seconds=3.0, page_peers=100, profiled=(10, 100), triad=64 * 2**20, waits=1,
-    bugs=4, bug_seconds=5.0, sound_schedules=100,
+    bugs=4, bug_seconds=5.0, mutants=6, mutant_seconds=2.0, sound_schedules=100,
 )  # fmt: skip
 
 

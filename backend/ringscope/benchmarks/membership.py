@@ -17,11 +17,9 @@ import re
 import resource
 import time
 from collections.abc import Callable
-from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
-from concurrent.futures.process import BrokenProcessPool
+from concurrent.futures import BrokenExecutor, ThreadPoolExecutor
 from itertools import pairwise
 from math import log
-from multiprocessing import get_context
 from pathlib import Path
 from statistics import linear_regression
 from typing import NamedTuple
@@ -32,6 +30,7 @@ from numpy.typing import NDArray
 from ringscope.benchmarks.measure import Bench
 from ringscope.events import MembersRemoved, MembersSuspected
 from ringscope.kernel import COMPILED, kernel
+from ringscope.parallel.pool import ProcessPool
 from ringscope.scenario import parse_scenario
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.member_lists import memory_needed
@@ -161,11 +160,12 @@ def bandwidth(bench: Bench, size: int) -> list[float]:
 
 def in_a_process(peers: int, fanout: int, samples: int) -> Settled | None:
     """Measure in a process of its own; None if it fails."""
-    with ProcessPoolExecutor(1, get_context("spawn")) as process:
+    with ProcessPool(1) as process:
         try:
-            return process.submit(measure_settled, peers, fanout, samples).result()
-        except BrokenProcessPool:
+            settled: Settled = process.submit(measure_settled, peers, fanout, samples).result()
+        except BrokenExecutor:
             return None
+    return settled
 
 
 def measure_settled(

@@ -1,16 +1,17 @@
-"""Classic bugs of Raft, Paxos, ABD, leases and primary-backup: small edits of sound nodes."""
+"""Classic bugs of replication and of leases: small edits of sound nodes."""
 
 from typing import NamedTuple
 
-from ringscope.nodes.code import from_source
-from ringscope.nodes.files import read_source
+from ringscope.nodes.loading.code import from_source
+from ringscope.nodes.loading.files import read_source
 from ringscope.scenario import Scenario
 from ringscope.scenario.with_node import scenario_of
 from ringscope.testcases import NODES_DIR
 
 #: The files of the sound nodes.
 SOUND = {"raft": NODES_DIR / "raft.py"} | {
-    name: NODES_DIR / "benchmark" / f"{name}.py" for name in ("paxos", "abd", "lease", "backup")
+    name: NODES_DIR / "benchmark" / f"{name}.py"
+    for name in ("paxos", "abd", "lease", "backup", "vr", "snap", "reconf", "dynamo")
 }
 
 
@@ -33,6 +34,7 @@ _NO_NO_OP = {
 _ONE_ENTRY = {"entries=self.log[index:],": "entries=self.log[index : index + 1],"}
 _START = "self.role, self.leader, self.commit_index ="
 _FOLLOW = 'self.role, self.leader = "follower", sender'
+_OLD_VIEW = 'self.disk["view"] = self.disk["normal"]'
 _GITHUB = "https://github.com/"
 
 #: By name, whose first word is that of the sound node.
@@ -184,6 +186,26 @@ BUGS = {
     "backup-applies-twice": PlantedBug(
         "A command that a client repeats is applied again.",
         {"if client not in self.done:": "if client:"},
+    ),
+    "vr-forgets-view-change": PlantedBug(
+        "After a restart a replica is back in its last normal view, though it has left that.",
+        {"self.settle()\n        self.pulse()": f"{_OLD_VIEW}; self.settle(); self.pulse()"},
+    ),
+    "vr-start-view-again": PlantedBug(
+        "A late start_view of the current view replaces a log that has grown since.",
+        {' and view > self.disk["normal"]:': ":"},
+    ),
+    "snap-drops-suffix": PlantedBug(
+        "A snapshot replaces the whole log, also entries behind it that the follower confirmed.",
+        {"if index > self.commit:": "if index >= self.base():", " if fits else ": " if 0 else "},
+    ),
+    "reconf-two-at-once": PlantedBug(
+        "A second change of the voters begins before the first is committed.",
+        {"if is_settled and has_committed:": "if has_committed:"},
+    ),
+    "dynamo-hint-in-memory": PlantedBug(
+        "A stand-in confirms a write that it keeps only in memory.",
+        {'self.disk.setdefault("hints", {})': "{}"},
     ),
 }
 

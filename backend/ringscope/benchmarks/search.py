@@ -7,14 +7,14 @@ some random faults, every message of gossip and store, and all properties judged
 import os
 import time
 from collections.abc import Callable
-from concurrent.futures import Executor, ProcessPoolExecutor
+from concurrent.futures import Executor
 from functools import partial
-from multiprocessing import get_context
 
 from ringscope.benchmarks.measure import Bench
 from ringscope.events import AnyEvent, TickEnded
 from ringscope.hunting import RandomSchedules, hunt, quiet_scenario
-from ringscope.nodes.files import find_node
+from ringscope.nodes.loading.files import find_node
+from ringscope.parallel.pool import ProcessPool
 from ringscope.scenario.with_node import scenario_of
 from ringscope.simulation.inputs import RunInputs
 
@@ -28,7 +28,7 @@ def search(bench: Bench) -> None:
     note = f"all properties judged; one process, {sent / count:,.0f} messages each"
     bench.add("search", "schedule/s", [count / one for one in seconds], note)
     bench.add("search.messages", "message/s", [sent / one for one in seconds])
-    with ProcessPoolExecutor(cores, mp_context=get_context("spawn")) as pool:
+    with ProcessPool(cores) as pool:
         _searched(20 * cores, pool)  # so that all have started
         seconds = bench.times(partial(_searched, 4 * count, pool), repeats)
     rates = [4 * count / one for one in seconds]

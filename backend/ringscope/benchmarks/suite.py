@@ -36,6 +36,7 @@ BENCHMARKS: dict[str, tuple[Callable[[Bench], None], str]] = {
     "search": (search.search, "the search for failures"),
     "nodes": (search.nodes, "nodes written in Python"),
     "bugs": (bugs.bugs, "the search, on planted bugs"),
+    "mutants": (bugs.mutants, "the search, on fresh mutants"),
     "alarms": (bugs.alarms, "the search, on sound nodes"),
     "frames": (browser.frames, "frames for the page"),
     "viewers": (browser.viewers, "a server with many viewers"),
@@ -48,7 +49,7 @@ BENCHMARKS: dict[str, tuple[Callable[[Bench], None], str]] = {
     "stages": (whole_runs.stages, "where the time of a run goes"),
 }
 #: These take several minutes each, and run only if they are named.
-ON_REQUEST = ("bugs", "alarms")
+ON_REQUEST = ("bugs", "mutants", "alarms")
 LEFT_OUT = "left out by --only"
 NO_REFERENCE = "no --reference was given; name the course's Application that you have built"
 

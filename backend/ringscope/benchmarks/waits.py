@@ -15,6 +15,7 @@ from typing import NamedTuple
 
 from ringscope.benchmarks.measure import Bench
 from ringscope.benchmarks.reference import Reference, ReferenceFailedError, conf
+from ringscope.parallel.start import python_command
 
 
 class Wait(NamedTuple):
@@ -92,7 +93,7 @@ def _environment() -> dict[str, str]:
 
 def waits(bench: Bench) -> None:
     """Time every wait; a ratio above 1 means that this installation is the faster one."""
-    ours = [sys.executable, "-m", "ringscope.cli"]
+    ours = python_command("ringscope.cli")
     sides = [Installation("this installation", ours, sys.executable, bench.folder("waits"))]
     if other := bench.other:
         python = str(other.resolve().with_name("python"))

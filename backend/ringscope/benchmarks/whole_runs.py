@@ -10,7 +10,6 @@ import cProfile
 import os
 import pstats
 import subprocess
-import sys
 import time
 from collections import Counter
 from collections.abc import Callable, Sequence
@@ -34,6 +33,7 @@ from ringscope.course.official import combine, grade_run, read_log
 from ringscope.events import AnyEvent, OperationEnded, TickEnded
 from ringscope.exports.debug_log import DebugLog
 from ringscope.exports.run_folder import write_run
+from ringscope.parallel.start import python_command
 from ringscope.scenario import COURSE_SCENARIOS, Scenario, load_scenario, parse_scenario, shipped
 from ringscope.simulation.inputs import RunInputs
 
@@ -175,7 +175,7 @@ def _processes(bench: Bench, reference: Reference, runs: int, lanes: int) -> flo
 
 
 def _command(*arguments: str) -> None:
-    command = [sys.executable, "-m", "ringscope.cli", *arguments]
+    command = python_command("ringscope.cli", *arguments)
     subprocess.run(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False)
 
 

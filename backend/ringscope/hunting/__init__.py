@@ -2,7 +2,6 @@
 
 from ringscope.hunting.coverage import Coverage
 from ringscope.hunting.finding import Finding
-from ringscope.hunting.guarantees import Violation
 from ringscope.hunting.schedules import (
     ExhaustiveSchedules,
     RandomSchedules,
@@ -11,6 +10,7 @@ from ringscope.hunting.schedules import (
     quiet_scenario,
 )
 from ringscope.hunting.search import Findings, SearchProgress, hunt, search
+from ringscope.hunting.violation import Violation
 
 __all__ = [
     "Coverage", "ExhaustiveSchedules", "Finding", "Findings", "RandomSchedules", "Schedule",

@@ -11,7 +11,7 @@ from ringscope.actions.action import Action
 from ringscope.actions.operations import ClientOperation, Create, Delete, Read, Update
 from ringscope.actions.param_types import LinkSet
 from ringscope.faults.network import Clog, Cut, Delay, Drop
-from ringscope.faults.peers import Fail, Forget, Join, Leave, Restart
+from ringscope.faults.peers import Fail, Forget, Join, Leave, Pause, Restart, Slow
 from ringscope.hunting.values import GenerationContext, RandBelow
 from ringscope.protocol.ring import Ring
 from ringscope.scenario import Scenario
@@ -109,6 +109,20 @@ class AimedBuilder:
             links, until = LinkSet((source,), others, not self.randbelow(4)), self.until(3, 12)
             cut, late = Cut(self.now, links, until), Delay(self.now, (2, 8), links, until)
             self.faults.append(self.choose((cut, cut, late, Clog(self.now, links, until))))
+
+    def hide(self, peer: int, until: int) -> None:
+        """Put `peer` out of reach: it stands still, or its links are cut, clogged or very slow."""
+        outward, inward = (
+            LinkSet((peer,), None, False, "targets"),
+            LinkSet(None, (peer,), False, "sources"),
+        )
+        links = self.choose((outward, inward, outward._replace(both=True)))
+        late = until - self.now
+        self.faults.append(self.choose((
+            Pause(self.now, peer, until), Pause(self.now, peer, until),
+            Slow(self.now, peer, max(2, late), until), Cut(self.now, links, until),
+            Clog(self.now, links, until), Delay(self.now, (late, late), links, until),
+        )))  # fmt: skip
 
     def disturb(self, before: Sequence[int]) -> None:
         """Perhaps disturb the hand-over from the replica set `before`, or the whole network."""
@@ -343,6 +357,40 @@ def _haste(plan: AimedBuilder) -> None:
         plan.wait(2, 6)
 
 
+def _survivor(plan: AimedBuilder) -> None:
+    """One replica is out of reach in some way while all other peers reboot, and go on without it.
+
+    Then it is back, with its old ring and its old copy, and clients ask it first.
+    """
+    if len(plan.members) < 3:
+        return
+    peer = plan.choose(plan.replicas)
+    others = [one for one in plan.members if one != peer]
+    until = plan.until(10, plan.choose((30, 60, 60)))
+    plan.hide(peer, until)
+    plan.wait(0, plan.choose((2, 2, 8)))
+    keep, apart = plan.choose((True, True, True, True, None)), plan.choose((0, 0, 2))
+    for one in others:
+        plan.crash(one, keep)
+    plan.wait(1, 3)
+    for _ in others:
+        plan.start()
+        plan.wait(0, apart)
+    plan.probe(2, max(1, until - plan.now), others)
+    plan.now = max(plan.now, until - plan.choose(range(6, 16)))
+    writer = plan.choose(others)
+    if plan.randbelow(4):  # another replica misses the write, too
+        missing = plan.choose([one for one in plan.replicas if one not in (peer, writer)] or others)
+        if missing != writer:
+            plan.faults.append(
+                Cut(plan.now, LinkSet((writer,), (missing,), True), plan.until(18, 30))
+            )
+    plan.ask(plan.choose(_WRITES), plan.now, writer)
+    plan.now = max(plan.now, until - 1)
+    plan.probe(8, 8, (peer, peer, None), plan.choose((_PROBES, (Read,))))
+    plan.probe(8, 40)
+
+
 #: The classes by name.
 AIMED: dict[str, Callable[[AimedBuilder], None]] = {
     "crowd": _crowd,
@@ -356,9 +404,13 @@ AIMED: dict[str, Callable[[AimedBuilder], None]] = {
     "outage": _outage,
     "severed": _severed,
     "haste": _haste,
+    "survivor": _survivor,
 }
+#: By class that came later, the first rules under which it is tried by default.  Under older rules
+#: every schedule keeps its number.
+LATER_CLASSES = {"survivor": 9}
 #: Those that aim at the rules of the built-in store.
-STORE_CLASSES = ("founding", "outage", "severed", "haste")
+STORE_CLASSES = ("founding", "outage", "severed", "haste", "survivor")
 
 
 def aimed_actions(

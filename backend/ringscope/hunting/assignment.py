@@ -57,7 +57,8 @@ def course_schedule(
             1 + randbelow(scenario.peers) for _ in range(randbelow(scenario.peers // 2 or 1))
         ]
         actions: list[Action] = [Fail(crash + randbelow(2) * randbelow(30), one) for one in victims]
-        actions += [Drop(start // 2, _LOSS, until=crash + 50)] * is_lossy
+        if is_lossy:
+            actions.append(Drop(start // 2, _LOSS, until=crash + 50))
         end = crash + 50 + limits.members
     elif faults == "none":
         end = start + 10 * APART

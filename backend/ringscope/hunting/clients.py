@@ -2,11 +2,13 @@
 
 from collections import defaultdict
 from collections.abc import Sequence
+from dataclasses import dataclass
 
 from ringscope.actions.action import Action
 from ringscope.actions.operations import ClientOperation, Create, Delete, Read, Update
-from ringscope.events import AnyEvent, OperationEnded
+from ringscope.events import AnyEvent, OperationEnded, OperationStarted
 from ringscope.hunting.node_schedules import writes_numbers
+from ringscope.hunting.parts import Tactic
 from ringscope.hunting.values import Dice
 from ringscope.scenario import Scenario
 from ringscope.simulation.cluster import Cluster
@@ -16,6 +18,26 @@ from ringscope.workloads.draws import Draws
 _MIXES: Sequence[Sequence[type[ClientOperation]]] = (
     (Update,), (Update,), (Update, Update, Update, Create), (Update, Update, Create, Delete),
 )  # fmt: skip
+#: Draws of a workload among which a write is looked for.
+_ATTEMPTS = 12
+
+
+@dataclass
+class _Errand:
+    """A client that asks one of `peers` again and again, until it has got what it wants.
+
+    That is an answer to a read if it `is_reading`, and then so many confirmed `writes`.
+    due: the tick of its next attempt; after: the last transaction before it began.
+    new_leader: the peer that it asks next, before that has settled in its role.
+    """
+
+    peers: Sequence[int]
+    writes: int
+    is_reading: bool
+    due: int
+    after: int
+    has_written: bool = False
+    new_leader: int | None = None
 
 
 class Clients:
@@ -24,6 +46,7 @@ class Clients:
     scenario: the one that is searched.
     absent: by peer that the nemesis has stopped, the tick from which it can be asked again.
     cut_off: by peer whose links it has blocked, until when.
+    leaders: the peers that have a prominent role; None: the protocol has none.
     """
 
     def __init__(
@@ -38,32 +61,42 @@ class Clients:
         offered = cluster.capabilities
         self.absent: dict[int, int] = {}
         self.cut_off: dict[int, int] = {}
+        self.leaders: Sequence[int] | None = None
         self._peers = [*range(1, cluster.size + 1)]  # those that clients choose
         self._last_peers = [*self._peers]
         self._left = operations if offered.has_clients else 0
-        self._closing = min(max(cluster.size, 4), 6, self._left // 2)  # are kept for the end
+        self._closing = min(max(cluster.size, 4), 6, self._left // 2)  # kept for `close`
         self._workload = workload = offered.workload
         self._draws = Draws(workload, dice.randbelow(1 << 30)) if workload else None
         writes = [kind for kind in dice.choose(_MIXES) if offered.handles(kind.kind)]
         self._writes = writes or [Create]
         # If a key can be written only once, as in Paxos, its first moments are all that counts.
-        is_once = not (writes and offered.handles("update")) and not workload
+        is_once = offered.handles("create") and not offered.handles("update")
         self._per_key = dice.choose((2, 3, 3, 4) if is_once else (3, 6, 1000, 1000))
         self._reads = dice.choose((0, 20, 40) if is_once else (20, 50, 50, 75))  # percent
         self._burst = self._per_key if is_once else dice.choose((1, 2, 3, 4))
         self._apart = dice.ticks(0, 2, 4, 6)  # most ticks between two operations of a burst
         self._every = 0  # mean ticks between two bursts; 0: there are none
-        self._checks = 0
+        self._checks = self._eager = 0
+        self._retry, self._is_hasty = dice.ticks(5, 7), dice.chance(50)
+        # Some bugs need several writes of one kind in a row, such as changes of the group.
+        self._loyalty = dice.choose((0, 70, 70, 70, 70))  # percent of the writes
+        self._favourite: str | None = None  # the kind of the first one
         self._prefix = "" if writes_numbers(scenario) else "v"
         self._keys: list[str] = []
-        self._read_kind = read.kind if (read := self._read("k0", 1)) else None
         self._count = 0
-        self._planned: dict[int, list[int]] = defaultdict(list)  # by tick, the peers to ask
+        self._planned: dict[int, list[tuple[int, bool]]] = defaultdict(list)  # see `plan`
+        self._errand: _Errand | None = None
+        self._news: dict[str, int] = {}
+        self._transaction = -1  # the last one that has started
+        self._writing: set[int] = set()  # the transactions that are writes
+        self._confirmed: str | None = None  # the key of the last confirmed write
+        self._missing: set[str] = set()  # keys that the peers have said they lack
 
-    def spread(self, eighths: int, until: int, checks: int) -> None:
-        """Spread this share of the operations over the ticks before `until`; see `Tactic`."""
-        self._checks = checks
-        if wanted := (self._left - self._closing) * eighths // 8:
+    def follow(self, tactic: Tactic, until: int) -> None:
+        """Behave as `tactic` says, in the ticks before `until`."""
+        self._checks, self._eager = tactic.checks, tactic.eager
+        if wanted := (self._left - self._closing) * tactic.load // 8:
             self._every = max(1, (until - self._cluster.tick) * self._burst // wanted)
 
     def avoid(self, peer: int | None) -> None:
@@ -72,16 +105,38 @@ class Clients:
 
     def give_up_on(self, peer: int) -> None:
         """Leave a peer that is down for good out of the last operations."""
-        self._last_peers.remove(peer)
+        self._last_peers = [other for other in self._last_peers if other != peer]
 
     def can_ask(self, peer: int) -> bool:
         """Return whether `peer` is running and not paused."""
         cluster = self._cluster
         return self.absent.get(peer, 0) <= cluster.tick and cluster.state_of(peer) == "member"
 
-    def plan(self, tick: int, peer: int) -> None:
-        """Have a client ask `peer` in `tick`."""
-        self._planned[tick].append(peer)
+    def plan(self, tick: int, peer: int, writes: bool = False) -> None:
+        """Have a client ask `peer` in `tick`: for a write, or for anything."""
+        self._planned[tick].append((peer, writes))
+
+    def greet(self, peer: int, has_restarted: bool = False) -> None:
+        """Perhaps ask a peer before it settles: it is restarting, or has become prominent."""
+        now = self._cluster.tick
+        if self._eager and self._dice.chance(self._eager):
+            self.plan(now + has_restarted, peer, writes=self._dice.chance(50))
+        elif (errand := self._errand) and not has_restarted and peer in errand.peers:
+            errand.due, errand.new_leader = now, peer
+
+    def welcome(self, peer: int) -> None:
+        """Perhaps ask a peer that was out of reach a few times, while it catches up."""
+        for _ in range(2 if self._eager else 0):
+            self.plan(self._cluster.tick + 1 + self._dice.randbelow(self._dice.ticks(12)), peer)
+
+    def send_errand(self, peers: Sequence[int], writes: int, reads_first: bool) -> None:
+        """Replace the client that insists on answers; see `Sides`."""
+        errand = _Errand(peers, writes, reads_first, self._cluster.tick, self._transaction)
+        self._errand = errand if writes or reads_first else None
+
+    def news(self, sort: str) -> list[int]:
+        """Return the peer at which that client has just begun to `write`, or was `served`."""
+        return [self._news[sort]] if sort in self._news else []
 
     def ask(self) -> None:
         """Inject the operations of the next tick."""
@@ -91,52 +146,104 @@ class Clients:
             for _ in range(self._burst):
                 self.plan(tick, dice.choose(self._peers))
                 tick += dice.randbelow(self._apart + 1)
-        for peer in self._planned.pop(now, ()):
+        self._news.clear()
+        if self._errand and self._errand.due <= now and self._left > self._closing:
+            self._insist(self._errand)
+        for peer, writes in self._planned.pop(now, ()):
             if self._left > self._closing and self.can_ask(peer):
-                self.ask_at(peer)
+                self.ask_at(peer, writes)
+
+    def _insist(self, errand: _Errand) -> None:
+        if not (peers := [*filter(self.can_ask, errand.peers)]):
+            return
+        leaders = peers if self.leaders is None else [one for one in peers if one in self.leaders]
+        now, peer = self._cluster.tick, self._dice.choose([*peers, *leaders, *leaders])
+        peer, errand.new_leader = errand.new_leader if errand.new_leader in peers else peer, None
+        errand.due = now + self._retry * (1 if leaders else 3)  # operations are scarce
+        if errand.is_reading and (read := self._read(self._confirmed or "k0", peer)):
+            self._inject(read)
+            return
+        self.ask_at(peer, writes=True)
+        if not errand.has_written:
+            errand.has_written, self._news["write"] = True, peer
+            for later in range(1, errand.writes if self._is_hasty else 0):
+                self.plan(now + later, self._dice.choose(peers), writes=True)
 
     def observe(self, events: Sequence[AnyEvent]) -> None:
-        """Read what a client has just been told through other peers, first those that are cut off.
+        """React to the answers of the tick that has just ended."""
+        for event in events:
+            if type(event) is OperationStarted:
+                self._transaction = event.transaction
+                if event.writes:
+                    self._writing.add(event.transaction)
+            elif type(event) is OperationEnded and event.outcome in ("success", "failure"):
+                self._answered(event)
 
-        A stale answer is wrong only if its read began after the other answer.
-        """
-        dice, now = self._dice, self._cluster.tick
-        for event in events if self._checks else ():
-            if type(event) is OperationEnded and event.outcome == "success":
-                was_read = self._read_kind == event.kind
-                if self._left > self._closing and dice.chance(
-                    self._checks * (5 if was_read else 10) // 10
-                ):
-                    cut_off = [peer for peer, until in self.cut_off.items() if until > now]
-                    others = [peer for peer in self._peers if peer != event.coordinator]
-                    peers = dict.fromkeys(cut_off + dice.sample(others, 2) or self._peers)
-                    for peer in filter(self.can_ask, [*peers][: 1 + dice.randbelow(2)]):
-                        self._inject(self._read(event.key, peer))
+    def _answered(self, event: OperationEnded) -> None:
+        is_success, errand = event.outcome == "success", self._errand
+        was_read = event.transaction not in self._writing
+        if is_success and not was_read:
+            self._confirmed = event.key
+        if not is_success and event.kind != "create":
+            self._missing.add(event.key)
+        if is_success and self._dice.chance(self._checks // (2 if was_read else 1)):
+            others = [peer for peer in self._peers if peer != event.coordinator]
+            peers = dict.fromkeys(self._cut_off() + self._dice.sample(others, 2) or self._peers)
+            self._check(event.key, [*peers][: 1 + self._dice.randbelow(2)])
+        if errand and event.transaction > errand.after and event.coordinator in errand.peers:
+            if errand.is_reading or not (was_read or (is_success and self._is_hasty)):
+                errand.due = self._cluster.tick
+            errand.is_reading = False
+            errand.writes -= is_success and not was_read
+            if errand.writes <= 0:
+                self._errand, self._news["served"] = None, event.coordinator
+                self._check(event.key, self._cut_off()[: not was_read])
 
-    def ask_at(self, peer: int) -> None:
-        """Inject the next operation."""
+    def _cut_off(self) -> list[int]:
+        return [peer for peer, until in self.cut_off.items() if until > self._cluster.tick]
+
+    def _check(self, key: str, peers: Sequence[int]) -> None:
+        """Read what a client has just been told: a stale answer is wrong only after that."""
+        for peer in filter(self.can_ask, peers):
+            if self._left > self._closing:
+                self._inject(self._read(key, peer))
+
+    def ask_at(self, peer: int, writes: bool = False) -> None:
+        """Inject the next operation; with `writes` it is no read, if there are others."""
         dice, now = self._dice, self._cluster.tick
         if is_first := self._count % self._per_key == 0:
             self._keys.append(f"k{dice.randbelow(1000)}")
         self._count += 1
         key = self._keys[-1]
-        if self._draws:  # it has reads of its own
+        if self._draws and writes:
+            self._inject(self._draw_write(self._draws, key, peer))
+        elif self._draws:  # the draws of a workload include reads
             reads = not is_first and dice.chance(2 * (self._reads - 50))
             self._inject((reads and self._read(key, peer)) or self._draws.draw(now, peer, key))
-        elif not is_first and dice.chance(self._reads):
+        elif not (is_first or writes) and dice.chance(self._reads):
             self._inject(self._read(key, peer))
         else:
-            kind = Create if is_first else dice.choose(self._writes)
+            kind = Create if is_first or key in self._missing else dice.choose(self._writes)
+            self._missing.discard(key)
             self._inject(
                 kind(now, key, f"{self._prefix}{self._count}" if kind.stores else None, peer)
             )
+
+    def _draw_write(self, draws: Draws, key: str, peer: int) -> ClientOperation:
+        wanted = self._favourite if self._dice.chance(self._loyalty) else None
+        for _ in range(_ATTEMPTS):
+            drawn = draws.draw(self._cluster.tick, peer, key)
+            if drawn.writes and wanted in (None, drawn.kind):
+                self._favourite = self._favourite or drawn.kind
+                break
+        return drawn
 
     def probes(self) -> list[ClientOperation]:
         """Return an operation of each kind, on one key, for a workload that has no read.
 
         Writers at the same time may abort each other, so only one that is alone is owed an answer.
         """
-        if self._draws is None or self._read_kind:
+        if self._draws is None or self._read("k0", 1) or not self._last_peers:
             return []
         key, peers = self._keys[-1] if self._keys else "k0", self._last_peers
         drawn = [self._draws.draw(0, self._dice.choose(peers), key) for _ in range(30)]
@@ -151,7 +258,8 @@ class Clients:
     def close(self, is_due: bool = True) -> None:
         """Inject the last operations: several peers read the keys, or else write.
 
-        is_due: they have to be answered; so one key is read through all, as one may be unlucky.
+        is_due: the run has been calm so long that the peers owe an answer.  Then all these peers
+        read the same key, since progress is violated only if none of them gets one.
         """
         peers = self._dice.sample(self._last_peers, self._closing)
         keys = self._dice.sample(self._keys, 1 if is_due else self._closing) or ["k0"]

@@ -7,7 +7,8 @@ word, a member of an enum or a truth value.
 
 import ast
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from enum import Enum
 from functools import lru_cache
 from typing import Any, TypeAlias
@@ -15,7 +16,11 @@ from typing import Any, TypeAlias
 import msgspec
 
 from ringscope.emulnet.message import Envelope
-from ringscope.phrasing import join_words, pluralize
+from ringscope.hunting.excuses.table import REASONS
+from ringscope.hunting.profiles import profile_of
+from ringscope.hunting.violation import Violation
+from ringscope.nodes.branches.gaps import CodeCoverage
+from ringscope.phrasing import capitalize, join_words, pluralize, verb
 from ringscope.randomness import stream_key
 from ringscope.scenario import Scenario
 from ringscope.simulation.cluster import Cluster
@@ -28,32 +33,58 @@ _ROLES = str, bool, Enum
 _NO_ROLES = frozenset({int, dict, list, set, tuple, type(None)})  # quicker to tell
 #: A report names at most this many of one sort.
 _NAMED = 12
+#: A short report shows at most this many gaps in the code.
+_GAPS = 6
 
 
 class Reached:
     """What some runs have reached; states: each with the number of the first run that had it.
 
-    unjudged: the numbers of the runs whose history was too hard to check for consistency.
+    branches: of a user's code, by their numbers; see `nodes.branches`.
+    unjudged: how many had a history that was too hard to check for consistency.
+    excused: how many violated properties only with an excuse; excuses: how many had each, by name.
+    unchecked: by property, how many did not put it to the test.
     """
 
     def __init__(self) -> None:
         self.handlers: set[str] = set()
         self.messages: set[str] = set()
         self.roles: set[str] = set()
+        self.branches: set[int] = set()
         self.states: dict[int, int] = {}
-        self.unjudged: list[int] = []
+        self.unjudged = self.excused = 0
+        self.excuses = Counter[str]()
+        self.unchecked = Counter[str]()
+
+    @property
+    def notes(self) -> tuple[Callable[..., object], Callable[..., object], Callable[..., object]]:
+        """The last arguments of `first_violation`, which count its run here."""
+        return self.add_unjudged, self.add_excused, self.unchecked.update
+
+    def add_unjudged(self) -> None:
+        """Count a run whose history is too hard."""
+        self.unjudged += 1
+
+    def add_excused(self, violations: Sequence[Violation]) -> None:
+        """Count a run whose `violations` all have an excuse."""
+        self.excused += 1
+        self.excuses.update({one.excuse_name: 1 for one in violations})
 
     def add(self, later: "Reached") -> None:
         """Add what later runs have reached."""
         self.handlers |= later.handlers
         self.messages |= later.messages
         self.roles |= later.roles
+        self.branches |= later.branches
         self.unjudged += later.unjudged
+        self.excused += later.excused
+        self.excuses += later.excuses
+        self.unchecked += later.unchecked
         for state, number in later.states.items():
             self.states.setdefault(state, number)
 
 
-class Lookout:
+class CoverageWatcher:
     """Looks at a cluster after each tick in which a peer of it takes a turn.
 
     roles: by running peer, after the last such tick.
@@ -61,28 +92,25 @@ class Lookout:
 
     def __init__(self, cluster: Cluster, reached: Reached) -> None:
         self.roles: dict[int, Roles] = {}
-        self._reached, self._host = reached, cluster.host
+        self._reached, self._host = reached, cluster.hosting
         self._states: set[tuple[tuple[Roles, ...], frozenset[str]]] = set()
         self._sorted: tuple[Roles, ...] = ()
-        self._known: dict[object, tuple[int, Roles]] = {}  # by runner, with its clock then
+        self._known: dict[int, tuple[object, int, Roles]] = {}  # by peer: node, clock and roles
         cluster.network.tap = self._look
-        cluster.hosting.is_watched = False
-        if self._host:
-            self._host.called = set()
+        self._host.is_watched = False
+        self._host.record_handlers()
 
     def _look(self, sent: Sequence[Envelope[Any]]) -> None:
         roles, known = {}, self._known
-        for runner in self._host.nodes if self._host else ():
-            if runner.is_running:
-                node = runner.node
-                now, own = known.get(runner, (None, ()))
-                if node.now != now:  # it has had a turn
-                    own = ()
-                    for name, value in vars(node).items():
-                        if type(value) not in _NO_ROLES and isinstance(value, _ROLES):
-                            own += _role(name, value)
-                    known[runner] = node.now, own
-                roles[node.id] = own
+        for node in self._host.running_nodes():
+            last, now, own = known.get(node.id, (None, None, ()))
+            if node is not last or node.now != now:  # it has had a turn
+                own = ()
+                for name, value in vars(node).items():
+                    if type(value) not in _NO_ROLES and isinstance(value, _ROLES):
+                        own += _role(name, value)
+                known[node.id] = node, node.now, own
+            roles[node.id] = own
         if roles != self.roles:
             self.roles, self._sorted = roles, tuple(sorted(roles.values()))
         self._states.add((self._sorted, frozenset([one[2].kind for one in sent])))
@@ -90,11 +118,8 @@ class Lookout:
     def report(self, number: int) -> None:
         """Record what the run has reached, which has this number."""
         reached = self._reached
-        if (host := self._host) and (called := host.called):
-            members = host.code.members.items()
-            reached.handlers.update(
-                name for name, one in members if callable(one) and one in called
-            )
+        reached.handlers.update(self._host.called_handlers())
+        reached.branches.update(*self._host.taken_branches().values())
         for roles, kinds in self._states:
             reached.states.setdefault(_digest(roles, kinds), number)
             reached.messages |= kinds
@@ -132,6 +157,10 @@ class Coverage(msgspec.Struct, frozen=True):
     states: number of abstract states; recent_states: those that only the last quarter reached.
     lines: all of it in sentences.
     unjudged: number of schedules whose history was too hard to check for consistency.
+    excused: number of schedules that violated a property, but only with an excuse.
+    excuses: by name of the excuse, how many of these had it.
+    unchecked: the properties that no schedule has put to the test.
+    code: the lines and conditions of a node in Python, which `lines` leaves out.
     """
 
     schedules: int = 0
@@ -142,42 +171,70 @@ class Coverage(msgspec.Struct, frozen=True):
     recent_states: int = 0
     lines: Sequence[str] = ()
     unjudged: int = 0
+    excused: int = 0
+    excuses: Mapping[str, int] = {}
+    unchecked: Sequence[str] = ()
+    code: CodeCoverage = CodeCoverage()
 
     @property
     def caveat(self) -> str:
-        """A sentence about the schedules that were not judged; empty if all were."""
-        return (
-            f"In {self.unjudged:,} of {pluralize(self.schedules, 'schedule')}, consistency is "
-            "open: too many operations were concurrent or without an answer to check them. With "
-            "fewer operations in a schedule, more are checked."
-        ) * bool(self.unjudged)
+        """Lines about the schedules that were not judged, or excused; empty if there are none."""
+        return "\n".join(self._caveats())
+
+    def _caveats(self) -> Iterator[str]:
+        schedules = pluralize(self.schedules, "schedule")
+        if self.excused:
+            why = "; ".join(f"in {n:,} {REASONS[name]}" for name, n in self.excuses.items())
+            yield f"{self.excused:,} of {schedules} violated a property, but with an excuse: {why}."
+        if self.unchecked:
+            were = verb(len(self.unchecked), "was", "were")
+            yield (
+                f"{capitalize(join_words(self.unchecked))} {were} not checked in any schedule; "
+                "ringscope run --properties says what is lacking."
+            )
+        if self.unjudged:
+            yield (
+                f"In {self.unjudged:,} of {schedules}, consistency is open: too many operations "
+                "were concurrent or without an answer to check them. With fewer operations in a "
+                "schedule, more are checked."
+            )
 
     def __str__(self) -> str:
-        return "\n".join(self.lines)
+        return self.describe(_GAPS)
+
+    def describe(self, gaps: int | None = None) -> str:
+        """Return all of it as text, with so many of the gaps in the code; None: with all."""
+        return "\n".join((*self.lines, *self.code.describe(gaps)))
 
 
 def coverage_of(scenario: Scenario, reached: Reached, numbers: range) -> Coverage:
     """Return what the schedules with these numbers, which vary `scenario`, have reached."""
-    offered, code = scenario.capabilities, scenario.code
-    kinds = offered.messages or ()
-    handlers = [*(f"on_{kind}" for kind in kinds), *(offered.operations or ())] if code else []
-    if offered.follows_course:  # only its messages are seen; the last kind stands for unknown ones
-        kinds, handlers = [*offered.gossip[:-1], *kinds[:-1]], []
-    handlers += [name for name in ("leave", "members_changed") if code and name in code.members]
+    profile = profile_of(scenario)
     attributes = {role.partition(" = ")[0] for role in reached.roles}
-    assigned = _assigned_roles(code.source) if code and code.source else ()
+    assigned = _assigned_roles(profile.source())
     roles = [role for role in assigned if role.partition(" = ")[0] in attributes]
     recent = numbers[len(numbers) * 3 // 4 :]
     coverage = Coverage(
         len(numbers),
-        Covered.of(reached.handlers, handlers),
+        Covered.of(reached.handlers, profile.handlers()),
         Covered.of(reached.roles, roles),
-        Covered.of(reached.messages, kinds),
+        Covered.of(reached.messages, profile.message_kinds()),
         len(reached.states),
         sum(number in recent for number in reached.states.values()),
-        unjudged=len(reached.unjudged),
+        unjudged=reached.unjudged,
+        excused=reached.excused,
+        excuses=dict(reached.excuses.most_common()),
+        unchecked=[name for name, runs in reached.unchecked.items() if runs >= len(numbers)],
+        code=profile.code_coverage(frozenset(reached.branches)),
     )
-    return msgspec.structs.replace(coverage, lines=[*_lines(coverage, len(recent))])
+    lines = [*_lines(coverage, len(recent)), *_within(scenario)]
+    return msgspec.structs.replace(coverage, lines=lines)
+
+
+def _within(scenario: Scenario) -> Iterator[str]:
+    assumed = scenario.assumptions
+    if clauses := [assumed.describe(name) for name in assumed.declared]:
+        yield f"All schedules assume that {join_words(clauses)}."
 
 
 def _lines(coverage: Coverage, recent: int) -> Iterator[str]:
@@ -194,8 +251,7 @@ def _lines(coverage: Coverage, recent: int) -> Iterator[str]:
         )
     else:
         yield f"{states}, none of them new in the last {last}."
-    if coverage.caveat:
-        yield coverage.caveat
+    yield from coverage.caveat.splitlines()
 
 
 @lru_cache(maxsize=8)
@@ -220,3 +276,7 @@ def _roles(target: ast.expr, value: ast.expr) -> Iterator[str]:
             yield from _role(name, word) if enum[0].isupper() else ()
         case _:
             pass
+
+
+#: Its name in release 0.9.
+Lookout = CoverageWatcher

@@ -1,37 +1,28 @@
 """Tells a broken demand of the course's assignment from a wrong answer that its design allows.
 
-That design has quorums but no versions.  So an old copy may win if a write meets the re-replication
-after a crash, or if a message is lost; the official tests have neither.
+That design has quorums but no versions; `excuses.course` has what follows from that.
 """
 
 from collections.abc import Iterator, Sequence
 
 from ringscope.actions.operations import ClientOperation
 from ringscope.events import (
-    AnyEvent,
     CopyStored,
-    FaultBegan,
-    MembersRemoved,
     OperationEnded,
-    OperationStarted,
-    PeerFailed,
-    PeerLeaving,
-    PeerStarted,
 )
 from ringscope.faults.fault import Fault
 from ringscope.faults.messages import DropMessage, DropMessages, DuplicateMessage, DuplicateMessages
 from ringscope.faults.network import Cut, Drop, Duplicate
 from ringscope.faults.peers import Crash, Fail
 from ringscope.hunting.assignment import is_contended
+from ringscope.hunting.excuses.course import CourseLimits
 from ringscope.phrasing import join_words
 from ringscope.scenario import Scenario
 from ringscope.simulation.inputs import RunInputs
-from ringscope.why.handler_calls import HandlerCall, HandlerTracker
+from ringscope.why.nodes.handler_calls import HandlerCall, HandlerTracker
 
 _LOSSES = (Drop, Cut, DropMessage, DropMessages)
 _DUPLICATES = (Duplicate, DuplicateMessage, DuplicateMessages)
-#: An operation this many ticks from a removal or a restored copy meets the re-replication.
-_NEAR = 3
 _BROKEN = "This breaks a demand of the assignment"
 _DEMANDS = {
     "code": "a crash ends the course's whole program",
@@ -48,63 +39,20 @@ _ALLOWED = (
 )
 
 
-class DemandTracker:
-    """Tracks after what the assignment no longer demands that copies and lists recover."""
+def judge_finding(
+    scenario: Scenario, seed: int, name: str, tick: int, excuse: str = ""
+) -> Iterator[str]:
+    """Yield what the student's functions did when property `name` was violated, and the verdict.
 
-    def __init__(self) -> None:
-        kinds = FaultBegan, PeerFailed, PeerLeaving, PeerStarted, MembersRemoved, OperationStarted
-        self.handlers = dict.fromkeys((*kinds, CopyStored), self.on_event)
-        self._down: set[int] = set()
-        self._is_disturbed = self._is_split = False
-        self._repairs: list[int] = []  # the ticks of removals and restored copies
-        self._operations: list[OperationStarted] = []
-
-    def on_event(self, event: AnyEvent) -> None:
-        """Record `event`."""
-        match event:
-            case PeerFailed():
-                self._down.add(event.peer)
-            case FaultBegan() | PeerLeaving():
-                self._is_disturbed = True
-            case PeerStarted() if event.peer in self._down:
-                self._is_disturbed = True
-                self._down.remove(event.peer)
-            case MembersRemoved():
-                self._is_split |= not self._down.issuperset(event.members)
-                self._repairs.append(event.tick)
-            case CopyStored(cause="stabilisation"):
-                self._repairs.append(event.tick)
-            case OperationStarted():
-                self._operations.append(event)
-            case _:
-                pass
-
-    def racing(self) -> list[OperationStarted]:
-        """Return the operations that have met a re-replication."""
-        near = {tick + apart for tick in self._repairs for apart in range(-_NEAR, _NEAR + 1)}
-        return [one for one in self._operations if one.tick in near]
-
-    def excuse(self, name: str) -> str:
-        """Return why the assignment does not demand this property of the run; empty if it does."""
-        if name == "replicas" and (self._is_disturbed or any(one.writes for one in self.racing())):
-            return "The assignment does not ask to repair a write that a replica has missed."
-        if (
-            name not in ("consistency", "accuracy", "code")
-            and self._is_disturbed
-            and self._is_split
-        ):
-            return "The assignment does not ask to take back a live peer that was removed."
-        if name == "progress" and (self._is_disturbed or self.racing()):
-            return "The assignment lets an operation fail if its replicas disagree."
-        return ""
-
-
-def judge_finding(scenario: Scenario, seed: int, name: str, tick: int) -> Iterator[str]:
-    """Yield what the student's functions did when property `name` was violated, and the verdict."""
-    calls, demands = HandlerTracker(range(scenario.first_client_tick, tick + 1)), DemandTracker()
+    excuse: why the assignment does not demand the property here, if so.
+    """
+    calls, limits = (
+        HandlerTracker(range(scenario.first_client_tick, tick + 1)),
+        CourseLimits(scenario),
+    )
     for computed in calls.ticks(RunInputs.of(scenario, seed).rerun(checkpoints=False), tick + 1):
         for event in computed.events:
-            demands.on_event(event)
+            limits.on_event(event)
     made = calls.calls(0, tick)
     faults = [one for one in scenario.timeline if isinstance(one, Fault)]
     is_mixed_up = False
@@ -117,14 +65,13 @@ def judge_finding(scenario: Scenario, seed: int, name: str, tick: int) -> Iterat
         if any(isinstance(one, _DUPLICATES) for one in faults):
             yield "If a message carries a pointer, its duplicate may use memory that is freed."
     elif name != "consistency" or is_mixed_up:
-        not_asked = demands.excuse(name)
         demand = "a read has to give a value of its own key" if is_mixed_up else _DEMANDS[name]
-        yield not_asked or f"{_BROKEN}: {demand}."
+        yield excuse or f"{_BROKEN}: {demand}."
         if name in ("replicas", "completeness", "agreement"):
             yield "If your code only needs more time, search in a scenario with a larger T_CLEANUP."
     elif any(isinstance(one, _LOSSES) for one in faults):
         yield _ALLOWED.format("a replica that has missed a message cannot be told from the others")
-    elif demands.racing():
+    elif limits.racing():
         yield _ALLOWED.format("re-replication can undo or miss an operation of the same moment")
     elif is_contended(scenario):
         yield _ALLOWED.format("replicas may order two operations of the same moment differently")

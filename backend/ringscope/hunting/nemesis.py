@@ -1,30 +1,35 @@
-"""The nemesis: watches a run, and strikes a peer to which something has just happened.
+"""The nemesis: plays the phases of a tactic against a run, one after the other in a circle.
 
-It knows no protocol, only the cues and blows of its tactic.  It sticks to them, because the classic
-bugs need the same blow several times, such as cutting off each new leader.
+It knows no protocol, only the `parts`: it waits for the start of a phase, chooses the target, ends
+the fault before, injects the new one, and sends clients to both sides.
 """
 
-from collections import Counter, defaultdict
-from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
+from collections import defaultdict
+from collections.abc import Mapping, Sequence
 
 from ringscope.actions.action import Action
 from ringscope.actions.param_types import LinkSet
-from ringscope.emulnet.message import Envelope
-from ringscope.events import AnyEvent, OperationEnded
-from ringscope.faults.network import Clog, Cut
-from ringscope.faults.peers import Fail, Pause, Restart
+from ringscope.events import AnyEvent
+from ringscope.faults.fault import Fault
+from ringscope.faults.messages import DuplicateMessages
+from ringscope.faults.network import Clog, Cut, Delay
+from ringscope.faults.peers import Fail, Pause, Restart, Skew
 from ringscope.hunting.clients import Clients
+from ringscope.hunting.confinement import Confinement
 from ringscope.hunting.coverage import Roles
-from ringscope.hunting.tactics import Cue, Tactic
+from ringscope.hunting.parts import FaultName, Phase, Sides, Tactic, Target, Triggers
 from ringscope.hunting.values import Dice
+from ringscope.hunting.watch import Watch
 from ringscope.simulation.cluster import Cluster
+
+#: More messages in one tick than so many, and so many for each link, are a flood.
+_FLOOD, _FLOOD_PER_LINK = 200, 10
 
 
 class Nemesis:
     """Injects faults into `cluster` until tick `calm`, and adds them to `actions`.
 
-    lost: so many peers are down from then on.
+    confinement: admits each fault, or a weaker one, or none.
     """
 
     def __init__(
@@ -33,203 +38,272 @@ class Nemesis:
         actions: list[Action],
         dice: Dice,
         tactic: Tactic,
+        triggers: Triggers,
         clients: Clients,
         calm: int,
-        lost: int = 0,
+        confinement: Confinement,
     ) -> None:
         self._cluster, self._actions, self._dice = cluster, actions, dice
         self._tactic, self._clients, self._calm = tactic, clients, calm
-        self._left, self._lost = tactic.most, lost
-        self._traffic = Counter[int]()  # messages from and to each peer
-        self._scapegoat = 1 + dice.randbelow(cluster.size) if tactic.forgets else None
-        clients.avoid(self._scapegoat)
-        self._planned: dict[int, list[int]] = defaultdict(list)  # by tick, the peers to strike
+        self._confinement, self._watch = confinement, Watch(cluster, clients, dice, triggers)
+        self._left, self._place, self._since = tactic.most, 0, cluster.tick
+        self._rebooting = 1 + dice.randbelow(cluster.size) if tactic.weather.reboot_chance else None
+        self._planned: dict[int, list[int | None]] = defaultdict(list)  # by tick, the subjects
         self._down: dict[int, int] = {}  # by peer that it has crashed, the tick of its restart
-        self._last_cut: int | None = None  # its place in `actions`
-        self._roles: Mapping[int, Roles] = {}
-        self._sent: Sequence[Envelope[Any]] = ()  # in the last tick
-        self._heard: Sequence[Envelope[Any]] = ()  # in the one before
-        self._disks: dict[int, str] = {}
-        self._last_seen: dict[tuple[Cue, int], int] = {}
+        self._apart: dict[int, int] = {}  # by peer of a target, the end of its fault
+        self._standing: list[int] = []  # the places in `actions` of faults that may end early
+        self._ends_on_trigger = False
+        group = range(1, cluster.size + 1)
+        self._servers = [group[place] for place in triggers.servers]
+        self._spared = self._servers if tactic.spares_servers else []
+        clients.avoid(self._rebooting)
+        if any(phase.clients.outside for phase in tactic.phases):  # something to lose, first of all
+            clients.send_errand(self._others(()), 1, reads_first=True)
 
-    # --- cues -------------------------------------------------------------------------------------
+    @property
+    def _phase(self) -> Phase:
+        return self._tactic.phases[self._place]
+
+    # --- the start ------------------------------------------------------------------------------
 
     def observe(self, events: Sequence[AnyEvent], roles: Mapping[int, Roles]) -> None:
-        """Plan blows for the cues of the tick that has just ended."""
-        dice, tactic = self._dice, self._tactic
-        for cue in tactic.cues if self._left else ():
-            for peer in self._showing(cue, events, roles):
-                if dice.chance(tactic.chance):
-                    tick = self._cluster.tick + dice.randbelow(tactic.delay + 1)
-                    self._planned[tick].append(peer)
-                    if tactic.relents:
-                        self._end_last_cut()
-        self._roles, self._heard, self._sent = roles, self._sent, self._cluster.network.store_sent
-        if self._lost:
-            self._traffic.update(peer for one in self._sent for peer in one[:2])
-
-    def _showing(
-        self, cue: Cue, events: Sequence[AnyEvent], roles: Mapping[int, Roles]
-    ) -> Iterator[int]:
-        """Yield the peers that have just shown `cue`."""
-        cluster, (sort, name) = self._cluster, cue
-        if sort == "role":
-            for peer, own in roles.items():
-                if name in own and name not in self._roles.get(peer, ()):
-                    yield peer
-        elif sort == "answer":
-            for event in events:
-                if type(event) is OperationEnded and event.outcome == "success":
-                    yield event.coordinator
-        elif sort == "disk":
-            for peer in cluster.live_members():
-                disk = repr(cluster.nodes[peer - 1].disk)
-                if self._disks.setdefault(peer, disk) != disk:
-                    self._disks[peer] = disk
-                    yield peer
-        else:
-            now, silence = cluster.tick, self._tactic.silence
-            for source, target, message in cluster.network.store_sent:
-                if message.kind == name:
-                    peer = source if sort == "sends" else target
-                    if now - self._last_seen.get((cue, peer), -silence) >= silence:
-                        yield peer
-                    self._last_seen[cue, peer] = now
-
-    # --- blows ------------------------------------------------------------------------------------
+        """Plan faults for the triggers of the tick that has just ended."""
+        dice, watch, start, now = self._dice, self._watch, self._phase.start, self._cluster.tick
+        watch.observe(events, roles)
+        for peer in watch.crowned():
+            self._clients.greet(peer)
+        for trigger in start.triggers if self._left else ():
+            is_served = trigger.sort == "served"  # that happens once, and must not be missed
+            for peer in watch.showing(trigger, start.silence, self._out_of_reach()):
+                if is_served or (peer not in self._spared and dice.chance(start.chance)):
+                    tick = now + dice.randbelow(start.delay + 1)
+                    self._planned[tick].append(None if is_served else peer)
+                    if self._ends_on_trigger:
+                        self._end_early()
+        if len(watch.sent) > _FLOOD + _FLOOD_PER_LINK * self._cluster.size**2:
+            self._end_duplication()
 
     def strike(self) -> None:
         """Inject what is due in the next tick."""
-        cluster, dice, tactic = self._cluster, self._dice, self._tactic
-        victims = self._planned.pop(cluster.tick, [])
-        if tactic.every and not dice.randbelow(tactic.every):
-            victims.append(1 + dice.randbelow(cluster.size))
-        for peer in victims:
-            if self._left and self._clients.can_ask(peer):
+        now, phase = self._cluster.tick, self._phase
+        subjects = self._planned.pop(now, [])
+        if not subjects and 0 < phase.start.patience <= now - self._since:
+            subjects = [None]
+        for subject in subjects:
+            if self._left and self._phase is phase:
                 before = len(self._actions)
-                getattr(self, f"_{dice.choose(tactic.blows)}")(peer)
+                self._play(phase, subject)
                 self._left -= len(self._actions) > before
-        one = self._scapegoat
-        has_sent = one and any(source == one for source, _, _ in self._sent)
-        if one and has_sent and dice.chance(tactic.forgets) and self._clients.can_ask(one):
-            self._crash(one, cluster.tick)
+                self._turn_to_next_phase()
+        one, chance = self._rebooting, self._tactic.weather.reboot_chance
+        has_sent = one and any(source == one for source, _, _ in self._watch.sent)
+        if one and has_sent and self._dice.chance(chance) and self._clients.can_ask(one):
+            self._crash(one, now)
         if self._down:
-            for peer in [peer for peer, back in self._down.items() if back <= cluster.tick]:
+            for peer in [peer for peer, back in self._down.items() if back <= now]:
                 self._restart(peer)
 
-    def withdraw(self) -> None:
-        """Restart the peers that it has crashed, but for the lost ones; other faults end anyway."""
-        lost = self._choose_lost() if self._lost else []
+    def _turn_to_next_phase(self) -> None:
+        self._since = self._cluster.tick
+        if (count := len(self._tactic.phases)) > 1:
+            self._place = (self._place + 1) % count
+            self._planned.clear()
+            self._watch.forget()
+
+    def _play(self, phase: Phase, subject: int | None) -> None:
+        now, before = self._cluster.tick, self._out_of_reach()
+        peers = self._choose(phase.target, subject, before)
+        if phase.fault == "reboot":
+            self.reboot(peers)
+            self._send_clients(phase.clients, [], now)
+            return
+        is_recent = any(self._actions[place].tick == now for place in self._standing)
+        if not peers or peers[0] in before or is_recent:
+            return
+        self._end_early()
+        least, first = phase.end.ticks // 2, len(self._actions)
+        until = min(now + least + 1 + self._dice.randbelow(least + 1), self._calm)
+        struck = self._inflict(phase.fault, peers, until)
+        self._apart |= struck
+        if phase.end.early != "never":
+            self._standing = [*range(first, len(self._actions))]
+            self._ends_on_trigger = phase.end.early == "trigger"
+        if struck and (bound := self._cluster.scenario.assumptions.skew):
+            self._set_clocks([*struck], bound, until)
+        if phase.target.reboots != "nobody":
+            spared = [*before] if phase.target.reboots == "pivots" else []
+            self.reboot(self._others([*struck, *spared, *self._spared]))
+        self._send_clients(phase.clients, [*struck], min(struck.values(), default=now))
+
+    # --- the target -----------------------------------------------------------------------------
+
+    def _choose(self, target: Target, subject: int | None, before: Sequence[int]) -> list[int]:
+        """Return the peer of `target` and then its company; nothing if that peer does not run."""
+        dice, size = self._dice, self._cluster.size
+        if target.peer != "subject" or subject is None:
+            peers = [*filter(self._clients.can_ask, self._others([*before, *self._spared]))]
+            if target.peer != "any" and peers:
+                leaders = self._watch.leaders(peers)
+                followers = [peer for peer in peers if peer not in leaders] or peers
+                peers = followers if target.peer == "follower" else leaders
+            subject = dice.choose(peers) if peers else None
+        if subject is None or not self._clients.can_ask(subject):
+            return []
+        if target.company == "witnesses":
+            heard = [source for source, to, _ in self._watch.heard if to == subject]
+            return dice.sample(dict.fromkeys([subject, *heard]), max(1, (size - 1) // 2))
+        minority = (size - 1) // 2 if target.company == "minority" and dice.chance(70) else 1
+        count = {"half": size // 2, "majority": size // 2 + 1, "all": size}.get(target.company)
+        others = self._others([subject, *self._spared])
+        return [subject, *dice.sample(others, (count or minority) - 1)]
+
+    def _others(self, peers: Sequence[int]) -> list[int]:
+        return [other for other in range(1, self._cluster.size + 1) if other not in peers]
+
+    def _out_of_reach(self) -> list[int]:
+        return [peer for peer, until in self._apart.items() if until > self._cluster.tick]
+
+    # --- the fault ------------------------------------------------------------------------------
+
+    def _inflict(self, fault: FaultName, peers: Sequence[int], until: int) -> dict[int, int]:
+        """Return the peers that `fault` has put out of reach, each with the end of that."""
+        now, clients = self._cluster.tick, self._clients
+        running = [*filter(clients.can_ask, peers)]
+        if fault == "crash":
+            return {peer: until for peer in running if self._crash(peer, until)}
+        if fault == "pause":
+            pauses = {peer: self.inject(Pause(now, peer, until)) for peer in running}
+            paused = {peer: vars(pause)["until"] for peer, pause in pauses.items() if pause}
+            clients.absent |= paused
+            return paused
+        if fault == "heal" or len(peers) == self._cluster.size:
+            return {}
+        peers = peers[:1] if fault in ("cut", "clog", "shun") else peers
+        links = self._links(fault, peers)
+        if fault == "lag":
+            ticks = self._dice.ticks(10, 15, 20, 25, 30, 45)
+            block = self.inject(Delay(now, (ticks, ticks), links, until))
+        else:
+            block = self.inject((Clog if fault in ("stall", "clog") else Cut)(now, links, until))
+        blocked = dict.fromkeys(peers, vars(block)["until"]) if block else {}
+        clients.cut_off |= blocked
+        return blocked
+
+    def _links(self, fault: FaultName, peers: Sequence[int]) -> LinkSet:
+        dice, here = self._dice, tuple(sorted(peers))
+        if fault in ("cut", "clog"):
+            others = self._others(peers)
+            there = tuple(sorted(dice.sample(others, 1 + dice.randbelow(len(others)))))
+            some = LinkSet(here, there), LinkSet(there, here), LinkSet(here, there, True)
+            return dice.choose(some)
+        if fault == "shun":
+            others = self._others(peers)
+            heads = [one for one in self._servers if one in others] or self._watch.leaders(others)
+            return LinkSet(here, tuple(sorted(heads)), True)
+        if fault == "deafen":
+            return LinkSet(None, here, False, "sources")
+        return LinkSet(here, None, fault != "mute", "targets")
+
+    def _set_clocks(self, struck: Sequence[int], bound: int, until: int) -> None:
+        """Perhaps let a lease seem longer to those `struck`, and shorter to the others."""
+        for peers, by in ((struck, -bound), (self._others(struck), bound)):
+            for peer in filter(self._clients.can_ask, peers if self._dice.chance(50) else ()):
+                self.inject(Skew(self._cluster.tick, peer, by, until))
+
+    def reboot(self, peers: Sequence[int]) -> None:
+        """Crash `peers` so briefly that they mostly still get the messages under way."""
+        for peer in filter(self._clients.can_ask, peers):
+            later = self._dice.choose((0, 0, 0, 1))
+            if self._crash(peer, self._cluster.tick + later) and not later:
+                self._restart(peer)  # before the next crash, since only a few may be allowed
+
+    def _crash(self, peer: int, back: int) -> bool:
+        if crashed := bool(self.inject(Fail(self._cluster.tick, peer))):
+            self._down[peer], self._clients.absent[peer] = back, back + 1
+        return crashed
+
+    def inject(self, fault: Fault) -> Fault | None:
+        """Inject `fault`, or a weaker one within the peers' assumptions; return which, if any."""
+        if admitted := self._confinement.admit(fault):
+            self._actions.append(self._cluster.inject(admitted))
+        return admitted
+
+    # --- the end --------------------------------------------------------------------------------
+
+    def _end_early(self) -> None:
+        """End the faults of the last phase now, as if their lines had said so all along."""
+        now, clients = self._cluster.tick, self._clients
+        for place in self._standing:
+            fault = self._actions[place]
+            if isinstance(fault, Fail):
+                if self._apart.get(fault.peer, 0) > now and fault.peer in self._down:
+                    self._restart(fault.peer)
+            elif self._end(place):
+                for peer in fault.peers:
+                    self._apart.pop(peer, None)
+                    if clients.cut_off.pop(peer, None):
+                        clients.welcome(peer)
+                if isinstance(fault, Pause):
+                    clients.absent[fault.peer] = now
+                    clients.plan(now, fault.peer)
+        self._standing = []
+
+    def _end(self, place: int) -> bool:
+        fault = self._actions[place]
+        if has_ended := self._cluster.active_faults.end(fault.__eq__):
+            self._actions[place] = fault.replace(until=self._cluster.tick)
+        return has_ended
+
+    def _end_duplication(self) -> None:
+        """End all duplication now: if peers forward messages, it doubles them at each hop."""
+        for place, one in enumerate(self._actions):
+            if isinstance(one, DuplicateMessages):
+                self._end(place)
+
+    def _restart(self, peer: int) -> None:
+        del self._down[peer]
+        offered, now = self._cluster.capabilities, self._cluster.tick
+        self._clients.absent[peer] = now + 1
+        # Also for a node without a disk: the finding then tests the version that has one.
+        keep = offered.relies_on_disk or not offered.uses_disk or self._dice.chance(75)
+        if self.inject(Restart(now, peer, keep)):
+            self._clients.greet(peer, has_restarted=True)
+            if self._apart.pop(peer, None):
+                self._clients.welcome(peer)
+        else:
+            self._clients.give_up_on(peer)
+
+    def withdraw(self, count: int) -> None:
+        """Restart the peers that it has crashed, but leave `count` down; other faults end now."""
+        lost = self._choose_lost(count) if count else []
+        if self._cluster.scenario.assumptions.crashes is not None:  # make room for the lost ones
+            self._restart_all_but(lost)
         for peer in lost:
             if peer not in self._down:
                 self._crash(peer, self._calm)
             self._clients.give_up_on(peer)
+        self._restart_all_but(lost)
+
+    def _restart_all_but(self, lost: Sequence[int]) -> None:
         for peer in [peer for peer in self._down if peer not in lost]:
             self._restart(peer)
 
-    def _choose_lost(self) -> list[int]:
+    def _choose_lost(self, count: int) -> list[int]:
         """Return any peers or the busiest, of which one is a leader or the only server."""
-        size = self._cluster.size
-        peers = self._dice.sample(range(1, size + 1), size)
-        if self._dice.chance(50):
-            peers.sort(key=lambda peer: -self._traffic[peer])
-        # Those that a line of the user's has stopped count, too.
+        size, dice, peers = self._cluster.size, self._dice, self._others(())
+        peers = self._watch.busiest_first(peers) if dice.chance(50) else dice.sample(peers, size)
+        # Peers that a line of the user's scenario has stopped count as lost, too.
         ours = [peer for peer in peers if peer in self._down or self._clients.can_ask(peer)]
-        return ours[: max(0, self._lost - (size - len(ours)))]
+        return ours[: max(0, count - (size - len(ours)))]
 
-    def _isolate(self, peer: int) -> None:
-        """Cut it off; in a larger group, mostly together with the rest of a minority."""
-        self._block(Cut, peer, self._around(peer))
+    # --- the clients ----------------------------------------------------------------------------
 
-    def _hide(self, peer: int) -> None:
-        """Cut off a minority of it and the peers that it has just heard from."""
-        heard = dict.fromkeys([peer, *(one for one, target, _ in self._heard if target == peer)])
-        side = self._dice.sample(heard, max(1, (self._cluster.size - 1) // 2))
-        self._block(Cut, side[0], LinkSet(tuple(sorted(side)), None, True, "targets"))
-
-    def _stall(self, peer: int) -> None:
-        """Isolate it, but let all messages arrive afterwards."""
-        self._block(Clog, peer, self._around(peer))
-
-    def _cut(self, peer: int) -> None:
-        self._block(Cut, peer, self._some_links(peer))
-
-    def _clog(self, peer: int) -> None:
-        self._block(Clog, peer, self._some_links(peer))
-
-    def _pause(self, peer: int) -> None:
-        until = self._clients.absent[peer] = self._until()
-        self._do(Pause(self._cluster.tick, peer, until))
-        if self._tactic.tempting:
-            self._clients.plan(until, peer)
-
-    def _reboot(self, peer: int) -> None:
-        """Crash it for no time or hardly any, so that it still gets the messages under way."""
-        self._crash(peer, self._cluster.tick + self._dice.choose((0, 0, 0, 1)))
-
-    def _blackout(self, peer: int) -> None:
-        """Reboot it together with a majority, or with all."""
-        size = self._cluster.size
-        for one in [
-            peer,
-            *self._dice.sample(self._others(peer), self._dice.choose((size // 2, size))),
-        ]:
-            if self._clients.can_ask(one):
-                self._reboot(one)
-
-    def _crash(self, peer: int, back: int | None = None) -> None:
-        self._down[peer] = self._until() if back is None else back
-        self._clients.absent[peer] = self._down[peer] + 1
-        self._do(Fail(self._cluster.tick, peer))
-
-    # --- their parts ------------------------------------------------------------------------------
-
-    def _do(self, action: Action) -> None:
-        self._actions.append(self._cluster.inject(action))
-
-    def _until(self) -> int:
-        least = self._tactic.lasting // 2
-        return min(self._cluster.tick + least + 1 + self._dice.randbelow(least + 1), self._calm)
-
-    def _restart(self, peer: int) -> None:
-        del self._down[peer]
-        offered = self._cluster.capabilities
-        # Also for a node without a disk: the finding then tests the version that has one.
-        keep = offered.relies_on_disk or not offered.uses_disk or self._dice.chance(75)
-        self._do(Restart(self._cluster.tick, peer, keep))
-
-    def _others(self, peer: int) -> list[int]:
-        return [other for other in range(1, self._cluster.size + 1) if other != peer] or [peer]
-
-    def _around(self, peer: int) -> LinkSet:
-        more = (self._cluster.size - 3) // 2
-        along = self._dice.sample(self._others(peer), more if self._dice.chance(70) else 0)
-        return LinkSet(tuple(sorted({peer, *along})), None, True, "targets")
-
-    def _some_links(self, peer: int) -> LinkSet:
-        dice, here, others = self._dice, (peer,), self._others(peer)
-        there = tuple(sorted(dice.sample(others, 1 + dice.randbelow(len(others)))))
-        return dice.choose((LinkSet(here, there), LinkSet(there, here), LinkSet(here, there, True)))
-
-    def _end_last_cut(self) -> None:
-        """End it now, as if its line had said so all along."""
-        if self._last_cut is not None:
-            last = self._actions[self._last_cut]
-            if self._cluster.active_faults.end(last.__eq__):
-                self._actions[self._last_cut] = last.replace(until=self._cluster.tick)
-            self._clients.cut_off.clear()
-
-    def _block(self, kind: type[Cut | Clog], peer: int, links: LinkSet) -> None:
-        cluster, now = self._cluster, self._cluster.tick
-        if cluster.size < 2 or self._clients.cut_off.get(peer, 0) > now:
-            return
-        if self._tactic.moves_on and self._last_cut is not None:
-            if self._actions[self._last_cut].tick == now:
-                return
-            self._end_last_cut()
-        self._last_cut = len(self._actions)
-        until = self._clients.cut_off[peer] = self._until()
-        self._do(kind(now, links, until))
-        for place in range(self._tactic.tempting):
-            later = self._dice.randbelow(until - now) if place else 0
-            self._clients.plan(now + later, peer)
+    def _send_clients(self, sides: Sides, struck: Sequence[int], until: int) -> None:
+        now, clients = self._cluster.tick, self._clients
+        for place in range(sides.inside if struck else 0):
+            if struck[0] in clients.absent and not clients.can_ask(struck[0]):
+                clients.plan(clients.absent[struck[0]], struck[0])
+                break
+            later = place if sides.burst or not place else self._dice.randbelow(until - now)
+            clients.plan(now + later, struck[0], writes=sides.burst)
+        clients.send_errand(self._others(self._out_of_reach()), sides.outside, sides.reads_first)

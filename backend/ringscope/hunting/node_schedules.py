@@ -6,8 +6,8 @@ from ringscope.actions.action import Action
 from ringscope.actions.operations import ClientOperation
 from ringscope.faults.network import Delay
 from ringscope.faults.peers import Churn, Fail, Join, Leave, Restart
-from ringscope.hunting.aimed import STORE_CLASSES
-from ringscope.hunting.assignment import one_at_a_time
+from ringscope.hunting.aimed import LATER_CLASSES
+from ringscope.hunting.profiles import profile_of
 from ringscope.hunting.values import GenerationContext, RandBelow
 from ringscope.scenario import Scenario
 from ringscope.workloads.draws import with_workload
@@ -22,13 +22,10 @@ def unfit_classes(scenario: Scenario) -> set[str]:
     """Return the classes of faults that are not tried unless they are named."""
     offered = scenario.capabilities
     unfit = {"churn", "rejoin"} if offered.relies_on_disk else {REBOOT}
-    if not offered.uses_quorums:
-        unfit |= {*STORE_CLASSES}
+    unfit.update(profile_of(scenario).unfit_classes)
+    unfit.update(name for name, rules in LATER_CLASSES.items() if scenario.rules < rules)
     if not offered.uses_disk:
         unfit.add("disk")
-    # The classes of `aimed` know the built-in store better, and the course asks for less.
-    if offered.uses_quorums or offered.follows_course:
-        unfit.add(SWARM)
     if not offered.has_member_lists:
         unfit |= {"members", "rejoin", "exodus", "growth", "turnover"}
     if not offered.uses_ring:
@@ -66,10 +63,8 @@ def fit_operations(
     if offered.workload:
         yield from with_workload(actions, offered.workload, seed, scenario.ticks, scenario.peers)
         return
-    if offered.follows_course:
-        actions = one_at_a_time(actions, scenario)
     has_numbers = writes_numbers(scenario)
-    for action in actions:
+    for action in profile_of(scenario).fit_clients(actions):
         if has_numbers and isinstance(action, ClientOperation) and action.stores and action.value:
             action = action.replace(value=action.value.removeprefix("v"))
         if not isinstance(action, ClientOperation) or offered.handles(action.kind):
@@ -92,7 +87,7 @@ def reboots(scenario: Scenario, randbelow: RandBelow, at: GenerationContext) -> 
     first = scenario.start_tick(scenario.peers) + 1
     first += 0 if randbelow(3) else randbelow(max(1, at.ticks - first))
     end = min(first + 100, at.ticks - 1)
-    if first < end:  # an UNTIL is part of its random draws, and would keep a finding from shrinking
+    if first < end:  # no UNTIL: another end gives a DELAY other draws, which hinders shrinking
         yield Delay(first, (0, 3 + randbelow(5)), None, None)
     for peer in sorted({1 + randbelow(at.peers) for _ in range(at.peers // 2 + 1)}):
         tick = first + randbelow(10)

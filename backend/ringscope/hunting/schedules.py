@@ -17,12 +17,13 @@ from ringscope.actions.action import Action
 from ringscope.actions.operations import ClientOperation, Create, Delete, Read, Update
 from ringscope.faults.fault import Fault
 from ringscope.faults.messages import MessageFault
+from ringscope.faults.network import HealOnly
 from ringscope.faults.peers import Fail, Forget
 from ringscope.faults.registry import VERBS, all_faults, parse_action, validate
 from ringscope.faults.validation import TimelineValidator
 from ringscope.history.properties.property import recovery_limits
-from ringscope.hunting.aimed import AIMED, aimed_actions
-from ringscope.hunting.assignment import course_classes, course_schedule, without_example
+from ringscope.hunting.aimed import AIMED, LATER_CLASSES, aimed_actions
+from ringscope.hunting.confinement import Confinement, ruled_out_by
 from ringscope.hunting.node_schedules import (
     REBOOT,
     SWARM,
@@ -31,8 +32,10 @@ from ringscope.hunting.node_schedules import (
     reboots,
     unfit_classes,
 )
+from ringscope.hunting.profiles import profile_of
 from ringscope.hunting.swarm import Swarm
 from ringscope.hunting.values import GenerationContext, RandBelow, random_value, settle_tick
+from ringscope.nodes.assumptions import Assumptions
 from ringscope.randomness import RandomStream
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries
@@ -60,7 +63,8 @@ CLASSES: dict[str, Sequence[str]] = {
 #: The class of all faults there are, several at a time.
 MIXED = "mixed"
 #: Classes of faults that are tried by default; for a user's node they stand for those that fit it.
-DEFAULT_CLASSES = (*CLASSES, MIXED, *AIMED)
+DEFAULT_CLASSES = (*CLASSES, MIXED, *(name for name in AIMED if name not in LATER_CLASSES))
+_NAMED_CLASSES = (*DEFAULT_CLASSES, *LATER_CLASSES, REBOOT, SWARM)
 
 #: Where a search starts by default.
 QUIET_CONF = "MAX_NNB: 10\nTICKS: 200\n"
@@ -100,7 +104,8 @@ def check_class_names(classes: Sequence[str]) -> None:
 def examples(faults: str) -> Sequence[Fault]:
     """Return the examples of a class of faults; raises `ScenarioError` if it is unknown."""
     if faults == MIXED:
-        general = (fault for fault in all_faults() if not issubclass(fault, MessageFault | Forget))
+        special = MessageFault | Forget | HealOnly
+        general = (fault for fault in all_faults() if not issubclass(fault, special))
         lines = [line for fault in general for line in fault.usage()]
     elif faults in CLASSES:
         lines = [*CLASSES[faults]]
@@ -108,8 +113,8 @@ def examples(faults: str) -> Sequence[Fault]:
         lines = [*VERBS[faults.upper()].usage()]
     else:
         raise ScenarioError(
-            f"there is no class of faults {faults!r}; choose among {', '.join(DEFAULT_CLASSES)}, "
-            f"{REBOOT}, {SWARM}, or name a verb such as FLAP"
+            f"there is no class of faults {faults!r}; choose among {', '.join(_NAMED_CLASSES)}, "
+            "or name a verb such as FLAP"
         )
     return [example(line) for line in lines]
 
@@ -177,29 +182,26 @@ class RandomSchedules(msgspec.Struct, frozen=True):
     def draw(self, number: int) -> Schedule | Swarm:
         """Return schedule `number`, or the swarm that makes it when it is played."""
         randbelow = RandomStream(self.seed, f"schedule {number}").randbelow
-        if self.scenario.capabilities.follows_course:
-            return self._for_assignment(number, randbelow)
-        return self._draw(number, randbelow)
-
-    def _for_assignment(self, number: int, randbelow: RandBelow) -> Schedule | Swarm:
-        """Return a schedule for a student's C++; see `assignment`."""
-        scenario = without_example(self.scenario)
-        classes = course_classes(scenario) if tuple(self.faults) == DEFAULT_CLASSES else self.faults
-        faults = classes[number % len(classes)]
-        if faults in course_classes(scenario):
-            drawn = course_schedule(scenario, faults, self.operations, randbelow)
+        profile = profile_of(self.scenario)
+        if not (own := profile.own_classes()):
+            return self._draw(number, randbelow)
+        classes = own if tuple(self.faults) == DEFAULT_CLASSES else self.faults
+        if (faults := classes[number % len(classes)]) in own:
+            drawn = profile.own_schedule(faults, self.operations, randbelow)
             return Schedule(drawn, number, faults)
-        plan = msgspec.structs.replace(self, scenario=scenario, faults=[faults])
+        plan = msgspec.structs.replace(self, scenario=profile.starting_point(), faults=[faults])
         return plan._draw(number, randbelow)
 
     def _draw(self, number: int, randbelow: RandBelow) -> Schedule | Swarm:
         unfit = unfit_classes(self.scenario)
-        fitting = [name for name in (*DEFAULT_CLASSES, REBOOT, SWARM) if name not in unfit]
+        fitting = [name for name in _NAMED_CLASSES if name not in unfit]
         is_default = tuple(self.faults) == DEFAULT_CLASSES
-        classes = _rotation(self.scenario, fitting) if is_default else self.faults
+        allowed = [name for name in fitting if not _ruled_out_by(name, self.scenario.assumptions)]
+        classes = _rotation(self.scenario, allowed) if is_default else self.faults
         faults = classes[number % len(classes)]
         if faults == SWARM:
-            return Swarm(self.scenario, self.operations, randbelow, number % 9 == 0)
+            later = number + profile_of(self.scenario).head_start
+            return Swarm(self.scenario, self.operations, randbelow, later)
         scenario = (
             _vary_group(self.scenario, faults, randbelow) if faults in AIMED else self.scenario
         )
@@ -223,8 +225,18 @@ class RandomSchedules(msgspec.Struct, frozen=True):
             actions += [*_clients(self.operations, randbelow, at, scenario, actions)]
         actions.sort(key=lambda action: action.tick)
         fitted = fit_faults(actions, scenario) if faults in fitting else actions
+        fitted = Confinement(scenario, randbelow).confine(fitted)
         actions = [*fit_operations(fitted, scenario, randbelow(1 << 30))]
         return Schedule(scenario.with_actions(actions), number, faults)
+
+
+@lru_cache(maxsize=256)
+def _ruled_out_by(faults: str, assumed: Assumptions) -> str:
+    """Return an assumption that rules out a class, if each of its faults is; else nothing."""
+    if not assumed.declared or faults in (*AIMED, REBOOT, SWARM):
+        return ""
+    names = [ruled_out_by(one, assumed) for one in examples(faults)]
+    return names[0] if names and all(names) else ""
 
 
 def _rotation(scenario: Scenario, classes: Sequence[str]) -> Sequence[str]:
@@ -243,9 +255,10 @@ def _rotation(scenario: Scenario, classes: Sequence[str]) -> Sequence[str]:
 def _vary_group(scenario: Scenario, faults: str, randbelow: RandBelow) -> Scenario:
     """Return `scenario` with fewer peers and, unless it sets them or quorums, 1 to 5 replicas.
 
-    A scenario with actions stays as it is: they were written for its group.  So may a node be.
+    A scenario with actions stays as it is: they were written for its group.
     """
-    if scenario.timeline or scenario.has_course_schedule or not scenario.capabilities.uses_quorums:
+    has_actions = scenario.timeline or scenario.has_course_schedule
+    if has_actions or not profile_of(scenario).runs_in_any_group:
         return scenario
     named = {entry.key for entry in parse_entries(scenario.text, ErrorCollector(scenario.name))}
     if named.isdisjoint(("REPLICAS", "READ_QUORUM", "WRITE_QUORUM")):
@@ -393,6 +406,42 @@ def with_rules(scenario: Scenario, rules: int | None) -> Scenario:
     if rules not in RULES:
         raise ScenarioError(f"there are no rules {rules}; there are {', '.join(map(str, RULES))}")
     return scenario.with_(rules=rules)
+
+
+def allowing(scenario: Scenario, names: Sequence[str] | None) -> Scenario:
+    """Return `scenario` with just these assumptions of its node dropped; None: as it is.
+
+    Raises `ScenarioError` for one that the node does not declare.
+    """
+    if names is None:
+        return scenario
+    offered = scenario.capabilities
+    declared = offered.assumptions.declared
+    if unknown := [name for name in names if name.lower() not in (*declared, "all")]:
+        choice = f"choose among {', '.join(declared)}" if declared else "it gets all faults anyway"
+        raise ScenarioError(f"{offered.name} has no assumption {unknown[0]!r} to drop; {choice}")
+    return scenario.with_(allow=",".join(names) or None)
+
+
+def check_assumptions(plan: SchedulePlan) -> None:
+    """Raise `ScenarioError` if the assumptions of its peers rule out all that `plan` would try."""
+    if not isinstance(plan, RandomSchedules | ExhaustiveSchedules):
+        return
+    scenario, assumed = plan.scenario, plan.scenario.assumptions
+
+    def refuse(name: str, but: str) -> ScenarioError:
+        text = f"{scenario.capabilities.name} assumes that {assumed.describe(name)}, but {but}"
+        return ScenarioError(f"{text}; drop that assumption with --allow {name} or ALLOW: {name}")
+
+    if assumed.nearest_size(scenario.peers) != scenario.peers:
+        raise refuse("peers", f"MAX_NNB is {scenario.peers}")
+    if isinstance(plan, ExhaustiveSchedules):
+        if name := ruled_out_by(example(plan.fault), assumed):
+            raise refuse(name, f"the search is to try {plan.fault}")
+    elif tuple(plan.faults) != DEFAULT_CLASSES:
+        for faults in plan.faults:
+            if name := _ruled_out_by(faults, assumed):
+                raise refuse(name, f"the search is to try the class {faults}")
 
 
 def quiet_scenario() -> Scenario:

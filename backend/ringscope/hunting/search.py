@@ -14,19 +14,27 @@ from typing import Any, NamedTuple, TypeVar
 import msgspec
 
 from ringscope.compat import same_release
-from ringscope.hunting.coverage import Coverage, Lookout, Reached, coverage_of
+from ringscope.hunting.coverage import Coverage, CoverageWatcher, Reached, coverage_of
 from ringscope.hunting.finding import Finding, make_finding
 from ringscope.hunting.guarantees import (
-    Violation,
     check_property_names,
     first_violation,
     play_unwatched,
     violation_kind,
 )
 from ringscope.hunting.node_schedules import SWARM
-from ringscope.hunting.schedules import RandomSchedules, Schedule, SchedulePlan, quiet_scenario
+from ringscope.hunting.profiles import profile_of
+from ringscope.hunting.schedules import (
+    RandomSchedules,
+    Schedule,
+    SchedulePlan,
+    check_assumptions,
+    quiet_scenario,
+)
 from ringscope.hunting.shrink import ShrinkState
 from ringscope.hunting.swarm import Swarm
+from ringscope.hunting.violation import Violation
+from ringscope.nodes.branches.recorder import exclusively
 from ringscope.parallel.map import map_parallel
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.simulation.cluster import Cluster
@@ -146,14 +154,16 @@ def search(
     end = min((end for end in ends if end is not None), default=None)
     if end is not None and first >= end:
         return
+    check_assumptions(plan)
     with _silently(within):
         sample = plan.schedule(first).scenario
-    if sample.code:
+    if is_unknown_code := profile_of(sample).is_unknown_code:
         check_property_names(promise, sample)
         if difference := find_nondeterminism(sample):
             raise ScenarioError(difference)
         within = partial(_silently, within)
-    work, reached = partial(_run_batch, plan, promise, within), Reached()
+    probed, within = partial(_probing, sample, within), partial(_playing, sample, within)
+    work, reached = partial(_run_batch, plan, promise, probed), Reached()
     with closing(map_parallel(work, _batches(first, end), executor, max_ahead=AHEAD)) as batches:
         for batch in batches:
             tried.schedules.update(batch.faults)
@@ -173,7 +183,7 @@ def search(
                     yield tried
                 finding = _call(executor, _finish, promise, within, violated, small)
                 # In this process a node's sets of texts have another order than in the worker.
-                if executor and sample.code:
+                if executor and is_unknown_code:
                     with within():
                         _check_repeats(finding, promise)
                 tried.shrinking = False
@@ -194,10 +204,10 @@ def _shrinking(
     violated: "_Violated", promise: Collection[str], within: RunContext, executor: Executor | None
 ) -> Iterator[ShrinkState]:
     """Yield the smallest run so far, before the first step of shrinking and after each."""
-    judge = partial(_find_violation, promise=promise)
+    judge = partial(_find_violation, promise=promise, is_lean=True)
     small = ShrinkState(violated.scenario, violated.seed, violated.broken, judge)
     yield small
-    if small.scenario.code:
+    if profile_of(small.scenario).is_unknown_code:
         _call(executor, _check_again, promise, within, violated)
     while small.steps:
         small = _call(executor, _shrink_step, within, small)
@@ -241,10 +251,16 @@ def _find_violation(
     seed: int,
     promise: Collection[str],
     drive: Callable[[Cluster, EventDispatcher], object] = play_unwatched,
-    on_unjudged: Callable[[], object] | None = None,
+    reached: Reached | None = None,
+    is_lean: bool = False,
 ) -> Violation | None:
-    """Return the first violation of a run; that of a buggy store only if its bug is the cause."""
-    broken = first_violation(scenario, seed, promise, drive, on_unjudged)
+    """Return the first violation of a run; that of a buggy store only if its bug is the cause.
+
+    reached: counts the run if it is excused or too hard to judge.
+    is_lean: see `first_violation`; `_check_repeats` confirms each finding.
+    """
+    unjudged, excused, unchecked = reached.notes if reached else (None, None, None)
+    broken = first_violation(scenario, seed, promise, drive, unjudged, excused, unchecked, is_lean)
     if broken is None or promise or scenario.store == Scenario.store:
         return broken
     return None if first_violation(scenario.with_(store=None), seed) else broken
@@ -272,22 +288,23 @@ def _run(
     """Play schedule `number`, add to what has been `reached`, and return its violation."""
 
     def drive(cluster: Cluster, observers: EventDispatcher) -> None:
-        lookout = Lookout(cluster, reached)
+        watcher = CoverageWatcher(cluster, reached)
         if isinstance(drawn, Swarm):
-            drawn.play(cluster, observers, lookout)
+            drawn.play(cluster, observers, watcher)
         else:
             play(cluster, observers)
-        lookout.report(number)
+        watcher.report(number)
 
-    unjudged = partial(reached.unjudged.append, number)
     if isinstance(drawn, Schedule):
-        broken = _find_violation(drawn.scenario, drawn.seed, promise, drive, unjudged)
+        broken = _find_violation(drawn.scenario, drawn.seed, promise, drive, reached, is_lean=True)
         return _Violated(number, drawn.faults, broken, *drawn[:2]) if broken else None
-    if (seen := first_violation(drawn.scenario, number, promise, drive, unjudged)) is None:
+    seen = first_violation(drawn.scenario, number, promise, drive, *reached.notes, is_lean=True)
+    if seen is None:
         return None
-    # What counts is the run of its text.  That differs only if it contradicts lines of the user's,
-    # or if a node does not repeat itself, which shrinking reports.
-    scenario, must_repeat = drawn.played, drawn.scenario.code and not drawn.scenario.timeline
+    # What counts is the run of the swarm's text.  It differs from the played one only if the swarm
+    # has contradicted the user's lines, or if a node does not repeat itself (see `_check_again`).
+    scenario = drawn.played
+    must_repeat = profile_of(scenario).is_unknown_code and not drawn.scenario.timeline
     broken = _find_violation(scenario, number, promise) or (seen if must_repeat else None)
     return _Violated(number, SWARM, broken, scenario, number) if broken else None
 
@@ -323,11 +340,24 @@ def _check_repeats(finding: Finding, promise: Collection[str]) -> None:
 
 
 def _not_repeated(scenario: Scenario, number: int, broken: Violation) -> ScenarioError:
-    advice = ADVICE if scenario.code else "please report this as a bug of Ringscope"
+    is_unknown_code = profile_of(scenario).is_unknown_code
+    advice = ADVICE if is_unknown_code else "please report this as a bug of Ringscope"
     return ScenarioError(
         f"schedule {number} violated the property {broken.property} at tick {broken.tick}, but "
         f"not in the same way when it was played again; {advice}"
     )
+
+
+@contextmanager
+def _probing(sample: Scenario, within: RunContext) -> Iterator[None]:
+    with profile_of(sample).probing(), within():
+        yield
+
+
+@contextmanager
+def _playing(sample: Scenario, within: RunContext) -> Iterator[None]:
+    with exclusively(sample.code), within():
+        yield
 
 
 @contextmanager

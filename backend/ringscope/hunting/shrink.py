@@ -29,9 +29,10 @@ from ringscope.faults.fault import Fault, NetworkFault
 from ringscope.faults.messages import MessageFault, faults_of_one
 from ringscope.faults.network import Cut
 from ringscope.faults.peers import Fail, Join, Leave, Restart
-from ringscope.hunting.assignment import is_contended
-from ringscope.hunting.guarantees import Violation, violation_kind
+from ringscope.hunting.guarantees import violation_kind
+from ringscope.hunting.profiles import profile_of
 from ringscope.hunting.values import GenerationContext, settle_tick, smaller_values
+from ringscope.hunting.violation import Violation
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.scenario import find_errors
 from ringscope.scenario.settings import SETTINGS, ScenarioSettings
@@ -77,6 +78,11 @@ class ShrinkState:
         self.steps.pop(0)(self)
 
     @property
+    def spent(self) -> int:
+        """Its `runs`, weighted by what one costs."""
+        return self.runs * profile_of(self.scenario).run_cost
+
+    @property
     def actions(self) -> Sequence[Action]:
         """The lines of its timeline, by tick."""
         return self.scenario.timeline
@@ -88,7 +94,7 @@ class ShrinkState:
         rules: Mapping[str, object] = MappingProxyType({}),
     ) -> bool:
         """Run a variant, and keep it if it has the same violation; return whether it has."""
-        if self.runs >= MOST_RUNS:
+        if self.spent >= MOST_RUNS:
             return False
         seed = self.seed if seed is None else seed
         actions = self.actions if actions is None else actions
@@ -98,8 +104,7 @@ class ShrinkState:
             return False
         if (scenario.text, seed) == (self.scenario.text, self.seed):
             return False
-        is_for_course = scenario.capabilities.follows_course
-        if is_for_course and is_contended(scenario) and not is_contended(self.scenario):
+        if not profile_of(self.scenario).may_shrink_to(scenario):
             return False
         if (variant := (scenario.text, seed)) not in self._judged:
             self.runs += 1
@@ -145,18 +150,18 @@ def _begin(small: ShrinkState) -> None:
     small.try_change([*small.actions])
     none = {"crud_test": None, "single_failure": None}
     small.try_change(_as_it_happened(small.scenario, small.seed), rules=none)
-    small.steps += [_end_sooner, _leave_out, _single_out, partial(_round, before="")]
-    if small.scenario.code and not small.scenario.capabilities.follows_course:
+    small.steps += [_end_sooner, _leave_out, _single_out, _assume_more, partial(_round, before="")]
+    if profile_of(small.scenario).draws_timeouts:
         small.steps += [_try_seeds]
     small.steps += [_name, _end_round]
 
 
 def _round(small: ShrinkState, before: str) -> None:
     """Plan all steps once more, unless the last round has left the text as it was `before`."""
-    if before != small.scenario.text and small.runs < ENOUGH_RUNS:
+    if before != small.scenario.text and small.spent < ENOUGH_RUNS:
         small.steps[:0] = [
-            _end_sooner, _leave_out, _reduce_effects, _simplify_clients, _cut_links, _drop_settings,
-            _drop_peers, _drop_bystanders, _close_gaps,
+            _end_sooner, _leave_out, _reduce_effects, _simplify_clients, _cut_links, _assume_more,
+            _drop_settings, _drop_peers, _drop_bystanders, _close_gaps,
             partial(_round, before=small.scenario.text),
         ]  # fmt: skip
 
@@ -373,14 +378,18 @@ def _replace(small: ShrinkState, place: int, actions: Iterable[Action]) -> bool:
     return small.try_change([*small.actions[:place], *actions, *small.actions[place + 1 :]])
 
 
+def _assume_more(small: ShrinkState) -> None:
+    """Take up again each dropped assumption that the violation does not need."""
+    for name in (small.scenario.allow or "").replace(",", " ").split():
+        others = [one for one in (small.scenario.allow or "").split(",") if one != name]
+        small.try_change(rules={"allow": ",".join(others) or None})
+
+
 def _drop_settings(small: ShrinkState) -> None:
     """Remove settings that do not matter, and use the default seed if the violation remains."""
     quorums = "read_quorum", "write_quorum"
-    kept = {"peers", "ticks", "seed", "rules"}
-    if not small.scenario.capabilities.uses_quorums:  # a node may be right only with these
-        kept |= {"node", "membership", "t_fail", "t_cleanup", "replicas", *quorums}
-        waits = small.broken.property == "progress" or small.scenario.capabilities.follows_course
-        kept |= {"operation_timeout"} if waits else set()
+    kept = {"peers", "ticks", "seed", "rules", "allow"}
+    kept.update(profile_of(small.scenario).kept_settings(small.broken))
     for rule in fields(ScenarioSettings):
         default = small.scenario.replicas // 2 + 1 if rule.name in quorums else rule.default
         if rule.name not in kept and getattr(small.scenario, rule.name) != default:
@@ -395,9 +404,7 @@ def _drop_settings(small: ShrinkState) -> None:
 
 def _drop_peers(small: ShrinkState) -> None:
     """Use the smallest possible group; peers that are named get the lowest free numbers."""
-    if small.scenario.capabilities.follows_course:
-        return  # the template has no replicas below three peers, which would be another bug
-    if _rests_on_size(small):
+    if not profile_of(small.scenario).shrinks_group or _rests_on_size(small):
         return
     named = sorted({peer for action in small.actions for peer in action.peers})
     for peers in range(max(1, len(named)), small.scenario.peers):

@@ -5,17 +5,23 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
+from ringscope.actions.param_types import LinkSet
+from ringscope.faults.network import Cut
 from ringscope.history.properties.calm import recovery_ticks
 from ringscope.hunting.clients import Clients
-from ringscope.hunting.coverage import Lookout, Reached
+from ringscope.hunting.coverage import CoverageWatcher, Reached
 from ringscope.hunting.guarantees import first_violation
-from ringscope.hunting.tactics import Cue, Cues
+from ringscope.hunting.parts import Trigger, Triggers
+from ringscope.hunting.profiles import profile_of
 from ringscope.hunting.values import Dice
 from ringscope.randomness import RandomStream
 from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.with_node import scenario_of
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.play import EventDispatcher
+
+#: The roles of a larger group are looked at in a smaller one, if that can be.
+_LARGEST_TRIAL = 5
 
 
 class Survey(NamedTuple):
@@ -24,7 +30,7 @@ class Survey(NamedTuple):
     """
 
     sizes: Sequence[int]
-    cues: Cues
+    triggers: Triggers
 
 
 @lru_cache(maxsize=16)
@@ -35,16 +41,22 @@ def survey(scenario: Scenario) -> Survey:
     for its own group, so a smaller one counts only if all goes well there without faults.
     """
     least = max(3, scenario.replicas if scenario.capabilities.uses_ring else 0)
+    least = scenario.assumptions.nearest_size(least)
     is_free = _has_only_demo_lines(scenario)
-    smaller = [size for size in (least, least + 1, least + 2) if is_free and size < scenario.peers]
-    if scenario.code is None:
+    profile = profile_of(scenario)
+    tried = range(least, least + 3) if is_free and profile.shrinks_group else ()
+    smaller = [size for size in tried if size < scenario.peers]
+    if not profile.is_unknown_code:
         sizes = [*smaller[:1] * 3, *smaller[1:] * 3, scenario.peers] if is_free else []
-        return Survey(sizes, Cues(_cues(scenario.capabilities.messages or (), ()), ()))
+        kinds = profile.message_kinds()
+        return Survey(sizes, Triggers(_triggers(kinds, ()), (), kinds))
     trials = {size: _Trial(scenario, size) for size in smaller or [scenario.peers]}
     fitting = [size for size in smaller if trials[size].goes_well]
     sizes = [*fitting[:1] * 14, *fitting[1:2], *fitting[2:] * 4]
     sizes += [scenario.peers] * (2 if fitting[2:] else 5) if is_free else []
-    return Survey(sizes, trials[min(fitting or trials)].cues())
+    # In a larger group, the role of a follower is not taken for that of a leader.
+    size = scenario.peers if scenario.peers <= _LARGEST_TRIAL else max(fitting or trials)
+    return Survey(sizes, (trials.get(size) or _Trial(scenario, size)).triggers())
 
 
 @lru_cache(maxsize=256)
@@ -64,26 +76,35 @@ def _has_only_demo_lines(scenario: Scenario) -> bool:
         return False
 
 
-def _cues(kinds: Sequence[str], roles: Sequence[str]) -> list[Cue]:
-    cues = [Cue("answer"), Cue("disk"), *(Cue("role", role) for role in roles)]
-    return [*cues, *(Cue("sends", kind) for kind in kinds), *(Cue("gets", kind) for kind in kinds)]
+def _triggers(kinds: Sequence[str], roles: Sequence[str]) -> list[Trigger]:
+    triggers = [Trigger("answer"), Trigger("disk"), *(Trigger("role", role) for role in roles)]
+    return [
+        *triggers,
+        *(Trigger("sends", kind) for kind in kinds),
+        *(Trigger("gets", kind) for kind in kinds),
+    ]
 
 
 class _Trial:
-    """A run of some peers without faults, in which each gets clients once all have settled."""
+    """A run of some peers without faults, in which each gets clients once all have settled.
 
-    def __init__(self, scenario: Scenario, peers: int) -> None:
+    isolated: a peer that is cut off all along; 0: none.
+    """
+
+    def __init__(self, scenario: Scenario, peers: int, isolated: int = 0) -> None:
         self._scenario, self._peers = scenario, peers
         self._settled = scenario.start_tick(peers) + recovery_ticks(scenario) + 1
         self._reached = Reached()
-        self._shown: dict[Cue, list[set[int]]] = defaultdict(list)  # by whom, in each tick
+        self._shown: dict[Trigger, list[set[int]]] = defaultdict(list)  # by whom, in each tick
         ticks = self._settled + 2 * scenario.operation_timeout + 2
         bare = bare_scenario(scenario, peers, ticks)
+        if isolated:
+            bare = bare.with_actions([Cut(0, LinkSet((isolated,), None, True, "targets"), None)])
         self.goes_well = first_violation(bare, 1, (), self._play) is None
 
     def _play(self, cluster: Cluster, observers: EventDispatcher) -> None:
-        lookout, timeout = Lookout(cluster, self._reached), self._scenario.operation_timeout
-        dice = Dice(RandomStream(1, "trial").randbelow, 0)
+        watcher, timeout = CoverageWatcher(cluster, self._reached), self._scenario.operation_timeout
+        dice = Dice(RandomStream(1, "trial").randbelow)
         clients = Clients(self._scenario, cluster, [], dice, 4 * self._peers)
         while not cluster.finished:
             if 0 <= (peer := cluster.tick - self._settled) < min(self._peers, timeout):
@@ -92,28 +113,51 @@ class _Trial:
                 clients.close()
             observers.dispatch(cluster.step())
             if cluster.tick > self._settled:
-                self._note(cluster, lookout)
-        lookout.report(0)
+                self._note(cluster, watcher)
+        watcher.report(0)
 
-    def _note(self, cluster: Cluster, lookout: Lookout) -> None:
-        shown: dict[Cue, set[int]] = defaultdict(set)
-        for peer, roles in lookout.roles.items():
+    def _note(self, cluster: Cluster, watcher: CoverageWatcher) -> None:
+        shown: dict[Trigger, set[int]] = defaultdict(set)
+        for peer, roles in watcher.roles.items():
             for role in roles:
-                shown[Cue("role", role)].add(peer)
-        for source, _, message in cluster.network.store_sent:
-            shown[Cue("sends", message.kind)].add(source)
-        for cue, peers in shown.items():
-            self._shown[cue].append(peers)
+                shown[Trigger("role", role)].add(peer)
+        for source, target, message in cluster.network.store_sent:
+            shown[Trigger("sends", message.kind)].add(source)
+            shown[Trigger("gets", message.kind)].add(target)
+        for trigger, peers in shown.items():
+            self._shown[trigger].append(peers)
 
-    def cues(self) -> Cues:
-        """Return the cues; a prominent one is shown again and again, and only by a minority."""
-        kinds = self._scenario.capabilities.messages or sorted(self._reached.messages)
-        every = _cues(kinds, sorted(self._reached.roles))
+    def triggers(self) -> Triggers:
+        """Return the triggers; a prominent one is shown again and again, and only by a minority."""
+        kinds = profile_of(self._scenario).message_kinds() or sorted(self._reached.messages)
+        every = _triggers(kinds, sorted(self._reached.roles))
         prominent = [
-            cue
-            for cue, ticks in sorted(self._shown.items())
-            if len(ticks) > self._peers + 2
-            and 2 * (max(map(len, ticks)) if cue.sort == "role" else len(set().union(*ticks)))
+            trigger
+            for trigger, ticks in sorted(self._shown.items())
+            if trigger.sort != "gets"
+            and len(ticks) > self._peers + 2
+            and 2 * (max(map(len, ticks)) if trigger.sort == "role" else len(set().union(*ticks)))
             < self._peers
         ]
-        return Cues(every, [cue for cue in prominent if cue.sort == "role"] or prominent)
+        roles = [trigger for trigger in prominent if trigger.sort == "role"]
+        rare = [kind for kind in kinds if Trigger("sends", kind) not in self._shown]
+        return Triggers(every, roles or prominent, rare or kinds, self._servers())
+
+    def _jobs(self, peer: int) -> set[Trigger]:
+        """Return the kinds of messages that only `peer` sends or gets, again and again."""
+        return {
+            trigger
+            for trigger, ticks in self._shown.items()
+            if trigger.sort != "role" and len(ticks) > 2 and all(one == {peer} for one in ticks)
+        }
+
+    def _servers(self) -> list[int]:
+        """Return the places of the first and last peer, if they keep a job even when cut off."""
+        size = self._peers
+        return [
+            place
+            for place, peer in ((0, 1), (-1, size))
+            if size > 2
+            and (jobs := self._jobs(peer))
+            and jobs & _Trial(self._scenario, size, peer)._jobs(peer)
+        ]

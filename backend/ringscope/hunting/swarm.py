@@ -1,23 +1,27 @@
 """Swarm schedules: each switches on only a few features, and draws how strong each is.
 
 If every schedule had all faults, they would mask each other: nothing is committed in a network that
-loses half of its messages.  A `Swarm` draws its group, one of the `tactics`, and the faults of each
-kind of message.  Its `nemesis` and `clients` act while it is played.
+loses half of its messages.  A `Swarm` draws its group, one of the `tactics`, and the faults of its
+weather.  Its `nemesis` and `clients` act while it is played.
 """
 
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
+from typing import cast
 
 from ringscope.actions.action import Action
 from ringscope.actions.param_types import MAX_TICKS, LinkSet
 from ringscope.events import OperationEnded
 from ringscope.faults.fault import Fault
 from ringscope.faults.messages import DelayMessages, DropMessages, DuplicateMessages
-from ringscope.faults.network import Cut, Delay, Reorder
+from ringscope.faults.network import Cut, Delay, Drop, Reorder
 from ringscope.faults.peers import Skew
 from ringscope.history.properties.calm import recovery_ticks
 from ringscope.hunting.clients import Clients
-from ringscope.hunting.coverage import Lookout, Reached
+from ringscope.hunting.confinement import Confinement
+from ringscope.hunting.coverage import CoverageWatcher, Reached
 from ringscope.hunting.nemesis import Nemesis
+from ringscope.hunting.profiles import profile_of
 from ringscope.hunting.survey import bare_scenario, survey
 from ringscope.hunting.tactics import draw_tactic
 from ringscope.hunting.values import Dice, RandBelow, settle_tick
@@ -30,29 +34,35 @@ class Swarm:
     """One schedule, which comes about while it is played; it can be played once.
 
     scenario: what it starts from; actions: those that were added on the way.
-    ends_calm: it ends with a calm so long that liveness is due, which not all can afford.
     """
 
     def __init__(
-        self, scenario: Scenario, operations: int, randbelow: RandBelow, ends_calm: bool
+        self, scenario: Scenario, operations: int, randbelow: RandBelow, number: int
     ) -> None:
-        dice = self._dice = Dice(randbelow, scenario.ticks)
+        profile = profile_of(scenario)
+        ends_calm = number % profile.calm_period() == 0
+        dice = self._dice = Dice(randbelow, profile.stretches())
         self._original, self._operations = scenario, operations
-        sizes, cues = survey(scenario)
-        self._tactic = draw_tactic(dice, cues)
-        self._peers = peers = dice.choose(sizes or [scenario.peers])
+        sizes, self._triggers = survey(scenario)
+        self._tactic = draw_tactic(dice, self._triggers, number)
+        is_own = not sizes or dice.chance(self._tactic.own_group)
+        self._peers = peers = scenario.peers if is_own else dice.choose(sizes)
         claim, self._lost = scenario.capabilities.recovery, 0  # peers that stay down in the end
         if ends_calm and claim.tolerates and dice.chance(65):
             self._peers = peers = scenario.peers if claim.is_for_one_size else peers
-            self._lost = claim.may_be_down(peers)
+            self._lost = min(claim.may_be_down(peers), scenario.assumptions.most_crashed(peers))
         has_lists = scenario.capabilities.has_member_lists
         self._first = settle_tick(scenario) if has_lists else scenario.start_tick(peers)
+        self._first = max(self._first, scenario.capabilities.settle_ticks)
         last = max((one.tick for one in scenario.timeline), default=scenario.ticks * 3 // 4)
-        if not sizes:  # its own lines are to meet faults, too
+        if not sizes:  # the faults should also meet the scenario's own lines
             self._first += randbelow(max(1, last - self._first))
         self._calm = min(self._first + self._tactic.length, MAX_TICKS)
         self._lasting = [*self._message_faults(), *self._other_faults()]
         self._recovery = _recovery(scenario, self._lasting) if ends_calm else 0
+        # What a peer has promised must be on its disk by then, and the last reads will tell.
+        has_disks = scenario.capabilities.relies_on_disk
+        self._ends_with_outage = ends_calm and has_disks and not self._lost and dice.chance(35)
         ending = self._recovery + scenario.operation_timeout + 2 if self._recovery else dice.ending
         workload = scenario.workload
         if self._recovery and workload and not workload.final_read(0, "k0", None):
@@ -70,23 +80,32 @@ class Swarm:
         return self.scenario.with_actions(self.actions)
 
     def play(
-        self, cluster: Cluster, observers: EventDispatcher, lookout: Lookout | None = None
+        self, cluster: Cluster, observers: EventDispatcher, watcher: CoverageWatcher | None = None
     ) -> None:
         """Play the `cluster` of its scenario to the end."""
-        lookout = lookout or Lookout(cluster, Reached())
+        watcher = watcher or CoverageWatcher(cluster, Reached())
         dice, calm, tactic = self._dice, self._calm, self._tactic
         play(cluster, observers, self._first)
-        self.actions += map(cluster.inject, self._lasting)
+        confinement, due = Confinement(self.scenario, dice.randbelow), defaultdict(list)
+        is_varied = len(tactic.phases) > 1  # its phases clog links, and more clogs would mask them
+        for fault in self._lasting if is_varied else confinement.with_substitutes(self._lasting):
+            due[fault.tick].append(fault)
         clients = Clients(self._original, cluster, self.actions, dice, self._operations)
-        clients.spread(tactic.load, calm, tactic.checks)
-        nemesis = Nemesis(cluster, self.actions, dice, tactic, clients, calm, self._lost)
+        clients.follow(tactic, calm)
+        nemesis = Nemesis(
+            cluster, self.actions, dice, tactic, self._triggers, clients, calm, confinement
+        )
         while cluster.tick < calm:
+            for fault in due.pop(cluster.tick, ()):
+                nemesis.inject(cast(Fault, fault))
+            if cluster.tick == calm - 1 and self._ends_with_outage:
+                nemesis.reboot(range(1, cluster.size + 1))
             nemesis.strike()
             clients.ask()
             observers.dispatch(events := cluster.step())
-            nemesis.observe(events, lookout.roles)
             clients.observe(events)
-        nemesis.withdraw()
+            nemesis.observe(events, watcher.roles)
+        nemesis.withdraw(self._lost)
         play(cluster, observers, calm + (self._recovery or 1 + dice.randbelow(dice.ending // 2)))
         if self._recovery:
             _probe(cluster, observers, clients)
@@ -98,9 +117,9 @@ class Swarm:
 
     def _message_faults(self) -> Iterator[Action]:
         """Yield the faults of some kinds of messages, which last all along."""
-        dice, tactic, now, until = self._dice, self._tactic, self._first, self._calm
-        kinds = self._original.capabilities.messages or ()
-        for kind in dice.sample(kinds, tactic.stuck):
+        dice, weather, now, until = self._dice, self._tactic.weather, self._first, self._calm
+        kinds = profile_of(self._original).message_kinds()
+        for kind in dice.sample(kinds, weather.stuck):
             if dice.chance(50):
                 chance, by = dice.choose((0.7, 0.9, 1.0)), (1, dice.ticks(15, 30))
                 yield DelayMessages(now, kind, by, chance, self._links(), until)
@@ -108,21 +127,35 @@ class Swarm:
                 majority = sorted(dice.sample(range(1, self._peers + 1), self._peers // 2 + 1))
                 yield DropMessages(now, kind, 1.0, LinkSet(None, tuple(majority)), until)
         for kind in kinds:
-            if dice.chance(tactic.late):
+            if dice.chance(weather.late):
                 yield DelayMessages(now, kind, dice.span(), self._chance(), self._links(), until)
-            if dice.chance(tactic.lost):
+            if dice.chance(weather.lost):
                 yield DropMessages(now, kind, self._chance(), self._links(), until)
-            if dice.chance(tactic.twice):
+            if dice.chance(weather.twice):
                 after, chance = dice.choose(((0, 0), dice.span())), dice.choose((0.3, 0.5, 1.0))
                 yield DuplicateMessages(now, kind, after, chance, None, until)
+        for kind in dice.sample(kinds, weather.stale):
+            yield DuplicateMessages(now, kind, (3, dice.ticks(20, 50)), 0.5, None, until)
+        for kind in dice.sample(self._triggers.rare, weather.snags):
+            if dice.chance(65):
+                yield DelayMessages(now, kind, (3, dice.ticks(6, 12, 20)), 1.0, None, until)
+            else:
+                yield DropMessages(now, kind, 0.5, None, until)
+        for kind in self._triggers.rare if weather.echo else ():
+            if dice.chance(weather.echo):
+                apart = dice.ticks(7, 9, 12)
+                for ticks in (apart, 2 * apart, 3 * apart):
+                    yield DuplicateMessages(now, kind, (ticks, ticks), 1.0, None, until)
 
     def _other_faults(self) -> Iterator[Action]:
-        dice, now, until = self._dice, self._first, self._calm
-        if self._tactic.jitter:
-            yield Delay(now, (0, self._tactic.jitter), None, until)
+        dice, weather, now, until = self._dice, self._tactic.weather, self._first, self._calm
+        if weather.jitter:
+            yield Delay(now, (0, weather.jitter), None, until)
         elif dice.chance(70):  # else the peers with the lowest numbers always make the quorum
             yield Reorder(now, 0.5, None, until)
-        if self._tactic.has_gap and self._peers > 2:
+        if weather.loss:
+            yield Drop(now, weather.loss / 100, None, until)
+        if weather.has_gap and self._peers > 2:
             one, other = sorted(dice.sample(range(1, self._peers + 1), 2))
             link, ticks = LinkSet((one,), (other,), True), dice.ticks(8, 16)
             yield dice.choose((Cut(now, link, until), Delay(now, (ticks, ticks), link, until)))

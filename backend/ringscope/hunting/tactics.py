@@ -1,240 +1,210 @@
-"""Tactics: which features a swarm schedule switches on together.
+"""Tactics: which `parts` a swarm schedule combines.
 
-With every feature drawn on its own, the few that a deep bug needs would hardly ever meet without
-others that mask them.  So a schedule follows one tactic, which draws its own numbers.
+Most schedules are `composed` freely.  The others repeat one or two phases in weather that
+suits them, because many bugs need the same fault several times and nothing that would mask it.
 """
 
 from collections.abc import Callable, Sequence
-from typing import Literal, NamedTuple, TypeAlias, get_args
 
+from ringscope.hunting.composition import composed
+from ringscope.hunting.parts import (
+    End,
+    FaultName,
+    Phase,
+    Sides,
+    Start,
+    Tactic,
+    Target,
+    Trigger,
+    Triggers,
+    Weather,
+)
 from ringscope.hunting.values import Dice
 
-#: What the nemesis does to a peer; see its methods.
-Blow: TypeAlias = Literal[
-    "isolate", "hide", "stall", "cut", "clog", "pause", "reboot", "blackout", "crash"
-]
+#: Percentages of the first schedules that are composed, and of the later ones.
+_FIRST_SHARE, _LAST_SHARE = 20, 75
+_ALONE = Target(company="alone")
 
 
-class Cue(NamedTuple):
-    """Something that happens to a peer.
-
-    sort: it takes a `role`, `sends` or `gets` a kind of message after a silence, writes to its
-    `disk`, or gives an `answer` to a client.
-    name: the role or the kind; empty: any.
-    """
-
-    sort: Literal["role", "sends", "gets", "disk", "answer"]
-    name: str = ""
+def _now_and_then(ticks: int) -> Start:
+    """Return a start at a random peer, every so many ticks on average."""
+    return Start([Trigger("tick")], max(1, 100 // ticks))
 
 
-class Cues(NamedTuple):
-    """The cues that some peers can show; prominent: those of a few among them, as of a leader."""
-
-    every: Sequence[Cue]
-    prominent: Sequence[Cue]
+def _target_of(fault: FaultName) -> Target:
+    return Target() if fault in ("isolate", "stall") else _ALONE
 
 
-class Tactic(NamedTuple):
-    """The features of one schedule.
-
-    length: ticks with faults; load: eighths of the operations that are spread over them.
-    checks: percentage of the confirmed writes that a client reads at once through another peer.
-    late, lost, twice: percentages of the kinds of messages that have such a fault all along.
-    stuck: number of kinds of which nearly all messages are very late, or never reach a majority.
-    jitter: most ticks by which any message is late.
-    has_gap: the link between two peers is cut or very slow all along.
-    blows: one of them follows each of the `cues` with this `chance` in percent, after at most
-    `delay` ticks; another strikes any peer `every` so many ticks on average, 0: never.
-    most: number of blows; lasting: most ticks of one; moves_on: a new cut ends the one before.
-    relents: a cut ends with the next cue, so that old and new meet for a moment before the blow.
-    silence: ticks without a kind of message before the next one is a cue.
-    forgets: percentage of its sending turns after which one peer reboots; clients avoid that one.
-    tempting: most clients that ask a peer while it is cut off.
-    """
-
-    length: int
-    load: int
-    checks: int = 0
-    late: int = 0
-    lost: int = 0
-    twice: int = 0
-    stuck: int = 0
-    jitter: int = 0
-    has_gap: bool = False
-    blows: Sequence[Blow] = ()
-    cues: Sequence[Cue] = ()
-    chance: int = 100
-    delay: int = 0
-    every: int = 0
-    most: int = 30
-    lasting: int = 30
-    moves_on: bool = False
-    relents: bool = False
-    silence: int = 1
-    forgets: int = 0
-    tempting: int = 0
-
-
-def _stragglers(dice: Dice, cues: Cues) -> Tactic:
+def _stragglers(dice: Dice, triggers: Triggers) -> Tactic:
     """Some kinds of messages are very late, lost or duplicated; then a leader may fall."""
-    stuck = dice.choose((0, 0, 1, 1, 2))
+    stuck, leaders = dice.choose((0, 0, 1, 1, 2)), triggers.prominent
+    fault: FaultName = dice.choose(("isolate", "reboot"))
+    start = Start(dice.sample(leaders, dice.chance(60)), 100, dice.ticks(20, 40), dice.ticks(8))
     return Tactic(
-        length=dice.ticks(40, 60) if cues.prominent else dice.ticks(25, 40),
+        dice.ticks(40, 60) if leaders else dice.ticks(25, 40),
+        [Phase(start, _target_of(fault), fault, clients=Sides(dice.choose((0, 2))))],
+        Weather(
+            late=0 if stuck else dice.choose((30, 50, 80)),
+            lost=0 if stuck else dice.choose((0, 25)),
+            twice=dice.choose((0, 0, 50, 100)),
+            stuck=stuck,
+            has_gap=dice.chance(25),
+        ),
         load=dice.choose((1, 2, 4)),
         checks=dice.choose((0, 100, 100)),
-        late=0 if stuck else dice.choose((30, 50, 80)),
-        lost=0 if stuck else dice.choose((0, 25)),
-        has_gap=dice.chance(25),
-        twice=dice.choose((0, 0, 50, 100)),
-        stuck=stuck,
-        blows=(dice.choose(("isolate", "reboot")),),
-        cues=[dice.choose(cues.prominent)] if cues.prominent and dice.chance(60) else (),
-        delay=dice.ticks(20, 40),
-        silence=dice.ticks(8),
-        tempting=dice.choose((0, 2)),
     )
 
 
-def _regicide(dice: Dice, cues: Cues) -> Tactic:
+def _regicide(dice: Dice, triggers: Triggers) -> Tactic:
     """Each peer that becomes prominent is cut off, and gets clients that no other peer hears of."""
-    moves_on = dice.chance(55)
-    return Tactic(
-        length=dice.ticks(70, 130) if moves_on else dice.ticks(55, 70),
-        load=dice.choose((0, 0, 1) if moves_on else (1, 2, 3)),
-        checks=dice.choose((0, 50)) if moves_on else 100,
-        late=dice.choose((0, 0, 0, 30)),
-        twice=dice.choose((0, 0, 0, 100)),
-        blows=(dice.choose((*("isolate",) * 5, "stall", "cut", "pause", "crash")),),
-        cues=[dice.choose(cues.prominent or cues.every)],
-        delay=dice.ticks(3, 12, 12) if moves_on else dice.ticks(12, 30),
-        most=30 if moves_on else dice.choose((1, 2)),
-        lasting=dice.ticks(80),
-        moves_on=moves_on,
-        relents=moves_on and dice.chance(35),
-        silence=dice.ticks(8),
-        tempting=dice.choose((1, 1, 2, 4) if moves_on else (0, 2)),
+    weather = Weather(late=dice.choose((0, 0, 0, 30)), twice=dice.choose((0, 0, 0, 100)))
+    fault: FaultName = dice.choose((*("isolate",) * 5, "stall", "cut", "pause", "crash"))
+    crowned, target = [dice.choose(triggers.prominent)], _target_of(fault)
+    if dice.chance(45):  # once or twice, among busy clients
+        start = Start(crowned, 100, dice.ticks(12, 30), dice.ticks(8))
+        phase = Phase(start, target, fault, End(dice.ticks(80)), Sides(dice.choose((0, 2))))
+        most, load = dice.choose((1, 2)), dice.choose((1, 2, 3))
+        return Tactic(dice.ticks(55, 70), [phase], weather, most, load, checks=100)
+    start = Start(crowned, 100, dice.ticks(3, 12, 12), dice.ticks(8))
+    end = End(dice.ticks(80), "trigger" if dice.chance(35) else "next")
+    phase = Phase(start, target, fault, end, Sides(dice.choose((1, 1, 2, 4))))
+    load, checks = dice.choose((0, 0, 1)), dice.choose((0, 50))
+    return Tactic(dice.ticks(70, 130), [phase], weather, load=load, checks=checks)
+
+
+def _rival(dice: Dice, triggers: Triggers) -> Tactic:
+    """A follower loses only the leader.  When it asks the others, that leader is cut off.
+
+    The others have just heard from the leader, so what they have promised it is put to the test.
+    """
+    asking = [Trigger("gets", kind) for kind in triggers.rare]
+    shunned = Phase(
+        Start([Trigger("served")], 100, dice.ticks(14), patience=dice.ticks(45)),
+        Target("follower", "alone"),
+        "shun",
+        End(dice.ticks(120), "next"),
     )
+    deposed = Phase(
+        Start(asking, 100, dice.ticks(0, 0, 2), patience=dice.ticks(30)),
+        Target("leader", reboots="pivots" if dice.chance(65) else "nobody"),
+        "isolate",
+        End(dice.ticks(120), "next"),
+        Sides(outside=1),
+    )
+    return Tactic(dice.ticks(70, 80), [shunned, deposed], most=2, checks=dice.choose((0, 100)))
 
 
-def _scramble(dice: Dice, cues: Cues) -> Tactic:
+def _scramble(dice: Dice, triggers: Triggers) -> Tactic:
     """Messages take as long as timeouts, so several peers strive to become prominent at once."""
-    late, twice, forgets = dice.choose(((50, 0, 0), (30, 100, 0), (0, 100, 0), (0, 0, 100)))
+    late, twice, reboot_chance = dice.choose(((50, 0, 0), (30, 100, 0), (0, 0, 100), (0, 0, 100)))
+    start = Start([dice.choose(triggers.prominent)], 100, dice.ticks(8, 16), dice.ticks(8))
     return Tactic(
-        length=dice.ticks(50, 90),
-        load=0,
-        late=late,
-        twice=twice,
-        jitter=dice.ticks(3, 5, 8),
-        has_gap=dice.chance(50),
-        blows=("reboot",),
-        cues=[dice.choose(cues.prominent)],
-        delay=dice.ticks(8, 16),
-        silence=dice.ticks(8),
-        forgets=forgets,
+        dice.ticks(50, 90),
+        [Phase(start, _ALONE, "reboot")],
+        Weather(
+            late=late,
+            twice=twice,
+            jitter=dice.ticks(3, 5, 8),
+            has_gap=dice.chance(50),
+            reboot_chance=reboot_chance,
+        ),
     )
 
 
-def _musical_chairs(dice: Dice, cues: Cues) -> Tactic:
+def _contention(dice: Dice, triggers: Triggers) -> Tactic:
+    """Many clients at once, while each message may be late or lost, so no two quorums are alike."""
+    return Tactic(
+        dice.ticks(25, 40),
+        [Phase(Start(), _ALONE, "heal")],
+        Weather(jitter=dice.ticks(2, 2, 2, 4), loss=dice.choose((0, 25, 30, 35))),
+        load=dice.choose((4, 8, 8)),
+    )
+
+
+def _musical_chairs(dice: Dice, triggers: Triggers) -> Tactic:
     """A bare majority is connected, and every few ticks it is another one."""
-    every = dice.ticks(8, 15, 25) if cues.prominent else dice.ticks(2, 3, 5, 8)
+    every = dice.ticks(8, 15, 25) if triggers.prominent else dice.ticks(2, 3, 5, 8)
+    blocks: Sequence[FaultName] = "isolate", "stall", "cut", "clog"
+    start, end = _now_and_then(every), End(6 * every, "next")
+    clients = Sides(dice.choose((0, 1, 2)))
     return Tactic(
-        length=dice.ticks(60, 90) if cues.prominent else dice.ticks(25, 40),
-        load=dice.choose((1, 2) if cues.prominent else (2, 4)),
+        dice.ticks(60, 90) if triggers.prominent else dice.ticks(25, 40),
+        [
+            Phase(start, _target_of(fault), fault, end, clients)
+            for fault in dice.choose((blocks[:1], blocks[1:2], dice.sample(blocks, 4)))
+        ],
+        Weather(late=dice.choose((0, 0, 40)), twice=dice.choose((0, 0, 100))),
+        load=dice.choose((1, 2) if triggers.prominent else (2, 4)),
         checks=dice.choose((0, 100)),
-        late=dice.choose((0, 0, 40)),
-        twice=dice.choose((0, 0, 100)),
-        blows=dice.choose((("isolate",), ("stall",), ("isolate", "stall", "cut", "clog"))),
-        every=every,
-        lasting=6 * every,
-        moves_on=True,
-        tempting=dice.choose((0, 1, 2)),
     )
 
 
-def _amnesia(dice: Dice, cues: Cues) -> Tactic:
+def _amnesia(dice: Dice, triggers: Triggers) -> Tactic:
     """Peers reboot again and again, while messages from before are still under way."""
-    forgets = dice.choose((0, 0, 50, 100, 100))
-    is_aimed = not forgets and dice.chance(70)
+    if reboot_chance := dice.choose((0, 0, 50, 100, 100)):
+        start = Start()
+    elif dice.chance(70):
+        trigger = Trigger("disk") if dice.chance(30) else dice.choose(triggers.every)
+        start = Start([trigger], dice.choose((20, 50, 100)), dice.ticks(0, 0, 2))
+    else:
+        start = _now_and_then(dice.ticks(2, 4, 8))
     return Tactic(
-        length=dice.ticks(40, 60) if cues.prominent else dice.ticks(25, 40),
-        load=dice.choose((1, 2) if cues.prominent else (2, 4)),
+        dice.ticks(40, 60) if triggers.prominent else dice.ticks(25, 40),
+        [Phase(start, _ALONE, "reboot")],
+        Weather(
+            late=dice.choose((30, 50, 80, 100)),
+            jitter=dice.ticks(0, 0, 3),
+            has_gap=dice.chance(35),
+            reboot_chance=reboot_chance,
+        ),
+        load=dice.choose((1, 2) if triggers.prominent else (2, 4)),
         checks=dice.choose((0, 100)),
-        late=dice.choose((30, 50, 80, 100)),
-        jitter=dice.ticks(0, 0, 3),
-        has_gap=dice.chance(35),
-        blows=("reboot",),
-        cues=[Cue("disk") if dice.chance(30) else dice.choose(cues.every)] if is_aimed else (),
-        chance=dice.choose((20, 50, 100)),
-        delay=dice.ticks(0, 0, 2),
-        every=0 if forgets or is_aimed else dice.ticks(2, 4, 8),
-        forgets=forgets,
+        eager=0 if reboot_chance else dice.choose((0, 50)),
     )
 
 
-def _no_witness(dice: Dice, cues: Cues) -> Tactic:
+def _no_witness(dice: Dice, triggers: Triggers) -> Tactic:
     """Just when a client is answered, the peers that surely know of it are cut off."""
-    stuck = dice.choose((0, 1, 1) if cues.prominent else (1, 1, 1, 2))
+    start = Start([Trigger("answer")], dice.choose((20, 50)) if triggers.prominent else 100)
+    end, twice = End(dice.ticks(50 if triggers.prominent else 4), "next"), dice.choose((0, 100))
     return Tactic(
-        length=dice.ticks(50, 70) if cues.prominent else dice.ticks(30, 50),
-        load=dice.choose((1, 2) if cues.prominent else (2, 3)),
+        dice.ticks(50, 70) if triggers.prominent else dice.ticks(30, 50),
+        [Phase(start, Target(company="witnesses"), "isolate", end)],
+        Weather(twice=twice, stuck=dice.choose((0, 1, 1) if triggers.prominent else (1, 1, 1, 2))),
+        load=dice.choose((1, 2) if triggers.prominent else (2, 3)),
         checks=100,
-        twice=dice.choose((0, 100)),
-        stuck=stuck,
-        blows=("hide",),
-        cues=[Cue("answer")],
-        chance=dice.choose((20, 50)) if cues.prominent else 100,
-        lasting=dice.ticks(50 if cues.prominent else 4),
-        moves_on=True,
+        own_group=twice,  # among three peers, one reply makes a majority even if it counts once
     )
 
 
-def _outage(dice: Dice, cues: Cues) -> Tactic:
+def _outage(dice: Dice, triggers: Triggers) -> Tactic:
     """Most peers or all reboot at once, soon after a client was answered."""
+    start = Start([Trigger("answer")], dice.choose((30, 100)), dice.ticks(0, 4))
     return Tactic(
-        length=dice.ticks(45, 60) if cues.prominent else dice.ticks(25, 40),
+        dice.ticks(45, 60) if triggers.prominent else dice.ticks(25, 40),
+        [Phase(start, Target(company="all" if dice.chance(50) else "majority"), "reboot")],
+        Weather(late=dice.choose((0, 0, 50))),
+        most=dice.choose((1, 1, 2)),
         load=dice.choose((1, 2)),
         checks=dice.choose((0, 100)),
-        late=dice.choose((0, 0, 50)),
-        blows=("blackout",),
-        cues=[Cue("answer")],
-        chance=dice.choose((30, 100)),
-        delay=dice.ticks(0, 4),
-        most=dice.choose((1, 1, 2)),
+        eager=dice.choose((0, 100)),
     )
 
 
-def _medley(dice: Dice, cues: Cues) -> Tactic:
-    """A few features of any sort."""
-    return Tactic(
-        length=dice.ticks(40, 60, 120),
-        load=dice.choose((1, 2, 4, 8)),
-        checks=dice.choose((0, 50, 100)),
-        late=dice.choose((0, 25, 50)),
-        lost=dice.choose((0, 0, 20, 40)),
-        twice=dice.choose((0, 0, 30, 60)),
-        jitter=dice.ticks(0, 0, 0, 2, 4),
-        has_gap=dice.chance(25),
-        blows=dice.sample(get_args(Blow), 1 + dice.randbelow(3)),
-        cues=dice.sample(cues.every, 1 + dice.randbelow(3)),
-        chance=dice.choose((20, 50, 100)),
-        delay=dice.ticks(0, 0, 3, 8),
-        every=dice.ticks(0, 8, 20),
-        most=dice.choose((3, 6, 12)),
-        lasting=dice.ticks(5, 15, 30, 60),
-        moves_on=dice.chance(50),
-        silence=dice.ticks(1, 8),
-        tempting=dice.choose((0, 1, 2)),
-    )
+def draw_tactic(dice: Dice, triggers: Triggers, number: int) -> Tactic:
+    """Return the tactic of schedule `number` for peers with these triggers.
+
+    A repeated phase is quick, and mostly finds soon what it can find, so its share falls.
+    """
+    tactics: list[Callable[[Dice, Triggers], Tactic]] = [_outage, _musical_chairs, _no_witness]
+    if triggers.prominent:
+        tactics += [_stragglers, _amnesia] * 2 + [_regicide] * 6 + [_scramble] * 4 + [_rival]
+    else:
+        tactics += [_stragglers, _amnesia] * 3 + [_musical_chairs, _no_witness] * 2
+        tactics += [_contention] * 4
+    share = min(_FIRST_SHARE + number // 3, _LAST_SHARE)
+    return (composed if dice.chance(share) else dice.choose(tactics))(dice, triggers)
 
 
-def draw_tactic(dice: Dice, cues: Cues) -> Tactic:
-    """Return the tactic of a schedule for peers with these cues."""
-    tactics: list[Callable[[Dice, Cues], Tactic]] = [
-        *[_stragglers] * 3,
-        *([*[_regicide] * 5, *[_scramble] * 4] if cues.prominent else []),
-        *[_musical_chairs, _amnesia] * 3,
-        *[_no_witness] * (2 if cues.prominent else 3),
-        _outage,
-        _medley,
-    ]
-    return dice.choose(tactics)(dice, cues)
+#: Names of release 0.9.
+Blow, Cue, Cues = FaultName, Trigger, Triggers

@@ -33,15 +33,15 @@ RandBelow: TypeAlias = Callable[[int], int]
 
 
 class Dice:
-    """The draws of one schedule around a scenario of `ticks` ticks.
+    """The draws of one schedule.
 
-    Durations are given for a usual scenario, and grow with a longer one, whose node may have long
-    timeouts.  ending: ticks of a short end without faults.
+    Durations are given for peers of the usual pace, and are multiplied by one of the `stretches`.
+    ending: ticks of a short end without faults.
     """
 
-    def __init__(self, randbelow: RandBelow, ticks: int) -> None:
+    def __init__(self, randbelow: RandBelow, stretches: Sequence[int] = (1,)) -> None:
         self.randbelow = randbelow
-        self._scale = 1 + randbelow(max(1, ticks // 250))
+        self._scale = self.choose(stretches)
         self.ending = 14 * self._scale
 
     def choose(self, items: Sequence[T]) -> T:
@@ -68,10 +68,10 @@ class Dice:
 
 def settle_tick(scenario: Scenario) -> int:
     """Return a tick by which all first peers know each other, unless something is in the way."""
-    if scenario.capabilities.follows_course:  # its clients begin then
+    if scenario.first_client_tick:  # peers that wait for the course's clients get them as late
         return INSERT_TICK + scenario.schedule_delay
     spread = PROTOCOLS[scenario.membership].spread(scenario.peers)
-    return scenario.start_tick(scenario.peers) + 2 * spread
+    return max(scenario.start_tick(scenario.peers) + 2 * spread, scenario.capabilities.settle_ticks)
 
 
 class GenerationContext(NamedTuple):

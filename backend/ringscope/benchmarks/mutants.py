@@ -1,0 +1,68 @@
+"""Mutants of a node: its code with one small edit, such as a programmer's slip.
+
+Nobody has chosen them, so a search cannot have been tuned on them.  Some are harmless.
+"""
+
+import ast
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+#: The signs that a comparison gets in place of its own.
+_FLIPS: Mapping[type[ast.cmpop], Sequence[str]] = {
+    ast.Lt: ("<=", ">"), ast.LtE: ("<", ">="), ast.Gt: (">=", "<"), ast.GtE: (">", "<="),
+    ast.Eq: ("!=", ">=", "<="), ast.NotEq: ("==",), ast.In: ("not in",), ast.NotIn: ("in",),
+}  # fmt: skip
+#: Methods that judge or draw a protocol, and are no part of it.
+_SPARED = "invariant", "eventually", "_look_"
+
+
+class Mutant(NamedTuple):
+    """The `source` of a node with one `kind` of edit in `line`; all lines keep their numbers."""
+
+    kind: str
+    line: int
+    source: str
+
+
+def mutants_of(source: str) -> Iterator[Mutant]:
+    """Yield every mutant of the classes in `source` that derive from `Node`."""
+    lines = [line.encode() for line in source.splitlines(keepends=True)]  # columns count bytes
+    for method in _methods(ast.parse(source)):
+        for kind, old, new in (edit for one in ast.walk(method) for edit in _edits(one, method)):
+            first, last = old.lineno - 1, (old.end_lineno or old.lineno) - 1
+            edited = lines[first][: old.col_offset], new.encode(), lines[last][old.end_col_offset :]
+            text = [*lines[:first], *edited, b"\n" * (last - first), *lines[last + 1 :]]
+            yield Mutant(kind, old.lineno, b"".join(text).decode())
+
+
+def _methods(module: ast.Module) -> Iterator[ast.FunctionDef]:
+    for cls in module.body:
+        if isinstance(cls, ast.ClassDef) and any("Node" in ast.unparse(one) for one in cls.bases):
+            methods = (one for one in cls.body if isinstance(one, ast.FunctionDef))
+            yield from (one for one in methods if not one.name.startswith(_SPARED))
+
+
+def _edits(
+    node: ast.AST, method: ast.FunctionDef
+) -> Iterator[tuple[str, ast.expr | ast.stmt, str]]:
+    """Yield the kind of each edit of `node`, the code that it replaces, and the new text."""
+    show, is_start = ast.unparse, method.name == "start"
+    match node:
+        case ast.Compare(left=left, ops=[sign], comparators=[right]):
+            for other in _FLIPS.get(type(sign), ()):
+                yield "flipped comparison", node, f"({show(left)}) {other} ({show(right)})"
+        case ast.BoolOp(op=connective, values=values):
+            for dropped in values:
+                rest = ast.BoolOp(connective, [one for one in values if one is not dropped])
+                yield "dropped guard", node, f"({show(rest)})"
+        case ast.If(test=test, body=body):
+            yield "dropped guard", test, str(len(body) > 1 or not isinstance(body[0], ast.Return))
+        case ast.BinOp(op=ast.Add() | ast.Sub() | ast.FloorDiv(), right=ast.Constant(value=int())):
+            yield from (("off by one", node, f"({show(node)} {sign} 1)") for sign in "+-")
+        case ast.Assign() | ast.AugAssign() | ast.Expr() if not is_start:
+            if show(node).startswith("self.") and not show(node).startswith("self.say"):
+                yield "dropped statement", node, "pass"
+        case ast.Call(args=[key, _]) if is_start and show(node.func) == "self.disk.setdefault":
+            yield "not on the disk", node, f"(self.disk.pop({show(key)}, None), {show(node)})[1]"
+        case _:
+            pass

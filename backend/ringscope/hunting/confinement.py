@@ -1,0 +1,148 @@
+"""Keeps the faults of a schedule within the assumptions of its peers."""
+
+from collections.abc import Iterable, Iterator
+
+from ringscope.actions.action import Action
+from ringscope.actions.param_types import LinkSet
+from ringscope.faults.breaches import (
+    breached_by,
+    effect_of,
+    is_steady_delay,
+    lateness,
+    still_delaying,
+)
+from ringscope.faults.fault import Fault, LastingFault, NetworkFault
+from ringscope.faults.network import Clog, Cut
+from ringscope.faults.peers import Churn, Crash, Fail, Join, Leave, Restart, Skew, Slow
+from ringscope.hunting.values import RandBelow
+from ringscope.nodes.assumptions import Assumptions
+from ringscope.scenario import Scenario
+
+#: In place of a fault that is ruled out, up to so many links are clogged for up to so many ticks.
+_CLOGS, _CLOG_TICKS = 4, 20
+
+
+class Confinement:
+    """Admits the faults of one run of `scenario`, in order of time.
+
+    Peers that declare nothing get every fault as it is, and no random number is drawn for them.
+    """
+
+    def __init__(self, scenario: Scenario, randbelow: RandBelow) -> None:
+        self._assumed, self._randbelow = scenario.assumptions, randbelow
+        self._is_free = not self._assumed.declared
+        self._peers, self._ticks = scenario.peers, scenario.ticks
+        self._group = set(range(1, scenario.peers + 1))
+        self._crashed: set[int] = set()
+        self._lasting: list[tuple[Fault, int | None]] = []  # each with its end
+        self._own = [one for one in scenario.timeline if isinstance(one, Fault)]
+
+    def confine(self, actions: Iterable[Action]) -> list[Action]:
+        """Return a whole schedule within the assumptions; `actions` are in order of time."""
+        if self._is_free:
+            return [*actions]
+        planned = sorted(self.with_substitutes(actions), key=lambda one: one.tick)
+        admitted = (self.admit(one) if isinstance(one, Fault) else one for one in planned)
+        return [one for one in admitted if one]
+
+    def with_substitutes(self, actions: Iterable[Action]) -> Iterator[Action]:
+        """Yield `actions`, with clogged links in place of faults of the network that are ruled out.
+
+        A clog loses nothing and keeps the order of its link, but still lets messages on different
+        links overtake each other.  Without it, reliable channels would get hardly any fault.
+        """
+        for action in actions:
+            if self._is_free or not isinstance(action, NetworkFault) or self._weaken(action):
+                yield action
+            elif self._peers > 1:
+                end = min(action.end_tick or self._ticks, self._ticks - 1)
+                for _ in range(1 + self._randbelow(_CLOGS) if action.tick < end else 0):
+                    tick = action.tick + self._randbelow(end - action.tick)
+                    source = 1 + self._randbelow(self._peers)
+                    target = 1 + (source + self._randbelow(self._peers - 1)) % self._peers
+                    until = min(tick + 1 + self._randbelow(_CLOG_TICKS), end)
+                    yield Clog(tick, LinkSet((source,), (target,)), until)
+
+    def admit(self, fault: Fault) -> Fault | None:
+        """Return `fault`, or a weaker one that the assumptions allow now; None: there is none."""
+        if self._is_free:
+            return fault
+        while self._own and self._own[0].tick <= fault.tick:
+            self._record(self._own.pop(0))
+        if isinstance(fault, LastingFault) and not isinstance(fault, Churn):
+            weaker = self._weaken(fault)
+            others = still_delaying(self._lasting, fault.tick)
+            if weaker is None or any(breached_by(weaker, self._assumed, others)):
+                return None
+            fault = weaker
+        elif not self._may_change_peers(fault):
+            return None
+        self._record(fault)
+        return fault
+
+    def _weaken(self, fault: LastingFault) -> LastingFault | None:
+        """Return the fault that is closest to `fault` and, on its own, within the assumptions."""
+        assumed = self._assumed
+        if isinstance(fault, Cut) and not assumed.loss:
+            fault = Clog(fault.tick, fault.links, fault.until)
+        if effect_of(fault).copies and "after" in vars(fault) and not assumed.reordering:
+            fault = fault.replace(after=(0, 0))
+        if isinstance(fault, Skew) and assumed.skew:
+            fault = fault.replace(by=max(-assumed.skew, min(fault.by, assumed.skew)))
+        if assumed.delay and lateness(fault) > assumed.delay:
+            fault = _shortened(fault, assumed.delay, self._ticks)
+        overtakes = is_steady_delay(fault) and not assumed.reordering
+        return None if overtakes or any(breached_by(fault, assumed)) else fault
+
+    def _may_change_peers(self, fault: Fault) -> bool:
+        assumed, size = self._assumed, len(self._group)
+        match fault:
+            case Fail():
+                return len(self._crashed | {fault.peer}) <= assumed.most_crashed(size)
+            case Restart():
+                return assumed.restarts and (assumed.crashes is None or fault.peer in self._crashed)
+            case Crash() | Churn():  # nobody knows beforehand which peers they choose
+                return assumed.crashes is None and (assumed.restarts or isinstance(fault, Crash))
+            case Join() if fault.peer in self._crashed:
+                return assumed.restarts
+            case Join() | Leave():
+                size = len(self._group ^ {fault.peer})
+                has_room = len(self._crashed) <= assumed.most_crashed(size)
+                return has_room and assumed.nearest_size(size) == size
+        return True
+
+    def _record(self, fault: Fault) -> None:
+        match fault:
+            case LastingFault():
+                self._lasting.append((fault, fault.end_tick))
+            case Fail():
+                self._crashed.add(fault.peer)
+            case Restart() | Join():
+                self._crashed.discard(fault.peer)
+                self._group.add(fault.peer)
+            case Leave():
+                self._group.discard(fault.peer)
+            case _:
+                pass
+
+
+def _shortened(fault: LastingFault, most: int, ticks: int) -> LastingFault:
+    """Return a fault like `fault` that holds nothing up for more than `most` ticks."""
+    if isinstance(fault, Slow):
+        return fault.replace(every=most + 1)
+    for name in ("ticks", "by", "after"):
+        if span := vars(fault).get(name):
+            return fault.replace(**{name: (min(span[0], most), most)})
+    return fault.replace(until=min(fault.tick + most, ticks))
+
+
+def ruled_out_by(fault: Fault, assumed: Assumptions) -> str:
+    """Return the assumption that allows no fault of this kind, however weak; empty: none does."""
+    if isinstance(fault, Fail | Crash | Churn | Restart) and assumed.crashes == 0:
+        return "crashes"
+    if isinstance(fault, Churn | Restart) and not assumed.restarts:
+        return "restarts"
+    if isinstance(fault, Crash | Churn) and assumed.crashes is not None:
+        return "crashes"
+    bounds = [name for name in ("delay", "skew") if getattr(assumed, name)]
+    return next(breached_by(fault, assumed.without(bounds)), "")

@@ -1,0 +1,176 @@
+"""`Evidence`: the events of a run, and what they show about its faults and its group."""
+
+from collections import defaultdict
+from collections.abc import Sequence
+from functools import cached_property
+from itertools import takewhile
+from typing import Any, TypeVar
+
+from ringscope.events import (
+    AnyEvent,
+    MembersJoined,
+    MembersRemoved,
+    OperationEnded,
+    OperationStarted,
+    PeerFailed,
+    PeerLeaving,
+    PeerLeft,
+    PeerStarted,
+)
+from ringscope.history.properties.property import DISTURBANCES, Disturbances
+from ringscope.hunting.violation import Violation
+from ringscope.protocol.ring import Ring
+from ringscope.scenario import Scenario
+from ringscope.simulation.play import EventDispatcher, EventObserver
+
+_Observer = TypeVar("_Observer", bound=EventObserver)
+
+
+class Evidence:
+    """The `events` of a whole run of `scenario`."""
+
+    def __init__(self, scenario: Scenario, events: Sequence[AnyEvent]) -> None:
+        self.scenario, self.events = scenario, events
+
+    def show(self, observer: _Observer, until: int | None = None) -> _Observer:
+        """Pass the events up to tick `until` to `observer`, and return it; None: all events."""
+        last = self.scenario.ticks if until is None else until
+        EventDispatcher([observer]).dispatch(takewhile(lambda one: one.tick <= last, self.events))
+        return observer
+
+    @cached_property
+    def disturbances(self) -> Disturbances:
+        """The faults of the whole run."""
+        found = Disturbances(self.scenario)
+        for event in self.events:
+            if type(event) in DISTURBANCES:
+                found.on_disturbance(event)
+        return found
+
+    @cached_property
+    def group(self) -> "Group":
+        """The group at the end of the run."""
+        return self.show(Group(self.scenario))
+
+    def asked_at(self, broken: Violation) -> int:
+        """Return when the oldest operation began that was answered at a violation of its key.
+
+        An answer is only as good as the key was while the client waited for it.
+        """
+        ended = {
+            one.transaction
+            for one in self.events
+            if type(one) is OperationEnded and (one.tick, one.key) == (broken.tick, broken.key)
+        }
+        starts = (one for one in self.events if type(one) is OperationStarted)
+        return next((one.tick for one in starts if one.transaction in ended), broken.tick)
+
+
+class Group:
+    """Follows the group that the first peer founded; a second one beside it excuses nothing.
+
+    members: its running peers that do not leave.
+    is_split: a member has removed a live member, and not all members have listed each other since.
+    has_lowered_quorum: whether a coordinator was content with fewer replies than it may be.
+    """
+
+    def __init__(self, scenario: Scenario) -> None:
+        self._faults = Disturbances(scenario)
+        self.presence = self._faults.presence
+        kinds: list[Any] = [
+            *self.presence.handlers,
+            *DISTURBANCES,
+            MembersJoined,
+            MembersRemoved,
+            OperationStarted,
+        ]
+        self.handlers = dict.fromkeys(kinds, self.on_event)
+        self.members: set[int] = set()
+        self.is_split = self.has_lowered_quorum = False
+        #: The pairs of a peer and a live member that the first has removed, and does not list.
+        self._removed: set[tuple[int, int]] = set()
+        self._lists: dict[int, set[int]] = defaultdict(set)  # by observer
+        self._scenario, self._placement = scenario, scenario.placement
+        self._outsiders: set[int] = set()  # running peers that list no member
+        self._ring: Ring | None = None
+
+    @property
+    def is_gone(self) -> bool:
+        """Whether it has no member, which outsiders cannot know while other peers are away."""
+        return not self.members and len(self.presence.running) < len(self.presence.lives)
+
+    @property
+    def is_deserted(self) -> bool:
+        """Whether a peer is leaving, and no member is left to take its keys."""
+        return not self.members and len(self.presence.running) < len(self.presence.up)
+
+    def replicas(self, key: str) -> Sequence[int]:
+        """Return the replica set of `key` among the members."""
+        if self._ring is None:
+            self._ring = Ring(sorted(self.members), *self._placement)
+        return self._ring.replicas(key) if self.members else ()
+
+    def is_taken_for_dead(self, peer: int) -> bool:
+        """Return whether the split keeps `peer`, a live member, off the list of another one.
+
+        A restart does not end a split.  Say peers 4 and 5 remove peer 1 behind a partition.  If any
+        of the three then restarts on its side, peers 4 and 5 still serve without peer 1.
+        """
+        if not self.is_split or peer not in self.members:
+            return False
+        return any(peer == other for _, other in self._removed) or any(
+            peer not in self._lists[observer] and self._are_parted(observer, peer)
+            for observer in self.members - {peer}
+        )
+
+    def _are_parted(self, one: int, other: int) -> bool:
+        """Return whether a fault has been between two peers since the later one started."""
+        since = max(self.presence.lives[peer].started for peer in (one, other))
+        obstacles = self._faults.obstacles
+        return any(fault.cleared > since and fault.is_between(one, other) for fault in obstacles)
+
+    def _removes_live_member(self, now: int, observer: int, peer: int) -> bool:
+        """Soon after a restart, a removal concerns the life before, unless a fault hid the new."""
+        if observer in self._outsiders or peer not in self.members:
+            return False
+        is_settled = self.presence.lives[peer].started < now - self._scenario.t_cleanup
+        return is_settled or self._are_parted(observer, peer)
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Record `event`."""
+        if type(event) in DISTURBANCES:
+            self._faults.on_disturbance(event)
+        else:
+            self.presence.on_event(event)
+        members, outsiders, scenario = self.members, self._outsiders, self._scenario
+        match event:
+            case PeerStarted():
+                (members if event.starts_group and not members else outsiders).add(event.peer)
+                self._ring = None
+            case PeerLeaving(peer=peer) | PeerLeft(peer=peer) | PeerFailed(peer=peer):
+                members.discard(peer)
+                outsiders.discard(peer)
+                self._removed = {pair for pair in self._removed if peer not in pair}
+                self._lists.pop(peer, None)
+                self._ring = None
+            case MembersJoined():
+                for observer, peer in zip(event.observers, event.members, strict=True):
+                    self._lists[observer].add(peer)
+                    self._removed.discard((observer, peer))
+                    if observer in outsiders and (peer in members or not members):
+                        outsiders.remove(observer)
+                        members.add(observer)
+                        self._ring = None
+            case MembersRemoved():
+                for observer, peer in zip(event.observers, event.members, strict=True):
+                    self._lists[observer].discard(peer)
+                    if self._removes_live_member(event.tick, observer, peer):
+                        self._removed.add((observer, peer))
+            case OperationStarted():
+                quorums = scenario.read_quorum, scenario.write_quorum, len(self.presence.roster)
+                self.has_lowered_quorum |= event.quorum < min(quorums)
+            case _:
+                pass
+        self.is_split = bool(self._removed) or (
+            self.is_split and any(members - self._lists[peer] - {peer} for peer in members)
+        )

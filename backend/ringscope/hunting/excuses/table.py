@@ -1,0 +1,259 @@
+"""The table of excuses.  The `SearchProfile` of each kind of peer names those that count for it."""
+
+from collections.abc import Callable, Collection
+from functools import lru_cache, partial
+from typing import NamedTuple, TypeAlias
+
+from msgspec.structs import replace
+
+from ringscope.events import MembersRemoved
+from ringscope.faults.fault import SpeedFault
+from ringscope.faults.peers import Churn, Skew
+from ringscope.history.incidents import Incident
+from ringscope.history.properties import PROPERTIES
+from ringscope.history.properties.obstacles import Obstacle
+from ringscope.history.properties.property import LivenessProperty
+from ringscope.history.properties.store import describe_quorum_gap
+from ringscope.hunting.excuses import key_risks
+from ringscope.hunting.excuses.course import CourseLimits
+from ringscope.hunting.excuses.evidence import Evidence
+from ringscope.hunting.excuses.replica_risks import QuorumsMissed, Turnover
+from ringscope.hunting.excuses.silences import Silences
+from ringscope.hunting.violation import Violation
+
+#: Properties that the store guarantees for its operations.
+STORE_PROPERTIES = ("consistency", "durability")
+#: Properties that recover in time after the faults are over.
+RECOVERING_PROPERTIES = tuple(one.name for one in PROPERTIES if issubclass(one, LivenessProperty))
+
+#: Returns the tick from which a reason has held for a violation; None: it does not hold for it.
+Since: TypeAlias = Callable[[Evidence, Violation], int | None]
+
+
+class Excuse(NamedTuple):
+    """A reason for which no protocol of some kind can be blamed for violating `properties`.
+
+    reason: a clause for the summary of a search.
+    sentence: says it in a finding; `{key}` and `{since}` stand for its key and its first tick.
+    is_of_key: it belongs to the key of the violation, so other keys still have to be right.
+    """
+
+    name: str
+    properties: Collection[str]
+    reason: str
+    sentence: str
+    since: Since
+    is_of_key: bool = False
+
+
+# --- keys -----------------------------------------------------------------------------------------
+
+
+def _risk(kind: type[key_risks.KeyRisk], run: Evidence, broken: Violation) -> int | None:
+    risk = run.show(kind(run.scenario, broken.key), broken.tick)
+    return risk.since_for(run.asked_at(broken))
+
+
+def _lost_replicas(run: Evidence, broken: Violation) -> int | None:
+    # Durability counts the copies of running peers, so no disk can keep it.
+    kind = key_risks.GivenUp if broken.property == "consistency" else key_risks.Vanished
+    return _risk(kind, run, broken)
+
+
+def _lost_holders(
+    kind: type[key_risks.HoldersCrashed], run: Evidence, broken: Violation
+) -> int | None:
+    risk = run.show(kind(run.scenario, broken.key), broken.tick)
+    has_disk = run.scenario.capabilities.relies_on_disk and broken.property == "consistency"
+    return None if has_disk and not risk.has_lost_disk else risk.since_for(run.asked_at(broken))
+
+
+def _quorum_gap(run: Evidence, broken: Violation) -> int | None:
+    return _risk(QuorumsMissed, run, broken) if describe_quorum_gap(run.scenario) else None
+
+
+# --- member lists ---------------------------------------------------------------------------------
+
+
+def _obstacle_of(incident: Incident, run: Evidence) -> Obstacle | None:
+    """Return how a fault has stopped or delayed messages; None if it has done neither."""
+    return next((one for one in run.disturbances.obstacles if one.incident is incident), None)
+
+
+def _hinders(incident: Incident, run: Evidence, broken: Violation) -> bool:
+    """Return whether a fault is in the way of the peers that a violation is about."""
+    if isinstance(fault := incident.fault, Churn | Skew):
+        return True
+    if (obstacle := _obstacle_of(incident, run)) is None:
+        return False
+    # Two lists differ because of a third peer, which the verdict does not name.
+    subjects = {*broken.peers} if broken.kind != "different-lists" else set()
+    if broken.key is not None:
+        held = run.show(key_risks.Vanished(run.scenario, broken.key)).copies.held
+        subjects = {*held, *run.group.replicas(broken.key)}
+    if not subjects:
+        return True
+    if isinstance(fault, SpeedFault):
+        return fault.peer in subjects or broken.kind == "outsider"  # it may be the introducer
+    others = run.group.presence.up
+    return any(obstacle.is_between(one, other) for one in subjects for other in others)
+
+
+def _active_fault(run: Evidence, broken: Violation) -> int | None:
+    active = run.disturbances.faults_in_force(run.scenario.ticks, run.scenario.ticks)
+    return next((one.began for one in active if _hinders(one, run, broken)), None)
+
+
+def _no_member(run: Evidence, broken: Violation) -> int | None:
+    is_gone = run.group.is_gone and run.scenario.membership != "NODE"
+    return run.group.presence.changed if is_gone else None
+
+
+_silences = lru_cache(maxsize=1)(Silences)  # a run may have thousands of removals
+
+
+def _removal(
+    reason: Callable[[Silences, int, int, int], int | None], run: Evidence, broken: Violation
+) -> int | None:
+    observer, member = broken.peers
+    return reason(_silences(run), observer, member, broken.tick)
+
+
+# --- the course's assignment ----------------------------------------------------------------------
+
+
+def _limits(run: Evidence, broken: Violation) -> CourseLimits:
+    """Return the limits up to a timeout, or else up to the end, when lists and copies count."""
+    until = broken.tick if broken.property == "progress" else None
+    return run.show(CourseLimits(run.scenario), until)
+
+
+def _left_or_returned(run: Evidence, broken: Violation) -> int | None:
+    if broken.property == "progress":
+        return _risk(Turnover, run, broken)
+    turnover = run.show(Turnover(run.scenario, broken.key))
+    if broken.property == "replicas":
+        return turnover.since
+    # Lists have to follow a peer that leaves or returns, unless it was removed while it ran.
+    peers = _limits(run, broken).taken_for_dead
+    if broken.kind in ("unlisted", "still-listed"):
+        peers &= {*broken.peers}
+    return min((tick for peer, tick in turnover.moved.items() if peer in peers), default=None)
+
+
+def _removed_for_good(run: Evidence, broken: Violation) -> int | None:
+    named = {*broken.peers} if broken.kind in ("unlisted", "still-listed") else None
+    removed = _limits(run, broken).removed.items()
+    return min((tick for pair, tick in removed if named is None or named & {*pair}), default=None)
+
+
+def _replicas_disagree(run: Evidence, broken: Violation) -> int | None:
+    limits = _limits(run, broken)
+    ticks = limits.missed_write(broken.key), limits.disturbed_operation(broken.transaction)
+    return min((tick for tick in ticks if tick is not None), default=None)
+
+
+EXCUSES = {excuse.name: excuse for excuse in (
+    Excuse(
+        "split", STORE_PROPERTIES, "live peers had removed each other",
+        "Live peers had removed each other since tick {since}.",
+        partial(_risk, key_risks.Split), is_of_key=True,
+    ),
+    Excuse(
+        "lost-replicas", STORE_PROPERTIES, "all replicas that had the key had crashed",
+        "All replicas that had {key} had crashed by tick {since}.",
+        _lost_replicas, is_of_key=True,
+    ),
+    Excuse(
+        "all-leaving", STORE_PROPERTIES, "the last members had left",
+        "The last members were leaving at tick {since}.",
+        partial(_risk, key_risks.Deserted), is_of_key=True,
+    ),
+    Excuse(
+        "quorum-gap", ["consistency"], "quorums that do not overlap had met different copies",
+        "The quorums do not overlap, and the replicas of {key} could differ from tick {since} on.",
+        _quorum_gap, is_of_key=True,
+    ),
+    Excuse(
+        "lost-newest", STORE_PROPERTIES, "all peers that had the newest copy had crashed",
+        "All peers that had {key} had crashed by tick {since}.",
+        partial(_lost_holders, key_risks.NewestCrashed), is_of_key=True,
+    ),
+    Excuse(
+        "lost-holders", STORE_PROPERTIES, "all peers that had the key had crashed",
+        "All peers that had {key} had crashed by tick {since}.",
+        partial(_lost_holders, key_risks.HoldersCrashed), is_of_key=True,
+    ),
+    Excuse(
+        "active-fault", RECOVERING_PROPERTIES, "a fault was in the way to the end",
+        "A fault was in the way from tick {since} to the end.",
+        _active_fault, is_of_key=True,
+    ),
+    Excuse(
+        "no-member", RECOVERING_PROPERTIES, "no member was left",
+        "No member was left, and not all peers came back.",
+        _no_member,
+    ),
+    Excuse(
+        "silence", ["accuracy"], "a fault had silenced a live peer",
+        "No peer can tell a silent one from one that has crashed.",
+        partial(_removal, Silences.by_fault),
+    ),
+    Excuse(
+        "not-promised", ["accuracy"], "heartbeats may have been late by chance",
+        "Heartbeats may have been late by chance from tick {since} on.",
+        partial(_removal, Silences.by_chance),
+    ),
+    Excuse(
+        "missed-write", ["replicas"], "a replica had missed a write",
+        "The assignment does not ask to repair a write that a replica has missed.",
+        lambda run, broken: _limits(run, broken).missed_write(broken.key), is_of_key=True,
+    ),
+    Excuse(
+        "replicas-disagree", ["progress"], "the replicas of an operation disagreed",
+        "The assignment lets an operation fail if its replicas disagree.",
+        _replicas_disagree,
+    ),
+    Excuse(
+        "removed-for-good", [*RECOVERING_PROPERTIES, "progress"],
+        "a fault had made peers remove a live one",
+        "The assignment does not ask to take back a live peer that was removed.",
+        _removed_for_good,
+    ),
+    Excuse(
+        "left-or-returned", [*RECOVERING_PROPERTIES, "progress"], "a peer had left or come back",
+        "The assignment does not ask to cope with a peer that leaves or comes back.",
+        _left_or_returned, is_of_key=True,
+    ),
+)}  # fmt: skip
+
+
+def with_excuse(broken: Violation, run: Evidence, names: Collection[str]) -> Violation:
+    """Return `broken` with the first of the excuses `names` that applies to it, if any."""
+    for excuse in (EXCUSES[name] for name in names):
+        since = excuse.since(run, broken) if broken.property in excuse.properties else None
+        if since is not None:
+            key = f"key {broken.key}" if broken.key else "the data"
+            sentence = excuse.sentence.format(key=key, since=since)
+            return replace(broken, excuse=sentence, excuse_name=excuse.name)
+    return broken
+
+
+def unexcused_removals(
+    event: MembersRemoved, run: Evidence, names: Collection[str]
+) -> MembersRemoved:
+    """Return `event` without the removals that one of the excuses `names` would cover."""
+    excuses = [EXCUSES[name] for name in names if "accuracy" in EXCUSES[name].properties]
+    removals = (
+        Violation("accuracy", event.tick, "", peers=(int(observer), int(member)))
+        for observer, member in zip(event.observers, event.members, strict=True)
+    )
+    left = [one.peers for one in removals if all(e.since(run, one) is None for e in excuses)]
+    return MembersRemoved(event.tick, [pair[0] for pair in left], [pair[1] for pair in left])
+
+
+#: The properties apply this excuse themselves: they stay open in a run outside the assumptions.
+OUTSIDE = "outside"
+#: By name of an excuse, its clause in the summary of a search.
+REASONS = {name: one.reason for name, one in EXCUSES.items()}
+REASONS[OUTSIDE] = "the scenario's own lines had left the assumptions of the node"

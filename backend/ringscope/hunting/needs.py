@@ -1,0 +1,117 @@
+"""What a finding needs, in the terms of assumptions: that leads an author to declare them."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Any, NamedTuple
+
+from ringscope.events import AnyEvent, MessagesSent
+from ringscope.faults.breaches import effect_of, lateness
+from ringscope.faults.fault import Fault
+from ringscope.faults.peers import Skew
+from ringscope.history.breaches import BreachTracker
+from ringscope.nodes.assumptions import ASSUMPTION_NAMES, Assumptions
+from ringscope.phrasing import join_words, pluralize
+from ringscope.scenario import Scenario
+from ringscope.simulation.inputs import RunInputs
+
+
+class Need(NamedTuple):
+    """Something that happens in a finding.
+
+    name, value: an assumption that rules it out; noun: what it is, as in "a lost message".
+    is_dropped: the node declares an assumption against it, which the scenario has dropped.
+    """
+
+    name: str
+    value: Any
+    noun: str
+    is_dropped: bool
+
+
+def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
+    """Return what happens in a run, as far as its node has not declared that it copes with it.
+
+    In a shrunk run all of it is needed for the violation in `tick`.
+    """
+    size, declared = scenario.peers, scenario.capabilities.assumptions
+    perfect = Assumptions(
+        loss=False, duplication=False, delay=0, crashes=0, restarts=False, skew=0, peers=size
+    )
+    happened, breached, order = (
+        BreachTracker(perfect, size),
+        BreachTracker(declared, size),
+        _Order(),
+    )
+    RunInputs.of(scenario, seed).play([happened, breached, order], trace=True)
+    faults = [one for one in scenario.timeline if isinstance(one, Fault)]
+    names = {*happened.breaches}
+    if order.is_changed or any(effect_of(one).overtaken for one in faults):
+        names.add("reordering")
+    late = max((min(lateness(one), max(1, tick - one.tick)) for one in faults), default=0)
+    skew = max((abs(one.by) for one in faults if isinstance(one, Skew)), default=0)
+    down = happened.most_crashed
+    known: dict[str, tuple[Any, str]] = {
+        "loss": (False, "a lost message"),
+        "duplication": (False, "a message that arrives twice"),
+        "reordering": (False, "a message that overtakes another on its link"),
+        "delay": (
+            int(late) - 1,
+            f"a message or peer that is up to {pluralize(int(late), 'tick')} late",
+        ),
+        "crashes": (down - 1, "a crash" if down == 1 else f"{down} peers that are down together"),
+        "restarts": (False, "a restart"),
+        "skew": (skew - 1, f"a clock that is wrong by {pluralize(skew, 'tick')}"),
+        "peers": (
+            size,
+            "a group that changes its size" if "peers" in names else f"a group of {size}",
+        ),
+    }
+    if "reordering" in names or all(effect_of(one).copies for one in faults if lateness(one)):
+        names.discard("delay")  # the point of such a delay is the overtaking, or the second copy
+    names = (names - {*declared.declared}) | {*breached.breaches}
+    return [
+        Need(name, *known[name], name in breached.breaches)
+        for name in ASSUMPTION_NAMES
+        if name in names
+    ]
+
+
+def describe_needs(scenario: Scenario, needs: list[Need]) -> Iterator[str]:
+    """Yield what a finding needs, and the declaration that would rule it out."""
+    name, declared = scenario.capabilities.name, scenario.capabilities.assumptions
+    if dropped := [one for one in needs if one.is_dropped]:
+        assumed = join_words([declared.describe(one.name) for one in dropped])
+        yield (
+            f"It needs {join_words([one.noun for one in dropped])}. So it shows no bug of "
+            f"{name}, which assumes that {assumed}; this search has dropped that."
+        )
+    elif needs:
+        lines = "this line" if len(needs) == 1 else "one of these lines"
+        yield (
+            f"It needs {join_words([one.noun for one in needs])}. If {name} is not meant to cope "
+            f"with that, write {lines} in its class:"
+        )
+        for one in needs:
+            yield f"assumes = {replace(declared, **{one.name: one.value})!r}"
+
+
+class _Order:
+    """Finds out whether a message has overtaken another one on its link."""
+
+    def __init__(self) -> None:
+        self.handlers = {MessagesSent: self.on_event}
+        self.is_changed = False
+        self._last: dict[tuple[int, int], int] = {}  # by link, the latest arrival so far
+
+    def on_event(self, event: AnyEvent) -> None:
+        if isinstance(event, MessagesSent) and event.layer == "store":
+            # A copy that a fault has added is no overtaking, however late it comes.
+            originals = len(event.sources) - len(event.copies)
+            arrivals = event.arrivals[:originals]
+            for source, target, arrival in zip(
+                event.sources, event.targets, arrivals, strict=False
+            ):
+                if arrival > 0:  # else it is lost, or waits in order on a clogged link
+                    last = self._last.get((source, target), 0)
+                    self.is_changed |= arrival < last
+                    self._last[source, target] = max(arrival, last)
