@@ -150,8 +150,10 @@ def judge_operation(
         if (other := others.get(name)) is None:
             return False
         if kind == "wrong":
+            if not other.is_answered:  # no wrong answer either; but a restart is no fault
+                return bool(other.outcome) and not all(re.search("RESTART|JOIN", n) for n in lines)
             wrong = is_wrong(other, others.values())
-            return other.is_answered and (others != results if wrong is None else not wrong)
+            return others != results if wrong is None else not wrong
         return {
             "lost": other.outcome != "lost",
             "timeout": other.is_answered,
@@ -165,23 +167,25 @@ def judge_operation(
     if kind in ("wrong", "timeout", "lost") or root_lines(told):
         faults = (one for one in parse_scenario(text, "test").timeline if isinstance(one, Fault))
         others = {str(one) for one in faults if one.tick <= result.ended} - lines
-        left_out = (line for line in sorted(others) if f"without {line}" not in told.answer)
-        if "or without any of" not in told.answer:  # which does not name them all
+        left_out = (line for line in sorted(others) if f"without {line}" not in repr(told))
+        if "or without any of" not in repr(told):  # which does not name them all
             yield Judgement(
                 "complete", not any(ends_better(frozenset([n])) for n in left_out), told
             )
-    if longer := re.search(r"(OPERATION_TIMEOUT: \d+) rather .* after (\d+) ticks", told.answer):
+    if longer := re.search(r"(OPERATION_TIMEOUT: \d+) rather .* after (\d+) ticks", repr(told)):
         other = results_without(f"{longer[1]}\n{text}")[name]
         yield Judgement("time", other.ended - other.started == int(longer[2]), told)
     if not lines:
         return
     is_true = are_causes(lines, ends_better)
-    if is_true and (claim := re.search(r"it would have (.*?)[.,]", told.answer)):
+    if is_true and (claim := re.search(r" it would have (.*?)[.,]", told.answer)):
         other = results_without(text, lines)[name]
-        done = {"success": "succeeded", "failure": "failed", "timeout": "timed out"}[other.outcome]
+        done = {"success": "succeeded", "failure": "failed", "timeout": "timed out"}.get(
+            other.outcome, "been lost"
+        )
         is_true = claim[1] in (
             f"{done} at tick {other.ended}",
-            f"read '{other.value}' at tick {other.ended}",
+            f"got '{other.value}' at tick {other.ended}",
             f"taken {other.ended - other.started} ticks",
         )
     yield Judgement(kind, is_true, told)

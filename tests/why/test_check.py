@@ -1,11 +1,22 @@
 """Why a check failed: the explanation names the actions without which it passes."""
 
-import pytest
+import re
+from collections import Counter
 
+import pytest
+from tests.why.random_questions import false_facts, played
+
+from ringscope.grader import causes_of_check
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import QueryError
 from ringscope.why.check import explain_check
+from ringscope.why.facts.clients import NoCopySent
+from ringscope.why.facts.code import PeerWaits
+from ringscope.why.facts.incidents import PeersChanged
+from ringscope.why.facts.membership import LastHeartbeat, LastNews, MemberDetected
+from ringscope.why.facts.verdicts import CheckOutgrown, DefectFound
 from ringscope.why.incident import WhyIncident
+from ringscope.why.operation import WhyOperation
 
 READ = "MAX_NNB: 10\nCRUD_TEST: READ\nTICKS: 320\n"
 #: With seed 425, peers 5, 8 and 10 are the replicas of the key that is read at tick 150.
@@ -24,12 +35,50 @@ def roots(explanation):
 def test_it_names_the_clicks_that_cost_the_points_and_no_others():
     found = explained("read.1", [*TWO_REPLICAS, "AT 155 CREATE tea green", "AT 160 FAIL 7"])
     assert roots(found) == [
-        "Peer 8 crashed at tick 140 (AT 140 FAIL 8).",
-        "Peer 10 crashed at tick 144 (AT 144 FAIL 10).",
+        "You crashed peer 8 at tick 140 (AT 140 FAIL 8).",
+        "You crashed peer 10 at tick 144 (AT 144 FAIL 10).",
     ]
-    assert "Without these it would have passed. It lost 3 points: expected 3 or 4" in found.answer
-    assert "The read of banut timed out." in [step.text for step in found.steps]
+    behind, otherwise = found.facts
+    assert (behind.asked, behind.detail.replied, behind.detail.quorum) == ("read banut", (5,), 2)
+    assert otherwise.lines == found.without == TWO_REPLICAS
+    assert "got no reply from peers 8 and 10: they were down" in repr(found)
+    assert (found.tick, found.key, found.steps[-1].fact.lost) == (160, "banut", 3)
     assert [step.tick for step in found.steps] == sorted(step.tick for step in found.steps)
+    assert found.steps[-1].tick == found.tick
+    assert found.steps[-1].text == "The check needs this read to succeed. That cost 3 points."
+
+
+def test_a_click_is_told_as_what_the_reader_did_and_a_line_of_the_scenario_as_a_line():
+    click = "AT 140 FAIL REPLICAS 2 banut"
+    found = explained("read.1", [click])
+    assert roots(found)[0].startswith("You crashed peers 5 and 10, two replicas of banut, at")
+    assert "Had you not crashed 2 of the replicas of banut at tick 140, the check" in found.answer
+    both = RunInputs("read", READ + TWO_REPLICAS[0], 425, TWO_REPLICAS[1:])
+    mixed = WhyOperation(101).answer(both.rerun())
+    assert "Without AT 140 FAIL 8, and had you not crashed peer 10 at tick 144, it" in mixed.answer
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("planted", "check", "mechanism"),
+    [
+        (1, "read.3.2", NoCopySent),
+        (2, "read.2", PeerWaits),
+        (3, "single.completeness", LastNews),
+        (4, "single.accuracy", MemberDetected),
+    ],
+)
+def test_a_python_node_is_led_from_its_check_to_the_mechanism_and_the_defect(
+    planted, check, mechanism
+):
+    run = played("graded", planted)
+    found = explain_check(run.inputs, check, run.scenario.ticks, advise=causes_of_check)
+    assert isinstance(found.facts[1], DefectFound)
+    assert any(isinstance(step.fact, mechanism) for step in found.steps)
+    assert not [*false_facts(found, run, Counter())]
+    if found.key:
+        assert any(isinstance(step.fact, PeersChanged) for step in found.steps)
+        assert {*re.findall(r"key='(\w+)'", repr(found))} == {found.key}
 
 
 def test_lines_of_the_scenario_are_causes_too():
@@ -69,9 +118,23 @@ def test_an_unknown_check_is_refused_with_the_known_ones():
 def test_a_crash_or_the_end_of_a_fault_leads_to_its_line():
     inputs = RunInputs("read", READ + "AT 20 DROP 0.1 UNTIL 30\n", 425)
     rerun = inputs.rerun()
-    assert (
-        "Peers 2 and 10 crashed at tick 225 (AT 225 FAIL" in WhyIncident(225).answer(rerun).answer
+    assert "Peers 2 and 10, two replicas of banut, crashed at" in repr(
+        WhyIncident(225).answer(rerun)
     )
-    assert WhyIncident(30).answer(rerun).answer.endswith("UNTIL 30); that ended at tick 30.")
+    assert WhyIncident(30).answer(rerun).steps[0].text.endswith("UNTIL 30); that ended at tick 30.")
     with pytest.raises(QueryError, match="in tick 31"):
         WhyIncident(31).answer(rerun)
+
+
+def test_a_second_crash_that_all_notice_has_outgrown_the_test():
+    text = "MAX_NNB: 10\nSINGLE_FAILURE: 1\nTICKS: 200\n"
+    outgrown, otherwise = explained("single.accuracy", ["AT 140 FAIL 3"], text, 200).facts[:2]
+    assert isinstance(outgrown, CheckOutgrown)
+    assert otherwise.lines == ("AT 140 FAIL 3",)
+
+
+def test_a_live_peer_that_is_removed_is_a_mistake_and_leads_to_its_heartbeats():
+    text = "MAX_NNB: 10\nSINGLE_FAILURE: 1\nTICKS: 200\n"
+    found = explained("single.accuracy", ["AT 140 PAUSE 3 UNTIL 180"], text, 200)
+    assert not any(isinstance(one, CheckOutgrown) for one in found.facts)
+    assert any(isinstance(step.fact, LastHeartbeat) for step in found.steps)

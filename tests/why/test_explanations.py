@@ -18,6 +18,7 @@ from ringscope.events import (
     PeerFailed,
 )
 from ringscope.history.message_tracker import traced_message
+from ringscope.simulation.inputs import RunInputs
 from ringscope.why.detection import DetectionVerb, WhyDetection
 from ringscope.why.explanation import Explanation
 from ringscope.why.message import WhyMessage
@@ -95,10 +96,10 @@ def test_every_operation_can_be_explained(text: str, seed: int) -> None:
                 and event.kind != "read"
                 and "wrong" not in explanation.question
             ):
-                assert "nothing was written" in explanation.answer
-            if re.search("nothing was written|no peer had stored it", explanation.answer):
+                assert "Nothing was written." in explanation.notes
+            if re.search(r"Nothing was written|No peer had stored it\.", repr(explanation)):
                 assert not wrote, text
-            if re.search("stored it, (so it may|but no peer)", explanation.answer):
+            if re.search("stored it, (so it may|but no peer)", repr(explanation)):
                 assert wrote, text
             if (
                 end.outcome == "timeout"
@@ -120,3 +121,19 @@ def test_every_message_can_be_explained(text: str, seed: int, place: float) -> N
         for number in range(len(event.kinds))
     ]
     check(WhyMessage(messages[int(place * len(messages))]).answer(rerun), events, text)
+
+
+def test_spans_have_the_events_of_single_ticks_also_without_a_fault():
+    text = "MAX_NNB: 5\nTICKS: 120\nAT 20 CREATE k v\nAT 40 DROP 0.3 UNTIL 70\nAT 61 FAIL 2\n"
+    inputs = RunInputs("spans", text, 1)
+    rerun, crash = inputs.rerun(), inputs.scenario.timeline[-1:]
+
+    def events(ticks):
+        return [repr(event) for tick in ticks for event in tick.events]
+
+    assert len([*rerun.spans()]) < 60
+    assert events(rerun.spans()) == events(inputs.rerun().ticks())
+    later = events(rerun.spans_without(crash, 120, 120))
+    every = events(inputs.rerun().ticks_without(crash, 0))
+    assert len(later) < len(every)  # it began at a checkpoint
+    assert later == every[-len(later) :]

@@ -11,7 +11,7 @@ from ringscope.runs.saved import save_run
 from ringscope.simulation.inputs import RunInputs
 from ringscope.teaching.story.build import build_story
 from ringscope.testcases import NODES_DIR
-from ringscope.why.handler_calls import HandlerTracker
+from ringscope.why.nodes.handler_calls import HandlerTracker
 from ringscope.why.queries import WhyDetection, WhyMessage, WhyOperation
 
 
@@ -93,23 +93,24 @@ def test_a_success_says_who_answered_and_how_it_came_to_that(node):
 def test_only_the_fault_that_mattered_is_a_root(node):
     why = WhyOperation(1).answer(played(node, "AT 5 FAIL 3\nAT 5 CUT FROM 2 TO 1"))
     assert roots(why) == ["AT 5 CUT FROM 2 TO 1"]
-    assert "from peer 2 to peer 1 (written) was cut off" in why.answer
-    assert why.answer.endswith("Without this it would have succeeded at tick 12.")
+    assert "from peer 2 to peer 1 (written) was cut off" in repr(why)
+    assert why.answer.endswith("Without AT 5 CUT FROM 2 TO 1 it would have succeeded at tick 12.")
 
 
 @pytest.mark.parametrize("via", [1, 2])
 def test_an_exception_is_named_and_no_fault_is_blamed(via):
     why = WhyOperation(2).answer(played(Backup, f"AT 5 FAIL 3\nAT 20 UPDATE tea poison VIA {via}"))
-    assert why.answer.count("Peer 2 crashed at tick 21 in on_write") == 1
-    assert "ValueError: cannot stand it" in why.answer
+    assert repr(why).count("Peer 2 crashed at tick 21 in on_write") == 1
+    assert "ValueError: cannot stand it" in repr(why)
     assert roots(why) == []
 
 
 def test_a_wrong_answer_shows_the_write_that_was_missed():
     why = WhyOperation(3).answer(played(Backup, STALE))
     assert "wrong answer" in why.question
-    assert "1 message of operation 2 from peer 1 to peer 3 (write) was cut off" in why.answer
-    assert "peers 1 and 2 had 'new' and peer 3 had 'old'" in why.answer
+    assert "1 message of operation 2 from peer 1 to peer 3 (write) was cut off" in repr(why)
+    assert "stored 'new' for key tea" in repr(why)
+    assert "Peer 3 answered “read tea” with 'old' at tick 30" in why.answer
     assert roots(why) == ["AT 20 CUT FROM 1 TO 3"]
 
 
@@ -170,5 +171,5 @@ def test_a_saved_run_is_not_computed_again_for_each_operation():
     scenario = rs.load(Backup, reads + STALE)
     inputs, ticks = RunInputs("backup", scenario.text, 1, rules=scenario.rules), []
     saved = save_run(inputs, run_info(inputs, "id", 60, "finished"), lambda: ticks.append(1))
-    assert len(saved.why) == 23
+    assert len(saved.why) == 24
     assert len(ticks) < 12 * 60

@@ -10,6 +10,7 @@ from tests.history.runs import run_of
 from ringscope.history.message_tracker import MessageQuery
 from ringscope.protocol.store.messages import StoreMessage
 from ringscope.simulation.rerun import QueryError, Rerun
+from ringscope.why.explanation import Explanation
 from ringscope.why.message import WhyMessage
 
 SIX = "MAX_NNB: 6\nTICKS: 90\nSTARTS_PER_TICK: 6\nAT 30 CREATE tea hot VIA 1\n"
@@ -20,19 +21,24 @@ def ids(rerun: Rerun, **query: object) -> list[str]:
     return list(query_.answer(rerun).ids)
 
 
+def told(explanation: Explanation) -> str:
+    """The answer, and the further effects that follow the steps of its sending and arrival."""
+    return " ".join([explanation.answer, *(step.text for step in explanation.steps[2:])])
+
+
 def test_gossip_carries_newer_heartbeats() -> None:
     rerun = run_of(SIX)
     [first, *_] = ids(rerun, first=40, until=41, kind="gossip", source=2)
     explanation = WhyMessage(first).answer(rerun)
     assert "gossip with the heartbeats of 6 members" in explanation.answer
-    assert "got newer heartbeats of" in explanation.steps[-1].text
+    assert "got newer heartbeats of" in explanation.answer
     assert explanation.steps[0].messages[0].id == first
 
 
 def test_the_two_rounds_of_a_write_are_followed_message_by_message() -> None:
     rerun = run_of(SIX)
     query, reply, write, confirmation = (
-        WhyMessage(ids(rerun, **wanted)[0]).answer(rerun).answer
+        told(WhyMessage(ids(rerun, **wanted)[0]).answer(rerun))
         for wanted in (
             {"kind": "create"},
             {"first": 31, "kind": "reply"},
@@ -50,7 +56,7 @@ def test_the_two_rounds_of_a_write_are_followed_message_by_message() -> None:
     )
     assert write == (
         "Peer 1 sent peer 4 the new copy of key tea (hot), in the write round of operation 1. "
-        "Peer 4 stored hot for key tea. Peer 4 confirmed the copy."
+        "Peer 4 stored 'hot' for key tea. Peer 4 confirmed the copy."
     )
     assert confirmation == (
         "Peer 2 sent peer 1 its reply to operation 1 on key tea: hot. Operation 1 ended in success."

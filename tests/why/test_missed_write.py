@@ -10,12 +10,15 @@ def test_a_stale_read_is_followed_back_to_the_fault() -> None:
     told = WhyOperation(3).answer(run_of(f"{STALE_READ}AT 5 SKEW 4 BY 2\n"))
     assert told.question == "Why did operation 3 (read coffee through peer 3) get a wrong answer?"
     assert told.answer.startswith(
-        "The client got 'old'. That is wrong: 'new' had been confirmed at tick 26. "
-        "Operation 2 wrote 'new' to peers 3 and 4. "
-        "Peer 2 missed 'new': for peer 3 the key belonged to peers 1, 3 and 4. "
-        "Peer 1 missed 'new': the message was cut off (AT 22 CUT FROM 3 TO 1 UNTIL 25). "
-        "Peer 2 copied 'old' from peer 1 at tick 26."
+        "Peer 3 answered “read coffee” with 'old' at tick 29, which is wrong: 'new' had been "
+        "confirmed at tick 26. Without "
     )
+    assert {step.text for step in told.steps} >= {
+        "Operation 2 wrote 'new' to peers 3 and 4.",
+        "Peer 2 missed 'new': for peer 3 the key belonged to peers 1, 3 and 4.",
+        "Peer 1 missed 'new': the message was cut off (AT 22 CUT FROM 3 TO 1 UNTIL 25).",
+        "Peer 2 copied 'old' from peer 1 at tick 26.",
+    }
     assert root_lines(told) == {"AT 16 LEAVE 2", "AT 22 CUT FROM 3 TO 1 UNTIL 25", "AT 22 JOIN 2"}
     [[transfer]] = [step.messages for step in told.steps if "copied" in step.text]
     assert (transfer.source, transfer.target) == (1, 2)
@@ -33,10 +36,10 @@ def test_every_wrong_answer_is_called_so_and_no_other() -> None:
 def test_quorums_that_need_not_meet_are_named() -> None:
     text = "MAX_NNB: 3\nTICKS: 60\nREAD_QUORUM: 1\nAT 20 CREATE tea hot\nAT 30 PARTITION 3\n"
     rerun = run_of(f"{text}AT 30 UPDATE tea cold VIA 1\nAT 36 READ tea VIA 3\n")
-    assert "Quorums of 2 and 1 need not share a replica." in WhyOperation(3).answer(rerun).answer
+    assert "Quorums of 2 and 1 need not share a replica." in repr(WhyOperation(3).answer(rerun))
 
 
 def test_a_store_that_does_not_ask_its_replicas_is_found_out() -> None:
     text = "MAX_NNB: 3\nTICKS: 60\nSTORE: CASE-1\nAT 20 CREATE tea hot\nAT 30 DELETE tea\n"
-    answer = WhyOperation(3).answer(run_of(f"{text}AT 40 UPDATE tea cold VIA 1\n")).answer
-    assert answer.endswith("Peer 1 decided with 0 of the 2 replies that it needed.")
+    told = WhyOperation(3).answer(run_of(f"{text}AT 40 UPDATE tea cold VIA 1\n"))
+    assert "Peer 1 decided with 0 of the 2 replies that it needed." in repr(told)

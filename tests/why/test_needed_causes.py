@@ -1,5 +1,6 @@
 """An explanation names every cause that is needed, and blames no old crash alone."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -8,8 +9,8 @@ from tests.why.judge import root_lines
 from tests.why.test_roots import crash
 
 import ringscope as rs
-from ringscope.nodes.code import from_source
-from ringscope.nodes.files import find_node
+from ringscope.nodes.loading.code import from_source
+from ringscope.nodes.loading.files import find_node
 from ringscope.scenario.with_node import parse_with_node
 from ringscope.simulation.inputs import RunInputs
 from ringscope.teaching.story.build import build_story
@@ -48,7 +49,7 @@ def test_a_cut_that_still_blocks_a_hand_over_is_named():
     rerun = case("why-omits-cut")
     told = WhyOperation(2).answer(rerun)
     assert {"AT 40 CUT FROM 2 TO 4,5", "AT 50 FAIL 4", "AT 150 FAIL 5"} <= root_lines(told)
-    assert "Of these, AT 40 CUT FROM 2 TO 4,5 was still in force." in told.answer
+    assert "Of the root causes, AT 40 CUT FROM 2 TO 4,5 was still in force." in told.notes
     assert "came back; no message gets through from peer 2 to peers 4 and 5. Without" in story(
         rerun
     )
@@ -56,9 +57,9 @@ def test_a_cut_that_still_blocks_a_hand_over_is_named():
 
 @pytest.mark.slow
 def test_a_crash_that_is_long_over_is_not_blamed_alone():
-    answer = WhyOperation(36).answer(case("calm-read-times-out")).answer
+    answer = repr(WhyOperation(36).answer(case("calm-read-times-out")))
     assert "all that had been over since tick 157" in answer
-    assert "OPERATION_TIMEOUT gave it 4 ticks" in answer
+    assert "after 4 ticks, too late for OPERATION_TIMEOUT" in answer
     assert "A replica declined the repair" in answer
 
 
@@ -78,7 +79,7 @@ def test_all_crashes_that_lose_a_log_are_named_and_the_crashed_hold_nothing():
     scenario = parse_with_node(text + "AT 22 READ coffee VIA 3", "", "", from_source("a", source))
     told = WhyOperation(2).answer(RunInputs.of(scenario).rerun())
     assert root_lines(told) == {"AT 22 FAIL 1", "AT 22 FAIL 3", "AT 22 FAIL 4"}
-    assert "When it began, no running peer had the key" in told.answer
+    assert re.search("ran start after the restart.*lost .*'old'", repr(told))
 
 
 def test_a_timeout_that_is_too_short_is_named():
@@ -86,7 +87,7 @@ def test_a_timeout_that_is_too_short_is_named():
         def read(self, client, key):
             self.after(14, self.reply, client)
 
-    answer = rs.run("MAX_NNB: 2\nTICKS: 40\nAT 5 READ k", node=Leisurely).why(1).answer
+    answer = rs.run("MAX_NNB: 2\nTICKS: 40\nAT 5 READ k", node=Leisurely).why(1).notes[-1]
     assert answer.endswith("OPERATION_TIMEOUT: 20 rather than 10 it gets an answer after 14 ticks.")
 
 
@@ -102,4 +103,4 @@ def test_a_crash_that_only_changes_the_coordinator_is_no_root():
     runs = (rs.run(f"{text}{seed}", node=Echo) for seed in range(30))
     told = [run.why(1) for run in runs if run.history.operations[0].outcome == "timeout"]
     assert {line for one in told for line in root_lines(one)} == {"AT 4 CUT FROM 3 TO 1"}
-    assert any("also ends better without AT 3 FAIL 2, maybe by luck" in one.answer for one in told)
+    assert any("also ends better without AT 3 FAIL 2, maybe by luck" in repr(one) for one in told)

@@ -13,6 +13,8 @@ from ringscope.scenario import load_scenario, shipped
 from ringscope.simulation.rerun import QueryError
 from ringscope.why import operation
 from ringscope.why.explanation import Explanation
+from ringscope.why.facts.otherwise import WithMoreTime
+from ringscope.why.facts.store import RoundTally, WriteState
 from ringscope.why.operation import WhyOperation
 
 SIX = "MAX_NNB: 6\nTICKS: 130\nSTARTS_PER_TICK: 6\n"
@@ -29,12 +31,16 @@ def roots(explanation: Explanation) -> list[str]:
     return [step.text for step in explanation.steps if step.part == "root"]
 
 
+def missing(explanation: Explanation) -> list[str]:
+    return [step.text for step in explanation.steps if step.part == "missing"]
+
+
 def test_a_write_has_two_rounds() -> None:
     explanation = explain(f"AT 30 CREATE tea hot VIA {REST[0]}\n", 1)
     assert explanation.question.endswith("succeed?")
     assert explanation.answer == (
-        "The query round allowed it. In the write round all 3 replicas confirmed the new copy, "
-        "and a quorum is 2: it succeeded at tick 34."
+        "In the write round all 3 replicas confirmed the new copy, and a quorum is 2: it succeeded "
+        "at tick 34."
     )
     assert [(step.tick, step.text.split(":")[0]) for step in explanation.steps] == [
         (30, f"A client asked peer {REST[0]} to create key tea. Query round"),
@@ -67,8 +73,8 @@ def test_a_read_has_a_write_round_if_the_copies_differ() -> None:
         f"AT 30 CREATE tea hot\n{missed}AT 41 FAIL {second}\nAT 42 READ tea VIA {via}\n", 3
     )
     assert explanation.answer.startswith(
-        "The newest copy needed a read repair. In the write round 2 of 3 replicas confirmed the "
-        "newest copy, and a quorum is 2: it succeeded at tick 46. It took 4 ticks rather than 2"
+        "The newest copy needed a read repair; in the write round 2 of 3 replicas confirmed the "
+        "newest copy, and a quorum is 2: it succeeded at tick 46."
     )
     texts = [step.text for step in explanation.steps]
     assert f"Peer {first} replied: warm." in texts
@@ -83,18 +89,21 @@ def test_an_operation_times_out_if_too_many_listed_replicas_are_down() -> None:
     crashes = [f"Peer {peer} crashed at tick 50 (AT 50 FAIL {peer})." for peer in (one, two)]
     assert roots(explanation) == crashes
     assert explanation.answer == (
-        f"{' '.join(crashes)} So in the query round only 1 of 3 replicas replied in time, and a "
-        "quorum is 2: it timed out at tick 62. Without these it would have succeeded at tick 54."
+        "In the query round only 1 of 3 replicas replied in time, and a quorum is 2: it timed out "
+        f"at tick 62. Without AT 50 FAIL {one} and AT 50 FAIL {two} it would have succeeded at "
+        "tick 54."
     )
-    [missing] = [step for step in explanation.steps if step.part == "missing"]
-    assert f"no reply from peers {one} and {two}: they were down" in missing.text
-    assert "T_cleanup = 20" in missing.text
-    assert [parse_id(message.id)[0] for message in missing.messages] == 2 * [52, 55, 58, 61]
+    assert (explanation.tick, explanation.key, explanation.transaction) == (62, "tea", 2)
+    assert explanation.without == (f"AT 50 FAIL {one}", f"AT 50 FAIL {two}")
+    [absent] = [step for step in explanation.steps if step.part == "missing"]
+    assert f"no reply from peers {one} and {two}: they were down" in absent.text
+    assert "T_cleanup = 20" in absent.text
+    assert [parse_id(message.id)[0] for message in absent.messages] == 2 * [52, 55, 58, 61]
 
 
 def test_a_key_that_was_never_written_cannot_be_read() -> None:
     explanation = explain("AT 30 READ tea\n", 1)
-    assert explanation.answer == "No client had ever written key tea. So it failed at tick 32."
+    assert explanation.answer.startswith("It failed at tick 32, since by a quorum of replies key")
     assert roots(explanation) == ["No client had ever written key tea."]
 
 
@@ -105,10 +114,8 @@ def test_a_deleted_key_names_the_operation_that_deleted_it() -> None:
 
 def test_an_existing_key_cannot_be_created() -> None:
     explanation = explain("AT 30 CREATE tea hot\nAT 35 UPDATE tea warm\nAT 40 CREATE tea cold\n", 3)
-    assert explanation.answer == (
-        "The key existed already: operation 1 had created it at tick 33. So it failed at tick 42, "
-        "and nothing was written."
-    )
+    assert explanation.answer == "It failed at tick 42, since key tea existed after operation 1."
+    assert explanation.notes == ("Nothing was written.",)
 
 
 def test_a_write_that_times_out_in_its_write_round_may_have_been_stored() -> None:
@@ -117,35 +124,33 @@ def test_a_write_that_times_out_in_its_write_round_may_have_been_stored() -> Non
     explanation = explain(
         f"AT 30 CREATE tea hot\nAT 40 UPDATE tea cold VIA {REST[0]}\n{crashes}", 2
     )
-    assert (
-        "So in the write round only 1 of 3 replicas confirmed the new copy in time, and a quorum "
-        f"is 2: it timed out at tick 50. Peer {TEA[0]} stored it, so it may still take effect."
-    ) in explanation.answer
-    [missing] = [step.text for step in explanation.steps if step.part == "missing"]
-    assert f"no reply from peers {one} and {two}: they went down before" in missing
+    assert explanation.answer.startswith("In the write round only 1 of 3 replicas confirmed")
+    assert explanation.notes == (f"Peer {TEA[0]} stored it, so it may still take effect.",)
+    [absent] = [step.text for step in explanation.steps if step.part == "missing"]
+    assert f"no reply from peers {one} and {two}: they went down before" in absent
 
 
 def test_a_write_that_timed_out_may_have_been_replaced_already() -> None:
     text = load_scenario(shipped()["jitter"]).text
     explanation = WhyOperation(2).answer(run_of(f"RULES: 6\n{text}"))
-    assert "rejected the copy, because a newer write had sent its query there" in explanation.answer
-    assert "Peer 8 stored it, but no peer has it any more." in explanation.answer
+    assert "rejected the copy, because a newer write had sent its query there" in repr(explanation)
+    assert "Peer 8 stored it, but no peer has it any more." in explanation.notes
 
 
 def test_a_write_that_times_out_in_its_query_round_has_no_effect() -> None:
     line = f"AT 40 PARTITION {REST[0]} UNTIL 60\n"
     explanation = explain(f"AT 30 CREATE tea hot\n{line}AT 41 UPDATE tea cold VIA {REST[0]}\n", 2)
-    assert (
-        "So in the query round no replica replied in time, and a quorum is 2" in explanation.answer
-    )
-    assert "it timed out at tick 51, and nothing was written." in explanation.answer
+    assert "In the query round no replica replied in time, and a quorum is 2" in explanation.answer
+    assert "Nothing was written." in explanation.notes
 
 
 def test_a_copy_may_be_stored_long_after_the_timeout() -> None:
     via = REST[0]
     line = f"AT 42 CLOG FROM {via} TO OTHERS UNTIL 80\n"
     explanation = explain(f"AT 30 CREATE tea hot\nAT 40 UPDATE tea cold VIA {via}\n{line}", 2)
-    assert "No peer had stored it yet, but it was in flight, so it may still" in explanation.answer
+    assert (
+        "No peer had stored it yet, but it was in flight, so it may still" in explanation.notes[0]
+    )
 
 
 # --- replicas that do not reply -------------------------------------------------------------------
@@ -154,20 +159,18 @@ def test_a_copy_may_be_stored_long_after_the_timeout() -> None:
 def test_a_writer_waits_for_the_lease_of_another_one() -> None:
     lines = f"AT 30 CREATE tea hot VIA {REST[0]}\nAT 30 CREATE tea cold VIA {REST[1]}\n"
     explanation = explain(lines, 2)
-    assert explanation.answer == (
-        "Peers 4, 5 and 2 did not reply at first: operation 1 had a lease on the key. The key "
-        "existed already: operation 1 had created it at tick 33. So it failed at tick 34, and "
-        "nothing was written."
-    )
+    assert explanation.answer == "It failed at tick 34, since key tea existed after operation 1."
+    lease = "Peers 4, 5 and 2 did not reply at first: operation 1 had a lease on the key."
+    assert lease in missing(explanation)
 
 
 def test_a_writer_that_waited_for_leases_is_slow() -> None:
     lines = "".join(f"AT 40 UPDATE tea {peer} VIA {peer}\n" for peer in REST)
     explanation = explain(f"RULES: 6\nAT 30 CREATE tea hot\n{lines}", 4)
-    assert explanation.answer.endswith(
-        "It took 8 ticks rather than 4. Peers 4, 5 and 2 did not reply at first: operations 2 and "
-        "3 had a lease on the key."
-    )
+    assert explanation.answer == "It took 8 ticks rather than 4."
+    assert missing(explanation) == [
+        "Peers 4, 5 and 2 did not reply at first: operations 2 and 3 had a lease on the key."
+    ]
 
 
 def test_a_replica_that_may_lack_copies_does_not_reply() -> None:
@@ -176,10 +179,10 @@ def test_a_replica_that_may_lack_copies_does_not_reply() -> None:
     explanation = explain(
         f"RULES: 6\nAT 30 CREATE tea hot\n{crashes}AT 52 READ tea VIA {REST[0]}\n", 2
     )
-    assert explanation.answer.endswith(
+    assert (
         f"Peers {one} and {two} did not reply at first: a copy of the key might still have "
         "been missing there."
-    )
+    ) in missing(explanation)
     assert f"Peer {one} crashed at tick 50 (AT 50 FAIL {one})." in roots(explanation)
 
 
@@ -193,7 +196,7 @@ def test_a_replica_whose_ring_names_other_replicas_does_not_reply() -> None:
         if "rather" in explanation.answer
     ]
     assert any(
-        "did not reply: by the member list there the key belongs to" in one.answer for one in slow
+        "did not reply: by the member list there the key belongs to" in repr(one) for one in slow
     )
     assert {root for one in slow for root in roots(one)} == {
         f"Peer {TEA[0]} crashed at tick 40 (AT 40 FAIL {TEA[0]})."
@@ -203,21 +206,22 @@ def test_a_replica_whose_ring_names_other_replicas_does_not_reply() -> None:
 def test_a_new_replica_names_the_peer_whose_hand_over_it_waits_for() -> None:
     lines = "AT 30 CREATE tea hot\nAT 50 FAIL 2\nAT 50 FAIL 5\nAT 51 RESTART 5\n"
     explanation = explain(f"{lines}AT 56 READ tea VIA 1\n", 2)
-    assert "Peer 5 did not reply: waiting for peer 2 to hand the key over." in explanation.answer
+    assert "Peer 5 did not reply: waiting for peer 2 to hand the key over." in missing(explanation)
     assert "Peer 2 crashed at tick 50 (AT 50 FAIL 2)." in roots(explanation)
 
 
 def test_a_leaving_replica_does_not_reply() -> None:
     lines = "AT 30 CREATE tea hot\nAT 50 LEAVE 2\nAT 50 LEAVE 5\nAT 50 READ tea VIA 1\n"
-    assert "Peers 5 and 2 did not reply: leaving the group." in explain(lines, 2).answer
+    assert "Peers 5 and 2 did not reply: leaving the group." in missing(explain(lines, 2))
 
 
 def test_restarted_peers_wait_for_the_rest_of_their_group() -> None:
     down = "".join(f"AT 40 FAIL {peer}\n" for peer in range(1, 7))
     back = "".join(f"AT 45 RESTART {peer} KEEP\n" for peer in range(1, 5))
-    answer = explain(f"AT 30 CREATE tea hot\n{down}{back}AT 110 READ tea VIA 1\n", 2).answer
+    answer = explain(f"AT 30 CREATE tea hot\n{down}{back}AT 110 READ tea VIA 1\n", 2)
     assert (
-        "did not reply: waiting for peers 5 and 6, which may have served in the meantime." in answer
+        "did not reply: waiting for peers 5 and 6, which may have served in the meantime."
+        in repr(answer)
     )
 
 
@@ -247,9 +251,9 @@ def test_a_lost_reply_is_not_called_a_lost_request() -> None:
     via = REST[0]
     line = f"AT 40 DROP 1 FROM OTHERS TO {via} UNTIL 70\n"
     explanation = explain(f"AT 30 CREATE tea hot\n{line}AT 41 READ tea VIA {via}\n", 2)
-    [missing] = [step.text for step in explanation.steps if step.part == "missing"]
-    assert missing.startswith(f"Peer {via} got no reply from peers")
-    assert missing.endswith(f"messages were lost ({line.strip()}).")
+    [absent] = [step.text for step in explanation.steps if step.part == "missing"]
+    assert absent.startswith(f"Peer {via} got no reply from peers")
+    assert absent.endswith(f"messages were lost ({line.strip()}).")
 
 
 def test_an_operation_is_lost_with_its_coordinator() -> None:
@@ -264,8 +268,7 @@ def test_a_slow_success_names_the_fault_that_delayed_it() -> None:
     lines = f"AT 30 DROP 1 UNTIL 32\nAT 30 CREATE tea hot VIA {via}\n"
     explanation = explain(lines, 1)
     assert explanation.answer.endswith(
-        "It took 7 ticks rather than 4, because from tick 30 on 100 % of the messages are lost "
-        "(AT 30 DROP 1 UNTIL 32). Without this it would have taken 4 ticks."
+        "It took 7 ticks rather than 4. Without AT 30 DROP 1 UNTIL 32 it would have taken 4 ticks."
     )
 
 
@@ -293,10 +296,7 @@ def test_a_fault_that_delayed_a_success_is_its_root_cause() -> None:
     via = REST[0]
     line = f"AT 41 PAUSE {via} UNTIL 60"
     explanation = explain(f"AT 30 CREATE tea hot\nAT 40 READ tea VIA {via}\n{line}\n", 2)
-    assert (
-        f"because from tick 41 on peer {via} stands still, and messages to it wait ({line})"
-        in explanation.answer
-    )
+    assert explanation.answer.endswith(f"Without {line} it would have taken 2 ticks.")
     assert roots(explanation) == [root_text(line)]
 
 
@@ -310,7 +310,7 @@ def test_only_the_last_crash_before_a_restart_is_a_root_cause() -> None:
     assert sorted(roots(explanation)) == [
         f"Peer {peer} crashed at tick 90 (AT 90 FAIL {peer})." for peer in sorted(TEA)
     ]
-    assert "Peers 2, 4 and 5 lost 'hot' by crashing at tick 90." in explanation.answer
+    assert "Peers 2, 4 and 5 lost 'hot' by crashing at tick 90." in missing(explanation)
 
 
 def test_a_partition_explains_replicas_without_a_copy() -> None:
@@ -318,7 +318,7 @@ def test_a_partition_explains_replicas_without_a_copy() -> None:
     others = ",".join(str(peer) for peer in sorted([*TEA, REST[2]]))
     lines = f"AT 30 CREATE tea hot\nAT 40 PARTITION {two} | {others} UNTIL 120\n"
     explanation = explain(f"{lines}AT 90 READ tea VIA {REST[0]}\n", 2)
-    assert "Peers 1 and 3 missed 'hot': for peer" in explanation.answer
+    assert "Peers 1 and 3 missed 'hot': for peer" in repr(explanation)
     assert roots(explanation) == [root_text(f"AT 40 PARTITION {two} | {others} UNTIL 120")]
 
 
@@ -327,7 +327,7 @@ def test_late_replies_are_not_counted() -> None:
     explanation = explain(
         f"AT 30 CREATE tea hot\nAT 40 DELAY 6 UNTIL 70\nAT 41 READ tea VIA {via}\n", 2
     )
-    assert "So in the query round no replica replied in time" in explanation.answer
+    assert "In the query round no replica replied in time" in explanation.answer
 
 
 def test_a_fault_without_influence_on_the_outcome_is_no_root_cause() -> None:
@@ -387,15 +387,15 @@ def test_a_bystander_is_not_blamed_for_a_crowd_of_writers() -> None:
     crowd = "".join(f"AT 30 UPDATE tea {value} VIA 1\n" for value in "bcdefgh")
     explanation = WhyOperation(7).answer(run_of(text + crowd))
     assert roots(explanation) == []
-    assert explanation.answer.startswith("Peers 4 and 2 did not reply: operations 2, 3, 5 and 6")
-    assert "it timed out at tick 40, and nothing was written. Its time was" in explanation.answer
+    assert "Peers 4 and 2 did not reply: operations 2, 3, 5 and 6" in repr(explanation)
+    assert [type(one) for one in explanation.facts] == [RoundTally, WriteState, WithMoreTime]
 
 
 def test_a_delete_is_named_when_all_its_tombstones_are_gone() -> None:
     text = "MAX_NNB: 10\nTICKS: 300\nAT 60 CREATE k a VIA 1\nAT 80 DELETE k VIA 1\n"
     rerun = run_of(f"{text}AT 120 FAIL REPLICAS 3 k\nAT 200 READ k VIA 1\n")
     assert WhyOperation(3).answer(rerun).answer == (
-        "The key did not exist: operation 2 had deleted it at tick 83. So it failed at tick 202."
+        "It failed at tick 202, since key k did not exist after operation 2."
     )
     decided = operation.outcome_causes(rerun, [3])[3].decided
     assert decided == ["The key did not exist, because a client had deleted it."]
@@ -406,7 +406,7 @@ def test_a_slow_success_does_not_blame_a_fault_without_which_it_fails() -> None:
     lines = f"AT 30 CREATE tea hot\n{no_delete}AT 50 DELAY 1\nAT 50 READ tea VIA 3\n"
     explanation = explain(lines, 3)
     assert roots(explanation) == [root_text("AT 50 DELAY 1")]
-    assert explanation.answer.endswith("Without this it would have taken 2 ticks.")
+    assert explanation.answer.endswith("Without AT 50 DELAY 1 it would have taken 2 ticks.")
     crowd = "AT 90 UPDATE tea a VIA 3\nAT 90 DELETE tea VIA 6\n"
     explanation = explain(f"AT 30 CREATE tea hot\n{no_delete}{crowd}", 4)
     assert "ticks rather than 4." in explanation.answer

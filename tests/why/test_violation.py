@@ -13,7 +13,7 @@ from tests.why.judge import are_causes, root_lines
 import ringscope as rs
 from ringscope.cli import main
 from ringscope.events import InvariantViolated
-from ringscope.nodes.code import from_source
+from ringscope.nodes.loading.code import from_source
 from ringscope.scenario.with_node import parse_with_node
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import QueryError
@@ -45,6 +45,10 @@ def story(rerun):
     return [(step.tick - 1, step.text) for step in [*build_story(rerun)][-1].steps]
 
 
+def values(told):
+    return " ".join(step.text for step in told.steps if step.part == "effect")
+
+
 def why(node, *lines, name="invariant", peers=3):
     text = f"MAX_NNB: {peers}\nTICKS: 120\n" + "".join(f"AT {line}\n" for line in lines)
     return rs.run(text, node=node).why(violated=name)
@@ -54,9 +58,10 @@ def why(node, *lines, name="invariant", peers=3):
 def test_two_holders_of_a_lock_are_shown_with_how_they_got_it(source):
     rerun = inputs(source, REBOOT).rerun()
     told = WhyProperty("invariant").answer(rerun)
-    assert "is false at tick 59. Peers 3 and 4 have role = 'holder'. " in told.answer
+    assert "is false at tick 59. " in told.answer
+    assert values(told) == "Peers 3 and 4 have role = 'holder'."
     assert root_lines(told) == {"AT 58 FAIL 1", "AT 58 RESTART 1 KEEP"}
-    assert "role = 'waiting' at tick 52, when it ran give_up." in repr(told)
+    assert re.search(r"52  Peer 4 ran give_up.*changed role from 'holder' to 'waiting'", repr(told))
     assert "changed owner from None to (4, 1, 6) and" in repr(told)
     scenes = story(rerun)
     of_4 = [
@@ -91,9 +96,11 @@ CHOICES = "5 CREATE w z VIA 1", "6 CREATE x a VIA 1", "7 CREATE x a VIA 1", "9 C
 
 
 def test_only_the_key_and_the_peers_that_disagree_are_shown():
-    values = "Peer 1 has chosen['x'] = 'a'. Peer 3 has chosen['x'] = 'b'."
     told = why(Chooser, "4 CREATE y c VIA 2", *CHOICES)
-    assert told.steps[-1].text.endswith(f"is false at tick 9. {values}")
+    assert (told.tick, values(told)) == (
+        9,
+        "Peer 1 has chosen['x'] = 'a'. Peer 3 has chosen['x'] = 'b'.",
+    )
     assert told.answer.endswith(
         "No fault had happened, so the cause is in the code or the settings."
     )
@@ -111,8 +118,8 @@ def test_a_claim_that_needs_some_peer_is_shown_with_the_one_that_was_its_last():
         def invariant(nodes):
             return any(node.leads for node in nodes)
 
-    assert "tick 9. Peer 2 has leads = False. " in why(Abdicating).answer
-    assert "tick 5. Peers 1 and 3 have leads = False." in why(Abdicating, "5 FAIL 2").answer
+    assert values(why(Abdicating)) == "Peer 2 has leads = False."
+    assert values(why(Abdicating, "5 FAIL 2")) == "Peers 1 and 3 have leads = False."
 
 
 def test_long_lists_are_shown_from_where_they_part():
@@ -127,8 +134,8 @@ def test_long_lists_are_shown_from_where_they_part():
         def invariant(nodes):
             assert all(node.log == nodes[0].log for node in nodes)
 
-    answer = why(Logger, peers=2).answer
-    assert ". Peer 1 has log[50:] = ['ok']. Peer 2 has log[50:] = ['odd']." in answer
+    shown = values(why(Logger, peers=2))
+    assert shown == "Peer 1 has log[50:] = ['ok']. Peer 2 has log[50:] = ['odd']."
 
 
 def test_a_claim_that_sees_through_stand_ins_gets_all_attributes():
@@ -140,7 +147,7 @@ def test_a_claim_that_sees_through_stand_ins_gets_all_attributes():
         def invariant(nodes):
             return not any(vars(node).get("late") for node in nodes)
 
-    assert "Peers 1, 2 and 3 have late = True." in why(Prying).answer
+    assert values(why(Prying)) == "Peers 1, 2 and 3 have late = True."
 
 
 def test_a_later_fault_that_breaks_it_again_does_not_hide_the_cause():
@@ -148,13 +155,18 @@ def test_a_later_fault_that_breaks_it_again_does_not_hide_the_cause():
     told = why(Spreading, *lines, name="convergence")
     assert "peer 1 has none" in told.answer
     assert root_lines(told) == {"AT 12 FAIL 1", "AT 13 RESTART 1"}
-    assert told.answer.endswith("would have held until tick 65.")
+    assert told.answer.endswith("would not have been violated until tick 65.")
 
 
 def test_liveness_is_explained_too():
     told = why(Leaderless, "40 FAIL 1", "50 RESTART 1", name="eventually")
-    assert "Peers 1, 2 and 3 have leads = False. Peer 1 crashed at tick 40" in told.answer
-    assert "peer 2 ran read and sent" in why(Mute, "60 READ mute VIA 2", name="progress").answer
+    assert (values(told), told.without) == (
+        "Peers 1, 2 and 3 have leads = False.",
+        ("AT 40 FAIL 1",),
+    )
+    assert "peer 2 ran read(key='mute') and sent nothing" in values(
+        why(Mute, "60 READ mute VIA 2", name="progress")
+    )
 
 
 def test_a_property_that_holds_or_is_unknown_gets_a_sentence():
@@ -185,14 +197,14 @@ def test_what_random_violations_blame_is_true_and_complete_by_replay():
         if (tick := violated_at(run, ())) is None:
             continue
         told = WhyProperty("invariant").answer(run.rerun())
-        until = int(m[1]) if (m := re.search(r"held until tick (\d+)", told.answer)) else 70
+        until = int(m[1]) if (m := re.search(r"violated until tick (\d+)", told.answer)) else 70
 
         def holds_without(lines, run=run, until=until):
             return (violated_at(run, lines) or 99) > until
 
         assert are_causes(root_lines(told), holds_without), told
         for line in (str(one) for one in run.scenario.timeline if one.tick <= tick):
-            assert line in told.answer or not holds_without({line}), (line, told)
+            assert line in repr(told) or not holds_without({line}), (line, told)
         judged += 1
     assert judged >= 10
 
@@ -202,3 +214,26 @@ def violated_at(run, lines):
     cluster.cancel_actions([one for one in run.scenario.timeline if str(one) in lines])
     events = (event for _ in range(cluster.ticks) for event in cluster.step())
     return next((one.tick for one in events if isinstance(one, InvariantViolated)), None)
+
+
+class Fragile(rs.Node):
+    SCENARIO = "MAX_NNB: 3\nTICKS: 30"
+    assumes = rs.Assumptions(crashes=0)
+
+    def start(self):
+        self.age = 0
+
+    def tick(self):
+        self.age += 1
+        if self.id == 2 and self.age == 5:
+            raise ValueError("of its own")
+
+    @staticmethod
+    def invariant(nodes):
+        """No peer grows old."""
+        return all(node.age < 10 for node in nodes)
+
+
+def test_an_exception_is_no_crash_that_puts_a_later_violation_outside_the_assumptions():
+    [verdict] = (one for one in rs.judge_run(rs.load(Fragile)) if one.name == "invariant")
+    assert rs.run(Fragile).why(violated="invariant").tick == verdict.violated_at

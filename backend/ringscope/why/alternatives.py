@@ -126,21 +126,6 @@ class CallTracker:
         return Actions(line(tick, key, operands, value, via) for via in (None, coordinator))
 
 
-def wrongly_answered(scenario: Scenario, ticks: Iterable[ComputedTick], last: int) -> list[int]:
-    """Return the operations that got a wrong answer in tick `last` of a run with these `ticks`."""
-    calls = CallTracker(scenario)
-    for tick in ticks:
-        calls.on_tick(tick)
-        if tick.number == last:
-            break
-    return [
-        transaction
-        for key, of_key in calls.calls.items()
-        for transaction in calls.checked_answers(key).wrong
-        if of_key[transaction].ended == last
-    ]
-
-
 class Alternatives:
     """Computes alternatives of a run, each at most twice for any number of operations.
 
@@ -156,8 +141,8 @@ class Alternatives:
         self._rerun, self._own_calls, self._wanted = rerun, calls, sorted(wanted, key=_tick)
         self._work_left = max_work
         shared = rerun.cache.alternatives
-        #: By what is missing, or by timeout.
-        self._known: dict[Actions | int, CallTracker] = {} if shared is None else shared
+        #: By what is missing or changed.
+        self._known: dict[object, CallTracker] = {} if shared is None else shared
 
     def without(self, actions: Actions, wanted: RequestId) -> CallTracker:
         """Return the calls of the run without `actions`, at least until `wanted` is settled.
@@ -171,8 +156,13 @@ class Alternatives:
         """Return, like `without`, the calls of the run with another `OPERATION_TIMEOUT`."""
         return self._calls(ticks, wanted, lambda: self._rerun.ticks_with_timeout(ticks))
 
+    def with_disks(self, restarts: Actions, wanted: RequestId) -> CallTracker:
+        """Return, like `without`, the calls of the run in which these restarts have `KEEP`."""
+        kept = {one: one.replace(keep=True) for one in restarts}
+        return self._calls(("KEEP", restarts), wanted, lambda: self._rerun.ticks_with(kept))
+
     def _calls(
-        self, change: Actions | int, wanted: RequestId, play: Callable[[], Iterable[ComputedTick]]
+        self, change: object, wanted: RequestId, play: Callable[[], Iterable[ComputedTick]]
     ) -> CallTracker:
         known = self._known.get(change)
         if known is not None and known.is_settled(wanted):
@@ -196,6 +186,11 @@ class Alternatives:
         """Raise `WorkLimitError` if no further run is allowed."""
         if self._work_left <= 0:
             raise WorkLimitError
+
+    def spend(self, calls: int) -> None:
+        """Count the work of weighing so many calls of handlers; raises `WorkLimitError`."""
+        self.require_work_left()
+        self._work_left -= calls / _EVENTS_PER_TICK
 
     def count_work(self, tick: ComputedTick) -> None:
         """Count a tick that was computed for an answer."""

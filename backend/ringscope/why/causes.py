@@ -1,73 +1,114 @@
 """Possible root causes of an effect: faults, crashes and starts of peers."""
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Sequence
-from typing import Literal
+from collections.abc import Container, Iterable, Iterator, Sequence
+from typing import TypeVar
 
-from ringscope import phrasing
+from msgspec.structs import replace
+
 from ringscope.emulnet.by_kind import Hits
 from ringscope.emulnet.fates import CLOGS, FATE, MOST, CompiledEffects, applies_to_message
+from ringscope.events import MembershipEvent
 from ringscope.faults.fault import NetworkFault, SpeedFault
 from ringscope.faults.messages import MessageFault
-from ringscope.history.incidents import STARTS, Incident, IncidentKind, IncidentTracker
+from ringscope.faults.peers import FailReplicas, Restart
+from ringscope.history.incidents import STARTS, Incident, IncidentTracker
 from ringscope.history.message_tracker import TracedMessage
 from ringscope.history.properties.obstacles import find_obstacle
 from ringscope.simulation.rerun import ComputedTick
-from ringscope.why.explanation import ExplanationStep
-from ringscope.why.minimal_causes import Causes
+from ringscope.why.explanation import ExplanationStep, Part, new_step
+from ringscope.why.facts.fact import Fact, Fates
+from ringscope.why.facts.incidents import FaultActive, PeersChanged
+from ringscope.why.facts.membership import MembersNoticed, Notice
+from ringscope.why.facts.otherwise import MaybeLuck
+from ringscope.why.minimal_causes import Causes, actions_of
 
-#: Doubtful causes that an answer names.
-_NAMED = 4
-_VERBS: dict[IncidentKind, str] = {
-    **dict.fromkeys(STARTS, "started"),
-    "returned": "came back",
-    "crashed": "crashed",
-    "leaving": "began to leave",
-    "left": "left",
-}
+_Fact = TypeVar("_Fact", bound=Fact)
 
 
-def describe_incident(incident: Incident) -> str:
-    """Return a clause such as `peer 3 crashed at tick 120 (AT 120 FAIL 3)`."""
-    if fault := incident.fault:
-        says = fault.format_sentence(fault.says)
-        return f"from tick {incident.began} on {says} ({fault})"
-    return f"peer {incident.peer} {_describe_change(incident)}"
+def fault_fact(incident: Incident) -> FaultActive:
+    """Return the beginning of a lasting fault as a fact."""
+    fault = incident.fault
+    assert fault is not None
+    peers = () if incident.peer is None else (incident.peer,)
+    return FaultActive(incident.began, peers, str(fault), fault.format_sentence(fault.says))
 
 
-def _describe_change(incident: Incident) -> str:
-    line = f" ({incident.action})" if incident.action else ""
-    if error := incident.error:
-        line = f" in {error.handler} ({error.file}:{error.line}: {error.error})"
-    return f"{_VERBS[incident.kind]} at tick {incident.began}{line}"
+def change_fact(incident: Incident) -> PeersChanged:
+    """Return a start or a stop of a peer as a fact."""
+    assert incident.kind != "fault"
+    assert incident.peer is not None
+    action, error = incident.action, incident.error
+    return PeersChanged(
+        incident.began,
+        (incident.peer,),
+        incident.kind,
+        str(action or ""),
+        error.handler if error else "",
+        f"{error.file}:{error.line}: {error.error}" if error else "",
+        lost_disk(incident),
+        action.key if isinstance(action, FailReplicas) else "",
+    )
 
 
-def incident_steps(
-    causes: Sequence[Incident], part: Literal["root", "cause"] = "root"
-) -> Iterator[ExplanationStep]:
+def lost_disk(incident: Incident) -> bool:
+    """Return whether a peer came back by a `RESTART` without `KEEP`."""
+    action = incident.action
+    return incident.kind == "returned" and isinstance(action, Restart) and not action.keep
+
+
+def incident_steps(causes: Sequence[Incident], part: Part = "root") -> Iterator[ExplanationStep]:
     """Yield a step for each cause, and one for all peers that an action took down in a tick."""
-    together: dict[tuple[object, ...], list[Incident]] = defaultdict(list)
     leaves = {cause.action for cause in causes if cause.kind == "leaving"}
-    for cause in (one for one in causes if one.kind != "left" or one.action not in leaves):
-        same = (cause.action, cause.began) if cause.fault else (_describe_change(cause),)
-        together[same].append(cause)
-    for some in together.values():
-        first = some[0]
-        peers = tuple(sorted({cause.peer for cause in some if cause.peer is not None}))
-        text = (
-            describe_incident(first)
-            if first.fault
-            else f"{phrasing.peer_list(peers)} {_describe_change(first)}"
-        )
-        yield ExplanationStep(first.began, peers, part, f"{phrasing.capitalize(text)}.")
+    told = [one for one in causes if one.kind != "left" or one.action not in leaves]
+    for fact in merged(fault_fact(one) if one.fault else change_fact(one) for one in told):
+        yield new_step(fact, part)
 
 
-def describe_doubtful(causes: Causes) -> Iterator[str]:
-    """Yield a sentence about the doubtful causes, if there are any."""
-    if doubtful := causes.doubtful:
-        lines = " or without ".join(map(str, doubtful[:_NAMED]))
-        more = f", or without any of {len(doubtful) - _NAMED} more" * (len(doubtful) > _NAMED)
-        yield f"It {'also ' * bool(causes.roots)}ends better without {lines}{more}, maybe by luck."
+def merged(facts: Iterable[_Fact]) -> list[_Fact]:
+    """Return these facts with one for all that differ only in their peers."""
+    alike: dict[str, list[_Fact]] = defaultdict(list)
+    for fact in facts:
+        alike[repr(replace(fact, peers=()))].append(fact)
+    return [
+        replace(some[0], peers=tuple(sorted({peer for one in some for peer in one.peers})))
+        for some in alike.values()
+    ]
+
+
+def lines_of(causes: Iterable[Incident]) -> tuple[str, ...]:
+    """Return the lines of the actions behind `causes`, each once."""
+    return tuple(map(str, actions_of(causes)))
+
+
+def doubts(causes: Causes, tick: int, transaction: int = 0, name: str = "") -> list[MaybeLuck]:
+    """Return the doubtful causes of an effect in `tick` as a fact, if there are any."""
+    lines = tuple(map(str, causes.doubtful))
+    return [MaybeLuck(tick, (), lines, bool(causes.roots), transaction, name)] if lines else []
+
+
+def noticed(
+    how: Notice,
+    events: Iterable[MembershipEvent],
+    members: Container[int],
+    by: Container[int] | None = None,
+) -> list[MembersNoticed]:
+    """Return one fact for what `events` say about `members`, if any; by: only these observers."""
+    found = [
+        (event.tick, int(observer), int(member))
+        for event in events
+        for observer, member in zip(event.observers, event.members, strict=True)
+        if member in members and observer != member and (by is None or observer in by)
+    ]
+    if not found:
+        return []
+    ticks, observers, named = (sorted({*column}) for column in zip(*found, strict=True))
+    return [MembersNoticed(ticks[0], observers, how, named, ticks[-1])]
+
+
+def disturbances(incidents: IncidentTracker, until: int) -> list[Incident]:
+    """Return the incidents up to tick `until`, but for the starts with which every run begins."""
+    return [one for one in incidents.until(until) if one.kind != "started"]
 
 
 # --- candidates -----------------------------------------------------------------------------------
@@ -85,7 +126,7 @@ def is_left_to_chance(incident: Incident) -> bool:
 
 
 class CauseTracker(IncidentTracker):
-    """Knows the incidents of a run, and which of them hit a message; receives every tick."""
+    """Knows the incidents of a run, and which of them hit a message; receives ticks or spans."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -101,9 +142,15 @@ class CauseTracker(IncidentTracker):
             active = (one for one in self.faults if one.ended is None)
             faults = [one for one in active if isinstance(one.action, NetworkFault)]
             faults = [one for one in faults if not isinstance(one.action, MessageFault)]
-            self._effects[tick.number] = effects, faults
+            for number in range(tick.events[0].tick, tick.number + 1):
+                self._effects[number] = effects, faults
         if tick.cluster.network.kind_effects.by_kind:
             self._hits[tick.number] = dict(tick.cluster.network.hits)
+
+    def own(self, incidents: Iterable[Incident]) -> list[Incident]:
+        """Return its own records of incidents that another pass over the run has found."""
+        wanted = {(one.kind, one.began, one.peer, one.action) for one in incidents}
+        return [one for one in self.all if (one.kind, one.began, one.peer, one.action) in wanted]
 
     def faults_blocking(self, messages: Iterable[TracedMessage], until: int) -> list[Incident]:
         """Return the faults up to tick `until` that lost, cut or held any of these messages."""
@@ -134,20 +181,10 @@ class CauseTracker(IncidentTracker):
             active = self.faults_during(message.waits_since, last)
             yield from (fault for fault in active if blocks_turns(fault, message.target))
 
-    def describe_fates(self, messages: Sequence[TracedMessage], until: int) -> str:
-        """Return a clause about messages that did not arrive in time, with the faults behind it.
-
-        For example `of 4 messages 3 were lost and 1 was sent too late (AT 40 DROP 0.5)`.
-        """
-        fates = Counter(message.fate_text for message in messages)
-        were = {1: "the message was", 2: "both messages were"}
-        text = were.get(len(messages), f"all {len(messages)} messages were")
-        text = f"{text} {messages[0].fate_text}"
-        if len(fates) > 1:
-            counts = [f"{n} {phrasing.verb(n, 'was', 'were')} {fate}" for fate, n in fates.items()]
-            text = f"of {len(messages)} messages {phrasing.join_words(counts)}"
-        lines = dict.fromkeys(fault.action for fault in self.faults_blocking(messages, until))
-        return f"{text} ({phrasing.join_words(lines)})" if lines else text
+    def fates(self, messages: Sequence[TracedMessage], until: int) -> Fates:
+        """Return what became of messages that did not arrive in time, and the faults behind it."""
+        counts = Counter(message.fate_text for message in messages)
+        return Fates(dict(counts), lines_of(self.faults_blocking(messages, until)))
 
 
 def last_memory_loss(incidents: IncidentTracker, peer: int, until: int) -> Incident | None:

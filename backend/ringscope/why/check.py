@@ -1,33 +1,94 @@
-"""Why a check of the course failed: the actions without which it passes."""
+"""Why a check of the course failed: the operation or list behind it, and its cause."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from functools import cache
-from typing import NamedTuple
+from itertools import takewhile
+from typing import NamedTuple, TypeAlias
 
-from ringscope import phrasing
+from msgspec.structs import replace
+
 from ringscope.actions.operations import ClientOperation
 from ringscope.course.official import grade_run
-from ringscope.course.report import Check
+from ringscope.course.report import Cause, Check
+from ringscope.events import AnyEvent
 from ringscope.exports.debug_log import DebugLog
-from ringscope.history.incidents import IncidentTracker
+from ringscope.history.incidents import ABSENCES, IncidentTracker
 from ringscope.history.operations import OperationTracker, OperationView
+from ringscope.history.properties import judge_run
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.rerun import QueryError
+from ringscope.simulation.play import EventDispatcher
+from ringscope.simulation.rerun import QueryError, Rerun
 from ringscope.why.causes import incident_steps
-from ringscope.why.explanation import Explanation, ExplanationStep
-from ringscope.why.minimal_causes import Actions, minimal_actions
+from ringscope.why.check_subjects import Pair, PairTracker, needs_success, operation_behind
+from ringscope.why.detection import WhyDetection
+from ringscope.why.explanation import (
+    Explanation,
+    ExplanationStep,
+    in_order,
+    new_explanation,
+    new_step,
+    without_roots,
+)
+from ringscope.why.facts import AnyFact
+from ringscope.why.facts.incidents import LineApplied
+from ringscope.why.facts.membership import DetectionJudged
+from ringscope.why.facts.otherwise import CauseUnknown, CheckOtherwise, FailsAnyway
+from ringscope.why.facts.verdicts import (
+    CheckJudged,
+    CheckOutgrown,
+    DefectFound,
+    LogLine,
+    OperationBehind,
+)
+from ringscope.why.key_copies import KeyCopies
+from ringscope.why.listing import Listing
+from ringscope.why.minimal_causes import Actions, Causes, minimal_actions
+from ringscope.why.operation import outcome_of
+from ringscope.why.traced_operation import TracedRun
+
+#: Returns the defects of the peers' code that cost a run the points of the check with this id.
+Advise: TypeAlias = Callable[[RunInputs, str], Sequence[Cause]]
 
 #: With more actions than this, the search among them would play the run too often.
 _MAX_ACTIONS = 40
-#: Operations that end otherwise, and lines of the log, that an explanation lists.
-_LISTED = 4
-_ENDS = {"success": "succeeded", "failure": "failed", "timeout": "timed out", "lost": "was lost"}
+#: Lines of the log or crashes, and defects, that an explanation lists.
+_LISTED, _DEFECTS = 4, 2
+_OF_LISTS = ("completeness", "accuracy")
 
 
-class _GradedRun(NamedTuple):
-    checks: dict[str, Check]
-    incidents: IncidentTracker
-    operations: dict[tuple[int, str, str], OperationView]
+class _GradedRun:
+    """A run up to `rerun.until`, with its `checks` by id; is_final: as if it ended there."""
+
+    def __init__(self, rerun: Rerun, is_final: bool) -> None:
+        self.rerun, self._is_final = rerun, is_final
+        self._events = [event for span in rerun.spans() for event in span.events]
+        self.incidents, self.operations = IncidentTracker(), OperationTracker()
+        self.pairs = PairTracker(self.incidents)
+        EventDispatcher([self.incidents, self.operations, self.pairs]).dispatch(self._events)
+        self.checks = self._graded(self._events)
+
+    def checks_without(self, actions: Actions) -> dict[str, Check]:
+        """Return the checks of the run without `actions`, which is played from a checkpoint on."""
+        until = self.rerun.until
+        later = [e for span in self.rerun.spans_without(actions, until, until) for e in span.events]
+        return self._graded([*takewhile(lambda e: e.tick < later[0].tick, self._events), *later])
+
+    def _graded(self, events: Sequence[AnyEvent]) -> dict[str, Check]:
+        scenario, until = self.rerun.scenario, self.rerun.until
+        log = DebugLog(store=scenario.crud_test is not None)
+        EventDispatcher([log]).dispatch(events)
+        tick = None if self._is_final or until >= scenario.ticks else until
+        return {one.id: one for part in grade_run(scenario, log.lines, tick) for one in part.checks}
+
+
+class _Chain(NamedTuple):
+    """What lies behind a lost check; `right`: the properties that show the protocol to be right."""
+
+    summary: Sequence[AnyFact] = ()
+    steps: Sequence[ExplanationStep] = ()
+    right: Sequence[str] = ()
+    operation: OperationView | None = None
 
 
 def explain_check(
@@ -36,76 +97,73 @@ def explain_check(
     until: int,
     is_final: bool = False,
     yield_now: Callable[[], object] | None = None,
+    advise: Advise | None = None,
 ) -> Explanation:
     """Explain the verdict of a check after `until` ticks.
 
     The injected actions are suspected before the scenario's own lines.
     is_final: grade the run as if it ended there.
+    advise: is asked what to mend if users' code loses the check without any of these.
     Raises `QueryError` if the run has no such check.
     """
-    play = cache(lambda without: _play(inputs, until, without, is_final, yield_now))
-    run = play(Actions())
+    run = _GradedRun(inputs.rerun(until, yield_now or (lambda: None)), is_final)
+    fails_without = cache(lambda some: not run.checks_without(some)[check_id].passed)
     check = run.checks.get(check_id)
     if check is None:
         known = f"its checks are {', '.join(run.checks)}" if run.checks else "it has no checks"
         raise QueryError(f"this run has no check {check_id[:40]!r}; {known}")
-    if check.passed is None:
-        return Explanation(f"Why is “{check.title}” not decided?", check.reason, ())
-    verdict = ExplanationStep(min(check.tick or 0, until - 1), (), "effect", check.reason)
-    if check.passed:
-        return Explanation(f"Why did “{check.title}” pass?", check.reason, [*_log(check), verdict])
+    tick = max(0, min(until - 1 if check.tick is None else check.tick, until - 1))
+    if check.passed is not False:
+        question = "Why did “{}” pass?" if check.passed else "Why is “{}” not decided?"
+        answer = [CheckJudged(tick, (), check.id, check.reason)]
+        steps = _log(check) if check.passed else []
+        return new_explanation(run.rerun, question.format(check.title), answer, steps, tick=tick)
 
-    question = f"Why did “{check.title}” fail?"
-    lines = [one for one in inputs.scenario.timeline if one.tick < until]
+    written = [one for one in inputs.scenario.timeline if one.tick < until]
     clicks = [one for one in inputs.actions if one.tick < until]
-    causes, is_searched = Actions(), len(lines + clicks) <= _MAX_ACTIONS
+    causes = Actions()
     # Any operation changes which peers the later ones go through, so it may be blamed by luck.
     faults = [one for one in clicks if not isinstance(one, ClientOperation)]
-    for suspects in (faults, clicks, lines + clicks):
+    for suspects in (faults, clicks, written + clicks):
         if not causes and len(suspects) <= _MAX_ACTIONS:
-            causes = minimal_actions(lambda some: not play(some).checks[check_id].passed, suspects)
-    if not causes:
-        blame = _ELSEWHERE if is_searched else _TOO_MANY
-        return Explanation(question, f"{check.reason} {blame}", [*_log(check), verdict])
-
-    roots = sorted(_root_steps(run, causes), key=lambda step: step.tick)
-    lost = phrasing.pluralize(check.max - check.points, "point")
-    these = phrasing.verb(len(causes), "this", "these")
-    answer = f"Without {these} it would have passed. It lost {lost}: {_lower(check.reason)}"
-    steps = sorted([*roots, *_other_outcomes(run, play(causes))], key=lambda step: step.tick)
-    verdict = ExplanationStep(max(verdict.tick, steps[-1].tick), (), "effect", check.reason)
-    return Explanation(
-        question, " ".join([*(one.text for one in roots), answer]), [*steps, verdict]
-    )
-
-
-_ELSEWHERE = (
-    "It also fails without the scenario's AT lines and the injected actions, so the cause is in "
-    "the settings, the seed or the code that the peers run."
-)
-_OPERATION = (
-    "A client sent an operation of its own ({}). That adds lines to the log which the grader "
-    "counts, and may change the peers that the test's operations go through."
-)
-_TOO_MANY = f"The cause is not known: it is sought only among up to {_MAX_ACTIONS} actions."
-
-
-def _play(
-    inputs: RunInputs,
-    until: int,
-    without: Actions,
-    is_final: bool,
-    yield_now: Callable[[], object] | None,
-) -> _GradedRun:
-    log = DebugLog(store=inputs.scenario.crud_test is not None)
-    incidents, operations = IncidentTracker(), OperationTracker()
-    cluster = inputs.play([log, incidents, operations], until, without=without, yield_now=yield_now)
-    tick = None if is_final or cluster.finished else cluster.tick
-    sections = grade_run(cluster.scenario, log.lines, tick)
-    return _GradedRun(
-        {check.id: check for section in sections for check in section.checks},
-        incidents,
-        {(one.started, one.kind, one.key): one for one in operations.operations.values()},
+            causes = minimal_actions(fails_without, suspects)
+    lines = tuple(str(one) for one in written + clicks if one in causes or not causes)
+    chain = _chain(inputs, run, check, bool(causes))
+    steps = in_order(_root_steps(run, causes), chain.steps if any(chain) else _log(check))
+    one = chain.operation
+    # The grader names the tick of a log line, but a timeout is certain only at its end.
+    tick = max([tick, *(step.tick for step in steps), one.ended or 0 if one else 0])
+    needed = one.kind if one and one.outcome != "success" and needs_success(check) else ""
+    verdict = CheckJudged(tick, (), check.id, check.reason, check.max - check.points, needed)
+    what: list[AnyFact] = [*chain.summary] or [CheckJudged(tick, (), check.id, check.reason)]
+    notes: list[AnyFact] = []
+    why: AnyFact = CheckOtherwise(tick, (), lines, check.id)
+    if chain.right:
+        what = [CheckOutgrown(tick, (), check.id, lines, chain.right)]
+    elif not causes:
+        is_searched = len(lines) <= _MAX_ACTIONS
+        why = (
+            FailsAnyway(tick, (), lines, check.id)
+            if is_searched
+            else CauseUnknown(tick, (), _MAX_ACTIONS)
+        )
+        if advise and inputs.scenario.capabilities.may_crash:
+            defects = advise(inputs, check.id)[:_DEFECTS]
+            notes = [DefectFound(tick, (), check.id, one.title, one.text) for one in defects]
+            if defects:
+                why, notes = DefectFound(tick, (), check.id, defects[0].title), [*notes, why]
+    if len(what) > 1 and isinstance(why, FailsAnyway):
+        why, notes = what.pop(), [why]
+    return new_explanation(
+        run.rerun,
+        f"Why did “{check.title}” fail?",
+        [what[0], why],
+        [*steps, new_step(verdict, "effect")],
+        notes,
+        tick=one.ended if one and one.ended is not None else what[0].tick,
+        key=one.key if one else None,
+        transaction=one.transaction if one else 0,
+        without=lines if causes else (),
     )
 
 
@@ -113,27 +171,54 @@ def _root_steps(run: _GradedRun, causes: Actions) -> Iterator[ExplanationStep]:
     incidents = [one for one in run.incidents.all if one.action in causes]
     yield from incident_steps(incidents)
     for action in sorted(causes - {one.action for one in incidents}, key=str):
-        text = _OPERATION if isinstance(action, ClientOperation) else "The run has the action {}."
-        yield ExplanationStep(action.tick, (), "root", text.format(action))
+        fact = LineApplied(action.tick, (), str(action), isinstance(action, ClientOperation))
+        yield new_step(fact, "root")
 
 
-def _other_outcomes(run: _GradedRun, passing: _GradedRun) -> list[ExplanationStep]:
-    """Return steps for the first operations that end otherwise than in a run that passes."""
-    steps = []
-    for request, one in run.operations.items():
-        other = passing.operations.get(request)
-        if other and one.outcome and one.ended is not None and one.outcome != other.outcome:
-            text = f"The {one.kind} of {one.key} {_ENDS[one.outcome]}."
-            steps.append(ExplanationStep(one.ended, (one.coordinator,), "cause", text))
-    return steps[:_LISTED]
+def _chain(inputs: RunInputs, run: _GradedRun, check: Check, has_causes: bool) -> _Chain:
+    """Return the operation or the pair of peers behind a lost check, with its mechanism."""
+    rerun = run.rerun
+    if one := operation_behind(check, rerun.scenario, run.operations.operations.values()):
+        return _operation_chain(run, one, has_causes) if one.outcome else _Chain()
+    if has_causes:
+        judged = judge_run(inputs.scenario, inputs.seed, inputs.actions)
+        if {one.name for one in judged if one.standing == "holds"}.issuperset(_OF_LISTS):
+            return _Chain(right=_OF_LISTS)
+    pair = run.pairs.pair_behind(check, rerun.until - 1)
+    with suppress(QueryError):  # one of the pair had stopped before the other one started
+        return _pair_chain(rerun, pair) if pair else _Chain()
+    return _Chain()
+
+
+def _operation_chain(run: _GradedRun, one: OperationView, has_causes: bool) -> _Chain:
+    rerun = run.rerun
+    [traced] = TracedRun(rerun, [one.transaction]).traced
+    outcome, started = outcome_of(traced, Causes([], [])), traced.started
+    detail, steps = outcome.summary(), without_roots(outcome.between())
+    summary = OperationBehind(detail.tick, detail.peers, one.transaction, started.asked, detail)
+    is_answered = one.outcome in ("success", "failure")
+    if traced.run.has_handlers and traced.copies_at_start and (outcome.wrong or not is_answered):
+        steps += KeyCopies(rerun, one.key, one.started - 1).repair_steps()
+    if not has_causes:  # then the test's own crashes are what the code did not withstand
+        stops = [each for each in run.incidents.until(one.started) if each.kind in ABSENCES]
+        steps[:0] = incident_steps(stops[-_LISTED:], "cause")
+    calls = traced.run.calls
+    is_right = has_causes and is_answered and traced.run.is_linearizable
+    is_right = is_right and not any(calls.checked_answers(key).wrong for key in calls.calls)
+    return _Chain([summary], steps, ["consistency"] if is_right else (), one)
+
+
+def _pair_chain(rerun: Rerun, pair: Pair) -> _Chain:
+    if pair.how == "removed-alive":
+        told = WhyDetection("remove", pair.observer, pair.member, pair.tick + 1).answer(rerun)
+        judged = next(one for one in told.facts if isinstance(one, DetectionJudged))
+        return _Chain(
+            [replace(judged, stands_alone=True, lines=(), deeds={})], without_roots(told.steps)
+        )
+    listing = Listing(rerun, pair.observer, pair.member, pair.tick)
+    return _Chain([listing.state, *listing.trail_end()], listing.between())
 
 
 def _log(check: Check) -> list[ExplanationStep]:
-    return [
-        ExplanationStep(line.tick, (), "cause", f"dbg.log, line {line.line}: {line.text.strip()}")
-        for line in sorted(check.evidence, key=lambda line: line.tick)[:_LISTED]
-    ]
-
-
-def _lower(sentence: str) -> str:
-    return sentence[0].lower() + sentence[1:]
+    first = sorted(check.evidence, key=lambda line: line.tick)[:_LISTED]
+    return [new_step(LogLine(one.tick, (), one.line, one.text.strip())) for one in first]

@@ -1,30 +1,30 @@
 """Why a peer suspected or removed another one: which heartbeats did not reach it, and why."""
 
-from typing import Literal
+from collections.abc import Sequence
+from functools import partial
 
 import msgspec
-from msgspec.structs import astuple
 
-from ringscope import phrasing
 from ringscope.history.incidents import Incident
 from ringscope.history.message_tracker import MessageTracker, TracedMessage, on_layer
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.scenario import Scenario
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
-from ringscope.why.causes import (
-    blocks_turns,
-    incident_steps,
-)
+from ringscope.why.causes import blocks_turns, incident_steps, lines_of
 from ringscope.why.explanation import (
     Explanation,
     ExplanationStep,
-    message_refs,
+    Part,
+    in_order,
+    new_explanation,
+    new_step,
 )
-from ringscope.why.found_detection import PAST, FoundDetection
-from ringscope.why.found_detection import DetectionVerb as DetectionVerb
+from ringscope.why.facts.membership import DetectionVerb as DetectionVerb
+from ringscope.why.facts.membership import LastHeartbeat, MemberDetected, MemberSilent, NoHeartbeat
+from ringscope.why.found_detection import FoundDetection, ToldDetection
 from ringscope.why.heartbeats import HeartbeatHistory
 from ringscope.why.minimal_causes import minimal_causes
-from ringscope.why.node_detection import NodeDetection
+from ringscope.why.nodes.node_detection import NodeDetection
 
 
 class WhyDetection(msgspec.Struct, frozen=True, tag=True):
@@ -38,15 +38,17 @@ class WhyDetection(msgspec.Struct, frozen=True, tag=True):
     member: int
     before: int | None = None
 
-    def answer(self, rerun: Rerun) -> Explanation:
-        """Explain it; raises `QueryError` if it never happened."""
+    def answer(self, rerun: Rerun, causes: Sequence[Incident] = ()) -> Explanation:
+        """Explain it, by these `causes` if any; raises `QueryError` if it never happened."""
         if self.observer == self.member:
             raise QueryError(f"no peer ever {self.verb}s itself")
         scenario = rerun.scenario
         kind = NodeDetection if scenario.membership == "NODE" else _HeartbeatDetection
-        answer, steps = kind(rerun, scenario, *astuple(self)).explain()
+        answer, steps, roots = kind(
+            rerun, scenario, self.verb, self.observer, self.member, self.before, causes
+        ).explain()
         question = f"Why did peer {self.observer} {self.verb} peer {self.member}?"
-        return Explanation(question, answer, steps)
+        return new_explanation(rerun, question, answer, steps, without=lines_of(roots))
 
 
 class _HeartbeatDetection(FoundDetection):
@@ -66,11 +68,13 @@ class _HeartbeatDetection(FoundDetection):
         observer: int,
         member: int,
         before: int | None,
+        causes: Sequence[Incident] = (),
     ) -> None:
         self._protocol = PROTOCOLS[scenario.membership]
+        self._suspicions: list[int] = []
         self._heartbeats = HeartbeatHistory(member, self._protocol)
         self._observers_heartbeats = HeartbeatHistory(observer, self._protocol)
-        super().__init__(rerun, scenario, verb, observer, member, before)
+        super().__init__(rerun, scenario, verb, observer, member, before, causes)
         self._last_news = self._heartbeats.known_since(self._observer, self._tick - 1)
         self._newest = self._heartbeats.known(self._observer, self._tick - 1)
         self._reached = self._heartbeats.reached(self._newest)
@@ -85,12 +89,14 @@ class _HeartbeatDetection(FoundDetection):
         self._newer = [one for one in self._late if self._heartbeats.carried(one) > self._newest]
         self._missing = [one for one in self._newer if one.target == self._observer]
 
-    def explain(self) -> tuple[str, list[ExplanationStep]]:
+    def explain(self) -> ToldDetection:
         """Return answer and steps."""
         return self._explain_leave() or self._explain_silence()
 
     def _on_tick(self, tick: ComputedTick) -> None:
         super()._on_tick(tick)
+        if self._happens_in(tick, "suspect"):
+            self._suspicions.append(tick.number)
         self._heartbeats.on_tick(tick)
         self._observers_heartbeats.on_tick(tick)
 
@@ -102,7 +108,7 @@ class _HeartbeatDetection(FoundDetection):
 
     # --- the member left -------------------------------------------------------------------------
 
-    def _explain_leave(self) -> tuple[str, list[ExplanationStep]] | None:
+    def _explain_leave(self) -> ToldDetection | None:
         """Return answer and steps if the goodbye of the member led to its removal, else None."""
         goodbyes = [
             message
@@ -114,37 +120,29 @@ class _HeartbeatDetection(FoundDetection):
         leaving = self._incidents.last(self._member, self._tick, "leaving")
         if self._verb != "remove" or not goodbyes or leaving is None:
             return None
-        is_proven = minimal_causes(self._happens_without, [leaving])
-        [root] = incident_steps([leaving], "root" if is_proven else "cause")
-        text = f"Peer {self._observer} removed it at tick {self._tick}, when its goodbye arrived."
-        refs = message_refs(goodbyes)
-        effect = ExplanationStep(self._tick, (self._observer,), "effect", text, refs)
-        return f"{root.text} {text}", [root, effect]
+        roots = minimal_causes(self._happens_without, [leaving])
+        [root] = incident_steps([leaving], "root" if roots else "cause")
+        about = self._tick, (self._observer,), self._verb, self._member
+        effect = new_step(MemberDetected(*about), "effect", goodbyes)
+        return ToldDetection([MemberDetected(*about, by_goodbye=True)], [root, effect], roots)
 
     # --- no newer heartbeat came -----------------------------------------------------------------
 
-    def _explain_silence(self) -> tuple[str, list[ExplanationStep]]:
+    def _explain_silence(self) -> ToldDetection:
         """Return answer and steps: the last heartbeat that arrived, and why no newer one did."""
-        causes = self._causes()
+        causes = proven = self._causes()
         roots = list(incident_steps(causes))
-        if not causes and (down := self._incidents.absence(self._member, self._tick)):
+        down = self._incidents.absence(self._member, self._tick)
+        if not causes and down:
             # The absence is a cause but no root: without its line the member is silent as well.
             causes, roots = [down], [*incident_steps([down], "cause")]
-        reasons = [root.text for root in roots]
         steps = [*roots, self._last_heartbeat()]
-        if self._missing or not roots or not self._incidents.absence(self._member, self._tick):
-            step = self._no_heartbeat("missing" if roots or self._newer else "root")
-            steps.append(step)
-            if not roots or (self._knows_newer(self._member) and not self._missing):
-                reasons.append(step.text)
-        steps = sorted([*steps, *self._suspicion()], key=lambda step: step.tick)
-        limit, name = self._limit
-        answer = (
-            f"{' '.join(reasons)} So peer {self._observer} got no newer heartbeat of peer "
-            f"{self._member} after tick {self._last_news}, and at tick {self._tick} that silence "
-            f"was longer than {name} = {limit} ticks. {self._verdict(causes, self._reached)}"
-        )
-        return answer, [*steps, self._effect()]
+        if self._missing or not roots or not down:
+            steps.append(self._no_heartbeat("missing" if roots or self._newer else "root"))
+        about = self._tick, (self._observer,), self._member, self._last_news, lines_of(proven)
+        answer = MemberSilent(*about), self._verdict(causes, self._reached)
+        effect = new_step(self._detected(self._verb, self._tick), "effect")
+        return ToldDetection(answer, [*in_order(steps, self._suspicion()), effect], proven)
 
     def _causes(self) -> list[Incident]:
         """Return why the member was down, or why its heartbeats did not arrive.
@@ -163,43 +161,33 @@ class _HeartbeatDetection(FoundDetection):
         ]
         own = [message for message in self._late if message.source == self._observer]
         near += incidents.faults_blocking([*self._newer, *own], tick)
-        return minimal_causes(self._happens_without, dict.fromkeys(near), incidents.until(tick))
+        return self._needed(near)
 
     # --- steps -----------------------------------------------------------------------------------
 
     def _last_heartbeat(self) -> ExplanationStep:
         route = self._heartbeats.route(self._messages, self._observer, self._tick - 1)
         via = [message.source for message in route[1:]]
-        way = f" by way of {phrasing.peer_list(via)}" if via else ""
-        text = f"The last heartbeat of peer {self._member} reached peer {self._observer}{way}."
-        return ExplanationStep(
-            self._last_news, (self._observer,), "cause", text, message_refs(route)
-        )
+        fact = LastHeartbeat(self._last_news, (self._observer,), self._member, via)
+        return new_step(fact, "cause", route)
 
-    def _no_heartbeat(self, part: Literal["root", "missing"]) -> ExplanationStep:
+    def _no_heartbeat(self, part: Part) -> ExplanationStep:
         """Return why no newer heartbeat reached the observer."""
         observer, member = self._observer, self._member
-        newer = f"newer heartbeat of peer {member}"
-        if self._missing:
-            text = f"No {newer} reached peer {observer}: {self._fates(self._missing)}."
-            first = max(self._missing[0].tick, self._last_news)
-            return ExplanationStep(first, (observer,), part, text, message_refs(self._missing))
-        tick = min(self._last_news + 1, self._tick)
+        tick, about = min(self._last_news + 1, self._tick), ((observer,), observer, member)
+        fates = partial(self._incidents.fates, until=self._tick)
+        if missing := self._missing:
+            first = max(missing[0].tick, self._last_news)
+            return new_step(NoHeartbeat(first, *about, "hindered", fates(missing)), part, missing)
         if not self._knows_newer(member):
-            text = f"Peer {member} did not increase its heartbeat."
-            return ExplanationStep(tick, (member,), part, text)
+            return new_step(NoHeartbeat(tick, (member,), observer, member, "stopped"), part)
         if not self._protocol.kind.is_list:
-            text = f"Peer {member} did not list peer {observer}, and so sent it no heartbeat."
-            return ExplanationStep(tick, (observer,), part, text)
+            return new_step(NoHeartbeat(tick, *about, "unlisted"), part)
         if stuck := [one for one in self._newer if not self._knows_newer(one.target)]:
-            text = f"No {newer} came near peer {observer}: {self._fates(stuck)}."
-            return ExplanationStep(stuck[0].tick, (observer,), part, text, message_refs(stuck))
-        return ExplanationStep(tick, (observer,), part, self._no_gossip(newer))
+            return new_step(NoHeartbeat(stuck[0].tick, *about, "far", fates(stuck)), part, stuck)
+        return new_step(self._no_gossip(tick), part)
 
-    def _fates(self, messages: list[TracedMessage]) -> str:
-        return self._incidents.describe_fates(messages, self._tick)
-
-    def _no_gossip(self, newer: str) -> str:
+    def _no_gossip(self, first: int) -> NoHeartbeat:
         """Return why peers that knew a newer heartbeat did not gossip to the observer."""
         observer, heartbeats = self._observer, self._heartbeats
         chances = [
@@ -210,43 +198,22 @@ class _HeartbeatDetection(FoundDetection):
             and not self._incidents.absence(peer, tick)
         ]
         unlisted = [one for one in chances if self._observers_heartbeats.reported(*one) < 0]
+        fact = partial(NoHeartbeat, first, (observer,), observer, self._member)
         if 2 * len(unlisted) >= len(chances) > 0:
-            some = "All" if len(unlisted) == len(chances) else "Most"
-            return (
-                f"{some} peers that knew a {newer} suspected peer {observer} itself, or did not "
-                "list it, and so did not gossip to it."
-            )
-        peers = phrasing.peer_list(sorted({peer for peer, _ in chances}), 6)
-        return (
-            f"{phrasing.capitalize(peers)} knew a {newer}, but by chance did not gossip to peer "
-            f"{observer} (FANOUT: {self._scenario.fanout})."
-        )
+            return fact("all-shun" if len(unlisted) == len(chances) else "most-shun")
+        knowing = sorted({peer for peer, _ in chances})
+        return fact("chance", knowing=knowing, fanout=self._scenario.fanout)
 
     def _knows_newer(self, peer: int) -> bool:
         return self._heartbeats.known(peer, self._tick - 1) > self._newest
 
     def _suspicion(self) -> list[ExplanationStep]:
         """Return the suspicion that came before a removal."""
-        t_fail = self._scenario.t_fail
-        tick = self._last_news + t_fail + 1
-        if self._verb == "suspect" or not self._last_news < tick < self._tick:
+        earlier = [tick for tick in self._suspicions if self._last_news < tick < self._tick]
+        if self._verb == "suspect" or not earlier:
             return []
-        text = (
-            f"After more than T_fail = {t_fail} ticks of silence it suspected peer {self._member}."
-        )
-        return [ExplanationStep(tick, (self._observer,), "cause", text)]
+        return [new_step(self._detected("suspect", earlier[0]))]
 
-    @property
-    def _limit(self) -> tuple[int, str]:
-        if self._verb == "suspect":
-            return self._scenario.t_fail, "T_fail"
-        return self._scenario.t_cleanup, "T_cleanup"
-
-    def _effect(self) -> ExplanationStep:
-        limit, name = self._limit
-        last = self._last_news
-        text = (
-            f"{self._tick} - {last} = {self._tick - last} ticks without a newer heartbeat are more "
-            f"than {name} = {limit}: peer {self._observer} {PAST[self._verb]} peer {self._member}."
-        )
-        return ExplanationStep(self._tick, (self._observer,), "effect", text)
+    def _detected(self, verb: DetectionVerb, tick: int) -> MemberDetected:
+        limit = self._scenario.t_fail if verb == "suspect" else self._scenario.t_cleanup
+        return MemberDetected(tick, (self._observer,), verb, self._member, self._last_news, limit)

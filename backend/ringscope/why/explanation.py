@@ -1,12 +1,22 @@
-"""Explanations: the steps that led to an effect, from its root causes on."""
+"""Explanations: an answer, and the steps that led to an effect, from its root causes on."""
 
-from collections.abc import Iterable, Sequence
-from typing import Literal
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Literal, TypeAlias, TypeVar
 
 import msgspec
+from msgspec.structs import replace
 
 from ringscope import phrasing
+from ringscope.actions.action import Action
 from ringscope.history.message_tracker import TracedMessage
+from ringscope.simulation.rerun import Rerun
+from ringscope.why.deeds import deed_of
+from ringscope.why.facts import AnyFact
+from ringscope.why.facts.fact import Fact
+from ringscope.why.facts.incidents import IncidentOrigin, PeersChanged
+
+Part: TypeAlias = Literal["root", "cause", "missing", "effect"]
+_Fact = TypeVar("_Fact", bound=Fact)
 
 #: A step refers to at most this many messages; its text contains the total.
 MESSAGES_LISTED = 50
@@ -28,6 +38,9 @@ class ExplanationStep(msgspec.Struct, frozen=True):
     part: `root` is a root cause and `effect` what is explained; between them lie `cause`, and
     `missing` for what should have happened and did not.
     messages: those it is about, the first 50 if there are more.
+    fact: what `text` says, as its kind and its subjects.
+    suspect: if a user's code did something unusual here, its handler and line; else empty.  That is
+    a place to look at first, and need not be the faulty line.
     """
 
     tick: int
@@ -35,18 +48,47 @@ class ExplanationStep(msgspec.Struct, frozen=True):
     part: Literal["root", "cause", "missing", "effect"]
     text: str
     messages: Sequence[MessageRef] = ()
+    fact: AnyFact | None = None
+    suspect: str = ""
+
+    @property
+    def sign(self) -> str:
+        """The mark before it in a text."""
+        return "?" if self.suspect else _SIGNS[self.part]
+
+    @property
+    def place(self) -> str:
+        """Where a suspect is, to follow its text."""
+        return f" ({self.suspect})" if self.suspect else ""
 
 
 class Explanation(msgspec.Struct, frozen=True, omit_defaults=True):
-    """Answer to a *why* question, in a few sentences and as steps in order of time.
+    """Answer to a *why* question, in a sentence or two and as steps in order of time.
 
     faults: for a message, lines that lose, delay and duplicate it in the tick of the first step.
+    notes: sentences to follow the steps, such as a cure, or what to mend.
+    facts: what `answer` and then `notes` say, as kinds and subjects.
+    tick: the deciding one.  key, transaction: the key and the operation that it is about, if any.
+    without: the lines of its root causes.
+    other_run: from a server, the whole run without these lines as a `.conf`, if one can say it.
     """
 
     question: str
     answer: str
     steps: Sequence[ExplanationStep]
     faults: Sequence[str] = ()
+    notes: Sequence[str] = ()
+    facts: Sequence[AnyFact] = ()
+    tick: int | None = None
+    key: str = ""
+    transaction: int = 0
+    without: Sequence[str] = ()
+    other_run: str = ""
+
+    def legend(self) -> list[str]:
+        """Return what the sign of a suspect means, if there is one."""
+        legend = "A step with ? is unusual: look there first. The fault may be elsewhere."
+        return [legend] if any(step.suspect for step in self.steps) else []
 
     def __repr__(self) -> str:
         """Return it as lines; a step ends with the ids of its first messages."""
@@ -54,16 +96,83 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True):
         for step in self.steps:
             ids = [message.id for message in step.messages]
             more = f" and {len(ids) - 4} more" if len(ids) > 4 else ""
-            messages = f"  [{' '.join(ids[:4])}{more}]" if ids else ""
-            lines.append(f"{_SIGNS[step.part]} tick {step.tick:>4}  {step.text}{messages}")
-        return "\n".join(lines)
+            named = f"{phrasing.verb(len(ids), 'message', 'messages')} {' '.join(ids[:4])}"
+            messages = f"  [{named}{more}]" if ids else ""
+            lines.append(f"{step.sign} tick {step.tick:>4}  {step.text}{step.place}{messages}")
+        return "\n".join([*lines, *self.legend(), *self.notes])
 
     def _repr_html_(self) -> str:
         return phrasing.pre_html(repr(self))
 
 
-def message_refs(messages: Iterable[TracedMessage]) -> tuple[MessageRef, ...]:
-    """Return references to the first `MESSAGES_LISTED` messages."""
-    return tuple(
-        MessageRef(one.id, one.source, one.target) for one in [*messages][:MESSAGES_LISTED]
+def new_step(
+    fact: AnyFact, part: Part = "cause", messages: Iterable[TracedMessage] = (), suspect: str = ""
+) -> ExplanationStep:
+    """Return the step that states a fact, with references to the first of these `messages`."""
+    listed = [*messages][:MESSAGES_LISTED]
+    refs = tuple(MessageRef(one.id, one.source, one.target) for one in listed)
+    return ExplanationStep(fact.tick, fact.peers, part, fact.text, refs, fact, suspect)
+
+
+def in_order(*steps: Iterable[ExplanationStep]) -> list[ExplanationStep]:
+    """Return all steps in order of time, each once; within a tick they keep their order."""
+    kept: list[ExplanationStep] = []
+    for step in sorted((step for some in steps for step in some), key=lambda step: step.tick):
+        if not any(_includes(one, step) for one in kept if one.tick == step.tick):
+            kept.append(step)
+    return kept
+
+
+def _includes(step: ExplanationStep, other: ExplanationStep) -> bool:
+    """Return whether `step` says what `other` does, of the same peers or of more."""
+    if step.fact is None or other.fact is None or not {*other.peers} <= {*step.peers}:
+        return False
+    return replace(other.fact, peers=step.peers) == step.fact
+
+
+def without_roots(steps: Iterable[ExplanationStep]) -> list[ExplanationStep]:
+    """Return the steps of a narrow question for a wider one, which has other roots and effects."""
+    return [one if one.part == "missing" else replace(one, part="cause") for one in steps]
+
+
+def _as_deeds(fact: _Fact, injected: Mapping[str, Action]) -> _Fact:
+    """Return a fact that speaks of the `injected` lines as what its reader did."""
+    if isinstance(fact, PeersChanged) and fact.line in injected:
+        return replace(fact, is_injected=True)
+    if not hasattr(fact, "deeds"):
+        return fact
+    lines = fact.injected if isinstance(fact, IncidentOrigin) else getattr(fact, "lines", ())
+    done = {line: injected[line] for line in lines if line in injected}
+    return replace(fact, deeds={n: f"{deed_of(one)} at tick {one.tick}" for n, one in done.items()})
+
+
+def new_explanation(
+    rerun: Rerun,
+    question: str,
+    answer: Sequence[AnyFact],
+    steps: Sequence[ExplanationStep],
+    notes: Sequence[AnyFact] = (),
+    *,
+    tick: int | None = None,
+    key: str | None = None,
+    transaction: int = 0,
+    without: Iterable[object] = (),
+    faults: Sequence[str] = (),
+) -> Explanation:
+    """Return the explanation made of these facts; tick: by default that of the last step."""
+    if injected := {str(one): one for one in rerun.injected}:
+        answer, notes = ([_as_deeds(one, injected) for one in some] for some in (answer, notes))
+        facts = [(one, _as_deeds(one.fact, injected)) for one in steps if one.fact]
+        steps = [replace(one, fact=fact, text=fact.text) for one, fact in facts]
+    return Explanation(
+        question,
+        " ".join(fact.text for fact in answer),
+        steps,
+        faults,
+        tuple(fact.text for fact in notes),
+        (*answer, *notes),
+        steps[-1].tick if tick is None and steps else tick,
+        key or "",
+        transaction,
+        tuple(map(str, without)),
     )

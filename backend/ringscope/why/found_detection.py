@@ -1,23 +1,33 @@
 """A suspicion or removal, whatever the protocol: when it was, and whether it was right."""
 
-from typing import Literal, TypeAlias
+from collections.abc import Iterable, Sequence
+from functools import partial
+from typing import NamedTuple
 
 from ringscope.events import MembersRemoved, MembersSuspected
 from ringscope.history.incidents import STARTS, Incident
 from ringscope.scenario import Scenario
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
-from ringscope.why.causes import (
-    CauseTracker,
-    describe_incident,
-)
-from ringscope.why.minimal_causes import Actions
+from ringscope.why.causes import CauseTracker, change_fact, lines_of
+from ringscope.why.explanation import ExplanationStep
+from ringscope.why.facts import AnyFact
+from ringscope.why.facts.membership import DetectionJudged, DetectionVerb
+from ringscope.why.minimal_causes import Actions, minimal_causes
 
-DetectionVerb: TypeAlias = Literal["suspect", "remove"]
-PAST = {"suspect": "suspected", "remove": "removed"}
+
+class ToldDetection(NamedTuple):
+    """The parts of the explanation of a detection; `roots`: its proven causes."""
+
+    answer: Sequence[AnyFact]
+    steps: Sequence[ExplanationStep]
+    roots: Sequence[Incident]
 
 
 class FoundDetection:
-    """The detection that a `WhyDetection` asks for; raises `QueryError` if it never happened."""
+    """The detection that a `WhyDetection` asks for; raises `QueryError` if it never happened.
+
+    causes: those that a wider question has found; without any they are sought.
+    """
 
     def __init__(
         self,
@@ -27,7 +37,9 @@ class FoundDetection:
         observer: int,
         member: int,
         before: int | None,
+        causes: Sequence[Incident] = (),
     ) -> None:
+        self._given = {one.action for one in causes}
         self._rerun, self._scenario, self._verb = rerun, scenario, verb
         self._observer, self._member = observer, member
         self._incidents = CauseTracker()
@@ -43,7 +55,7 @@ class FoundDetection:
         for tick in self._rerun.ticks(until):
             self._on_tick(tick)
             size = tick.cluster.size
-            if self._happens_in(tick):
+            if self._happens_in(tick, self._verb):
                 found = tick.number
         for peer in (self._observer, self._member):
             if peer > size:
@@ -55,8 +67,8 @@ class FoundDetection:
             )
         return found
 
-    def _happens_in(self, tick: ComputedTick) -> bool:
-        kind = MembersSuspected if self._verb == "suspect" else MembersRemoved
+    def _happens_in(self, tick: ComputedTick, verb: DetectionVerb) -> bool:
+        kind = MembersSuspected if verb == "suspect" else MembersRemoved
         return any(
             (observer, member) == (self._observer, self._member)
             for event in tick.events
@@ -64,26 +76,34 @@ class FoundDetection:
             for observer, member in zip(event.observers, event.members, strict=True)
         )
 
-    def _verdict(self, causes: list[Incident], since: int) -> str:
-        """Return whether the observer was right; a return after tick `since` is mentioned."""
-        detection = "suspicion" if self._verb == "suspect" else "removal"
-        down = self._incidents.absence(self._member, self._tick)
-        if down is not None:
-            if any(down.action == cause.action for cause in causes):
-                return f"The {detection} was right."
-            return f"The {detection} was right all the same: {describe_incident(down)}."
+    def _verdict(
+        self, causes: Sequence[Incident], since: int, named: Sequence[Incident] = ()
+    ) -> DetectionJudged:
+        """Return whether the observer was right, with the causes `named`.
+
+        A return of the member after tick `since` is mentioned.
+        """
+        judged = partial(
+            DetectionJudged, self._tick, (self._observer,), self._verb, self._member,
+            lines=lines_of(named),
+        )  # fmt: skip
+        if down := self._incidents.absence(self._member, self._tick):
+            return judged(change_fact(down), any(down.action == one.action for one in causes))
         start = self._incidents.last(self._member, self._tick, *STARTS)
-        again = (
-            f" again since tick {start.began}"
-            if start and start.kind == "returned" and start.began > since
-            else ""
-        )
-        return f"The {detection} was wrong: peer {self._member} was up{again}."
+        is_back = start is not None and start.kind == "returned" and start.began > since
+        return judged(None, back=start.began if start and is_back else None)
+
+    def _needed(self, near: Iterable[Incident]) -> list[Incident]:
+        """Return the causes without which it does not happen; near: those that its trace shows."""
+        every = self._incidents.until(self._tick)
+        if self._given:
+            return [one for one in every if one.action and one.action in self._given]
+        return minimal_causes(self._happens_without, dict.fromkeys(near), every)
 
     def _happens_without(self, actions: Actions) -> bool:
         """Return whether the observer has the same view of the member without these actions."""
-        ticks = self._rerun.ticks_without(actions, since=self._tick)
-        cluster = next(tick.cluster for tick in ticks if tick.number == self._tick)
+        spans = self._rerun.spans_without(actions, self._tick, self._tick + 1)
+        cluster = next(span.cluster for span in spans if span.number == self._tick)
         if max(self._observer, self._member) > cluster.size:
             return True
         seen = int(cluster.group.last_seen[self._observer - 1, self._member - 1])

@@ -1,16 +1,17 @@
 """What one message carried, and what it changed at its target."""
 
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Literal
+from functools import partial
 
 import msgspec
 import numpy as np
+from msgspec.structs import replace
 
-from ringscope import phrasing
 from ringscope.events import (
     AnyEvent,
     CopyDropped,
     CopyStored,
+    MembershipEvent,
     MembersJoined,
     MembersRemoved,
     MembersTrusted,
@@ -18,15 +19,13 @@ from ringscope.events import (
     OperationEnded,
 )
 from ringscope.faults.messages import faults_of_one
-from ringscope.history.incidents import ABSENCES
+from ringscope.history.incidents import ABSENCES, STARTS
 from ringscope.history.message_tracker import (
-    KEYS_LISTED,
     MessageTracker,
     TracedMessage,
     all_message_numbers,
     parse_id,
 )
-from ringscope.nodes.values import NodeMessage, describe, shorten
 from ringscope.protocol.membership.lists import UNLISTED, Row
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.protocol.store.messages import (
@@ -39,22 +38,37 @@ from ringscope.protocol.store.messages import (
     Relay,
     Reply,
     StoreMessage,
+    TermNotice,
     WriteRequest,
 )
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
-from ringscope.why.causes import CauseTracker, describe_incident
-from ringscope.why.explanation import Explanation, ExplanationStep, message_refs
-from ringscope.why.handler_calls import HandlerTracker, SentMessage
-from ringscope.why.handler_steps import describe_effects, describe_trigger
-from ringscope.why.missed_write import CARRIERS
-from ringscope.why.missing_replies import describe_rejection
-from ringscope.why.rounds import copy_text, describe_no_replies, no_reply_reason
+from ringscope.why.causes import CauseTracker, change_fact, fault_fact
+from ringscope.why.explanation import Explanation, Part, new_explanation, new_step
+from ringscope.why.facts import AnyFact
+from ringscope.why.facts.clients import CopiesChanged
+from ringscope.why.facts.code import Trigger
+from ringscope.why.facts.messages import (
+    ListUpdate,
+    ListUpdated,
+    MessageCarried,
+    MessageHindered,
+    MessageMoved,
+    Reaction,
+    ReplyDecided,
+    Stage,
+    TargetDown,
+    TargetReacted,
+)
+from ringscope.why.facts.store import ReplicasReplied, ReplicasSilent, RepliesUseless
+from ringscope.why.nodes.handler_calls import HandlerTracker, SentMessage, has_handlers
+from ringscope.why.nodes.handler_steps import call_fact, trigger_of
+from ringscope.why.store.missed_write import CARRIERS
+from ringscope.why.store.missing_replies import rejection
+from ringscope.why.store.rounds import no_reply_reason
 
-#: More members than these are counted instead of named.
-_NAMED = 12
-_CHANGES = {
-    MembersJoined: "added to its list",
-    MembersTrusted: "no longer suspected",
+_CHANGES: dict[type[MembershipEvent], ListUpdate] = {
+    MembersJoined: "added",
+    MembersTrusted: "trusted",
     MembersRemoved: "removed",
 }
 
@@ -74,7 +88,7 @@ class _Delivery:
 
     `_sent`: heartbeats in it; `_before`: those that its target knew before it arrived.
     `_at_arrival`: events of the tick in which it arrived.
-    `_content`: of a message of the store; `_reactions`: sentences about how its target reacted.
+    `_content`: of a message of the store; `_reactions`: how its target reacted.
     """
 
     def __init__(self, rerun: Rerun, wanted: str) -> None:
@@ -84,7 +98,7 @@ class _Delivery:
             raise QueryError(str(error)) from None
         scenario = rerun.scenario
         self._incidents = CauseTracker()
-        self._until = rerun.until
+        self._rerun, self._until = rerun, rerun.until
         self._kinds = {kind.name: kind for kind in PROTOCOLS[scenario.membership].kinds}
         self._operations = rerun.cache.operations
         self._sent: Row = np.empty(0, np.int64)
@@ -93,11 +107,12 @@ class _Delivery:
         self._content: StoreMessage | None = None
         #: Whether the target was in the operation's write round before the message arrived.
         self._was_writing = False
-        self._reactions: list[str] = []
+        self._reactions: list[AnyFact] = []
         self._faults: Sequence[str] = ()
+        self._has_handlers = has_handlers(scenario)
         self._message = self._follow(rerun, wanted)
         is_own = self._layer == "store" or scenario.capabilities.gossip
-        self._of_node = self._watch(rerun) if scenario.code and is_own else None
+        self._of_node = self._watch(rerun) if self._has_handlers and is_own else None
 
     def _watch(self, rerun: Rerun) -> SentMessage:
         """Return a message of users' nodes with the calls that sent and handled it."""
@@ -105,7 +120,7 @@ class _Delivery:
         ticks = range(message.tick, (message.arrival or message.tick) + 1)
         handlers = HandlerTracker(ticks, detailed=[message.target])
         handlers.play(rerun, ticks.stop)
-        calls = handlers.calls(message.tick, message.tick)
+        calls = handlers.calls(message.tick, message.tick, with_routine=True)
         return next(one for call in calls for one in call.sent if one.traced.id == message.id)
 
     def _follow(self, rerun: Rerun, wanted: str) -> TracedMessage:
@@ -127,11 +142,11 @@ class _Delivery:
             if message is not None:
                 if message.arrival == tick.number:
                     self._at_arrival = tick.events
-                    self._reactions = [] if rerun.scenario.code else [*self._react(message, tick)]
+                    self._reactions = [] if self._has_handlers else [*self._react(message, tick)]
                 if message.is_lost or self._at_arrival:
                     break
                 self._before = tick.cluster.group.heartbeat[message.target - 1].copy()
-                if rerun.scenario.code:
+                if self._has_handlers:
                     continue
                 coordinator = tick.cluster.store_node(message.target).coordinator
                 pending = coordinator.pending.get(message.transaction)
@@ -156,53 +171,67 @@ class _Delivery:
     def explain(self) -> Explanation:
         """Return what the message carried, and what it changed."""
         message = self._message
-        source, target = message.source, message.target
-        text = f"Peer {source} sent peer {target} {self._describe_content()}."
-        sent = ExplanationStep(message.tick, (source,), "root", text, message_refs([message]))
-        arrived = message.arrival is not None
-        end = message.arrival if message.arrival is not None else message.tick
-        part: Literal["missing", "effect"] = "effect" if arrived else "missing"
-        steps = [sent, *(ExplanationStep(end, (target,), part, text) for text in self._effects())]
+        first, *further = self._effects()
+        hindered = [first] if further and isinstance(first, MessageHindered) else []
+        if hindered:
+            first, *further = further
+        sent = MessageMoved(message.tick, (message.source,), message.id, "sent")
+        has_arrived = message.arrival is not None and bool(self._at_arrival)
+        end = self._moved("arrived" if has_arrived else "missing")
+        part: Part = "effect" if has_arrived else "missing"
+        steps = [
+            new_step(sent, "root", [message]),
+            *(new_step(one, "cause") for one in hindered),
+            *(new_step(one, part) for one in (end, *further)),
+        ]
         question = f"What did message {message.id} carry, and what did it change?"
-        return Explanation(question, " ".join(step.text for step in steps), steps, self._faults)
+        return new_explanation(
+            self._rerun,
+            question, [self._carried(), first], steps, transaction=message.transaction,
+            faults=self._faults,
+        )  # fmt: skip
 
-    def _describe_content(self) -> str:
+    @property
+    def _end(self) -> tuple[int, tuple[int], str]:
+        """The tick of its arrival, or of its sending if there is none; its target; its id."""
         message = self._message
-        if self._of_node:
-            return _describe_node_message(self._of_node)
-        if message.layer == "membership":
-            return self._kinds[message.kind].carries.format(int((self._sent >= 0).sum()))
-        key, operation = _keys(message.keys_concerned(self._operations)), message.transaction
-        match self._content:
-            case QueryRequest(settles=True):
-                return f"a query for its copy of {key}, which operation {operation} left contested"
-            case QueryRequest(kind=kind):
-                return f"a query for its copy of {key}: operation {operation} is to {kind} it"
-            case WriteRequest(copy=copy, does=None):
-                return f"the newest copy of {key} ({copy_text(copy)}), as read repair"
-            case WriteRequest(copy=copy):
-                round_ = f"in the write round of operation {operation}"
-                return f"the new copy of {key} ({copy_text(copy)}), {round_}"
-            case Reply(copy=copy):
-                return f"its reply to operation {operation} on {key}: {copy_text(copy)}"
-        contents = {
-            "digest": "a digest of the copies that both should have",
-            "offer": f"the versions that it has of {key}",
-            "answer": f"its reply to an offer of {key}",
-            "transfer": f"copies of {key}",
-            "hand-over-request": "a request to hand over a range of the ring",
-            "hand-over": f"a range of the ring, with its copies of {key}",
-            "relay": "a message of a hand-over, by way of a third peer",
-            "leave-transfer": f"copies of {key}, before it leaves",
-            "leave-reply": f"its confirmation that it has taken over {key}",
-        }
-        return contents[message.kind]
+        has_arrived = message.arrival is not None and self._at_arrival
+        return (
+            (message.arrival or 0) if has_arrived else message.tick,
+            (message.target,),
+            message.id,
+        )
 
-    def _react(self, message: TracedMessage, tick: ComputedTick) -> Iterator[str]:
+    def _moved(self, stage: Stage) -> MessageMoved:
+        return MessageMoved(*self._end, stage)
+
+    def _carried(self) -> MessageCarried:
+        message = self._message
+        about = (message.source,), message.id, message.kind, message.target, message.transaction
+        carried = partial(MessageCarried, message.tick, *about)
+        if self._of_node:
+            return carried(self._of_node.content.details(), trigger_of(self._of_node.sender).clause)
+        if message.layer == "membership":
+            return carried(self._kinds[message.kind].carries.format(int((self._sent >= 0).sum())))
+        carried = partial(carried, keys=tuple(message.keys_concerned(self._operations)))
+        match self._content:
+            case QueryRequest(settles=settles):
+                return carried(purpose="settle" if settles else "query")
+            case WriteRequest(copy=new, does=does):
+                return carried(
+                    purpose="write" if does else "repair", has_copy=True, value=new.value
+                )
+            case Reply(copy=copy):
+                value = copy.value if copy else None
+                return carried(purpose="reply", has_copy=copy is not None, value=value)
+        return carried()
+
+    def _react(self, message: TracedMessage, tick: ComputedTick) -> Iterator[AnyFact]:
         """Yield how the target reacted in `tick` to a message of the store."""
         peer, content = message.target, self._content
         if message.transaction == 0:
-            yield from self._react_to_hand_over(message, tick)
+            for how, other in self._react_to_hand_over(message, tick):
+                yield TargetReacted(tick.number, (peer,), message.id, how, other)
             return
         sent = [
             reaction
@@ -211,75 +240,79 @@ class _Delivery:
             if reaction.transaction == message.transaction
         ]
         replies = [reaction for reaction in sent if isinstance(reaction, Reply)]
+        about = tick.number, (peer,), message.transaction
         if isinstance(content, QueryRequest | WriteRequest) and not replies:
-            why = describe_no_replies([no_reply_reason(tick, peer, content)])
-            yield f"Peer {peer} did not reply: {why}."
+            yield ReplicasSilent(*about, [no_reply_reason(tick, peer, content)])
         elif isinstance(content, QueryRequest):
-            yield f"Peer {peer} replied: {copy_text(replies[-1].copy)}."
+            copy = replies[-1].copy
+            yield ReplicasReplied(
+                *about, content.key, True, bool(copy), copy.value if copy else None
+            )
         elif isinstance(content, WriteRequest):
             if any(reply.copy == content.copy and not reply.is_contested for reply in replies):
-                yield f"Peer {peer} confirmed the copy."
+                yield ReplicasReplied(*about, content.key, is_query=False)
             else:
-                yield f"Peer {peer} {describe_rejection(content, replies[0])}."
+                yield RepliesUseless(*about, rejection(content, replies[0]))
         elif not self._was_writing and any(isinstance(one, WriteRequest) for one in sent):
-            yield f"Peer {peer} had a quorum of replies, and began the write round."
+            yield TargetReacted(tick.number, (peer,), message.id, "began-writing")
 
-    def _react_to_hand_over(self, message: TracedMessage, tick: ComputedTick) -> Iterator[str]:
+    def _react_to_hand_over(
+        self, message: TracedMessage, tick: ComputedTick
+    ) -> Iterator[tuple[Reaction, int]]:
+        """Yield the reaction, with a third peer or a term that it names, or 0."""
         peer, node = message.target, tick.cluster.store_node(message.target)
         sent = tick.cluster.network.store_sent
         back = {one.kind for *ends, one in sent if ends == [peer, message.source]}
         match self._content:
-            case HandOverRequest() if HandOverReply.kind in back:
-                yield f"Peer {peer} handed over what both member lists agree on."
+            case HandOverRequest() if TermNotice.kind in back and HandOverReply.kind not in back:
+                yield "later-term", 0
+            case TermNotice():
+                yield "in-term", node.hand_over.recovery.term
             case HandOverRequest():
-                yield f"Peer {peer} did not reply: their member lists do not agree yet."
+                yield "handed-over" if HandOverReply.kind in back else "lists-differ", 0
             case HandOverReply(ranges=ranges) if not node.decommission:
-                waits = "still" if ranges & node.hand_over.pending else "no longer"
-                yield f"Peer {peer} {waits} waited for a hand-over of that range."
+                yield "still-waits" if ranges & node.hand_over.pending else "waits-no-more", 0
             case Relay(target=target) if target != peer:
-                yield f"Peer {peer} passed it on to peer {target}."
+                yield "passed-on", target
             case Relay(source=source):
-                yield f"Peer {peer} handled it as if peer {source} had sent it directly."
-            case LeaveTransfer() if node.decommission:
-                yield f"Peer {peer} refused them: it was leaving, too."
+                yield "unwrapped", source
             case LeaveTransfer():
-                yield f"Peer {peer} replied."
+                yield "refused-leaving" if node.decommission else "replied", 0
             case LeaveReply() if node.decommission:
-                waits = "no longer" if node.may_say_goodbye else "still"
-                yield f"Peer {peer} {waits} had to wait with its goodbye."
+                yield "goodbye-free" if node.may_say_goodbye else "goodbye-waits", 0
 
-    def _effects(self) -> list[str]:
-        """Return a sentence for each change, or one about why there was none."""
+    def _effects(self) -> list[AnyFact]:
+        """Return each change, or why there was none."""
         message = self._message
-        faults = self._incidents.faults_blocking([message], self._until)
-        why = phrasing.join_words(map(describe_incident, faults))
-        fate = [f"It was {message.fate_text}, because {why}."] if faults else []
+        faults = [*map(fault_fact, self._incidents.faults_blocking([message], self._until))]
+        hindered = MessageHindered(*self._end, message.fate_text, faults)
+        fate: list[AnyFact] = [hindered] if faults or message.is_lost else []
         if message.is_lost:
             return fate
         if message.arrival is None or not self._at_arrival:
             down = self._incidents.last(message.target, self._until, *ABSENCES)
             if down and message.waits_since is not None and down.began > message.waits_since:
-                return [*fate, f"It never arrived: {describe_incident(down)}."]
-            return [*fate, "It is still in flight."]
-        down = self._incidents.absence(message.target, message.arrival)
-        if down is not None:
-            return [*fate, f"Its target was down: {describe_incident(down)}."]
+                return [*fate, TargetDown(*self._end, change_fact(down), was_waiting=True)]
+            return [*fate, self._moved("in-flight")]
+        if down := self._incidents.absence(message.target, message.arrival):
+            return [*fate, TargetDown(*self._end, change_fact(down))]
         if self._of_node:
-            return [*fate, self._describe_handling(self._of_node, message.arrival)]
+            return [*fate, self._handling(self._of_node, message.arrival)]
         changes = self._list_changes() if message.layer == "membership" else self._store_changes()
-        nothing = f"It changed nothing when it arrived at tick {message.arrival}."
-        return fate + ([*changes] or [nothing])
+        return fate + ([*changes] or [TargetReacted(*self._end, "nothing")])
 
-    def _describe_handling(self, message: SentMessage, arrival: int) -> str:
+    def _handling(self, message: SentMessage, arrival: int) -> AnyFact:
         if call := message.receiver:
-            effects = phrasing.join_words(describe_effects(call))
-            effects = effects or "changed no attribute and sent nothing"
-            return f"At tick {arrival}, in {call.name}, peer {call.peer} {effects}."
-        if down := self._incidents.last(message.traced.target, arrival, *ABSENCES):
-            return f"Its target was down: {describe_incident(down)}."
-        return "Its target had not started."
+            fact = call_fact(call)
+            return replace(fact, trigger=Trigger(call.name))
+        target = message.traced.target
+        down = self._incidents.last(target, arrival, *ABSENCES)
+        if down and down.is_active(arrival, arrival):
+            return TargetDown(*self._end, change_fact(down))
+        has_started = self._incidents.last(target, arrival, *STARTS) is not None
+        return self._moved("unhandled" if has_started else "too-early")
 
-    def _list_changes(self) -> Iterator[str]:
+    def _list_changes(self) -> Iterator[AnyFact]:
         """Yield what changed in the member list of its target."""
         message, target = self._message, self._message.target
         size = min(len(self._sent), len(self._before))
@@ -287,20 +320,20 @@ class _Delivery:
         if message.kind == "goodbye":
             newer = [message.source]
         elif newer:
-            yield f"Peer {target} got newer heartbeats of {_members(newer)}."
+            yield ListUpdated(*self._end[:2], "newer", newer)
         members = set(newer)
-        for kind, verb in _CHANGES.items():
+        for kind, how in _CHANGES.items():
             changed = [
                 int(member)
                 for event in self._at_arrival
                 if type(event) is kind
-                for by, member in zip(event.observers, event.members, strict=True)  # type: ignore[union-attr]
+                for by, member in zip(event.observers, event.members, strict=True)
                 if by == target != member and member in members
             ]
             if changed:
-                yield f"Peer {target} {verb} {_members(changed)}."
+                yield ListUpdated(*self._end[:2], how, changed)
 
-    def _store_changes(self) -> Iterator[str]:
+    def _store_changes(self) -> Iterator[AnyFact]:
         """Yield what its target did with a message of the store."""
         message, target = self._message, self._message.target
         content = self._content
@@ -313,13 +346,12 @@ class _Delivery:
                     key,
                     Copy(event.version, value),
                 ) in carried:
-                    copy = "a tombstone" if value is None else value
-                    yield f"Peer {target} stored {copy} for key {key}."
+                    yield CopiesChanged(event.tick, (target,), key, value)
                 case CopyDropped(peer=message.target, key=key) if key in message.keys:
-                    yield f"Peer {target} removed its copy of key {key}."
+                    yield CopiesChanged(event.tick, (target,), key, None, is_dropped=True)
                 case OperationEnded(transaction=message.transaction, outcome=outcome):
                     if message.kind == "reply" and event.coordinator == target:
-                        yield f"Operation {message.transaction} ended in {outcome}."
+                        yield ReplyDecided(event.tick, (target,), message.transaction, outcome)
                 case _:
                     pass
         yield from self._reactions
@@ -332,24 +364,3 @@ def _faults_of(message: TracedMessage, sent: Iterable[TracedMessage]) -> Sequenc
         return ()
     alike = [one for one in sent if (one.kind, one.source, one.target) == which]
     return [one.text for one in faults_of_one(message.tick, *which, alike.index(message) + 1)]
-
-
-def _describe_node_message(message: SentMessage) -> str:
-    content = message.content
-    fields = (f"{name}={shorten(describe(one))}" for name, one in content.fields().items())
-    operation = f" for operation {content.transaction}" if content.transaction else ""
-    when = f"when it {describe_trigger(message.sender)}{operation}"
-    is_python = isinstance(content, NodeMessage)
-    return (
-        f"{content.kind}({', '.join(fields)}), {when}" if is_python else f"{content.text()}, {when}"
-    )
-
-
-def _members(members: Sequence[int]) -> str:
-    return f"{len(members)} members" if len(members) > _NAMED else phrasing.peer_list(members)
-
-
-def _keys(keys: Sequence[str]) -> str:
-    if not keys:
-        return "no key"
-    return f"{phrasing.verb(len(keys), 'key', 'keys')} {phrasing.join_words(keys, KEYS_LISTED)}"

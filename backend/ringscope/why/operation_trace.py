@@ -11,8 +11,8 @@ from ringscope.history.message_tracker import TracedMessage
 from ringscope.history.operations import OperationTracker, OperationView, ReplicaAnswer
 from ringscope.protocol.store.messages import Reply
 from ringscope.simulation.rerun import Rerun
-from ringscope.why.handler_calls import HandlerTracker, operation_ticks
-from ringscope.why.rounds import ROUND_TICKS, Round, RoundTracker
+from ringscope.why.nodes.handler_calls import HandlerTracker, has_handlers, operation_ticks
+from ringscope.why.store.rounds import ROUND_TICKS, Round, RoundTracker
 
 
 class OperationMessage(msgspec.Struct, frozen=True, gc=False):
@@ -50,7 +50,7 @@ def trace_operations(
 ) -> dict[int, OperationTrace]:
     """Return the traces of operations by transaction; the run is computed once more for all."""
     wanted = {one.transaction: one for one in operations}
-    if wanted and (scenario := rerun.scenario).code:
+    if wanted and has_handlers(scenario := rerun.scenario):
         found = _trace_lineages(rerun, [*wanted.values()], scenario.operation_timeout)
         return {trace.transaction: trace for trace in found}
     traces: dict[int, OperationTrace] = {}

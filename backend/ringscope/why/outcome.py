@@ -5,19 +5,38 @@ from collections.abc import Iterator, Sequence
 from functools import cache, cached_property, partial
 from typing import NamedTuple
 
-from ringscope import phrasing
 from ringscope.actions.operations import OPERATIONS
 from ringscope.actions.param_types import MAX_TICKS
+from ringscope.faults.fault import Fault
 from ringscope.history.incidents import ABSENCES, Incident
 from ringscope.history.properties.calm import recovery_ticks
 from ringscope.history.properties.single_copy import Call
-from ringscope.why.causes import describe_doubtful, incident_steps, is_left_to_chance
-from ringscope.why.explanation import ExplanationStep
-from ringscope.why.minimal_causes import Actions, Causes, actions_of, all_causes, minimal_causes
+from ringscope.why.alternatives import CallTracker
+from ringscope.why.causes import doubts, incident_steps, is_left_to_chance, lines_of, lost_disk
+from ringscope.why.explanation import ExplanationStep, in_order, new_step
+from ringscope.why.facts import AnyFact
+from ringscope.why.facts.clients import ClientGot, CoordinatorLost, WrongResult
+from ringscope.why.facts.otherwise import (
+    LongOver,
+    OperationOtherwise,
+    StillInForce,
+    WithDisks,
+    WithMoreTime,
+)
+from ringscope.why.facts.verdicts import OutcomeFact
+from ringscope.why.minimal_causes import (
+    Actions,
+    Causes,
+    actions_of,
+    all_causes,
+    fewest,
+    minimal_causes,
+)
+from ringscope.why.results import shown_result
 from ringscope.why.traced_operation import TracedOperation
-from ringscope.workloads.answers import shown_answer
 
-_DONE = {"success": "succeeded", "failure": "failed", "timeout": "timed out", "lost": "been lost"}
+#: Of the restarts without a disk, the last so many are tried with one.
+_DISKS = 4
 
 
 class OutcomeCauses(NamedTuple):
@@ -35,26 +54,31 @@ class OutcomeCauses(NamedTuple):
 
 
 class ExplainedOutcome(ABC):
-    """The outcome of an operation with its root causes, as an answer and as steps.
+    """The outcome of an operation with its root causes, as an answer, steps and notes.
 
     wrong: what its answer contradicts; None if nothing.
+    found: the causes, if a wider question has them already; otherwise they are sought.
+    is_stuck: it timed out although an answer was due.
     """
 
-    def __init__(self, traced: TracedOperation) -> None:
+    def __init__(
+        self, traced: TracedOperation, found: Causes | None = None, is_stuck: bool = False
+    ) -> None:
         ended, run = traced.ended, traced.run
         assert ended is not None
         self._traced, self._ended, self._run = traced, ended, run
         self._id = run.calls.ids[ended.transaction]
         wrong = run.calls.checked_answers(ended.key).wrong if run.is_linearizable else {}
-        self.wrong = wrong.get(ended.transaction)
+        self.wrong, self.is_stuck = wrong.get(ended.transaction), is_stuck
+        self._given = found and found._replace(roots=run.incidents.own(found.roots))
 
     @abstractmethod
-    def answer(self) -> str:
-        """Return it in a few sentences."""
+    def between(self) -> list[ExplanationStep]:
+        """Return the steps between the root causes and the effect."""
 
     @abstractmethod
-    def steps(self) -> list[ExplanationStep]:
-        """Return the steps in order of time."""
+    def _mechanism(self) -> OutcomeFact:
+        """Return what decided an outcome that is neither wrong nor lost."""
 
     @abstractmethod
     def _suspects(self) -> list[Incident]:
@@ -64,9 +88,59 @@ class ExplainedOutcome(ABC):
     def _decided(self) -> list[str]:
         """Return `OutcomeCauses.decided`."""
 
-    @abstractmethod
-    def _timeout_text(self) -> str:
-        """Return the last step of a timeout."""
+    def _answerer(self) -> int:
+        return self._ended.coordinator
+
+    # --- what is told ----------------------------------------------------------------------------
+
+    def summary(self) -> OutcomeFact:
+        """Return what decided its outcome, in one fact."""
+        ended, wrong = self._ended, self.wrong
+        if ended.outcome == "lost":
+            return CoordinatorLost(ended.tick, (ended.coordinator,), ended.transaction)
+        if wrong is None:
+            return self._mechanism()
+        return WrongResult(
+            ended.tick,
+            (self._answerer(),),
+            ended.transaction,
+            self._traced.started.asked,
+            ended.outcome,
+            shown_result(self._traced.started, ended.outcome, ended.value),
+            "" if wrong.call.of_workload else OPERATIONS[ended.kind].refusal,
+            [one.transaction for one in wrong.others],
+            wrong.contradiction("'"),
+        )
+
+    def answer(self) -> list[AnyFact]:
+        """Return what decided its outcome, and the outcome without the root causes."""
+        return [self.summary(), *self._without_faults()]
+
+    def steps(self) -> list[ExplanationStep]:
+        """Return the steps in order of time."""
+        roots = [*incident_steps(self._faults)]
+        if self._ended.outcome == "lost" and not roots:
+            roots = [*incident_steps(self._suspects(), "cause")]
+        disks = incident_steps(self._needed_disks[0], "cause")
+        return [*in_order(roots, disks, self.between()), new_step(self.effect(), "effect")]
+
+    def effect(self) -> ClientGot:
+        """Return what the client got."""
+        ended, started = self._ended, self._traced.started
+        got = shown_result(started, ended.outcome, ended.value) if self.wrong else ""
+        about = ended.transaction, ended.outcome, got
+        return ClientGot(ended.tick, (ended.coordinator,), *about, logged=ended.logged)
+
+    def notes(self) -> list[AnyFact]:
+        """Return what qualifies the root causes, and what else would have let it end better."""
+        luck = doubts(self._found, self._ended.tick, self._ended.transaction)
+        return [*self._lasting(), *luck, *self._needed_disks[1], *self.cures()]
+
+    def cures(self) -> list[AnyFact]:
+        """Return what would let a client get an answer."""
+        return [*self._with_more_time()] if self._is_calm_timeout else []
+
+    # --- root causes -----------------------------------------------------------------------------
 
     @property
     def _is_plain(self) -> bool:
@@ -75,8 +149,8 @@ class ExplainedOutcome(ABC):
 
     @cached_property
     def _found(self) -> Causes:
-        if self._is_plain:
-            return Causes([], [])
+        if self._given is not None or self._is_plain:
+            return self._given or Causes([], [])
         first, last = self._started, self._ended.tick
         near, every = self._suspects(), self._traced.incidents.until(last)
         # Most refusals are no fault's doing, and would each cost a run for every action.
@@ -117,12 +191,18 @@ class ExplainedOutcome(ABC):
 
     def _is_as_bad_without(self, actions: Actions) -> bool:
         """Return whether it ends no better without these actions, or does not start at all."""
-        calls, ended = self._run.alternatives.without(actions, self._id), self._ended
-        other = calls.find(self._id)
+        # No answer is no wrong one, so a fault without which it times out is needed, too.  But a
+        # restart is no fault, although a peer that stays down cannot answer.
+        are_starts = all(isinstance(one, Fault) and one.does == "starts" for one in actions)
+        return self._is_as_bad(self._run.alternatives.without(actions, self._id), not are_starts)
+
+    def _is_as_bad(self, calls: CallTracker, silence_is_better: bool = False) -> bool:
+        other, ended = calls.find(self._id), self._ended
         if other is None:
             return True
         if self.wrong:
-            return not calls.checked_answers(ended.key).is_right(other)
+            is_silent = silence_is_better and other.outcome in ("timeout", "lost")
+            return not (is_silent or calls.checked_answers(ended.key).is_right(other))
         if ended.outcome == "lost":
             return other.outcome == "lost"
         if ended.outcome == "timeout":
@@ -158,77 +238,58 @@ class ExplainedOutcome(ABC):
     def _started(self) -> int:
         return self._traced.started.tick
 
-    def _lasting(self) -> Iterator[str]:
+    # --- other runs ------------------------------------------------------------------------------
+
+    def _lasting(self) -> Iterator[AnyFact]:
         """Yield which roots of a timeout were still in force, if not all were."""
         if self._ended.outcome != "timeout":
             return
         lasting = [one for one in self._faults if one.is_active(self._started, self._ended.tick)]
         if self._long_over is not None:
-            yield (
-                f"But all that had been over since tick {self._long_over}: it only left the peers "
-                "in a state from which they had not recovered."
-            )
-        elif 0 < len(lines := actions_of(lasting)) < len(actions_of(self._faults)):
-            were = phrasing.verb(len(lines), "was", "were")
-            yield f"Of these, {phrasing.join_words(lines, 6)} {were} still in force."
+            yield LongOver(self._long_over, (), lines_of(self._faults))
+        elif 0 < len(lines := lines_of(lasting)) < len(actions_of(self._faults)):
+            yield StillInForce(self._ended.tick, (), lines, self._ended.transaction)
 
     @cached_property
-    def _fault_steps(self) -> list[ExplanationStep]:
-        if self._ended.outcome == "lost" and not self._faults:
-            return [*incident_steps(self._suspects(), "cause")]
-        return [*incident_steps(self._faults)]
+    def _needed_disks(self) -> tuple[list[Incident], list[AnyFact]]:
+        """The restarts without `KEEP` with whose disks it would have ended well, and how."""
+        last, offered = self._ended.tick, self._run.rerun.scenario.capabilities
+        is_by_crash = any(one.kind == "crashed" for one in self._faults)
+        is_good = self._ended.outcome == "success" and not self.wrong
+        restarts = [*filter(lost_disk, self._traced.incidents.until(last))]
+        if is_good or not (restarts and is_by_crash and offered.uses_disk):
+            return [], []
 
-    def _otherwise(self) -> Iterator[str]:
-        """Yield what would have let it end better."""
-        yield from self._without_faults()
-        yield from describe_doubtful(self._found)
-        if self._is_calm_timeout:
-            yield from self._with_more_time()
+        def play(some: Sequence[Incident]) -> CallTracker:
+            return self._run.alternatives.with_disks(Actions(actions_of(some)), self._id)
 
-    def _with_more_time(self) -> Iterator[str]:
+        def ends_well(some: Sequence[Incident]) -> bool:
+            other = play(some).find(self._id) if some else None
+            return bool(other and other.answered) and not self._is_as_bad(play(some))
+
+        needed = fewest(ends_well, restarts[-_DISKS:])
+        other = play(needed).find(self._id) if needed else None
+        if other is None or other.ended is None or other.outcome is None:
+            return [], []
+        fact = WithDisks(other.ended, (), lines_of(needed), self._ended.transaction, other.outcome)
+        return needed, [fact]
+
+    def _with_more_time(self) -> Iterator[AnyFact]:
         timeout = self._run.timeout
         longer = min(2 * timeout, MAX_TICKS)
         other = self._run.alternatives.with_timeout(longer, self._id).find(self._id)
         if other and other.answered and (took := (other.ended or 0) - other.started) > timeout:
-            yield (
-                f"Its time was too short: with OPERATION_TIMEOUT: {longer} rather than {timeout} "
-                f"it gets an answer after {took} ticks."
-            )
+            yield WithMoreTime(self._ended.tick, (), self._ended.transaction, timeout, longer, took)
 
-    def _without_faults(self) -> Iterator[str]:
+    def _without_faults(self) -> Iterator[AnyFact]:
         """Yield how it would have ended without the faults."""
-        other = self.causes.otherwise
+        other, ended = self.causes.otherwise, self._ended
         if other is None or other.outcome is None or other.ended is None:
             return
-        end = f"{_DONE[other.outcome]} at tick {other.ended}"
+        about = other.ended, (), lines_of(self._faults), ended.transaction, other.outcome
         if self.wrong:
-            end = f"read '{other.value}' at tick {other.ended}" if other.returns else end
-            if other.of_workload and other.value and other.outcome == "success":
-                end = f"got {shown_answer(other.value)} at tick {other.ended}"
-            end += ", and rightly so"
-        elif self._ended.outcome == "success":
-            end = f"taken {other.ended - other.started} ticks"
-        actions = actions_of(self._faults)
-        this = phrasing.verb(len(actions), "this", "these")
-        this = phrasing.join_words(actions) if self.wrong else this
-        yield f"Without {this} it would have {end}."
-
-    def _effect(self) -> ExplanationStep:
-        texts = {
-            "success": "The client got the answer that it had succeeded.",
-            "failure": "The client got the answer that it had failed.",
-            "timeout": self._timeout_text(),
-            "lost": "The client would never get an answer.",
-        }
-        ended = self._ended
-        text = texts[ended.outcome]
-        if self.wrong:
-            if self.wrong.call.of_workload:
-                text = f"The client got {shown_answer(ended.value)}." if ended.value else text
-                text = "The client was refused." if ended.outcome == "failure" else text
-            elif self.wrong.call.returns:
-                text = f"The client got '{ended.value}'."
-            elif ended.outcome == "failure":
-                text = f"The client was told that the key {OPERATIONS[ended.kind].refusal}."
-            text += " " + self.wrong.describe("'")
-        return ExplanationStep(ended.tick, (ended.coordinator,), "effect", text)
+            got = shown_result(self._traced.started, other.outcome, other.value)
+            yield OperationOtherwise(*about, got, is_right=other.answered)
+        else:
+            took = other.ended - other.started if ended.outcome == "success" else None
+            yield OperationOtherwise(*about, took=took)

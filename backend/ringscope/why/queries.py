@@ -5,6 +5,8 @@ from typing import TypeAlias
 from ringscope.history.message_tracker import MessageQuery
 from ringscope.why.detection import WhyDetection
 from ringscope.why.incident import WhyIncident
+from ringscope.why.key_copies import WhyKey
+from ringscope.why.listing import WhyListed
 from ringscope.why.message import WhyMessage
 from ringscope.why.operation import WhyOperation
 from ringscope.why.violation import WhyProperty
@@ -14,11 +16,20 @@ __all__ = [
     "Query",
     "WhyDetection",
     "WhyIncident",
+    "WhyKey",
+    "WhyListed",
     "WhyMessage",
     "WhyOperation",
     "WhyProperty",
 ]
 
 Query: TypeAlias = (
-    MessageQuery | WhyDetection | WhyIncident | WhyOperation | WhyMessage | WhyProperty
+    MessageQuery
+    | WhyDetection
+    | WhyIncident
+    | WhyKey
+    | WhyListed
+    | WhyOperation
+    | WhyMessage
+    | WhyProperty
 )

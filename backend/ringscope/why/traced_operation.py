@@ -4,7 +4,7 @@ from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
-from itertools import takewhile
+from itertools import chain, takewhile
 from math import inf
 from typing import NamedTuple
 
@@ -23,8 +23,9 @@ from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
 from ringscope.why.alternatives import Alternatives, CallTracker
 from ringscope.why.causes import CauseTracker
-from ringscope.why.handler_calls import HandlerTracker, Lineage, operation_ticks
-from ringscope.why.rounds import Round, RoundTracker
+from ringscope.why.nodes.handler_calls import HandlerTracker, Lineage, has_handlers, operation_ticks
+from ringscope.why.nodes.story import record_story, story_ticks
+from ringscope.why.store.rounds import Round, RoundTracker
 
 
 class Writer(NamedTuple):
@@ -40,7 +41,7 @@ class TracedRun:
 
     traced: these operations; raises `QueryError` if one does not exist.
     stored, dropped: by key, the copies that peers stored and removed.
-    has_nodes: its peers run a user's node; only then `handlers` has their calls.
+    has_handlers: its peers run users' code; only then `handlers` has their calls.
     is_linearizable: it is meant to be, or has a workload, so an answer can be wrong.
     max_work: as for `Alternatives`.
     """
@@ -49,7 +50,7 @@ class TracedRun:
         self.rerun, self.operations = rerun, rerun.cache.operations
         scenario = rerun.scenario
         self.t_cleanup, self.timeout = scenario.t_cleanup, scenario.operation_timeout
-        self.has_nodes = scenario.code is not None
+        self.has_handlers = has_handlers(scenario)
         self.is_linearizable = any(one.name == Consistency.name for one in properties_of(scenario))
         self.incidents, self.calls = CauseTracker(), CallTracker(scenario)
         self.stored: dict[str, list[CopyStored]] = defaultdict(list)
@@ -59,7 +60,7 @@ class TracedRun:
         self.by_value: dict[tuple[str, str | None], list[CopyStored]] = defaultdict(list)
         self.created: dict[str, list[CopyStored]] = defaultdict(list)
         self.traced = [TracedOperation(self, one) for one in _find(rerun, [*transactions])]
-        started = [one.started for one in self.traced if self.has_nodes]
+        started = [one.started for one in self.traced if self.has_handlers]
         self.handlers = HandlerTracker(operation_ticks(started, self.timeout))
         self._follow()
         wanted = [self.calls.ids[one.started.transaction] for one in self.traced]
@@ -80,6 +81,14 @@ class TracedRun:
         handlers.play(self.rerun, max(watched) + 1)
         return handlers
 
+    @cached_property
+    def story_handlers(self) -> HandlerTracker:
+        """All calls of users' nodes that the stories of the operations need, from one more run."""
+        ends = {one.last_tick for one in self.traced}
+        ticks = {tick for end in ends for tick in story_ticks(self.rerun, end)}
+        peers = {call.peer for one in self.traced for call in one.lineage.calls}
+        return record_story(self.rerun, ticks, peers)
+
     def _add_stored(self, event: CopyStored) -> None:
         self.stored[event.key].append(event)
         if event.cause == "write":
@@ -96,7 +105,9 @@ class TracedRun:
         pending: list[TracedOperation] = []
         # Events about messages are expensive, so a tick is added only while an operation runs.
         traced = {one.started.tick for one in coming}
-        for tick in self.handlers.ticks(rerun) if self.has_nodes else rerun.ticks(traced=traced):
+        first = max(0, min(traced, default=0) - 1)
+        ticks = chain(rerun.spans(first), rerun.ticks(traced=traced, since=first))
+        for tick in self.handlers.ticks(rerun) if self.has_handlers else ticks:
             for tracker in (self.incidents, calls):
                 tracker.on_tick(tick)
             for event in tick.events:
@@ -185,13 +196,13 @@ class TracedOperation:
             crashed = {event.peer for event in before if isinstance(event, PeerFailed)}
             held = self.copies.get(tick.number - 1, {}).items()
             self.copies_at_start = {peer: copy for peer, copy in held if peer not in crashed}
-        if tick.number >= self.started.tick and not self.run.has_nodes:
+        if tick.number >= self.started.tick and not self.run.has_handlers:
             self._rounds.on_tick(tick)
 
 
 def _find(rerun: Rerun, transactions: Sequence[int]) -> Iterator[OperationStarted]:
     known, wanted = rerun.cache.operations, {*transactions}
-    for _ in () if wanted <= known.keys() else rerun.ticks():
+    for _ in () if wanted <= known.keys() else rerun.spans():
         if wanted <= known.keys():
             break
     last = sum(one.tick < rerun.until for one in known.values())

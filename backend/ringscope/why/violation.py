@@ -1,33 +1,47 @@
-"""Why a property was violated: the values that broke it, and the actions without which it holds."""
+"""Why a property was violated: what it is about, how that came to be, and the causes it needs."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from functools import cached_property, partial
+from typing import NamedTuple
 
 import msgspec
+from msgspec.structs import replace
 
-from ringscope import phrasing
-from ringscope.events import OperationEnded
+from ringscope.events import AnyEvent, OperationEnded
 from ringscope.faults.fault import Fault
-from ringscope.history.incidents import IncidentTracker
+from ringscope.history.incidents import ABSENCES, STARTS
 from ringscope.history.properties import PropertyChange, new_monitor, properties_of
-from ringscope.simulation.play import EventDispatcher, EventObserver
+from ringscope.simulation.play import EventDispatcher
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
-from ringscope.why.alternatives import wrongly_answered
-from ringscope.why.causes import describe_doubtful, incident_steps
-from ringscope.why.counterexample import Counterexample, ValueChange, find_counterexample
-from ringscope.why.explanation import Explanation, ExplanationStep, message_refs
-from ringscope.why.handler_calls import HandlerCall, HandlerTracker
-from ringscope.why.handler_steps import call_steps, describe_trigger
-from ringscope.why.minimal_causes import Actions, Causes, actions_of, all_causes
-from ringscope.why.operation import WhyOperation
+from ringscope.why.causes import CauseTracker, disturbances, doubts, incident_steps, lines_of
+from ringscope.why.detection import WhyDetection
+from ringscope.why.explanation import (
+    Explanation,
+    ExplanationStep,
+    in_order,
+    new_explanation,
+    new_step,
+    without_roots,
+)
+from ringscope.why.facts import AnyFact
+from ringscope.why.facts.incidents import NoFaultYet
+from ringscope.why.facts.otherwise import PropertyOtherwise, ViolatedAnyway
+from ringscope.why.facts.verdicts import PropertyViolated
+from ringscope.why.key_copies import KeyCopies
+from ringscope.why.listing import Listing
+from ringscope.why.minimal_causes import Actions, Causes, all_causes
+from ringscope.why.nodes.claim_story import claim_steps, error_steps
+from ringscope.why.nodes.counterexample import Counterexample, find_counterexample
+from ringscope.why.operation import outcome_of
+from ringscope.why.traced_operation import TracedRun
 
 #: The properties that the author of a node states.
 CLAIMS = ("invariant", "eventually")
-#: Changes of each peer's values that an explanation goes back.
-_CHANGES = 3
-#: Ticks before the last change of a value in which the messages that led to it are followed.
-_WATCHED_TICKS = 8
+#: Crashes and leaves that are told although none is a root cause.
+_STOPS = 6
+#: The peer that every other one asks to join.
+_INTRODUCER = 1
 
 
 class WhyProperty(msgspec.Struct, frozen=True, tag=True):
@@ -37,32 +51,50 @@ class WhyProperty(msgspec.Struct, frozen=True, tag=True):
 
     def answer(self, rerun: Rerun) -> Explanation:
         """Explain it; raises `QueryError` if the run has no such property, or never violates it."""
-        return Violation(rerun, self.name).explanation()
+        return ExplainedViolation(rerun, self.name).explanation()
 
 
-class Violation:
+class _Subject(NamedTuple):
+    """What a violation is about: the `steps` that led to it, and the facts at their `ends`.
+
+    summary: facts that say more than the verdict does, if any.
+    """
+
+    steps: Sequence[ExplanationStep] = ()
+    summary: Sequence[AnyFact] = ()
+    ends: Sequence[AnyFact] = ()
+    notes: Sequence[AnyFact] = ()
+
+
+class ExplainedViolation:
     """The first violation of the property `name`, in `tick`; raises `QueryError` without one."""
 
     def __init__(self, rerun: Rerun, name: str) -> None:
         known = [one.name for one in properties_of(rerun.scenario)]
         if name not in known:
             raise QueryError(f"this run has no property {name[:40]!r}; it has {', '.join(known)}")
-        self._rerun, self._name, self._incidents = rerun, name, IncidentTracker()
-        change, tick = self._judge(rerun.ticks(), rerun.until, [self._incidents])
-        if change is None or tick is None or change.standing != "violated":
+        self._rerun, self._name, self._incidents = rerun, name, CauseTracker()
+        change, events = self._judge(rerun.spans(), self._incidents)
+        if change is None or change.standing != "violated":
             raise QueryError(f"{name} is not violated in the first {rerun.until} ticks")
-        self.tick, self._text = tick.number, change.text
-        ends = (one for one in tick.events if isinstance(one, OperationEnded))
-        self._timeouts = [one for one in ends if (one.outcome, one.key) == ("timeout", change.key)]
+        self.tick, self._verdict = change.tick - 1, change
+        ends = (one for one in events if isinstance(one, OperationEnded) and one.tick == self.tick)
+        timeouts = [
+            one.transaction for one in ends if (one.outcome, one.key) == ("timeout", change.key)
+        ]
+        self._transaction = change.transaction or (
+            timeouts[-1] if name == "progress" and timeouts else 0
+        )
 
     @cached_property
     def counterexample(self) -> Counterexample | None:
         """The values for which the claim of a node's author is false; None if it is no claim."""
         code, is_invariant = self._rerun.scenario.code, self._name == "invariant"
-        if code is None or self._name not in CLAIMS:
+        if self._verdict.kind != "false-claim":
             return None
+        assert code is not None
         claims = code.invariants if is_invariant else code.eventualities
-        claim = next(one for one in claims if self._text.startswith(one.quoted))
+        claim = next(one for one in claims if one.text == self._verdict.claim)
         return find_counterexample(self._rerun, claim, self.tick, is_invariant)
 
     @property
@@ -78,7 +110,7 @@ class Violation:
         """
         rerun, every = self._rerun, self._incidents.until(self.tick)
         in_force = [one for one in every if one.is_active(self.tick, self.tick)]
-        actions = [*rerun.scenario.timeline, *rerun.new_cluster().injected()]
+        actions = [*rerun.scenario.timeline, *rerun.injected]
         later = (one.tick for one in actions if isinstance(one, Fault) and one.tick > self.tick)
         for until in dict.fromkeys([rerun.until, min([rerun.until, *later])]):
             causes = all_causes(partial(self._happens_without, until), (), in_force, every)
@@ -88,98 +120,134 @@ class Violation:
 
     def explanation(self) -> Explanation:
         """Return the answer to `WhyProperty`."""
-        question = f"Why is the property {self._name} violated?"
-        if self._name == "progress" and self._timeouts:
-            told = WhyOperation(self._timeouts[-1].transaction).answer(self._rerun)
-            return Explanation(question, f"{self._text} {told.answer}", told.steps)
-        roots, found = [*incident_steps(self.causes.roots)], self.counterexample
-        values = " ".join(text for _, text in found.sentences()) if found else ""
-        steps, last = self._history(found) if found else (self._way_to_answer(), [])
-        blame = [*(step.text for step in roots), self._otherwise(), *describe_doubtful(self.causes)]
-        text = f"{self._text} {values}".rstrip()
-        effect = ExplanationStep(self.tick, [*found.values][:50] if found else (), "effect", text)
-        steps = sorted([*roots, *steps], key=lambda step: step.tick)
-        return Explanation(question, " ".join([text, *last, *blame]), [*steps, effect])
+        roots, verdict = self.causes.roots, self._verdict
+        violated = PropertyViolated(self.tick, verdict.peers, self._name, verdict.text)
+        subject = _Subject()
+        with suppress(QueryError):  # the verdict is about peers or copies that are gone
+            subject = self._subject()
+        # Without a root cause, what happened to the peers is still a part of the story.
+        so_far = self._incidents.until(self.tick)
+        stops = [one for one in so_far if one.kind in ABSENCES and not roots][-_STOPS:]
+        steps = in_order(incident_steps(roots), incident_steps(stops, "cause"), subject.steps)
+        # The verdict stands once: as the last step if the answer has something better to say.
+        ends = subject.ends or [violated if subject.summary else replace(violated, statement="")]
+        steps += [new_step(one, "effect") for one in ends]
+        what, *more = subject.summary or [violated]
+        why = [*self._otherwise(), *more] if roots else [*more, *self._otherwise()]
+        return new_explanation(
+            self._rerun,
+            f"Why is the property {self._name} violated?",
+            [what, *why[:1]],
+            steps,
+            [*why[1:], *doubts(self.causes, self.tick, name=self._name), *subject.notes],
+            tick=self.tick,
+            key=self._verdict.key,
+            transaction=self._transaction,
+            without=lines_of(roots),
+        )
 
-    def _way_to_answer(self) -> list[ExplanationStep]:
-        """Return what the peers of a user's node did for the answer that violated consistency."""
-        rerun, code = self._rerun, self._rerun.scenario.code
-        if self._name != "consistency" or code is None or code.language != "Python":
-            return []
-        for transaction in wrongly_answered(rerun.scenario, rerun.ticks(), self.tick)[:1]:
-            with suppress(QueryError):
-                steps = WhyOperation(transaction).answer(rerun).steps
-                return [step for step in steps if step.part in ("cause", "missing")]
-        return []
+    def _subject(self) -> _Subject:
+        rerun, verdict, tick = self._rerun, self._verdict, self.tick
+        if self._transaction:
+            return self._operation()
+        if found := self.counterexample:
+            is_stuck = self._name == "eventually"
+            steps = claim_steps(rerun, found, self.causes.roots, self._incidents, is_stuck)
+            return _Subject(steps, ends=found.held())
+        if verdict.kind == "exception":
+            return _Subject(error_steps(rerun, verdict.peers[0], tick))
+        if verdict.kind == "removed-alive":
+            asked = WhyDetection("remove", verdict.peers[0], verdict.peers[1], tick + 1)
+            return _Subject(without_roots(asked.answer(rerun, self.causes.roots).steps))
+        if pair := self._pair():
+            listing = Listing(rerun, *pair, tick)
+            return _Subject(listing.between(), [listing.state, *listing.trail_end()])
+        if verdict.key:
+            copies = KeyCopies(rerun, verdict.key, tick)
+            return _Subject(copies.between(), ends=[copies.now])
+        return _Subject()
 
-    def _otherwise(self) -> str:
+    def _operation(self) -> _Subject:
+        [traced] = TracedRun(self._rerun, [self._transaction]).traced
+        if self._verdict.kind == "wrong-answer":
+            # Of two answers in one tick that contradict each other, either may be called wrong.
+            wrong = traced.run.calls.checked_answers(traced.started.key).wrong
+            ends = [number for number, one in wrong.items() if one.call.ended == self.tick]
+            if ends and self._transaction not in ends:
+                self._transaction = ends[0]
+                [traced] = TracedRun(self._rerun, ends[:1]).traced
+        if traced.ended is None:
+            return _Subject()
+        outcome = outcome_of(traced, self.causes, is_stuck=self._name == "progress")
+        steps = without_roots(outcome.between())
+        if outcome.wrong:
+            return _Subject(steps, [outcome.summary()], [outcome.effect()])
+        return _Subject(steps, ends=[outcome.summary()], notes=outcome.cures())
+
+    def _pair(self) -> tuple[int, int] | None:
+        """Return an observer whose list shows the violation, and the peer it is wrong about."""
+        kind, peers = self._verdict.kind, self._verdict.peers
+        if kind == "still-listed" and self._is_outsider(peers[1]):
+            return peers[1], peers[0]
+        if kind in ("unlisted", "still-listed"):
+            return peers[0], peers[1]
+        if kind in ("outsider", "no-group"):
+            outsider = peers[0] if peers else _INTRODUCER + 1
+            return outsider, _INTRODUCER + (outsider == _INTRODUCER)
+        if kind != "different-lists":
+            return None
+        with self._rerun.cluster_at(self.tick + 1) as cluster:
+            lists = cluster.group.last_seen >= 0
+        for member in range(1, len(lists) + 1):
+            is_up = self._incidents.absence(member, self.tick) is None
+            wrong = [one for one in peers if one != member and lists[one - 1, member - 1] != is_up]
+            if len(wrong) == 1:
+                return wrong[0], member
+        return None
+
+    def _is_outsider(self, peer: int) -> bool:
+        """Return whether a peer that is no member is so because it has not joined yet."""
+        last = self._incidents.last(peer, self.tick, *STARTS, *ABSENCES, "leaving")
+        return last is not None and last.kind in STARTS
+
+    def _otherwise(self) -> list[AnyFact]:
         causes, until = self._search
-        if actions := actions_of(causes.roots):
-            end = f" until tick {until - 1}" if until < self._rerun.scenario.ticks else ""
-            this = phrasing.verb(len(actions), "this", "these")
-            return f"Without {this} the property would have held{end}."
-        if actions_of(self._incidents.until(self.tick)):
-            return "It does not hold without the faults, either."
-        return "No fault had happened, so the cause is in the code or the settings."
+        if lines := lines_of(causes.roots):
+            is_end = until >= self._rerun.scenario.ticks
+            return [PropertyOtherwise(until - 1, (), lines, self._name, is_end)]
+        # The crash by an exception is no fault, but the violation itself.
+        every = [
+            one
+            for one in disturbances(self._incidents, self.tick)
+            if not (one.error and one.began == self.tick)
+        ]
+        if lines := lines_of(every):
+            return [ViolatedAnyway(self.tick, (), lines, self._name)]
+        return [] if every else [NoFaultYet(self.tick, ())]
 
     def _judge(
-        self, ticks: Iterable[ComputedTick], until: int, observers: Sequence[EventObserver] = ()
-    ) -> tuple[PropertyChange | None, ComputedTick | None]:
-        """Return the first violation, else the last verdict, and the tick after which it stands."""
-        monitor, needed = new_monitor(self._rerun.scenario)
-        dispatcher, tick = EventDispatcher([*needed, *observers]), None
-        for tick in ticks:
-            dispatcher.dispatch(tick.events)
-            if monitor.standing(self._name) == "violated" or tick.number + 1 >= until:
-                break
-        return next((one for one in monitor.changes[::-1] if one.name == self._name), None), tick
+        self, spans: Iterable[ComputedTick], incidents: CauseTracker | None = None
+    ) -> tuple[PropertyChange | None, Sequence[AnyEvent]]:
+        """Return the first violation, else the last verdict, and the events of its span."""
+        monitor, needed = new_monitor(self._rerun.scenario, only=self._name)
+        dispatcher, last = EventDispatcher(needed), None
+        for span in spans:
+            known = len(monitor.changes)
+            dispatcher.dispatch(span.events)
+            if incidents:
+                incidents.on_tick(span)
+            for last in (one for one in monitor.changes[known:] if one.name == self._name):
+                if last.standing == "violated":
+                    return last, span.events
+        return last, ()
 
     def _happens_without(self, until: int, actions: Actions) -> bool:
-        """A property that stays open, as when a peer does not come back, has not been kept."""
-        change, _ = self._judge(self._rerun.ticks_without(actions, 0), until)
-        return change is None or change.standing != "holds"
+        """A property that stays open, as when a peer does not come back, has not been kept.
 
-    def _history(self, found: Counterexample) -> tuple[list[ExplanationStep], list[str]]:
-        """Return steps about how the values came about, and a sentence about the last change."""
-        changes = found.last_changes(_CHANGES)
-        if not changes:
-            return [], []
-        watched = {one.tick - back for one in changes for back in range(_WATCHED_TICKS + 1)}
-        handlers = HandlerTracker(watched, detailed={one.peer for one in changes})
-        handlers.play(self._rerun, self.tick + 1)
-        calls = [_changing_call(handlers, one) for one in changes]
-        steps = [_change_step(one, call) for one, call in zip(changes, calls, strict=True)]
-        last = {one.peer: call for one, call in zip(changes, calls, strict=True)}
-        before = [one for call in last.values() if call for one in _leading_to(call)]
-        led = call_steps(one for one in dict.fromkeys(before) if one not in calls)
-        return [*led, *steps], [steps[-1].text] if self._name == "invariant" else []
+        One with nothing to check, as when the read is never answered, has not been violated.
+        """
+        change, _ = self._judge(self._rerun.spans_without(actions, 0, until))
+        return change is None or (change.standing != "holds" and change.kind != "unchecked")
 
 
-def _changing_call(handlers: HandlerTracker, change: ValueChange) -> HandlerCall | None:
-    """Return the call that made a change; None if several may have."""
-    old = change.old or {}
-    names = {
-        _attribute(one) for one in {**old, **change.new} if old.get(one) != change.new.get(one)
-    }
-    calls = [one for one in handlers.calls(change.tick, change.tick) if one.peer == change.peer]
-    acting = [one for one in calls if one.changes or one.events]
-    named = [one for one in acting if names & {*map(_attribute, one.changes)}]
-    return next((some[0] for some in (named, acting, calls) if len(some) == 1), None)
-
-
-def _attribute(place: str) -> str:
-    return place.rpartition(" in ")[2].partition("[")[0]
-
-
-def _leading_to(call: HandlerCall) -> Iterator[HandlerCall]:
-    return reversed([*call.chain(call.tick - _WATCHED_TICKS)][1:])
-
-
-def _change_step(change: ValueChange, call: HandlerCall | None) -> ExplanationStep:
-    peer, tick = change.peer, change.tick
-    text = f"Peer {peer} started at tick {tick} with {change.describe()}."
-    if change.old is not None:
-        when = f", when it {describe_trigger(call)}" if call else ""
-        text = f"Peer {peer} came to have {change.describe()} at tick {tick}{when}."
-    refs = message_refs([call.cause.traced] if call and call.cause else [])
-    return ExplanationStep(tick, (peer,), "cause", text, refs)
+Violation = ExplainedViolation  # its name in release 0.9

@@ -2,19 +2,27 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
-from ringscope import phrasing
+from msgspec.structs import replace
+
 from ringscope.history.incidents import Incident
 from ringscope.history.message_tracker import TracedMessage
 from ringscope.protocol.store.messages import Reply, WriteRequest
 from ringscope.why.causes import last_memory_loss
-from ringscope.why.explanation import ExplanationStep, message_refs
-from ringscope.why.rounds import (
+from ringscope.why.explanation import ExplanationStep, new_step
+from ringscope.why.facts.store import (
+    NoReplyReason,
+    Rejection,
+    ReplicasDown,
+    ReplicasSilent,
+    RepliesUseless,
+    RoundHindered,
+)
+from ringscope.why.store.rounds import (
     ROUND_TICKS,
     ReplicaExchange,
     Round,
-    describe_no_replies,
 )
 from ringscope.why.traced_operation import TracedOperation
 
@@ -71,11 +79,19 @@ def possible_causes(traced: TracedOperation, missing: Iterable[MissingReply]) ->
     found: list[Incident] = []
     incidents, last = traced.incidents, traced.last_tick
     for one in missing:
-        peers = {peer for reason in one.exchange.no_replies for peer in reason.peers}
+        exchange = one.exchange
+        peers = {peer for why in exchange.no_replies for peer in _involved(exchange.replica, why)}
         changes = [last_memory_loss(incidents, peer, last) for peer in sorted(peers)]
         found += filter(None, [one.absence, *changes])
         found += incidents.faults_blocking([*one.requests, *one.replies], last)
     return list(dict.fromkeys(found))
+
+
+def _involved(replica: int, reason: NoReplyReason) -> set[int]:
+    """Return the peers whose crashes and restarts can be behind the silence of a replica."""
+    if reason.why == "not-replica":
+        return {*reason.named} ^ {*reason.asked}
+    return set() if reason.why == "lease" else {replica, *reason.named}
 
 
 # --- steps ----------------------------------------------------------------------------------------
@@ -83,84 +99,78 @@ def possible_causes(traced: TracedOperation, missing: Iterable[MissingReply]) ->
 
 def network_steps(traced: TracedOperation, round_: Round) -> Iterator[ExplanationStep]:
     """Yield steps about requests and replies that arrived late or never, and their fates."""
-    peer = traced.started.coordinator
-    missing = missing_replies(traced, round_)
+    started, missing = traced.started, missing_replies(traced, round_)
+    about = (started.coordinator,), started.transaction
     if down := [one for one in missing if one.absence]:
         requests = [message for one in down for message in one.exchange.requests]
-        text = f"Peer {peer} got no reply from {_replicas(down)}: {_while_down(traced, down)}."
-        yield ExplanationStep(round_.since, (peer,), "missing", text, message_refs(requests))
+        went_later = any(one.absence and one.absence.began > started.tick for one in down)
+        fact = ReplicasDown(round_.since, *about, _replicas(down), went_later, traced.run.t_cleanup)
+        yield new_step(fact, "missing", requests)
     up = [one for one in missing if not one.absence]
-    request = "query" if round_.is_query else "copy"
-    for text, kind, some in (
-        (
-            f"The {request} did not reach {{}}",
-            "requests",
-            [o for o in up if not o.exchange.received],
-        ),
-        (f"The {request} reached {{}} late", "requests", [o for o in up if o.exchange.received]),
-        (f"Peer {peer} got the reply of {{}} late", "replies", [o for o in up if o.in_time]),
-        (f"Peer {peer} got no reply from {{}}", "replies", [o for o in up if not o.in_time]),
-    ):
-        concerned = [one for one in some if getattr(one, kind)]
-        if concerned:
-            messages = [message for one in concerned for message in getattr(one, kind)]
-            fates = traced.incidents.describe_fates(messages, traced.last_tick)
-            text = f"{text.format(_replicas(concerned))}: {fates}."
-            first = min(message.tick for message in messages)
-            yield ExplanationStep(first, (peer,), "missing", text, message_refs(messages))
+    request: Literal["query", "copy"] = "query" if round_.is_query else "copy"
+    for is_reply, is_late in ((False, False), (False, True), (True, True), (True, False)):
+        hindered = {
+            one.exchange.replica: messages
+            for one in up
+            if (one.in_time if is_reply else bool(one.exchange.received)) == is_late
+            if (messages := one.replies if is_reply else one.requests)
+        }
+        if sent := [message for some in hindered.values() for message in some]:
+            fates = traced.incidents.fates(sent, traced.last_tick)
+            what: Literal["query", "copy", "reply"] = "reply" if is_reply else request
+            first = min(message.tick for message in sent)
+            yield new_step(
+                RoundHindered(first, *about, tuple(hindered), what, is_late, fates), "missing", sent
+            )
 
 
-def _replicas(missing: Iterable[MissingReply]) -> str:
-    return phrasing.peer_list([one.exchange.replica for one in missing])
-
-
-def _while_down(traced: TracedOperation, missing: Sequence[MissingReply]) -> str:
-    """Return that the replicas were down, and why the coordinator sent them requests."""
-    it = phrasing.verb(len(missing), "it", "they")
-    if any(one.absence and one.absence.began > traced.started.tick for one in missing):
-        return f"{it} went down before {it} could reply"
-    was = phrasing.verb(len(missing), "was", "were")
-    return (
-        f"{it} {was} down, but still on its member list, which drops a peer only after more than "
-        f"T_cleanup = {traced.run.t_cleanup} ticks of silence"
-    )
+def _replicas(missing: Iterable[MissingReply]) -> tuple[int, ...]:
+    return tuple(one.exchange.replica for one in missing)
 
 
 def replica_steps(traced: TracedOperation) -> Iterator[ExplanationStep]:
     """Yield a step for each reason why replicas did not reply in time, or rejected a copy."""
+    number = traced.started.transaction
+    # Reasons that read the same share a step.
     alike: dict[str, list[ReplicaExchange]] = defaultdict(list)
+    facts: dict[str, ReplicasSilent | RepliesUseless] = {}
+
+    def add(fact: ReplicasSilent | RepliesUseless, exchange: ReplicaExchange) -> None:
+        facts.setdefault(fact.text, fact)
+        alike[fact.text].append(exchange)
+
     for round_ in filter(lambda one: one.is_long, traced.rounds):
         for exchange, in_time, *_ in missing_replies(traced, round_):
             if exchange.no_replies:
-                reason = describe_no_replies(exchange.no_replies)
-                alike[f"did not reply{{}}: {reason}"].append(exchange)
+                reasons = tuple(dict.fromkeys(reversed(exchange.no_replies)))[::-1]
+                add(ReplicasSilent(0, (), number, reasons), exchange)
             if round_.was_discarded(exchange.replica):
-                alike["replied in vain: the replicas disagreed on the replica set"].append(exchange)
+                add(RepliesUseless(0, (), number, "disagreement"), exchange)
             elif not in_time and isinstance(round_.message, WriteRequest):
                 rejecting = (one.reply for one in exchange.replies if not round_.accepts(one.reply))
                 if reply := next(rejecting, None):
-                    alike[_rejection(traced, round_.message, reply)].append(exchange)
-    for text, exchanges in alike.items():
+                    add(_rejected(traced, round_.message, reply), exchange)
+    for reason, exchanges in alike.items():
         replicas = tuple(dict.fromkeys(exchange.replica for exchange in exchanges))
-        at_first = " at first" if all(exchange.replies for exchange in exchanges) else ""
         received = [message for exchange in exchanges for message in exchange.received]
         tick = min(message.arrival or message.tick for message in received)
-        text = f"{phrasing.capitalize(phrasing.peer_list(replicas))} {text.format(at_first)}."
-        yield ExplanationStep(tick, replicas, "missing", text, message_refs(received))
+        fact = replace(facts[reason], tick=tick, peers=replicas)
+        if isinstance(fact, ReplicasSilent):
+            fact = replace(fact, at_first=all(exchange.replies for exchange in exchanges))
+        yield new_step(fact, "missing", received)
 
 
-def describe_rejection(write: WriteRequest, reply: Reply) -> str:
-    """Return why a replica did not confirm the copy of `write`, as the rest of a sentence."""
+def rejection(write: WriteRequest, reply: Reply) -> Rejection:
+    """Return why a replica did not confirm the copy of `write`."""
     if reply.copy is not None and reply.copy.version > write.copy.version:
-        return "kept a newer copy"
-    if reply.asked > write.copy.version:
-        return "rejected the copy, because a newer write had sent its query there"
-    return "rejected the copy, because a replica that had allowed it was gone"
+        return "newer-copy"
+    return "newer-query" if reply.asked > write.copy.version else "replica-gone"
 
 
-def _rejection(traced: TracedOperation, write: WriteRequest, reply: Reply) -> str:
+def _rejected(traced: TracedOperation, write: WriteRequest, reply: Reply) -> RepliesUseless:
     stored = reply.copy
     writer = traced.writer(stored) if stored and stored.version > write.copy.version else None
-    return describe_rejection(write, reply) + (
-        f", of operation {writer.transaction}" if writer else ""
+    why = rejection(write, reply)
+    return RepliesUseless(
+        0, (), traced.started.transaction, why, writer.transaction if writer else 0
     )

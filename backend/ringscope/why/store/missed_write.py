@@ -1,10 +1,11 @@
 """Why an answer was wrong: which replicas missed a write, and which copied from them."""
 
 from collections.abc import Iterator
-from itertools import groupby
-from typing import Literal, NamedTuple
+from functools import partial
+from typing import NamedTuple
 
-from ringscope import phrasing
+from msgspec.structs import replace
+
 from ringscope.actions.operations import OPERATIONS
 from ringscope.events import CopyStored, MessagesSent
 from ringscope.history.incidents import ABSENCES, STARTS, Incident
@@ -20,7 +21,15 @@ from ringscope.protocol.store.messages import (
     Transfer,
     WriteRequest,
 )
-from ringscope.why.explanation import ExplanationStep, message_refs
+from ringscope.why.causes import merged
+from ringscope.why.explanation import ExplanationStep, Part, new_step
+from ringscope.why.facts.store import (
+    CopyObtained,
+    DecidedEarly,
+    WriteLost,
+    WriteMissed,
+    WriteStored,
+)
 from ringscope.why.traced_operation import TracedOperation
 
 #: The messages in which peers pass on their copies.
@@ -28,12 +37,9 @@ CARRIERS = (Transfer, HandOverReply, Relay, LeaveTransfer)
 
 
 class _Link(NamedTuple):
-    """A step of the chain; `text` is the rest of a sentence about `peer`, or about several."""
+    """A step of the chain, about one peer."""
 
-    tick: int
-    text: str
-    peer: int
-    part: Literal["cause", "missing"] = "missing"
+    fact: CopyObtained | DecidedEarly | WriteLost | WriteMissed
     messages: tuple[TracedMessage, ...] = ()
 
 
@@ -66,7 +72,6 @@ class MissedWrite:
         self.incidents: list[Incident] = []
         self._traced, self._causes = traced, traced.incidents
         self._copy = Copy(write.version, write.value)
-        self._name = _name(write.value)
         self._writer = traced.run.operations[write.version[1]]
         self._messages = [*self._messages_about_key()]
         self._links = [*self._chain()]
@@ -75,22 +80,17 @@ class MissedWrite:
         """Yield the write, then the chain in order of time."""
         stored = [one for one in self._traced.stored if self._is_write(one)]
         peers = sorted({one.peer for one in stored if one.cause == "write"})
-        text = f"Operation {self._writer.transaction} wrote {self._name} to "
-        text += f"{phrasing.peer_list(peers)}."
-        quorums, replicas = (
-            (self._writer.quorum, self._traced.started.quorum),
-            self._writer.replicas,
-        )
-        if sum(quorums) <= len(replicas):
-            text += f" Quorums of {phrasing.join_words(quorums)} need not share a replica."
-        yield ExplanationStep(stored[0].tick, peers, "cause", text)
-        links = sorted(self._links, key=lambda link: link[:3])
-        for (tick, text), group in groupby(links, key=lambda link: link[:2]):
-            alike = {link.peer: link for link in group}
-            peers = [*alike]
-            text = f"{phrasing.capitalize(phrasing.peer_list(peers))} {text}."
-            refs = message_refs(one for link in alike.values() for one in link.messages)
-            yield ExplanationStep(tick, peers, alike[peers[0]].part, text, refs)
+        writer, copy = self._writer, self._copy
+        quorums = writer.quorum, self._traced.started.quorum
+        small = quorums if sum(quorums) <= len(writer.replicas) else ()
+        about = writer.transaction, writer.key, copy.value, small
+        yield new_step(WriteStored(stored[0].tick, peers, *about))
+        links = sorted(self._links, key=lambda link: (link.fact.tick, link.fact.peers))
+        for fact in merged(link.fact for link in links):
+            alike = (one for one in links if replace(one.fact, peers=fact.peers) == fact)
+            messages = {one.id: one for link in alike for one in link.messages}
+            part: Part = "cause" if isinstance(fact, CopyObtained) else "missing"
+            yield new_step(fact, part, messages.values())
 
     def _chain(self) -> Iterator[_Link]:
         """Yield why the replicas that replied lacked the write, and what became of its holders."""
@@ -99,8 +99,8 @@ class MissedWrite:
         replies = query.counted_replies() if query else {}
         tick = query.until if query else started.tick
         if len(replies) < started.quorum:  # only a buggy store does that
-            text = f"decided with {len(replies)} of the {started.quorum} replies that it needed"
-            yield _Link(tick, text, started.coordinator)
+            about = started.transaction, len(replies), started.quorum
+            yield _Link(DecidedEarly(tick, (started.coordinator,), *about))
         for replica, (message, reply) in replies.items():
             yield from self._follow(replica, reply.copy, message.tick)
         for one in traced.stored:
@@ -141,23 +141,30 @@ class MissedWrite:
 
     def _lost(self, had: CopyStored, stored: list[CopyStored], until: int) -> Iterator[_Link]:
         """Yield what first took the write from a peer that had it."""
-        peer, name = had.peer, self._name
+        peers, copy = (had.peer,), (had.key, had.value)
         ends = [
-            (one.began, f"lost {name} by {'crashing' if one.kind == 'crashed' else 'leaving'}")
+            WriteLost(one.began, peers, *copy, "crashed" if one.kind == "crashed" else "left")
             for one in self._causes.all
-            if one.peer == peer and one.kind in ABSENCES and one.began > had.tick
+            if one.peer == had.peer and one.kind in ABSENCES and one.began > had.tick
         ]
         ends += [
-            (one.tick, f"handed the key over and dropped {name}")
+            WriteLost(one.tick, peers, *copy, "dropped")
             for one in self._traced.run.dropped[had.key]
-            if one.peer == peer and one.tick >= had.tick
+            if one.peer == had.peer and one.tick >= had.tick
         ]
-        for one in stored[stored.index(had) + 1 :]:
-            order = "higher" if one.version > had.version else "lower"
-            ends.append((one.tick, f"replaced {name} by {_name(one.value)} of a {order} version"))
-        tick, text = min(ends, key=lambda end: end[0], default=(until + 1, ""))
-        if tick <= until:
-            yield _Link(tick, f"{text} at tick {tick}", peer)
+        ends += [
+            WriteLost(
+                one.tick,
+                peers,
+                *copy,
+                "higher" if one.version > had.version else "lower",
+                one.value,
+            )
+            for one in stored[stored.index(had) + 1 :]
+        ]
+        first = min(ends, key=lambda end: end.tick, default=None)
+        if first and first.tick <= until:
+            yield _Link(first)
 
     def _missed(self, peer: int, until: int) -> Iterator[_Link]:
         """Yield why the write had not been stored at `peer` by tick `until`."""
@@ -168,44 +175,36 @@ class MissedWrite:
         ]
         if not sent:
             return
-        first, missed = sent[0].tick, f"missed {self._name}"
+        first, writer = sent[0].tick, self._writer
+        missed = partial(
+            WriteMissed, first, (peer,), writer.transaction, writer.key, self._copy.value
+        )
         own = tuple(one for one in sent if one.target == peer and one.tick <= max(first, until))
         arrivals = [one.arrival for one in own if one.arrival is not None and one.arrival <= until]
         if not own:
-            replicas = phrasing.peer_set(one.target for one in sent)
-            text = f"{missed}: for peer {self._writer.coordinator} the key belonged to {replicas}"
+            replicas = tuple(sorted({one.target for one in sent}))
+            fact = missed(until, "not-sent", writer.coordinator, replicas)
         elif until <= first and not own[0].is_lost:
-            text = f"did not have {self._name} yet at tick {until}"
+            fact = missed(until, "not-yet")
         elif not arrivals:
             self.incidents += self._causes.faults_blocking(own, until)
-            text = f"{missed}: {self._causes.describe_fates(own, until)}"
+            fact = missed(until, "network", fates=self._causes.fates(own, until))
         elif all(self._causes.absence(peer, tick) for tick in arrivals):
-            text = f"{missed} while down"
+            fact = missed(until, "down")
         else:
-            text = f"received {self._name}, but did not store it"
-        yield _Link(first, text, peer, messages=own)
+            fact = missed(until, "ignored")
+        yield _Link(fact, own)
 
     def _copied(self, got: CopyStored, copy: Copy) -> Iterator[_Link]:
         """Yield where a peer got another copy from since the write began, and follow its source."""
-        name, when = _name(copy.value), f"at tick {got.tick}"
         is_earlier_write = got.cause == "write" and copy.version[1] < self._writer.transaction
         if got.tick < self._writer.tick or is_earlier_write:
             return
+        obtained = partial(CopyObtained, got.tick, (got.peer,), got.key, copy.value, got.cause)
         for message, content in self._messages if got.cause == "stabilisation" else ():
             is_there = (message.target, message.arrival) == (got.peer, got.tick)
             if is_there and isinstance(content, CARRIERS) and (got.key, copy) in content.copies:
-                text = f"copied {name} from peer {message.source} {when}"
-                yield _Link(got.tick, text, got.peer, "cause", (message,))
+                yield _Link(obtained(source=message.source), (message,))
                 yield from self._follow(message.source, copy, message.tick)
                 return
-        how = {
-            "disk": "from disk",
-            "write": f"from operation {copy.version[1]}",
-            "repair": "by read repair",
-            "stabilisation": "by stabilisation",
-        }
-        yield _Link(got.tick, f"got {name} {how[got.cause]} {when}", got.peer, "cause")
-
-
-def _name(value: str | None) -> str:
-    return "the tombstone" if value is None else f"'{value}'"
+        yield _Link(obtained(writer=copy.version[1] if got.cause == "write" else 0))

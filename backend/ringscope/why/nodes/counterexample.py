@@ -5,7 +5,6 @@ and keys of dicts and sets, are hidden from it as long as it stays false.  Hidin
 claim false, as one that counts a majority; so it has to stay true for the tick before, too.
 """
 
-import re
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from copy import copy
@@ -18,10 +17,12 @@ from ringscope.nodes.attributes import attributes_of
 from ringscope.nodes.claims import Claim
 from ringscope.nodes.node import Node
 from ringscope.nodes.values import SHOWN_CHARACTERS, describe, shorten
-from ringscope.phrasing import capitalize, join_words, peer_set, verb
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.hosts.node_claims import refute, without_overdue
+from ringscope.simulation.hosts.node_host import NodeHost
 from ringscope.simulation.rerun import Rerun, RerunCache
+from ringscope.why.causes import merged
+from ringscope.why.facts.code import ValuesHeld
 from ringscope.why.minimal_causes import fewest
 
 #: Texts of values by where they are, such as `role`, `chosen['x']` or `log[4:]`.
@@ -35,7 +36,6 @@ _DEPTH = 4
 _MAX_TRIED = 500
 #: Peers with different values, and values of one peer, that a text names.
 _NAMED = 6
-_PLAIN = "{}"
 
 
 class ValueChange(NamedTuple):
@@ -46,11 +46,16 @@ class ValueChange(NamedTuple):
     old: Values | None
     new: Values
 
-    def describe(self, code: str = _PLAIN) -> str:
-        """Return what is new, such as `role = 'leader'`; code: the format of code in a text."""
+    def news(self) -> ValuesHeld:
+        """Return the values that are new, and the places that have none any more."""
         old = self.old or {}
         new = {name: one for name, one in self.new.items() if old.get(name) != one}
-        return _listed(new, [name for name in old if name not in self.new], code)
+        return ValuesHeld(self.tick, (self.peer,), new, [one for one in old if one not in self.new])
+
+    def places(self) -> list[str]:
+        """Return the places whose values have changed."""
+        news = self.news()
+        return [*news.values, *news.missing]
 
 
 class Counterexample(NamedTuple):
@@ -60,16 +65,14 @@ class Counterexample(NamedTuple):
     values: Mapping[int, Values]
     changes: Sequence[ValueChange]
 
-    def sentences(self, code: str = _PLAIN) -> Iterator[tuple[list[int], str]]:
-        """Yield peers with equal values, and a sentence about them."""
-        names = dict.fromkeys(name for values in self.values.values() for name in values)
-        alike: dict[str, list[int]] = defaultdict(list)
-        for peer, values in self.values.items():
-            alike[_listed(values, [name for name in names if name not in values], code)].append(
-                peer
-            )
-        for text, peers in [one for one in alike.items() if one[0]][:_NAMED]:
-            yield peers, f"{capitalize(peer_set(peers))} {verb(len(peers))} {text}."
+    def held(self) -> list[ValuesHeld]:
+        """Return the values as facts, one for all peers with equal ones."""
+        places = dict.fromkeys(place for values in self.values.values() for place in values)
+        facts = (
+            ValuesHeld(self.tick, (peer,), values, [one for one in places if one not in values])
+            for peer, values in self.values.items()
+        )
+        return merged(facts)[:_NAMED] if places else []
 
     def last_changes(self, most: int) -> list[ValueChange]:
         """Return the `most` last changes of each of the first peers, in order of time."""
@@ -104,11 +107,11 @@ class _Scene:
     """
 
     def __init__(self, claim: Claim, cluster: Cluster, tick: int, is_invariant: bool) -> None:
-        assert cluster.host is not None
-        self._claim, self._code, self._is_invariant = claim, cluster.host.code, is_invariant
+        host = _host(cluster)
+        self._claim, self._code, self._is_invariant = claim, host.code, is_invariant
         paused = cluster.active_faults.resting_peers(tick)
         self._paused = paused if claim.sees_pauses else None
-        running = [one for one in cluster.host.nodes if one.is_running]
+        running = [one for one in host.nodes if one.is_running]
         if is_invariant and not claim.sees_pauses:
             running = without_overdue(tick, running, paused)
         self.nodes = {one.node.id: one.node for one in running}
@@ -235,8 +238,7 @@ def _first_difference(lists: Sequence[Any]) -> int:
 def _changes(rerun: Rerun, view: _View, peers: Sequence[int], last: int) -> Iterator[ValueChange]:
     known: dict[int, tuple[Node, Values]] = {}
     for tick in replace(rerun, cache=RerunCache()).ticks(last + 1):
-        assert tick.cluster.host is not None
-        runners = tick.cluster.host.nodes
+        runners = _host(tick.cluster).nodes
         for peer in peers:
             if peer <= len(runners) and runners[peer - 1].is_running:
                 node = runners[peer - 1].node
@@ -246,21 +248,14 @@ def _changes(rerun: Rerun, view: _View, peers: Sequence[int], last: int) -> Iter
                     yield ValueChange(tick.number, peer, old, new)
 
 
+def _host(cluster: Cluster) -> NodeHost:
+    """Return the host of a cluster with claims, which only a class in Python can make."""
+    return cast(NodeHost, cluster.hosting)
+
+
 def _cluster_after(rerun: Rerun, tick: int) -> Cluster:
     """Return the cluster as the claims find it after `tick`; they may change what they read."""
     with replace(rerun, cache=RerunCache()).cluster_at(tick) as cluster:
-        assert cluster.host is not None
-        cluster.host.claims.forget()
+        _host(cluster).claims.forget()
         cluster.step()
         return cluster
-
-
-def _listed(values: Values, missing: Sequence[str], code: str) -> str:
-    def as_code(text: str) -> str:
-        if code == _PLAIN:
-            return text
-        text = re.sub(r"= '([A-Za-z]\w*)'$", r"= \1", text)  # as other captions show a role
-        return code.format(" ".join(text.replace("`", "'").split()))
-
-    parts = [as_code(f"{name} = {one}" if one else name) for name, one in values.items()]
-    return join_words([*parts, *(f"no {as_code(name)}" for name in missing)], _NAMED)

@@ -7,7 +7,8 @@ from collections import defaultdict
 from collections.abc import Container, Iterator, Mapping, Sequence
 from typing import NamedTuple, TypeAlias
 
-from ringscope import phrasing
+from msgspec.structs import replace
+
 from ringscope.events import MessagesSent, OperationStarted
 from ringscope.history.message_tracker import (
     EventPosition,
@@ -16,9 +17,10 @@ from ringscope.history.message_tracker import (
 )
 from ringscope.history.waits import Wait
 from ringscope.protocol.store.coordinator import PendingOperation
-from ringscope.protocol.store.messages import Copy, QueryRequest, Reply, WriteRequest
+from ringscope.protocol.store.messages import QueryRequest, Reply, WriteRequest, declining
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.rerun import ComputedTick
+from ringscope.why.facts.store import NoReplyReason
 
 #: What a coordinator sends to all replicas in a round, again until a quorum has replied.
 RoundMessage: TypeAlias = QueryRequest | WriteRequest
@@ -32,20 +34,6 @@ class DeliveredReply(NamedTuple):
 
     message: TracedMessage
     reply: Reply
-
-
-class NoReplyReason(NamedTuple):
-    """Why a replica did not reply to a request that it had received.
-
-    clause: the reason; empty if `writer`, another operation, had a lease on the key, or if the
-    peers `awaited` had not handed it over.
-    peers: those whose crashes and restarts can be behind it.
-    """
-
-    clause: str
-    peers: Sequence[int] = ()
-    writer: int = 0
-    awaited: Sequence[int] = ()
 
 
 class ReplicaExchange:
@@ -69,6 +57,7 @@ class Round:
     exchanges: by replica.
     all_replies: by replica, those to the whole operation; a late reply may count in the next round.
     quorum: replies that it needs; a coordinator may raise that of its operation.
+    counts_declines: whether a reply that declines a repair counts, as it does from rules 9 on.
     discarded: replies that fit the round, but that the coordinator does not count.
     wait: for whom the store waited when the operation timed out in this round.
     """
@@ -80,13 +69,14 @@ class Round:
         quorum: int,
         since: int,
         all_replies: Mapping[int, list[DeliveredReply]],
+        counts_declines: bool,
     ) -> None:
         self.message, self.quorum = message, quorum
         self.discarded: set[EventPosition] = set()
         self.wait: Wait | None = None
         self.since = self.until = since
         self.exchanges = {replica: ReplicaExchange(replica) for replica in replicas}
-        self._all_replies = all_replies
+        self._all_replies, self._counts_declines = all_replies, counts_declines
 
     @property
     def is_query(self) -> bool:
@@ -129,7 +119,8 @@ class Round:
         """Return whether a reply counts: to this query, or confirming this copy."""
         if isinstance(self.message, WriteRequest):
             return reply.copy == self.message.copy and not reply.is_contested
-        return reply.asked == self.message.version
+        asked = self.message.version
+        return reply.asked == asked or (self._counts_declines and reply.asked == declining(asked))
 
     def has_received(self, message: TracedMessage) -> bool:
         """Return whether a message arrived before the round was over."""
@@ -171,7 +162,7 @@ class RoundTracker:
                 round_ = self._last_received[message.source]
                 round_.exchanges[message.source].replies.append(reply)
             elif isinstance(content, QueryRequest | WriteRequest):
-                round_ = self._round_of[message.position] = self._round(content, tick.number)
+                round_ = self._round_of[message.position] = self._round(content, tick)
                 round_.exchanges[message.target].requests.append(message)
         for message in received:
             round_ = self._round_of[message.position]
@@ -199,18 +190,22 @@ class RoundTracker:
             if other == wanted and coordinator in (event.sources[number], event.targets[number])
         ]
 
-    def _round(self, message: RoundMessage, now: int) -> Round:
+    def _round(self, message: RoundMessage, tick: ComputedTick) -> Round:
         """Return the last round if its message and replicas are the same, else a new one."""
         replicas, quorum = self._started.replicas, self._started.quorum
         if self._pending:
             replicas, quorum = self._pending.request.replicas, self._pending.quorum
         if isinstance(message, QueryRequest):
-            replicas = message.replicas
+            # A query that insists repeats its round.
+            replicas, message = message.replicas, replace(message, insists=False)
         for last in self.rounds[-1:]:
             if last.message == message and [*last.exchanges] == [*replicas]:
                 return last
-            last.until = now
-        self.rounds.append(Round(message, replicas, quorum, now, self._replies))
+            last.until = tick.number
+        counts_declines = tick.cluster.scenario.rules > 8
+        self.rounds.append(
+            Round(message, replicas, quorum, tick.number, self._replies, counts_declines)
+        )
         return self.rounds[-1]
 
 
@@ -220,55 +215,40 @@ def no_reply_reason(tick: ComputedTick, replica: int, request: RoundMessage) -> 
     ring, hands_over = node.stabiliser.ring, tick.cluster.scenario.rules > 6
     state = tick.cluster.state_of(replica)
     if node.decommission or state == "left":
-        return NoReplyReason("leaving the group", [replica])
+        return NoReplyReason("leaving")
     if ring is None:
-        return NoReplyReason("not in the group yet", [replica])
+        return NoReplyReason("outside")
     replicas = ring.replicas(key)
     asked = request.replicas if isinstance(request, QueryRequest) else (replica,)
     if node.can_answer(key, asked):
-        return NoReplyReason("", writer=node.replica.lease_holder(key))
+        return NoReplyReason("lease", writer=node.replica.lease_holder(key))
     if replica not in replicas or (replicas != asked and not hands_over):
-        clause = f"by the member list there the key belongs to {phrasing.peer_list(replicas)}"
-        return NoReplyReason(clause, sorted({*replicas} ^ {*asked}))
+        return NoReplyReason("not-replica", tuple(replicas), asked=tuple(asked))
     if not hands_over:
-        return NoReplyReason("a copy of the key might still have been missing there", [replica])
+        return NoReplyReason("incomplete")
     if awaited := node.hand_over.awaited(key):
-        return NoReplyReason("", [replica, *awaited], awaited=awaited)
+        return NoReplyReason("hand-over", tuple(awaited))
     if missing := node.hand_over.missing():
-        clause = f"waiting for {phrasing.peer_set(missing)}, which may have served in the meantime"
-        return NoReplyReason(clause, [replica, *missing])
-    return NoReplyReason("waiting to meet the group that holds the keys", [replica])
+        return NoReplyReason("outage", tuple(missing))
+    return NoReplyReason("group")
 
 
 def _find_wait(cluster: Cluster, replicas: Sequence[int], quorum: int) -> Wait | None:
     """Return the wait of `replicas` for peers that have crashed; None if there is none."""
     nodes = [cluster.store_node(peer) for peer in replicas]
+    wiped: list[int] = []
+    ends_at = None
     if is_short := len(replicas) < quorum:
         roster = nodes[0].hand_over.recovery.roster.peers
         awaited = [peer for peer in sorted(roster) if cluster.state_of(peer) == "failed"]
     else:
-        awaited = sorted({peer for node in nodes for peer in node.hand_over.missing()})
+        waits = [wait for node in nodes if (wait := node.hand_over.outage_wait()).missing]
+        awaited = sorted({peer for wait in waits for peer in wait.missing})
+        ends_at = min((wait.ends_at for wait in waits if wait.ends_at is not None), default=None)
+        if ends_at is None:
+            wiped = sorted({peer for wait in waits for peer in wait.wiped})
     down = [peer for peer in awaited if cluster.state_of(peer) == "failed"]
     if not down:
         return None
-    return Wait(awaited, "quorum" if is_short else "outage", down, cluster.scenario.rules > 7)
-
-
-def copy_text(copy: Copy | None) -> str:
-    """Return the value of a copy, `deleted`, or `no copy`."""
-    if copy is None:
-        return "no copy"
-    return "deleted" if copy.value is None else copy.value
-
-
-def describe_no_replies(reasons: Sequence[NoReplyReason]) -> str:
-    """Return different reasons as one clause."""
-    writers = dict.fromkeys(one.writer for one in reasons if one.writer)
-    clauses = [*dict.fromkeys(one.clause for one in reasons if one.clause)]
-    # The last reason names the peers that were the slowest to hand over.
-    if waits := [one.awaited for one in reasons if one.awaited]:
-        clauses.append(f"waiting for {phrasing.peer_set(waits[-1])} to hand the key over")
-    if writers:
-        some = phrasing.verb(len(writers), "operation", "operations")
-        clauses.append(f"{some} {phrasing.join_words(writers)} had a lease on the key")
-    return phrasing.join_words(clauses)
+    can_forget = cluster.scenario.rules > 7
+    return Wait(awaited, "quorum" if is_short else "outage", down, can_forget, wiped, ends_at)

@@ -1,0 +1,22 @@
+"""What a person did by injecting an action, in words that follow "you"."""
+
+from ringscope.actions.action import Action
+from ringscope.faults.fault import Fault
+from ringscope.faults.network import Cut
+from ringscope.phrasing import name_peers
+
+
+def deed_before_peers(fault: Fault) -> str:
+    """Return `crashed` for `FAIL 3`; empty if the words of a fault are not followed by peers."""
+    if isinstance(fault, Cut) and fault.links.both and fault.links.others:
+        return "cut off"
+    return fault.deed.format_map(vars(fault)) if "peer" in vars(fault) else ""
+
+
+def deed_of(action: Action) -> str:
+    """Return, for example, `crashed peer 3` or `split the network`."""
+    if not isinstance(action, Fault):
+        return f"sent {action.text}"
+    if deed := deed_before_peers(action):
+        return f"{deed} {name_peers(action.peers)}"
+    return action.deed.format_map(vars(action)) or f"injected {action.text}"

@@ -1,0 +1,105 @@
+"""The facts that explanations are made of.  Each class holds one kind, and its words.
+
+No other part of `why` writes a sentence, and none reads one.  A test holds every kind against the
+events of random runs, and fails for a kind that it has no check for.
+"""
+
+from typing import TypeAlias
+
+from ringscope.why.facts import (
+    clients,
+    code,
+    incidents,
+    membership,
+    messages,
+    otherwise,
+    programs,
+    store,
+    verdicts,
+)
+
+AnyFact: TypeAlias = (
+    incidents.FaultActive
+    | incidents.FaultOver
+    | incidents.PeersChanged
+    | incidents.LineApplied
+    | incidents.NoFaultYet
+    | incidents.IncidentOrigin
+    | otherwise.OperationOtherwise
+    | otherwise.OperationsUnchanged
+    | otherwise.PropertyOtherwise
+    | otherwise.ViolatedAnyway
+    | otherwise.ListOtherwise
+    | otherwise.CheckOtherwise
+    | otherwise.MaybeLuck
+    | otherwise.WithMoreTime
+    | otherwise.WithDisks
+    | otherwise.StillInForce
+    | otherwise.LongOver
+    | otherwise.CauseUnknown
+    | otherwise.FailsAnyway
+    | clients.ClientAsked
+    | clients.ClientGot
+    | clients.WrongResult
+    | clients.CoordinatorLost
+    | clients.NeverWritten
+    | clients.KeyInTheWay
+    | clients.KeyHolders
+    | clients.CopiesChanged
+    | clients.CopiesNow
+    | clients.NoCopySent
+    | clients.CopiesRestored
+    | store.RoundBegan
+    | store.ReplicasReplied
+    | store.ReplicasDown
+    | store.RoundHindered
+    | store.ReplicasSilent
+    | store.RepliesUseless
+    | store.RoundTally
+    | store.RefusalDecided
+    | store.NoTimeLeft
+    | store.OperationSlow
+    | store.WriteState
+    | store.ReplicasEmpty
+    | store.StoreWaits
+    | store.WriteStored
+    | store.WriteMissed
+    | store.WriteLost
+    | store.CopyObtained
+    | store.DecidedEarly
+    | membership.LastHeartbeat
+    | membership.NoHeartbeat
+    | membership.MemberSilent
+    | membership.MemberDetected
+    | membership.DetectionJudged
+    | membership.LastNews
+    | membership.NoNews
+    | membership.ListChanged
+    | membership.ListState
+    | membership.ListSeen
+    | membership.MembersNoticed
+    | messages.MessageCarried
+    | messages.MessageMoved
+    | messages.MessageHindered
+    | messages.TargetDown
+    | messages.TargetReacted
+    | messages.ListUpdated
+    | messages.ReplyDecided
+    | messages.MessagesMissed
+    | code.HandlerRan
+    | code.StepsOmitted
+    | code.TrailEnded
+    | code.PeerAnswered
+    | code.NoResult
+    | code.ReplicasLogged
+    | code.PeerWaits
+    | code.ValuesHeld
+    | programs.PeerPrinted
+    | programs.SystemObserved
+    | verdicts.PropertyViolated
+    | verdicts.CheckJudged
+    | verdicts.OperationBehind
+    | verdicts.LogLine
+    | verdicts.CheckOutgrown
+    | verdicts.DefectFound
+)

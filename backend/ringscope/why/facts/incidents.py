@@ -1,0 +1,135 @@
+"""Facts about faults, and about crashes and starts of peers."""
+
+from collections.abc import Sequence
+from typing import Literal, TypeAlias
+
+from ringscope.phrasing import capitalize, count, join_words, peer_list, verb
+from ringscope.why.facts.fact import NAMED, NO_DEEDS, Deeds, Fact
+
+PeerChange: TypeAlias = Literal["started", "joined", "returned", "crashed", "leaving", "left"]
+
+_VERBS: dict[PeerChange, str] = {
+    "started": "started",
+    "joined": "started",
+    "returned": "came back",
+    "crashed": "crashed",
+    "leaving": "began to leave",
+    "left": "left",
+}
+
+
+class FaultActive(Fact, frozen=True):
+    """The lasting fault of `line` began; `says`: what it does, in the words of its class."""
+
+    line: str
+    says: str
+
+    @property
+    def clause(self) -> str:
+        """The fact as a part of a sentence."""
+        return f"from tick {self.tick} on {self.says} ({self.line})"
+
+    @property
+    def text(self) -> str:
+        return f"{capitalize(self.clause)}."
+
+
+class FaultOver(Fact, frozen=True):
+    """A lasting fault ended."""
+
+    fault: FaultActive
+
+    @property
+    def text(self) -> str:
+        return f"{capitalize(self.fault.clause)}; that ended at tick {self.tick}."
+
+
+class PeersChanged(Fact, frozen=True):
+    """Peers started or stopped, by the action of `line` if there is one.
+
+    handler, error: where their code crashed, and how.
+    lost_disk: they came back without the disk that they had used.
+    replicas_of: the key whose replicas the line was to crash.
+    is_injected: a person added the line while the run played.
+    """
+
+    change: PeerChange
+    line: str = ""
+    handler: str = ""
+    error: str = ""
+    lost_disk: bool = False
+    replicas_of: str = ""
+    is_injected: bool = False
+
+    @property
+    def clause(self) -> str:
+        """The fact as a part of a sentence."""
+        by = f" ({self.line})" if self.line else ""
+        if self.error:
+            by = f" in {self.handler} ({self.error})"
+        disk = f" without {verb(len(self.peers), 'its disk', 'their disks')}"
+        did = _VERBS[self.change] + (disk if self.lost_disk else "")
+        peers = peer_list(self.peers)
+        if self.replicas_of:
+            some = count(len(self.peers), "replica") if len(self.peers) > 1 else "a replica"
+            peers += f", {some} of {self.replicas_of},"
+        if self.is_injected and self.change == "crashed":
+            return f"you crashed {peers} at tick {self.tick}{by}"
+        return f"{peers} {did} at tick {self.tick}{by}"
+
+    @property
+    def text(self) -> str:
+        return f"{capitalize(self.clause)}."
+
+
+class LineApplied(Fact, frozen=True):
+    """The run has the action of `line`, which is no fault; `is_operation`: it is a client's."""
+
+    line: str
+    is_operation: bool
+
+    @property
+    def text(self) -> str:
+        if not self.is_operation:
+            return f"The run has the action {self.line}."
+        return (
+            f"A client sent an operation of its own ({self.line}). That adds lines to the log "
+            "which the grader counts, and may change the peers that the test's operations go "
+            "through."
+        )
+
+
+class NoFaultYet(Fact, frozen=True):
+    """Up to this tick no fault was active, and no peer crashed or left."""
+
+    @property
+    def text(self) -> str:
+        return "No fault had happened, so the cause is in the code or the settings."
+
+
+class IncidentOrigin(Fact, frozen=True):
+    """What made peers or the network change in this tick.
+
+    injected, written, of_test: the lines that a person added while the run played, those of the
+    scenario, and those of the course's test.  Without any, `by` tells what it was.
+    """
+
+    injected: Sequence[str]
+    written: Sequence[str]
+    of_test: Sequence[str]
+    by: Literal["lines", "code", "settings"]
+    deeds: Deeds = NO_DEEDS
+
+    @property
+    def text(self) -> str:
+        if self.by == "code":
+            return "An error in the peers' code did that."
+        if self.by == "settings":
+            return "The settings of the scenario schedule that; it has no AT line."
+        origins = {
+            "you {}": [self.deeds.get(one, f"injected {one}") for one in self.injected],
+            "the scenario has {}": self.written,
+            "the course's test does {}": self.of_test,
+        }
+        parts = [form.format(join_words(some, NAMED)) for form, some in origins.items() if some]
+        return f"{capitalize(join_words(parts))}."

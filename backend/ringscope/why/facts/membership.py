@@ -1,0 +1,250 @@
+"""Facts about member lists; `peers` has the observer, and `member` the peer that it lists."""
+
+from collections.abc import Sequence
+from typing import Literal, TypeAlias
+
+from ringscope.phrasing import capitalize, peer_list, peer_set, verb
+from ringscope.why.facts.fact import NAMED, NO_DEEDS, Deeds, Fact, Fates, because
+from ringscope.why.facts.incidents import PeersChanged
+
+DetectionVerb: TypeAlias = Literal["suspect", "remove"]
+Notice: TypeAlias = Literal["suspected", "removed", "added"]
+_PAST = {"suspect": "suspected", "remove": "removed"}
+_LIMITS = {"suspect": "T_fail", "remove": "T_cleanup"}
+
+
+def _when_and_where(trigger: str, place: str) -> str:
+    """Return `, when it ran tick, in node.py:7`, which names the function once."""
+    place = place.removeprefix(f"{trigger.removeprefix('ran ')}, ")
+    return (f", when it {trigger}" if trigger else "") + (f", in {place}" if place else "")
+
+
+class LastHeartbeat(Fact, frozen=True):
+    """The last newer heartbeat of `member` reached the observer, by way of the peers `via`."""
+
+    member: int
+    via: Sequence[int]
+
+    @property
+    def text(self) -> str:
+        way = f" by way of {peer_list(self.via)}" if self.via else ""
+        return f"The last heartbeat of peer {self.member} reached {peer_list(self.peers)}{way}."
+
+
+class NoHeartbeat(Fact, frozen=True):
+    """Why no newer heartbeat of `member` reached `observer`; `knowing`: the peers that had one."""
+
+    observer: int
+    member: int
+    why: Literal["hindered", "stopped", "unlisted", "far", "all-shun", "most-shun", "chance"]
+    fates: Fates | None = None
+    knowing: Sequence[int] = ()
+    fanout: int = 0
+
+    @property
+    def text(self) -> str:
+        observer, member = f"peer {self.observer}", f"peer {self.member}"
+        newer, fates = f"newer heartbeat of {member}", self.fates.clause if self.fates else ""
+        shun = (
+            f"peers that knew a {newer} suspected {observer} itself, or did not list it, and so "
+            "did not gossip to it"
+        )
+        text = {
+            "hindered": f"no {newer} reached {observer}: {fates}",
+            "stopped": f"{member} did not increase its heartbeat",
+            "unlisted": f"{member} did not list {observer}, and so sent it no heartbeat",
+            "far": f"no {newer} came near {observer}: {fates}",
+            "all-shun": f"all {shun}",
+            "most-shun": f"most {shun}",
+            "chance": f"{peer_list(self.knowing, NAMED)} knew a {newer}, but by chance did not "
+            f"gossip to {observer} (FANOUT: {self.fanout})",
+        }
+        return f"{capitalize(text[self.why])}."
+
+
+class MemberSilent(Fact, frozen=True):
+    """The observer had no news of `member` after tick `since`, because of `lines` if any."""
+
+    member: int
+    since: int
+    lines: Sequence[str]
+    deeds: Deeds = NO_DEEDS
+
+    @property
+    def text(self) -> str:
+        why = f", {because(self.lines, self.deeds)}" if self.lines else ""
+        return (
+            f"{self.who} got no newer heartbeat of peer {self.member} after tick {self.since}{why}."
+        )
+
+
+class MemberDetected(Fact, frozen=True):
+    """The observer suspected or removed `member`.
+
+    since, limit: its last news, and the silence that it allows, if these decided it.
+    trigger, place: what its code was doing, and where; by_goodbye: the member's goodbye arrived.
+    """
+
+    verb: DetectionVerb
+    member: int
+    since: int | None = None
+    limit: int | None = None
+    trigger: str = ""
+    place: str = ""
+    by_goodbye: bool = False
+
+    @property
+    def text(self) -> str:
+        did = f"{peer_list(self.peers)} {_PAST[self.verb]} peer {self.member}"
+        limit = f"{_LIMITS[self.verb]} = {self.limit}"
+        if self.since is not None:
+            silence = f"{self.tick} - {self.since} = {self.tick - self.since} ticks"
+            return f"{silence} without a newer heartbeat are more than {limit}: {did}."
+        how = _when_and_where(self.trigger, self.place)
+        if self.by_goodbye:
+            how = ", when its goodbye arrived"
+        elif self.limit is not None:
+            how = f": its entry in members was more than {limit} ticks old"
+        return f"{capitalize(did)} at tick {self.tick}{how}."
+
+
+class DetectionJudged(Fact, frozen=True):
+    """Whether `member` was `down` when it was suspected or removed.
+
+    is_cause: that was the reason; back: the tick of its recent return, if it was up.
+    lines: the proven causes, unless another fact names them.
+    stands_alone: no fact before it has said what happened.
+    """
+
+    verb: DetectionVerb
+    member: int
+    down: PeersChanged | None
+    is_cause: bool = False
+    back: int | None = None
+    lines: Sequence[str] = ()
+    deeds: Deeds = NO_DEEDS
+    stands_alone: bool = False
+
+    @property
+    def text(self) -> str:
+        it = "The suspicion" if self.verb == "suspect" else "The removal"
+        if self.stands_alone:
+            it += f" of peer {self.member} by {peer_list(self.peers)} at tick {self.tick}"
+        due = f", and came {because(self.lines, self.deeds)}" if self.lines else ""
+        if self.down is None:
+            again = "" if self.back is None else f" again since tick {self.back}"
+            return f"{it} was wrong{due}: peer {self.member} was up{again}."
+        if self.is_cause:
+            return f"{it} was right{due}."
+        return f"{it} was right all the same: {self.down.clause}."
+
+
+class LastNews(Fact, frozen=True):
+    """The observer last set its `entry` of `member`, or last handled a `message` of that peer.
+
+    sender: of the message that it was handling; 0: none.
+    """
+
+    member: int
+    sender: int
+    entry: str = ""
+    message: str = ""
+
+    @property
+    def text(self) -> str:
+        if not self.entry:
+            return (
+                f"The last message of peer {self.member} reached {peer_list(self.peers)} at tick "
+                f"{self.tick}: {self.message}."
+            )
+        on = f", on a message from peer {self.sender}" if self.sender else ""
+        return (
+            f"{self.who} last set members[{self.member}] at tick {self.tick}, to {self.entry}{on}."
+        )
+
+
+class NoNews(Fact, frozen=True):
+    """From this tick to tick `until` the observer handled no message of `member`."""
+
+    member: int
+    until: int
+
+    @property
+    def text(self) -> str:
+        peer = peer_list(self.peers)
+        return f"No message of peer {self.member} reached {peer} from tick {self.tick} on."
+
+
+class ListChanged(Fact, frozen=True):
+    """The observer added `member` to its list, or removed it; `again`: not for the first time.
+
+    trigger: what its code was doing; place: the line that did it.
+    """
+
+    member: int
+    is_added: bool
+    again: bool = False
+    trigger: str = ""
+    place: str = ""
+
+    @property
+    def text(self) -> str:
+        did = f"{'added' if self.is_added else 'removed'} peer {self.member}"
+        how = _when_and_where(self.trigger, self.place)
+        return f"{self.who} {did}{' again' if self.again else ''}{how}."
+
+
+class ListState(Fact, frozen=True):
+    """After this tick the observer lists `member` or not; `since`: the last change, if any.
+
+    undid: the tick of the opposite change before that, if that was the right one.
+    is_up: whether the member runs; started: the tick in which the observer last started.
+    """
+
+    member: int
+    is_listed: bool
+    is_up: bool
+    since: int | None = None
+    undid: int | None = None
+    started: int = 0
+
+    @property
+    def text(self) -> str:
+        member = f"peer {self.member}, which is {'up' if self.is_up else 'down'}"
+        if self.since is None:
+            since = f"Since its start at tick {self.started}"
+            return f"{since}, {peer_list(self.peers)} has not added {member}."
+        did, before = ("added", "removed") if self.is_listed else ("removed", "added")
+        if self.undid is not None:
+            return (
+                f"{self.who} {before} {member}, at tick {self.undid}, but {did} it again at tick "
+                f"{self.since}."
+            )
+        if self.is_listed and not self.is_up:
+            return f"{self.who} still lists {member}; it has done so since tick {self.since}."
+        return f"{self.who} {did} {member}, at tick {self.since}, and has not {before} it since."
+
+
+class ListSeen(Fact, frozen=True):
+    """After this tick the observer lists `member`, or does not."""
+
+    member: int
+    is_listed: bool
+
+    @property
+    def text(self) -> str:
+        return f"{self.who} {'lists' if self.is_listed else 'does not list'} peer {self.member}."
+
+
+class MembersNoticed(Fact, frozen=True):
+    """From this tick to tick `until`, these peers suspected, removed or added one of `members`."""
+
+    how: Notice
+    members: Sequence[int]
+    until: int
+
+    @property
+    def text(self) -> str:
+        until = f", the last at tick {self.until}" if self.until > self.tick else ""
+        some = verb(len(self.members), "", "some of ") + peer_set(self.members)
+        return f"{capitalize(peer_set(self.peers))} {self.how} {some}{until}."

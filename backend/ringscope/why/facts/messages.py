@@ -1,0 +1,207 @@
+"""Facts about single messages: what they carried, their fates, and what they changed."""
+
+from collections.abc import Sequence
+from typing import Literal, TypeAlias
+
+from ringscope.events import Outcome
+from ringscope.history.message_tracker import KEYS_LISTED
+from ringscope.phrasing import join_words, peer_list, peer_set, pluralize, verb
+from ringscope.why.facts.fact import NAMED, Fact, in_brackets
+from ringscope.why.facts.incidents import FaultActive, PeersChanged
+from ringscope.why.facts.store import show_copy
+
+Reaction: TypeAlias = Literal[
+    "nothing", "began-writing", "handed-over", "lists-differ", "still-waits", "waits-no-more",
+    "passed-on", "unwrapped", "refused-leaving", "replied", "goodbye-waits", "goodbye-free",
+    "later-term", "in-term",
+]  # fmt: skip
+Stage: TypeAlias = Literal["sent", "arrived", "missing", "in-flight", "too-early", "unhandled"]
+ListUpdate: TypeAlias = Literal["newer", "added", "trusted", "removed"]
+
+#: More members than these are counted instead of named.
+_MEMBERS_NAMED = 12
+_CONTENTS = {
+    "settle": "a query for its copy of {key}, which operation {number} left contested",
+    "query": "a query for its copy of {key}: operation {number} is to {kind} it",
+    "repair": "the newest copy of {key} ({copy}), as read repair",
+    "write": "the new copy of {key} ({copy}), in the write round of operation {number}",
+    "reply": "its reply to operation {number} on {key}: {copy}",
+    "digest": "a digest of the copies that both should have",
+    "offer": "the versions that it has of {key}",
+    "answer": "its reply to an offer of {key}",
+    "transfer": "copies of {key}",
+    "hand-over-request": "a request to hand over a range of the ring",
+    "hand-over": "a range of the ring, with its copies of {key}",
+    "term": "its term, the tick in which the group last went on without a missing peer",
+    "relay": "a message of a hand-over, by way of a third peer",
+    "leave-transfer": "copies of {key}, before it leaves",
+    "leave-reply": "its confirmation that it has taken over {key}",
+}
+_REACTIONS: dict[Reaction, str] = {
+    "nothing": "It changed nothing when it arrived at tick {tick}.",
+    "began-writing": "{who} had a quorum of replies, and began the write round.",
+    "handed-over": "{who} handed over what both member lists agree on.",
+    "lists-differ": "{who} did not reply: their member lists do not agree yet.",
+    "still-waits": "{who} still waited for a hand-over of that range.",
+    "waits-no-more": "{who} no longer waited for a hand-over of that range.",
+    "passed-on": "{who} passed it on to peer {other}.",
+    "unwrapped": "{who} handled it as if peer {other} had sent it directly.",
+    "refused-leaving": "{who} refused them: it was leaving, too.",
+    "later-term": "{who} replied only with its term, which is a later one.",
+    "in-term": "{who} was in term {other} afterwards.",
+    "replied": "{who} replied.",
+    "goodbye-waits": "{who} still had to wait with its goodbye.",
+    "goodbye-free": "{who} no longer had to wait with its goodbye.",
+}
+
+
+class MessageCarried(Fact, frozen=True):
+    """The `message` with this id, of kind `name`, was sent to `target`.
+
+    content: a protocol's or a node's own words for it; trigger: what the sender's code was doing.
+    Otherwise it is one of the store, with this `purpose` if that is not its name.
+    """
+
+    message: str
+    name: str
+    target: int
+    transaction: int = 0
+    content: str = ""
+    trigger: str = ""
+    purpose: Literal["", "settle", "query", "repair", "write", "reply"] = ""
+    keys: Sequence[str] = ()
+    has_copy: bool = False
+    value: str | None = None
+
+    @property
+    def text(self) -> str:
+        keys = f"{verb(len(self.keys), 'key', 'keys')} {join_words(self.keys, KEYS_LISTED)}"
+        content = self.content or _CONTENTS.get(self.purpose or self.name, "{kind}").format(
+            key=keys if self.keys else "no key",
+            number=self.transaction,
+            kind=self.name,
+            copy=show_copy(self.has_copy, self.value),
+        )
+        if self.trigger:
+            operation = f" for operation {self.transaction}" if self.transaction else ""
+            content += f", when it {self.trigger}{operation}"
+        return f"{self.who} sent peer {self.target} {content}."
+
+
+class MessageMoved(Fact, frozen=True):
+    """The `message` with this id was sent, arrived, or had done neither by this tick."""
+
+    message: str
+    stage: Stage
+
+    @property
+    def text(self) -> str:
+        return {
+            "sent": f"{self.who} sent it.",
+            "arrived": f"It reached {peer_list(self.peers)}.",
+            "missing": f"{self.who} did not get it.",
+            "in-flight": "It is still in flight.",
+            "unhandled": "No handler of its target got it in that tick.",
+            "too-early": "Its target had not started.",
+        }[self.stage]
+
+
+class MessageHindered(Fact, frozen=True):
+    """The `message` with this id had this `fate`, because of `faults`."""
+
+    message: str
+    fate: str
+    faults: Sequence[FaultActive]
+
+    @property
+    def text(self) -> str:
+        because = join_words(one.clause for one in self.faults)
+        return f"It was {self.fate}{f', because {because}' if because else ''}."
+
+
+class TargetDown(Fact, frozen=True):
+    """The target of `message` was `down`; `was_waiting`: it went down while that waited there."""
+
+    message: str
+    down: PeersChanged
+    was_waiting: bool = False
+
+    @property
+    def text(self) -> str:
+        lead = "It never arrived" if self.was_waiting else "Its target was down"
+        return f"{lead}: {self.down.clause}."
+
+
+class TargetReacted(Fact, frozen=True):
+    """How the built-in store reacted to `message`; `other`: a third peer, or a term."""
+
+    message: str
+    how: Reaction
+    other: int = 0
+
+    @property
+    def text(self) -> str:
+        return _REACTIONS[self.how].format(who=self.who, tick=self.tick, other=self.other)
+
+
+class ListUpdated(Fact, frozen=True):
+    """A message changed what its target knew of `members`."""
+
+    how: ListUpdate
+    members: Sequence[int]
+
+    @property
+    def text(self) -> str:
+        did = {
+            "newer": "got newer heartbeats of",
+            "added": "added to its list",
+            "trusted": "no longer suspected",
+            "removed": "removed",
+        }[self.how]
+        count = len(self.members)
+        members = f"{count} members" if count > _MEMBERS_NAMED else peer_list(self.members)
+        return f"{self.who} {did} {members}."
+
+
+class ReplyDecided(Fact, frozen=True):
+    """A reply ended an operation."""
+
+    transaction: int
+    outcome: Outcome
+
+    @property
+    def text(self) -> str:
+        return f"Operation {self.transaction} ended in {self.outcome}."
+
+
+class MessagesMissed(Fact, frozen=True):
+    """`count` messages from `sources` to these peers reached no handler by tick `until`.
+
+    names: their kinds; lines: the faults behind their `fate`.
+    down: for the fate `down`, how and when their receivers had stopped.
+    transaction: the other operation that they belong to, if any; meanwhile: they belong to none.
+    """
+
+    sources: Sequence[int]
+    names: Sequence[str]
+    count: int
+    until: int
+    fate: str
+    lines: Sequence[str] = ()
+    down: tuple[str, int] | None = None
+    transaction: int = 0
+    meanwhile: bool = False
+
+    @property
+    def text(self) -> str:
+        whose = f" of operation {self.transaction}" if self.transaction else ""
+        whose += " sent meanwhile" if self.meanwhile else ""
+        fate = self.fate + in_brackets(self.lines)
+        if self.fate == "down":
+            had = "{} at tick {}".format(*self.down) if self.down else "not started"
+            fate = f"sent in vain: the receiver had {had}"
+        way = f"from {peer_set(self.sources)} to {peer_set(self.peers)}"
+        return (
+            f"{pluralize(self.count, 'message')}{whose} {way} ({join_words(self.names, NAMED)}) "
+            f"{verb(self.count, 'was', 'were')} {fate}."
+        )

@@ -1,0 +1,30 @@
+"""Facts about ordinary programs: what they print, and what their virtual system sees."""
+
+from collections.abc import Sequence
+
+from ringscope.phrasing import join_words, peer_list
+from ringscope.why.facts.fact import Fact
+
+
+class PeerPrinted(Fact, frozen=True):
+    """A peer printed these `lines` in this tick, and `more`."""
+
+    lines: Sequence[str]
+    more: int = 0
+
+    @property
+    def text(self) -> str:
+        quoted = [f"“{line}”" for line in self.lines]
+        return (
+            f"{self.who} printed {join_words([*quoted, *[f'{self.more} more'] * (self.more > 0)])}."
+        )
+
+
+class SystemObserved(Fact, frozen=True):
+    """The virtual system of these peers has said `sentence`, for the first time in this tick."""
+
+    sentence: str
+
+    @property
+    def text(self) -> str:
+        return f"Seen at {peer_list(self.peers)} in tick {self.tick}: {self.sentence}"

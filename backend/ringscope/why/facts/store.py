@@ -1,0 +1,435 @@
+"""Facts about the rounds of the built-in store, and about writes that went missing in it."""
+
+from collections.abc import Sequence
+from typing import Literal, TypeAlias
+
+import msgspec
+
+from ringscope.events import Outcome
+from ringscope.phrasing import capitalize, join_words, peer_list, peer_set, verb
+from ringscope.why.facts.clients import KeyState
+from ringscope.why.facts.fact import Fact, Fates, name_copy
+
+RoundKind: TypeAlias = Literal["query", "write", "repair"]
+Rejection: TypeAlias = Literal["newer-copy", "newer-query", "replica-gone"]
+NextRound: TypeAlias = Literal["replicas", "allowed", "unconfirmed", "declined", "newer-write"]
+
+REJECTIONS: dict[Rejection, str] = {
+    "newer-copy": "kept a newer copy",
+    "newer-query": "rejected the copy, because a newer write had sent its query there",
+    "replica-gone": "rejected the copy, because a replica that had allowed it was gone",
+}
+
+
+class RoundBegan(Fact, frozen=True):
+    """The coordinator began a further round with `replicas`, for this `reason`."""
+
+    transaction: int
+    round: RoundKind
+    reason: NextRound
+    replicas: Sequence[int]
+
+    @property
+    def text(self) -> str:
+        peer, name = peer_list(self.peers), "query" if self.round == "query" else "write"
+        again = f"so {peer} began the {name} round again"
+        unconfirmed = f"No quorum had confirmed the newest copy, {again}, to repair it."
+        if self.round == "repair":
+            sent = f"so {peer} sent it to all replicas"
+            unconfirmed = f"Write round: no quorum had confirmed the newest copy, {sent}."
+        return {
+            "replicas": f"The replicas were {peer_list(self.replicas)} now, {again}.",
+            "allowed": f"Write round: the copies allowed it, so {peer} sent the new copy to all "
+            "replicas.",
+            "unconfirmed": unconfirmed,
+            "declined": f"A replica declined the repair, {again}.",
+            "newer-write": f"A replica knew of a newer write, {again}.",
+        }[self.reason]
+
+
+def show_copy(has_copy: bool, value: str | None) -> str:
+    """Return the value of a copy, `deleted`, or `no copy`."""
+    return "no copy" if not has_copy else "deleted" if value is None else value
+
+
+class ReplicasReplied(Fact, frozen=True):
+    """Replicas replied to a query with their copy of `key`, or confirmed a new one."""
+
+    transaction: int
+    key: str
+    is_query: bool
+    has_copy: bool = False
+    value: str | None = None
+
+    @property
+    def text(self) -> str:
+        if not self.is_query:
+            return f"{self.who} confirmed the copy."
+        return f"{self.who} replied: {show_copy(self.has_copy, self.value)}."
+
+
+class ReplicasDown(Fact, frozen=True):
+    """The coordinator asked `replicas` that were down; `went_later`: some only after the start."""
+
+    transaction: int
+    replicas: Sequence[int]
+    went_later: bool
+    t_cleanup: int
+
+    @property
+    def text(self) -> str:
+        it, was = verb(len(self.replicas), "it", "they"), verb(len(self.replicas), "was", "were")
+        why = (
+            f"{it} went down before {it} could reply"
+            if self.went_later
+            else f"{it} {was} down, but still on its member list, which drops a peer only after "
+            f"more than T_cleanup = {self.t_cleanup} ticks of silence"
+        )
+        return f"{self.who} got no reply from {peer_list(self.replicas)}: {why}."
+
+
+class RoundHindered(Fact, frozen=True):
+    """Messages between the coordinator and `replicas` came late or never."""
+
+    transaction: int
+    replicas: Sequence[int]
+    what: Literal["query", "copy", "reply"]
+    is_late: bool
+    fates: Fates
+
+    @property
+    def text(self) -> str:
+        replicas = peer_list(self.replicas)
+        is_resent = {*self.fates.counts} <= {"lost", "cut off"}
+        late = "only when it was sent again" if is_resent else "late"
+        if self.what == "reply":
+            got = f"the reply of {replicas} {late}" if self.is_late else f"no reply from {replicas}"
+            return f"{self.who} got {got}: {self.fates.clause}."
+        reached = f"reached {replicas} {late}" if self.is_late else f"did not reach {replicas}"
+        return f"The {self.what} {reached}: {self.fates.clause}."
+
+
+class NoReplyReason(msgspec.Struct, frozen=True):
+    """Why a replica did not reply to a request that it had received.
+
+    named: the replicas by its own list, or the peers that it waited for.
+    writer: the operation that had a lease on the key; asked: the replicas by the request.
+    """
+
+    why: Literal[
+        "leaving", "outside", "lease", "not-replica", "incomplete", "hand-over", "outage", "group"
+    ]
+    named: tuple[int, ...] = ()
+    writer: int = 0
+    asked: tuple[int, ...] = ()
+
+
+def describe_no_replies(reasons: Sequence[NoReplyReason]) -> str:
+    """Return different reasons as one clause."""
+    clauses = [*dict.fromkeys(filter(None, map(_no_reply_clause, reasons)))]
+    # The last reason names the peers that were the slowest to hand over.
+    if waits := [one.named for one in reasons if one.why == "hand-over"]:
+        clauses.append(f"waiting for {peer_set(waits[-1])} to hand the key over")
+    if writers := dict.fromkeys(one.writer for one in reasons if one.writer):
+        some = verb(len(writers), "operation", "operations")
+        clauses.append(f"{some} {join_words(writers)} had a lease on the key")
+    return join_words(clauses)
+
+
+def _no_reply_clause(reason: NoReplyReason) -> str:
+    return {
+        "leaving": "leaving the group",
+        "outside": "not in the group yet",
+        "not-replica": f"by the member list there the key belongs to {peer_list(reason.named)}",
+        "incomplete": "a copy of the key might still have been missing there",
+        "outage": f"waiting for {peer_set(reason.named)}, which may have served in the meantime",
+        "group": "waiting to meet the group that holds the keys",
+    }.get(reason.why, "")
+
+
+class ReplicasSilent(Fact, frozen=True):
+    """Replicas received a request and sent no reply; `at_first`: they replied later."""
+
+    transaction: int
+    reasons: Sequence[NoReplyReason]
+    at_first: bool = False
+
+    @property
+    def text(self) -> str:
+        at_first, why = " at first" if self.at_first else "", describe_no_replies(self.reasons)
+        return f"{self.who} did not reply{at_first}{f': {why}' if why else ''}."
+
+
+class RepliesUseless(Fact, frozen=True):
+    """Replicas replied, but that did not count; `writer`: the operation of the newer copy."""
+
+    transaction: int
+    why: Rejection | Literal["disagreement"]
+    writer: int = 0
+
+    @property
+    def text(self) -> str:
+        if self.why == "disagreement":
+            return f"{self.who} replied in vain: the replicas disagreed on the replica set."
+        writer = f", of operation {self.writer}" if self.writer else ""
+        return f"{self.who} {REJECTIONS[self.why]}{writer}."
+
+
+class RoundTally(Fact, frozen=True):
+    """Of the replicas `peers` of the last round, those in `replied` counted.
+
+    outcome: of the operation, in this tick; None: it still runs.
+    same: for a successful query, how many had the same copy.
+    has_discarded: further replies arrived, which did not count.
+    """
+
+    transaction: int
+    key: str
+    round: RoundKind
+    replied: Sequence[int]
+    quorum: int
+    outcome: Outcome | None
+    same: int = 0
+    has_discarded: bool = False
+
+    @property
+    def _clause(self) -> str:
+        replied, replicas = len(self.replied), len(self.peers)
+        some, in_time = _share(replied, replicas), ""
+        if self.outcome is None:
+            in_time = " so far"
+        elif replied < min(self.quorum, replicas):
+            some, in_time = f"only {some}" if replied else some, " in time"
+            if self.outcome == "success":  # the coordinator did not wait, so nobody was late
+                in_time = " by then"
+        did = {
+            "query": "replied",
+            "write": "confirmed the new copy",
+            "repair": "confirmed the newest copy",
+        }[self.round]
+        if self.has_discarded:
+            did, in_time = "gave a reply that counted", ""
+        name = "query" if self.round == "query" else "write"
+        yet = "but" if replied == replicas < self.quorum else "and"
+        return f"in the {name} round {some} {did}{in_time}, {yet} a quorum is {self.quorum}"
+
+    @property
+    def text(self) -> str:
+        clause, when = self._clause, f"at tick {self.tick}"
+        if self.outcome is None:
+            return f"It is still running: {clause}."
+        if self.outcome == "failure":  # only a buggy store does that
+            return f"It had no quorum by tick {self.tick}: {clause}. Yet it counts as failed."
+        if self.outcome == "success" and len(self.replied) < self.quorum:  # a buggy store, too
+            return f"It had no quorum by tick {self.tick}: {clause}. Yet it counts as a success."
+        if self.same:
+            same = _share(self.same, len(self.peers))
+            clause = f"{same} replied with the same copy, and a quorum is {self.quorum}"
+        if self.outcome == "success":
+            repair = "the newest copy needed a read repair; " if self.round == "repair" else ""
+            return f"{capitalize(repair + clause)}: it succeeded {when}."
+        return f"{capitalize(clause)}: it timed out {when}."
+
+
+def _share(replicas: int, of: int) -> str:
+    if replicas == of:
+        return {1: "the only replica", 2: "both replicas"}.get(of, f"all {of} replicas")
+    return f"{replicas} of {of} replicas" if replicas else "no replica"
+
+
+class RefusalDecided(Fact, frozen=True):
+    """An operation failed, since by a quorum of replies `key` had this `state`.
+
+    writer: the operation that made it so; 0: none, or an unknown one.
+    """
+
+    transaction: int
+    key: str
+    state: KeyState
+    writer: int = 0
+
+    @property
+    def text(self) -> str:
+        state = {"absent": "did not exist", "exists": "existed", "differs": "had another value"}
+        why = f"key {self.key} {state[self.state]} after operation {self.writer}"
+        if not self.writer:
+            why = f"by a quorum of replies key {self.key} {state[self.state]}"
+        return f"It failed at tick {self.tick}, since {why}."
+
+
+class NoTimeLeft(Fact, frozen=True):
+    """The last round began after `took` ticks, too late for replies; `is_first_write`: or again."""
+
+    transaction: int
+    took: int
+    is_first_write: bool
+
+    @property
+    def text(self) -> str:
+        late = f"A round had to begin again after {self.took} ticks, too late for OPERATION_TIMEOUT"
+        if self.is_first_write:
+            late = f"The query round took {self.took} ticks, which left no time for the write round"
+        return f"{late}: it timed out at tick {self.tick}."
+
+
+class OperationSlow(Fact, frozen=True):
+    """An operation `took` more ticks than the `usual` ones."""
+
+    transaction: int
+    took: int
+    usual: int
+
+    @property
+    def text(self) -> str:
+        return f"It took {self.took} ticks rather than {self.usual}."
+
+
+class WriteState(Fact, frozen=True):
+    """What became of a write without success by its end; `peers` stored it."""
+
+    transaction: int
+    state: Literal["unsent", "stored", "replaced", "in-flight", "unstored"]
+
+    @property
+    def text(self) -> str:
+        return {
+            "unsent": "Nothing was written.",
+            "stored": f"{self.who} stored it, so it may still take effect.",
+            "replaced": f"{self.who} stored it, but no peer has it any more.",
+            "in-flight": "No peer had stored it yet, but it was in flight, so it may still take "
+            "effect.",
+            "unstored": "No peer had stored it.",
+        }[self.state]
+
+
+class ReplicasEmpty(Fact, frozen=True):
+    """Replicas had no copy of `key`, which `holders` had; `started`: their memory was new then."""
+
+    key: str
+    holders: tuple[int, ...]
+    started: int | None = None
+
+    @property
+    def text(self) -> str:
+        why = "no live peer had the key any more"
+        if self.holders:
+            why = f"{peer_list(self.holders)} had not copied the key there yet"
+        if self.started is not None:
+            why = f"memory was empty after the start at tick {self.started}, and {why}"
+        return f"{self.who} had no copy: {why}."
+
+
+class StoreWaits(Fact, frozen=True):
+    """The store waits for these peers, in the words of `history.waits`.
+
+    goes_on: the tick in which it goes on by itself; None: it does not.
+    """
+
+    statement: str
+    advice: str
+    goes_on: int | None = None
+
+    @property
+    def text(self) -> str:
+        return f"{self.statement} {self.advice}"
+
+
+class WriteStored(Fact, frozen=True):
+    """Peers stored the write of an operation; `quorums`: of it and of a read, if they are small."""
+
+    transaction: int
+    key: str
+    value: str | None
+    quorums: Sequence[int] = ()
+
+    @property
+    def text(self) -> str:
+        text = f"Operation {self.transaction} wrote {name_copy(self.value)} to "
+        text += f"{peer_list(self.peers)}."
+        if self.quorums:
+            text += f" Quorums of {join_words(self.quorums)} need not share a replica."
+        return text
+
+
+class WriteMissed(Fact, frozen=True):
+    """The write `transaction`, sent in this tick, was not stored at these peers by tick `until`.
+
+    replicas: those to which its `coordinator` sent it.
+    """
+
+    transaction: int
+    key: str
+    value: str | None
+    until: int
+    why: Literal["not-sent", "not-yet", "network", "down", "ignored"]
+    coordinator: int = 0
+    replicas: tuple[int, ...] = ()
+    fates: Fates | None = None
+
+    @property
+    def text(self) -> str:
+        name = name_copy(self.value)
+        belonged = f"for peer {self.coordinator} the key belonged to {peer_set(self.replicas)}"
+        did = {
+            "not-sent": f"missed {name}: {belonged}",
+            "not-yet": f"did not have {name} yet at tick {self.until}",
+            "network": f"missed {name}: {self.fates.clause if self.fates else ''}",
+            "down": f"missed {name} while down",
+            "ignored": f"received {name}, but did not store it",
+        }
+        return f"{self.who} {did[self.why]}."
+
+
+class WriteLost(Fact, frozen=True):
+    """Peers lost their copy `value` of `key`; `by`: the value that replaced it."""
+
+    key: str
+    value: str | None
+    how: Literal["crashed", "left", "dropped", "higher", "lower"]
+    by: str | None = None
+
+    @property
+    def text(self) -> str:
+        name = name_copy(self.value)
+        did = {
+            "crashed": f"lost {name} by crashing",
+            "left": f"lost {name} by leaving",
+            "dropped": f"handed the key over and dropped {name}",
+        }.get(self.how, f"replaced {name} by {name_copy(self.by)} of a {self.how} version")
+        return f"{self.who} {did} at tick {self.tick}."
+
+
+class CopyObtained(Fact, frozen=True):
+    """Peers stored `value`, for the `cause` of `CopyStored`: from peer `source`, or `writer`."""
+
+    key: str
+    value: str | None
+    cause: Literal["write", "repair", "stabilisation", "disk"]
+    source: int = 0
+    writer: int = 0
+
+    @property
+    def text(self) -> str:
+        name = name_copy(self.value)
+        how = {
+            "disk": "from disk",
+            "write": f"from operation {self.writer}",
+            "repair": "by read repair",
+            "stabilisation": "by stabilisation",
+        }[self.cause]
+        did = f"copied {name} from peer {self.source}" if self.source else f"got {name} {how}"
+        return f"{self.who} {did} at tick {self.tick}."
+
+
+class DecidedEarly(Fact, frozen=True):
+    """The coordinator decided with fewer replies than a quorum; only a buggy store does that."""
+
+    transaction: int
+    replies: int
+    quorum: int
+
+    @property
+    def text(self) -> str:
+        return (
+            f"{self.who} decided with {self.replies} of the {self.quorum} replies that it needed."
+        )

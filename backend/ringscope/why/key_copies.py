@@ -1,0 +1,149 @@
+"""Why a key is where it is: who stored and lost its newest copy, and why nobody repaired that."""
+
+from collections.abc import Iterator
+from functools import cached_property
+
+import msgspec
+
+from ringscope.events import CopyDropped, CopyStored, MembersRemoved, MessagesSent
+from ringscope.history.copies import CopyTracker
+from ringscope.history.incidents import ABSENCES, Incident
+from ringscope.history.membership_matrix import MembershipMatrix
+from ringscope.history.message_tracker import MessageTracker, TracedMessage
+from ringscope.simulation.play import EventDispatcher
+from ringscope.simulation.rerun import QueryError, Rerun
+from ringscope.why.causes import CauseTracker, incident_steps, merged, noticed
+from ringscope.why.explanation import (
+    Explanation,
+    ExplanationStep,
+    in_order,
+    new_explanation,
+    new_step,
+)
+from ringscope.why.facts.clients import CopiesChanged, CopiesNow, NoCopySent
+from ringscope.why.missing_messages import MissingMessages
+from ringscope.why.nodes.handler_calls import HandlerTracker, has_handlers
+from ringscope.why.nodes.handler_steps import call_steps
+from ringscope.why.nodes.story import story_ticks
+
+#: Steps about changes of its copies, about missing messages, and about calls for its messages.
+_CHANGES, _MISSING, _CALLS = 5, 2, 2
+
+
+class WhyKey(msgspec.Struct, frozen=True, tag=True):
+    """Query: why do these peers have the newest copy of `key` at the end, and others not?
+
+    before: after the last tick before this one instead.
+    """
+
+    key: str
+    before: int | None = None
+
+    def answer(self, rerun: Rerun) -> Explanation:
+        """Explain it; raises `QueryError` if no peer ever stored the key."""
+        until = rerun.until if self.before is None else min(self.before, rerun.until)
+        copies = KeyCopies(rerun, self.key, until - 1)
+        now = copies.now
+        question = f"Why is key {self.key} {'not repaired' if now.lacking else 'where it is'}?"
+        return new_explanation(
+            rerun, question, [now], copies.between(), tick=now.tick, key=self.key
+        )
+
+
+class KeyCopies:
+    """The copies of `key` up to tick `last`.
+
+    now: who has the newest one that any peer ever stored, and who should.
+    """
+
+    def __init__(self, rerun: Rerun, key: str, last: int) -> None:
+        self._rerun, self._key, self._last = rerun, key, last
+        self._incidents, membership = CauseTracker(), MembershipMatrix()
+        copies = CopyTracker(membership, rerun.scenario.placement)
+        dispatcher = EventDispatcher([membership, copies])
+        self._events: list[CopyStored | CopyDropped] = []
+        self._removals: list[MembersRemoved] = []
+        for tick in rerun.spans(last + 1):
+            self._incidents.on_tick(tick)
+            dispatcher.dispatch(tick.events)
+            for event in tick.events:
+                if isinstance(event, CopyStored | CopyDropped) and event.key == key:
+                    self._events.append(event)
+                elif isinstance(event, MembersRemoved):
+                    self._removals.append(event)
+        stored = [one for one in self._events if isinstance(one, CopyStored)]
+        if not stored:
+            raise QueryError(f"no peer stored the key {key[:40]!r} in the first {last + 1} ticks")
+        self._newest = newest = max(stored, key=lambda one: one.version)
+        self._holders = {one.peer: one.tick for one in stored if one.version == newest.version}
+        held = copies.held.get(key, {})
+        have = sorted(peer for peer, copy in held.items() if copy[0] == newest.version)
+        running = [at + 1 for at, is_up in enumerate(membership.up) if is_up]
+        due = copies.replica_set(key) if rerun.scenario.capabilities.uses_ring else running
+        lacking = sorted({*due} - {*have}) if newest.value is not None else []
+        self.now = CopiesNow(last, have, key, newest.value, lacking)
+
+    def between(self) -> list[ExplanationStep]:
+        """Return who stored and lost the newest copy, and what was done about the loss."""
+        facts = [
+            CopiesChanged(one.tick, (one.peer,), one.key, one.value)
+            if isinstance(one, CopyStored)
+            else CopiesChanged(one.tick, (one.peer,), one.key, None, is_dropped=True)
+            for one in self._events
+            if one.tick >= self._newest.tick
+        ]
+        first, *later = merged(facts)
+        changes = map(new_step, [first, *later[1 - _CHANGES :]])
+        return in_order(changes, incident_steps(self._stops, "cause"), self.repair_steps())
+
+    @cached_property
+    def _stops(self) -> list[Incident]:
+        """The crashes and leaves of peers that had the newest copy."""
+        stops = (one for one in self._incidents.all if one.kind in ABSENCES)
+        return [
+            one for one in stops if self._holders.get(one.peer or 0, one.began + 1) <= one.began
+        ]
+
+    def repair_steps(self) -> Iterator[ExplanationStep]:
+        """Yield who noticed the last loss of a holder, and what peers without a copy were sent."""
+        if not (self.now.lacking and self.now.peers):
+            return
+        since = self._stops[-1].began if self._stops else self._newest.tick
+        gone = [one.peer for one in self._stops if one.began == since and one.peer]
+        removals = (one for one in self._removals if one.tick >= since)
+        yield from map(new_step, noticed("removed", removals, gone, self.now.peers))
+        first = max(story_ticks(self._rerun, self._last).start, self._writing)
+        named, received = self._messages(range(first, self._last + 1))
+        since = max(since, first) if self._stops else first
+        sent = [one for one in named if one.tick >= since and one.target in self.now.lacking]
+        # Where no message names the key, as with a format of a student's own, silence says nothing.
+        if named and not sent:
+            yield new_step(NoCopySent(self._last, self.now.lacking, self._key, since), "missing")
+        missed = (one for one in sent if one.id not in received)
+        yield from [*MissingMessages(missed, self._incidents, self._last).steps()][-_MISSING:]
+        arrived = [one for one in sent if one.id in received][-_CALLS:]
+        if arrived and has_handlers(self._rerun.scenario):
+            ticks = range(arrived[0].tick, self._last + 1)
+            handlers, ids = HandlerTracker(ticks, self.now.lacking), {one.id for one in arrived}
+            handlers.play(self._rerun, max(one.arrival or 0 for one in arrived) + 1)
+            calls = handlers.calls(ticks.start, self._last)
+            yield from call_steps(one for one in calls if one.cause and one.cause.traced.id in ids)
+
+    @property
+    def _writing(self) -> int:
+        """The tick in which the write of the newest copy began."""
+        writer = self._rerun.cache.operations.get(self._newest.version[1])
+        return min(writer.tick, self._newest.tick) if writer else self._newest.tick
+
+    def _messages(self, ticks: range) -> tuple[list[TracedMessage], set[str]]:
+        """Return the messages of these ticks that name the key, and the ids of those received."""
+
+        def select(event: MessagesSent) -> list[int]:
+            return [number for number, keys in enumerate(event.keys) if self._key in keys]
+
+        tracker, sent, received = MessageTracker(select), [], set()
+        for tick in self._rerun.ticks(ticks.stop, traced=ticks, since=ticks.start):
+            messages = tracker.on_tick(tick)
+            sent += messages.sent
+            received |= {one.id for one in messages.received}
+        return sent, received

@@ -1,0 +1,217 @@
+"""Why a peer lists another one or does not: the last that did happen, and what undid the rest."""
+
+from collections.abc import Iterator
+from functools import cached_property
+
+import msgspec
+
+from ringscope.events import MembersJoined, MembersRemoved, MessagesSent
+from ringscope.history.incidents import ABSENCES, STARTS, Incident
+from ringscope.history.message_tracker import MessageTracker
+from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
+from ringscope.why.causes import CauseTracker, incident_steps, lines_of
+from ringscope.why.explanation import (
+    Explanation,
+    ExplanationStep,
+    in_order,
+    new_explanation,
+    new_step,
+)
+from ringscope.why.facts import AnyFact
+from ringscope.why.facts.code import TrailEnded
+from ringscope.why.facts.membership import ListChanged, ListSeen, ListState
+from ringscope.why.facts.otherwise import ListOtherwise
+from ringscope.why.minimal_causes import Actions, minimal_causes
+from ringscope.why.missing_messages import MissingMessages
+from ringscope.why.nodes.handler_calls import HandlerCall, HandlerTracker, changed_members
+from ringscope.why.nodes.handler_steps import call_steps, trigger_of, unhandled
+from ringscope.why.nodes.node_detection import last_news
+from ringscope.why.nodes.story import place_of, story_ticks
+
+#: Changes of the list, and calls that followed from the member's last message, that are told.
+_CHANGES, _TRAIL = 4, 4
+#: Ticks after its start in which a peer's attempt to join is followed.
+_JOINING_TICKS = 20
+
+
+class WhyListed(msgspec.Struct, frozen=True, tag=True):
+    """Query: why does `observer` list `member` at the end, or why not?
+
+    before: after the last tick before this one instead.
+    """
+
+    observer: int
+    member: int
+    before: int | None = None
+
+    def answer(self, rerun: Rerun) -> Explanation:
+        """Explain it; raises `QueryError` if there are no such peers, or no lists."""
+        until = rerun.until if self.before is None else min(self.before, rerun.until)
+        listing = Listing(rerun, self.observer, self.member, until - 1)
+        state, roots = listing.state, listing.roots()
+        does = "does peer {} list" if state.is_listed else "does peer {} not list"
+        question = f"Why {does.format(self.observer)} peer {self.member}?"
+        about = state.tick, state.peers, self.member, state.is_listed
+        steps = in_order(incident_steps(roots), listing.between())
+        otherwise = ListOtherwise(*about[:3], not state.is_listed, lines_of(roots))
+        answer: list[AnyFact] = [state, otherwise] if roots else [state, *listing.trail_end()]
+        effect = new_step(ListSeen(*about), "effect")
+        return new_explanation(rerun, question, answer, [*steps, effect], without=lines_of(roots))
+
+
+def list_changes(tick: ComputedTick, observer: int, member: int) -> Iterator[bool]:
+    """Yield True each time that `observer` added `member` in `tick`, and False for a removal."""
+    for event in tick.events:
+        if isinstance(event, MembersJoined | MembersRemoved):
+            pairs = zip(event.observers, event.members, strict=True)
+            yield from (type(event) is MembersJoined for one in pairs if one == (observer, member))
+
+
+class Listing:
+    """The entry of `member` in the list of `observer` after tick `last`, and its history.
+
+    state: whether it is there, and since when.
+    """
+
+    def __init__(self, rerun: Rerun, observer: int, member: int, last: int) -> None:
+        if not rerun.scenario.capabilities.has_member_lists:
+            raise QueryError("the peers of this run have no member lists")
+        if observer == member:
+            raise QueryError("name two different peers")
+        self._rerun, self._observer, self._member, self._last = rerun, observer, member, last
+        self._incidents = incidents = CauseTracker()
+        self._changes: list[tuple[int, bool]] = []
+        for tick in rerun.ticks(last + 1):
+            incidents.on_tick(tick)
+            self._changes += [(tick.number, one) for one in list_changes(tick, observer, member)]
+        start = incidents.last(observer, last, *STARTS)
+        if start is None or self._is_down(observer):
+            raise QueryError(f"peer {observer} does not run after {max(0, last + 1)} ticks")
+        if incidents.last(member, last, *STARTS) is None:
+            raise QueryError(f"no peer {member} has started in the first {last + 1} ticks")
+        self._changes = changes = [one for one in self._changes if one[0] >= start.began]
+        since, is_listed = changes[-1] if changes else (None, False)
+        is_up, life = not self._is_down(member), incidents.last(member, last, *STARTS, *ABSENCES)
+        was_right = (
+            is_listed != is_up and len(changes) > 1 and life and changes[-2][0] >= life.began
+        )
+        undid = changes[-2][0] if was_right else None
+        self.state = ListState(
+            last, (observer,), member, is_listed, is_up, since, undid, start.began
+        )
+
+    def _is_down(self, peer: int) -> bool:
+        down = self._incidents.last(peer, self._last, *ABSENCES)
+        return down is not None and down.ended is None
+
+    def roots(self) -> list[Incident]:
+        """Return the incidents without which a wrong entry would be right."""
+        state = self.state
+        every = [one for one in self._incidents.all if state.is_up or one.peer != self._member]
+        if state.is_listed == state.is_up:
+            return []
+        return minimal_causes(self._is_so_without, self._missing.incidents, every)
+
+    def _is_so_without(self, actions: Actions) -> bool:
+        for tick in self._rerun.spans_without(actions, self._last, self._last + 1):
+            if tick.number == self._last:
+                cluster, pair = tick.cluster, (self._observer - 1, self._member - 1)
+                if max(pair) >= cluster.size or cluster.state_of(self._observer) == "failed":
+                    break
+                return bool(cluster.group.last_seen[pair] >= 0) == self.state.is_listed
+        return True
+
+    def between(self) -> list[ExplanationStep]:
+        """Return the member's last start or stop, the changes of its entry, and what was missed."""
+        life = self._incidents.last(self._member, self._last, *STARTS, *ABSENCES)
+        steps = [*incident_steps([life] if life else [], "cause")]
+        first = max(0, len(self._changes) - _CHANGES)
+        steps += [self._change_step(at) for at in range(first, len(self._changes))]
+        if self._handlers and self.state.is_listed and self.state.undid is None:
+            ticks = story_ticks(self._rerun, self._last)
+            steps.append(last_news(self._handlers, self._observer, self._member, ticks))
+        return in_order(steps, call_steps(self._trail), self._missing.steps())
+
+    def trail_end(self) -> list[AnyFact]:
+        """Return what came last of the messages of a member that is not listed, if anything."""
+        if len(self._trail) < 2:
+            return []
+        call = self._trail[-1]
+        return [TrailEnded(call.tick, (call.peer,), self._member, trigger_of(call), not call.sent)]
+
+    @cached_property
+    def _handlers(self) -> HandlerTracker | None:
+        """The calls of users' code, if that keeps the lists."""
+        if self._rerun.scenario.membership != "NODE":
+            return None
+        ticks = {*story_ticks(self._rerun, self._last), *self._joining}
+        ticks.update(tick - back for tick, _ in self._changes[-_CHANGES:] for back in (0, 1))
+        handlers = HandlerTracker(ticks, [self._observer], with_lines=True)
+        handlers.play(self._rerun, self._last + 1)
+        return handlers
+
+    @property
+    def _joining(self) -> range:
+        """The ticks after the last start of either peer, if the member was not added since."""
+        starts = (
+            self._incidents.last(p, self._last, *STARTS) for p in (self._observer, self._member)
+        )
+        first = max(one.began for one in starts if one)
+        is_due = self.state.is_up and not self.state.is_listed and (self.state.since or 0) <= first
+        return range(first, min(self._last + 1, first + _JOINING_TICKS) if is_due else first)
+
+    def _change_step(self, at: int) -> ExplanationStep:
+        tick, is_added = self._changes[at]
+        again = any(one[1] == is_added for one in self._changes[:at])
+        kind = MembersJoined if is_added else MembersRemoved
+        calls = self._handlers.calls(tick, tick) if self._handlers else []
+        own = (one for one in calls if one.peer == self._observer)
+        call = next((one for one in own if self._member in changed_members(one, kind)), None)
+        about = tick, (self._observer,), self._member, is_added, again
+        if call is None:
+            return new_step(ListChanged(*about))
+        place = call.places.get(self._member) or place_of(call, "members")
+        fact = ListChanged(*about, trigger_of(call).clause, place)
+        return new_step(fact, "cause", [call.cause.traced] if call.cause else [])
+
+    @cached_property
+    def _trail(self) -> list[HandlerCall]:
+        """The first call in which the newer peer sent something, and what followed from that."""
+        ticks = self._joining
+        calls = self._handlers.calls(ticks.start, ticks.stop - 1) if self._handlers else []
+        trail = [one for one in calls if one.peer == self._newcomer and one.sent][:1]
+        while trail and len(trail) < _TRAIL:
+            receivers = [one.receiver for one in trail[-1].sent if one.receiver]
+            nearest = (one for one in receivers if one.peer in (self._observer, self._member))
+            if not receivers:
+                break
+            trail.append(next(nearest, receivers[0]))
+        return trail
+
+    @property
+    def _newcomer(self) -> int:
+        starts = (
+            self._incidents.last(p, self._last, *STARTS) for p in (self._observer, self._member)
+        )
+        return max((one.began, one.peer or 0) for one in starts if one)[1]
+
+    @cached_property
+    def _missing(self) -> MissingMessages:
+        """The messages of an attempt to join that did not arrive."""
+        ticks, peer = self._joining, self._newcomer
+        if self._handlers or not ticks:
+            sent = [one for call in self._trail for one in call.sent if one.traced.tick < ticks[-1]]
+            last = ticks[-1] if ticks else self._last
+            return MissingMessages(unhandled(sent, last), self._incidents, last)
+
+        def select(event: MessagesSent) -> list[int]:
+            ends = enumerate(zip(event.sources, event.targets, strict=True))
+            return [at for at, pair in ends if peer in pair] if event.layer == "membership" else []
+
+        tracker, tracked, received = MessageTracker(select), [], set()
+        for tick in self._rerun.ticks(ticks.stop, traced=ticks, since=ticks.start):
+            messages = tracker.on_tick(tick)
+            tracked += messages.sent
+            received |= {one.id for one in messages.received}
+        missed = [one for one in tracked if one.id not in received]
+        return MissingMessages(missed, self._incidents, ticks[-1])

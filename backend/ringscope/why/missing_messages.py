@@ -1,0 +1,57 @@
+"""Messages that did not reach their targets in time, grouped by what became of them."""
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+
+from msgspec.structs import replace
+
+from ringscope.history.incidents import ABSENCES, STARTS, Incident
+from ringscope.history.message_tracker import TracedMessage
+from ringscope.why.causes import CauseTracker, lines_of
+from ringscope.why.explanation import ExplanationStep, new_step
+from ringscope.why.facts.messages import MessagesMissed
+
+
+class MissingMessages:
+    """Of `messages`, which no peer had got by tick `until`, those for which there was time.
+
+    incidents: what kept them; candidates for root causes.
+    """
+
+    def __init__(self, messages: Iterable[TracedMessage], causes: CauseTracker, until: int) -> None:
+        self._causes, self._until = causes, until
+        self.incidents: list[Incident] = []
+        self._by_fate: dict[MessagesMissed, list[TracedMessage]] = defaultdict(list)
+        for one in sorted(messages, key=lambda one: one.tick):
+            if not one.is_copy and one.tick < until:
+                self._by_fate[self._fate(one)].append(one)
+        self.incidents = [*dict.fromkeys(self.incidents)]
+
+    def steps(self, transaction: int = 0, meanwhile: bool = False) -> Iterator[ExplanationStep]:
+        """Yield a step for each fate; the parameters are those of `MessagesMissed`."""
+        for fate, sent in self._by_fate.items():
+            fact = replace(
+                fate,
+                tick=sent[0].tick,
+                peers=tuple(sorted({one.target for one in sent})),
+                sources=tuple(sorted({one.source for one in sent})),
+                names=tuple(dict.fromkeys(one.kind for one in sent)),
+                count=len(sent),
+                transaction=transaction,
+                meanwhile=meanwhile,
+            )
+            yield new_step(fact, "missing", sent)
+
+    def _fate(self, one: TracedMessage) -> MessagesMissed:
+        """Return the fate of a message, as a fact that names no message yet."""
+        fate = MessagesMissed(0, (), (), (), 0, self._until, "down")
+        if one.arrival is None or one.arrival > self._until:
+            faults = self._causes.faults_blocking([one], self._until)
+            self.incidents += faults
+            return replace(fate, fate=one.fate_text, lines=lines_of(faults))
+        down = self._causes.last(one.target, one.arrival, *ABSENCES)
+        if down is not None and down.is_active(one.arrival, one.arrival):
+            self.incidents.append(down)
+            return replace(fate, down=(down.kind, down.began))
+        has_started = self._causes.last(one.target, one.arrival, *STARTS) is not None
+        return replace(fate, fate="received, but not handled") if has_started else fate

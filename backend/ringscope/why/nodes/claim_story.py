@@ -1,0 +1,74 @@
+"""The story of a false claim of a node's author, or of an exception in its code."""
+
+from collections.abc import Collection, Iterator
+
+from ringscope.events import NodeFailed
+from ringscope.history.incidents import Incident
+from ringscope.simulation.rerun import Rerun
+from ringscope.why.causes import CauseTracker
+from ringscope.why.explanation import ExplanationStep, in_order
+from ringscope.why.missing_messages import MissingMessages
+from ringscope.why.nodes.counterexample import Counterexample
+from ringscope.why.nodes.handler_calls import HandlerCall, HandlerTracker
+from ringscope.why.nodes.handler_steps import call_steps, store_changes
+from ringscope.why.nodes.story import Story, behind, record_story, story_ticks
+from ringscope.why.nodes.suspects import stem
+from ringscope.why.nodes.waiting import waiting_step
+
+#: Changes of each peer's values that count as symptoms, and all symptoms that get a step.
+_CHANGES, _SYMPTOMS = 3, 4
+#: Calls before an exception, stuck peers, and fates of missing messages that get a step.
+_BEFORE, _STUCK, _MISSING = 3, 2, 2
+
+
+def claim_steps(
+    rerun: Rerun,
+    found: Counterexample,
+    roots: Collection[Incident],
+    incidents: CauseTracker,
+    is_stuck: bool,
+) -> list[ExplanationStep]:
+    """Return how the values of a counterexample came about; is_stuck: they should have changed."""
+    ticks = story_ticks(rerun, found.tick)
+    handlers = record_story(rerun, ticks, [*found.values][:_SYMPTOMS])
+    calls, symptoms = handlers.calls(ticks.start, found.tick), [*_symptoms(handlers, found)]
+    written = {one.new for call in symptoms for one in call.changes if "'" in one.new}
+    story = Story(rerun.cache.operations, calls, symptoms, written, is_stuck)
+    story.show({call.peer: call for call in reversed(symptoms)}.values(), _SYMPTOMS - 1)
+    story.show(symptoms, 1)
+    story.show(behind(symptoms[0] if symptoms else None, 1))
+    story.show_causes(roots, incidents, found.tick)
+    steps = story.steps()
+    missing = [*MissingMessages(story.missed, incidents, found.tick).steps()][:_MISSING]
+    stuck = [*found.values][:_STUCK] if is_stuck else ()
+    waits = [
+        step for peer in stuck for step in waiting_step(handlers, peer, ticks.start, found.tick)
+    ]
+    return in_order(steps, missing, waits)
+
+
+def _symptoms(handlers: HandlerTracker, found: Counterexample) -> Iterator[HandlerCall]:
+    """Yield the calls that last changed what the claim reads, the latest first."""
+    for change in reversed(found.last_changes(_CHANGES)):
+        names = {stem(place.rpartition(" in ")[2]) for place in change.places()}
+        calls = [one for one in handlers.calls(change.tick, change.tick) if one.peer == change.peer]
+        changes = {call: [*call.changes, *store_changes(call)] for call in calls}
+        named = [call for call in calls if names & {stem(one.name) for one in changes[call]}]
+        acting = [call for call in calls if changes[call]]
+        yield from (named or acting)[-1:]
+
+
+def error_steps(rerun: Rerun, peer: int, tick: int) -> list[ExplanationStep]:
+    """Return the call in which `peer` crashed in `tick`, and the calls that led to it."""
+    ticks, scenario = story_ticks(rerun, tick), rerun.scenario
+    handlers = record_story(rerun, ticks, [peer])
+    calls = handlers.calls(ticks.start, tick)
+    own = [one for one in calls if (one.peer, one.tick) == (peer, tick)]
+    failed = [one for one in own if any(isinstance(event, NodeFailed) for event in one.events)]
+    if not failed:
+        return []
+    if not (scenario.capabilities.shows_variables and failed[0].is_handler):
+        return call_steps([failed[0], *behind(failed[0], _BEFORE)][::-1])
+    story = Story(rerun.cache.operations, calls[: calls.index(failed[0]) + 1], failed)
+    story.show([failed[0], *behind(failed[0], _BEFORE)])
+    return story.steps()

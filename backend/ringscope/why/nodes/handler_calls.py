@@ -1,0 +1,387 @@
+"""The calls of the handlers of users' nodes: what each handled, changed and sent."""
+
+from collections import defaultdict, deque
+from collections.abc import Callable, Container, Iterator, Mapping, Sequence
+from contextlib import nullcontext
+from dataclasses import dataclass, field, replace
+from functools import cache, partial
+from types import CodeType, FrameType
+from typing import Any, NamedTuple
+
+from ringscope.emulnet.message import Envelope
+from ringscope.events import (
+    AnyEvent,
+    MembersJoined,
+    MembersRemoved,
+    NodeFailed,
+    OperationEnded,
+    OperationStarted,
+)
+from ringscope.history.message_tracker import (
+    EventPosition,
+    MessageTracker,
+    TracedMessage,
+    all_message_numbers,
+    on_layer,
+)
+from ringscope.nodes.inspection.tracing import tracing
+from ringscope.nodes.runner import NodeEnvironment, NodeRunner, _timer_key
+from ringscope.nodes.values import NodeMessage
+from ringscope.scenario import Scenario
+from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.rerun import ComputedTick, Rerun, RerunCache
+from ringscope.why.facts.code import StateChange
+from ringscope.why.nodes.code_lines import CodeLine
+from ringscope.why.nodes.state import NodeState, copy_value, differences, state_of
+
+#: Of the lines that one call runs, so many are recorded.
+_MAX_LINES = 400
+
+
+@dataclass(eq=False, slots=True)
+class HandlerCall:
+    """One call of the handler `name`, for the client operation `transaction` (0: none).
+
+    handled: the message that it was called for; cause: its sending, if that tick was watched.
+    is_repeated: the peer had handled the same message before, of which the network made a copy.
+    changes: of its variables; for the start after a crash (`is_restart`), against those before.
+    is_complete: no change is missing, since containers were compared by content.
+    before, after: its variables; arguments: those of a client or timer, by name.
+    timers, cancelled: the handlers whose timers it set and cancelled; setter: who set its own.
+    lines: those that it ran, if these were watched.
+    places: by member, the line of C++ that added it to the peer's list or removed it.
+    number: its place among all recorded calls; is_routine: TCP has only confirmed something.
+    is_handler: False for a step of a program's threads, whose way through the code is unknown.
+    """
+
+    tick: int
+    peer: int
+    name: str
+    transaction: int
+    handled: Envelope[Any] | None
+    changes: list[StateChange]
+    events: list[AnyEvent]
+    sent: list["SentMessage"] = field(default_factory=list)
+    cause: "SentMessage | None" = None
+    is_repeated: bool = False
+    is_restart: bool = False
+    is_complete: bool = False
+    before: NodeState = field(default_factory=dict)
+    after: NodeState = field(default_factory=dict)
+    arguments: Mapping[str, object] = field(default_factory=dict)
+    timers: list[str] = field(default_factory=list)
+    cancelled: list[str] = field(default_factory=list)
+    setter: "HandlerCall | None" = None
+    lines: list[CodeLine] = field(default_factory=list)
+    places: Mapping[int, str] = field(default_factory=dict)
+    number: int = 0
+    is_routine: bool = False
+    is_handler: bool = True
+
+    def chain(self, since: int) -> Iterator["HandlerCall"]:
+        """Yield it, the call that sent its message, and so on back to tick `since`."""
+        call: HandlerCall | None = self
+        while call and call.tick >= since:
+            yield call
+            call = call.cause.sender if call.cause else None
+
+
+@dataclass(eq=False, slots=True)
+class SentMessage:
+    """A message with the calls that sent and handled it; `receiver` is None if none did so far."""
+
+    traced: TracedMessage
+    content: NodeMessage
+    sender: HandlerCall
+    receiver: HandlerCall | None = None
+
+
+class Lineage(NamedTuple):
+    """The `calls` for an operation in order, and the one that gave the `answer`, if any."""
+
+    calls: Sequence[HandlerCall]
+    answer: HandlerCall | None
+
+    @property
+    def messages(self) -> list[SentMessage]:
+        """What these calls sent."""
+        return [message for call in self.calls for message in call.sent]
+
+
+class HandlerTracker:
+    """Computes a run of users' nodes, and records the calls in the `watched` ticks.
+
+    detailed: peers whose containers are compared by content, which is slow, and not by size.
+    with_lines: whether to record the lines that these peers run, too.
+    last_states: by peer, its variables after its last recorded call; started: who has run `start`.
+    timers: with lines, by tick and running peer, the handlers that will run without a message.
+    """
+
+    def __init__(
+        self, watched: Container[int], detailed: Container[int] = (), with_lines: bool = False
+    ) -> None:
+        self.watched, self.detailed, self.with_lines = watched, detailed, with_lines
+        self.last_states: dict[int, NodeState] = {}
+        self.timers: dict[tuple[int, int], Sequence[str]] = {}
+        self.started: set[int] = set()
+        self._calls: dict[int, list[HandlerCall]] = defaultdict(list)  # by tick
+        self._count = 0
+        self._handled: set[EventPosition] = set()
+        self._senders: dict[NodeMessage, HandlerCall] = {}  # of this tick
+        self._messages = MessageTracker(on_layer("store"))
+        self._in_flight: dict[str, SentMessage] = {}
+
+    def ticks(self, rerun: Rerun, until: int | None = None) -> Iterator[ComputedTick]:
+        """Yield the ticks of the run from its first one on; `until` as in `Rerun.ticks`."""
+
+        def new_cluster() -> Cluster:
+            cluster = rerun.new_cluster()
+            _WATCHERS[rerun.scenario.capabilities.kind](self, cluster)
+            return cluster
+
+        own = replace(rerun, new_cluster=new_cluster, cache=RerunCache())
+        for tick in own.ticks(until, traced=self.watched):
+            rerun.cache.on_tick(tick)
+            if tick.number in self.watched:
+                self._link(tick)
+                self._note_timers(tick)
+            yield tick
+
+    def _note_timers(self, tick: ComputedTick) -> None:
+        for runner in tick.cluster.hosting.nodes if self.with_lines else ():
+            if (
+                isinstance(runner, _WatchedRunner)
+                and runner.is_running
+                and runner.node.id in self.detailed
+            ):
+                self.timers[tick.number, runner.node.id] = runner.waking()
+
+    def _watch_python(self, cluster: Cluster) -> None:
+        host: Any = cluster.hosting
+        host.make_runner = partial(_WatchedRunner, self, cluster.events)
+
+    def _watch_cpp(self, cluster: Cluster) -> None:
+        """Record the calls of a student's C++, of whose variables only the members are known."""
+        from ringscope.nodes.cpp.peer import logged_members
+        from ringscope.simulation.hosts.cpp_host import CppCall
+
+        host: Any = cluster.hosting
+
+        def watch(call: CppCall) -> None:
+            changes = [
+                StateChange("added", "members", new=str(one))
+                if type(event) is MembersJoined
+                else StateChange("removed", "members", old=str(one))
+                for event in call.events
+                if isinstance(event, MembersJoined | MembersRemoved)
+                for one in event.members
+            ]
+            logged = logged_members(call.records) if call.peer in self.detailed else ()
+            places = {member: host.code.lines.origin(stack) for member, _, stack in logged}
+            self.record(HandlerCall(*call[:5], changes, call.events, places=places), call.sent)
+
+        host.watched, host.watcher = self.watched, watch
+        self._messages = MessageTracker(all_message_numbers)
+
+    def _watch_program(self, cluster: Cluster) -> None:
+        """Record the steps of an ordinary program, of whose variables only its view is known."""
+        from ringscope.why.nodes.program_steps import WatchedProgram, WatchedStep
+
+        def watch(step: WatchedStep) -> None:
+            call = HandlerCall(*step[:5], [], step.events, before=step.before, after=step.after)
+            call.changes, call.is_routine, call.is_handler = _changes(call), step.is_routine, False
+            self.last_states[step.peer] = step.after
+            self.record(call, step.sent)
+
+        host: Any = cluster.hosting
+        host.make_runner = partial(WatchedProgram, watch, self.watched, cluster.events)
+
+    def play(self, rerun: Rerun, until: int) -> Cluster:
+        """Compute the ticks before `until`, and return the cluster after them."""
+        return deque(self.ticks(rerun, until), maxlen=1)[0].cluster
+
+    def record(self, call: HandlerCall, sent: Sequence[Envelope[Any]]) -> None:
+        """Keep a call, unless it is a `tick` or its like that did nothing."""
+        is_called_for = call.handled or call.transaction or call.is_restart or call.setter
+        if is_called_for or call.changes or call.events or call.timers or sent:
+            call.number = self._count = self._count + 1
+            self._calls[call.tick].append(call)
+            self._senders |= {content: call for _, _, content in sent}
+
+    def calls(self, first: int, last: int, with_routine: bool = False) -> list[HandlerCall]:
+        """Return the calls of the ticks from `first` to `last`, in order."""
+        every = (call for tick in range(first, last + 1) for call in self._calls.get(tick, ()))
+        return [call for call in every if with_routine or not call.is_routine]
+
+    def lineage(self, started: OperationStarted, last: int) -> Lineage:
+        """Return the calls for an operation up to tick `last`, and those that led to its answer.
+
+        These need not be for it: a timer may send a log with many operations.
+        """
+        calls, number = self.calls(started.tick, last), started.transaction
+        answers = (
+            call
+            for call in calls
+            for event in call.events
+            if isinstance(event, OperationEnded) and event.transaction == number
+        )
+        answer = next(answers, None)
+        chain = {*answer.chain(started.tick)} if answer else ()
+        return Lineage([c for c in calls if c.transaction == number or c in chain], answer)
+
+    def _link(self, tick: ComputedTick) -> None:
+        """Link the calls of a tick with their messages and exceptions."""
+        sent, received, _ = self._messages.on_tick(tick)
+        for one in sent:
+            content: Any = tick.cluster.network.sent_in(one.layer)[one.original][2]
+            message = self._in_flight[one.id] = SentMessage(one, content, self._senders[content])
+            message.sender.sent.append(message)
+        arrived: dict[object, list[SentMessage]] = defaultdict(list)  # a duplicate looks the same
+        for one in received:
+            message = self._in_flight.pop(one.id)
+            arrived[one.source, one.target, message.content].append(message)
+        calls = self._calls[tick.number]
+        for call in calls:
+            if same := arrived.get(call.handled):
+                call.cause = same.pop(0)
+                call.cause.receiver = call
+                original = (*call.cause.traced.position[:2], call.cause.traced.original)
+                call.is_repeated = original in self._handled
+                self._handled.add(original)
+        self._senders.clear()
+        last = {call.peer: call for call in calls}
+        for error in (event for event in tick.events if isinstance(event, NodeFailed)):
+            if (
+                error.peer in last
+                and not error.peer_goes_on  # the step of a program has it already
+                and last[error.peer].name == error.handler
+                and error not in last[error.peer].events
+            ):
+                last[error.peer].events.append(error)
+
+
+#: How the calls of each kind of peer are recorded.
+_WATCHERS = {
+    "Python": HandlerTracker._watch_python,
+    "C++": HandlerTracker._watch_cpp,
+    "program": HandlerTracker._watch_program,
+}
+
+
+def changed_members(call: HandlerCall, kind: type[MembersJoined | MembersRemoved]) -> list[int]:
+    """Return the members that a call added to its peer's list, or removed from it."""
+    old, new = ({*(one.get("members") or ())} for one in (call.before, call.after))
+    logged = (int(one) for event in call.events if isinstance(event, kind) for one in event.members)
+    return sorted({*logged, *(new - old if kind is MembersJoined else old - new)})
+
+
+def has_handlers(scenario: Scenario) -> bool:
+    """Return whether the peers run users' code, whose calls a `HandlerTracker` can record."""
+    return scenario.capabilities.kind in _WATCHERS
+
+
+def operation_ticks(operations: Sequence[OperationStarted], timeout: int) -> set[int]:
+    """Return the ticks in which a call can be for one of these operations."""
+    starts = {one.tick for one in operations}
+    return {tick for start in starts for tick in range(start, start + timeout + 1)}
+
+
+class _WatchedRunner(NodeRunner):
+    """Reports each call to a tracker; a class of its own, so that other runs pay nothing."""
+
+    def __init__(
+        self, tracker: HandlerTracker, events: list[AnyEvent], host: NodeEnvironment, peer: int
+    ) -> None:
+        super().__init__(host, peer)
+        self._tracker, self._events = tracker, events
+        self._before_crash = tracker.last_states.get(peer, {})
+        self._file_name = cache(self._code.file_name)
+        self._is_back = peer in tracker.started
+        self._made: HandlerCall | None = None  # the current call, if it is watched
+        self._setters: dict[object, HandlerCall] = {}  # by timer
+        self._seen: tuple[int, NodeState] = -1, {}  # the tick of its last call, and the state then
+
+    def _call(
+        self,
+        transaction: int,
+        handler: Callable[..., object],
+        arguments: tuple[Any, ...] = (),
+        fields: dict[str, Any] | None = None,
+    ) -> None:
+        tracker, name = self._tracker, getattr(handler, "__name__", "a timer")
+        is_restart = name == "start" and self._is_back and self._envelope is None
+        if name == "start":
+            self._is_back = False  # the author may call it again, by a timer
+            tracker.started.add(self._peer)
+        if self._now not in tracker.watched:
+            super()._call(transaction, handler, arguments, fields)
+            return
+        # Between two ticks, invariants may have changed the node.
+        old = self._seen[1] if self._seen[0] == self._now else self._state()
+        call = self._made = HandlerCall(self._now, self._peer, name, 0, self._envelope, [], [])
+        call.is_restart, call.is_complete = is_restart, self._peer in tracker.detailed
+        call.before = self._before_crash if is_restart else old
+        if not self._envelope:
+            call.arguments = _by_name(handler, arguments)
+            call.setter = self._setters.pop(_timer_key(handler, arguments), None)
+        sent, events = len(self._outbox), len(self._events)
+        has_lines = tracker.with_lines and call.is_complete
+        try:
+            with tracing(self._is_own, self._on_line) if has_lines else nullcontext():
+                super()._call(transaction, handler, arguments, fields)
+        finally:
+            new = self._state()
+            call.after = tracker.last_states[self._peer] = old if new == old else new
+            self._seen, self._made = (self._now, call.after), None
+            call.transaction, call.events = self._transaction, self._events[events:]
+            if call.after is not call.before:
+                call.changes = _changes(call)
+            tracker.record(call, self._outbox[sent:])
+
+    def set_timer(self, ticks: int, method: Any, arguments: tuple[Any, ...]) -> None:
+        """See `Node.after`."""
+        super().set_timer(ticks, method, arguments)
+        if self._made:
+            self._setters[_timer_key(method, arguments)] = self._made
+            self._made.timers.append(getattr(method, "__name__", "a function"))
+
+    def cancel_timer(self, method: Any, arguments: tuple[Any, ...]) -> None:
+        """See `Node.cancel`."""
+        if self._made and _timer_key(method, arguments) in self._timers:
+            self._made.cancelled.append(getattr(method, "__name__", "a function"))
+        super().cancel_timer(method, arguments)
+
+    def waking(self) -> list[str]:
+        """Return the handlers that will run without a message or a client."""
+        names = [getattr(one.handler, "__name__", "a function") for one in self.timers]
+        return [*dict.fromkeys([*names, "tick"] if self._tick else names)]
+
+    def _is_own(self, code: CodeType) -> bool:
+        return code.co_filename in self._code._files
+
+    def _on_line(self, frame: FrameType) -> None:
+        if self._made and len(self._made.lines) < _MAX_LINES:
+            file = self._file_name(frame.f_code.co_filename)
+            self._made.lines.append(CodeLine(frame.f_code, frame.f_lineno, file))
+
+    def _state(self) -> NodeState:
+        try:
+            return state_of(self.node, self._keeps_members, self._peer in self._tracker.detailed)
+        except Exception:  # of the author's `__repr__` or `__len__`; watching must not crash a peer
+            return {}
+
+
+def _changes(call: HandlerCall) -> list[StateChange]:
+    """Events tell of the store, except of what a crash took from it."""
+    try:
+        changes = differences(call.before, call.after)
+        return [one for one in changes if one.name != "store" or call.is_restart]
+    except Exception:  # of the author's `__eq__` or `__repr__`
+        call.is_complete = False
+        return []
+
+
+def _by_name(handler: Callable[..., object], arguments: Sequence[object]) -> dict[str, object]:
+    body = getattr(handler, "__code__", None)
+    names = body.co_varnames[hasattr(handler, "__self__") : body.co_argcount] if body else ()
+    return {name: copy_value(one) for name, one in zip(names, arguments, strict=False)}

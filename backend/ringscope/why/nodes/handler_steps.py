@@ -1,0 +1,114 @@
+"""Steps of explanations for users' nodes: what handlers did, and what became of their messages."""
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+
+from msgspec.structs import replace
+
+from ringscope.events import CopyDropped, CopyStored, NodeFailed, OperationEnded, OperationStarted
+from ringscope.history.message_tracker import TracedMessage
+from ringscope.nodes.values import NodeMessage
+from ringscope.why.explanation import ExplanationStep, new_step
+from ringscope.why.facts.code import (
+    Answering,
+    HandlerRan,
+    Sending,
+    StateChange,
+    StepsOmitted,
+    Trigger,
+)
+from ringscope.why.facts.long_values import Fields
+from ringscope.why.nodes.handler_calls import HandlerCall, SentMessage
+from ringscope.why.nodes.state import show
+from ringscope.why.results import shown_result
+
+#: Of more steps about calls, those in the middle are only counted.
+_MAX_STEPS = 16
+
+
+def trigger_of(call: HandlerCall) -> Trigger:
+    """Return why a handler was called."""
+    if call.handled is None:
+        shown = tuple((name, show(one)) for name, one in call.arguments.items() if name != "client")
+        return Trigger(call.name, is_restart=call.is_restart, name=call.name, fields=shown)
+    sender, _, message = call.handled
+    traced = call.cause.traced if call.cause else None
+    is_copy = traced is not None and call.is_repeated
+    sent = traced.tick if traced and (is_copy or call.tick > traced.tick + 1) else None
+    return Trigger(
+        call.name, sender, message.text(), sent, is_copy, name=message.kind, fields=_fields(message)
+    )
+
+
+def _fields(message: object) -> Fields:
+    """Return the fields that a node has named; the messages of C++ and of programs are bytes."""
+    named = message.fields() if type(message) is NodeMessage else {}
+    return tuple((name, show(one)) for name, one in named.items())
+
+
+def call_fact(
+    call: HandlerCall, operations: Mapping[int, OperationStarted] | None = None
+) -> HandlerRan:
+    """Return what a call did; with the `operations` of the run, answers name their requests."""
+    alike: dict[tuple[str, str], list[SentMessage]] = defaultdict(list)
+    for message in call.sent:
+        if not message.traced.is_copy:
+            alike[message.content.kind, message.content.text()].append(message)
+    ends = [one for one in call.events if isinstance(one, OperationEnded)]
+    errors = [one for one in call.events if isinstance(one, NodeFailed)]
+    return HandlerRan(
+        call.tick,
+        (call.peer,),
+        trigger_of(call),
+        (*call.changes, *store_changes(call)),
+        tuple(
+            Sending(*what, tuple(one.traced.target for one in some), _fields(some[0].content))
+            for what, some in alike.items()
+        ),
+        tuple(_answering(one, (operations or {}).get(one.transaction)) for one in ends),
+        error="".join(f"{one.file}:{one.line}: {one.error}" for one in errors[:1]),
+        is_complete=call.is_complete,
+        goes_on=any(one.peer_goes_on for one in errors[:1]),
+    )
+
+
+def store_changes(call: HandlerCall) -> Iterator[StateChange]:
+    """Yield what a call did to the peer's store; what a restart loads was there before."""
+    for event in () if call.is_restart else call.events:
+        if isinstance(event, CopyStored) and event.value is not None:
+            yield StateChange("stored", "store", event.key, new=event.value)
+        elif isinstance(event, CopyStored | CopyDropped):
+            yield StateChange("dropped", "store", event.key)
+
+
+def _answering(ended: OperationEnded, started: OperationStarted | None) -> Answering:
+    if started is None:
+        return Answering(ended.transaction, ended.outcome, logged=ended.logged)
+    got = shown_result(started, ended.outcome, ended.value)
+    return Answering(ended.transaction, ended.outcome, started.asked, got, ended.logged)
+
+
+def group_step(
+    calls: Sequence[HandlerCall], fact: HandlerRan, suspect: str = ""
+) -> ExplanationStep:
+    """Return one step for `calls` of one tick, each of which did what `fact` says."""
+    fact = replace(fact, peers=tuple(sorted({call.peer for call in calls})))
+    return new_step(fact, "cause", (call.cause.traced for call in calls if call.cause), suspect)
+
+
+def call_steps(calls: Iterable[HandlerCall]) -> list[ExplanationStep]:
+    """Return a step for each call, and one for all peers that did the same in a tick."""
+    alike: dict[HandlerRan, list[HandlerCall]] = defaultdict(list)
+    for call in calls:
+        alike[replace(call_fact(call), peers=())].append(call)
+    steps = [group_step(some, fact) for fact, some in alike.items()]
+    if len(steps) > _MAX_STEPS + 1:
+        middle = slice(_MAX_STEPS // 2, -_MAX_STEPS // 2)
+        first, *_, last = steps[middle]
+        steps[middle] = [new_step(StepsOmitted(first.tick, (), len(steps[middle]), last.tick))]
+    return steps
+
+
+def unhandled(messages: Iterable[SentMessage], until: int) -> list[TracedMessage]:
+    """Return those of these messages that no handler had got by tick `until`."""
+    return [one.traced for one in messages if one.receiver is None or one.receiver.tick > until]

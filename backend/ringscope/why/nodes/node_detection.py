@@ -1,0 +1,105 @@
+"""Why a user's node suspected or removed a member: the handler that did it, and what it missed."""
+
+from msgspec.structs import replace
+
+from ringscope.events import MembersRemoved
+from ringscope.history.incidents import ABSENCES
+from ringscope.why.causes import blocks_turns, incident_steps
+from ringscope.why.explanation import ExplanationStep, in_order, new_step
+from ringscope.why.facts.membership import LastNews, MemberDetected, NoNews
+from ringscope.why.found_detection import FoundDetection, ToldDetection
+from ringscope.why.missing_messages import MissingMessages
+from ringscope.why.nodes.handler_calls import (
+    HandlerCall,
+    HandlerTracker,
+    SentMessage,
+    changed_members,
+)
+from ringscope.why.nodes.handler_steps import (
+    call_steps,
+    trigger_of,
+    unhandled,
+)
+from ringscope.why.nodes.state import show
+
+#: Ticks before a detection in which messages are followed; a node's own timeouts are unknown.
+_WATCHED_TICKS = 60
+
+
+class NodeDetection(FoundDetection):
+    """A suspicion or removal by a node that keeps its member list itself."""
+
+    def explain(self) -> ToldDetection:
+        """Return answer and steps."""
+        tick, incidents, pair = self._tick, self._incidents, {self._observer, self._member}
+        first = max(0, tick - _WATCHED_TICKS)
+        handlers = HandlerTracker(range(first, tick + 1), detailed=[self._observer])
+        handlers.play(self._rerun, tick + 1)
+        calls = handlers.calls(first, tick)
+        own = [call for call in calls if call.peer == self._observer]
+        decisive = next(filter(self._decides, reversed(own)), None)
+        news = last_news(handlers, self._observer, self._member, range(first, tick + 1), decisive)
+        sent = [one for call in calls if call.tick >= news.tick for one in call.sent]
+        missing = MissingMessages(
+            unhandled(filter(self._concerns_member, sent), tick), incidents, tick
+        )
+        stop = incidents.last(self._member, tick, *ABSENCES)
+        stops = [stop] if stop and stop.is_active(first, tick) else []
+        faults = incidents.faults_during(news.tick, tick)
+        stalls = [one for one in faults if any(blocks_turns(one, peer) for peer in pair)]
+        causes = self._needed([*stops, *stalls, *missing.incidents])
+        reasons = [*incident_steps(causes)] or [*incident_steps(stops, "cause")]
+        chain = call_steps([*decisive.chain(first)][::-1]) if decisive else []
+        plain = MemberDetected(tick, (self._observer,), self._verb, self._member)
+        answer = self._how(plain, decisive, handlers), self._verdict(causes or stops, first, causes)
+        steps = in_order(reasons, [news], missing.steps(), chain)
+        return ToldDetection(answer, [*steps, new_step(plain, "effect")], causes)
+
+    def _concerns_member(self, message: SentMessage) -> bool:
+        """Return whether the member sent it, or the observer to the member."""
+        source, target = message.traced.source, message.traced.target
+        return source == self._member or (source, target) == (self._observer, self._member)
+
+    def _decides(self, call: HandlerCall) -> bool:
+        """Return whether it took the member out of `members`, or put it into `suspects`."""
+        if call.tick != self._tick:
+            return False
+        if self._verb == "remove":
+            return self._member in changed_members(call, MembersRemoved)
+        old, new = (one.get("suspects") or () for one in (call.before, call.after))
+        return self._member in new and self._member not in old
+
+    def _how(
+        self, plain: MemberDetected, decisive: HandlerCall | None, handlers: HandlerTracker
+    ) -> MemberDetected:
+        if decisive:
+            place = decisive.places.get(self._member, "")
+            return replace(plain, trigger=trigger_of(decisive).clause, place=place)
+        has_suspects = "suspects" in handlers.last_states.get(self._observer, {})
+        is_by_age = self._verb == "suspect" and not has_suspects
+        return replace(plain, limit=self._scenario.t_fail) if is_by_age else plain
+
+
+def last_news(
+    handlers: HandlerTracker,
+    observer: int,
+    member: int,
+    ticks: range,
+    end: HandlerCall | None = None,
+) -> ExplanationStep:
+    """Return when `observer` last set its entry of `member`, or had its message, up to `end`."""
+    calls, peers = handlers.calls(ticks.start, ticks[-1]), (observer,)
+    own = [
+        one for one in calls if one.peer == observer and (end is None or one.number <= end.number)
+    ]
+    for call in reversed(own):
+        sender, entries = call.handled[0] if call.handled else 0, call.after.get("members")
+        is_set = any((one.name, one.entry) == ("members", f"[{member}]") for one in call.changes)
+        if is_set and isinstance(entries, dict) and member in entries:
+            fact = LastNews(call.tick, peers, member, sender, entry=show(entries[member]))
+        elif call.handled and sender == member:
+            fact = LastNews(call.tick, peers, member, sender, message=call.handled[2].text())
+        else:
+            continue
+        return new_step(fact, "cause", [call.cause.traced] if call.cause else [])
+    return new_step(NoNews(ticks.start, peers, member, ticks[-1]), "missing")

@@ -1,0 +1,305 @@
+"""Why an operation on users' nodes ended as it did, from the calls of handlers for it."""
+
+from collections import defaultdict
+from collections.abc import Iterator
+from functools import cached_property
+
+from ringscope.actions.operations import OPERATIONS
+from ringscope.events import ReplicaAnswered
+from ringscope.history.incidents import ABSENCES, Incident
+from ringscope.phrasing import capitalize, peer_set
+from ringscope.why.causes import incident_steps, merged
+from ringscope.why.explanation import ExplanationStep, Part, in_order, new_step
+from ringscope.why.facts import AnyFact
+from ringscope.why.facts.clients import (
+    ClientAsked,
+    CopiesChanged,
+    KeyHolders,
+    KeyInTheWay,
+    KeyState,
+    NeverWritten,
+)
+from ringscope.why.facts.code import NoResult, PeerAnswered, ReplicasLogged
+from ringscope.why.facts.verdicts import OutcomeFact
+from ringscope.why.missing_messages import MissingMessages
+from ringscope.why.nodes.handler_calls import HandlerCall
+from ringscope.why.nodes.handler_steps import (
+    call_steps,
+    store_changes,
+    trigger_of,
+    unhandled,
+)
+from ringscope.why.nodes.story import Story, behind, story_ticks
+from ringscope.why.nodes.waiting import waiting_step
+from ringscope.why.outcome import ExplainedOutcome
+from ringscope.why.traced_operation import TracedOperation
+
+#: Steps about missing messages in a story, and about the copies of a key.
+_MAX_MISSING, _MAX_COPIES = 2, 6
+
+
+def running_operation(traced: TracedOperation) -> tuple[AnyFact, list[ExplanationStep]]:
+    """Return what an operation that has not ended is waiting for, and its steps so far."""
+    return _no_result(traced), _lineage_steps(traced, "cause")
+
+
+def _lineage_steps(traced: TracedOperation, part: Part) -> list[ExplanationStep]:
+    """Return the request, the calls for it and its missing messages; part: of the request."""
+    one = traced.started
+    asked = ClientAsked(
+        one.tick, (one.coordinator,), one.transaction, one.kind, one.key, one.request
+    )
+    calls = call_steps(traced.lineage.calls)
+    return in_order([new_step(asked, part)], calls, _missing(traced).steps())
+
+
+def _missing(traced: TracedOperation) -> MissingMessages:
+    return MissingMessages(
+        unhandled(traced.lineage.messages, traced.last_tick), traced.incidents, traced.last_tick
+    )
+
+
+def _no_result(traced: TracedOperation) -> NoResult:
+    started, calls = traced.started, traced.lineage.calls
+    words = traced.run.rerun.scenario.capabilities.words
+    is_unclear = traced.ended is not None and traced.ended.logged
+    no_answer = "No peer logged a result that counts" if is_unclear else words.no_answer
+    about = started.transaction, no_answer, traced.ended is not None
+    if not calls:
+        return NoResult(traced.last_tick, (started.coordinator,), *about)
+    last = calls[-1]
+    return NoResult(
+        traced.last_tick, (last.peer,), *about, last.tick, trigger_of(last), not last.sent
+    )
+
+
+class NodeOutcome(ExplainedOutcome):
+    """The outcome of an operation on users' nodes."""
+
+    def _suspects(self) -> list[Incident]:
+        if self._ended.outcome == "lost":
+            return self._coordinator_stop()
+        missing = _missing(self._traced), *self._other_messages.values()
+        return [*dict.fromkeys(one for some in missing for one in some.incidents)]
+
+    def _mechanism(self) -> OutcomeFact:
+        ended, (calls, answer) = self._ended, self._traced.lineage
+        if ended.outcome != "success" and self._logged:
+            return self._logged
+        if answer is None:
+            return _no_result(self._traced)
+        helpers = sorted({call.peer for call in calls})
+        about = ended.transaction, ended.outcome, trigger_of(answer), helpers
+        return PeerAnswered(ended.tick, (answer.peer,), *about)
+
+    def _answerer(self) -> int:
+        answer = self._traced.lineage.answer
+        return answer.peer if answer else self._ended.coordinator
+
+    def between(self) -> list[ExplanationStep]:
+        """Return the steps between the root causes and the effect."""
+        others = [
+            step
+            for number, some in self._other_messages.items()
+            for step in some.steps(number, meanwhile=not number)
+        ]
+        offered = self._run.rerun.scenario.capabilities
+        if offered.shows_variables and (self.wrong or self._is_calm_timeout or self.is_stuck):
+            story = self._story()
+            calls, missing = (
+                story.steps(),
+                [*others, *_missing(self._traced).steps()][:_MAX_MISSING],
+            )
+            told = {one.id for step in missing for one in step.messages}
+            rest = (one for one in story.missed if one.id not in told)
+            missing += [*MissingMessages(rest, self._run.incidents, self._ended.tick).steps()][:1]
+            return in_order(self._errors, calls, missing, self._waiting())
+        own = _lineage_steps(self._traced, "root" if self._is_plain else "cause")
+        copies = self._copy_steps() if self.wrong or self._lacks_copies else ()
+        return in_order(copies, self._before, own, others, self._errors)
+
+    def _decided(self) -> list[str]:
+        peers = [peer for step in self._errors for peer in step.peers]
+        return (
+            [f"{capitalize(peer_set(peers))} had crashed by an error in the code."] if peers else []
+        )
+
+    @cached_property
+    def _errors(self) -> list[ExplanationStep]:
+        """The exceptions that crashed peers which it needed; no run can be played without them."""
+        if self._is_plain:
+            return []
+        events = [event for call in self._traced.lineage.calls for event in call.events]
+        near, known = self._suspects(), self._traced.incidents.until(self._ended.tick)
+        crashes = [one for one in known if one.error and (one in near or one.error in events)]
+        return [*incident_steps(crashes, "cause")]
+
+    @cached_property
+    def _logged(self) -> ReplicasLogged | None:
+        """What its replicas wrote to the log, if a peer has logged its end."""
+        traced, started = self._traced, self._traced.started
+        offered = self._run.rerun.scenario.capabilities
+        events = (event for call in traced.lineage.calls for event in call.events)
+        reports = {
+            one.peer: one.ok
+            for one in events
+            if isinstance(one, ReplicaAnswered) and one.transaction == started.transaction
+        }
+        if not (offered.writes_log and reports):
+            return None
+        refused = sorted(peer for peer, ok in reports.items() if not ok)
+        return ReplicasLogged(
+            self._ended.tick,
+            (started.coordinator,),
+            started.transaction,
+            started.key,
+            sorted(peer for peer, ok in reports.items() if ok),
+            refused,
+            [peer for peer in refused if traced.stored and not self._holds(peer)],
+            sorted({*started.replicas} - {*reports}),
+            started.quorum,
+        )
+
+    def _holds(self, peer: int) -> bool:
+        ticks = range(self._started - 1, self._ended.tick + 1)
+        copies = (self._traced.copies.get(tick, {}).get(peer) for tick in ticks)
+        return any(one and one.value is not None for one in copies)
+
+    @property
+    def _lacks_copies(self) -> bool:
+        """Whether it did not succeed while a replica lacked a key that had been written."""
+        started = self._traced.started
+        is_wanted = self._ended.outcome in ("timeout", "failure") and self._traced.stored
+        return bool(is_wanted) and not all(map(self._holds, started.replicas))
+
+    # --- the story of its origin -----------------------------------------------------------------
+
+    def _story(self) -> Story:
+        run, started, last = self._run, self._traced.started, self._ended.tick
+        handlers, ticks = run.story_handlers, story_ticks(run.rerun, last)
+        calls = handlers.calls(ticks.start, last)
+        run.alternatives.spend(len(calls))
+        own, answer = handlers.lineage(started, last)
+        if answer:
+            calls = [one for one in calls if one.number <= answer.number]
+        others = (
+            [run.operations[one.transaction] for one in self.wrong.others] if self.wrong else []
+        )
+        lineages = [
+            handlers.lineage(one, min(last, one.tick + run.timeout)) for one in others[::-1]
+        ]
+        confirmed = [one.answer for one in lineages if one.answer]
+        storing = [call for one in lineages for call in one.calls if _gained(call)]
+        end = [answer] if answer else [*own[-1:], *own[:1]]
+        written = {text for call in storing for text in _gained(call)}
+        # On a ring each key has its own replicas, whereas a shared log mixes all keys.
+        aside = {
+            one
+            for one in (calls if run.rerun.scenario.capabilities.uses_ring else ())
+            if one.transaction and run.operations[one.transaction].key != started.key
+        }
+        story = Story(run.operations, calls, [*end, *confirmed], written, not self.wrong, aside)
+        story.show([*end, *confirmed[:2]])
+        story.show(storing, 1)
+        story.show(behind(end[0] if end else None, 1))
+        story.show_causes(self._faults, run.incidents, last)
+        return story
+
+    def _waiting(self) -> Iterator[ExplanationStep]:
+        if not self.wrong and self._traced.lineage.calls:
+            handlers = self._run.story_handlers
+            peer, last = self._ended.coordinator, self._ended.tick
+            yield from waiting_step(handlers, peer, self._started, last)
+
+    # --- beyond its lineage ----------------------------------------------------------------------
+
+    @cached_property
+    def _other_messages(self) -> dict[int, MissingMessages]:
+        """Missing messages that it may have depended on, by their operation; 0: of any."""
+        traced, run, until = self._traced, self._run, self._ended.tick
+        if self.wrong:
+            return {
+                one.transaction: MissingMessages(
+                    unhandled(run.write_handlers.lineage(one, last).messages, last),
+                    traced.incidents,
+                    last,
+                )
+                for one in run.contradicted_writes(traced.started)
+                for last in [min(until, one.tick + run.timeout)]
+            }
+        own = traced.lineage.calls
+        if self._ended.outcome != "timeout" or not own or any(_missing(traced).steps()):
+            return {}
+        # The peer at which the lineage ends may have passed it on by a timer, as in Raft.
+        sent = [one for call in run.handlers.calls(own[-1].tick, until) for one in call.sent]
+        near = [one for one in sent if own[-1].peer in (one.traced.source, one.traced.target)]
+        return {0: MissingMessages(unhandled(near, until), traced.incidents, until)}
+
+    @cached_property
+    def _before(self) -> list[ExplanationStep]:
+        """What peers held before a wrong answer, or what clients had done before a refusal."""
+        started, calls = self._traced.started, self._run.calls
+        if (self.wrong and self._traced.stored) or self._lacks_copies:
+            return [new_step(self._holders())]
+        if self.wrong or self._ended.outcome != "failure" or started.request:
+            return []
+        others = [
+            one
+            for one in calls.calls[started.key].values()
+            if one.started <= self._ended.tick and one.transaction != started.transaction
+        ]
+        needs_key = OPERATIONS[started.kind].needs_key
+        if needs_key and not any(OPERATIONS[one.kind].stores for one in others):
+            return [new_step(NeverWritten(started.tick, (), started.key))]
+        done = [  # the creates and deletes
+            (one.ended, one.transaction, one.kind)
+            for one in others
+            if one.outcome == "success"
+            if OPERATIONS[one.kind].deletes or not OPERATIONS[one.kind].needs_key
+            if one.ended is not None and one.ended <= self._ended.tick
+        ]
+        if not done or OPERATIONS[max(done)[2]].deletes != needs_key:
+            return []  # the last one does not explain the refusal
+        tick, writer, kind = max(done)
+        line = None if self._faults else calls.actions_of(writer)
+        is_root = line and not self._is_as_bad_without(line)
+        state: KeyState = "absent" if needs_key else "exists"
+        fact = KeyInTheWay(tick, (), started.key, state, None, writer, kind)
+        return [new_step(fact, "root" if is_root else "cause")]
+
+    def _holders(self) -> KeyHolders:
+        started = self._traced.started
+        holders: dict[str, list[int]] = defaultdict(list)
+        for peer, copy in self._traced.copies_at_start.items():
+            if copy.value is not None:
+                holders[copy.value].append(peer)
+        return KeyHolders(started.tick, (), started.key, started.transaction, dict(holders))
+
+    def _copy_steps(self) -> Iterator[ExplanationStep]:
+        """Yield what became of the key's copies since the last write, or those it contradicts."""
+        traced, key = self._traced, self._traced.started.key
+        writes = [one.version[1] for one in traced.stored if one.tick < self._started]
+        begun = [one.tick for one in traced.stored if writes and one.version[1] == writes[-1]]
+        others = [one.started for one in self.wrong.others] if self.wrong else begun
+        since = min(others, default=self._started)
+        in_lineage = {event for call in traced.lineage.calls for event in call.events}
+        stored = [one for one in traced.stored if one.tick >= since and one not in in_lineage]
+        facts = [CopiesChanged(one.tick, (one.peer,), key, one.value) for one in stored]
+        for one in self._run.dropped[key]:
+            if since <= one.tick <= traced.last_tick and one not in in_lineage:
+                facts.append(CopiesChanged(one.tick, (one.peer,), key, None, is_dropped=True))
+        yield from map(new_step, merged(facts)[-_MAX_COPIES:])
+        stops = [
+            one
+            for one in traced.incidents.until(traced.last_tick)
+            if one.kind in ABSENCES and one not in self._faults
+            if any(copy.peer == one.peer and copy.tick <= one.began for copy in stored)
+        ]
+        yield from incident_steps(stops, "cause")
+
+
+def _gained(call: HandlerCall) -> list[str]:
+    """Return the values that a call added to its peer's state, if they are long enough to know."""
+    changes = (*call.changes, *store_changes(call))
+    values = [repr(one.new) if one.how == "stored" else one.new for one in changes]
+    return [one for one in values if "'" in one]

@@ -1,0 +1,69 @@
+"""Watches the peers of an ordinary program step by step, in the place of calls of handlers."""
+
+from collections.abc import Callable, Container, Sequence
+from typing import Any, NamedTuple
+
+from ringscope.emulnet.message import Envelope
+from ringscope.events import AnyEvent
+from ringscope.nodes.programs.life import Step
+from ringscope.nodes.programs.packet import BARE_ACK, Packet
+from ringscope.nodes.programs.runner import ProgramRunner
+from ringscope.phrasing import join_words
+from ringscope.why.nodes.state import NodeState, state_of
+
+
+class WatchedStep(NamedTuple):
+    """What a peer did upon one packet, one client, or the passing of time.
+
+    name: the functions of the threads that ran, or the operation.
+    is_routine: TCP has only confirmed something.
+    """
+
+    tick: int
+    peer: int
+    name: str
+    transaction: int
+    handled: Envelope[Any] | None
+    events: list[AnyEvent]
+    sent: Sequence[Envelope[Any]]
+    before: NodeState
+    after: NodeState
+    is_routine: bool
+
+
+class WatchedProgram(ProgramRunner):
+    """Reports each step in the `watched` ticks; events: the list to which its cluster adds."""
+
+    def __init__(
+        self,
+        report: Callable[[WatchedStep], None],
+        watched: Container[int],
+        events: list[AnyEvent],
+        host: Any,
+        peer: int,
+    ) -> None:
+        super().__init__(host, peer)
+        self._report, self._watched, self._events = report, watched, events
+
+    def _take_step(
+        self, step: Step, handled: Envelope[Packet] | None, asked: Sequence[Any]
+    ) -> list[Envelope[Packet]]:
+        if self._now not in self._watched:
+            return super()._take_step(step, handled, asked)
+        cause, number, threads, _ = step
+        before, known = self._state(), len(self._events)
+        sent = super()._take_step(step, handled, asked)
+        events, after = self._events[known:], self._state()
+        name = join_words(threads, 3) or "TCP"
+        if cause == "client":
+            name = next(kind for client, kind, _ in asked if client == number)
+        packets = [*sent, *([handled] if handled else [])]
+        is_routine = (
+            all(one[2].kind == BARE_ACK for one in packets) and not events and before == after
+        )
+        where = self._now, self._peer, name, self._transaction, handled
+        self._report(WatchedStep(*where, events, sent, before, after, is_routine))
+        return sent
+
+    def _state(self) -> NodeState:
+        return state_of(self.node, self._keeps_members, is_whole=True)

@@ -1,0 +1,142 @@
+"""The state of a node at one moment, and what differs between two such moments."""
+
+from collections import deque
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from enum import Enum
+from typing import Any, TypeAlias
+
+from ringscope.nodes.node import Node
+from ringscope.nodes.values import SHOWN_CHARACTERS, describe, shorten
+from ringscope.why.facts.code import StateChange
+
+#: Copies of a node's values by names such as `role`, `disk['term']` or `len(log)`.
+NodeState: TypeAlias = Mapping[str, Any]
+
+_SCALARS = frozenset({str, int, float, bool, bytes, type(None)})
+_BOXES = (list, dict, set, frozenset, deque)
+#: Levels of containers that are copied; this also ends cycles.
+_DEPTH = 6
+
+
+@dataclass(frozen=True, slots=True)
+class _Shown:
+    """A value of which only the text is kept."""
+
+    text: str
+
+    def __repr__(self) -> str:
+        return self.text
+
+
+@dataclass(frozen=True, slots=True)
+class _Record:
+    """An object of the author's, with copies of its `fields`."""
+
+    name: str
+    fields: dict[str, Any]
+
+    def __repr__(self) -> str:
+        fields = ", ".join(f"{name}={describe(one)}" for name, one in self.fields.items())
+        return f"{self.name}({fields})"
+
+
+def state_of(node: Node, has_members: bool, is_whole: bool) -> NodeState:
+    """Return the attributes, the disk and the store of `node`; of containers only the sizes, unless
+    `is_whole`.  An entry of the disk that an attribute stands for counts once.
+    """
+    values = {name: one for name, one in vars(node).items() if not callable(one)}
+    known = {id(one) for one in (*values.values(), node.store) if isinstance(one, _BOXES)}
+    values |= {f"disk[{describe(k)}]": one for k, one in node.disk.items() if id(one) not in known}
+    if has_members:
+        values["members"] = node.members
+    if is_whole:
+        # `WatchedStore` counts a lookup as a part in an operation, but not `items`.
+        values["store"] = dict(dict.items(node.store))
+        return {name: copy_value(one) for name, one in values.items()}
+    sizes = {f"len({name})": len(one) for name, one in values.items() if isinstance(one, _BOXES)}
+    return sizes | {
+        n: copy_value(one, 2) for n, one in values.items() if not isinstance(one, _BOXES)
+    }
+
+
+def copy_value(value: Any, depth: int = _DEPTH) -> Any:
+    """Return a copy that no later change of `value` reaches, and that shows the same."""
+    if type(value) in _SCALARS:
+        return value
+    if not depth or isinstance(value, Node):
+        return _Shown("…")
+    if isinstance(value, dict):
+        return {key: copy_value(one, depth - 1) for key, one in dict.items(value)}
+    if isinstance(value, list | deque | tuple):
+        items = [one if type(one) in _SCALARS else copy_value(one, depth - 1) for one in value]
+        return tuple(items) if isinstance(value, tuple) else items
+    if isinstance(value, set | frozenset):
+        return frozenset(value)
+    if hasattr(value, "__dict__") and not (isinstance(value, Enum) or callable(value)):
+        return _Record(type(value).__name__, copy_value(vars(value), depth))
+    return _Shown(describe(value))
+
+
+def show(value: object) -> str:
+    """Return a value as explanations show it."""
+    return shorten(describe(value, room=SHOWN_CHARACTERS))
+
+
+def is_word(value: object) -> bool:
+    """Return whether a copied value is a text or a member of an enum, as roles are."""
+    return isinstance(value, str) or (isinstance(value, _Shown) and value.text.isidentifier())
+
+
+def differences(old: NodeState, new: NodeState) -> Iterator[StateChange]:
+    """Yield what has changed, without what two containers have in common."""
+    for name in {**old, **new}:
+        yield from _entry(name, "", old, new, name)
+
+
+def _entry(
+    name: str, entry: str, old: Mapping[Any, Any], new: Mapping[Any, Any], key: object
+) -> Iterator[StateChange]:
+    if key not in new:
+        yield StateChange("deleted", name, entry, show(old[key]))
+    elif key not in old:
+        yield StateChange("set", name, entry, new=show(new[key]))
+    elif old[key] != new[key]:
+        yield from _compare(name, entry, old[key], new[key])
+
+
+def _compare(name: str, entry: str, old: Any, new: Any) -> Iterator[StateChange]:
+    if isinstance(old, dict) and isinstance(new, dict):
+        for key in {**old, **new}:
+            if key not in old or key not in new or old[key] != new[key]:
+                yield from _entry(name, f"{entry}[{show(key)}]", old, new, key)
+    elif isinstance(old, _Record) and isinstance(new, _Record) and old.name == new.name:
+        for key in {**old.fields, **new.fields}:
+            yield from _entry(name, f"{entry}.{key}", old.fields, new.fields, key)
+    elif isinstance(old, frozenset) and isinstance(new, frozenset):
+        if gone := old - new:
+            yield StateChange("removed", name, entry, _elements(sorted(gone, key=describe)))
+        if added := new - old:
+            yield StateChange("added", name, entry, new=_elements(sorted(added, key=describe)))
+    elif isinstance(old, list) and isinstance(new, list):
+        yield _compare_lists(name, entry, old, new)
+    elif show(old) != show(new) or describe(old) != describe(new):  # NaN differs from itself
+        yield StateChange("changed", name, entry, show(old), show(new))
+
+
+def _compare_lists(name: str, entry: str, old: list[Any], new: list[Any]) -> StateChange:
+    shorter = min(len(old), len(new))
+    first = next((at for at in range(shorter) if old[at] != new[at]), shorter)
+    if first == len(old):
+        return StateChange("appended", name, entry, new=_elements(new[first:]))
+    same = next((n for n in range(shorter - first) if old[~n] != new[~n]), shorter - first)
+    gone, added = old[first : len(old) - same], new[first : len(new) - same]
+    if not gone:
+        return StateChange("added", name, entry, new=_elements(added))
+    if not added:
+        return StateChange("cut", name, entry, _elements(gone))
+    return StateChange("replaced", name, entry, _elements(gone), _elements(added))
+
+
+def _elements(values: list[Any]) -> str:
+    return shorten(", ".join(map(show, values[:SHOWN_CHARACTERS])))

@@ -1,0 +1,70 @@
+"""What an explanation gains if the peers are an ordinary program: its output, and seconds."""
+
+from collections import defaultdict
+from dataclasses import replace as other_rerun
+
+from msgspec.structs import replace
+
+from ringscope.events import NodePrinted
+from ringscope.history.observations import Observations
+from ringscope.nodes.values import shorten
+from ringscope.phrasing import blank_unprintable, seconds_of, with_seconds
+from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.rerun import Rerun, RerunCache
+from ringscope.why.explanation import Explanation, ExplanationStep, new_step
+from ringscope.why.facts.programs import PeerPrinted, SystemObserved
+
+#: The most steps that get their output, the most lines of each, and the most observations.
+_STEPS, _LINES, _OBSERVATIONS = 4, 2, 3
+
+
+def with_output(told: Explanation, rerun: Rerun) -> Explanation:
+    """Return an explanation about a program with what was printed at its last steps, what the
+    system had seen by then, and the seconds of its ticks.  Any other one stays as it is.
+    """
+    tick_ms = rerun.scenario.capabilities.tick_ms
+    if tick_ms is None or not told.steps:
+        return told
+    printed, observations = _output(rerun, max(one.tick for one in told.steps) + 1)
+    steps: list[ExplanationStep] = []
+    for step in reversed(told.steps):
+        is_code = step.part == "cause" and len(step.peers) == 1
+        has_room = sum(isinstance(one.fact, PeerPrinted) for one in steps) < _STEPS
+        if is_code and has_room and (lines := printed.pop((step.tick, step.peers[0]), None)):
+            fact = PeerPrinted(step.tick, step.peers, lines[:_LINES], len(lines[_LINES:]))
+            steps.append(new_step(fact))
+        steps.append(step)
+    seen = [
+        SystemObserved(one.first.tick, (one.first.peer,), one.first.text)
+        for one in observations.all[-_OBSERVATIONS:]
+    ]
+    return replace(
+        told,
+        answer=with_seconds(told.answer, tick_ms),
+        steps=[_timed(one, tick_ms) for one in reversed(steps)],
+        notes=[with_seconds(one, tick_ms) for one in (*told.notes, *(x.text for x in seen))],
+        facts=(*told.facts, *seen),
+    )
+
+
+def _timed(step: ExplanationStep, tick_ms: int) -> ExplanationStep:
+    text = step.text if isinstance(step.fact, PeerPrinted) else with_seconds(step.text, tick_ms)
+    when = f"({seconds_of(step.tick, tick_ms)})"
+    return replace(step, text=text if f"tick {step.tick} {when}" in text else f"{when} {text}")
+
+
+def _output(rerun: Rerun, until: int) -> tuple[dict[tuple[int, int], list[str]], Observations]:
+    """Return the printed lines by tick and peer, and the observations."""
+
+    def new_cluster() -> Cluster:
+        (cluster := rerun.new_cluster()).hosting.reports_prints = True
+        return cluster
+
+    printed: dict[tuple[int, int], list[str]] = defaultdict(list)
+    observations = Observations()
+    for tick in other_rerun(rerun, new_cluster=new_cluster, cache=RerunCache()).ticks(until):
+        for event in tick.events:
+            observations.on_event(event)
+            if type(event) is NodePrinted and (line := event.text.strip()):
+                printed[event.tick, event.peer].append(shorten(blank_unprintable(line)))
+    return printed, observations

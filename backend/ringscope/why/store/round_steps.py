@@ -1,0 +1,87 @@
+"""The rounds of an operation as steps."""
+
+from collections import defaultdict
+from collections.abc import Iterator
+from itertools import pairwise
+
+from msgspec.structs import replace
+
+from ringscope.history.message_tracker import TracedMessage
+from ringscope.protocol.store.messages import QueryRequest
+from ringscope.why.explanation import ExplanationStep, Part, new_step
+from ringscope.why.facts.clients import ClientAsked
+from ringscope.why.facts.store import NextRound, ReplicasReplied, RoundBegan, RoundKind, RoundTally
+from ringscope.why.store.missing_replies import network_steps, replica_steps
+from ringscope.why.store.rounds import Round
+from ringscope.why.traced_operation import TracedOperation
+
+
+def round_steps(traced: TracedOperation, part: Part) -> list[ExplanationStep]:
+    """Return the steps of all rounds in order of time; part: of the client's request."""
+    rounds, one = traced.rounds, traced.started
+    peers, number = (one.coordinator,), one.transaction
+    asked = ClientAsked(
+        one.tick, peers, number, one.kind, one.key, replicas=one.replicas, quorum=one.quorum,
+        round="query" if rounds[0].is_query else "write",  # only a buggy store begins by writing
+    )  # fmt: skip
+    steps = [new_step(asked, part, _received(rounds[0]))]
+    for before, round_ in pairwise(rounds):
+        why = _kind(round_), _reason(before, round_), tuple(round_.exchanges)
+        began = RoundBegan(round_.since, peers, number, *why)
+        steps.append(new_step(began, "cause", _received(round_)))
+    for round_ in rounds:
+        steps += _reply_steps(traced, round_)
+        if round_.is_long:
+            steps += network_steps(traced, round_)
+    steps += replica_steps(traced)
+    return sorted(steps, key=lambda step: step.tick)
+
+
+def tally(traced: TracedOperation) -> RoundTally:
+    """Return the replies that counted in the last round."""
+    last, started = traced.rounds[-1], traced.started
+    return RoundTally(
+        traced.last_tick,
+        tuple(last.exchanges),
+        started.transaction,
+        started.key,
+        _kind(last),
+        tuple(last.counted_replies()),
+        last.quorum,
+        traced.ended.outcome if traced.ended else None,
+        has_discarded=any(map(last.was_discarded, last.exchanges)),
+    )
+
+
+def _kind(round_: Round) -> RoundKind:
+    return "query" if round_.is_query else "repair" if round_.is_repair else "write"
+
+
+def _received(round_: Round) -> list[TracedMessage]:
+    return [message for exchange in round_.exchanges.values() for message in exchange.received]
+
+
+def _reason(before: Round, round_: Round) -> NextRound:
+    """Return why one round followed another."""
+    if [*round_.exchanges] != [*before.exchanges]:
+        return "replicas"
+    if not round_.is_query:
+        return "unconfirmed" if round_.is_repair else "allowed"
+    if before.is_query and isinstance(round_.message, QueryRequest) and round_.message.repairs:
+        return "unconfirmed"
+    if isinstance(before.message, QueryRequest) and before.message.repairs:
+        return "declined"
+    return "newer-write"
+
+
+def _reply_steps(traced: TracedOperation, round_: Round) -> Iterator[ExplanationStep]:
+    """Yield a step for equal replies of the same tick."""
+    alike: dict[ReplicasReplied, list[TracedMessage]] = defaultdict(list)
+    number, key = traced.started.transaction, traced.started.key
+    for message, reply in round_.counted_replies().values():
+        copy = reply.copy if round_.is_query else None
+        about = round_.is_query, copy is not None, copy.value if copy else None
+        if message.tick >= round_.since:
+            alike[ReplicasReplied(message.tick, (), number, key, *about)].append(message)
+    for fact, replies in alike.items():
+        yield new_step(replace(fact, peers=tuple(one.source for one in replies)), "cause", replies)

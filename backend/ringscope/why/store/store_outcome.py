@@ -1,0 +1,156 @@
+"""Why an operation on the built-in store ended as it did, from its rounds."""
+
+from collections import Counter
+from collections.abc import Iterator
+from functools import cached_property
+
+from msgspec.structs import replace
+
+from ringscope.actions.operations import OPERATIONS
+from ringscope.history.incidents import Incident
+from ringscope.protocol.store.messages import QueryRequest
+from ringscope.why.causes import merged
+from ringscope.why.explanation import ExplanationStep, in_order, new_step
+from ringscope.why.facts import AnyFact
+from ringscope.why.facts.clients import KeyInTheWay, NeverWritten
+from ringscope.why.facts.store import (
+    NoTimeLeft,
+    OperationSlow,
+    RefusalDecided,
+    StoreWaits,
+    WriteState,
+)
+from ringscope.why.facts.verdicts import OutcomeFact
+from ringscope.why.outcome import ExplainedOutcome
+from ringscope.why.store.failure import FailureReason, failure_reasons
+from ringscope.why.store.missed_write import MissedWrite, find_missed_write
+from ringscope.why.store.missing_replies import missing_replies, possible_causes
+from ringscope.why.store.round_steps import round_steps, tally
+from ringscope.why.store.rounds import ROUND_TICKS
+from ringscope.why.traced_operation import TracedOperation
+
+
+def running_operation(traced: TracedOperation) -> tuple[AnyFact, list[ExplanationStep]]:
+    """Return what an operation that has not ended is waiting for, and its steps so far."""
+    return tally(traced), round_steps(traced, "root")
+
+
+class StoreOutcome(ExplainedOutcome):
+    """The outcome of an operation on the store, explained by its rounds."""
+
+    @cached_property
+    def _missed(self) -> MissedWrite | None:
+        return find_missed_write(self._traced, self.wrong) if self.wrong else None
+
+    @cached_property
+    def _reasons(self) -> list[FailureReason]:
+        """Why it was refused; a buggy store also reports a failure that no quorum has decided."""
+        ended = self._ended
+        is_refused = ended.outcome == "failure" and ended.answered >= self._traced.started.quorum
+        return failure_reasons(self._traced) if is_refused and not self.wrong else []
+
+    @property
+    def _delay(self) -> OperationSlow | None:
+        ended = self._ended
+        took, usual = ended.tick - self._started, ROUND_TICKS * OPERATIONS[ended.kind].rounds
+        return (
+            OperationSlow(ended.tick, (), ended.transaction, took, usual) if took > usual else None
+        )
+
+    @property
+    def _is_plain(self) -> bool:
+        return super()._is_plain and self._delay is None
+
+    def _suspects(self) -> list[Incident]:
+        traced, ended = self._traced, self._ended
+        if self._missed:
+            return self._missed.incidents
+        if ended.outcome == "lost":
+            return self._coordinator_stop()
+        long = (round_ for round_ in traced.rounds if round_.is_long)
+        missing = [one for round_ in long for one in missing_replies(traced, round_)]
+        emptied = [one.incident for one in self._reasons if one.incident is not None]
+        return emptied + possible_causes(traced, missing)
+
+    def _decided(self) -> list[str]:
+        facts = [one.fact for one in self._reasons]
+        captions = [one.caption for one in facts if isinstance(one, KeyInTheWay | NeverWritten)]
+        return [*dict.fromkeys(captions)]
+
+    def summary(self) -> OutcomeFact:
+        """Return what decided its outcome; of a failure without a quorum, that there was none."""
+        ended = self._ended
+        if ended.outcome == "failure" and ended.answered < self._traced.started.quorum:
+            return tally(self._traced)
+        return super().summary()
+
+    def _mechanism(self) -> OutcomeFact:
+        traced, ended, last = self._traced, self._ended, self._traced.rounds[-1]
+        if self._reasons:
+            return self._refusal()
+        if ended.outcome == "success" and self._delay and not last.is_repair:
+            return self._delay
+        if ended.outcome == "success" and last.is_query:
+            copies = Counter(reply.copy for _, reply in last.counted_replies().values())
+            return replace(tally(traced), same=max(copies.values()))
+        is_short = last.until - last.since < ROUND_TICKS and len(traced.rounds) > 1
+        if ended.outcome == "timeout" and is_short:
+            is_first_write = traced.rounds[-2].is_query and not last.is_query
+            took = last.since - self._started
+            return NoTimeLeft(ended.tick, (), ended.transaction, took, is_first_write)
+        return tally(traced)
+
+    def _refusal(self) -> RefusalDecided:
+        ended, fact = self._ended, self._reasons[0].fact
+        about = ended.tick, (ended.coordinator,), ended.transaction, ended.key
+        if isinstance(fact, KeyInTheWay):
+            return RefusalDecided(*about, fact.state, fact.writer)
+        return RefusalDecided(*about, "absent")
+
+    def between(self) -> list[ExplanationStep]:
+        """Return the steps between the root causes and the effect."""
+        earlier = self._missed.steps() if self._missed else self._reason_steps()
+        return in_order(earlier, round_steps(self._traced, "root" if self._is_plain else "cause"))
+
+    def _reason_steps(self) -> Iterator[ExplanationStep]:
+        """Yield what other clients had done; a root only if it succeeds without their operation."""
+        for fact in merged(one.fact for one in self._reasons):
+            writer = fact.writer if isinstance(fact, KeyInTheWay) and not self._faults else 0
+            line = self._run.calls.actions_of(writer) if writer else None
+            is_root = isinstance(fact, NeverWritten) or (line and not self._is_as_bad_without(line))
+            yield new_step(fact, "root" if is_root else "cause")
+
+    def notes(self) -> list[AnyFact]:
+        """Return also whether a write without success can take effect."""
+        return [*self._write_state(), *super().notes()]
+
+    def cures(self) -> list[AnyFact]:
+        """Return also for whom the store waited, and what ends that."""
+        return [*super().cures(), *self._wait()]
+
+    def _wait(self) -> Iterator[StoreWaits]:
+        last = self._traced.rounds[-1]
+        if self._ended.outcome == "timeout" and (wait := last.wait):
+            about = wait.statement, wait.advice, wait.ends_at
+            yield StoreWaits(self._ended.tick, wait.awaited, *about)
+
+    def _write_state(self) -> Iterator[WriteState]:
+        """Yield whether a write without success can take effect."""
+        traced, ended, last = self._traced, self._ended, self._traced.rounds[-1]
+        is_undecided = ended.outcome == "failure" and not self._reasons
+        if ended.outcome == "success" or is_undecided or not traced.started.writes:
+            return
+        if isinstance(last.message, QueryRequest) or last.message.does is None:
+            yield WriteState(ended.tick, (), ended.transaction, "unsent")
+            return
+        version = last.message.copy.version
+        if stored := sorted({event.peer for event in traced.stored if event.version == version}):
+            exists = any(one.version == version for one in traced.copies[traced.last_tick].values())
+            yield WriteState(
+                ended.tick, stored, ended.transaction, "stored" if exists else "replaced"
+            )
+            return
+        same = [one for one in traced.rounds if one.message == last.message]
+        sent = [m for round_ in same for one in round_.exchanges.values() for m in one.requests]
+        is_over = all(message.is_lost or last.has_received(message) for message in sent)
+        yield WriteState(ended.tick, (), ended.transaction, "unstored" if is_over else "in-flight")

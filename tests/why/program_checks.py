@@ -1,0 +1,23 @@
+"""`fact_checks` with the checks of the facts about ordinary programs."""
+
+from tests.why.fact_checks import check, of
+
+from ringscope import events as e
+from ringscope.why.facts import programs
+
+__all__ = ["check"]
+
+
+@of(programs.PeerPrinted)
+def _(fact, run, refs=()):
+    [peer] = fact.peers
+    lines = [one.text.strip() for one in run.of(e.NodePrinted, tick=fact.tick, peer=peer)]
+    lines = [*filter(None, lines)]
+    assert len(lines) == len(fact.lines) + fact.more
+    assert all(map(str.startswith, lines, (one.removesuffix("…") for one in fact.lines)))
+
+
+@of(programs.SystemObserved)
+def _(fact, run, refs=()):
+    for peer in fact.peers:
+        assert run.of(e.NodeSaid, tick=fact.tick, peer=peer, text=fact.sentence)

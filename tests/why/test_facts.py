@@ -1,0 +1,92 @@
+"""Every statement of an explanation is a fact, and the events of its run confirm it."""
+
+from collections import Counter
+from typing import get_args
+
+import msgspec
+import pytest
+from msgspec.structs import replace
+from tests.history.runs import STALE_READ
+from tests.why.played import Played
+from tests.why.program_checks import check
+from tests.why.random_questions import NODES, judge_facts, played
+
+from ringscope.scenario import parse_scenario
+from ringscope.simulation.inputs import RunInputs
+from ringscope.why.explanation import Explanation
+from ringscope.why.facts import AnyFact
+from ringscope.why.facts.fact import Fact
+from ringscope.why.facts.incidents import NoFaultYet
+from ringscope.why.queries import WhyOperation
+
+
+def false_facts(kind, seed):
+    return [false for some in judge_facts(kind, seed, Counter()) for false in some]
+
+
+def test_every_kind_of_fact_is_on_the_wire_and_has_a_check():
+    assert {*Fact.__subclasses__()} == {*get_args(AnyFact)} == {*check.registry} - {object}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("kind", "seed"),
+    [("course", 0), *(("store", n) for n in range(4)), *(("Python", n) for n in range(len(NODES)))],
+)
+def test_no_answer_about_a_random_run_has_a_false_fact(kind, seed):
+    assert false_facts(kind, seed) == []
+
+
+def tally_of(run, transaction):
+    return WhyOperation(transaction).answer(run.inputs.rerun()).facts[0]
+
+
+def test_a_reply_that_declines_a_repair_counts_in_the_tally():
+    run = played("store", 50353)
+    tally = tally_of(run, 12)
+    assert (tally.round, tally.replied, tally.outcome) == ("query", (5,), "timeout")
+    check(tally, run)
+
+
+@pytest.mark.parametrize(("seed", "transactions"), [(50032, [3, 5, 9]), (50302, [4, 5, 6, 7])])
+def test_a_success_before_any_confirmation_is_told_as_one_without_a_quorum(seed, transactions):
+    run = played("odd", seed)
+    for tally in (tally_of(run, one) for one in transactions):
+        assert (tally.round, tally.replied, tally.outcome) == ("write", (), "success")
+        assert "had no quorum" in tally.text
+        assert "in time" not in tally.text
+        check(tally, run)
+        with pytest.raises(AssertionError):
+            check(replace(tally, replied=tally.peers[:1], quorum=2), run)
+
+
+def test_the_checks_refuse_a_success_without_a_quorum_on_the_sound_store():
+    run = Played(RunInputs.of(parse_scenario("MAX_NNB: 3\nTICKS: 40\nAT 20 CREATE k a", "test")))
+    tally = tally_of(run, 1)
+    check(tally, run)
+    with pytest.raises(AssertionError):
+        check(replace(tally, quorum=4), run)
+
+
+def test_the_checks_refuse_a_fact_at_another_tick_and_a_fault_that_is_denied():
+    run = Played(RunInputs.of(parse_scenario(STALE_READ, "test")))
+    told = WhyOperation(3).answer(run.inputs.rerun())
+    facts = [*told.facts, *(step.fact for step in told.steps if step.part != "missing")]
+    for fact in (*(replace(one, tick=one.tick + 7) for one in facts), NoFaultYet(30, ())):
+        with pytest.raises(AssertionError):
+            check(fact, run)
+
+
+def test_an_explanation_travels_as_json_with_its_facts():
+    told = WhyOperation(3).answer(RunInputs.of(parse_scenario(STALE_READ, "test")).rerun())
+    sent = msgspec.json.encode(told)
+    assert msgspec.json.decode(sent)["facts"][0]["kind"] == "wrong-result"
+    assert repr(msgspec.json.decode(sent, type=Explanation)) == repr(told)
+
+
+def test_the_checks_tell_two_equal_requests_apart_when_one_is_rejected():
+    text = "MAX_NNB: 4\nTICKS: 60\nAT 20 CREATE k a\nAT 31 DELETE k VIA 2\nAT 31 DELETE k VIA 3\n"
+    run = Played(RunInputs("test", text, 425, ("AT 30 FAIL 2",)))
+    without = run.other(("AT 30 FAIL 2",))
+    assert run.end_in(without, 2).coordinator == 3
+    assert (without.end_in(run, 2), without.end_in(run, 3).coordinator) == (None, 3)

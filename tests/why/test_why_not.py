@@ -1,0 +1,159 @@
+"""What did not happen: a peer that never joins or stays listed, and a key that is not repaired."""
+
+import pytest
+from click.testing import CliRunner
+from tests.history.runs import run_of
+
+import ringscope as rs
+from ringscope.cli import main
+from ringscope.faults.fault import Fault
+from ringscope.scenario.course_driver import course_timeline
+from ringscope.simulation.checkpoints import state_hash
+from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.rerun import QueryError
+from ringscope.why.facts.clients import NoCopySent
+from ringscope.why.facts.code import TrailEnded
+from ringscope.why.facts.membership import ListChanged
+from ringscope.why.other_run import conf_without
+from ringscope.why.queries import WhyIncident, WhyKey, WhyListed, WhyProperty
+
+HEAD = "MAX_NNB: 4\nTICKS: 120\n"
+
+
+def played(node, timeline=""):
+    return RunInputs.of(rs.run(HEAD + timeline, node=node).scenario).rerun()
+
+
+def facts(told, kind):
+    return [step.fact for step in told.steps if isinstance(step.fact, kind)]
+
+
+class Unwelcoming(rs.Node):
+    def start(self):
+        self.members = {self.id}
+        if self.id != 1:
+            self.send(1, "join")
+
+    def on_join(self, sender):
+        self.members.add(sender)
+
+
+def test_a_peer_that_never_joins_shows_who_handled_its_request_and_sent_nothing():
+    state, end = WhyListed(2, 1).answer(played(Unwelcoming)).facts
+    assert (state.is_listed, state.since) == (False, None)
+    assert isinstance(end, TrailEnded)
+    assert (end.peers, end.trigger.handler, end.sent_nothing) == ((1,), "on_join", True)
+
+
+class Credulous(rs.Node):
+    """Removes a silent peer, but takes it back on hearsay."""
+
+    def start(self):
+        self.members = dict.fromkeys(self.peers, 0)
+
+    def tick(self):
+        self.members = {p: t for p, t in self.members.items() if self.now - t < 9 + 2 * self.id}
+        self.members[self.id] = self.now
+        self.send(self.peers, "gossip", known=[*self.members])
+
+    def on_gossip(self, sender, known):
+        self.members[sender] = self.now
+        for peer in known:
+            self.members.setdefault(peer, self.now)
+
+
+def test_a_crashed_peer_that_stays_listed_shows_the_line_that_undid_its_removal():
+    told = WhyProperty("completeness").answer(played(Credulous, "AT 20 FAIL 4"))
+    assert told.facts[0].undid < told.facts[0].since
+    removed, added = facts(told, ListChanged)[-2:]
+    assert (removed.is_added, added.is_added, added.again) == (False, True, True)
+    assert (removed.place.split(",")[0], added.place.split(",")[0]) == ("tick", "on_gossip")
+
+
+def test_a_request_to_join_that_is_cut_off_has_that_cut_as_its_cause():
+    told = WhyListed(1, 3).answer(run_of(f"{HEAD}AT 0 CUT FROM 3 TO OTHERS"))
+    assert told.without == ("AT 0 CUT FROM 3 TO OTHERS",)
+    assert any(step.part == "missing" and step.fact.fate == "cut off" for step in told.steps)
+
+
+class Careless(rs.Node):
+    def create(self, client, key, value):
+        self.send(self.replicas(key), "put", key=key, value=value)
+        self.reply(client)
+
+    def on_put(self, sender, key, value):
+        self.store[key] = value
+
+
+def test_a_key_that_is_not_repaired_shows_the_crash_and_that_nothing_was_sent():
+    told = WhyKey("tea").answer(played(Careless, "AT 20 CREATE tea hot\nAT 30 FAIL REPLICAS 1 tea"))
+    [now], [silence] = told.facts, facts(told, NoCopySent)
+    assert (len(now.peers), len(now.lacking), silence.since) == (2, 1, 30)
+    assert [step.tick for step in told.steps][:2] == [21, 30]
+
+
+def test_a_key_that_is_repaired_lacks_nowhere():
+    told = WhyKey("tea").answer(run_of(f"{HEAD}AT 20 CREATE tea hot\nAT 30 FAIL REPLICAS 1 tea"))
+    assert (told.facts[0].lacking, facts(told, NoCopySent)) == ([], [])
+
+
+@pytest.mark.parametrize(
+    ("query", "complaint"),
+    [
+        (WhyKey("tea"), "no peer stored the key 'tea'"),
+        (WhyListed(1, 1), "two different peers"),
+        (WhyListed(3, 1), "peer 3 does not run"),
+        (WhyListed(1, 9), "no peer 9 has started"),
+        (WhyListed(1, 2, before=0), "peer 1 does not run"),
+    ],
+)
+def test_a_question_about_nothing_is_refused(query, complaint):
+    with pytest.raises(QueryError, match=complaint):
+        query.answer(run_of(f"{HEAD}AT 30 FAIL 3"))
+
+
+def test_an_incident_tells_which_operations_it_changed_and_blames_no_bystander():
+    lines = "AT 20 CREATE tea hot VIA 1\nAT 30 PARTITION 1 UNTIL 50\nAT 31 READ tea VIA 1\n"
+    rerun = run_of(f"{HEAD}AT 25 FAIL 2\n{lines}")
+    assert [WhyIncident(tick).answer(rerun).facts[1].others for tick in (25, 30)] == [[], [2]]
+
+
+def test_the_run_without_a_crash_has_no_restart():
+    inputs = RunInputs(
+        "", f"{HEAD}AT 30 FAIL 3\nAT 40 RESTART 3\nAT 50 FAIL 2", 1, ("AT 60 FAIL 4",)
+    )
+    conf = conf_without(inputs, ["AT 30 FAIL 3"])
+    assert [*map(str, rs.load(conf).timeline)] == ["AT 50 FAIL 2", "AT 60 FAIL 4"]
+    assert conf_without(inputs, []) == ""
+
+
+@pytest.mark.parametrize(
+    ("test", "place"),
+    [
+        ("SINGLE_FAILURE: 1\nDROP_MSG: 1\nMSG_DROP_PROB: 0.2", 0),
+        ("SINGLE_FAILURE: 0\nDROP_MSG: 1\nMSG_DROP_PROB: 0.2", 1),
+        ("CRUD_TEST: READ\nKEYS: 3", 1),
+        ("CRUD_TEST: UPDATE\nKEYS: 3\nSINGLE_FAILURE: 1\nNODE: store", 0),
+    ],
+)
+def test_the_run_without_a_fault_of_the_course_is_the_one_that_was_compared(test, place):
+    inputs = RunInputs("", f"MAX_NNB: 8\nTICKS: 240\n{test}\n", 3, ("AT 120 FAIL RANDOM",))
+    fault = [one for one in course_timeline(inputs.scenario, 3) if isinstance(one, Fault)][place]
+    other = RunInputs.of(rs.load(conf_without(inputs, [str(fault)])))
+    assert state_hash(other.play()) == state_hash(inputs.play(without=[fault]))
+    assert state_hash(other.play()) != state_hash(inputs.play())
+
+
+@pytest.mark.parametrize(
+    "question", ["--listed 10 --by 1", "--incident 100", "--check single.accuracy"]
+)
+def test_the_shell_asks_them(question):
+    done = CliRunner().invoke(main, f"why singlefailure {question}")
+    assert (done.exit_code, "Why d" in done.output) == (0, True)
+
+
+def test_python_asks_them():
+    run = rs.run(f"{HEAD}AT 20 CREATE tea hot")
+    assert (run.why(key="tea").key, run.why(listed=2, by=1).facts[0].is_listed) == ("tea", True)
+    with pytest.raises(QueryError, match="it has no checks"):
+        run.why(check="read.1")
