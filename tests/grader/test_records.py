@@ -183,6 +183,7 @@ def test_results_are_parsed_with_any_key_and_value(
     assert values(parse_line(line)) == expected
 
 
+@pytest.mark.slow
 @given(st.text(max_size=200))
 def test_no_text_is_an_error(text: str) -> None:
     records = Records()

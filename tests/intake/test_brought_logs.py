@@ -110,6 +110,7 @@ def test_what_a_program_logs_wrongly_stays_wrong() -> None:
         assert restore_log(log) == (log, ())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("more", ["x", "\n"], ids=["bytes", "lines"])
 def test_a_copy_that_is_too_large_is_refused(more: str, tmp_path: Path) -> None:
     limit = log_runs.MAX_RESTORED if more == "x" else log_runs.MAX_RESTORED_LINES

@@ -5,7 +5,7 @@ import json
 import pytest
 from tests.server.conftest import application
 
-from ringscope.nodes.code import from_source
+from ringscope.nodes.loading.code import from_source
 from ringscope.scenario import ScenarioError, parse_scenario
 from ringscope.server.web.factory import Config
 

@@ -3,73 +3,97 @@
 `cli` and `server` import only from this module, and no other package imports the grader.
 Logs: `find_log_class` or `uploaded_log_class`, then `grade_log_set`, or `logged_run` and `Replay`.
 Programs: `find_class`, then `Batch`, then `GradeBook`.
+A student's own code, played live: `standing_of`.
 """
 
-from ringscope.grader.autograder import PLATFORMS, autograder_zip
-from ringscope.grader.causes.summary import ToMend, what_to_mend
-from ringscope.grader.inventory import Inventory
-from ringscope.grader.logs.grade import (
-    KIND_TITLES,
-    RUBRICS,
-    GradedLogSet,
-    Rubric,
-    grade_log_set,
-    summarize_class,
-)
-from ringscope.grader.logs.log_sets import (
-    LogClass,
-    LogSet,
-    find_log_class,
-    find_log_sets,
-    scenario_assignment,
-    uploaded_log_class,
-    uploaded_log_sets,
-)
-from ringscope.grader.logs.logged_run import LoggedRun, logged_run
-from ringscope.grader.logs.replay import Replay
-from ringscope.grader.programs.batch import Batch, BatchOptions, log_path
-from ringscope.grader.programs.janitor import Janitor
-from ringscope.grader.programs.mishaps import GraderError
-from ringscope.grader.programs.own_tests import OwnTests, read_own_tests
-from ringscope.grader.programs.program_grade import (
-    CheckRate,
-    CountedRun,
-    ProgramGrade,
-    ScenarioRates,
-    Spread,
-)
-from ringscope.grader.programs.sandbox import remove
-from ringscope.grader.programs.submissions import (
-    FoundClass,
-    Language,
-    Submission,
-    class_in,
-    find_class,
-    find_submissions,
-    read_skeleton,
-    submissions_in,
-)
-from ringscope.grader.programs.visible import is_readable_by_programs
-from ringscope.grader.reports.book_folder import BookFolder
-from ringscope.grader.reports.formats import (
-    for_excel,
-    kind_title,
-    outcome,
-    rubrics_of,
-    write_csv,
-    write_html,
-    write_json,
-    write_junit,
-    write_markdown,
-)
-from ringscope.grader.reports.grade_book import BOOK_FORMATS, GradeBook
-from ringscope.grader.reports.mark_sheet import IMPORTERS, MarkSheet, check_importable
-from ringscope.grader.reports.platforms import (
-    GRADESCOPE_FILE,
-    write_gradescope,
-    write_gradescope_folders,
-)
+from typing import TYPE_CHECKING
+
 from ringscope.intake import IntakeError, UserFile, ZipLimits
+from ringscope.lazy import lazy_names
+
+if TYPE_CHECKING:
+    from ringscope.grader.at_once import grade_at_once
+    from ringscope.grader.autograder import PLATFORMS, autograder_zip
+    from ringscope.grader.causes.summary import ToMend, what_to_mend
+    from ringscope.grader.inventory import Inventory
+    from ringscope.grader.logs.grade import (
+        KIND_TITLES,
+        RUBRICS,
+        GradedLogSet,
+        Rubric,
+        grade_log_set,
+        summarize_class,
+    )
+    from ringscope.grader.logs.log_sets import (
+        LogClass,
+        LogSet,
+        find_log_class,
+        find_log_sets,
+        scenario_assignment,
+        uploaded_log_class,
+        uploaded_log_sets,
+    )
+    from ringscope.grader.logs.logged_run import LoggedRun, logged_run
+    from ringscope.grader.logs.replay import Replay
+    from ringscope.grader.programs.batch import Batch, BatchOptions, log_path
+    from ringscope.grader.programs.janitor import Janitor
+    from ringscope.grader.programs.mishaps import GraderError
+    from ringscope.grader.programs.own_tests import OwnTests, read_own_tests
+    from ringscope.grader.programs.program_grade import (
+        CheckRate,
+        CountedRun,
+        ProgramGrade,
+        ScenarioRates,
+        Spread,
+    )
+    from ringscope.grader.programs.sandbox import remove
+    from ringscope.grader.programs.submissions import (
+        FoundClass,
+        Language,
+        Submission,
+        class_in,
+        find_class,
+        find_submissions,
+        read_skeleton,
+        submissions_in,
+    )
+    from ringscope.grader.programs.visible import is_readable_by_programs
+    from ringscope.grader.reports.book_folder import BookFolder
+    from ringscope.grader.reports.corrections import Correction, read_corrections
+    from ringscope.grader.reports.formats import (
+        for_excel,
+        kind_title,
+        outcome,
+        rubrics_of,
+        write_csv,
+        write_html,
+        write_json,
+        write_junit,
+        write_markdown,
+    )
+    from ringscope.grader.reports.grade_book import BOOK_FORMATS, GradeBook
+    from ringscope.grader.reports.logs_in_book import counting_logs
+    from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
+    from ringscope.grader.reports.platform_tables import (
+        IMPORTERS,
+        PlatformTable,
+        check_columns,
+        check_importable,
+        platform_tables,
+        write_platform_table,
+    )
+    from ringscope.grader.reports.platforms import (
+        GRADESCOPE_FILE,
+        write_gradescope,
+        write_gradescope_folders,
+    )
+    from ringscope.grader.standing import (
+        Standing,
+        causes_of_check,
+        is_for_the_course,
+        standing_in,
+        standing_of,
+    )
 
 __all__ = [
     "BOOK_FORMATS",
@@ -82,6 +106,7 @@ __all__ = [
     "BatchOptions",
     "BookFolder",
     "CheckRate",
+    "Correction",
     "CountedRun",
     "FoundClass",
     "GradeBook",
@@ -96,34 +121,46 @@ __all__ = [
     "LoggedRun",
     "MarkSheet",
     "OwnTests",
+    "PlatformTable",
     "ProgramGrade",
     "Replay",
     "Rubric",
     "ScenarioRates",
     "Spread",
+    "StaffChoices",
+    "Standing",
     "Submission",
     "ToMend",
     "UserFile",
     "ZipLimits",
     "autograder_zip",
+    "causes_of_check",
+    "check_columns",
     "check_importable",
     "class_in",
+    "counting_logs",
     "find_class",
     "find_log_class",
     "find_log_sets",
     "find_submissions",
     "for_excel",
+    "grade_at_once",
     "grade_log_set",
+    "is_for_the_course",
     "is_readable_by_programs",
     "kind_title",
     "log_path",
     "logged_run",
     "outcome",
+    "platform_tables",
+    "read_corrections",
     "read_own_tests",
     "read_skeleton",
     "remove",
     "rubrics_of",
     "scenario_assignment",
+    "standing_in",
+    "standing_of",
     "submissions_in",
     "summarize_class",
     "uploaded_log_class",
@@ -136,7 +173,21 @@ __all__ = [
     "write_json",
     "write_junit",
     "write_markdown",
+    "write_platform_table",
 ]
 
 #: Their names in release 0.8.
 CannotGradeError, LogFile = IntakeError, UserFile
+
+#: Each run of a student's code asks where it stands, and only staff grade a class.
+_MODULES = (
+    "standing", "at_once", "causes.summary", "logs.grade", "logs.log_sets", "logs.logged_run",
+    "logs.replay", "inventory", "programs.batch", "programs.janitor", "programs.mishaps",
+    "programs.own_tests", "programs.program_grade", "programs.sandbox", "programs.submissions",
+    "programs.visible", "reports.book_folder", "reports.corrections", "reports.formats",
+    "reports.grade_book", "reports.logs_in_book", "reports.mark_sheet", "reports.platform_tables",
+    "reports.platforms", "autograder",
+)  # fmt: skip
+
+if not TYPE_CHECKING:
+    __getattr__ = lazy_names(__name__, __all__, _MODULES)

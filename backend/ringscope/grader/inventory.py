@@ -19,12 +19,14 @@ class Inventory(msgspec.Struct, frozen=True):
     unassigned: files that belong to no row; a folder stands for all in it.
     missing: students of the roster who handed in nothing.
     unknown: those who handed in, and are not on the roster.
+    left: those of them whom the platform's id shows to be nobody on it; they are not `unknown`.
     """
 
     platforms: Sequence[str] = ()
     unassigned: Sequence[str] = ()
     missing: Sequence[str] = ()
     unknown: Sequence[str] = ()
+    left: Sequence[str] = ()
 
     @classmethod
     def of(cls, tree: FileTree, rows: Collection[str]) -> "Inventory":
@@ -43,8 +45,13 @@ class Inventory(msgspec.Struct, frozen=True):
         """Return it with the missing and the unknown, and the students as the roster has them."""
         if roster is None:
             return self, {one: one for one in students}
-        known, missing, unknown = call_roll(roster, students)
-        return replace(self, missing=[*map(blank_unprintable, missing)], unknown=unknown), known
+        known, missing, unknown, left = call_roll(roster, students)
+        missing = [*map(blank_unprintable, missing)]
+        return replace(self, missing=missing, unknown=unknown, left=left), known
+
+    def without(self, settled: Collection[str]) -> "Inventory":
+        """Return it without the people about whom staff have decided."""
+        return replace(self, unknown=[one for one in self.unknown if one not in settled])
 
     @property
     def is_notable(self) -> bool:
@@ -59,6 +66,8 @@ class Inventory(msgspec.Struct, frozen=True):
             remarks = [f"This was read as a download from {join_words(self.platforms)}."]
         if self.missing:
             remarks.append(f"On the roster, without a submission: {'; '.join(self.missing)}.")
+        if self.left:
+            remarks.append(f"Handed in, but no longer on the roster: {'; '.join(self.left)}.")
         return remarks
 
     @property
@@ -73,7 +82,7 @@ class Inventory(msgspec.Struct, frozen=True):
         if self.unknown:
             problems.append(
                 f"Not on the roster, or more than once: {'; '.join(self.unknown)}. Add each to it, "
-                "or name the folder by the student's id."
+                "name the folder by the student's id, or enter `dropped` in the corrections."
             )
         return problems
 
@@ -86,4 +95,4 @@ def _outside(tree: FileTree, rows: set[str]) -> Iterator[str]:
         if rows.isdisjoint(upwards(path)) and path.lower().rpartition("/")[2] not in _OF_THE_SYSTEM:
             found.add([above for above in upwards(path) if above not in above_rows][-1])
     for path in sorted(found):
-        yield path + "/" * (path in tree.folders and path not in tree.problems)
+        yield f"{path}/" if path in tree.folders and path not in tree.problems else path

@@ -5,31 +5,37 @@ then `by_student`, and `call_roll` with a roster.  Logs: `runs_in`.  Any file: `
 Each step returns notes that say what it assumed, or raises `IntakeError`.
 """
 
-from ringscope.intake.archives import ARCHIVE_ENDING, ZipLimits, is_archive
-from ringscope.intake.decoding import NotedText, decode, read_file, read_lines
-from ringscope.intake.files import DiskFile, IntakeError, UserFile, head_of, is_of_the_machine
-from ringscope.intake.log_runs import MAX_RESTORED, RestoredLog, runs_in
-from ringscope.intake.recognition import (
-    KIND_BYTES,
-    KIND_NAMES,
-    FileKind,
-    clean_name,
-    is_log,
-    is_recording,
-    kind_of,
-)
-from ringscope.intake.roster import Roster, call_roll, read_roster
-from ringscope.intake.students import by_student
-from ringscope.intake.trees import (
-    FileTree,
-    Member,
-    Student,
-    open_tree,
-    parent_of,
-    uploaded_tree,
-    upwards,
-)
-from ringscope.intake.unwrapping import unwrap
+from typing import TYPE_CHECKING
+
+from ringscope.lazy import lazy_names
+
+if TYPE_CHECKING:
+    from ringscope.intake.archives import ARCHIVE_ENDING, ZipLimits, is_archive
+    from ringscope.intake.decoding import NotedText, decode, read_file, read_lines
+    from ringscope.intake.files import DiskFile, IntakeError, UserFile, head_of, is_of_the_machine
+    from ringscope.intake.log_runs import MAX_RESTORED, RestoredLog, runs_in
+    from ringscope.intake.recognition import (
+        KIND_BYTES,
+        KIND_NAMES,
+        FileKind,
+        clean_name,
+        is_log,
+        is_recording,
+        kind_of,
+    )
+    from ringscope.intake.roll_call import RosterIndex, call_roll, label_of
+    from ringscope.intake.roster import Enrolled, Roster, read_roster
+    from ringscope.intake.students import by_student
+    from ringscope.intake.trees import (
+        FileTree,
+        Member,
+        Student,
+        open_tree,
+        parent_of,
+        uploaded_tree,
+        upwards,
+    )
+    from ringscope.intake.unwrapping import unwrap
 
 __all__ = [
     "ARCHIVE_ENDING",
@@ -37,6 +43,7 @@ __all__ = [
     "KIND_NAMES",
     "MAX_RESTORED",
     "DiskFile",
+    "Enrolled",
     "FileKind",
     "FileTree",
     "IntakeError",
@@ -44,6 +51,7 @@ __all__ = [
     "NotedText",
     "RestoredLog",
     "Roster",
+    "RosterIndex",
     "Student",
     "UserFile",
     "ZipLimits",
@@ -57,6 +65,7 @@ __all__ = [
     "is_of_the_machine",
     "is_recording",
     "kind_of",
+    "label_of",
     "open_tree",
     "parent_of",
     "read_file",
@@ -67,3 +76,12 @@ __all__ = [
     "uploaded_tree",
     "upwards",
 ]
+
+#: Every command reads a text and few read a roster.
+_MODULES = (
+    "files", "decoding", "unwrapping", "recognition", "archives", "trees", "log_runs", "roster",
+    "students", "roll_call",
+)  # fmt: skip
+
+if not TYPE_CHECKING:
+    __getattr__ = lazy_names(__name__, __all__, _MODULES)

@@ -25,6 +25,7 @@ from typing import IO, Any, BinaryIO, NamedTuple
 
 from ringscope.intake.decoding import encoding_of_names
 from ringscope.intake.files import (
+    ARCHIVE_FORMATS,
     DiskFile,
     IntakeError,
     UserFile,
@@ -41,7 +42,6 @@ MAX_PATH = 1_000
 #: The module for each compression; not every Python has all of them.
 _COMPRESSIONS = {"a gzip": "gzip", "a bzip2": "bz2", "an xz": "lzma"}
 _NOT_OPENED = ("a rar", "a 7z", "a zstd")
-ARCHIVE_FORMATS = ("a zip", "a tar", *_COMPRESSIONS, *_NOT_OPENED)
 #: With other methods `zipfile` unpacks a block whole, however large it becomes.
 _METHODS = (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED)
 _ENCRYPTED, _UTF8_NAME, _UNICODE_PATH = 0x1, 0x800, 0x7075

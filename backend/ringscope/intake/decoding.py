@@ -40,9 +40,13 @@ class NotedText(NamedTuple):
 
     def reported(self, name: str) -> str:
         """Return the text, and log the notes; a shell or notebook shows them on standard error."""
-        for note in self.notes:
-            logging.getLogger("ringscope.intake").warning("%s %s", name, note)
+        for sentence in self.sentences(name):
+            logging.getLogger("ringscope.intake").warning("%s", sentence)
         return self.text
+
+    def sentences(self, name: str) -> list[str]:
+        """Return the notes after the name; those of a node's own scenario begin with it already."""
+        return [one if one.startswith(f"{name}: ") else f"{name} {one}" for one in self.notes]
 
 
 def read_file(path: Path, limit: int) -> NotedText:

@@ -1,4 +1,4 @@
-"""Recognises a folder as the download of Canvas, Moodle, Blackboard or Gradescope.
+"""Recognises a folder as the download of Canvas, Moodle, Blackboard, Brightspace or Gradescope.
 
 All names in the folder decide together.  One name alone says little: a phone calls a screenshot
 much as Canvas calls a student's file.
@@ -34,6 +34,12 @@ _DATE = re.compile(rf"20[1-4]\d({_DAY}_\d{{1,6}}|_({_DAY}|1[0-2]))|{_DAY}20[1-4]
 _MAY_BE_DATE = re.compile(rf"([1-4]\d)?{_DAY}_[12]\d[0-5]\d([0-5]\d)?|\d\d?_20[1-4]\d{_DAY}")
 _MOODLE = re.compile(r"((.+?)(?:_(\d+))?_assignsubmission_([a-z]+)_?)(.*)")
 _BLACKBOARD = re.compile(r"([^_]*_.+?)_attempt_(\d{4}(?:-\d\d){5})(?:_(.*)|\.txt)")
+#: The ids of user and assignment, the user, the time, and perhaps the name of a file.
+_BRIGHTSPACE = re.compile(
+    r"(?P<user>\d+)-\d+ ?- ?(?P<name>.+?) ?- (?P<time>(?P<day>[^-]*\b20\d\d|20\d\d-\d\d-\d\d),? "
+    r"(?P<hour>\d\d?)[:_h]?(?P<minute>\d\d)(?:\s?(?P<half>[AP])M)?)(?: - (?P<own>.+))?"
+)
+_MONTHS = "jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"
 _GRADESCOPE = "submission_metadata.yml"
 #: It has the results of all earlier submissions, too.
 _GRADESCOPE_BYTES = 256 << 20
@@ -77,8 +83,9 @@ def download_in(tree: FileTree, folder: str, paths: Sequence[str]) -> Download |
             return Download("Gradescope", folder, entries, index)
     for platform, read in _READERS:
         entries = dict(read(tree, paths))
+        index = f"{folder}/index.html".lstrip("/") if platform == "Brightspace" else ""
         others = sum(path not in entries and not is_paper(tree, path) for path in paths)
-        found = Download(platform, folder, entries)
+        found = Download(platform, folder, entries, index)
         is_alone = platform == "Canvas" and found.students == 1
         if sum(entry.is_sure for entry in entries.values()) > others and not (is_alone and others):
             return found
@@ -104,6 +111,29 @@ def _blackboard(_: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry]
     for path, found in named.items():
         user = found[1].split("_", title)[-1].lstrip(".") or found[1]
         yield path, Entry(Student(user, user, "Blackboard"), user, _own(found[3], path), found[2])
+
+
+def _brightspace(_: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry]]:
+    """If one of a student's attempts has a day that cannot be read, the best of them all counts."""
+    fitting = {path: found for path in paths if (found := _BRIGHTSPACE.fullmatch(basename(path)))}
+    unordered = {found["user"] for found in fitting.values() if not _sortable_time(found)}
+    for path, found in fitting.items():
+        name, own = found["name"].lstrip(". "), _own(found["own"] or found["time"], path)
+        attempt = "" if found["user"] in unordered else _sortable_time(found)
+        student = Student(name, found["user"], "Brightspace")
+        yield path, Entry(student, name or found["user"], own, attempt)
+
+
+def _sortable_time(found: re.Match[str]) -> str:
+    """Return the time of an attempt as in `2026-10-09 23:59`; "" for an unknown language."""
+    hour = int(found["hour"])
+    if found["half"]:
+        hour = hour % 12 + 12 * (found["half"] == "P")
+    day, numbers = found["day"], re.findall(r"\d+", found["day"])
+    months = [number for number, name in enumerate(_MONTHS, 1) if name in day.lower()]
+    if len(months) == 1 and len(numbers) == 2:
+        day = f"{numbers[1]}-{months[0]:02}-{int(numbers[0]):02}"
+    return f"{day} {hour:02}:{found['minute']}" if re.fullmatch(r"\d{4}-\d\d-\d\d", day) else ""
 
 
 def _moodle(tree: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry]]:
@@ -211,6 +241,7 @@ _Reader = Callable[[FileTree, Sequence[str]], Iterator[tuple[str, Entry]]]
 #: Those with the most telling names first.
 _READERS: Sequence[tuple[str, _Reader]] = (
     ("Blackboard", _blackboard),
+    ("Brightspace", _brightspace),
     ("Moodle", _moodle),
     ("Canvas", _canvas),
     ("Canvas", partial(_canvas, any_case=True)),

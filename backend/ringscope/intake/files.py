@@ -6,10 +6,8 @@ import stat
 from pathlib import Path
 from typing import BinaryIO, NamedTuple, Protocol
 
-#: Formats other than plain text, by their first bytes.
-_SIGNATURES = {
-    "an office document": rb"\xd0\xcf\x11\xe0|PK\x03\x04.{26}"
-    rb"(\[Content_Types]|_rels/|docProps/|word/|xl/|mimetypeapplication/)",
+#: Archives, by their first bytes.
+ARCHIVE_FORMATS = {
     "a zip": rb"PK(\x03\x04|\x05\x06)",
     "a tar": rb".{257}ustar[\0 ][0 ]",
     "a gzip": rb"\x1f\x8b\x08",
@@ -18,6 +16,12 @@ _SIGNATURES = {
     "a rar": rb"Rar!\x1a\x07",
     "a 7z": rb"7z\xbc\xaf\x27\x1c",
     "a zstd": rb"\x28\xb5\x2f\xfd",
+}
+#: All formats other than plain text.
+_SIGNATURES = {
+    "an office document": rb"\xd0\xcf\x11\xe0|PK\x03\x04.{26}"
+    rb"(\[Content_Types]|_rels/|docProps/|word/|xl/|mimetypeapplication/)",
+    **ARCHIVE_FORMATS,
     "a PDF": rb"%PDF-",
     "rich text (RTF)": rb"\{\\rtf",
     "a web page": rb"(\xef\xbb\xbf)?\s*(?i:<!doctype html|<html)",

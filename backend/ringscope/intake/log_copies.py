@@ -153,7 +153,7 @@ def _without_wraps(log: str) -> str:
             groups.append([line])
 
     def at_edge(group: list[str]) -> str:
-        return "".join(part + " " * (len(part) < width) for part in group[:-1]) + group[-1]
+        return "".join(f"{part} " if len(part) < width else part for part in group[:-1]) + group[-1]
 
     def between_words(group: list[str]) -> str:
         return " ".join([group[0].rstrip(), *map(str.strip, group[1:])])

@@ -3,9 +3,8 @@
 import re
 from typing import Literal
 
-from ringscope.intake.archives import ARCHIVE_FORMATS
 from ringscope.intake.decoding import decode_leniently
-from ringscope.intake.files import format_of
+from ringscope.intake.files import ARCHIVE_FORMATS, format_of
 from ringscope.intake.log_copies import HEAD
 from ringscope.intake.unwrapping import TERMINAL_CODES
 from ringscope.intake.values import INVISIBLE

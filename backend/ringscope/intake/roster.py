@@ -2,39 +2,49 @@
 
 import csv
 import re
-import unicodedata
-from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from io import StringIO
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import NamedTuple
 
 import msgspec
 
-from ringscope.intake.decoding import read_file
 from ringscope.intake.files import IntakeError
-from ringscope.intake.trees import Member, Student
-from ringscope.intake.unwrapping import unwrap
+from ringscope.intake.tables import plain_key, rows_of, table_text
 
-#: The largest roster, in bytes.
-MAX_ROSTER = 20 << 20
-#: The headings of each column, without blanks and signs; the first that a table has counts.
+#: The headings of each column, as plain keys; the first that a table has counts.
 _HEADINGS = {
-    "name": "student fullname name studentname",
-    "first": "firstname givenname first",
-    "last": "lastname surname familyname last",
-    "id": "identifier canvasuserid id sid studentid username netid uin idnumber login email",
-    "group": "groupname group groups team",
+    "name": "student fullname name studentname vollstandigername",
+    "first": "firstname givenname first vorname prenom nombre",
+    "last": "lastname surname familyname last nachname nom apellido apellidos",
+    "id": "identifier canvasuserid id sid studentid orgdefinedid username netid uin idnumber login "
+    "studentnumber matrikelnummer rosteridentifier email",
+    "group": "groupname group groups team gruppe groupe grupo gruppo groep",
     "section": "section sections",
     "role": "role",
-    "modified": "lastmodifiedgrade",
-    "maximum": "maximumgrade",
+    "grade": "grade bewertung",
+    "modified": "lastmodifiedgrade zuletztgeandertbewertung",
+    "maximum": "maximumgrade bestwertung",
 }
-#: Further columns whose values may be the name of a student's folder.
-_OTHER_IDS = "sisuserid sisloginid loginid userid emailaddress githubusername github"
+#: The columns whose values may be the name of a student's folder.
+_IDS = {
+    *_HEADINGS["id"].split(),
+    *("sisuserid", "sisloginid", "loginid", "userid", "emailaddress", "emailadresse", "mail"),
+    *("githubusername", "github", "studentrepositoryname"),
+}
+#: Those that tell the row of headings from titles; in a list, Sid is a student.
+_KNOWN = _IDS.union(*map(str.split, _HEADINGS.values())) - {"sid"}
 _STAFF = re.compile(r"(?i)instructor|teacher|ta|reader|observer|staff")
-#: Rows of Canvas's grade book that are nobody.
-_POINTS_ROW, _TEST_STUDENT = "Points Possible", ("studenttest", "teststudent")
+#: Rows that are nobody, as plain keys.
+_POINTS_ROW, _NOBODY = "pointspossible", ("studenttest", "teststudent", "total", "average")
+#: Canvas writes the id of an assignment after its title.
+_ASSIGNMENT = re.compile(r"\(\d+\)$")
+#: How Moodle numbers a participant in any language, and how it writes full marks.
+_PARTICIPANT, _FULL_MARKS = re.compile(r"([^\W\d][^\d@]*)\d+"), re.compile(r"\d+[.,]\d\d+")
+#: `Ann Lee <ann@example.edu>`, as programs for mail list people.
+_ADDRESSEE = re.compile(r"[<(\[](?:mailto:)?([^\s<>()\[\]@]+@[^\s<>()\[\]@]+)[>)\]]")
+_TITLE = re.compile(
+    r"(?i)^#|:$|\b(roster|students|participants|class list|export(ed)?|cs ?425|mp ?[12]"
+    r"|(fall|spring|summer|winter) 20\d\d)\b"
+)
 
 
 class Enrolled(msgspec.Struct, frozen=True):
@@ -42,6 +52,7 @@ class Enrolled(msgspec.Struct, frozen=True):
 
     aliases: other ids, such as a login.
     modified: when Moodle's grade last changed, in its words.
+    grades: those that the platform has, by the heading of their column; "": none yet.
     """
 
     name: str
@@ -50,33 +61,36 @@ class Enrolled(msgspec.Struct, frozen=True):
     group: str = ""
     section: str = ""
     modified: str = ""
+    grades: Mapping[str, str] = {}
+
+
+class MoodleWords(msgspec.Struct, frozen=True):
+    """The words of a grading worksheet; Moodle imports only those of its user's language."""
+
+    identifier: str = "Identifier"
+    name: str = "Full name"
+    grade: str = "Grade"
+    modified: str = "Last modified (grade)"
+    participant: str = "Participant "
 
 
 class Roster(msgspec.Struct, frozen=True):
     """The students of a course.
 
     platform: whose ids they have: Canvas, Moodle, or "".
-    maxima: the platform's full marks, by the heading of each column of grades.
+    maxima: the platform's full marks, by the heading of each column of grades; "": not known.
     """
 
     students: Sequence[Enrolled]
     platform: str = ""
     maxima: Mapping[str, str] = {}
-
-
-class RollCall(NamedTuple):
-    """`known`: those who handed in, with the `members` that the roster has for them."""
-
-    known: dict[Student, Student]
-    missing: list[str]
-    unknown: list[str]
+    words: MoodleWords = MoodleWords()
 
 
 def read_roster(path: Path) -> Roster:
     """Read a table with commas, semicolons or tabs, or a name per line; raises `IntakeError`."""
     try:
-        text = read_file(path, MAX_ROSTER).reported(path.name)
-        roster = _parse(text if '"' in text else unwrap(text).text)
+        roster = _parse(table_text(path))
     except (IntakeError, csv.Error) as error:
         raise IntakeError(f"{path.name}: {error}") from None
     if not roster.students:
@@ -85,123 +99,95 @@ def read_roster(path: Path) -> Roster:
 
 
 def _parse(text: str) -> Roster:
-    text = re.sub(r"\A\s*(sep=.\s*)?", "", text)
-    first = re.split("[\r\n]", text, maxsplit=1)[0]
-    table = csv.reader(StringIO(text, newline=""), delimiter=max(",;\t", key=first.count))
-    rows = [[cell.strip() for cell in row] for row in table if any(map(str.strip, row))]
-    headings = [_key(heading) for heading in rows[0]] if rows else []
+    titles, *rows = [row.cells for row in rows_of(text, _KNOWN)] or [[]]
+    titles = [re.sub(r"\uff08(\d+)\uff09$", r"(\1)", title) for title in titles]
+    headings = [*map(plain_key, titles)]
+    rows = [row + [""] * (len(titles) - len(row)) for row in rows if row != titles]
     places = {
         what: next((headings.index(one) for one in known.split() if one in headings), None)
         for what, known in _HEADINGS.items()
     }
-    ids = {*_HEADINGS["id"].split(), *_OTHER_IDS.split()}
-    if places["name"] is None and places["last"] is None and ids.isdisjoint(headings):
-        if any(len(row) > 2 for row in rows):
-            raise IntakeError(
-                "its first row has no heading such as Student, Name, ID or Email; export it in "
-                "English, or add one"
-            )
-        return Roster([Enrolled(", ".join(filter(None, row)), aliases=row) for row in rows])
-    is_canvas = "canvasuserid" in headings or ("id" in headings[1:3] and "sisloginid" in headings)
-    is_canvas |= headings[:3] == ["student", "id", "section"]
+    if places["modified"] is None:
+        places |= _places_of_worksheet(titles, rows)
+    if places["name"] is places["last"] is None and _IDS.isdisjoint(headings):
+        return Roster([*_addressees(text)] or _listed([row.cells for row in rows_of(text, ())]))
+    is_canvas = "canvasuserid" in headings or {"id", "sisloginid"} <= {*headings}
+    is_canvas |= {"student", "id", "section"} <= {*headings}
     platform = "Canvas" if is_canvas else "Moodle" if places["modified"] is not None else ""
-    students, maxima = [], {}
-    for row in rows[1:]:
-        row += [""] * (len(headings) - len(row))
+    graded = [n for n, title in enumerate(titles) if is_canvas and _ASSIGNMENT.search(title)]
+    if platform == "Moodle" and places["grade"] is not None:
+        graded = [places["grade"]]
+    students, maxima, words = [], {titles[place]: "" for place in graded}, MoodleWords()
+    for row in rows:
         cell = {what: "" if place is None else row[place] for what, place in places.items()}
-        aliases = [one for heading, one in zip(headings, row, strict=False) if heading in ids]
+        ids = (one for key, one in zip(headings, row, strict=False) if key in _IDS or "@" in one)
+        aliases = [one.removeprefix("#") for one in ids if one]  # Brightspace writes #1234
+        known_as = re.sub(r"^#|(?<=\d)\.0$", "", cell["id"])  # a script's table has 1234.0
+        grades = {titles[n]: row[n] for n in graded}
         name = cell["name"] or f"{cell['first']} {cell['last']}".strip()
-        name = name or next(filter(None, [cell["id"], *aliases]), "")
-        if row[0] == _POINTS_ROW:
-            pairs = zip(rows[0], row, strict=False)
-            maxima = {title: most for title, most in pairs if re.search(r"\(\d+\)$", title)}
-        elif name and _key(name) not in _TEST_STUDENT and not _STAFF.fullmatch(cell["role"]):
-            known_as = cell["id"]
-            if platform == "Moodle":  # Participant 12
-                known_as, maxima = re.sub(r"\D", "", known_as), {"Grade": cell["maximum"]}
-            others = [*filter(None, aliases)]
-            students.append(
-                Enrolled(name, known_as, others, cell["group"], cell["section"], cell["modified"])
-            )
-    return Roster(students, platform, maxima)
+        name = name or next(filter(None, [known_as, *aliases]), "")
+        if _POINTS_ROW in (plain_key(row[0]), plain_key(name)):
+            maxima = grades
+        elif name and plain_key(name) not in _NOBODY and not _STAFF.fullmatch(cell["role"]):
+            if platform == "Moodle":
+                if not (participant := _PARTICIPANT.fullmatch(known_as)) and not known_as.isdigit():
+                    continue
+                words = _words(titles, places, participant[1] if participant else words.participant)
+                known_as, maxima = re.sub(r"\D", "", known_as), {words.grade: cell["maximum"]}
+            group, section, modified = cell["group"], cell["section"], cell["modified"]
+            students.append(Enrolled(name, known_as, aliases, group, section, modified, grades))
+    return Roster(students, platform, maxima, words)
 
 
-def call_roll(roster: Roster, handed_in: Iterable[Student]) -> RollCall:
-    """Find those who handed in on the roster.  Who fits two students is unknown."""
-    index, known, unknown = _Index(roster), {}, []
-    present: set[int] = set()
-    for student in dict.fromkeys(handed_in):
-        members: list[Member] = []
-        for member in student.people:
-            places = index.places(member)
-            present.update(places)
-            if not places:
-                unknown.append(_label(member))
-                members.append(member._replace(platform=""))  # its id may be another's there
-            elif roster.platform or len(places) > 1 or not member.id:
-                found = (roster.students[place] for place in places)
-                members += (Member(one.name, one.id, roster.platform) for one in found)
-            else:
-                members.append(member)
-        known[student] = student._replace(members=tuple(members))
-    absent = (one for place, one in enumerate(roster.students) if place not in present)
-    return RollCall(known, [_label(one) for one in absent], [*dict.fromkeys(unknown)])
+def _places_of_worksheet(titles: Sequence[str], rows: Sequence[Sequence[str]]) -> dict[str, int]:
+    """Return the columns of Moodle's grading worksheet in any language; none of another table.
+
+    It begins with participants and their names.  The grade stands before the full marks, which are
+    the same in all rows, and its time is the last heading with brackets.
+    """
+    own = [row for row in rows if _PARTICIPANT.fullmatch(row[0])]
+    bracketed = [n for n, title in enumerate(titles) if re.search(r"\D[)\uff09]$", title)]
+    if 2 * len(own) <= len(rows) or not bracketed:
+        return {}
+    for place in reversed(range(2, bracketed[-1])):
+        full, *others = {row[place] for row in own}
+        is_timed = plain_key(titles[place - 1])[:4] in plain_key(titles[bracketed[-1]])
+        if not others and (_FULL_MARKS.fullmatch(full) or (full.isdigit() and is_timed)):
+            found = {"id": 0, "name": 1, "maximum": place, "modified": bracketed[-1]}
+            return found | {"grade": place - 1}
+    return {}
 
 
-class _Index:
-    """The places of the students of a roster, by all that they may be called."""
-
-    def __init__(self, roster: Roster) -> None:
-        self._roster = roster
-        self._ids: dict[str, set[int]] = defaultdict(set)
-        self._aliases: dict[str, set[int]] = defaultdict(set)
-        self._names: dict[str, set[int]] = defaultdict(set)
-        self._groups: dict[str, set[int]] = defaultdict(set)
-        for place, one in enumerate(roster.students):
-            for table, keys in (
-                (self._ids, [one.id]),
-                (self._aliases, [key for alias in one.aliases for key in _alias_keys(alias)]),
-                (self._names, _name_keys(one.name)),
-                (self._groups, [_key(one.group)]),
-            ):
-                for key in filter(None, keys):
-                    table[key].add(place)
-
-    def places(self, who: Member) -> list[int]:
-        """Return the student who is meant, all of a group, or nobody."""
-        name = who.name.rpartition("/")[2]
-        names = _key(name), _key(re.sub(r"(?i)^mp[12][-_ ]|[-_ ]mp[12]$", "", name))
-        if group := self._groups.get(names[0]) or self._groups.get(names[1]):
-            return sorted(group)
-        if who.platform and who.platform == self._roster.platform:
-            # Moodle writes the number of a group just as that of a participant.
-            found = self._ids.get(who.id, set())
-            return [place for place in found if who.platform != "Moodle" or self._is(place, name)]
-        by_id = self._aliases.get(who.id.casefold()) if who.platform != "Moodle" else None
-        by_name = (table.get(key) for table in (self._aliases, self._names) for key in names)
-        fitting = next(filter(None, (by_id, self._aliases.get(name.casefold()), *by_name)), set())
-        return [*fitting] if len(fitting) == 1 else []
-
-    def _is(self, place: int, name: str) -> bool:
-        own = self._roster.students[place].name
-        is_anonymous = _key(own).startswith("participant") and _key(name) == "participant"
-        return is_anonymous or any(key in _key(name) for key in _name_keys(own))
+def _words(
+    titles: Sequence[str], places: Mapping[str, int | None], participant: str
+) -> MoodleWords:
+    columns = {"identifier": "id", "name": "name", "grade": "grade", "modified": "modified"}
+    own = {word: titles[n] for word, what in columns.items() if (n := places[what]) is not None}
+    return MoodleWords(**own, participant=participant)
 
 
-def _key(text: str) -> str:
-    """Return what all spellings of a name share: its letters and digits, without accents."""
-    return "".join(filter(str.isalnum, unicodedata.normalize("NFKD", text).casefold()))
+def _addressees(text: str) -> Iterator[Enrolled]:
+    """Yield the people of a list in which some have an address after their name."""
+    if not _ADDRESSEE.search(text):
+        return
+    for line in _without_titles([[line] for line in text.splitlines() if plain_key(line)]):
+        parts = _ADDRESSEE.split(line[0])
+        for before, address in zip(parts[::2], [*parts[1::2], ""], strict=True):
+            name = re.sub(r"(?i)^\s*(to|b?cc):", "", before).strip(" \t,;\"'")
+            if name or address:
+                yield Enrolled(name or address, aliases=[*filter(None, (name, address))])
 
 
-def _alias_keys(alias: str) -> tuple[str, ...]:
-    return alias.casefold(), _key(alias), _key(alias.partition("@")[0])
+def _listed(rows: Sequence[Sequence[str]]) -> list[Enrolled]:
+    people = [[*filter(None, row)] for row in _without_titles(rows)]
+    if any(len(cells) > 2 for cells in people):
+        raise IntakeError(
+            "its first rows have no heading such as Student, Name, ID or Email; export it in "
+            "English, or add one"
+        )
+    names = ([one for one in cells if "@" not in one] or cells for cells in people)
+    return [Enrolled(", ".join(own), aliases=all_) for own, all_ in zip(names, people, strict=True)]
 
 
-def _name_keys(name: str) -> Iterator[str]:
-    """Yield the name with any of its words first, as in `Ann Lee` and `Lee, Ann`."""
-    words = re.split(r"\W+", name)[:8]
-    return filter(None, (_key("".join(words[n:] + words[:n])) for n in range(len(words))))
-
-
-def _label(who: Member | Enrolled) -> str:
-    return who.name if who.id in ("", who.name) else f"{who.name} ({who.id})"
+def _without_titles(rows: Sequence[Sequence[str]]) -> Sequence[Sequence[str]]:
+    return [row for row in rows if "@" in "".join(row) or not _TITLE.search(" ".join(row).strip())]

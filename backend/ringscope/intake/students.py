@@ -75,7 +75,7 @@ def _moves(download: Download, tree: FileTree, grouped: FileTree) -> dict[str, s
     """Return the new path of each entry, None if it does not count; add students to `grouped`."""
     by_id: dict[object, dict[str, Entry]] = defaultdict(dict)
     for path, entry in download.entries.items():
-        by_id[path if download.listing else entry.student[:2]][path] = entry
+        by_id[path if download.platform == "Gradescope" else entry.student[:2]][path] = entry
     firsts = [min(own.values(), key=lambda entry: bool(entry.name)) for own in by_id.values()]
     namesakes = Counter(first.folder for first in firsts)
     moves: dict[str, str | None] = dict.fromkeys(

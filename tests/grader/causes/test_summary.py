@@ -69,11 +69,19 @@ def test_a_key_with_only_two_different_replicas(
     assert "findNodes returns one replica twice" in one.cause.reasons
 
 
+def test_causes_come_in_the_order_of_mending_whatever_they_cost() -> None:
+    joins, removals = Cause("Joins", ""), Cause("Removals", "")
+    checks = [lost("drop.completeness", 15, removals), lost("single.join", 10, joins)]
+    assert [one.cause for one in what_to_mend(checks)] == [joins, removals]
+    crash = Cause("Crash", "", kind="crash")
+    assert what_to_mend([*checks, lost("drop.join", 1, crash)])[0].cause == crash
+
+
 def test_a_cause_is_listed_once_with_the_points_of_all_its_checks() -> None:
     rare, often = Cause("Rare", "Seen."), Cause("Often", "First.", ["a"])
     again = Cause("Often", "Second.", ["a", "b"])
     passed = Check("read.1", "", 3, 3, True, "")
-    checks = [passed, lost("read.2", 9, rare, often), lost("update.4", 6, again, again)]
+    checks = [passed, lost("update.4", 6, again, again), lost("read.2", 9, often, rare)]
     assert what_to_mend(checks) == [
         ToMend(Cause("Often", "First.", ("a", "b")), "read", ("read.2", "update.4"), 15, 9),
         ToMend(rare, "read", ("read.2",), 9, 9),

@@ -42,6 +42,7 @@ def grade(
     return grades
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("source", "kind", "scenarios"), [
     ("MP1Node.cpp", "mp1", 3),
     ("MP2Node.cpp", "mp2", 4),
@@ -57,6 +58,7 @@ def test_a_perfect_program_has_full_marks_in_all_runs(
     assert "network" in found.protections
 
 
+@pytest.mark.slow
 def test_disruptive_programs_do_not_stop_the_batch(
     submission: MakeSubmission, tmp_path: Path
 ) -> None:
@@ -71,6 +73,7 @@ def test_disruptive_programs_do_not_stop_the_batch(
     assert ended(grades["flood"]) == {"stopped: output"}
 
 
+@pytest.mark.slow
 def test_endless_programs_are_stopped(submission: MakeSubmission, tmp_path: Path) -> None:
     for name, script in ENDLESS.items():
         submission(name, script)
@@ -84,6 +87,7 @@ def ended(grade: ProgramGrade) -> set[str]:
     return {how for one in grade.scenarios for how in one.ended}
 
 
+@pytest.mark.slow
 def test_a_program_that_passes_only_some_runs_is_lucky(submission: MakeSubmission) -> None:
     folder = submission("lucky", 'test ! -s "bad-luck-${1##*/}" || exit 1\n' + PERFECT)
 
@@ -100,6 +104,7 @@ def test_a_program_that_passes_only_some_runs_is_lucky(submission: MakeSubmissio
     assert (found.total.min, found.total.max) == (0, 90)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("counted", "runs"), [("median", 3), ("best", 1), ("worst", 5)])
 def test_runs_that_cannot_change_the_points_can_be_left_out(
     submission: MakeSubmission, counted: CountedRun, runs: int
@@ -109,6 +114,7 @@ def test_runs_that_cannot_change_the_points_can_be_left_out(
     assert (found.totals, found.points) == ((90,) * runs, 90)
 
 
+@pytest.mark.slow
 def test_remembered_runs_are_kept_only_if_they_decide_the_points(
     submission: MakeSubmission, tmp_path: Path
 ) -> None:
@@ -119,6 +125,7 @@ def test_remembered_runs_are_kept_only_if_they_decide_the_points(
     assert runs == [2, 2, 3, 3]
 
 
+@pytest.mark.slow
 def test_a_scenario_is_not_run_again_after_two_stopped_runs(submission: MakeSubmission) -> None:
     options = OPTIONS._replace(runs=5, limits=LIMITS._replace(wall=0.1))
     [found] = grade(submission("ann", "sleep 60\n"), options=options, jobs=3).values()
@@ -170,6 +177,7 @@ def test_an_exception_in_the_grader_is_raised(
         grade(submission("ann"))
 
 
+@pytest.mark.slow
 def test_closing_the_grades_stops_the_remaining_programs(
     submission: MakeSubmission, tmp_path: Path
 ) -> None:

@@ -176,6 +176,12 @@ def test_a_student_with_the_wrong_file_is_told_what_was_found(tmp_path):
         files_to_build(bob.files, bob.kind, {"mp1": {}})
 
 
+@pytest.mark.parametrize(("copy", "notes"), [("mp1-regen-data/mp1", 0), ("old", 1)])
+def test_a_copy_of_the_sources_is_noted_unless_it_is_the_courses(tmp_path, copy, notes):
+    ann, _ = found_in(tmp_path, f"ann/ ann/{copy}/ bob/").submissions
+    assert len(ann.notes) == notes
+
+
 def test_the_course_decides_the_language(tmp_path, skeleton):
     def problems(**options):
         found = found_in(tmp_path, "ann/ bob/store.py", **options)
@@ -211,7 +217,8 @@ MOODLE = """Identifier,"Full name",Status,Group,Grade,"Maximum Grade","Last modi
 
 
 @pytest.mark.parametrize(("roster", "paths", "members", "missing", "unknown"), [
-    (CANVAS, "leeann_101_555_a/ dan_104_556_a/", "104 101", 2, ["dan (104)"]),
+    (CANVAS, "leeann_101_555_a/ dan_104_556_a/", "104 101", 2, []),  # he has left
+    (CANVAS, "al_105_555_a/ dan_104_556_a/", "105 104", 3, ["al (105)", "dan (104)"]),
     (CANVAS, "alee/ zm/ Bob_Baker/", "103 101 102", 0, []),
     (CANVAS.replace('",', '";').replace(",", ";"), "mp1-alee/ mullerzoe/", "101 102", 1, []),
     (MOODLE, "Otters_9_assignsubmission_file/", "7 8", 1, []),
@@ -219,7 +226,7 @@ MOODLE = """Identifier,"Full name",Status,Group,Grade,"Maximum Grade","Last modi
     (MOODLE, "BobBaker_9_assignsubmission_file/", "9", 2, []),
     ("name\tid\tgroup\nAnn\t1\tg1\nBob\t2\tg1\nCy\t3\t\n", "g1/ cy/", "3 1 2", 0, []),
     ("Ann Lee\nAnn Lee\nbob\n", "annlee/ bob/", "", 2, ["annlee"]),
-], ids=range(8))  # fmt: skip
+], ids=range(9))  # fmt: skip
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "cp1252"])
 def test_a_roster_names_the_missing_and_the_unknown(
     tmp_path, roster, paths, members, missing, unknown, encoding

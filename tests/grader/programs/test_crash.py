@@ -1,11 +1,13 @@
 """A second build, with sanitizers, names the student's line."""
 
 import shutil
+from io import BytesIO
 from pathlib import Path
 
 import pytest
 
-from ringscope.grader.programs.crash import find_crash, read_crash
+from ringscope.grader.programs.crash import CrashReport, FaultyLine, find_crash, read_crash
+from ringscope.grader.programs.program import last_tick
 from ringscope.grader.programs.sandbox import Sandboxes
 
 from .conftest import LIMITS
@@ -37,7 +39,8 @@ def test_the_students_line_is_named_and_harmless_errors_are_not(
     (sources := tmp_path / "sources").mkdir()
     for name, text in FILES.items():
         (sources / name).write_text(text)
-    confs, sandbox = ["null", "throw", "freed", "good"], tmp_path / "base" / "second"
+    sandbox = tmp_path / "base" / "second"
+    confs = {"null": [-1], "throw": [-1], "freed": [-1], "good": [-1], "null-later": [227]}
     found = find_crash(sources, sandbox, confs, sandboxes.run, LIMITS, LIMITS)
     assert {conf: report.text.split("sanitizers, ")[1] for conf, report in found.items()} == {
         "null": "crashed at MP1Node.cpp:7 in main: `if (conf == 'n') note(nullptr, 0);` uses a "
@@ -54,3 +57,20 @@ def test_a_crash_without_a_line_of_the_student_is_not_explained(frame: str) -> N
     report, code = "ERROR: AddressSanitizer: FPE\n@/a/{}@f()\n", {"MP1Node.cpp": b"1 / 0;\n"}
     assert read_crash(report.format("MP1Node.cpp@1"), code) is not None
     assert read_crash(report.format(frame), code) is None
+
+
+LINE = FaultyLine("MP2Node.cpp", 7, "clientCreate", "", "")
+
+
+@pytest.mark.parametrize(
+    ("tick", "believed"),
+    [
+        (217, CrashReport(LINE, [LINE])),
+        (237, CrashReport(LINE, [LINE])),
+        (216, None),
+        (238, CrashReport(None, [LINE])),
+    ],
+)
+def test_a_second_run_counts_only_if_it_crashes_at_the_same_time(tick, believed) -> None:
+    log = BytesIO(f"131\n\n [0] APP\n 1.0.0.0:0 [{tick}] array[3] is read".encode())
+    assert CrashReport(LINE, [LINE]).believed(last_tick(log), [227]) == believed

@@ -16,10 +16,11 @@ from tests.intake.forms import written, zipped
 from ringscope.grader import Batch, GraderError, find_submissions
 from ringscope.grader.programs import sandbox as sandbox_module
 from ringscope.grader.programs.janitor import remove
-from ringscope.grader.programs.mishaps import KILLED, NO_ROOM, symptom_of
+from ringscope.grader.programs.mishaps import symptom_of
 from ringscope.grader.programs.sandbox import Sandboxes, new_sandbox
 from ringscope.grader.programs.users import Users
 from ringscope.grader.programs.visible import Visible
+from ringscope.nodes.cpp.machine import KILLED, NO_ROOM
 
 ONCE = OPTIONS._replace(runs=1)
 as_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root has users for programs")
@@ -65,6 +66,7 @@ def disturb(monkeypatch):
     return disturb
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("script", "word"), [
     ("kill -9 $$", "./Application"),
     ("echo 'g++: fatal error: Killed signal terminated program cc1plus'; exit 2", "make"),
@@ -76,6 +78,7 @@ def test_a_disturbed_submission_is_graded_again(submission, disturb, script, wor
     assert (ann.points, ann.doubt) == (90, "")
 
 
+@pytest.mark.slow
 def test_what_is_disturbed_twice_is_in_doubt_and_not_remembered(submission, tmp_path):
     (results := tmp_path / "results").mkdir()
     submission("ann", "kill -9 $$")
@@ -143,6 +146,7 @@ def test_only_the_words_of_the_machine_are_symptoms(monkeypatch):
         symptom_of(2, "make: g++: No such file or directory")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bubblewrap", [None, False])
 def test_a_killed_grader_leaves_no_process_and_no_file(needs_make, bubblewrap):
     grader = f"""
@@ -170,6 +174,7 @@ sandboxes.run(command, base / "box", {LIMITS!r}, base / "printed")
     assert not work.parents[1].exists()
 
 
+@pytest.mark.slow
 def test_a_command_does_not_begin_before_the_janitor_knows_of_it(needs_make):
     grader = f"""
 import os, tempfile

@@ -60,11 +60,13 @@ def test_the_first_error_is_found_among_warnings(
     assert result.error == result.last_lines[0] == error
 
 
+@pytest.mark.slow
 def test_a_build_that_never_ends_is_stopped(sandboxes: Sandboxes, folder: Path) -> None:
     result = built(sandboxes, folder, "all:\n\tsleep 60\nclean:\n", wall=0.3)
     assert (result.built, result.reason) == (False, "make was stopped: too much time")
 
 
+@pytest.mark.slow
 def test_a_make_clean_that_never_ends_is_stopped(sandboxes: Sandboxes, folder: Path) -> None:
     result = built(sandboxes, folder, "all:\n\ttrue\nclean:\n\tsleep 60\n", wall=0.3)
     assert result.reason == "make was stopped: too much time"

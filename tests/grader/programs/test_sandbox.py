@@ -121,6 +121,7 @@ def test_a_busy_machine_gives_more_time(shell: Shell, monkeypatch: pytest.Monkey
     assert (outcome.stopped, outcome.seconds >= 0.49) == ("time", True)
 
 
+@pytest.mark.slow
 def test_processor_time_is_limited(shell: Shell) -> None:
     outcome = shell("while :; do :; done", cpu=0.1)
     assert (outcome.code, outcome.stopped) == (-24, "")  # SIGXCPU

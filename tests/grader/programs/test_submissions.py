@@ -8,7 +8,7 @@ import pytest
 
 from ringscope.grader.programs import workspace
 from ringscope.grader.programs.submissions import Submission, find_submissions, read_skeleton
-from ringscope.grader.programs.workspace import files_to_build, write_files
+from ringscope.grader.programs.workspace import files_to_build, skeleton_notes, write_files
 from ringscope.intake import IntakeError
 
 
@@ -228,3 +228,27 @@ def test_a_zip_that_cannot_be_opened_is_the_problem_of_its_student(
     ):
         ann, bob = found
         assert (ann.name, "leads out of it" in ann.problem, bob.problem) == ("ann", True, "")
+
+
+def test_what_the_students_files_include_comes_along_under_a_skeleton(tmp_path: Path) -> None:
+    given = {"Makefile": "all:", "Log.h": "the course's", "MP1Node.cpp": ""}
+    own = {
+        "MP1Node.cpp": '#include "Pending.h"\n#include "Log.h"\n#include "GNUmakefile"',
+        "Pending.h": '#include "util/More.hpp"',
+        "util/More.hpp": "",
+        "Pending.cpp": "",
+        "Log.h": "forged",
+        "GNUmakefile": "forged",
+    }
+    for folder, texts in ("skeleton", given), ("ann", own):
+        for name, text in texts.items():
+            (path := tmp_path / folder / name).parent.mkdir(exist_ok=True)
+            path.write_text(text)
+    handed_in = only(tmp_path / "ann", tmp_path / "skeleton").files
+    files = files_to_build(handed_in, "mp1", read_skeleton(tmp_path / "skeleton"))
+    assert {*files} == {*given, "Pending.h", "util/More.hpp"}
+    assert files["Log.h"] != handed_in["Log.h"]
+    left_out, replaced = skeleton_notes(handed_in, files, is_built=False)
+    assert left_out.endswith(": Pending.cpp.")
+    assert replaced.endswith(": Log.h.")
+    assert skeleton_notes(handed_in, files, is_built=True) == []

@@ -1,16 +1,18 @@
 """Explains lost points: finds the causes in the log, and adds the lines that show them."""
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import islice
 
-import msgspec
+from msgspec.structs import replace
 
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.official_mp2 import INVALID_KEY, RESULT_LINES
-from ringscope.course.report import MAX_EVIDENCE, Check, LogEvidence, Section
+from ringscope.course.report import MAX_EVIDENCE, Cause, Check, LogEvidence, Section
 from ringscope.exports.debug_log import TIME_LINE_INTERVAL
 from ringscope.grader.causes import (
+    live_members,
+    live_store,
     member_defects,
     members,
     requests,
@@ -18,6 +20,7 @@ from ringscope.grader.causes import (
     store_log,
     wording,
 )
+from ringscope.grader.causes.live_run import LiveRun, Task
 from ringscope.grader.causes.lost_check import (
     Detector,
     DetectorRegistry,
@@ -40,30 +43,44 @@ from ringscope.phrasing import pluralize, verb
 MAX_CAUSES, MAX_NAMED = 6, 20
 #: The number of lines of each cause that come before all others as evidence.
 LINES_PER_CAUSE = 6
+#: A live run would have seen these.
+_NEVER_LIVE = wording.MAY_HAVE_STOPPED, wording.CHANGED_DRIVER
+#: By the title of a cause, the function whose work is missing, for when no logged line shows it.
+_TASKS: Mapping[str, Task] = {
+    wording.JOINS_MISSING: "receive",
+    wording.NOT_REMOVED: "tick",
+    wording.STALE_RING: "ring",
+    wording.DIFFERENT_RINGS: "ring",
+    wording.TOO_FEW_ANSWER: "serve",
+    wording.QUORUM_IGNORED: "serve",
+    wording.NO_FAIL: "serve",
+}
 
 
-def explain_section(section: Section, log: CourseLog) -> Section:
+def explain_section(section: Section, log: CourseLog, live: LiveRun | None = None) -> Section:
     """Return the section with causes in the explanation of each check that lost points.
 
     The evidence of these checks becomes the lines that show the causes, then the previous ones.
     Checks without an explanation stay as they are.
+    live: the run that wrote the log; it settles what the log leaves open, and knows the code.
     """
     if any(check.explanation and LostCheck.of(log, check).is_official for check in section.checks):
         log = store_defects.with_right_roles(log)
-    return Section.of([_explain(LostCheck.of(log, check)) for check in section.checks])
+    return Section.of([_explain(LostCheck.of(log, check), live) for check in section.checks])
 
 
-def _explain(lost: LostCheck) -> Check:
+def _explain(lost: LostCheck, live: LiveRun | None) -> Check:
     check, known = lost.check, lost.check.explanation
     if known is None:
         return check
-    causes = list({cause.finding: cause for cause in _find_causes(lost)}.values())[:MAX_CAUSES]
-    said = [one.cause for one in causes]
+    found = (live and _settled(lost, live)) or _find_causes(lost)
+    causes = list({cause.finding: cause for cause in found}.values())[:MAX_CAUSES]
+    said = [_in_code(one.cause, live) if live else one.cause for one in causes]
     shown, more = _evidence(causes, check.evidence)
     first = next((line for cause in causes for line in cause.lines), None)
     peers = dict.fromkeys([*known.peers, *(peer for cause in causes for peer in cause.peers)])
     keys = dict.fromkeys([*known.keys, *(key for cause in causes for key in cause.keys)])
-    explanation = msgspec.structs.replace(
+    explanation = replace(
         known,
         peers=tuple(peers)[:MAX_NAMED],
         keys=tuple(keys)[:MAX_NAMED],
@@ -72,12 +89,33 @@ def _explain(lost: LostCheck) -> Check:
         specific=bool(causes),
         more=known.more + more,
     )
-    return msgspec.structs.replace(
+    return replace(
         check,
         evidence=shown,
         tick=check.tick if first is None else first.tick,
         explanation=explanation,
     )
+
+
+def _settled(lost: LostCheck, live: LiveRun) -> list[LossCause]:
+    """Return the first defect that the live run shows, if any."""
+    detectors = (live_members if lost.log.test in MEMBERSHIP_TESTS else live_store).DETECTORS
+    return list(islice((cause for one in detectors for cause in one(lost, live)), 1))
+
+
+def _in_code(cause: Cause, live: LiveRun) -> Cause:
+    """Return a cause in the words of the student's code, with its place in that code."""
+    place, origin = cause.place, ""
+    if cause.line and not place:
+        place, origin = live.origin(cause.line)
+    if not place and cause.title in _TASKS:
+        place = live.function(_TASKS[cause.title]).place
+    possible = [one for one in cause.reasons if live.can_have(one) and one not in _NEVER_LIVE]
+    reasons = [*map(live.in_own_words, possible)]
+    if len(reasons) == 1 and len(cause.reasons) > 1:  # the others were only the usual ones
+        origin, reasons = f"{origin} Perhaps {reasons[0]}.".strip(), []
+    finding = f"{live.in_own_words(cause.finding)} {origin}".strip()
+    return replace(cause, finding=finding, reasons=reasons, place=place)
 
 
 def _evidence(
@@ -135,6 +173,7 @@ def nothing_logged(lost: LostCheck) -> Iterator[LossCause]:
                 "it stopped before it logged anything",
                 "it wrote its log elsewhere",
             ],
+            kind="unseen-stop",
         )
     elif next(iter(records), None) is None:
         yield LossCause(
@@ -189,6 +228,7 @@ def stopped(lost: LostCheck) -> Iterator[LossCause]:
             f"{quote_line(last)} (line {last.number}){before}.",
             ["it crashed or called exit", "it hung, as in an endless loop"],
             [last],
+            kind="stop",
         )
 
 

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence, Sized
 from typing import Generic, NamedTuple, TypeVar
 
 from ringscope.course.official_mp2 import INVALID_KEY, RESULT_LINES
-from ringscope.course.report import Cause, Check, LogEvidence
+from ringscope.course.report import Cause, CauseKind, Check, LogEvidence
 from ringscope.course.shell import containing
 from ringscope.exports.debug_log import LogLine
 from ringscope.grader.logs.course_log import CourseLog, LoggedRequest
@@ -52,6 +52,7 @@ class LossCause:
     reasons: a text is the only one.
     peers, keys: those involved; None: those of the evidence.
     telling: the lines that show it best; by default the evidence.
+    tick: where it shows, if no line does.
     """
 
     def __init__(
@@ -63,7 +64,12 @@ class LossCause:
         peers: Iterable[int] | None = None,
         keys: Iterable[str] | None = None,
         telling: Evidence = (),
+        *,
+        kind: CauseKind = "",
+        place: str = "",
+        tick: int | None = None,
     ) -> None:
+        self.kind, self.place, self.tick = kind, place, tick
         self.title, self.finding = title, finding
         self.reasons = (reasons,) if isinstance(reasons, str) else tuple(reasons)
         self.lines = [one.line if isinstance(one, Record) else one for one in evidence]
@@ -83,7 +89,11 @@ class LossCause:
         """It as a part of a grade, with texts that can be encoded."""
         lines = [one.line if isinstance(one, Record) else one for one in self.telling]
         shown = (LogEvidence(number, tick, escape_undecoded(text)) for number, tick, text in lines)
-        return Cause(self.title, escape_undecoded(self.finding), self.reasons, next(shown, None))
+        line, finding = next(shown, None), escape_undecoded(self.finding)
+        peers = [one.peer for one in self.telling if isinstance(one, Record)] or self.peers
+        peer = peers[0] if peers and peers[0] != UNNAMED else None
+        tick = line.tick if line else self.tick
+        return Cause(self.title, finding, self.reasons, line, self.kind, self.place, tick, peer)
 
 
 class LostCheck(NamedTuple):
@@ -254,6 +264,7 @@ def _merge(causes: Sequence[LossCause]) -> LossCause:
         sorted({peer for cause in causes for peer in cause.peers}),
         dict.fromkeys(key for cause in causes for key in cause.keys),
         first.telling,
+        kind=first.kind,
     )
 
 

@@ -5,6 +5,7 @@ from collections.abc import Iterator, Sequence
 from itertools import islice
 
 from ringscope.course.official_mp1 import COURSE_PEERS
+from ringscope.course.report import CauseKind
 from ringscope.course.rubric import ticks_of
 from ringscope.exports.debug_log import TIME_LINE_INTERVAL, LogLine
 from ringscope.grader.causes import wording
@@ -250,6 +251,7 @@ def no_removals(lost: LostCheck) -> Iterator[LossCause]:
             f"No peer logged a removal in the {lasted} ticks after the failure.",
             _why_not_removed(lost, "nodeLoopOps does not find the entries that have timed out"),
             log.group.failures,
+            kind=_kind_of_silence(lost),
         )
 
 
@@ -259,9 +261,16 @@ def _why_not_removed(lost: LostCheck, *likely: str) -> list[str]:
     reasons = [*likely, wording.STAYS_FRESH, wording.UNLOGGED_REMOVAL]
     if not any(len(added) > 1 for peer, added in log.group.joins.items() if peer != INTRODUCER):
         reasons.insert(0, _NEVER_LISTED)
-    if not log.records.of(TimeRecord) and log.records.last_tick < TIME_LINE_INTERVAL:
+    if _kind_of_silence(lost):
         reasons.append(wording.MAY_HAVE_STOPPED)
     return reasons
+
+
+def _kind_of_silence(lost: LostCheck) -> CauseKind:
+    """A log without the driver's time line does not show that the program went on."""
+    records = lost.log.records
+    may_have_stopped = not records.of(TimeRecord) and records.last_tick < TIME_LINE_INTERVAL
+    return "unseen-stop" if may_have_stopped else ""
 
 
 @explains("latency")
@@ -323,6 +332,7 @@ def added_again(lost: LostCheck) -> Iterator[LossCause]:
         _COMES_BACK,
         [r for j in back for r in (removals[j.peer][j.member], j)],
         sorted({joined.peer for joined in back} | {joined.member for joined in back}),
+        telling=[first],
     )
 
 
@@ -378,8 +388,18 @@ def false_removals(lost: LostCheck) -> Iterator[LossCause]:
     if len(pairs) == 1 and logged:
         text += f" and still logged a line at tick {max(logged)}"
     pattern, reasons = _pattern(lost, pairs)
+    if _is_listed_twice(lost, first):
+        pattern += " It had logged twice that this member joined."
+        reasons = ["the member is in the list twice, and the spare entry times out", *reasons]
     victims = sorted({r.member for r in false})
     yield LossCause(wording.LIVE_REMOVED, f"{text}.{pattern}", reasons, false, victims)
+
+
+def _is_listed_twice(lost: LostCheck, removed: RemovedRecord) -> bool:
+    """Return whether its join was logged twice before, unlike those of most other members."""
+    joins = (one for one in lost.log.records.of(JoinedRecord) if one.line < removed.line)
+    times = Counter((one.peer, one.member) for one in joins)
+    return times[removed.peer, removed.member] > 1 and 2 * times.total() < 3 * len(times)
 
 
 def _pattern(lost: LostCheck, pairs: set[tuple[int, int]]) -> tuple[str, Sequence[str]]:
@@ -397,7 +417,8 @@ def _pattern(lost: LostCheck, pairs: set[tuple[int, int]]) -> tuple[str, Sequenc
         return f" All are removals of peer {min(victims)}, as if no peer heard it.", _WHY_REMOVED
     if not any(one.member in group.failed for one in lost.log.records.of(RemovedRecord)):
         return " No failed peer is ever removed.", (wording.OTHER_ADDRESS, *_WHY_REMOVED)
-    return " Most peers remove each other." * (len(pairs) > 2 * (group.peers - 1)), _WHY_REMOVED
+    is_general = len(pairs) > 2 * (group.peers - 1)
+    return " Most peers remove each other." if is_general else "", _WHY_REMOVED
 
 
 @explains("accuracy")
@@ -543,4 +564,5 @@ def _unnoticed(lost: LostCheck, failure: FailedRecord, missing: list[int]) -> Lo
         likely.append("only the peers that watch a member remove it, and the news is not passed on")
     reasons = list(dict.fromkeys(_why_not_removed(lost, *likely)))
     involved = [failure.peer, *missing]
-    return LossCause(wording.NOT_REMOVED, f"{text}.", reasons, [failure, *done], involved)
+    lines, kind = [failure, *done], _kind_of_silence(lost)
+    return LossCause(wording.NOT_REMOVED, f"{text}.", reasons, lines, involved, kind=kind)

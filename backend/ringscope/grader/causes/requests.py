@@ -264,8 +264,9 @@ def no_timeout(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
         "replicas had just failed, so their replies never come."
     )
     reasons = [
-        "no timeout ends the transaction; it needs a timeout, checked in every tick, that logs a "
-        "fail within the grader's 50 ticks"
+        "no timeout ends the transaction; it needs a timeout that logs a fail within the "
+        "grader's 50 ticks",
+        "the timeout is checked only when a message arrives, and not in every tick",
     ]
     title = wording.NO_FAIL
     others = [
@@ -360,7 +361,7 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
     if any(log.group.is_alive(peer, request.tick + 1) for peer in holders):
         reasons.append(wording.NETWORK_FULL)
     yield LossCause(
-        "Failed peers stay in the ring",
+        wording.STALE_RING,
         f"Too few replicas answered {name}. Its coordinator, peer {coordinator}, {finding}.",
         reasons,
         [*request.lines(), *failures],
@@ -390,7 +391,11 @@ def unanswered(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
             wording.TOO_FEW_ANSWER,
             f"Neither a replica nor the coordinator, peer {request.coordinator}, logged an answer "
             f"to {name}.",
-            ["neither logs a fail for an unknown key, as both must"] * (request.key == INVALID_KEY)
+            (
+                ["neither logs a fail for an unknown key, as both must"]
+                if request.key == INVALID_KEY
+                else []
+            )
             + ["the coordinator's ring is empty or has only failed peers", *_WHY_SILENT],
         )
 

@@ -50,7 +50,7 @@ _WRONG_KEY = "Results are logged with the wrong key"
 _RING_EMPTY = "updateRing does not fill the ring, as in the template"
 _NO_MEMBERSHIP = (
     "MP1Node.cpp is not a working membership protocol, so there are no members",
-    "Application.cpp was changed, and does not run it",
+    wording.CHANGED_DRIVER,
 )
 
 

@@ -14,6 +14,13 @@ from ringscope.phrasing import join_words, pluralize
 #: By the first word of a check's id: its scenario.
 _SCENARIOS: dict[str, str] = {test: test for test in STORE_TESTS}
 _SCENARIOS |= {short: test for test, short in MEMBERSHIP_TESTS.items()}
+#: Each check builds on those before it; checks that are not here keep their order, after these.
+_ORDER = (
+    "single.join", "multi.join", "single.completeness", "single.accuracy", "multi.completeness",
+    "multi.accuracy", "drop.join", "drop.completeness", "create.1", "delete.1", "read.1",
+    "update.1", "delete.2", "read.2", "update.2", "read.3.1", "update.3.1", "read.3.2",
+    "update.3.2", "read.4", "update.4", "read.5", "update.5",
+)  # fmt: skip
 _OTHER_RUN = "With its own seed and memory, the graded run may have crashed at another line."
 
 
@@ -54,14 +61,14 @@ class ToMend(msgspec.Struct, frozen=True):
 
 
 def what_to_mend(checks: Iterable[Check]) -> list[ToMend]:
-    """Return the distinct causes in the checks of one rubric, the most costly first."""
+    """Return the distinct causes in the checks of one rubric, in the order of mending."""
     found: dict[str, ToMend] = {}
-    for check in checks:
+    for check in in_mending_order(checks):
         if (lost := check.max - check.points) <= 0:
             continue
         causes = _causes(check)
         shared = lost if len({cause.title for cause in causes}) > 1 else 0
-        scenario = _SCENARIOS.get(check.id.removeprefix("strict.").split(".")[0], "")
+        scenario = scenario_of_check(check)
         for cause in causes:
             one = found.get(cause.title) or ToMend(cause, scenario, (), 0, 0)
             reasons = tuple(dict.fromkeys([*one.cause.reasons, *cause.reasons]))
@@ -70,7 +77,18 @@ def what_to_mend(checks: Iterable[Check]) -> list[ToMend]:
                 ids = (*one.checks, check.id)
                 one = replace(one, checks=ids, points=one.points + lost, shared=one.shared + shared)
             found[cause.title] = one
-    return sorted(found.values(), key=lambda one: -one.points)
+    return sorted(found.values(), key=lambda one: one.cause.kind not in ("crash", "stop"))
+
+
+def in_mending_order(checks: Iterable[Check]) -> list[Check]:
+    """Return checks so that none depends on a later one, as removals depend on joins."""
+    places = {name: place for place, name in enumerate(_ORDER)}
+    return sorted(checks, key=lambda check: places.get(check.id, len(places)))
+
+
+def scenario_of_check(check: Check) -> str:
+    """Return the course's scenario that a check is about; "" for any other."""
+    return _SCENARIOS.get(check.id.removeprefix("strict.").split(".")[0], "")
 
 
 def _causes(check: Check) -> Sequence[Cause]:
@@ -87,17 +105,16 @@ def with_crash(check: Check, ended: str, site: str) -> Check:
     """
     why = check.explanation
     known = next(filter(_may_be_crash, why.defects), None) if why else None
-    if why is None or known is None or (known.title == wording.CRASHES and not site):
+    if why is None or known is None or (known.kind == "crash" and not site):
         return check
     text = f"The program crashed ({ended}); no line of yours was found at which it does."
     if site:
         text = f"{site} {_OTHER_RUN}"
-    crash = Cause(wording.CRASHES, text, (), known.line if known.title == wording.STOPS else None)
+    crash = Cause(wording.CRASHES, text, (), known.line if known.kind == "stop" else None, "crash")
     defects = [crash, *(one for one in why.defects if not _may_be_crash(one))]
     why = replace(why, causes=(text, *why.causes), specific=True, defects=defects)
     return replace(check, explanation=why)
 
 
 def _may_be_crash(cause: Cause) -> bool:
-    ends = wording.CRASHES, wording.STOPS, wording.NO_LOG
-    return cause.title in ends or wording.MAY_HAVE_STOPPED in cause.reasons
+    return cause.kind in ("crash", "stop", "unseen-stop")

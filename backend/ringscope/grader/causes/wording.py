@@ -10,10 +10,12 @@ UNLUCKY = "The grader misreads a correct log"
 JOINS_MISSING = "Joins are missing"
 LIVE_REMOVED = "Live peers are removed"
 NOT_REMOVED = "Failed peers are not removed"
+LISTED_TWICE = "A member is listed twice"
 REMOVED_AGAIN = "Failed peers are removed more than once"
 WRONG_REMOVED = "Removals are logged with the wrong address"
 NO_ANSWERS = "No replica answers"
 DIFFERENT_RINGS = "Peers disagree on the replicas of a key"
+STALE_RING = "Failed peers stay in the ring"
 KEY_MISSING = "Replicas lack the key"
 COPIES_LOGGED = "Stabilisation is logged like a client's operation"
 TOO_FEW_ANSWER = "Too few replicas answer"
@@ -23,9 +25,14 @@ NO_FAIL = "Coordinators log no fail when replies are missing"
 WRONG_VALUE = "The wrong value is logged"
 WRONG_ADDRESS = "Results are logged with the wrong address"
 
+# --- what points need, if a run lacks it ----------------------------------------------------------
+
+A_LOG, NO_CRASH, WITHIN_LIMITS = "a log", "a run without a crash", "a run within the limits"
+
 # --- reasons --------------------------------------------------------------------------------------
 
 MAY_HAVE_STOPPED = "the program crashed or hung, which this log cannot show"
+CHANGED_DRIVER = "Application.cpp was changed, and does not run it"
 OTHER_ADDRESS = "logNodeRemove gets another entry's address, or the wrong entry is erased"
 SLOW_GOSSIP = (
     "new heartbeats arrive too rarely for the timeout (gossip more often, to more peers that are "

@@ -15,7 +15,7 @@ import msgspec
 from ringscope.course.editions import EDITION_OF_LOGS, EDITIONS, EditionName
 from ringscope.course.official import Assignment, evaluate_rules
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
-from ringscope.course.report import Cause, Check, LogEvidence, LostPoints, Section
+from ringscope.course.report import Cause, CauseKind, Check, LogEvidence, LostPoints, Section
 from ringscope.grader.causes import wording
 from ringscope.grader.causes.explain import explain_section
 from ringscope.grader.causes.summary import ToMend, what_to_mend
@@ -35,11 +35,11 @@ KIND_TITLES: dict[Assignment, str] = {"mp1": "MP1 membership", "mp2": "MP2 key-v
 TIME_LIMIT = 60
 #: A log with more lines about members and operations gets its points, but no explanation.
 MAX_EXPLAINED = 250_000
-#: By what points need: the title of the cause if a run lacks it.
-_TITLES = {
-    "a log": wording.NO_LOG,
-    "a run without a crash": wording.CRASHES,
-    "a run within the limits": "The program exceeds a limit",
+#: By what points need: the title and the kind of the cause if a run lacks it.
+_CAUSES: dict[str, tuple[str, CauseKind]] = {
+    wording.A_LOG: (wording.NO_LOG, "unseen-stop"),
+    wording.NO_CRASH: (wording.CRASHES, "crash"),
+    wording.WITHIN_LIMITS: ("The program exceeds a limit", ""),
 }
 
 
@@ -156,8 +156,8 @@ def without_points(
 ) -> Section:
     """Return the checks for a run whose log does not count."""
     rule = f"Points need {expected}."
-    title = _TITLES.get(expected, capitalize(seen))
-    defect = Cause(title, " ".join([f"{capitalize(seen)}.", *causes]))
+    title, kind = _CAUSES.get(expected, (capitalize(seen), ""))
+    defect = Cause(title, " ".join([f"{capitalize(seen)}.", *causes]), kind=kind)
     why = LostPoints(rule, expected, seen, causes=causes, specific=bool(causes), defects=[defect])
     reason = capitalize(f"{seen}, so there are no points.")
     return Section.of(
@@ -191,7 +191,7 @@ def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSe
             sections["strict"] = grade_strict(log)
         for name, section in sections.items():
             if test in missing and needs_log:
-                section = without_points(section.checks, "a log", "there is no log")
+                section = without_points(section.checks, wording.A_LOG, "there is no log")
             checks[name] += with_causes(section, log).checks
     notes += (f"{test}: no log, which counts as an empty one" for test in missing if not needs_log)
     return GradedLogSet(

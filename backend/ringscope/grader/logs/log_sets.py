@@ -5,6 +5,7 @@ read.log and update.log.  A folder or archive may contain those of a whole class
 """
 
 from collections.abc import Iterator, Mapping, Sequence
+from functools import reduce
 from pathlib import Path
 from typing import NamedTuple
 
@@ -39,6 +40,7 @@ from ringscope.intake import (
     FileTree,
     IntakeError,
     RestoredLog,
+    Roster,
     Student,
     UserFile,
     ZipLimits,
@@ -72,6 +74,7 @@ class LogSet(msgspec.Struct, frozen=True):
     problem: sentence that says why the set cannot be graded; then it has no logs, and `kind` may be
     None.
     student: who handed it in, if it is a part of a folder or archive.
+    needs_scenario: the problem is that the log does not tell its scenario.
     """
 
     path: str
@@ -82,6 +85,7 @@ class LogSet(msgspec.Struct, frozen=True):
     scenario: Scenario | None = None
     problem: str | None = None
     student: Student | None = None
+    needs_scenario: bool = False
 
     @property
     def size(self) -> int:
@@ -95,22 +99,39 @@ class LogClass(NamedTuple):
     sets: list[LogSet]
     inventory: Inventory | None = None
 
+    @classmethod
+    def of(cls, parts: Sequence["LogClass"]) -> "LogClass":
+        """Return several as one."""
+        accounts = (part.inventory for part in parts if part.inventory)
+        sets = [one for part in parts for one in part.sets]
+        return cls(sets, reduce(Inventory.plus, accounts, Inventory()))
+
+    def call_roll(self, roster: Roster | None) -> tuple[Inventory, list[Student]]:
+        """Return the account with the missing and the unknown, and the student of each set."""
+        students = [one.student or Student(Path(one.path).stem, "", "") for one in self.sets]
+        inventory, known = (self.inventory or Inventory()).with_roster(roster, students)
+        return inventory, [known[one] for one in students]
+
 
 def find_log_class(
-    path: Path, scenario: Scenario | None = None, roster: Path | None = None
+    path: Path,
+    scenario: Scenario | None = None,
+    roster: Path | None = None,
+    corrections: Path | None = None,
 ) -> LogClass:
     """Return the log sets at `path`, in the order of their names.
 
     scenario: of a single log, and of logs whose names and content allow it.
-    roster: a file that is no submission.
+    roster, corrections: files that are no submissions.
     What cannot be graded is a `LogSet` with a problem, so that each submission has a result.
     """
     try:
         tree = open_tree(path)
         if path.is_file() and (file := _only_file(tree, path.name)):
             return LogClass(_sets_of_file(str(path), file, scenario))
-        if roster and roster.resolve().is_relative_to(path.resolve()):
-            tree.discard(roster.resolve().relative_to(path.resolve()).as_posix())
+        for table in filter(None, (roster, corrections)):
+            if table.resolve().is_relative_to(path.resolve()):
+                tree.discard(table.resolve().relative_to(path.resolve()).as_posix())
         sets, inventory = _class_of_tree(by_student(tree), scenario)
         named = [replace(one, path=f"{path}/{one.path}" if one.path else str(path)) for one in sets]
         return LogClass(named, inventory)
@@ -148,6 +169,14 @@ def uploaded_log_sets(
 ) -> list[LogSet]:
     """Return only the sets of `uploaded_log_class`."""
     return uploaded_log_class(files, scenario, limits).sets
+
+
+def log_sets_among(files: Mapping[str, UserFile]) -> list[LogSet]:
+    """Return the log sets in the files of one student."""
+    tree = FileTree()
+    for path, file in files.items():
+        tree.add(path, file)
+    return _class_of_tree(tree, None).sets
 
 
 def open_log(log_set: LogSet, test: str) -> tuple[CourseLog, LogExcerpt]:
@@ -256,7 +285,7 @@ def _sets_of_submission(
         return [_without_logs(path, logs[0].file.problem)]
     else:
         advice = "the log does not name its scenario; name it, as in --conf read"
-        return [_without_logs(path, f"{advice} ({logs[0].guess.why})")]
+        return [LogSet(path, None, problem=f"{advice} ({logs[0].guess.why})", needs_scenario=True)]
     graded = {log.file for log in used}
     others = (
         f"{_log_name(log)} is not graded: {log.guess.why}" for log in logs if log.file not in graded

@@ -18,12 +18,10 @@ import msgspec
 from ringscope import __version__
 from ringscope.course.editions import NEWEST_EDITION, EditionName
 from ringscope.course.official import Assignment
-from ringscope.grader.programs.crash import IF_OPTIMISED, SANITIZER_FLAGS, find_crash
+from ringscope.grader.programs.crash import find_crash
 from ringscope.grader.programs.janitor import Janitor
 from ringscope.grader.programs.mishaps import (
-    KILLED,
     MIN_ROOM,
-    NO_ROOM,
     NOT_STARTED,
     DisturbedError,
     GraderError,
@@ -61,11 +59,18 @@ from ringscope.grader.programs.sandbox import (
     new_sandbox,
     remove,
 )
-from ringscope.grader.programs.submissions import SUBMITTED_FILES, Files, Submission, read_skeleton
-from ringscope.grader.programs.workspace import files_to_build, install_scenarios, write_files
+from ringscope.grader.programs.submissions import Files, Submission, read_skeleton
+from ringscope.grader.programs.toolchain import compiler_in, has_compiled, with_compiler
+from ringscope.grader.programs.workspace import (
+    files_to_build,
+    install_scenarios,
+    skeleton_notes,
+    write_files,
+)
 from ringscope.intake import IntakeError, is_of_the_machine
+from ringscope.nodes.cpp.machine import KILLED, NO_ROOM
 from ringscope.output import replace_file, writing_log
-from ringscope.phrasing import blank_unprintable, join_words
+from ringscope.phrasing import blank_unprintable
 
 #: Factors for time limits: from processor time to wall-clock time, and from a run to a build.
 WALL_FACTOR, BUILD_FACTOR = 3, 10
@@ -186,12 +191,14 @@ class Batch:
             check_room(self.base)
             self._janitor = Janitor(self.base)
             self._sandboxes = Sandboxes(self.base, bubblewrap, secrets, jobs, self._janitor)
+            probe = self.base / "compiler"
+            self._compiler = compiler_in(probe, self._sandboxes.run, options.build_limits)
         except BaseException:
             remove(self.base)
             raise
         self.is_isolated = self._sandboxes.bubblewrap
         self._objects = ObjectCache(self.base / "objects")
-        self._sanitized = ObjectCache(self.base / "sanitized", SANITIZER_FLAGS, IF_OPTIMISED)
+        self._sanitized = ObjectCache(self.base / "sanitized")
         self._slots: queue.Queue[int] = queue.Queue()  # each running command has one
         for slot in range(jobs):
             self._slots.put(slot)
@@ -296,7 +303,10 @@ class Batch:
         """Return a hash of all that the results depend on, except for chance."""
         options = self._options
         rules = __version__, options.runs, options.limits, options.edition, options.tests
-        digest = hashlib.sha256(repr((rules, submission.student[:2], submission.kind)).encode())
+        compiler = None if submission.is_node else self._compiler
+        tools = compiler and (compiler, compiler.flags)
+        inputs = rules, tools, submission.student[:2], submission.kind
+        digest = hashlib.sha256(repr(inputs).encode())
         for path in sorted(filter(Path.is_file, work.rglob("*"))):
             digest.update(repr((path.relative_to(work), path.stat().st_size)).encode())
             digest.update(path.read_bytes())
@@ -305,22 +315,34 @@ class Batch:
     def _try_program(self, submission: Submission, files: Files, folder: Path) -> ProgramResults:
         options = self._options
         with self._runner(folder) as run:
-            built = build(folder / "build", run, options.build_limits, self._objects)
+            compiling = with_compiler(run, self._compiler)
+            built = build(folder / "build", compiling, options.build_limits, self._objects)
+        if self._compiler and has_compiled(folder / "build"):
+            built = built._replace(compiler=self._compiler.name)
+        notes = skeleton_notes(submission.files, files, built.built)
         if not built.built:
-            return self._unbuilt(submission, built)
+            return msgspec.structs.replace(self._unbuilt(submission, built), notes=notes)
         (runs, skipped), crashes = self._run_tests(submission, folder), {}
         scenarios = (test.scenario for test in self._tests(submission) if test.own is None)
         if crashed := [one for one in scenarios if any(run.crashed for run in runs[one.name])]:
             write_files(files, sources := new_sandbox(folder / "sources"))
             install_scenarios(sources, crashed)
-            names, limits = [one.name for one in crashed], (options.build_limits, options.limits)
+            limits = options.build_limits, options.limits
+            names = {
+                one.name: [run.last_tick for run in runs[one.name] if run.crashed]
+                for one in crashed
+            }
             with self._runner(None) as run:
                 sites = find_crash(
-                    sources, folder / "sanitized", names, run, *limits, self._sanitized
+                    sources,
+                    folder / "sanitized",
+                    names,
+                    run,
+                    *limits,
+                    self._sanitized,
+                    self._compiler,
                 )
             crashes = {name: site.text for name, site in sites.items()}
-        lent = [name for name in SUBMITTED_FILES if name in files and name not in submission.files]
-        notes = [f"Not handed in, and taken from the skeleton: {join_words(lent)}."] if lent else []
         return ProgramResults(submission.kind, built, runs, crashes, notes=notes, skipped=skipped)
 
     def _try_node(self, submission: Submission, folder: Path) -> list[ProgramResults]:

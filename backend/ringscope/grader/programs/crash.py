@@ -2,7 +2,8 @@
 
 The course's framework, and many solutions with full marks, have memory errors that do no harm.  So
 the program runs on after an error.  The sanitizer's padding may also absorb the error that crashed
-the first build, so errors before the crash are named too, but only as possible causes.
+the first build, so errors before the crash are named too, but only as possible causes.  A
+second run that crashes at another time than the graded ones has another cause, and does not count.
 """
 
 import re
@@ -13,29 +14,24 @@ from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
 from ringscope.grader.programs.object_cache import ObjectCache
-from ringscope.grader.programs.program import PROGRAM, build
+from ringscope.grader.programs.program import PROGRAM, build, last_tick, log_of
 from ringscope.grader.programs.sandbox import Runner, SandboxLimits, new_sandbox
+from ringscope.grader.programs.toolchain import with_compiler
 from ringscope.grader.programs.workspace import copy_tree
 from ringscope.intake import IntakeError
+from ringscope.nodes.cpp.compiler import Compiler, find_compiler
 from ringscope.nodes.cpp.text import FRAMEWORK
 from ringscope.phrasing import blank_unprintable
+from ringscope.scenario import ScenarioError
 
 #: The most characters that are quoted of a line, and that are read of what the program prints.
 _QUOTED, _LAST_WORDS = 160, 2000
 #: The most memory errors that are named.
 MAX_ERRORS = 3
+#: Ticks by which a crash may move with the seed; the steps of the course's tests are 25 apart.
+_SAME_TIME = 10
 
-SANITIZER_FLAGS = "-w -g1 -O0 -fsanitize-recover=address -fsanitize=address"
-#: The template itself lacks `return` statements, which is fatal only in optimised code.
-IF_OPTIMISED = "-fsanitize=return"
-#: Stands in for a compiler, since Makefiles name theirs and its flags in many ways.
-_COMPILER = f"""#!/bin/sh
-case " $*" in *" -O"[123sf\\ ]*) more={IF_OPTIMISED} ;; esac
-PATH=${{PATH#*:}}
-exec "${{0##*/}}" "$@" {SANITIZER_FLAGS} $more
-"""
-_COMPILERS = ("g++", "c++", "clang++", "gcc", "cc", "clang")
-_WITH_COMPILERS = ("/bin/sh", "-c", 'PATH="$PWD/../bin:$PATH"; exec "$@"', "sh")
+_SANITIZERS = "-w -g1 -O0 -fsanitize-recover=address -fsanitize=address"
 _OPTIONS = (
     "log_path=../tmp/report:halt_on_error=0:handle_abort=1:handle_sigill=1:print_stacktrace=1"
     ":detect_leaks=0:alloc_dealloc_mismatch=0:new_delete_type_mismatch=0:quarantine_size_mb=64"
@@ -46,7 +42,7 @@ _OPTIONS = (
 #: if freed memory is overwritten, but so do harmless errors, so the first run is without that.
 _ATTEMPTS = ("", *[":max_free_fill_size=256"] * 2)
 #: Prints the program's last words, and then the reports.
-_RUN = f"""rm -f ../tmp/report.*
+_RUN = f"""rm -f ../tmp/report.* dbg.log
 ASAN_OPTIONS=$2 UBSAN_OPTIONS=$2 ./{PROGRAM} "$1" 2>&1 >/dev/null | tail -c {_LAST_WORDS}
 echo; cat ../tmp/report.* | grep -v '^@/usr/' | cut -c -300
 """
@@ -93,6 +89,13 @@ class CrashReport(NamedTuple):
     fatal: FaultyLine | None
     damaging: Sequence[FaultyLine]
 
+    def believed(self, tick: int, crashes: Sequence[int]) -> "CrashReport | None":
+        """Return what it tells of runs whose logs end at `crashes`, if its own ends at `tick`."""
+        if self.fatal is None or any(abs(tick - one) <= _SAME_TIME for one in crashes):
+            return self
+        has_passed = tick > min(crashes)  # so it has seen what damaged the graded runs
+        return CrashReport(None, self.damaging) if has_passed and self.damaging else None
+
     @property
     def text(self) -> str:
         """The sentences for the student."""
@@ -106,24 +109,27 @@ class CrashReport(NamedTuple):
 def find_crash(
     sources: Path,
     sandbox: Path,
-    confs: Sequence[str],
+    confs: Mapping[str, Sequence[int]],
     run: Runner,
     build_limits: SandboxLimits,
     limits: SandboxLimits,
     objects: ObjectCache | None = None,
+    compiler: Compiler | None = None,
 ) -> dict[str, CrashReport]:
     """Build `sources` again in the new folder `sandbox`; return where each scenario crashes.
 
-    confs: names of files in `testcases`, without `.conf`.  One is left out if no line of the
-    student is found: the build may fail, and a crash may depend on the seed.
-    objects: a cache with `SANITIZER_FLAGS` and `IF_OPTIMISED`.
+    confs: names of files in `testcases`, without `.conf`, each with the last ticks of its runs
+    that crashed.  One is left out if no line of the student is found: the build may fail, and a
+    crash may depend on the seed.
+    objects: a cache for such builds only.  compiler: None for that of the live peers.
     """
     found: dict[str, CrashReport] = {}
-    with suppress(OSError, IntakeError):
+    with suppress(OSError, IntakeError, ScenarioError):
         work, printed = new_sandbox(sandbox), sandbox.with_suffix(".txt")
         copy_tree(sources, work, (".o",))
         code = _own_code(work)  # before a Makefile can replace files with links
-        if not _build_with_sanitizers(sandbox, run, build_limits, objects):
+        sanitizing = with_compiler(run, compiler or find_compiler(), _SANITIZERS)
+        if not build(sandbox, sanitizing, build_limits, objects).built:
             return {}
         # The sanitizer reserves terabytes of address space, so it has to limit memory itself.
         options = f"{_OPTIONS}:hard_rss_limit_mb={2 * limits.memory >> 20}"
@@ -132,7 +138,10 @@ def find_crash(
                 continue
             command = ["/bin/sh", "-c", _RUN, "sh", f"testcases/{conf}.conf", options + more]
             stopped = run(command, sandbox, limits._replace(memory=0), printed).stopped
-            if report := read_crash(printed.read_text("utf-8", "replace"), code):
+            with log_of(sandbox) as log:
+                tick = last_tick(log)
+            report = read_crash(printed.read_text("utf-8", "replace"), code)
+            if report := report and report.believed(tick, confs[conf]):
                 found[conf] = report
             if stopped:
                 break
@@ -148,18 +157,6 @@ def _own_code(work: Path) -> dict[str, bytes]:
         and not FRAMEWORK.fullmatch(path.stem)
         and (path.parent == work or not (work / path.name).exists())
     }
-
-
-def _build_with_sanitizers(
-    sandbox: Path, run: Runner, limits: SandboxLimits, objects: ObjectCache | None
-) -> bool:
-    (sandbox / "bin").mkdir()
-    for name in _COMPILERS:
-        (sandbox / "bin" / name).write_text(_COMPILER)
-        (sandbox / "bin" / name).chmod(0o755)
-    return build(
-        sandbox, lambda make, *rest: run([*_WITH_COMPILERS, *make], *rest), limits, objects
-    ).built
 
 
 def read_crash(output: str, code: Mapping[str, bytes]) -> CrashReport | None:

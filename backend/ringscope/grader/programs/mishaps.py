@@ -3,25 +3,15 @@
 import os
 import re
 import shutil
-import signal
 import tempfile
 from pathlib import Path
+
+from ringscope.nodes.cpp.machine import KILLED, fault_of_machine
 
 #: With less room than this, in bytes, a program's log may be cut off without a word.
 MIN_ROOM = 4 << 20
 _MIN_FILES = 100
-#: No program dies of these by a mistake of its own.
-_FROM_OUTSIDE = ("SIGKILL", "SIGTERM", "SIGHUP", "SIGINT")
-NO_ROOM = "it found no room on the disk"
-KILLED = "it was killed from outside, as when memory is short"
 NOT_STARTED = "its sandbox did not start"
-#: By what compilers, make and shells print.
-_SYMPTOMS = {
-    NO_ROOM: "No space left on device|Disk quota exceeded",
-    KILLED: r"(Killed|Terminated) signal terminated|(\]|command:|error:) (Killed|Terminated)\b",
-    "it could not start a process": "Cannot fork|Resource temporarily unavailable",
-    "the machine had no file to spare": "Too many open files in system|Input/output error",
-}
 _NO_COMPILER = re.compile(
     r"(?m)(?:^|: )((?:g\+\+|clang\+\+|c\+\+|gcc|clang|cc)(?:-\d+)?): "
     r"(?:No such file or directory|(?:[Cc]ommand )?not found)$"
@@ -57,10 +47,10 @@ def symptom_of(code: int, printed: str) -> str:
 
     Raises `GraderError` if it lacks the course's compiler.
     """
-    if any(-code == getattr(signal, name) for name in _FROM_OUTSIDE):
+    if fault_of_machine(code):
         return KILLED
     if (missing := _NO_COMPILER.search(printed)) and not shutil.which(missing[1]):
         if missing[1] == "g++":
             raise GraderError("there is no g++ on this machine; install it, and repeat the command")
         return f"this machine has no {missing[1]}"
-    return next((why for why, words in _SYMPTOMS.items() if re.search(words, printed)), "")
+    return fault_of_machine(code, printed)

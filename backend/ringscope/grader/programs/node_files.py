@@ -11,9 +11,9 @@ from ringscope.intake import FileTree, UserFile
 from ringscope.intake.decoding import decode_leniently
 from ringscope.intake.files import head_of
 from ringscope.intake.trees import parent_of, upwards
-from ringscope.nodes.files import MAX_SOURCE
-from ringscope.nodes.outline import Outline
-from ringscope.nodes.sources import may_hide_files
+from ringscope.nodes.loading.files import MAX_SOURCE
+from ringscope.nodes.loading.outline import Outline
+from ringscope.nodes.loading.sources import may_hide_files
 from ringscope.phrasing import join_words
 
 _OF_C = (".c", ".cc", ".cpp")

@@ -15,7 +15,7 @@ from ringscope.exports.debug_log import DebugLog
 from ringscope.grader.programs.node_report import Demands, NodeReport
 from ringscope.history.node_errors import NodeErrors
 from ringscope.nodes.claims import Recovery
-from ringscope.nodes.files import load_node
+from ringscope.nodes.loading.files import load_node
 from ringscope.scenario import ScenarioError
 from ringscope.scenario.with_node import default_scenario, parse_with_node
 from ringscope.simulation.determinism import check_determinism, check_played

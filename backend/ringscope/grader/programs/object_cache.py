@@ -39,39 +39,43 @@ Sources = dict[str, bytes]
 class ObjectCache:
     """Compiled files in `folder`, by their command and sources.  Thread-safe.
 
-    flags: added to each command.  Debugging information changes no code, and slows the linker.
-    if_optimised: added, too, if the command optimises.
+    Files are compiled without debugging information, which changes no code and slows the linker.
     """
 
-    def __init__(self, folder: Path, flags: str = "-g0", if_optimised: str = "") -> None:
-        self._folder, self._flags, self._if_optimised = folder, flags, if_optimised
+    def __init__(self, folder: Path) -> None:
+        self._folder = folder
         self._locks: dict[str, Lock] = defaultdict(Lock)
         folder.mkdir()
         folder.chmod(0o711)
 
-    def supply(self, sandbox: Path, run: Runner, limits: SandboxLimits) -> None:
-        """Put objects into `work` of a sandbox, if its Makefile only compiles and links."""
+    def supply(self, sandbox: Path, run: Runner, limits: SandboxLimits) -> str:
+        """Put objects into `work` of a sandbox, if its Makefile only compiles and links.
+
+        Returns what the compiler has printed for them.
+        """
         work, printed = sandbox / "work", sandbox.with_suffix(".txt")
         run(["/usr/bin/env", "make", "-n"], sandbox, limits, printed)
         lines = printed.read_text("utf-8", "replace").splitlines()
         commands = [" ".join(line.split()) for line in lines]
         if not all(_COMPILE.fullmatch(one) or _LINK.fullmatch(one) for one in commands):
-            return
+            return ""
+        warnings = ""
         for command in filter(None, map(_COMPILE.fullmatch, commands)):
             stem, own = command.groups()
-            more = self._if_optimised if re.search("-O(?!0)", own) else ""
             if not (sources := _sources(work, f"{stem}.cpp")):
                 continue
-            compiled = self._object(stem, f"{own} {self._flags} {more}", sources, run, limits)
-            if not compiled:  # make will show the error
-                return
+            kept = self._object(stem, f"{own} -g0", sources, run, limits)
+            if not (compiled := kept.read_bytes()):  # make will show the error
+                break
             with suppress(FileExistsError), open(work / f"{stem}.o", "xb") as file:
                 file.write(compiled)
+            warnings += kept.with_suffix(".txt").read_text("utf-8", "replace")
+        return warnings
 
     def _object(
         self, stem: str, flags: str, sources: Sources, run: Runner, limits: SandboxLimits
-    ) -> bytes:
-        """Return the object of a source; no bytes if it cannot be compiled."""
+    ) -> Path:
+        """Return the object of a source, which is empty if it cannot be compiled."""
         command = f"g++ -c {stem}.cpp {flags}"
         kept = self._path(command, sources, ".o")
         with self._locks[kept.name]:
@@ -81,7 +85,7 @@ class ObjectCache:
                     self._lend_header(work, flags, sources[_HEADER], run, limits)
                     command += f" -include {_HEADER}"
                 _compile(command, work / f"{stem}.o", kept, run, limits)
-        return kept.read_bytes()
+        return kept
 
     def _lend_header(
         self, work: Path, flags: str, text: bytes, run: Runner, limits: SandboxLimits
@@ -113,7 +117,10 @@ def _sandbox_with(sandbox: Path, sources: Sources) -> Path:
 
 
 def _compile(command: str, made: Path, kept: Path, run: Runner, limits: SandboxLimits) -> None:
-    """Copy the file that `command` makes to `kept`, which is empty if it fails; end the sandbox."""
+    """Copy the file that `command` makes to `kept`, which is empty if it fails; end the sandbox.
+
+    What the command prints stays beside `kept`, in a `.txt`.
+    """
     sandbox = made.parents[1]
     try:
         if run(command.split(), sandbox, limits, sandbox.with_suffix(".txt")).code:

@@ -16,10 +16,12 @@ import msgspec
 
 from ringscope.course.official import TESTS, Assignment
 from ringscope.course.report import Section
+from ringscope.grader.causes import wording
 from ringscope.grader.programs.object_cache import ObjectCache
 from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.grader.programs.sandbox import CommandResult, Runner, SandboxLimits, new_sandbox
 from ringscope.grader.programs.workspace import copy_tree, install_scenarios
+from ringscope.nodes.cpp.compiler_errors import warnings_in
 from ringscope.phrasing import blank_unprintable
 
 #: The name of the program that the course's Makefile builds, and its name in the edition in C.
@@ -36,6 +38,8 @@ _ERROR = re.compile(
     r"(?! )(?!.*\bwarning: ).*(\berror(\[\w+])?: |undefined reference|multiple definition"
     r"|cannot find -l|: No such file or directory|: (command )?not found|\*\*\* (?!\[))"
 )
+#: The tick of a line of the log, and the bytes at its end in which the last one is sought.
+_TICK, _TAIL = re.compile(rb"(?m)^ (?:\S+ )?\[(\d{1,9})\]"), 1 << 16
 #: The course's scripts throw standard output away, so it costs no time either.
 _QUIET = ("/bin/sh", "-c", 'exec "$@" >/dev/null', "sh")
 
@@ -47,6 +51,7 @@ class Build(NamedTuple):
     """The result of a build.  Without a program: the reason, and lines of the output.
 
     last_lines: from the first `error` on; the last ones if no error is recognised.
+    compiler: the name of the compiler of C++, if one was used.  warnings: those that matter.
     """
 
     built: bool
@@ -54,6 +59,8 @@ class Build(NamedTuple):
     last_lines: tuple[str, ...]
     seconds: float
     error: str = ""
+    compiler: str = ""
+    warnings: tuple[str, ...] = ()
 
 
 def build(
@@ -68,17 +75,20 @@ def build(
         for stale in work.glob(pattern):
             with suppress(OSError):
                 stale.unlink()
-    began = time.monotonic()
+    began, said = time.monotonic(), ""
+    names = [one.name for one in work.iterdir()]
     for target in ["clean"], []:
         if objects and not target:
-            objects.supply(sandbox, run, limits)
+            said = objects.supply(sandbox, run, limits)
         outcome = run(["/usr/bin/env", "make", *target], sandbox, limits, printed)
         if outcome.stopped:
             break
     with suppress(OSError):
         if not (work / PROGRAM).exists():
             (work / _PROGRAM_IN_C).rename(work / PROGRAM)
-    return _build_result(_failure(outcome, work / PROGRAM), printed, time.monotonic() - began)
+    result = _build_result(_failure(outcome, work / PROGRAM), printed, time.monotonic() - began)
+    warnings = warnings_in(said + "\n".join(_lines(printed)), names)[:_LINES]
+    return result._replace(warnings=tuple(blank_unprintable(str(one)) for one in warnings))
 
 
 def build_node(
@@ -130,6 +140,7 @@ class ProgramRun(NamedTuple):
     digest: hash of the log, "" if there is none.
     last_lines: of its standard error.
     crashed: as the course's tester sees it: by a signal, or with an exit code above 128.
+    last_tick: of its log, -1 if that has none.
     """
 
     ended: str
@@ -139,6 +150,7 @@ class ProgramRun(NamedTuple):
     digest: str
     last_lines: tuple[str, ...]
     crashed: bool = False
+    last_tick: int = -1
 
 
 def run_scenario(
@@ -165,24 +177,25 @@ def run_scenario(
     printed.unlink(missing_ok=True)
     with log_of(sandbox) as log:
         digest = hashlib.file_digest(log, "sha256").hexdigest()
-        size = log.tell()
+        size, tick = log.tell(), last_tick(log)
         log.seek(0)
         stopped = _stopped(outcome, limits, size)
         ended = f"stopped: {stopped}" if stopped else describe_exit(outcome.code, output)
         crashed = not stopped and not 0 <= outcome.code <= 128
         if stopped:
-            section = test.without_points("a run within the limits", _excess(stopped, limits))
+            section = test.without_points(wording.WITHIN_LIMITS, _excess(stopped, limits))
         elif crashed and test.punishes_crash:
             words = [f"Its last words were: {' '.join(output[-2:])}"] if output else []
             seen = f"the program crashed ({ended})"
-            section = test.without_points("a run without a crash", seen, words)
+            section = test.without_points(wording.NO_CRASH, seen, words)
         elif isinstance(log, BytesIO) and test.punishes_crash:
-            section = test.without_points("a log", f"the program left no dbg.log ({ended})")
+            section = test.without_points(wording.A_LOG, f"the program left no dbg.log ({ended})")
         else:
             section = test.grade(log)
     return ProgramRun(
-        ended, bool(stopped), outcome.seconds, section, digest if size else "", output, crashed
-    )
+        ended, bool(stopped), outcome.seconds, section, digest if size else "", output, crashed,
+        tick,
+    )  # fmt: skip
 
 
 def _excess(limit: str, limits: SandboxLimits) -> str:
@@ -204,6 +217,13 @@ def log_of(sandbox: Path) -> BufferedReader | BytesIO:
             return opened
         os.close(file)
     return BytesIO()
+
+
+def last_tick(log: BufferedReader | BytesIO) -> int:
+    """Return the tick of the last line of a log, -1 if there is none."""
+    log.seek(max(0, log.seek(0, os.SEEK_END) - _TAIL))
+    ticks = _TICK.findall(log.read())
+    return int(ticks[-1]) if ticks else -1
 
 
 def describe_exit(code: int, output: tuple[str, ...] = ()) -> str:

@@ -120,6 +120,7 @@ class ProgramGrade(msgspec.Struct, frozen=True):
     platform: whose id `student_id` is.  members: who gets the grade, if a group or roster says so.
     doubt: why the grader's machine may have cost points, although it tried twice; else "".
     live: if C++ has lost points, the command that shows such a scenario, in its folder.
+    built_with: the compiler of C++, as in `g++ 12.2.0`; "" if none was used.
     """
 
     path: str
@@ -149,6 +150,7 @@ class ProgramGrade(msgspec.Struct, frozen=True):
     members: tuple[GradedPerson, ...] = ()
     doubt: str = ""
     live: str = ""
+    built_with: str = ""
 
 
 def summarize_submission(
@@ -180,6 +182,9 @@ def summarize_submission(
         points = most
     if doubt := doubt * (points < most):
         notes.append(f"This grade is in doubt: {doubt}.")
+    notes += built.warnings
+    if built.compiler:
+        notes.append(f"The compiler was {built.compiler}.")
     return ProgramGrade(
         path=blank_unprintable(str(submission.folder)),
         name=submission.name,
@@ -209,6 +214,7 @@ def summarize_submission(
             GradedPerson(*map(blank_unprintable, one)) for one in submission.student.members
         ),
         doubt=doubt,
+        built_with=built.compiler,
         live=_live_command(submission, scenarios),
     )
 

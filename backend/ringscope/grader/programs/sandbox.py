@@ -6,6 +6,7 @@ always apply.  This does not stop a determined attacker; see docs/reference/subm
 
 import os
 import select
+import shlex
 import shutil
 import signal
 import subprocess
@@ -22,6 +23,7 @@ from ringscope.grader.programs.janitor import remove as remove
 from ringscope.grader.programs.users import Users, users_with_processes
 from ringscope.grader.programs.visible import Visible
 from ringscope.intake import IntakeError
+from ringscope.nodes.cpp.compiler import compiler_commands
 from ringscope.parallel.start import usable_cores
 
 MEGABYTE = 1 << 20
@@ -237,7 +239,8 @@ class Sandboxes:
         """
         limits = SandboxLimits(10, 30, 0, MEGABYTE, 10 * MEGABYTE, 16)
         # A compiler outside the visible folders works only without bubblewrap.
-        compiler = "g++ --version" if shutil.which("g++") else "true"
+        usual = compiler_commands()[0]
+        compiler = shlex.join([*usual, "--version"]) if shutil.which(usual[0]) else "true"
         command = ["/bin/sh", "-c", f"make --version && {compiler} && touch made"]
         sandbox, printed = self._base / "probe", self._base / "probed"
         for self.bubblewrap in (True, False) if shutil.which("bwrap") else (False,):

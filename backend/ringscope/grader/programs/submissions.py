@@ -23,6 +23,7 @@ from ringscope.intake import (
 )
 from ringscope.intake.archives import ARCHIVE_ENDING
 from ringscope.intake.trees import parent_of, upwards
+from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES as SUBMITTED_FILES
 from ringscope.phrasing import blank_unprintable, join_words
 
 #: By their paths in a folder.
@@ -34,8 +35,6 @@ Language = Literal["auto", "cpp", "python", "any"]
 
 #: The file that solves each assignment.
 SOLUTION: Mapping[Assignment, str] = {"mp1": "MP1Node.cpp", "mp2": "MP2Node.cpp"}
-#: The files that the course's script submits.
-SUBMITTED_FILES = ("MP1Node.cpp", "MP1Node.h", "MP2Node.cpp", "MP2Node.h")
 MAKEFILES = ("GNUmakefile", "makefile", "Makefile")
 #: A folder that has this one is a grade book.
 BOOK_STATE = ".ringscope-book"
@@ -43,6 +42,8 @@ BOOK_STATE = ".ringscope-book"
 _IGNORED = {"testcases", "__pycache__", "site-packages", "node_modules"}
 #: Names of folders for one assignment of a student.
 _ASSIGNMENT = re.compile(r"mp[12]\b|mp[12]_", re.IGNORECASE)
+#: The folder into which the course's script unpacks its own copy of the template.
+_OF_COURSE = re.compile(r"mp[12]-regen-data\b")
 _LIKE_A_SOLUTION = re.compile(r"mp[12]node", re.IGNORECASE)
 #: The most files that a message names.
 _NAMED = 8
@@ -386,7 +387,8 @@ class _Layout:
         if is_node := path in self.tree.files:
             files, notes = self._nodes.files(path, home), notes + self._nodes.notes(path)
         inner = [parent_of(one) for one in files if basename(one) in SOLUTION.values()]
-        if "" in inner and (copies := [*dict.fromkeys(filter(None, inner))]):
+        copies = [one for one in dict.fromkeys(inner) if one and not _OF_COURSE.match(one)]
+        if "" in inner and copies:
             notes.append(f"Not graded: the sources in {join_words(copies, _NAMED)}.")
         broken = [
             f"{basename(archive)} cannot be unpacked: {why}"

@@ -4,6 +4,7 @@ import os
 import stat
 from collections.abc import Iterable, Sequence
 from pathlib import Path
+from posixpath import basename
 
 from ringscope.course.official import Assignment
 from ringscope.grader.programs.submissions import (
@@ -15,17 +16,23 @@ from ringscope.grader.programs.submissions import (
     files_found,
 )
 from ringscope.intake import DiskFile, FileTree, IntakeError, UserFile
+from ringscope.nodes.cpp.folder import included
+from ringscope.phrasing import blank_unprintable, join_words
 from ringscope.scenario import Scenario
 
 #: Larger files are not copied.  Submissions beyond the other limits cannot be graded.
 MAX_FILE = 50 << 20
 MAX_BYTES = 200 << 20
 MAX_FILES = 10_000
+_SOURCES = (".h", ".hh", ".hpp", ".hxx", ".inc", ".inl", ".ipp", ".tpp", ".cpp", ".cc", ".cxx")
+#: The most files that a note names.
+_NAMED = 8
 
 
 def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> Files:
     """Return a submission's files; with a skeleton, its `SUBMITTED_FILES` among those of that.
 
+    What these files include comes along, unless the skeleton has a file of that name.
     Raises `IntakeError` if something is missing: the skeleton may hold a solution, which must
     not be graded instead of the student's.
     """
@@ -44,7 +51,40 @@ def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> F
     if SOLUTION[kind] not in own:
         raise IntakeError(f"{SOLUTION[kind]} was not handed in; {files_found(own)}")
     given = skeleton.get(kind) or next(iter(skeleton.values()))
-    return _plain(given) | {name: own[name] for name in SUBMITTED_FILES if name in own}
+    files = _plain(given) | {name: own[name] for name in SUBMITTED_FILES if name in own}
+    # A Makefile of the student's must never come along, nor anything else but sources.
+    extra = {name: one for name, one in own.items() if name.endswith(_SOURCES)}
+    extra = {name: one for name, one in extra.items() if basename(name) not in map(basename, given)}
+    extra |= {name: own[name] for name in SUBMITTED_FILES if name in own}
+    roots = extra.keys() & SUBMITTED_FILES
+    needed = {one for root in roots for one in included(root, extra, lambda it: _text(extra[it]))}
+    return files | {name: own[name] for name in sorted(needed)}
+
+
+def skeleton_notes(own: Files, files: Files, is_built: bool) -> list[str]:
+    """Return how the `files` of a build differ from the student's `own`.
+
+    What was left out is only told if the build has failed.
+    """
+    lent = [name for name in SUBMITTED_FILES if name in files and name not in own]
+    notes = [f"Not handed in, and taken from the skeleton: {join_words(lent)}."] if lent else []
+    if is_built:
+        return notes
+    sources = {name: one for name, one in _plain(own).items() if name.endswith(_SOURCES)}
+    if left_out := [name for name in sources if name not in files]:
+        notes.append(
+            "Left out, since only the MP1Node and MP2Node files and what they include are taken: "
+            f"{join_words(left_out, _NAMED)}."
+        )
+    others = (name for name in sources if files.get(name, own[name]) is not own[name])
+    if changed := [one for one in others if _text(own[one]).split() != _text(files[one]).split()]:
+        notes.append(f"Replaced by the skeleton's, which differ: {join_words(changed, _NAMED)}.")
+    return [*map(blank_unprintable, notes)]
+
+
+def _text(file: UserFile) -> str:
+    with file.open() as opened:
+        return opened.read().decode("utf-8-sig", "replace")
 
 
 def write_files(files: Files, target: Path) -> None:

@@ -9,9 +9,10 @@ from io import StringIO
 from pathlib import Path
 
 from ringscope.grader.programs.submissions import BOOK_STATE, unique_name
+from ringscope.grader.reports.corrections import CORRECTIONS_FILE, NO_CORRECTIONS
 from ringscope.grader.reports.formats import write_html
 from ringscope.grader.reports.grade_book import BOOK_FORMATS, GradeBook
-from ringscope.grader.reports.mark_sheet import IMPORTERS
+from ringscope.grader.reports.platform_tables import IMPORTERS, platform_tables
 from ringscope.grader.reports.platforms import GRADESCOPE_FILE, folder_name
 from ringscope.intake import IntakeError
 from ringscope.output import replace_file
@@ -29,12 +30,15 @@ _FOR_STAFF = {
 class BookFolder:
     """The grade book in `folder`.  `results`: for `BatchOptions`.
 
+    `corrections` is the staff's own file, and is only written if it is missing.
+
     Staff add to a spreadsheet of grades, so a file is replaced only if it is exactly as it was
     written; else `IntakeError` is raised.  So it is if another grader has the book open.
     """
 
     def __init__(self, folder: Path) -> None:
         self.folder, self.results = folder, folder / BOOK_STATE
+        self.corrections = folder / CORRECTIONS_FILE
         self._journal = self.results / "written"
         self._written: set[str] = set()
         with suppress(FileNotFoundError):
@@ -63,6 +67,8 @@ class BookFolder:
         for name, content in files.items():
             (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
             replace_file(self.folder / name, content)
+        if not self.corrections.exists():
+            replace_file(self.corrections, NO_CORRECTIONS.encode())
         for name in {entry.partition(" ")[2] for entry in self._written} - files.keys():
             with suppress(OSError):
                 if self._is_ours(name):
@@ -94,7 +100,8 @@ def _try_lock(file: int) -> bool:
 def _files(book: GradeBook) -> Iterator[tuple[str, GradeBook, str]]:
     """Yield the path of each file, what it shows, and its format."""
     yield from ((name, book, form) for name, form in _FOR_STAFF.items())
-    yield from ((f"{form}.csv", book, form) for form in book.sheet.formats)
+    tables = (table.form for table in platform_tables(book.sheet) if not table.problem)
+    yield from ((f"{form}.csv", book, form) for form in tables)
     for row, name in zip(book.rows, _names(book), strict=True):
         own = book.of_student(row)
         yield _PAGE.format(name), own.without_secrets(), "html"

@@ -31,9 +31,10 @@ from ringscope.grader.reports.formats import (
     write_junit,
     write_markdown,
 )
-from ringscope.grader.reports.mark_sheet import Mark, MarkSheet
+from ringscope.grader.reports.mark_sheet import MarkSheet, PersonMark, StaffChoices
+from ringscope.grader.reports.platform_tables import platform_tables, write_platform_table
 from ringscope.grader.reports.platforms import write_github, write_gradescope, write_prairielearn
-from ringscope.intake import Member, Roster
+from ringscope.intake import Roster
 from ringscope.intake.files import head_of
 from ringscope.phrasing import pluralize
 
@@ -81,7 +82,7 @@ class GradeBook(msgspec.Struct, frozen=True):
     """The grades of programs, by the scripts of `edition`; of `runs`, the `counted` one counts.
 
     `similar`: solutions of different students that share most of their code.
-    `inventory`, `roster`: of a class, for its staff.
+    `inventory`, `roster`, `choices`: of a class, for its staff.
     """
 
     edition: EditionName
@@ -91,6 +92,7 @@ class GradeBook(msgspec.Struct, frozen=True):
     similar: Sequence[SimilarPair] = ()
     inventory: Inventory | None = None
     roster: Roster | None = None
+    choices: StaffChoices = StaffChoices()
 
     @classmethod
     def of(
@@ -103,10 +105,12 @@ class GradeBook(msgspec.Struct, frozen=True):
         similar = [*_similar(submissions, options)] if len(submissions) > 1 else []
         return cls(options.edition, options.runs, options.counted, grades, similar)
 
-    def of_class(self, found: FoundClass) -> "GradeBook":
+    def of_class(self, found: FoundClass, choices: StaffChoices | None = None) -> "GradeBook":
         """Return the book with the account of its class; a lone submission needs none."""
-        is_class = found.students > 1 or found.roster or found.inventory.is_notable
-        return replace(self, inventory=found.inventory, roster=found.roster) if is_class else self
+        choices = choices or self.choices
+        if found.students > 1 or found.roster or found.inventory.is_notable or choices.corrections:
+            return replace(self, inventory=found.inventory, roster=found.roster, choices=choices)
+        return self
 
     @property
     def remarks(self) -> list[str]:
@@ -118,36 +122,55 @@ class GradeBook(msgspec.Struct, frozen=True):
             remarks.append(
                 f"Both assignments count, so full marks are {sum(sheet.maxima.values())}."
             )
-        return remarks + [remark for form in sheet.formats for remark in sheet.remarks(form)]
+        return remarks + sheet.remarks
+
+    @property
+    def account(self) -> list[str]:
+        """The remarks, and what the platforms' tables would do there."""
+        tables = platform_tables(self.sheet) if self.inventory else ()
+        return self.remarks + [line for table in tables for line in table.account]
 
     @property
     def problems(self) -> list[str]:
         """What staff have to settle before the grades are complete, in sentences."""
-        doubts = [
-            f"The grade of {one.name} is in doubt: {one.doubt}. Grade it again."
-            for one in self.grades
-            if one.doubt
+        sheet = self.sheet
+        doubts = {one.name: one.doubt for row in self.rows for one in row.grades.values()}
+        return [
+            *sheet.problems,
+            *(
+                f"The grade of {name} is in doubt: {doubt}. Grade it again."
+                for name, doubt in doubts.items()
+                if doubt
+            ),
+            *(table.problem for table in platform_tables(sheet) if table.problem),
         ]
-        return [*(self.inventory.problems if self.inventory else ()), *doubts]
 
     @property
     def sheet(self) -> MarkSheet:
         """The points for a learning platform."""
         marks = [
-            Mark(
-                Member(row.first.student, row.first.student_id, row.first.platform),
-                {kind: grade.points for kind, grade in row.grades.items()},
-                not any(grade.doubt for grade in row.grades.values()),
+            PersonMark(
+                row.first.student,
+                row.first.student_id,
+                row.first.platform,
+                {kind: grade.points for kind, grade in row.grades.items() if kind},
+                is_certain=not any(grade.doubt for grade in row.grades.values()),
+                has_other=None in row.grades,
+                paths=[row.label],
             )
-            for row in self.rows
+            for row in self.graded_rows
         ]
-        return MarkSheet(marks, self.maxima, self.roster)
+        return MarkSheet(
+            marks, self.maxima, self.roster, self.choices, self.inventory or Inventory()
+        )
 
     @property
     def rules(self) -> str:
         """How the points came about, in a sentence."""
         runs = pluralize(self.runs, "run")
-        return f"The {self.counted} of {runs} counts, by the scripts of edition {self.edition}."
+        rule = f"The {self.counted} of {runs} counts, by the scripts of edition {self.edition}"
+        compiler = next((one.built_with for one in self.grades if one.built_with), "")
+        return f"{rule}; C++ was built with {compiler}." if compiler else f"{rule}."
 
     @property
     def maxima(self) -> dict[Assignment, int]:
@@ -157,7 +180,15 @@ class GradeBook(msgspec.Struct, frozen=True):
 
     @property
     def rows(self) -> list[StudentRow]:
-        """A row for each student, and for each member of a group."""
+        """A row for each student, and for each member of a group, with the corrections of staff."""
+        if not self.choices.corrections:
+            return self.graded_rows
+        sheet = self.sheet
+        return [_corrected(row, sheet) for row in self.graded_rows]
+
+    @property
+    def graded_rows(self) -> list[StudentRow]:
+        """The rows without the corrections."""
         students: dict[tuple[str, str], dict[Assignment | None, list[ProgramGrade]]] = {}
         for grade in (own for one in self.grades for own in _of_each_member(one)):
             own = students.setdefault((grade.student, grade.student_id), {})
@@ -178,7 +209,7 @@ class GradeBook(msgspec.Struct, frozen=True):
 
     def of_student(self, row: StudentRow) -> "GradeBook":
         """Return the book with nothing about the other students."""
-        return replace(self, grades=[*row.grades.values()], similar=(), inventory=None, roster=None)
+        return GradeBook(self.edition, self.runs, self.counted, [*row.grades.values()])
 
     def of_one(self, has_both: bool) -> "GradeBook":
         """Return the book of one submission.  Of two assignments one counts, unless `has_both`."""
@@ -214,6 +245,20 @@ def _of_each_member(grade: ProgramGrade) -> list[ProgramGrade]:
         )
         for who in grade.members
     ] or [grade]
+
+
+def _corrected(row: StudentRow, sheet: MarkSheet) -> StudentRow:
+    grades: dict[Assignment | None, ProgramGrade] = {}
+    for kind, grade in row.grades.items():
+        correction = sheet.correction_of(row.label, kind)
+        if correction is None or (kind is None and len(row.grades) > 1):
+            grades[kind] = grade
+            continue
+        points = correction.points if isinstance(correction.points, int) else grade.points
+        own = kind or correction.assignment or sheet.assignments[0]
+        notes = correction.note(grade.points), *grade.notes
+        grades[own] = replace(grade, kind=own, points=points, notes=notes, doubt="")
+    return StudentRow(row.label, grades)
 
 
 def _conceal(check: Check) -> Check:
@@ -267,7 +312,10 @@ def _write_csv(book: GradeBook, out: TextIO) -> None:
 
 
 def _write_json(book: GradeBook, out: TextIO) -> None:
-    out.writelines(msgspec.json.encode(grade).decode() + "\n" for grade in book.grades)
+    grades = book.grades
+    if book.choices.corrections:  # they are about people, so a group has a line for each member
+        grades = [grade for row in book.rows for grade in row.grades.values()]
+    out.writelines(msgspec.json.encode(grade).decode() + "\n" for grade in grades)
 
 
 #: Every format of a grade book by name.
@@ -275,8 +323,8 @@ BOOK_FORMATS: dict[str, Callable[[GradeBook, TextIO], None]] = {
     "json": _write_json,
     "csv": _write_csv,
     "excel": for_excel(_write_csv),
-    "canvas": lambda book, out: book.sheet.write("canvas", out),
-    "moodle": lambda book, out: book.sheet.write("moodle", out),
+    "canvas": lambda book, out: write_platform_table(book.sheet, "canvas", out),
+    "moodle": lambda book, out: write_platform_table(book.sheet, "moodle", out),
     "html": lambda book, out: write_html(book.sets, out, "grade_book.html", book=book),
     "junit": lambda book, out: write_junit(book.sets, out, "grade-program"),
     "markdown": lambda book, out: write_markdown(book.sets, out),

@@ -1,137 +1,206 @@
-"""The points of a class as the tables that Canvas and Moodle import."""
+"""The points of each person in a class, with what staff have decided about them."""
 
-import csv
-import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import NamedTuple, TextIO
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from functools import cached_property
+from typing import NamedTuple
 
-from ringscope.course.official import Assignment
+import msgspec
+from msgspec.structs import replace
+
+from ringscope.course.official import TESTS, Assignment
+from ringscope.course.report import Section
+from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.grade import GradedLogSet
-from ringscope.grader.reports.formats import capped, csv_cell
-from ringscope.intake import IntakeError, Member, Roster, Student
-from ringscope.intake.roster import Enrolled
-from ringscope.intake.values import UnreadableError, read_number
-
-#: The platforms that import a table, by its format.
-IMPORTERS = {"canvas": "Canvas", "moodle": "Moodle"}
-#: How courses call an assignment in Canvas, before its number.
-_TITLE = r"(?i)(?<![a-z])(mp|machine (problem|programming)|programming assignment)[-_ #]*0?{}(?!\d)"
-_GROUPS = (
-    "Moodle numbers groups like participants, so if groups handed in, grade again with the grading "
-    "worksheet as the roster."
-)
+from ringscope.grader.programs.program_grade import FULL_MARKS
+from ringscope.grader.reports.corrections import Correction
+from ringscope.grader.reports.formats import capped
+from ringscope.intake import Enrolled, Member, Roster, RosterIndex, Student, label_of
 
 
-class Mark(NamedTuple):
-    """The points of one person, by assignment.  `is_certain`: they may be handed out."""
+class StaffChoices(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """What staff decide about the grades of a class.
 
-    who: Member
-    points: Mapping[Assignment | None, int]
+    assignments: those that go to the platform; none: those that most students have handed in.
+    columns: Canvas's column of each assignment, as `TITLE` or `mp2=TITLE`; its id serves, too.
+    """
+
+    assignments: Sequence[Assignment] = ()
+    columns: Sequence[str] = ()
+    corrections: Sequence[Correction] = ()
+
+    @property
+    def titles(self) -> dict[Assignment | None, str]:
+        """The `columns` by their assignments; None: the only one."""
+        titles: dict[Assignment | None, str] = {}
+        for column in self.columns:
+            before, _, title = column.partition("=")
+            kind = next((kind for kind in TESTS if title and kind == before.strip().lower()), None)
+            titles[kind] = (title if kind else column).strip()
+        return titles
+
+
+class PersonMark(msgspec.Struct, frozen=True):
+    """The points of one person before any correction, by assignment.
+
+    is_certain: they may be handed out.
+    has_other: the person handed in something that is of no assignment, and earns nothing.
+    paths: those of the graded sets that are this person's alone.
+    """
+
+    name: str
+    id: str
+    platform: str
+    points: Mapping[Assignment, int] = {}
     is_certain: bool = True
+    has_other: bool = False
+    paths: Sequence[str] = ()
+
+    @property
+    def who(self) -> Member:
+        """The person."""
+        return Member(self.name, self.id, self.platform)
 
 
-class MarkSheet(NamedTuple):
+class Decisions(NamedTuple):
+    """The corrections of each person by assignment, and why others could not be applied."""
+
+    of: Mapping[Member, Mapping[Assignment, Correction]]
+    problems: Sequence[str]
+
+
+class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     """The marks of a class, with the full marks of each assignment."""
 
-    marks: Sequence[Mark]
+    marks: Sequence[PersonMark]
     maxima: Mapping[Assignment, int]
     roster: Roster | None = None
+    choices: StaffChoices = StaffChoices()
+    inventory: Inventory = Inventory()
 
     @classmethod
     def of_logs(
-        cls, graded: Iterable[tuple[Student, GradedLogSet]], roster: Roster | None
+        cls,
+        graded: Iterable[tuple[Student, GradedLogSet]],
+        roster: Roster | None,
+        choices: StaffChoices | None = None,
+        inventory: Inventory | None = None,
     ) -> "MarkSheet":
         """Return the sheet of graded logs; of two sets for one assignment the better counts."""
-        points: dict[Member, dict[Assignment | None, int]] = {}
+        points: dict[Member, dict[Assignment, int]] = {}
+        paths: dict[Member, list[str]] = {}
         maxima: dict[Assignment, int] = {}
         for student, grade in graded:
             for who in student.people:
                 own = points.setdefault(who, {})
+                paths.setdefault(who, []).extend([grade.path] if len(student.people) == 1 else [])
                 if grade.kind and not grade.problem:
                     own[grade.kind] = max(own.get(grade.kind, 0), capped(grade))
                     maxima[grade.kind] = max(maxima.get(grade.kind, 0), grade.section.max)
-        marks = [Mark(who, own, bool(own)) for who, own in points.items()]
-        return cls(marks, dict(sorted(maxima.items())), roster)
+        marks = [PersonMark(*who, own, paths=paths[who]) for who, own in points.items()]
+        maxima = dict(sorted(maxima.items()))
+        return cls(marks, maxima, roster, choices or StaffChoices(), inventory or Inventory())
 
-    @property
-    def formats(self) -> list[str]:
-        """Those of `IMPORTERS` whose ids somebody has."""
-        people = [one.who for one in self.marks if self.maxima]
-        return [form for form in IMPORTERS if any(can_import(who, form) for who in people)]
+    @cached_property
+    def assignments(self) -> list[Assignment]:
+        """Those that go to the platform.  Old work beside the new must not replace its grade."""
+        if self.choices.assignments:
+            return sorted({*self.choices.assignments})
+        counts = Counter(kind for one in self.marks for kind in one.points)
+        students = sum(bool(one.points) for one in self.marks)
+        usual = [kind for kind, count in counts.items() if 2 * count > students] or [*counts]
+        return sorted({*usual, *(kind for kind in self.choices.titles if kind)})
 
-    def remarks(self, form: str) -> Iterator[str]:
-        """Yield what staff have to know before they import a table."""
-        platform, rows = IMPORTERS[form], self._rows(form)
-        if left_out := [one.who.name for one in self.marks if rows.get(one.who.id) is not one]:
-            yield (
-                f"Not in the table for {platform}, for want of its id or of a certain grade: "
-                f"{'; '.join(left_out)}."
-            )
-        if form == "moodle" and not (self.roster and self.roster.platform == platform):
-            yield _GROUPS
-        ours = {self._title(kind): most for kind, most in self.maxima.items()}
-        ours = {"Grade": sum(ours.values())} if form == "moodle" else ours
-        theirs = self.roster.maxima if self.roster else {}
-        for title, most in ours.items():
-            if theirs.get(title) and not _is_number(theirs[title], most):
-                yield f"Full marks are {most} here, but {theirs[title]} in {platform}'s {title}."
+    @cached_property
+    def everybody(self) -> list[PersonMark]:
+        """The marks, and an empty one for each student of the roster who handed in nothing."""
+        if self.roster is None:
+            return [*self.marks]
+        ids = {one.id for one in self.marks if one.platform == self.roster.platform} - {""}
+        names = {one.name for one in self.marks}
+        absent = (
+            PersonMark(one.name, one.id, self.roster.platform)
+            for one in self.roster.students
+            if (one.id not in ids if self.roster.platform else one.name not in names)
+        )
+        return [*self.marks, *absent]
 
-    def write(self, form: str, out: TextIO) -> None:
-        """Write the table of one of `IMPORTERS`; raises `IntakeError` if nobody has an id there."""
-        check_importable((one.who for one in self.marks), form)
-        enrolled = {one.id: one for one in self.roster.students} if self.roster else {}
-        rows = [(one, enrolled.get(key, Enrolled(""))) for key, one in self._rows(form).items()]
-        lines = self._for_canvas(rows) if form == "canvas" else self._for_moodle(rows)
-        csv.writer(out, lineterminator="\n").writerows(lines)
+    @cached_property
+    def decisions(self) -> Decisions:
+        """Whom each correction means.  Of two for one grade, the later counts."""
+        decided: dict[Member, dict[Assignment, Correction]] = {}
+        problems = []
+        for one in self.choices.corrections:
+            people = {self.everybody[place].who for place in self._index.called(one.student)}
+            kinds = [one.assignment] if one.assignment else [*TESTS]
+            if not one.assignment and isinstance(one.points, int):
+                kinds = self.assignments
+            about = f"The correction for {one.student} is not applied"
+            if len(people) != 1:
+                fits = "; ".join(sorted(map(label_of, people))) or "no student"
+                problems.append(f"{about}, since it fits {fits}. Name the student by the id.")
+            elif len(kinds) != 1 and isinstance(one.points, int):
+                problems.append(f"{about}. Name its assignment, mp1 or mp2.")
+            elif one.assignment and one.assignment not in (*self.maxima, *self.assignments):
+                problems.append(f"{about}, since nobody has handed in {one.assignment.upper()}.")
+            else:
+                decided.setdefault(people.pop(), {}).update(dict.fromkeys(kinds, one))
+        return Decisions(decided, problems)
 
-    def _rows(self, form: str) -> dict[str, Mark]:
-        """Return the marks that can be imported, by id; of two for one id, the better."""
-        rows: dict[str, Mark] = {}
-        for one in self.marks:
-            if one.is_certain and can_import(one.who, form):
-                rivals = rows.get(one.who.id, one), one
-                rows[one.who.id] = max(rivals, key=lambda mark: sum(mark.points.values()))
-        return rows
+    @cached_property
+    def _index(self) -> RosterIndex:
+        aliases = {one.name: one.aliases for one in self.roster.students} if self.roster else {}
+        namesakes = Counter(one.name for one in self.everybody)
+        people = []
+        for one in self.everybody:
+            own = aliases.get(one.name, ()) if namesakes[one.name] == 1 else ()
+            folders = (path.rpartition("/")[2] for path in one.paths)
+            people.append(Enrolled(one.name, one.id, [one.id, label_of(one.who), *own, *folders]))
+        return RosterIndex(Roster(people))
 
-    def _for_canvas(self, rows: Iterable[tuple[Mark, Enrolled]]) -> Iterator[Sequence[object]]:
-        """Without a row `Points Possible`, which would change the assignment itself."""
-        yield "Student", "ID", "Section", *map(self._title, self.maxima)
-        for mark, enrolled in rows:
-            absent = 0 if len(self.maxima) == 1 or None in mark.points else ""
-            points = (mark.points.get(kind, absent) for kind in self.maxima)
-            yield csv_cell(mark.who.name), mark.who.id, csv_cell(enrolled.section), *points
+    @cached_property
+    def _by_path(self) -> dict[str, Mapping[Assignment, Correction]]:
+        return {
+            path: self.decisions.of.get(one.who, {}) for one in self.marks for path in one.paths
+        }
 
-    def _for_moodle(self, rows: Iterable[tuple[Mark, Enrolled]]) -> Iterator[Sequence[object]]:
-        """Moodle keeps a grade that has changed since the time in the last column."""
-        yield "Identifier", "Full name", "Grade", "Last modified (grade)"
-        for (who, points, _), enrolled in rows:
-            since = "-" if enrolled.modified in ("", "-") else csv_cell(enrolled.modified)
-            yield f"Participant {who.id}", csv_cell(who.name), sum(points.values()), since
-
-    def _title(self, kind: Assignment) -> str:
-        """Return the roster's heading of an assignment, which has its id; else Canvas will ask."""
-        titles = self.roster.maxima if self.roster else ()
-        fitting = [title for title in titles if re.search(_TITLE.format(kind[-1]), title)]
-        return fitting[0] if len(fitting) == 1 else kind.upper()
-
-
-def can_import(who: Member, form: str) -> bool:
-    """Return whether a platform knows somebody by this id; anonymous grading gives none."""
-    return who.platform == IMPORTERS[form] and who.id.isdecimal()
-
-
-def check_importable(people: Iterable[Member], form: str) -> None:
-    """Raise `IntakeError` if a platform knows none of `people` by their ids."""
-    if not any(can_import(who, form) for who in people):
-        platform = IMPORTERS[form]
-        raise IntakeError(
-            f"no student has an id of {platform}; grade a download from {platform} that is not "
-            "anonymous, or add its exported grades as the roster"
+    def correction_of(self, path: str, kind: Assignment | None) -> Correction | None:
+        """Return what staff have decided about a graded set."""
+        own = self._by_path.get(path, {})
+        return next(
+            (own[one] for one in ([kind] if kind else self.assignments) if one in own), None
         )
 
+    def corrected(self, grade: GradedLogSet) -> GradedLogSet:
+        """Return a set with the points that staff have given it, and their reason."""
+        correction = self.correction_of(grade.path, grade.kind)
+        if correction is None:
+            return grade
+        notes = correction.note(None if grade.problem else capped(grade)), *grade.notes
+        if not isinstance(correction.points, int):
+            return replace(grade, notes=notes)
+        section = Section(correction.points, grade.section.max or FULL_MARKS, grade.section.checks)
+        rubric = "strict" if grade.strict and not grade.official else "official"
+        kind = grade.kind or correction.assignment or self.assignments[0]
+        return replace(grade, kind=kind, notes=notes, problem=None, **{rubric: section})
 
-def _is_number(text: str, number: int) -> bool:
-    try:
-        return read_number(text) == number
-    except UnreadableError:
-        return False
+    @property
+    def problems(self) -> list[str]:
+        """What staff have to settle about files, people and corrections, in sentences."""
+        settled = {
+            label_of(who)
+            for who, own in self.decisions.of.items()
+            if not any(isinstance(one.points, int) for one in own.values())
+        }
+        return [*self.inventory.without(settled).problems, *self.decisions.problems]
+
+    @property
+    def remarks(self) -> list[str]:
+        """A sentence for each correction, with the points that the grader gave."""
+        remarks = (
+            f"{label_of(mark.who)}{f', {kind.upper()}' if one.assignment else ''}. "
+            f"{one.note(mark.points.get(kind))}"
+            for mark in self.everybody
+            for kind, one in self.decisions.of.get(mark.who, {}).items()
+        )
+        return [*dict.fromkeys(remarks)]

@@ -1,0 +1,351 @@
+"""The tables that Canvas and Moodle import, and what an import would do to the grades there."""
+
+import csv
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import TextIO
+
+import msgspec
+
+from ringscope.course.official import Assignment
+from ringscope.grader.reports.formats import csv_cell
+from ringscope.grader.reports.mark_sheet import MarkSheet, PersonMark, StaffChoices
+from ringscope.intake import Enrolled, IntakeError, Member, Roster, label_of
+from ringscope.intake.tables import plain_key
+from ringscope.intake.values import UnreadableError, read_number
+from ringscope.phrasing import join_words, pluralize
+
+#: The platforms that import a table, by its format.
+IMPORTERS = {"canvas": "Canvas", "moodle": "Moodle"}
+#: How Canvas writes that a student is excused.
+EXCUSED = "EX"
+#: The title of a column that Canvas does not have yet.
+NEW_COLUMN = "new"
+_NUMBERED = r"\b(mp|machine (problem|programming)( assignment)?|programming assignment) ?0?{}\b"
+#: How courses call an assignment, in small letters and with blanks for all signs.
+_NAMES: Mapping[Assignment, str] = {
+    "mp1": _NUMBERED.format(1) + r"|\b(group )?membership( protocol)?\b",
+    "mp2": _NUMBERED.format(2) + r"|\b(key ?value|kv) ?store\b",
+}
+#: A title with any other word, such as `MP2 Report`, may be that of other work.
+_HARMLESS = re.compile(
+    r"\b(cs ?425|(programming )?assignment|program|code|auto ?grade[dr]?|submission|implementation"
+    r"|fault tolerant|distributed|gossip|a|the|\d+ (points|pts))\b"
+)
+_ID = re.compile(r"\s*\((\d+)\)$")
+_GROUPS = (
+    "Moodle numbers groups like participants, so if groups handed in, grade again with the grading "
+    "worksheet as the roster."
+)
+
+
+class GradeChange(msgspec.Struct, frozen=True):
+    """A grade that the roster has, and that an import would replace."""
+
+    student: str
+    column: str
+    before: str
+    after: str
+
+
+class PlatformTable(msgspec.Struct, frozen=True):
+    """What the table for a platform does there.
+
+    assignments: those whose points it has.  columns: where the points of each go.
+    choices: the columns that the roster has.
+    remarks: what staff have to know before they import it, apart from the `changes`.
+    problem: why there is no table; else "".
+    """
+
+    form: str
+    platform: str
+    assignments: Sequence[Assignment]
+    columns: Mapping[str, str] = {}
+    choices: Sequence[str] = ()
+    changes: Sequence[GradeChange] = ()
+    remarks: Sequence[str] = ()
+    problem: str = ""
+
+    @property
+    def account(self) -> list[str]:
+        """The remarks and the changes, in sentences."""
+        if not self.changes:
+            return [*self.remarks]
+        has_both = len({*self.columns.values()}) > 1
+        each = (
+            f"{one.student}{f' in {one.column}' if has_both else ''} "
+            f"from {one.before} to {one.after}"
+            for one in self.changes
+        )
+        grades = pluralize(len(self.changes), "grade")
+        return [*self.remarks, f"This replaces {grades} in {self.platform}: {'; '.join(each)}."]
+
+
+def platform_tables(sheet: MarkSheet) -> list[PlatformTable]:
+    """Return the account of the table for each platform whose ids somebody has."""
+    tables = []
+    for form, platform in IMPORTERS.items():
+        if sheet.assignments and any(can_import(one.who, form) for one in sheet.marks):
+            try:
+                tables.append(_Export(sheet, form).table())
+            except IntakeError as error:
+                choices = [*_roster_of(sheet.roster, form).maxima] if form == "canvas" else []
+                problem = f"There is no table for {platform}: {error}."
+                tables.append(
+                    PlatformTable(form, platform, sheet.assignments, {}, choices, problem=problem)
+                )
+    return tables
+
+
+def write_platform_table(sheet: MarkSheet, form: str, out: TextIO) -> None:
+    """Write the table of one of `IMPORTERS`; raises `IntakeError` if it could do harm."""
+    check_importable((one.who for one in sheet.marks), form)
+    csv.writer(out, lineterminator="\n").writerows(_Export(sheet, form).lines())
+
+
+def can_import(who: Member, form: str) -> bool:
+    """Return whether a platform knows somebody by this id; anonymous grading gives none."""
+    return who.platform == IMPORTERS[form] and who.id.isdecimal()
+
+
+def check_importable(people: Iterable[Member], form: str, roster: Roster | None = None) -> None:
+    """Raise `IntakeError` if a platform knows none of `people` by their ids."""
+    if any(can_import(who, form) for who in people):
+        return
+    platform = IMPORTERS[form]
+    cure = (
+        f"grade a download from {platform} that is not anonymous, or add its exported grades as "
+        "the roster"
+    )
+    if roster and roster.platform == platform:
+        cure = "nobody who handed in is on the roster; is it that of this assignment and course?"
+    elif roster:
+        export = "the assignment's grading worksheet" if form == "moodle" else "its exported grades"
+        cure = f"the roster is not {platform}'s; take {export}, with all columns"
+    raise IntakeError(f"no student has an id of {platform}; {cure}")
+
+
+def check_columns(choices: StaffChoices, roster: Roster | None) -> None:
+    """Raise `IntakeError` for a chosen column that does not exist, before any grading."""
+    for title in choices.titles.values():
+        _chosen_column(title, _roster_of(roster, "canvas"))
+
+
+def _roster_of(roster: Roster | None, form: str) -> Roster:
+    return roster if roster and roster.platform == IMPORTERS[form] else Roster(())
+
+
+def _chosen_column(asked: str, roster: Roster) -> str | None:
+    """Return the roster's heading for a title or an id; None: a new column."""
+    if not roster.maxima:
+        raise IntakeError("--column chooses among Canvas's columns; add its grades as the roster")
+    for key_of in str, lambda title: _ID.sub("", title), lambda title: "".join(_ID.findall(title)):
+        fitting = [one for one in roster.maxima if plain_key(key_of(one)) == plain_key(asked)]
+        if len(fitting) == 1:
+            return fitting[0]
+    if asked.casefold() == NEW_COLUMN:
+        return None
+    raise IntakeError(
+        f"{asked!r} is not one column of the roster; it has {'; '.join(roster.maxima)}"
+    )
+
+
+def _is_title_of(kind: Assignment, title: str) -> bool:
+    words = re.sub(r"[\W_]+", " ", _ID.sub("", title).casefold())
+    rest, times = re.subn(_NAMES[kind], "", words)
+    return times > 0 and not _HARMLESS.sub("", rest).strip()
+
+
+class _Export:
+    """The cells of a sheet for one platform; raises `IntakeError` if their place is in doubt."""
+
+    def __init__(self, sheet: MarkSheet, form: str) -> None:
+        self._sheet, self._form, self._platform = sheet, form, IMPORTERS[form]
+        self._roster = _roster_of(sheet.roster, form)
+        self._enrolled = {one.id: one for one in self._roster.students}
+        self._columns = self._of_canvas() if form == "canvas" else self._of_moodle()
+        self._titles = [*dict.fromkeys(self._columns.values())]
+        self._rows: dict[str, tuple[PersonMark, list[str]]] = {}
+        self._left_out: list[str] = []
+        self._incomplete: list[str] = []
+        # Of two marks for one id, the better comes last and stays.
+        for mark in sorted(sheet.everybody, key=lambda one: sum(one.points.values())):
+            self._add(mark)
+        order = {one.id: place for place, one in enumerate(sheet.everybody)}
+        self._rows = dict(sorted(self._rows.items(), key=lambda row: order[row[0]]))
+
+    def _of_canvas(self) -> dict[Assignment, str]:
+        kinds, asked = self._sheet.assignments, self._sheet.choices.titles
+        if None in asked and len(kinds) > 1:
+            raise IntakeError("the class has both assignments; name one, as in --column mp2=TITLE")
+        columns = {}
+        for kind in kinds:
+            fitting = [title for title in self._roster.maxima if _is_title_of(kind, title)]
+            if title := asked.get(kind) or asked.get(None):
+                fitting = [*filter(None, [_chosen_column(title, self._roster)])]
+            if len(fitting) > 1:
+                raise IntakeError(
+                    f"{join_words(fitting)} may each be {kind.upper()}; choose one with --column"
+                )
+            columns[kind] = fitting[0] if fitting else kind.upper()
+        if len({*columns.values()}) < len(columns):
+            raise IntakeError("both assignments would go into one column; choose two with --column")
+        return columns
+
+    def _of_moodle(self) -> dict[Assignment, str]:
+        """A worksheet is that of one assignment there, so ours are added up."""
+        sheet, title = self._sheet, self._roster.words.grade
+        most = self._roster.maxima.get(title)
+        total = sum(sheet.maxima.get(kind, 0) for kind in sheet.assignments)
+        is_meant = sheet.choices.assignments or not most or _is_number(most, total)
+        if len(sheet.assignments) > 1 and not is_meant:
+            raise IntakeError(
+                f"the class has both assignments, with {total} points, and the worksheet has "
+                f"{most}; name the worksheet's with --kind"
+            )
+        return dict.fromkeys(sheet.assignments, title)
+
+    def _add(self, mark: PersonMark) -> None:
+        decided = self._sheet.decisions.of.get(mark.who, {})
+        has_dropped = any(one.points == "dropped" for one in decided.values())
+        if has_dropped or not (mark.points or mark.paths or decided):
+            return
+        cells = [self._cell(mark, title) for title in self._titles]
+        if not can_import(mark.who, self._form) or not any(cells):
+            is_excused = any(one.points == "excused" for one in decided.values())
+            self._left_out += [] if is_excused else [mark.name]
+            return
+        # Canvas takes an empty cell for a deleted grade, so the roster's own has to be repeated.
+        before = [self._before(mark, title) for title in self._titles]
+        whole = [new or old for new, old in zip(cells, before, strict=True)]
+        if None in whole:
+            self._incomplete.append(mark.name)
+        else:
+            self._rows[mark.id] = mark, [cell or "" for cell in whole]
+
+    def _cell(self, mark: PersonMark, title: str) -> str:
+        """Return what a person gets in a column; "" if there is nothing to say."""
+        decided, before = self._sheet.decisions.of.get(mark.who, {}), self._before(mark, title)
+        kinds = [kind for kind, own in self._columns.items() if own == title]
+        points: list[int] = []
+        for kind in kinds:
+            if kind in decided:
+                if not isinstance(given := decided[kind].points, int):
+                    return EXCUSED if self._form == "canvas" else ""
+                points.append(given)
+            elif _is_excused(before):
+                return EXCUSED
+            elif not mark.is_certain:
+                return ""
+            elif kind in mark.points:
+                points.append(mark.points[kind])
+            elif mark.has_other and (len(self._titles) == 1 or before == ""):
+                points.append(0)
+        return str(sum(points)) if points else ""
+
+    def _before(self, mark: PersonMark, title: str) -> str | None:
+        """Return the grade that the platform has; "": none; None: the roster does not tell."""
+        return self._enrolled.get(mark.id, Enrolled("")).grades.get(title)
+
+    def lines(self) -> Iterator[Sequence[str]]:
+        """Yield the rows.  Canvas gets no `Points Possible`, which would change its assignment."""
+        words = self._roster.words
+        if self._form == "canvas":
+            yield "Student", "ID", "Section", *map(csv_cell, self._titles)
+        else:
+            yield [*map(csv_cell, (words.identifier, words.name, words.grade, words.modified))]
+        for known_as, (mark, cells) in self._rows.items():
+            enrolled, name = self._enrolled.get(known_as, Enrolled("")), csv_cell(mark.name)
+            if self._form == "canvas":
+                kept = (cell if _number(cell) is not None else csv_cell(cell) for cell in cells)
+                yield name, known_as, csv_cell(enrolled.section), *kept
+            else:  # Moodle keeps a grade that has changed since the time in the last column
+                since = "-" if enrolled.modified in ("", "-") else csv_cell(enrolled.modified)
+                yield csv_cell(words.participant + known_as), name, *cells, since
+
+    def table(self) -> PlatformTable:
+        """Return what the table does on the platform."""
+        changes = [
+            GradeChange(label_of(mark.who), title, before, cell)
+            for mark, cells in self._rows.values()
+            for title, cell in zip(self._titles, cells, strict=True)
+            if (before := self._before(mark, title)) and not _is_same(before, cell)
+        ]
+        choices = [*self._roster.maxima] if self._form == "canvas" else []
+        remarks = [*self._remarks_on_columns(), *self._remarks_on_people()]
+        columns = {str(kind): title for kind, title in self._columns.items()}
+        return PlatformTable(
+            self._form, self._platform, [*self._columns], columns, choices, changes, remarks
+        )
+
+    def _remarks_on_columns(self) -> Iterator[str]:
+        sheet, platform, theirs = self._sheet, self._platform, self._roster.maxima
+        for title in self._titles:
+            kinds = [kind for kind, own in self._columns.items() if own == title]
+            ours = f"The points of {join_words(kind.upper() for kind in kinds)}"
+            most = sum(sheet.maxima.get(kind, 0) for kind in kinds)
+            if title in theirs:
+                yield f"{ours} go into {platform}'s column {title}."
+            elif theirs:
+                yield (
+                    f"{ours} go into a new column {title}, and Canvas will ask what that is. To "
+                    f"keep excused students and see what changes, choose with --column among "
+                    f"{'; '.join(theirs)}."
+                )
+            else:
+                yield (
+                    f"{ours} go into the column {title}, over any grades and excuses there; with "
+                    f"{platform}'s export as the roster, Ringscope keeps excuses and lists changes."
+                )
+            if most and theirs.get(title) and not _is_number(theirs[title], most):
+                yield f"Full marks are {most} here, but {theirs[title]} in {platform}'s {title}."
+        for kind in sorted(sheet.maxima.keys() - self._columns.keys()):
+            names = "; ".join(one.name for one in sheet.marks if kind in one.points)
+            yield (
+                f"{kind.upper()} is not in the table for {platform}, though it was handed in by "
+                f"{names}. With --kind {kind} it is."
+            )
+        if self._form == "moodle" and not self._roster.students:
+            yield _GROUPS
+
+    def _remarks_on_people(self) -> Iterator[str]:
+        excused = [
+            mark.name
+            for mark, _ in self._rows.values()
+            if mark.who not in self._sheet.decisions.of
+            if any(_is_excused(self._before(mark, title)) for title in self._titles)
+        ]
+        if excused:
+            yield f"Excused in {self._platform}, and left so: {'; '.join(excused)}."
+        if self._left_out:
+            yield (
+                f"Not in the table for {self._platform}, for want of its id or of a certain grade: "
+                f"{'; '.join(self._left_out)}."
+            )
+        if self._incomplete:
+            yield (
+                f"Not in the table for {self._platform}, since an empty cell would delete the "
+                f"grade of the other assignment: {'; '.join(self._incomplete)}. Write a table for "
+                "each assignment with --kind."
+            )
+
+
+def _is_excused(grade: str | None) -> bool:
+    return (grade or "").casefold() in ("ex", "excused")
+
+
+def _is_same(before: str, after: str) -> bool:
+    if _is_excused(after):
+        return _is_excused(before)
+    return before == after or (after.isdecimal() and _is_number(before, int(after)))
+
+
+def _is_number(text: str, number: int) -> bool:
+    return _number(text) == number
+
+
+def _number(text: str) -> float | None:
+    try:
+        return read_number(text)
+    except UnreadableError:
+        return None

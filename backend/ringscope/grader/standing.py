@@ -1,0 +1,232 @@
+"""Where a student's code stands: its points in the course's scenarios, and what to mend next."""
+
+from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import redirect_stdout
+from typing import TYPE_CHECKING, cast
+
+import msgspec
+from msgspec.structs import replace
+
+from ringscope.course.campaign import grade_seed
+from ringscope.course.editions import NEWEST_EDITION
+from ringscope.course.official import course_test
+from ringscope.course.report import Cause, Check, Report, Section
+from ringscope.events import InvariantViolated, NodeFailed
+from ringscope.grader.at_once import grade_at_once
+from ringscope.grader.causes import wording
+from ringscope.grader.causes.explain import explain_section
+from ringscope.grader.causes.live_run import LiveRun
+from ringscope.grader.causes.summary import in_mending_order, scenario_of_check, what_to_mend
+from ringscope.grader.logs.grade import MAX_EXPLAINED, grade_official
+from ringscope.history.node_errors import NodeErrors
+from ringscope.nodes.loading.code import NodeCode
+from ringscope.scenario import Scenario, ScenarioError
+from ringscope.scenario.with_node import course_scenarios
+from ringscope.simulation.determinism import find_nondeterminism
+from ringscope.simulation.inputs import RunInputs
+
+if TYPE_CHECKING:
+    from ringscope.nodes.cpp.code import CppCode
+    from ringscope.nodes.cpp.compiler_errors import Diagnostic
+    from ringscope.nodes.cpp.review import Review
+
+_HAND_IN = "It may not build when it is handed in"
+_CHANGED = "It may behave differently when it is handed in"
+_NOT_SEPARATE = "The peers are not separate, or not deterministic"
+
+
+class ScenarioPoints(msgspec.Struct, frozen=True):
+    """The points in one scenario; `text` plays it with the student's code."""
+
+    name: str
+    points: int
+    max: int
+    text: str
+
+
+class Standing(msgspec.Struct, frozen=True):
+    """The points of a node or a folder of C++, called `source`, with one `seed`.
+
+    next: the one thing to mend next; None: there is nothing.
+    scenario: the name of the one that shows it; "": none does, as for an error of `make`.
+    """
+
+    source: str
+    seed: int
+    scenarios: Sequence[ScenarioPoints]
+    next: Cause | None = None
+    scenario: str = ""
+
+    @property
+    def heading(self) -> str:
+        """The points, in a line."""
+        points, most = (
+            sum(getattr(s, field) for s in self.scenarios) for field in ("points", "max")
+        )
+        each = ", ".join(f"{one.name} {one.points}/{one.max}" for one in self.scenarios)
+        if self.next and self.next.kind == "start":
+            return f"{self.source} is at its beginning ({each})."
+        if self.next and self.next.kind == "build":
+            return f"{self.source} would earn {points} of {most} points, but for this ({each})."
+        return f"{self.source} earns {points} of {most} points ({each})."
+
+    def lines(self) -> Iterator[str]:
+        """Yield the heading and the advice, as lines of text."""
+        yield self.heading
+        if (cause := self.next) is None:
+            return
+        where = f" ({cause.place})" if cause.place else ""
+        yield f"{'First step' if cause.kind == 'start' else 'Mend next'}: {cause.title}{where}"
+        yield f"  {f'In {self.scenario}: ' if self.scenario else ''}{cause.finding}"
+        if len(cause.reasons) == 1:
+            yield f"  Cause: {cause.reasons[0]}."
+        elif cause.reasons:
+            yield "  The cause is uncertain. The run fits each of these:"
+            yield from (f"  - {reason}" for reason in cause.reasons)
+
+
+def is_for_the_course(code: NodeCode) -> bool:
+    """Return whether its points are worth telling unasked; a node with claims has other aims."""
+    try:
+        course_scenarios(code)
+    except ScenarioError:
+        return False
+    return not (code.invariants or code.eventualities)
+
+
+def standing_of(code: NodeCode, membership: str = "NODE", remembers: bool = False) -> Standing:
+    """Grade code by the course's scenarios; raises `ScenarioError` if none is for it.
+
+    membership: a built-in protocol that runs in place of its own.
+    remembers: whether the cache of C++ builds keeps the result of the runs for later processes.
+    """
+    scenarios = course_scenarios(code, membership)
+    first, seed = scenarios[0], scenarios[0].seed
+    if first.capabilities.is_remote:
+        code.prepare()
+        with ThreadPoolExecutor(1) as compiler:  # its review takes as long as the runs
+            compiler.submit(_review, code)
+            played = _remembered(scenarios) if remembers else _played(scenarios)
+        return _reviewed(played, code)
+    with redirect_stdout(None):  # nobody has asked to see these runs
+        report, flaw = grade_seed(scenarios, seed), find_nondeterminism(first)
+    standing = standing_in(scenarios, report)
+    if flaw:
+        return replace(standing, next=Cause(_NOT_SEPARATE, flaw, kind="build"), scenario="")
+    return standing
+
+
+def standing_in(scenarios: Sequence[Scenario], report: Report) -> Standing:
+    """Return the standing of the code that has got `report` in tests of the course."""
+    return _reviewed(_by_runs(scenarios, report), scenarios[0].code)
+
+
+def _played(scenarios: Sequence[Scenario]) -> Standing:
+    return _by_runs(scenarios, grade_at_once(scenarios, scenarios[0].seed))
+
+
+def _remembered(scenarios: Sequence[Scenario]) -> Standing:
+    """Return what `_played` does; the same program is played only once."""
+    from ringscope.nodes.cpp import cache
+
+    program = cast("CppCode", scenarios[0].code).program()
+    inputs = Standing.__name__, program, [one.text for one in scenarios]
+    if known := cache.recall(*inputs):
+        return msgspec.json.decode(known, type=Standing)
+    standing = _played(scenarios)
+    if not (standing.next and standing.next.kind == "crash"):  # a stalled machine looks like one
+        cache.remember(msgspec.json.encode(standing).decode(), *inputs)
+    return standing
+
+
+def _reviewed(standing: Standing, code: NodeCode | None) -> Standing:
+    """Return the standing with what `make` and the course's script would say."""
+    if (review := _review(code)) is None:
+        return standing
+    if review.errors:
+        return replace(standing, next=_of_compiler("`make` fails", review.errors), scenario="")
+    # Some courses take the whole folder, so this must not hide a defect.
+    last = _of_compiler(_HAND_IN, review.hand_in) or _of_compiler(_CHANGED, review.changes)
+    return replace(standing, next=standing.next or last)
+
+
+def _by_runs(scenarios: Sequence[Scenario], report: Report) -> Standing:
+    """Return the standing as far as the runs tell it."""
+    tests = {course_test(one): one for one in scenarios}
+    checks = [c for c in (*report.mp1.checks, *report.mp2.checks) if scenario_of_check(c) in tests]
+    points = [
+        ScenarioPoints(one.name, own.total, own.max, one.text)
+        for test, one in tests.items()
+        if (own := Section.of([c for c in checks if scenario_of_check(c) == test])).checks
+    ]
+    standing = Standing(scenarios[0].capabilities.words.source, report.seed, points)
+    failed = {check.id: check.tick or 0 for check in report.properties if check.passed is False}
+    for one in scenarios:
+        if (tick := failed.get(f"{one.name}.code")) is not None:
+            with redirect_stdout(None):
+                RunInputs.of(one, report.seed).play([errors := NodeErrors()], until=tick + 1)
+            if errors.events:
+                return replace(standing, next=_error(errors.events[0]), scenario=one.name)
+    lost = [check for check in in_mending_order(checks) if check.points < check.max]
+    if not lost:
+        return standing
+    scenario = tests[scenario_of_check(lost[0])]
+    with redirect_stdout(None):
+        causes = _causes(_play(RunInputs.of(scenario, report.seed)))
+    if not causes:  # the code has chance of its own, so this play went well
+        title, finding = "The same run ends differently", "Played again, it lost no points."
+        causes = [Cause(title, finding)]
+    return replace(standing, next=causes[0], scenario=scenario.name)
+
+
+def causes_of_check(inputs: RunInputs, check: str) -> Sequence[Cause]:
+    """Return what to mend for a lost check of a student's code; nothing for any other run."""
+    if inputs.scenario.code is None or course_test(inputs.scenario) is None:
+        return []
+    with redirect_stdout(None):
+        return _causes(_play(inputs), check)
+
+
+def _play(inputs: RunInputs) -> LiveRun:
+    if not inputs.scenario.capabilities.is_remote:
+        return LiveRun(inputs)
+    from ringscope.grader.causes.live_cpp import LiveCppRun  # logs are graded where C++ cannot run
+
+    return LiveCppRun(inputs)
+
+
+def _causes(live: LiveRun, only: str | None = None) -> list[Cause]:
+    """Return the causes of the first lost check, or of the `only` one; an error comes alone."""
+    if live.errors:
+        return [_error(live.errors[0])]
+    checks = in_mending_order(grade_official(live.log, live.inputs.scenario, NEWEST_EDITION).checks)
+    lost: list[Check] = [one for one in checks if one.points < one.max and only in (None, one.id)][
+        :1
+    ]
+    if len(live.log.lines) <= MAX_EXPLAINED:
+        lost = [*explain_section(Section.of(lost), live.log, live).checks]
+    ticks = [check.tick for check in lost]
+    causes = (one.cause for one in what_to_mend(lost))
+    return [one if one.tick is not None else replace(one, tick=ticks[0]) for one in causes]
+
+
+def _review(code: NodeCode | None) -> "Review | None":
+    """Return what `make` and the course would say; a node in Python needs neither."""
+    return getattr(code, "review", None)
+
+
+def _of_compiler(title: str, errors: Sequence["Diagnostic"]) -> Cause | None:
+    causes = (
+        Cause(title, one.text, place=f"{one.file}:{one.line}", kind="build") for one in errors
+    )
+    return next(causes, None)
+
+
+def _error(error: NodeFailed | InvariantViolated) -> Cause:
+    if isinstance(error, InvariantViolated):
+        return Cause("An invariant is violated", error.text, tick=error.tick, kind="crash")
+    place = f"{error.file}:{error.line}" if error.line else ""
+    return Cause(
+        wording.CRASHES, error.text, place=place, tick=error.tick, peer=error.peer, kind="crash"
+    )

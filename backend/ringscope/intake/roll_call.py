@@ -1,0 +1,140 @@
+"""Finds people on a roster, by all that a platform, a folder or staff may call them."""
+
+import re
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
+
+from ringscope.intake.roster import Enrolled, Roster
+from ringscope.intake.tables import plain_key
+from ringscope.intake.trees import Member, Student
+
+
+class RollCall(NamedTuple):
+    """`known`: those who handed in, with the `members` that the roster has for them.
+
+    left: those whose id the platform's roster does not have, so that they can be nobody else.
+    """
+
+    known: dict[Student, Student]
+    missing: list[str]
+    unknown: list[str]
+    left: list[str]
+
+
+def call_roll(roster: Roster, handed_in: Iterable[Student]) -> RollCall:
+    """Find those who handed in on the roster.  Who fits two students is unknown."""
+    students = [*dict.fromkeys(handed_in)]
+    index, known = RosterIndex(roster), {}
+    index.learn_assignment([who.name for one in students for who in one.people])
+    strangers: dict[str, bool] = {}
+    present: set[int] = set()
+    for student in students:
+        members: list[Member] = []
+        for member in student.people:
+            places = index.places(member)
+            present.update(places)
+            if not places:
+                has_id = member.platform == roster.platform == "Canvas" and member.id.isdecimal()
+                strangers[label_of(member)] = has_id
+                members.append(member._replace(platform=""))  # its id may be another's there
+            elif roster.platform or len(places) > 1 or not member.id:
+                found = (roster.students[place] for place in places)
+                members += (Member(one.name, one.id, roster.platform) for one in found)
+            else:
+                members.append(member)
+        known[student] = student._replace(members=tuple(members))
+    absent = [label_of(one) for place, one in enumerate(roster.students) if place not in present]
+    # With more strangers than students, it is the roster of another course.
+    left = [who for who, has_id in strangers.items() if has_id and len(present) >= len(strangers)]
+    return RollCall(known, absent, [who for who in strangers if who not in left], left)
+
+
+class RosterIndex:
+    """The places of the students of a roster, by all that they may be called."""
+
+    def __init__(self, roster: Roster) -> None:
+        self._roster = roster
+        self._around = ""
+        self._ids: dict[str, set[int]] = defaultdict(set)
+        self._aliases: dict[str, set[int]] = defaultdict(set)
+        self._names: dict[str, set[int]] = defaultdict(set)
+        self._groups: dict[str, set[int]] = defaultdict(set)
+        for place, one in enumerate(roster.students):
+            for table, keys in (
+                (self._ids, [one.id]),
+                (self._aliases, [key for alias in one.aliases for key in _alias_keys(alias)]),
+                (self._names, _name_keys(one.name)),
+                (self._groups, [plain_key(one.group)]),
+            ):
+                for key in filter(None, keys):
+                    table[key].add(place)
+
+    def learn_assignment(self, folders: Sequence[str]) -> None:
+        """Find the words that most folders have around a student, as in `kv-store-ann`."""
+        names = [folder.rpartition("/")[2] for folder in folders]
+        fitting = Counter(
+            around
+            for name in names
+            if not self.called(name)
+            for around, rest in _splits(name)
+            if self.called(rest) or plain_key(rest) in self._groups
+        )
+        for around, times in fitting.most_common(1):
+            having = sum(around in dict(_splits(name)) for name in names)
+            if times > 1 or having > 1 or len(names) == 1:
+                self._around = around
+
+    def places(self, who: Member) -> list[int]:
+        """Return the student who is meant, all of a group, or nobody."""
+        name = who.name.rpartition("/")[2]
+        shorter = re.sub(r"(?i)^mp[12][-_ ]|[-_ ]mp[12]$", "", name)
+        names = name, dict(_splits(name)).get(self._around, shorter)
+        for key in map(plain_key, names):
+            if group := self._groups.get(key):
+                return sorted(group)
+        if who.platform and who.platform == self._roster.platform:
+            # Moodle writes the number of a group just as that of a participant.
+            found = self._ids.get(who.id, set())
+            return [place for place in found if who.platform != "Moodle" or self._is(place, name)]
+        # The numbers of these platforms are in no other table.
+        has_id = who.platform not in ("Moodle", "Brightspace")
+        by_id = [*self._aliases.get(who.id.casefold(), ())] if has_id else []
+        fitting = by_id or self.called(names[0]) or self.called(names[1])
+        if not fitting and who.platform == "Brightspace":  # some schools add the user's name
+            fitting = [*{place for part in name.split(" - ") for place in self.called(part)}]
+        return fitting if len(fitting) == 1 else []
+
+    def called(self, name: str) -> list[int]:
+        """Return all who have this name, id or address."""
+        key = plain_key(name)
+        found = self._aliases.get(name.casefold()) or self._aliases.get(key) or self._names.get(key)
+        return sorted(found or ())
+
+    def _is(self, place: int, name: str) -> bool:
+        own, word = self._roster.students[place].name, plain_key(self._roster.words.participant)
+        is_anonymous = plain_key(own).startswith(word) and plain_key(name) == word
+        return is_anonymous or any(key in plain_key(name) for key in _name_keys(own))
+
+
+def label_of(who: Member | Enrolled) -> str:
+    """Return the name, with the id if that says more."""
+    return who.name if who.id in ("", who.name) else f"{who.name} ({who.id})"
+
+
+def _splits(name: str) -> Iterator[tuple[str, str]]:
+    """Yield each beginning and each end of a name, with the rest."""
+    for sign in re.finditer("[-_ ]", name):
+        before, after = name[: sign.start()], name[sign.end() :]
+        yield f"{before}-", after
+        yield f"-{after}", before
+
+
+def _alias_keys(alias: str) -> tuple[str, ...]:
+    return alias.casefold(), plain_key(alias), plain_key(alias.partition("@")[0])
+
+
+def _name_keys(name: str) -> Iterator[str]:
+    """Yield the name with any of its words first, as in `Ann Lee` and `Lee, Ann`."""
+    words = re.split(r"\W+", name)[:8]
+    return filter(None, (plain_key("".join(words[n:] + words[:n])) for n in range(len(words))))

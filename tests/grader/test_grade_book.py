@@ -1,0 +1,55 @@
+"""The rules by which a grade book chooses among grades and hides tests, each from both sides."""
+
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from ringscope.course.report import Check, LogEvidence, LostPoints
+from ringscope.grader import GradeBook, Submission
+from ringscope.grader.programs.own_tests import HIDDEN
+from ringscope.grader.programs.program import Build
+from ringscope.grader.programs.program_grade import ProgramResults, summarize_submission
+from ringscope.intake import Student
+
+
+def grade(name, points, student="ann", kind="mp1", **fields):
+    submission = Submission(name, Path(name), Student(student, "", ""), {})
+    results = ProgramResults(kind, Build(False, "", (), 0.0))
+    unbuilt = summarize_submission(submission, results, 1, "median", {})
+    return replace(unbuilt, **{"points": points, "built": True} | fields)
+
+
+def book(*grades):
+    return GradeBook("2023", 1, "median", grades)
+
+
+def counted(book):
+    return [one.name for row in book.rows for one in row.grades.values()]
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_of_two_programs_for_one_assignment_the_better_counts(order):
+    assert counted(book(*[grade("old", 30), grade("new", 31)][::order])) == ["new"]
+    assert counted(book(*[grade("broken", 0, built=False), grade("runs", 0)][::order])) == ["runs"]
+
+
+def test_programs_of_other_students_or_assignments_are_no_rivals():
+    others = grade("a", 30), grade("b", 90, kind="mp2"), grade("c", 60, student="bob")
+    assert counted(book(*others)) == ["a", "b", "c"]
+
+
+def test_a_platform_gets_the_better_assignment_unless_the_course_names_both():
+    both = book(grade("a", 31), grade("b", 30, kind="mp2"))
+    assert (counted(both.of_one(False)), counted(both.of_one(True))) == (["a"], ["a", "b"])
+
+
+def test_a_student_sees_only_the_points_of_a_hidden_test_and_all_of_another():
+    why = LostPoints("secret rule", "secret", "secret")
+    public = Check("read.1", "Reads", 1, 3, False, "secret", [LogEvidence(1, 2, "secret")])
+    public = replace(public, tick=2, explanation=why)
+    hidden = replace(public, id=f"{HIDDEN}twenty")
+    [shown] = book(grade("a", 2, checks=(public, hidden))).without_secrets().grades
+    assert shown.checks[0] == public
+    concealed = shown.checks[1]
+    assert ("secret" in repr(concealed), concealed.tick, concealed.points) == (False, None, 1)

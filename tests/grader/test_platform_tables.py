@@ -1,0 +1,196 @@
+"""An export never harms a grade book: each rule that chooses or keeps a grade, from both sides."""
+
+import csv
+import random
+from io import StringIO
+
+import pytest
+from tests.intake.forms import written
+
+from ringscope.course.report import Section
+from ringscope.grader import (
+    Correction,
+    GradedLogSet,
+    IntakeError,
+    MarkSheet,
+    StaffChoices,
+    platform_tables,
+    read_corrections,
+    write_platform_table,
+)
+from ringscope.grader.reports.mark_sheet import PersonMark
+from ringscope.intake import Enrolled, Roster, Student
+
+NAMES = "Ann", "Bob", "Cy", "Dee"
+BOTH = {"mp1": 80, "mp2": 60}
+
+
+def sheet_of(points, columns=None, /, platform="Canvas", full="90.00", **choices):
+    """`points`: of Ann, Bob and so on.  `columns`: their grades in the roster, by title."""
+    marks = [
+        PersonMark(NAMES[n], str(n), platform, own, paths=[NAMES[n]])
+        for n, own in enumerate(points)
+    ]
+    students = [
+        Enrolled(
+            name, str(n), grades={title: [*own, *[""] * 4][n] for title, own in columns.items()}
+        )
+        for n, name in enumerate(NAMES if columns else ())
+    ]
+    roster = Roster(students, platform, dict.fromkeys(columns, full)) if columns else None
+    maxima = {kind: 90 for own in points for kind in own}
+    return MarkSheet(marks, maxima, roster, StaffChoices(**choices))
+
+
+def cells(sheet, form="canvas"):
+    write_platform_table(sheet, form, out := StringIO())
+    rows = csv.DictReader(StringIO(out.getvalue()))
+    if form == "moodle":
+        return {row["Full name"]: row["Grade"] for row in rows}
+    return {row["Student"]: dict([*row.items()][3:]) for row in rows}
+
+
+@pytest.mark.parametrize(("title", "is_taken"), [
+    ("MP2", True), ("MP 2: Fault-Tolerant Key-Value Store", True), ("Key-Value Store", True),
+    ("Programming Assignment #2 (autograded)", True), ("MP2 Report", False), ("MP2 Quiz", False),
+    ("MP20", False), ("MP1", False), ("Essay on key-value stores", False),
+])  # fmt: skip
+def test_a_column_is_taken_only_if_its_title_names_no_other_work(title, is_taken):
+    [table] = platform_tables(sheet_of([{"mp2": 90}], {f"{title} (5)": ["88"]}))
+    assert table.columns == {"mp2": f"{title} (5)" if is_taken else "MP2"}
+    assert len(table.changes) == is_taken
+    assert table.columns["mp2"] in table.remarks[0]
+
+
+@pytest.mark.parametrize("asked", ["MP2 Report", "mp2 report (7)", "7", "mp2=MP2 Report"])
+def test_staff_choose_among_columns_that_fit_alike(asked):
+    columns = {"MP2 (5)": [], "Key-Value Store (6)": [], "MP2 Report (7)": []}
+    with pytest.raises(IntakeError, match="--column"):
+        cells(sheet_of([{"mp2": 90}], columns))
+    chosen = sheet_of([{"mp2": 90}], columns, columns=[asked])
+    assert cells(chosen) == {"Ann": {"MP2 Report (7)": "90"}}
+
+
+def test_a_misspelt_column_is_not_made_anew():
+    with pytest.raises(IntakeError, match=r"it has MP2 \(5\)"):
+        cells(sheet_of([{"mp2": 90}], {"MP2 (5)": []}, columns=["MP 22"]))
+    assert cells(sheet_of([{"mp2": 9}], {"Quiz (5)": []}, columns=["new"])) == {"Ann": {"MP2": "9"}}
+
+
+@pytest.mark.parametrize(("having", "kinds"), [(2, ["mp2"]), (3, ["mp1", "mp2"])])
+def test_an_assignment_counts_if_more_than_half_have_handed_it_in(having, kinds):
+    points = [BOTH] * having + [{"mp2": 60}] * (4 - having)
+    assert sheet_of(points).assignments == kinds
+    assert sheet_of(points, assignments=["mp1"]).assignments == ["mp1"]
+
+
+def test_without_a_roster_an_incomplete_row_is_left_out_and_named():
+    sheet = sheet_of([BOTH, BOTH, {"mp2": 60}])
+    assert [*cells(sheet)] == ["Ann", "Bob"]
+    assert "Cy" in platform_tables(sheet)[0].remarks[-1]
+
+
+def test_no_import_deletes_a_grade_or_an_excuse_and_each_change_is_listed():
+    for seed in range(300):
+        chance = random.Random(seed)
+        kinds = ([], ["mp1"], ["mp2"], ["mp1", "mp2"], ["mp1", "mp2"])
+        points = [{kind: chance.choice([0, 70]) for kind in chance.choice(kinds)} for _ in NAMES]
+        points[0] = points[0] or {"mp2": 5}
+        titles = "MP1 (1)", "MP2 (2)", "MP2 Report (3)"
+        before = {one: chance.choices(["", "EX", "70.00", "0.00", "85,5"], k=4) for one in titles}
+        sheet, changed = sheet_of(points, before), set()
+        for name, row in cells(sheet).items():
+            for title, cell in row.items():
+                old = before[title][NAMES.index(name)]
+                own = points[NAMES.index(name)].get(title[:3].lower())
+                assert cell == (old if old == "EX" or own is None else str(own)), seed
+                assert "Report" not in title
+                if old not in ("", cell, f"{cell}.00"):
+                    changed.add((f"{name} ({NAMES.index(name)})", title, old, cell))
+        [table] = platform_tables(sheet)
+        assert {(c.student, c.column, c.before, c.after) for c in table.changes} == changed, seed
+
+
+def test_moodle_gets_a_sum_only_if_the_worksheet_or_staff_say_so():
+    def moodle(full, **choices):
+        return cells(sheet_of([BOTH], {"Grade": []}, "Moodle", full, **choices), "moodle")
+
+    assert moodle("180.00") == moodle("100.00", assignments=["mp1", "mp2"]) == {"Ann": "140"}
+    assert moodle("90.00", assignments=["mp2"]) == {"Ann": "60"}
+    with pytest.raises(IntakeError, match="--kind"):
+        moodle("90.00")
+
+
+def test_a_grade_in_doubt_is_left_out_unless_staff_correct_it():
+    marks = [
+        PersonMark("Ann", "1", "Canvas", {"mp2": 9}),
+        PersonMark("Bob", "2", "Canvas", {"mp2": 0}, False),
+    ]
+    assert [*cells(MarkSheet(marks, {"mp2": 90}))] == ["Ann"]
+    choices = StaffChoices(corrections=[Correction("bob", 50, "seen")])
+    assert cells(MarkSheet(marks, {"mp2": 90}, None, choices))["Bob"] == {"MP2": "50"}
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_of_two_marks_for_one_id_the_better_counts(order):
+    marks = [
+        PersonMark("Ann", "1", "Canvas", {"mp2": 9}),
+        PersonMark("Ann", "1", "Canvas", {"mp2": 70}),
+    ]
+    assert cells(MarkSheet(marks[::order], {"mp2": 90})) == {"Ann": {"MP2": "70"}}
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_of_two_sets_of_logs_the_better_counts_up_to_full_marks(order):
+    def points(*totals):
+        sets = [GradedLogSet("ann", "mp2", Section(total, 90, ())) for total in totals][::order]
+        [mark] = MarkSheet.of_logs([(Student("Ann", "1", ""), one) for one in sets], None).marks
+        return mark.points["mp2"]
+
+    assert (points(30, 31), points(89, 90), points(89, 91)) == (31, 90, 90)
+
+
+def test_corrections_replace_excuse_drop_and_add():
+    corrections = [
+        Correction("ann", 10, "at first"),
+        Correction("Ann (0)", 75, "on appeal"),
+        Correction("1", "excused", "ill"),
+        Correction("Cy", "dropped", "left"),
+        Correction("Dee", 88, "came by mail"),
+    ]
+    sheet = sheet_of([{"mp2": 9}] * 3, {"MP2 (5)": ["EX", "9"]}, corrections=corrections)
+    assert {who: row["MP2 (5)"] for who, row in cells(sheet).items()} == {
+        "Ann": "75", "Bob": "EX", "Dee": "88",
+    }  # fmt: skip
+    assert [one.before for one in platform_tables(sheet)[0].changes] == ["EX", "9"]
+    assert (sheet.problems, len(sheet.remarks)) == ([], 4)
+
+
+@pytest.mark.parametrize(("points", "correction"), [
+    ([{"mp2": 9}], Correction("Zed", 5, "nobody")),
+    ([{"mp2": 9}], Correction("Ann", 5, "another assignment", "mp1")),
+    ([BOTH], Correction("Ann", 5, "either assignment")),
+])  # fmt: skip
+def test_a_correction_that_cannot_be_applied_is_a_problem(points, correction):
+    sheet = sheet_of(points, corrections=[correction])
+    assert (len(sheet.problems), cells(sheet)) == (1, cells(sheet_of(points)))
+
+
+@pytest.mark.parametrize("text", [
+    "student,assignment,points,reason\nann,MP2,85,late, but ill\n",
+    'MP2;;\r\n\r\nName;Points;Reason;Assignment\r\nann;85,00;"late, but ill";mp 2\r\n;;\r\n',
+    "\ufeffStudent\tAssignment\tGrade\tComment\nann\tmp2\t85.0\tlate, but ill",
+])  # fmt: skip
+def test_corrections_are_read_as_people_save_them(tmp_path, text):
+    found = read_corrections(written(tmp_path, {"c.csv": text}) / "c.csv")
+    assert found == [Correction("ann", 85, "late, but ill", "mp2")]
+
+
+@pytest.mark.parametrize(("row", "cause"), [
+    ("ann,,-5,late", "new grade"), ("ann,,85.5,late", "whole number"), ("ann,,85,", "no reason"),
+    ("ann,mp3,85,late", "mp1, mp2"), (",,85,late", "no student"),
+])  # fmt: skip
+def test_an_unclear_correction_is_refused_with_its_line(tmp_path, row, cause):
+    file = written(tmp_path, {"c.csv": f"student,assignment,points,reason\n\n{row}\n"}) / "c.csv"
+    with pytest.raises(IntakeError, match=f"line 3: .*{cause}"):
+        read_corrections(file)

@@ -1,0 +1,80 @@
+"""A node in Python gets the same advice as C++, in its own words, in the shell and by REST."""
+
+import re
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+from tests.server.conftest import application
+
+from ringscope.cli import main
+from ringscope.grader import standing_of
+from ringscope.scenario.with_node import node_code
+from ringscope.server.web.factory import Config
+from ringscope.testcases import NODES_DIR
+
+pytestmark = pytest.mark.slow
+DETECTOR = (NODES_DIR / "skeletons/detector.py").read_text("utf-8")
+SENDS = re.sub(r"# Begin here.*", 'self.send(self.peers, "alive")', DETECTOR)
+HEARS = SENDS + "        self.members[sender] = self.now\n"
+
+
+def advice(tmp_path: Path, text: str):
+    (file := tmp_path / "mine.py").write_text(text, "utf-8")
+    cause = standing_of(node_code(file)).next
+    line = text.splitlines()[int(cause.place.partition(":")[2]) - 1] if cause.place else ""
+    return cause, line.strip()
+
+
+def test_each_step_from_the_skeleton_leads_to_the_next(tmp_path):
+    steps = [advice(tmp_path, text) for text in (DETECTOR, SENDS, HEARS)]
+    assert [(cause.kind, line) for cause, line in steps] == [
+        ("start", "def tick(self):"),
+        ("", "def on_alive(self, sender):"),
+        ("", "def tick(self):"),
+    ]
+    assert not any(re.search("logNode|nodeLoop|JOINRE", cause.text) for cause, _ in steps)
+
+
+def test_an_exception_is_named_with_its_line(tmp_path):
+    cause, line = advice(tmp_path, SENDS + "        self.members[sender] += 1\n")
+    assert (cause.kind, line) == ("crash", "self.members[sender] += 1")
+
+
+def test_a_store_that_replaces_no_copies_is_told_so(tmp_path):
+    store = (NODES_DIR / "store.py").read_text("utf-8").partition("    # --- stabilisation")[0]
+    assert "members_changed" in advice(tmp_path, store)[0].reasons[0]
+
+
+@pytest.mark.parametrize("command", ["grade", "run"])
+def test_a_command_begins_with_it(tmp_path, monkeypatch, command):
+    monkeypatch.chdir(tmp_path)
+    Path("mine.py").write_text(DETECTOR, "utf-8")
+    heading, step = CliRunner().invoke(main, [command, "mine.py"]).stdout.splitlines()[:2]
+    assert ("singlefailure 0/30" in heading, step.startswith("First step")) == (True, True)
+
+
+def test_the_runs_for_the_advice_print_nothing(tmp_path, capsys):
+    advice(tmp_path, SENDS + "        print('heard')\n")
+    assert capsys.readouterr() == ("", "")
+
+
+def test_why_ends_with_the_same_advice(tmp_path):
+    cause, _ = advice(tmp_path, SENDS)
+    words = ["why", "singlefailure", "--node", str(tmp_path / "mine.py"), "--check", "single.join"]
+    assert cause.reasons[0] in " ".join(CliRunner().invoke(main, words).stdout.split())
+
+
+def test_a_server_renews_it_at_each_save(tmp_path):
+    (file := tmp_path / "mine.py").write_text(DETECTOR, "utf-8")
+    with application(Config(tmp_path / "instance", files=(file,))) as client:
+        server, said = client.application.extensions["ringscope"], []
+        assert client.get("/api/nodes/mine/standing").json["next"]["kind"] == "start"
+        file.write_text(HEARS, "utf-8")
+        server.files.refresh()
+        answer = client.get("/api/nodes/mine/standing").json
+        assert sum(one["points"] for one in answer["scenarios"]) == 35
+        for _ in range(2):
+            server.standings.tell(said.append)
+        assert [answer["next"]["title"] in text for text in said] == [True]
+        assert client.get("/api/nodes/raft/standing").status_code == 404
