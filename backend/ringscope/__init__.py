@@ -4,7 +4,9 @@
 `serve` the live dashboard, `grade` by the course's rules, `sweep` over parameters and seeds, and
 `hunt` for a run that violates a guarantee.  `Cluster` is a run that you step yourself; `events` has
 what can happen in one.  Derive from `Node` to write a peer of your own, and from `Workload` to give
-it operations of its own; a `Look` draws it.  Each name loads its module when it is first used.
+it operations of its own; a `Look` draws it, and `Assumptions` say what it is written for.  Derive
+from `Program` to let the peers run an ordinary program with sockets and threads.  Each name loads
+its module when it is first used.
 """
 
 import sys
@@ -21,9 +23,11 @@ if TYPE_CHECKING:
     from ringscope.history import plots as plots
     from ringscope.history.measures import Measure as Measure
     from ringscope.history.properties import judge_run as judge_run
+    from ringscope.nodes.assumptions import Assumptions as Assumptions
     from ringscope.nodes.look import Cell as Cell
     from ringscope.nodes.look import Look as Look
     from ringscope.nodes.node import Node as Node
+    from ringscope.nodes.programs.program import Program as Program
     from ringscope.notebook.dashboard import serve as serve
     from ringscope.notebook.hunt import hunt as hunt
     from ringscope.notebook.run import Run as Run
@@ -38,16 +42,18 @@ if TYPE_CHECKING:
     from ringscope.workloads.workload import Workload as Workload
 
 #: Runs do not depend on it, see `ringscope.scenario.rules`.
-__version__ = "0.9.0"
+__version__ = "0.10.0"
 
 sys.meta_path.insert(0, OldPaths())
 
 _HOMES = {
+    "Assumptions": "nodes.assumptions",
     "Cell": "nodes.look",
     "Cluster": "simulation.cluster",
     "Look": "nodes.look",
     "Measure": "history.measures",
     "Node": "nodes.node",
+    "Program": "nodes.programs.program",
     "Run": "notebook.run",
     "Scenario": "scenario",
     "ScenarioError": "scenario",

@@ -19,7 +19,7 @@ import mmh3
 #: What a file has at its beginning or end that Ringscope wrote, now or in an earlier release.
 _SIGNS: dict[str, bytes] = {
     "autograder": rb"(?s)\APK.*ringscope autograder\Z",
-    "canvas": rb"\AStudent,ID,Section(,(MP[12]|[^,\n]*\(\d+\)))+\n(?!\s*Points Possible|,)",
+    "canvas": rb'\AStudent,ID,Section,[^\n]*(MP[12]|\(\d+\)"?)\n(?!\s*Points Possible|,)',
     "conf": rb"\A# \w+ is violated at tick \d",
     "csv": (
         rb"\A(id,tick,layer,kind|transaction,kind,key,value|tick,sent,received,lost"
@@ -37,7 +37,7 @@ _SIGNS: dict[str, bytes] = {
         rb"\A# \d+ log sets\n\n\| submission \|"
         rb"|\A## .*\n\n(Not graded: |.*, (official|strict) rubric: \*\*\d)"
     ),
-    "moodle": rb"\AIdentifier,Full name,Grade,Last modified \(grade\)\n",
+    "moodle": rb"\A([^,\n]+,){3}[^,\n]+(\)|\xef\xbc\x89)\n([^,\d\n]+\d+,|\Z)",  # in any language
     "plot": rb'\A<svg class="main-svg"|<div id="ringscope-plot"',
     "prairielearn": rb'\A\{\s*"grader": "ringscope",',
     "shiviz": rb"\A\(\?<host>\\S\+\) \(\?<clock>\\\{\[\^\}\]\*\\\}\) \(\?<event>\.\*\)\n",

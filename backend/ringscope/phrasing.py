@@ -1,7 +1,9 @@
 """Text for people: lists, counts, verbs, peers by name, and text that is safe to show."""
 
+import re
 from collections.abc import Iterable, Sequence
 from html import escape
+from typing import NamedTuple
 
 #: `name_peers` names at most this many peers and counts more.
 NAMED = 5
@@ -50,9 +52,36 @@ def verb(n: int, singular: str = "has", plural: str = "have") -> str:
     return singular if n == 1 else plural
 
 
+def were_checked(n: int, noun: str) -> str:
+    """Return the sentence `1 answer was checked.` or `1,200 answers were checked.`"""
+    return f"1 {noun} was checked." if n == 1 else f"{n:,} {noun}s were checked."
+
+
 def capitalize(text: str) -> str:
     """Return `text` with a capital first letter; the others stay as they are."""
     return text[:1].upper() + text[1:]
+
+
+# --- outcomes -------------------------------------------------------------------------------------
+
+
+class OutcomeWords(NamedTuple):
+    """How an operation ends: it did `fail`, it `fails`, it `failed`, it has `failed`."""
+
+    infinitive: str
+    present: str
+    past: str
+    participle: str
+
+
+#: By outcome.  `refusal` is the outcome `failure` of a user's node, which calls `refuse` for it.
+OUTCOME_WORDS = {
+    "success": OutcomeWords("succeed", "succeeds", "succeeded", "succeeded"),
+    "failure": OutcomeWords("fail", "fails", "failed", "failed"),
+    "refusal": OutcomeWords("be refused", "is refused", "was refused", "been refused"),
+    "timeout": OutcomeWords("time out", "times out", "timed out", "timed out"),
+    "lost": OutcomeWords("be lost", "is lost", "was lost", "been lost"),
+}
 
 
 # --- peers ----------------------------------------------------------------------------------------
@@ -125,3 +154,26 @@ def blank_unprintable(text: str) -> str:
 def pre_html(text: str) -> str:
     """Return HTML that shows lines in a notebook; long ones are wrapped."""
     return f'<pre style="white-space: pre-wrap">{escape(text)}</pre>'
+
+
+# --- the time of a program ------------------------------------------------------------------------
+
+_TIME = re.compile(r"\b[Tt]ick (\d+)\b(?! \([\d.]+ s\))|\b(\d[\d,]*) ticks\b(?! \([\d.]+ s\))")
+
+
+def seconds_of(ticks: int, tick_ms: int) -> str:
+    """Return so many ticks as in `2.5 s`."""
+    return f"{ticks * tick_ms / 1000:g} s"
+
+
+def with_seconds(text: str, tick_ms: int | None) -> str:
+    """Return `text` with the seconds after each tick that it names: `at tick 25 (2.5 s)`.
+
+    tick_ms: None for peers whose clocks count ticks; the text then stays as it is.
+    """
+
+    def timed(found: re.Match[str]) -> str:
+        ticks = int((found[1] or found[2]).replace(",", ""))
+        return f"{found[0]} ({seconds_of(ticks, tick_ms or 0)})"
+
+    return _TIME.sub(timed, text) if tick_ms else text

@@ -6,6 +6,8 @@ draw in one place changes no other, and results are the same on every machine an
 of every library.
 """
 
+from struct import Struct
+
 import mmh3
 import numpy as np
 from numpy.typing import NDArray
@@ -15,6 +17,7 @@ from ringscope.kernel import kernel
 WORD = 0xFFFFFFFF
 #: Numbers that a `RandomStream` draws at a time.
 BLOCK = 64
+_pack_words = Struct("<3I").pack
 
 
 def stream_key(seed: int, name: str) -> int:
@@ -38,6 +41,11 @@ def draw(key: int, a: int, b: int, c: int) -> int:
     state = ((state ^ (state >> 16)) * 0x85EBCA6B) & WORD
     state = ((state ^ (state >> 13)) * 0xC2B2AE35) & WORD
     return state ^ (state >> 16)
+
+
+def draw_in_python(key: int, a: int, b: int, c: int) -> int:
+    """Return what `draw` does, without the cost of calling a kernel."""
+    return mmh3.hash(_pack_words(a, b, c), key, signed=False)
 
 
 @kernel

@@ -3,8 +3,9 @@
 Imports nothing else, so that `ringscope serve` can list their names without loading the simulation.
 """
 
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 
 #: The seven scenarios of the course, in the order of its graders.
 COURSE_SCENARIOS = (
@@ -24,6 +25,9 @@ TESTCASES_DIR = next(
 )
 #: The file by which a folder of C++ is recognised.
 CPP_MAIN = "MP1Node.cpp"
+#: Files that show a folder to be meant as one, although it cannot play without `CPP_MAIN`.
+CPP_STORE, _IN_C = "MP2Node.cpp", "mp1_node.c"
+_CPP_ENDINGS = (".cpp", ".cc", ".cxx", ".c", ".h", ".hpp")
 #: The examples of nodes.
 NODES_DIR = TESTCASES_DIR / "nodes"
 
@@ -56,16 +60,50 @@ def is_solution(path: Path) -> bool:
     if path.suffix.lower() == ".zip":
         return True
     with suppress(OSError, ValueError):
-        return path.is_dir() and any(any(path.glob(f"{'*/' * n}{CPP_MAIN}")) for n in range(3))
+        return path.is_dir() and any(any(_below(path, one)) for one in (CPP_MAIN, CPP_STORE, _IN_C))
     return False
+
+
+def _below(folder: Path, name: str) -> Iterator[Path]:
+    return (one for depth in range(3) for one in folder.glob(f"{'*/' * depth}{name}"))
+
+
+def solutions_among(paths: Iterable[str]) -> list[list[str]]:
+    """Return for MP1 and for MP2 the folders with a solution of it, from the paths of all files.
+
+    Only the least deep ones count, and none that lies within another.
+    """
+    files = {*map(PurePosixPath, paths)}
+    homes = {one.parent for one in files if one.name == CPP_MAIN}
+    homes = {one for one in homes if homes.isdisjoint(one.parents)}
+    found = []
+    for has_store in False, True:
+        own = [one for one in homes if (one / CPP_STORE in files) == has_store]
+        depth = min((len(one.parts) for one in own), default=0)
+        found.append(sorted("/".join(one.parts) for one in own if len(one.parts) == depth))
+    return found
+
+
+def assignments_in(path: Path) -> list[Path]:
+    """Return the folders of MP1 and MP2 if `path` is a repository with one of each, else itself."""
+    with suppress(OSError, ValueError):
+        files = (one for name in (CPP_MAIN, CPP_STORE) for one in _below(path, name))
+        found = solutions_among(one.relative_to(path).as_posix() for one in files)
+        if [*map(len, found)] == [1, 1]:
+            return [path / one for [one] in found]
+    return [path]
 
 
 def find_conf(conf: str) -> Path:
     """Return the file that `conf` names: a path, or the name of a shipped scenario or node.
 
-    A folder of that name, such as one with its logs, does not hide the scenario.
+    A folder of that name, such as one with its logs, does not hide the scenario.  A source of C++
+    stands for its folder.
     """
     path = Path(conf)
+    if (path.suffix in _CPP_ENDINGS or path.name == "Makefile") and path.is_file():
+        folders = path.absolute().parents[:2]  # a header may have a folder of its own
+        return next((one.resolve() for one in folders if _has_sources(one)), path)
     if conf and path.name in ("", ".."):  # a folder of C++ needs a name
         return path.resolve() if is_solution(path) else path
     if path.name == conf and not path.is_file():
@@ -73,6 +111,11 @@ def find_conf(conf: str) -> Path:
             return own  # a student's `store` must not be graded as our example
         return (shipped_nodes() | shipped()).get(conf, path)
     return path
+
+
+def _has_sources(folder: Path) -> bool:
+    places = (folder, folder / "src")
+    return any((one / name).exists() for one in places for name in (CPP_MAIN, CPP_STORE, _IN_C))
 
 
 def _course_first(name: str) -> tuple[int, str]:

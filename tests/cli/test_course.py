@@ -28,7 +28,8 @@ def test_grade_of_the_seven_as_json(invoke: Invoke) -> None:
     assert result.exit_code == 0
     [line] = result.output.splitlines()
     report = json.loads(line)
-    assert list(report) == ["seed", "mp1", "mp2", "runs"]
+    assert list(report) == ["seed", "mp1", "mp2", "properties", "unchecked", "runs", "verdict"]
+    assert (report["properties"], report["verdict"]) == ([], "passed")
     assert tuple(report["runs"]) == COURSE_SCENARIOS
     assert report["runs"]["read"] == run_id(load_scenario(shipped()["read"]), report["seed"])
     assert (report["mp1"]["total"], report["mp1"]["max"]) == (90, 90)
@@ -80,6 +81,7 @@ def test_number_ranges(text: str, seeds: list[int]) -> None:
     assert list(number_range(text)) == seeds
 
 
+@pytest.mark.slow
 def test_many_processes_give_what_one_gives(small: Path) -> None:
     arguments = ("grade", str(small), "--json", "--seeds", f"1-{grade.WORTH_PROCESSES}")
     alone, shared = process(*arguments, "--jobs", "1"), process(*arguments, "--jobs", "2")

@@ -60,6 +60,7 @@ def book(name):
     return Path("class-grades", name).read_text("utf-8")
 
 
+@pytest.mark.slow
 def test_canvas_imports_the_book_of_its_download(invoke):
     hand_in("leeann_101_9001_mp1")
     written(Path("class"), {"müllerzoë_LATE_102_9002_report.pdf": "", "dan_104_link.html": ""})
@@ -127,6 +128,7 @@ def test_no_formula_follows_a_semicolon():
     assert csv_cell("cy;=2+2; -1") == "cy;'=2+2; -1"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("options", "score"), [((), 90), (("--kind", "both"), 180)])
 def test_a_platform_counts_one_assignment_unless_the_course_names_both(invoke, options, score):
     hand_in("ann/mp1")
@@ -153,6 +155,7 @@ def test_two_graders_do_not_write_one_book(invoke):
     assert (result.exit_code, "another grader is writing" in result.output) == (2, True)
 
 
+@pytest.mark.slow
 def test_a_book_that_met_a_full_disk_is_continued(invoke, monkeypatch):
     for name in "ann", "bob":
         written(Path("class", name), {"Makefile": "all:\nclean:\n", "MP1Node.cpp": ""})
@@ -198,3 +201,94 @@ def test_classroom_50_gets_a_result_of_its_schema(invoke):
     for test in result["tests"]:
         kinds = [type(test[name]) for name in ("test-name", "passed", "score", "max-score")]
         assert kinds == [str, bool, int, int]
+
+
+def logs_of(*scenarios):
+    return {f"{name}.log": (GOLDEN / f"{name}.log").read_text() for name in scenarios}
+
+
+STORE_LOGS = "create", "delete", "read", "update"
+
+
+def test_an_old_log_and_a_report_leave_other_grades_alone(invoke):
+    written(Path("class/aone"), logs_of(*STORE_LOGS))
+    written(Path("class/btwo/mp2"), logs_of(*STORE_LOGS))
+    written(Path("class/btwo/mp1"), logs_of("singlefailure"))
+    Path("canvas.csv").write_text(
+        "Student,ID,SIS Login ID,Section,MP1 (500),Key-Value Store (501),MP2 Report (502)\n"
+        '"One, Ann",101,aone,A,70.00,EX,88.00\n"Two, Bob",102,btwo,A,85.00,40.00,81.00\n'
+    )
+    result = invoke("grade-log", "class", "--roster", "canvas.csv", "--format", "canvas")
+    assert result.stdout.splitlines() == [
+        "Student,ID,Section,Key-Value Store (501)", '"One, Ann",101,A,EX', '"Two, Bob",102,A,90',
+    ]  # fmt: skip
+    for said in "column Key-Value Store (501)", "Bob (102) from 40.00 to 90", "MP1 is not in":
+        assert said in result.stderr
+
+
+def test_moodle_gets_its_table_in_the_language_of_its_worksheet(invoke):
+    written(Path("class/Ann One_11_assignsubmission_file"), logs_of(*STORE_LOGS))
+    Path("de.csv").write_text(
+        "ID,Vollständiger Name,Bewertung,Bestwertung,Zuletzt geändert (Bewertung)\n"
+        'Teilnehmer/in11,Ann One,,"90,00",-\n',
+        "utf-8",
+    )
+    for _ in range(2):  # the second time, it replaces its own file
+        result = invoke("grade-log", "class", "--roster=de.csv", "--format=moodle", "--out=m.csv")
+        assert result.exit_code == 0, result.output
+    assert Path("m.csv").read_text("utf-8").splitlines() == [
+        "ID,Vollständiger Name,Bewertung,Zuletzt geändert (Bewertung)",
+        "Teilnehmer/in11,Ann One,90,-",
+    ]
+    onto_roster = invoke("grade-log", "class", "--roster=de.csv", "--format=moodle", "--out=de.csv")
+    assert (onto_roster.exit_code, "Bestwertung" in Path("de.csv").read_text("utf-8")) == (2, True)
+
+
+@pytest.mark.slow
+def test_a_correction_outlasts_the_next_grading_and_settles_who_has_dropped(invoke):
+    for name in "alee", "dan":
+        hand_in(f"{name}/mp1")
+    Path("roster.csv").write_text(CANVAS, "utf-8")
+    assert invoke(*ONCE, "--roster", "roster.csv").exit_code == 2
+    with open("class-grades/corrections.csv", "a") as file:
+        file.write("alee,,81,two days late\ndan,,dropped,left in October\n")
+    for options in (), ("--regrade",):
+        assert invoke(*ONCE, "--roster", "roster.csv", *options).exit_code == 0
+        assert imported_by_canvas(book("canvas.csv"), [101]) == {(101, 77): 81}
+        assert rows("student", "total")[0] == ("Lee, Ann", "81")
+        assert json.loads(book("gradescope/Lee__Ann_101/results.json"))["score"] == 81
+        assert json.loads(book("grades.jsonl").splitlines()[0])["points"] == 81
+        page = book("students/Lee__Ann_101.html")
+        assert ("from 90 to 81 points: two days late" in page, "October" in page) == (True, False)
+
+
+def test_logs_are_corrected_too(invoke):
+    written(Path("class/ann"), logs_of(*STORE_LOGS))
+    written(Path("class"), {"bob/essay.pdf": "", "fix.csv": "student,points,reason\nbob,45,oral"})
+    result = invoke("grade-log", "class", "--corrections", "class/fix.csv", "--format", "csv")
+    assert [row["total"] for row in csv.DictReader(StringIO(result.stdout))] == ["90", "45"]
+    assert result.exit_code == 1, "points are lost, and nothing is left to settle"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("options", "points", "code"), [
+    ((), 90, 1), (("--no-logs",), 0, 1),
+    (("--skeleton", "skeleton"), None, 2), (("--skeleton", "skeleton", "--logs"), 90, 0),
+])  # fmt: skip
+def test_programs_and_logs_are_one_table(invoke, options, points, code):
+    hand_in("leeann_101_9001_mp2")
+    shutil.copytree("class/leeann_101_9001_mp2", "skeleton")
+    written(Path("class/bakerbob_103_9002_logs"), logs_of(*STORE_LOGS))
+    broken = {"Makefile": "all:\n\texit 1\n", "MP2Node.cpp": ""}
+    written(Path("class/cy_102_9003_mp2"), logs_of(*STORE_LOGS) | broken)
+    assert invoke(*ONCE, *options).exit_code == code
+    grades = imported_by_canvas(book("canvas.csv"), (101, 102, 103))
+    assert (grades[101, "MP2"], grades.get((103, "MP2"))) == (90, points)
+    if "--skeleton" not in options:
+        assert grades[102, "MP2"] == 0, "logs do not stand in for a program that fails"
+
+
+def test_a_single_submission_earns_nothing_by_logs(invoke):
+    written(Path("ann"), logs_of(*STORE_LOGS))
+    result = invoke("grade-program", "ann", "--student", "ann", "--format", "gradescope")
+    assert json.loads(result.stdout)["score"] == 0

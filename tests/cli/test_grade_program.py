@@ -38,6 +38,7 @@ def hand_in(name: str, script: str = PERFECT, makefile: str = MAKEFILE) -> None:
     (folder / "program.sh").write_text("#!/bin/sh\n" + script)
 
 
+@pytest.mark.slow
 @needs_make
 def test_a_good_program_passes(invoke: Invoke) -> None:
     hand_in("ann")
@@ -48,6 +49,7 @@ def test_a_good_program_passes(invoke: Invoke) -> None:
     assert "Kept apart. network: " in result.output
 
 
+@pytest.mark.slow
 @needs_make
 def test_a_page_with_lost_points_says_how_to_watch_the_program(invoke: Invoke) -> None:
     hand_in("ann")
@@ -58,6 +60,7 @@ def test_a_page_with_lost_points_says_how_to_watch_the_program(invoke: Invoke) -
     assert "ringscope serve" not in ann
 
 
+@pytest.mark.slow
 @needs_make
 def test_a_class_is_summed_up(invoke: Invoke) -> None:
     hand_in("ann")
@@ -87,6 +90,7 @@ def test_runs_are_left_out_of_a_book_only_if_no_number_is_given(
     assert f"ann (MP2): pass, 90 of 90 points in {runs}\n" in result.output
 
 
+@pytest.mark.slow
 @needs_make
 def test_json_has_a_line_for_each_submission(invoke: Invoke) -> None:
     hand_in("ann", PERFECT + "kill -SEGV $$\n")
@@ -239,6 +243,7 @@ def test_a_solution_in_the_skeleton_is_not_graded_for_a_student(invoke: Invoke) 
     )
 
 
+@pytest.mark.slow
 @needs_make
 def test_platforms_get_the_error_of_the_compiler(invoke: Invoke) -> None:
     hand_in("ann", makefile=BROKEN)

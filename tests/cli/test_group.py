@@ -28,7 +28,6 @@ from ringscope.course.report import Report
         ["grade", "--seeds", "2-1"],
         ["grade", "--seeds", "1-2-3"],
         ["grade", "--seeds", "0-99999999"],
-        ["grade", "fanout-one"],
         ["grade", "nothing.conf"],
         ["verify"],
         ["verify", "nothing.conf"],
@@ -79,11 +78,13 @@ def test_serve_hands_its_options_to_the_server(
         "port": None,
         "token": None,
         "public_url": None,
+        "trusted_proxies": (),
         "embed_from": (),
         "instance": None,
         "play": None,
         "files": [],
         "node_folders": (),
+        "membership": None,
         "guests": True,
         "grade_programs": False,
         "guest_programs": False,
@@ -116,6 +117,7 @@ def test_version_and_help() -> None:
     assert all(command in text for command in ("run", "grade", "verify", "serve"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("commands", "heavy"),
     [([], "numpy numba flask eventlet rich plotly mmh3"), (COMMANDS, "numba flask plotly")],
@@ -132,6 +134,7 @@ def test_help_loads_nothing_heavy(commands: Iterable[str], heavy: str) -> None:
     assert output.splitlines()[-1] == "[]"
 
 
+@pytest.mark.slow
 def test_a_reader_that_goes_away_is_no_reason_for_a_traceback(small: Path) -> None:
     command = [sys.executable, "-m", "ringscope.cli", "grade", str(small), "--json"]
     child = subprocess.Popen(
@@ -146,6 +149,7 @@ def test_a_reader_that_goes_away_is_no_reason_for_a_traceback(small: Path) -> No
     assert complaint == b""
 
 
+@pytest.mark.slow
 def test_a_campaign_stopped_by_ctrl_c_says_one_sentence(small: Path) -> None:
     command = [sys.executable, "-m", "ringscope.cli", "grade", str(small), "--json"]
     child = subprocess.Popen(

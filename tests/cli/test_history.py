@@ -76,7 +76,7 @@ def test_why_prints_the_steps(conf: str) -> None:
 def test_why_explains_all_that_failed_also_as_json(conf: str) -> None:
     told = ringscope("why", conf, "--failed", "--json")
     [answer] = [json.loads(line) for line in told.stdout.splitlines()]
-    assert "No client had ever written key milk" in answer["answer"]
+    assert "key milk did not exist" in answer["answer"]
     assert {"root", "effect"} <= {step["part"] for step in answer["steps"]}
 
 

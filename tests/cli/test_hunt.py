@@ -11,6 +11,7 @@ from ringscope.cli.group import FAILED, PASSED
 ALL_HOLDERS = ("hunt", "--jobs", "1", "--schedules", "16", "--faults", "fail half")
 
 
+@pytest.mark.slow
 def test_a_finding_is_told_and_left_as_a_file(invoke: Invoke) -> None:
     result = invoke(*ALL_HOLDERS, "--promise", "durability", "--json")
     assert result.exit_code == FAILED

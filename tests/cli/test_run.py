@@ -99,12 +99,14 @@ def test_a_folder_that_cannot_be_written_is_a_sentence(
     assert "taken" in result.stderr
 
 
+@pytest.mark.slow
 def test_verify_finds_two_equal_runs(invoke: Invoke, small: Path) -> None:
     result = invoke("verify", str(small), "--seed", "3")
     assert result.exit_code == 0
     assert result.output == "small, seed 3: both runs are the same, byte by byte\n"
 
 
+@pytest.mark.slow
 def test_verify_reports_a_difference_with_exit_code_1(
     invoke: Invoke, small: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -119,7 +121,8 @@ def test_verify_reports_a_difference_with_exit_code_1(
 def test_run_says_which_properties_hold(invoke: Invoke, small: Path) -> None:
     result = invoke("run", str(small), "--properties")
     assert result.exit_code == 0
-    assert result.output.count("holds") == len(PROPERTIES)
+    assert result.output.count("holds") + result.output.count("not checked") == len(PROPERTIES)
+    assert re.search(r"consistency +│ not checked", result.output)  # no client reads
     assert result.output.count("never") == len(PROPERTIES)
 
 
@@ -142,7 +145,10 @@ def test_many_seeds_say_how_many_runs_kept_each_property(
 ) -> None:
     result = invoke("run", str(small), "--properties", "--seeds", "1-3")
     assert result.exit_code == 0
-    assert result.output.count("3/3 = 100.0%") == len(PROPERTIES)
+    assert result.output.count("3/3 = 100.0%") == len(PROPERTIES) - result.output.count(
+        "not checked"
+    )
+    assert re.search(r"consistency +│ not checked in 3", result.output)
     assert "Worst seed" not in result.output
     assert not (tmp_path / "runs").exists()
 

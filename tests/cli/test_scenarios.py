@@ -85,8 +85,9 @@ def test_small_groups_start_without_a_word(tmp_path: Path) -> None:
 def test_run_announces_a_large_group_once(large: str, tmp_path: Path) -> None:
     result = invoke("run", large, "small-group", "--out", str(tmp_path), "--no-recording")
     assert result.exit_code == 0
-    assert result.stderr.count("\n") == 1
-    assert result.stderr.startswith("2,001 peers: about 0.0 GB of memory for the member lists")
+    memory, crash_after_the_end = result.stderr.splitlines()
+    assert memory.startswith("2,001 peers: about 0.0 GB of memory for the member lists")
+    assert crash_after_the_end.startswith("AT 100 FAIL RANDOM never struck.")
 
 
 @pytest.mark.parametrize("command", [["run"], ["grade"], ["verify"]])
@@ -134,6 +135,7 @@ def run_in(
     )
 
 
+@pytest.mark.slow
 def test_uncompiled_runs_are_the_same_and_say_so_once(tmp_path: Path) -> None:
     conf = tmp_path / "eventful.conf"
     conf.write_text(EVENTFUL)
@@ -144,10 +146,11 @@ def test_uncompiled_runs_are_the_same_and_say_so_once(tmp_path: Path) -> None:
     compiled = run_in(tmp_path / "compiled", conf, "-m", "ringscope.cli")
     plain = run_in(tmp_path / "plain", conf, "-m", "ringscope.cli", NUMBA_DISABLE_JIT="1")
     missing = run_in(tmp_path / "missing", conf, "-c", without_numba)
-    assert compiled.stderr == ""
     assert plain.stderr == missing.stderr
-    assert plain.stderr.startswith("numba is missing or switched off, so nothing is compiled: ")
-    assert plain.stderr.count("\n") == 1
+    notice, *rest = plain.stderr.splitlines()
+    assert notice.startswith("numba is missing or switched off, so nothing is compiled: ")
+    assert rest == compiled.stderr.splitlines()
+    assert "numba" not in compiled.stderr
     for name in FILES:
         expected = (tmp_path / "compiled" / "eventful" / name).read_bytes()
         for other in "plain", "missing":

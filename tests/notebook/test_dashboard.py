@@ -31,6 +31,7 @@ os.kill(os.getpid(), signal.SIGKILL)
 """
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not hasattr(os, "pidfd_open"), reason="it waits for the server by a pidfd")
 def test_it_plays_a_run_and_ends_with_the_process_even_if_that_is_killed(tmp_path: Path) -> None:
     with subprocess.Popen(
@@ -99,3 +100,37 @@ for mood in ("calm", "cheerful"):
 def test_it_plays_each_version_of_a_class() -> None:
     done = subprocess.run([sys.executable, "-c", CELL], capture_output=True, timeout=PATIENCE)
     assert done.returncode == 0, done.stderr.decode()
+
+
+ON_A_PORT = """
+import socket, requests, ringscope as rs
+from contextlib import suppress
+
+with socket.create_server(("127.0.0.1", 0)) as taken:
+    port = taken.getsockname()[1]
+    try:
+        rs.serve(port=port)
+        raise AssertionError("the port is taken")
+    except ValueError as error:
+        assert "another port" in str(error), error
+assert rs.serve(port=port).url == rs.serve().url == f"http://127.0.0.1:{port}/"
+with socket.create_server(("127.0.0.1", 0)) as taken, suppress(ValueError):
+    rs.serve(port=taken.getsockname()[1])
+assert requests.get(f"http://127.0.0.1:{port}/healthz").ok, "a mistake must not end the server"
+assert rs.serve(port=port, public_url="https://own.example/").url == "https://own.example/"
+assert requests.get(f"http://127.0.0.1:{port}/healthz", headers={"Host": "own.example"}).ok
+"""
+
+
+@pytest.mark.slow
+def test_it_takes_a_port_and_imports_nothing_from_the_working_folder(tmp_path: Path) -> None:
+    (tmp_path / "queue.py").write_text("raise SystemExit('a file that nobody named')")
+    command = [sys.executable, "-P", "-c", ON_A_PORT]
+    done = subprocess.run(command, capture_output=True, timeout=PATIENCE, cwd=tmp_path)
+    assert done.returncode == 0, done.stderr.decode()
+
+
+def test_in_colab_it_says_what_to_do(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(sys.modules, "google.colab", object())
+    with pytest.raises(ValueError, match="proxyPort"):
+        rs.serve()

@@ -115,8 +115,8 @@ def test_any_executor_shares_the_work() -> None:
 def test_the_course_is_graded_over_seeds() -> None:
     found = rs.grade("create", "read", seeds=[1, 2])
     assert found.groupby("seed").points.sum().to_dict() == {1: 43, 2: 43}
-    with pytest.raises(rs.ScenarioError, match="rules do not cover"):
-        rs.grade(SMALL)
+    properties = rs.grade(SMALL)
+    assert (len(properties), properties.points.sum()) == (7, 0)
 
 
 @pytest.mark.parametrize(

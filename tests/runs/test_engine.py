@@ -3,9 +3,12 @@
 from unittest.mock import Mock
 
 import pytest
+from msgspec.structs import replace
 
 import ringscope as rs
-from ringscope.course.official import grade_run
+from ringscope.course.campaign import grade_seed
+from ringscope.course.official import GRADED_PEERS, grade_run
+from ringscope.course.report import Section
 from ringscope.exports.debug_log import DebugLog
 from ringscope.runs import engine as run_engine
 from ringscope.runs.engine import RunEngine
@@ -22,7 +25,8 @@ def test_the_rules_are_evaluated_only_when_the_log_has_grown(monkeypatch: pytest
     def check(tick):
         grade = engine.grade(tick, injected=False)
         so_far = [line for line in log.lines if line.tick < tick]
-        assert (grade.mp1, grade.mp2) == grade_run(scenario, so_far, tick)
+        checks = [replace(one, expected_failures=()) for one in grade.mp2.checks]
+        assert (grade.mp1, Section.of(checks)) == grade_run(scenario, so_far, tick)
 
     for tick in range(1, 180):
         engine.advance(tick)
@@ -30,3 +34,65 @@ def test_the_rules_are_evaluated_only_when_the_log_has_grown(monkeypatch: pytest
     assert run_engine.evaluate_rules.call_count == len({line.tick for line in log.lines}) < 30
     for earlier in (103, 0, 152):
         check(earlier)
+
+
+def failures_expected(name, *lines, tick=None):
+    """The operations that each check expects to fail, as kind, key, start and outcome."""
+    engine = RunEngine(RunInputs(name, rs.load(name, keys=4, ticks=300).text, 1, lines), "run")
+    engine.finish()
+    operations = {one.transaction: one for one in engine.history().operations}
+    return {
+        check.id: [(one.started, one.outcome) for one in map(operations.get, expected)]
+        for check in engine.grade(tick or 300, bool(lines)).mp2.checks
+        if (expected := check.expected_failures)
+    }
+
+
+def test_a_check_names_the_transactions_that_it_expects_to_fail():
+    assert failures_expected("read") == {
+        "read.3.1": [(225, "timeout")],
+        "read.5": [(285, "failure")],
+    }
+    assert failures_expected("delete") == {"delete.2": [(150, "failure")]}
+    assert failures_expected("read", tick=226).keys() == {"read.3.1"}
+    assert failures_expected("read", tick=225) == {}
+
+
+def test_an_injected_read_that_becomes_the_third_is_not_expected_to_fail():
+    assert failures_expected("read", "AT 180 READ other", tick=200) == {}
+
+
+@pytest.mark.parametrize("name", ["read", "multifailure"])
+def test_a_large_group_gets_the_grade_of_its_whole_log(name):
+    scenario = rs.load(name, peers=GRADED_PEERS + 6, keys=4, ticks=300)
+    engine = RunEngine(RunInputs(name, scenario.text, 1), "run")
+    engine.finish()
+    early, last = (engine.grade(tick, injected=False) for tick in (160, 300))
+    assert {one.passed for one in (*early.mp1.checks, *early.mp2.checks)} == {None}
+    report = grade_seed([scenario], 1)
+    assert last.mp1 == report.mp1
+    assert [replace(one, expected_failures=()) for one in last.mp2.checks] == [*report.mp2.checks]
+
+
+@pytest.mark.parametrize(
+    ("lines", "fits", "did_right"),
+    [
+        ((), True, False),
+        (("AT 130 FAIL RANDOM",), False, True),
+        (("AT 195 FAIL RANDOM",), False, False),
+    ],
+)
+def test_a_second_crash_is_not_blamed_on_the_protocol(lines, fits, did_right):
+    engine = RunEngine(RunInputs("x", rs.load("singlefailure", ticks=200).text, 1, lines), "run")
+    engine.finish()
+    _, completeness, _ = engine.grade(200, bool(lines)).mp1.checks
+    assert completeness.passed == fits == ("no longer fits" not in completeness.reason)
+    assert ("did right" in completeness.reason) == did_right
+
+
+def test_the_grade_names_what_a_run_has_still_to_put_to_the_test():
+    text = "MAX_NNB: 4\nTICKS: 50\nAT 20 CREATE a b\nAT 30 READ a\n"
+    engine = RunEngine(RunInputs("x", text, 1), "run")
+    engine.finish()
+    lacking = [engine.grade(tick, False).lacking_evidence for tick in (15, 50, 15)]
+    assert lacking == [("consistency",), (), ("consistency",)]

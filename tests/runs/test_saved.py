@@ -10,6 +10,7 @@ from typing import Any
 
 import msgspec
 import pytest
+from msgspec.structs import replace
 
 from ringscope.exports.traces import ExportTooLargeError
 from ringscope.runs import saved as saved_run
@@ -28,6 +29,7 @@ from ringscope.scenario import parse_scenario
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.snapshot import Snapshot
 from ringscope.why.operation import WhyOperation
+from ringscope.why.violation import WhyProperty
 
 #: Peers join late, fail, and are cut off; keys come, change and go.
 EVENTFUL = """MAX_NNB: 5
@@ -87,6 +89,7 @@ def test_it_has_every_snapshot_and_every_grade_of_the_run() -> None:
     assert saved.consistency == engine.keys(120)
 
 
+@pytest.mark.slow
 def test_it_has_every_message_and_an_explanation_of_every_operation(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -97,16 +100,29 @@ def test_it_has_every_message_and_an_explanation_of_every_operation(
     assert saved.messages.total == len(saved.messages.ids) == sum(series.sent)
     assert saved.plots["traffic"]["data"][0]["y"] == list(series.sent)
     rerun = inputs.rerun(120)
-    assert saved.why == {
+    assert {query: replace(one, other_run="") for query, one in saved.why.items()} == {
         f"operation={one.transaction}": WhyOperation(one.transaction).answer(rerun)
         for one in saved.history.operations
-    }
+    } | {"violated=accuracy": WhyProperty("accuracy").answer(rerun)}
     monkeypatch.setattr(saved_run, "MAX_SAVED_MESSAGES", 10)
     monkeypatch.setattr(saved_run, "MAX_EXPLAINED", 1)
     less = save(inputs, 120)
     assert less.messages is None
-    [answer] = less.why.values()
+    [answer] = (one for query, one in less.why.items() if query.startswith("operation="))
     assert "(read nothing" in answer.question, "the failed one is explained first"
+
+
+def test_it_has_the_run_without_the_cause_at_the_ticks_of_the_steps(monkeypatch) -> None:
+    text = "MAX_NNB: 3\nTICKS: 60\nAT 20 CREATE a one\nAT 32 READ a VIA 1\n"
+    inputs = RunInputs("x", text, 1, ("AT 30 FAIL 2", "AT 30 FAIL 3"))
+    saved = save(inputs, 60)
+    answer = saved.why["operation=2"]
+    other = saved.other_runs[answer.other_run]
+    assert [one.outcome for one in other.history.operations] == ["success", "success"]
+    assert {one["tick"] - 1 for one in other.pictures[1:]} >= {one.tick for one in answer.steps}
+    assert len(other.pictures) < 10
+    monkeypatch.setattr(saved_run, "MAX_OTHER_RUNS", 0)
+    assert save(inputs, 60).why["operation=2"].other_run == ""
 
 
 def test_it_ends_at_the_live_tick() -> None:

@@ -241,4 +241,7 @@ def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Server]:
     folder = tmp_path_factory.mktemp("server")
     with serving(folder / "instance") as running:
         yield running
-    assert (folder / "instance.stderr").read_text() == "", "no request caused an unexpected error"
+    # The terminal names the option for a proxy when a test sends a foreign Host or Origin.
+    logged = (folder / "instance.stderr").read_text().splitlines()
+    unexpected = [line for line in logged if "--public-url http://evil.example" not in line]
+    assert unexpected == [], "no request caused an unexpected error"

@@ -44,7 +44,7 @@ def test_without_token_or_ownership_only_these_commands_change_something() -> No
         "start", "branch", "check_conf", "play_lesson", "grade_logs", "start_hunt", "cancel_hunt",
         "grade_programs", "cancel_program_grading",
         "run_experiment", "vote", "watch", "unwatch", "seek", "follow_files", "edit_lesson",
-        "recognize_file",
+        "recognize_file", "preview",
     }  # fmt: skip
 
 
@@ -71,6 +71,7 @@ def test_a_branch_belongs_to_who_made_it_and_others_see_it_only_by_its_link(
     assert ids(client, OTHER, f"/api/runs/{branch}/family") == {root, branch}
 
 
+@pytest.mark.slow
 def test_a_busy_guest_displaces_only_their_own_runs(client: FlaskClient) -> None:
     kept = {start(client, who)["id"] for who in (STAFF, STAFF, STAFF, OTHER)}
     many = [start(client, GUEST)["id"] for _ in range(5)]

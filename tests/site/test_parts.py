@@ -10,9 +10,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from ringscope.server.limits import ServerLimits
+from ringscope.server.runtime import Runtime
 from ringscope.server.storage.open_database import open_database
 from ringscope.site.browser import mmh3 as stand_in
 from ringscope.site.browser.journal import restore_database
+from ringscope.site.browser.workers import InlineWorkerPool
 from ringscope.site.javascript import TranslationError, translate
 
 
@@ -54,3 +57,8 @@ def test_the_commits_of_two_tabs_are_both_kept(tmp_path: Path) -> None:
     with closing(open_database(tmp_path)) as database:
         found = dict(database.rows("SELECT name, text FROM scenarios"))
     assert found == {"both": "first", "first": "first", "second": "second"}
+
+
+def test_the_site_grades_a_node_only_between_its_checks() -> None:
+    pool = InlineWorkerPool(ServerLimits(), Runtime(float, lambda _: None, lambda _: None))
+    assert pool.start("standings", "nodes") is pool.start("checks", "nodes")

@@ -21,6 +21,7 @@ from ringscope.events import (
     CopyStored,
     FaultBegan,
     FaultEnded,
+    FaultStruck,
     MembersJoined,
     MembersRemoved,
     MembersSuspected,
@@ -842,9 +843,11 @@ def is_violated(case: Case, name: str, key: str | None) -> bool:
     return any(one.name == name and not one.kept for one in judge_run(case.scenario))
 
 
-@sentence(r".*")
-def fault_ended(case: Case) -> bool:
-    """All other sentences are those of faults about their end."""
+@sentence(r"(.*)")
+def is_about_a_fault(case: Case, text: str) -> bool:
+    """All other sentences are those of faults about their end, or say that one never struck."""
+    if any(one.name == "faults" and text in one.text for one in judge_run(case.scenario)):
+        return not any(f"{e.fault} never" in text for e in case.events if type(e) is FaultStruck)
     over = [e for e in case.events if isinstance(e, FaultEnded)]
     faults = [e.fault for e in over if e.tick < case.step.tick]
     texts = [f.format_sentence(f.ended) for f in faults if isinstance(f, LastingFault)]

@@ -48,6 +48,7 @@ from ringscope.cli.group import BadInput, main
 @click.option("--quick", is_flag=True, help="Small sizes, about a minute; unreliable.")
 @click.option("--repeat", type=click.IntRange(1, 1000), help="Samples per figure.")
 @click.option("--turns", type=click.IntRange(1, 1000), help="Turns against another program.")
+@click.option("--seed", type=int, help="Draw the mutants from this seed, not from a new one.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
 @click.option(
     "--plots",
@@ -69,6 +70,7 @@ def bench(
     quick: bool,
     repeat: int | None,
     turns: int | None,
+    seed: int | None,
     as_json: bool,
     plots: Path | None,
     document: Path | None,
@@ -76,8 +78,8 @@ def bench(
     """Measure how fast Ringscope is, on its own and against the course's program.
 
     Benchmarks: scenario, store, campaign, membership, operations, grading, logs, search, nodes,
-    bugs, alarms, frames, viewers, lecture, abuse, rewind, page, cold, waits, stages.  By default
-    all but bugs and alarms run; with --against, only waits.
+    bugs, mutants, alarms, frames, viewers, lecture, abuse, rewind, page, cold, waits, stages.  By
+    default all but bugs, mutants and alarms run; with --against, only waits.
     """
     from ringscope.benchmarks.suite import BENCHMARKS, ON_REQUEST, run_suite
 
@@ -106,6 +108,7 @@ def bench(
         repeats=repeat or scale.repeats,
         turns=turns or scale.turns,
         waits=turns or scale.waits,
+        mutant_seed=seed,
     )
     stderr = Console(stderr=True, highlight=False, markup=False)
 

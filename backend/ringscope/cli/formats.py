@@ -47,7 +47,8 @@ def write_text(grades: Iterable[GradedLogSet], out: TextIO) -> None:
 def _print_set(console: Console, grade: GradedLogSet) -> None:
     console.print(f"[bold]{_safe(grade.path)}[/]", soft_wrap=True)
     for rubric, causes in grade.to_mend.items():
-        print_what_to_mend(console, causes, f" for the {rubric} rubric" * (len(grade.sections) > 1))
+        which = f" for the {rubric} rubric" if len(grade.sections) > 1 else ""
+        print_what_to_mend(console, causes, which)
     for rubric, section in grade.sections.items():
         title = f"{kind_title(grade)}, {rubric} rubric"
         console.print(checks_table(title, section, _safe))

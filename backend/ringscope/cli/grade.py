@@ -2,9 +2,10 @@
 
 import shlex
 from collections import Counter
-from collections.abc import Callable, Generator, Mapping, Sequence
-from contextlib import closing
+from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
+from contextlib import closing, contextmanager, suppress
 from functools import partial
+from itertools import islice
 from pathlib import Path
 from textwrap import shorten
 from typing import TYPE_CHECKING, NamedTuple
@@ -23,17 +24,19 @@ from ringscope.cli.group import (
     seed_option,
 )
 from ringscope.cli.parallel import dask_option, open_executor, progress
-from ringscope.cli.scenarios import announce, given_node, load
+from ringscope.cli.scenarios import announce, each_assignment, given_membership, given_node, load
 from ringscope.course.report import Check, Report, Section, wilson_interval
+from ringscope.course.verdict import all_checks, summary_of, verdict_of
 from ringscope.intake.values import UnreadableError, read_range
 from ringscope.parallel.map import map_parallel
 from ringscope.parallel.start import usable_cores
-from ringscope.phrasing import pluralize
+from ringscope.phrasing import escape_unprintable, pluralize
 from ringscope.testcases import COURSE_SCENARIOS, is_node_file
 
 if TYPE_CHECKING:
     from rich.table import Table
 
+    from ringscope.grader import Standing
     from ringscope.scenario import Scenario
 
 MAX_SEEDS = 1_000_000
@@ -62,20 +65,17 @@ def grade(
     """Grade scenarios by the course's official rules.
 
     Without CONF the seven scenarios of the course, 90 points for each assignment. A node gets
-    those of the assignments that it implements.
+    those of the assignments that it implements. Scenarios with faults of your own, or without a
+    test of the course, must also keep their properties.
     """
     from ringscope.course.campaign import scenarios_to_grade
 
     if seed is not None and seeds is not None:
         raise click.UsageError("give either --seed or --seeds, not both")
     node = given_node()
-    scenarios = scenarios_to_grade(load(confs or ([node] if node else COURSE_SCENARIOS)))
-    for scenario in scenarios:
-        if scenario.single_failure is None and scenario.crud_test is None:
-            raise BadInput(
-                f"{scenario.name} has neither SINGLE_FAILURE nor CRUD_TEST, so the course's rules "
-                f"have nothing to grade; see it with ringscope run {scenario.name}"
-            )
+    with advice_if_unbuilt(is_shown=not as_json):
+        given = load(each_assignment(confs) or ([node] if node else COURSE_SCENARIOS))
+    scenarios = scenarios_to_grade(given)
     if seed is None and seeds is None:
         seed = common_seed(scenarios)
     chosen = number_range(str(seed) if seeds is None else seeds)
@@ -91,6 +91,7 @@ def grade(
             if as_json:
                 click.echo(report_json(report, run_ids(scenarios, report.seed)))
     if not as_json:
+        print_standing(scenarios, min(reports, key=lambda one: one.mp1.total + one.mp2.total))
         if len(chosen) == 1:
             print_report(reports[0])
             for name, run in run_ids(scenarios, chosen[0]).items():
@@ -102,12 +103,13 @@ def grade(
         else:
             again = ["ringscope", "grade", *confs, *(["--node", node] if node else [])]
             print_summary(reports, shlex.join(again))
-        if scenarios[0].capabilities.follows_course:
-            click.echo("The official grade, with your own Application.cpp: ringscope grade-program")
-    if failed := next((report for report in reports if report.properties), None):
-        error = failed.properties[0]
-        click.secho(f"{error.title}, seed {failed.seed}: {error.reason}", fg="red", err=True)
-    context.exit(PASSED if all(map(full_marks, reports)) and not failed else FAILED)
+        if elsewhere := scenarios[0].capabilities.words.official_grade:
+            click.echo(elsewhere)
+        click.echo(summary_of(reports))
+    broken = ((one.seed, c) for one in reports for c in one.properties if c.passed is False)
+    for number, error in islice(broken, 1):
+        click.secho(f"{error.title}, seed {number}: {error.reason}", fg="red", err=True)
+    context.exit(PASSED if verdict_of(reports) == "passed" else FAILED)
 
 
 def common_seed(scenarios: "Sequence[Scenario]") -> int:
@@ -151,8 +153,14 @@ def grade_seeds(
 
     processes = processes_for(scenarios, seeds, jobs)
     batch = max(1, min(4, len(seeds) // (4 * processes)))
+    grade_one = partial(grade_seed, tuple(scenarios))
+    has_idle_cores = processes == 1 and jobs != 1 and not dask
+    if has_idle_cores and all(one.capabilities.is_remote for one in scenarios):
+        from ringscope.grader import grade_at_once
+
+        grade_one = partial(grade_at_once, scenarios)
     with open_executor(processes, dask) as executor:
-        yield from map_parallel(partial(grade_seed, tuple(scenarios)), seeds, executor, batch)
+        yield from map_parallel(grade_one, seeds, executor, batch)
 
 
 def full_marks(report: Report) -> bool:
@@ -174,7 +182,10 @@ def report_json(report: Report, runs: Mapping[str, str]) -> str:
     for name, section in ("mp1", report.mp1), ("mp2", report.mp2):
         checks = [{field: getattr(check, field) for field in fields} for check in section.checks]
         value[name] = {"total": section.total, "max": section.max, "checks": checks}
-    return msgspec.json.encode(value | {"runs": runs}).decode()
+    value["properties"] = [{f: getattr(check, f) for f in fields} for check in report.properties]
+    return msgspec.json.encode(
+        value | {"unchecked": report.unchecked, "runs": runs, "verdict": verdict_of([report])}
+    ).decode()
 
 
 # --- grades on a terminal -------------------------------------------------------------------------
@@ -192,6 +203,51 @@ class Rate(NamedTuple):
         return f"{self.passed}/{self.total} = {share:.1%} ({low:.1%} to {high:.1%})"
 
 
+def print_standing(scenarios: "Sequence[Scenario]", report: Report) -> None:
+    """Print the points of a student's code and what to mend next, if tests of the course ran it."""
+    from ringscope.course.campaign import has_test
+
+    for code in dict.fromkeys(scenario.code for scenario in scenarios if scenario.code):
+        from ringscope.grader import standing_in
+
+        own = [one for one in scenarios if one.code is code]
+        if all(map(has_test, own)):
+            _print_lines(standing_in(own, report), err=False)
+
+
+def print_standings(scenarios: "Sequence[Scenario]", err: bool) -> None:
+    """Grade each solution that was named in place of a scenario, and print where it stands."""
+    for code in (one.code for one in scenarios if one.code and one.name == one.code.name):
+        from ringscope.grader import is_for_the_course, standing_of
+        from ringscope.scenario import ScenarioError
+
+        if is_for_the_course(code):
+            membership = given_membership() or "NODE"
+            with suppress(ScenarioError):  # the run that was asked for may still be possible
+                _print_lines(standing_of(code, membership, remembers=True), err)
+
+
+@contextmanager
+def advice_if_unbuilt(is_shown: bool) -> Iterator[None]:
+    """Let the errors of a solution that does not build follow the usual two lines."""
+    try:
+        yield
+    except Exception as error:
+        from ringscope.nodes.cpp.compiler_errors import BuildError
+
+        if is_shown and isinstance(error, BuildError) and error.errors:
+            place = f"{error.errors[0].file}:{error.errors[0].line}"
+            click.secho(f"{error.name}/ does not build, so it has no points yet.", bold=True)
+            click.echo(escape_unprintable(f"Mend next: The first error below ({place})") + "\n")
+        raise
+
+
+def _print_lines(standing: "Standing", err: bool) -> None:
+    heading, *advice = map(escape_unprintable, standing.lines())
+    click.secho(heading, bold=True, err=err)
+    click.echo("".join(f"{line}\n" for line in advice), err=err)
+
+
 def print_report(report: Report) -> None:
     """Show the checks of one seed with points and reasons."""
     from rich.console import Console
@@ -202,6 +258,20 @@ def print_report(report: Report) -> None:
     for title, section in titles:
         if section.checks:
             console.print(checks_table(title, section))
+    if report.properties:
+        console.print(_properties_table(report))
+
+
+def _properties_table(report: Report) -> "Table":
+    from rich.markup import escape
+    from rich.table import Table
+
+    words = {True: "[green]holds[/]", False: "[red]violated[/]", None: "[yellow]undecided[/]"}
+    table = Table("Property", "Verdict", "Reason", title="Properties", title_justify="left")
+    for check in report.properties:
+        word = "not checked" if check.id in report.unchecked else words[check.passed]
+        table.add_row(escape(check.title), word, escape(check.reason))
+    return table
 
 
 def checks_table(title: str, section: Section, safe: Callable[[str], str] | None = None) -> "Table":
@@ -244,7 +314,8 @@ def print_summary(reports: Sequence[Report], command: str) -> None:
         table.add_row(name, str(results[0][1].max), f"[{colour}]{rate}[/]", escape(loss))
     console.print(table)
     full = sum(map(full_marks, reports))
-    console.print(f"Full marks: {Rate(full, len(reports))}", highlight=False)
+    if reports[0].mp1.checks or reports[0].mp2.checks:
+        console.print(f"Full marks: {Rate(full, len(reports))}", highlight=False)
     if full < len(reports):
         worst = min(reports, key=lambda report: report.mp1.total + report.mp2.total)
         sections = ("MP1", worst.mp1), ("MP2", worst.mp2)
@@ -259,7 +330,9 @@ def by_check(reports: Sequence[Report]) -> dict[str, list[tuple[int, Check]]]:
     results: dict[str, list[tuple[int, Check]]] = {}
     for report in reports:
         seen: Counter[str] = Counter()
-        for check in (*report.mp1.checks, *report.mp2.checks):
+        for check in all_checks(report):
+            if check.id in report.unchecked:
+                continue
             seen[check.id] += 1
             name = check.id if seen[check.id] == 1 else f"{check.id} ({seen[check.id]})"
             results.setdefault(name, []).append((report.seed, check))

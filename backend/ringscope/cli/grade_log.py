@@ -4,7 +4,7 @@ import errno
 import os
 import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from functools import partial, reduce
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, TextIO
 
@@ -17,11 +17,12 @@ from ringscope.cli.group import (
     edition_option,
     jobs_option,
     main,
-    roster_option,
 )
 from ringscope.cli.parallel import open_executor, progress
 from ringscope.cli.scenarios import load
+from ringscope.cli.staff_options import print_account, staff_choices, staff_options
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
+from ringscope.course.official import TESTS, Assignment
 from ringscope.output import check_output
 from ringscope.parallel.map import map_parallel
 from ringscope.parallel.start import usable_cores
@@ -77,7 +78,13 @@ WORTH_PROCESSES_BYTES = 50_000_000
 )
 @click.option("--out", type=click.Path(path_type=Path), help="Output file, or folder.")
 @click.option("--conf", metavar="NAME|FILE", help="Scenario of logs that do not tell it.")
-@roster_option
+@click.option(
+    "--kind",
+    type=click.Choice(["mp1", "mp2", "both", "auto"]),
+    default="auto",
+    help="Assignment for a platform's table; auto: what most students have handed in.",
+)
+@staff_options
 @edition_option(EDITION_OF_LOGS)
 @jobs_option
 @click.pass_context
@@ -88,7 +95,10 @@ def grade_log(
     form: str,
     out: Path | None,
     conf: str | None,
+    kind: str,
     roster: Path | None,
+    columns: Sequence[str],
+    corrections: Path | None,
     edition: EditionName,
     jobs: int | None,
 ) -> None:
@@ -103,7 +113,8 @@ def grade_log(
     try:
         if scenario is not None:
             scenario_assignment(scenario)
-        class_ = _Class(paths, scenario, roster)
+        kinds = [one for one in TESTS if kind in (one, "both")]
+        class_ = _Class(paths, scenario, roster, corrections, kinds, columns)
         found = class_.sets
         write = _destination(form, class_.writer(form), out, len({one.path for one in found}))
     except IntakeError as error:
@@ -114,56 +125,76 @@ def grade_log(
             work = partial(grade_log_set, rubric=rubric, edition=edition)
             processes, batch = shares(found, jobs or usable_cores())
             with open_executor(processes) as executor:
-                write(tally.seen(map_parallel(work, found, executor, batch), advance))
+                grades = tally.seen(map_parallel(work, found, executor, batch), advance)
+                try:
+                    write(class_.corrected(grades, form))
+                except IntakeError as error:
+                    raise BadInput(str(error)) from None
     else:
         list(tally.seen(map(grade_log_set, found), lambda: None))
+    tally.problems = [one for one in tally.problems if one[0] not in class_.decided]
     for path, problem in tally.problems:
         click.echo(f"Error: {escape_unprintable(path)}: {escape_unprintable(problem)}", err=True)
     print_account(class_.remarks, class_.problems)
     context.exit(BAD_INPUT if class_.problems else tally.exit_code)
 
 
-def print_account(remarks: Iterable[str], problems: Iterable[str]) -> None:
-    """Tell staff what became of the files and people of a class."""
-    for line in (*remarks, *(f"Error: {problem}" for problem in problems)):
-        click.echo(escape_unprintable(line), err=True)
-
-
 class _Class:
-    """The log sets at all paths, whose they are, and what staff have to know; see `Inventory`."""
+    """The log sets at all paths, whose they are, and what staff have to know; see `Inventory`.
+
+    decided: the paths of the sets that staff have corrected.
+    """
 
     def __init__(
-        self, paths: Sequence[Path], scenario: "Scenario | None", roster: Path | None
+        self,
+        paths: Sequence[Path],
+        scenario: "Scenario | None",
+        roster: Path | None,
+        corrections: Path | None,
+        kinds: Sequence[Assignment],
+        columns: Sequence[str],
     ) -> None:
-        from ringscope.grader import Inventory, find_log_class
-        from ringscope.intake import Student, read_roster
+        from ringscope.grader import LogClass, MarkSheet, find_log_class
+        from ringscope.intake import read_roster
 
-        parts = [find_log_class(path, scenario, roster) for path in paths]
-        self.sets = [one for part in parts for one in part.sets]
-        self._roster = read_roster(roster) if roster else None
-        accounts = [part.inventory for part in parts if part.inventory]
-        students = [one.student or Student(Path(one.path).stem, "", "") for one in self.sets]
-        whole = reduce(Inventory.plus, accounts, Inventory())
-        inventory, known = whole.with_roster(self._roster, students)
-        self._students = [known[one] for one in students]
-        self.remarks = inventory.remarks if inventory.is_notable else []
-        self.problems = inventory.problems
+        whole = LogClass.of([find_log_class(one, scenario, roster, corrections) for one in paths])
+        enrolled = read_roster(roster) if roster else None
+        self.sets, (self._inventory, self._students) = whole.sets, whole.call_roll(enrolled)
+        choices = staff_choices(kinds, columns, enrolled, corrections)
+        self._sheet = MarkSheet((), {}, enrolled, choices)
+        self.remarks = self._inventory.remarks if self._inventory.is_notable else []
+        self.problems = self._inventory.problems
+        self.decided: set[str] = set()
 
     def writer(self, form: str) -> "Writer":
         """Return the function that writes a format; raises `IntakeError`."""
         from ringscope.cli.formats import FORMATS
-        from ringscope.grader import IMPORTERS, MarkSheet, check_importable
+        from ringscope.grader import IMPORTERS, check_importable, write_platform_table
 
         if form not in IMPORTERS:
             return FORMATS[form]
-        check_importable((who for one in self._students for who in one.people), form)
+        people = (who for one in self._students for who in one.people)
+        check_importable(people, form, self._sheet.roster)
+        return lambda _, out: write_platform_table(self._sheet, form, out)
 
-        def write(grades: "Iterable[GradedLogSet]", out: TextIO) -> None:
-            sheet = MarkSheet.of_logs(zip(self._students, grades, strict=True), self._roster)
-            sheet.write(form, out)
-            self.remarks += sheet.remarks(form)
+    def corrected(self, grades: "Iterable[GradedLogSet]", form: str) -> "Iterable[GradedLogSet]":
+        """Return the grades with the corrections; raises `IntakeError` if `form` could do harm."""
+        from ringscope.grader import IMPORTERS, IntakeError, MarkSheet, platform_tables
 
-        return write
+        roster, choices = self._sheet.roster, self._sheet.choices
+        if form not in IMPORTERS and not choices.corrections:
+            return grades  # each can be written as soon as it is known
+        graded = [*grades]
+        owned = zip(self._students, graded, strict=True)
+        sheet = self._sheet = MarkSheet.of_logs(owned, roster, choices, self._inventory)
+        self.decided = {one.path for one in graded if sheet.correction_of(one.path, one.kind)}
+        self.remarks += sheet.remarks
+        self.problems = sheet.problems
+        for table in platform_tables(sheet):
+            if table.form == form and table.problem:
+                raise IntakeError(table.problem)
+            self.remarks += table.account if table.form == form else ()
+        return map(sheet.corrected, graded)
 
 
 class _Tally:

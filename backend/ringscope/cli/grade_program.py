@@ -13,7 +13,6 @@ import click
 import msgspec
 from click.core import ParameterSource
 
-from ringscope.cli.grade_log import print_account
 from ringscope.cli.group import (
     FAILED,
     PASSED,
@@ -21,10 +20,10 @@ from ringscope.cli.group import (
     edition_option,
     jobs_option,
     main,
-    roster_option,
 )
 from ringscope.cli.parallel import progress
 from ringscope.cli.program_tables import print_grade, print_summary
+from ringscope.cli.staff_options import print_account, staff_choices, staff_options
 from ringscope.course.editions import NEWEST_EDITION
 from ringscope.output import check_output
 from ringscope.parallel.start import usable_cores
@@ -37,6 +36,7 @@ if TYPE_CHECKING:
         BookFolder,
         FoundClass,
         GradeBook,
+        StaffChoices,
         Submission,
     )
 
@@ -150,7 +150,12 @@ def _refusing() -> Iterator[None]:
     help="Rubric.",
 )
 @click.option("--student", metavar="NAME", help="Take all of DIR for the work of this student.")
-@roster_option
+@click.option(
+    "--logs/--no-logs",
+    default=None,
+    help="Grade students without a program by their logs; default: in a class without a skeleton.",
+)
+@staff_options
 @click.option(
     "--book",
     type=click.Path(file_okay=False, path_type=Path),
@@ -178,7 +183,10 @@ def grade_program(
     folders: Sequence[Path],
     jobs: int | None,
     student: str | None,
+    logs: bool | None,
     roster: Path | None,
+    columns: Sequence[str],
+    corrections: Path | None,
     language: Any,
     book: Path | None,
     regrade: bool,
@@ -204,7 +212,8 @@ def grade_program(
         found = find_class(folders, options.skeleton, student, language, roster)
         submissions, students = found.submissions, found.students
         if form in IMPORTERS:
-            check_importable((who for one in submissions for who in one.student.people), form)
+            people = (who for one in submissions for who in one.student.people)
+            check_importable(people, form, found.roster)
         if form in _OF_ONE and students > 1:
             raise BadInput(
                 f"--format {form} is for one student, and these are {students}; use --book FOLDER "
@@ -219,17 +228,20 @@ def grade_program(
         ):
             options = options._replace(all_runs=False)
         _check_kept_logs(submissions, options)
-        secrets = filter(None, (*options.secrets, *folders, roster, book, out))
+        secrets = filter(None, (*options.secrets, *folders, roster, corrections, book, out))
         options, form = options._replace(secrets=tuple(secrets)), form or "text"
-        has_both = len(_assignments(rules["kind"], options.skeleton)) > 1
+        kinds = _assignments(rules["kind"], options.skeleton)
         with ExitStack() as stack:
             folder = stack.enter_context(closing(BookFolder(book))) if book else None
+            tables = (folder.corrections if folder else None), corrections
+            choices = staff_choices(kinds, columns, found.roster, *tables)
             if folder and regrade:
                 folder.forget()
             file = stack.enter_context(_opened(out, form))
-            graded = _grade(found, options, jobs or usable_cores(), folder, form, file, has_both)
-    is_quiet = form != "text" and not (roster or found.inventory.is_notable)
-    print_account([] if is_quiet else graded.remarks, graded.problems)
+            jobs = jobs or usable_cores()
+            graded = _grade(found, options, choices, logs, jobs, folder, form, file)
+    is_quiet = form != "text" and not (roster or choices.corrections or found.inventory.is_notable)
+    print_account([] if is_quiet else graded.account, graded.problems)
     if graded.problems:
         context.exit(BadInput.exit_code)
     context.exit(PASSED if all(grade.passed for grade in graded.grades) else FAILED)
@@ -248,14 +260,15 @@ def _check_kept_logs(submissions: "Sequence[Submission]", options: "BatchOptions
 def _grade(
     found: "FoundClass",
     options: "BatchOptions",
+    choices: "StaffChoices",
+    logs: bool | None,
     jobs: int,
     folder: "BookFolder | None",
     form: str,
     file: TextIO,
-    has_both: bool,
 ) -> "GradeBook":
     """Grade and write; text and JSON appear as soon as a grade is known."""
-    from ringscope.grader import BOOK_FORMATS, Batch, GradeBook
+    from ringscope.grader import BOOK_FORMATS, Batch, GradeBook, counting_logs
 
     submissions = found.submissions
     batch = Batch(submissions, options._replace(results=folder.results if folder else None), jobs)
@@ -265,26 +278,26 @@ def _grade(
             "as root with these in a folder of mode 700.",
             err=True,
         )
-    grades = []
+    grades, is_streamed = [], form == "json" and not choices.corrections
     with (
         progress("grading", len(submissions)) as advance,
         closing(batch.grades()) as coming,  # in any case, so that no program outlives this command
     ):
-        for grade in coming:
+        for grade in counting_logs(coming, submissions, options, logs):
             grades.append(grade)
             if form == "text":
                 print_grade(grade, file, in_detail=folder is None or len(submissions) <= 3)
-            elif form == "json":
+            elif is_streamed:
                 print(msgspec.json.encode(grade).decode(), file=file, flush=True)
             advance()
-    book = GradeBook.of(grades, submissions, options).of_class(found)
-    if form != "json":
-        shown = book.of_one(has_both) if form in _OF_ONE else book
-        (BOOK_FORMATS | {"text": print_summary})[form](shown, file)
+    book = GradeBook.of(grades, submissions, options).of_class(found, choices)
     if folder:
         folder.write(book)
         kept = f"; {len(batch.unchanged)} unchanged kept their runs" if batch.unchanged else ""
         click.echo(f"Grade book: {folder.folder / 'index.html'}{kept}", err=True)
+    if not is_streamed:
+        shown = book.of_one(len(choices.assignments) > 1) if form in _OF_ONE else book
+        (BOOK_FORMATS | {"text": print_summary})[form](shown, file)
     return book
 
 

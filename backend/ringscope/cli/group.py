@@ -1,8 +1,10 @@
 """The group of commands; turns each failure into one sentence and an exit code."""
 
+import errno
 import os
 import sys
 from collections.abc import Callable
+from contextlib import redirect_stdout
 from io import TextIOWrapper
 from pathlib import Path
 from typing import Any
@@ -10,6 +12,7 @@ from typing import Any
 import click
 
 from ringscope import __version__
+from ringscope.cli.node_output import ResultStream
 from ringscope.cli.option_types import ReadingCommand
 from ringscope.parallel.start import MAX_JOBS, import_and_freeze
 
@@ -19,6 +22,7 @@ COMMANDS = {
     "autograder": ("grade_program", "Write the package with which a platform grades."),
     "bench": ("bench", "Measure how fast Ringscope is."),
     "compile": ("compile", "Compile now, so that no later command waits for it."),
+    "debug": ("debug", "Stop a folder of C++ in gdb or lldb, at any moment of a run."),
     "export": ("why_export", "Export a run in the format of another tool."),
     "grade": ("grade", "Grade scenarios by the course's official rules."),
     "grade-log": ("grade_log", "Grade logs that any program wrote."),
@@ -36,6 +40,7 @@ COMMANDS = {
 MANUAL_PAGES = {
     "autograder": "how-to/autograder.md",
     "bench": "performance.md",
+    "debug": "how-to/debug-cpp.md",
     "export": "how-to/share.md",
     "grade": "explanation/grades.md",
     "grade-log": "how-to/lost-points.md",
@@ -56,13 +61,19 @@ MAX_SEED = 2**63 - 1
 seed_option = click.option(
     "--seed", type=click.IntRange(0, MAX_SEED), help="Seed, instead of the scenario's own."
 )
-#: `scenarios.load` applies it.
-node_option = click.option(
+_node_option = click.option(
     "--node",
     metavar="FILE",
     expose_value=False,
     callback=lambda context, _, value: context.meta.update(node=value),
     help="Let all peers run this .py file or folder of C++.",
+)
+membership_option = click.option(
+    "--membership",
+    metavar="NAME",
+    expose_value=False,
+    callback=lambda context, _, value: context.meta.update(membership=value),
+    help="Keep the member lists with this built-in protocol, such as gossip, in place of your MP1.",
 )
 jobs_option = click.option(
     "--jobs",
@@ -75,6 +86,11 @@ roster_option = click.option(
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
     help="CSV of all students, such as a platform's grades; names the missing and the unknown.",
 )
+
+
+def node_option(command: Callable[..., None]) -> Callable[..., None]:
+    """Add the options that say what the peers run; `scenarios.load` applies them."""
+    return _node_option(membership_option(command))
 
 
 def edition_option(default: str) -> Callable[[Callable[..., None]], Callable[..., None]]:
@@ -131,26 +147,35 @@ class LazyGroup(click.Group):
             else:
                 sys.stdout.reconfigure(encoding="utf-8", errors=sys.stdout.errors)
         try:
-            return super().invoke(ctx)
+            with redirect_stdout(ResultStream(sys.stdout)):
+                try:
+                    return super().invoke(ctx)
+                finally:
+                    sys.stdout.flush()  # here, where a full disk gets its sentence
         except (click.ClickException, click.exceptions.Exit, click.Abort):
             raise
         except KeyboardInterrupt:
             raise Interrupted("stopped by Ctrl-C; what is written so far is incomplete") from None
-        except BrokenPipeError:  # the reader has gone; Python would complain again at exit
-            os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+        except BrokenPipeError:  # the reader has gone
+            _discard_results()
             ctx.exit(FAILED)
         except OSError as error:
-            name = f"{error.filename}: " if error.filename else ""
-            raise BadInput(f"{name}{error.strerror or error}") from None
+            try:
+                sys.stdout.flush()
+            except OSError:
+                _discard_results()
+            raise BadInput(_describe(error)) from None
         except MemoryError:
             raise BadInput(
                 "the group is too large for this machine's memory; lower MAX_NNB"
             ) from None
         except Exception as error:
+            from concurrent.futures import BrokenExecutor
+
             from ringscope.compat import ReleaseError
             from ringscope.scenario import ScenarioError
 
-            if isinstance(error, ScenarioError | ReleaseError):
+            if isinstance(error, ScenarioError | ReleaseError | BrokenExecutor):
                 raise BadInput(str(error)) from None
             if os.environ.get("RINGSCOPE_TRACEBACK"):
                 raise
@@ -158,6 +183,19 @@ class LazyGroup(click.Group):
                 f"this is a bug in Ringscope ({type(error).__name__}: {error}); "
                 "set RINGSCOPE_TRACEBACK=1 to see where"
             ) from None
+
+
+def _describe(error: OSError) -> str:
+    reason = f"{error.filename}: " if error.filename else ""
+    reason += error.strerror or str(error)
+    if error.errno in (errno.ENOSPC, errno.EDQUOT):
+        return f"{reason}; make room on the disk that is written to, and try again"
+    return reason
+
+
+def _discard_results() -> None:
+    """Drop what standard output could not write, or Python would complain again at exit."""
+    os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
 
 
 @click.group(cls=LazyGroup, context_settings={"help_option_names": ["-h", "--help"]})

@@ -47,6 +47,9 @@ NO_PROOF = "None of these schedules violates a guarantee. That is no proof: othe
     help="Operations added to each schedule.",
 )  # fmt: skip
 @click.option("--promise", metavar="A,B,...", help="Properties that must hold in any case.")
+@click.option(
+    "--allow", metavar="A,B,...", help="Drop these assumptions of the node, such as loss, or all."
+)
 @click.option("--seed", type=click.IntRange(0, MAX_SEED), default=1, show_default=True,
               help="Seed of the schedules.")  # fmt: skip
 @click.option(
@@ -61,6 +64,12 @@ NO_PROOF = "None of these schedules violates a guarantee. That is no proof: othe
 @click.option("--count", is_flag=True, help="Only count schedules that violate a guarantee.")
 @click.option("--out", type=click.Path(file_okay=False, path_type=Path), default="findings",
               show_default=True, help="Folder for the findings.")  # fmt: skip
+@click.option(
+    "--coverage",
+    is_flag=True,
+    help="List every line of a node that was never reached, and every condition that never "
+    'changed; with --json in a last object, {"coverage": ...}.',
+)
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per finding.")
 @node_option
 @jobs_option
@@ -73,6 +82,7 @@ def hunt(
     ticks: str | None,
     operations: int,
     promise: str | None,
+    allow: str | None,
     seed: int,
     rules: int | None,
     first: int,
@@ -81,6 +91,7 @@ def hunt(
     findings: int,
     count: bool,
     out: Path,
+    coverage: bool,
     as_json: bool,
     jobs: int | None,
 ) -> None:
@@ -93,13 +104,14 @@ def hunt(
     ringscope hunt --faults loss,crash         # only these classes of faults
     ringscope hunt read --every FAIL           # one crash, of each peer at each tick
     ringscope hunt raft.py                     # your own node
+    ringscope hunt bully.py --allow delay      # without one of its assumptions
     ringscope hunt --schedules 20000 --count   # how many violate a guarantee
     """
     from ringscope.hunting import SearchProgress, search
     from ringscope.hunting.guarantees import check_property_names
 
     node = given_node() or (conf if conf and is_node_file(find_conf(conf)) else None)
-    plan = _plan(conf or node, faults, every, ticks, operations, seed, rules)
+    plan = _plan(conf or node, faults, every, ticks, operations, seed, rules, allow)
     chosen = promise.lower().split(",") if promise else []
     check_property_names(chosen, plan.scenario)
     tried, reported = SearchProgress(), 0
@@ -116,10 +128,7 @@ def hunt(
             click.echo("stopped by Ctrl-C", err=True)
     click.echo(f"{tried.schedules.total():,} schedules in {tried.seconds:.0f} s", err=as_json)
     Console(stderr=as_json).print(_table(tried))
-    if not tried.broken and tried.schedules:
-        click.echo(f"{tried.coverage}\n{NO_PROOF}", err=as_json)
-    elif tried.coverage.caveat:
-        click.echo(tried.coverage.caveat, err=as_json)
+    _report_coverage(tried, coverage, as_json)
     context.exit(FAILED if tried.broken else PASSED)
 
 
@@ -131,11 +140,13 @@ def _plan(
     operations: int,
     seed: int,
     rules: int | None,
+    allow: str | None,
 ) -> "RandomSchedules | ExhaustiveSchedules":
     from ringscope.hunting import ExhaustiveSchedules, RandomSchedules, quiet_scenario
-    from ringscope.hunting.schedules import DEFAULT_CLASSES, check_class_names, with_rules
+    from ringscope.hunting.schedules import DEFAULT_CLASSES, allowing, check_class_names, with_rules
 
     scenario = with_rules(load([conf])[0] if conf else quiet_scenario(), rules)
+    scenario = allowing(scenario, allow.replace(",", " ").split() if allow else None)
     announce([scenario])
     if every is None:
         if ticks is not None:
@@ -173,6 +184,20 @@ def _report(finding: "Finding", out: Path, as_json: bool, node: str | None) -> N
     click.echo(f"Ask why with ringscope why {path}{option} --violated {finding.broken.property}\n")
 
 
+def _report_coverage(tried: "SearchProgress", is_asked: bool, as_json: bool) -> None:
+    """Print what the search has reached; after a violation only its caveat, unless `is_asked`."""
+    coverage, is_clean = tried.coverage, tried.schedules and not tried.broken
+    text = coverage.describe() if is_asked else str(coverage) if is_clean else coverage.caveat
+    if is_clean and not is_asked and text != coverage.describe():
+        text += "; --coverage lists all"
+    if text:
+        click.echo(text, err=as_json)
+    if is_clean:
+        click.echo(NO_PROOF, err=as_json)
+    if is_asked and as_json:
+        click.echo(msgspec.json.encode({"coverage": coverage}))
+
+
 def _writable(folder: Path, name: str, conf: str) -> Path:
     """Return the file for a finding: a numbered name if the plain one holds anything else."""
     path, number = folder / f"{name}.conf", 1
@@ -191,8 +216,8 @@ def _progress() -> "Iterator[Callable[[SearchProgress], None]]":
             if status is not None:
                 count, broken = tried.schedules.total(), sum(map(len, tried.broken.values()))
                 rate = f", {count / tried.seconds:.0f} a second" if tried.seconds else ""
-                doing = f"; shrinking one: {tried.lines} lines after {tried.variants:,} variants"
-                doing *= tried.shrinking
+                shrunk = f"; shrinking one: {tried.lines} lines after {tried.variants:,} variants"
+                doing = shrunk if tried.shrinking else ""
                 status.update(f"{count:,} schedules tried{rate}, {broken:,} broke a promise{doing}")
 
         yield show

@@ -1,37 +1,71 @@
 """`ringscope new`."""
 
+import os
 import shlex
+import shutil
 from pathlib import Path
 
 import click
 
 from ringscope.cli.group import BadInput, main
-from ringscope.testcases import NODES_DIR, is_node_name, shipped_nodes
+from ringscope.testcases import NODES_DIR, TESTCASES_DIR, is_node_name, shipped_nodes
 
 
 @main.command()
 @click.argument("name")
-@click.argument("file", required=False, type=click.Path(dir_okay=False, path_type=Path))
+@click.argument("file", required=False, type=click.Path(path_type=Path))
 @click.option("--example", is_flag=True, help="Copy a finished example instead of a skeleton.")
 def new(name: str, file: Path | None, example: bool) -> None:
     """Write the skeleton of a node of your own.
 
     NAME is detector, store or raft. FILE is NAME.py unless you name another.
+
+    With `new program FOLDER` it writes the few lines that make the ordinary Python program in
+    FOLDER the peers, as far as it can guess them.
     """
+    if name == "program":
+        return _copy_program(file or Path("heartbeat")) if example else _describe_program(file)
     skeletons = {path.stem: path for path in sorted(NODES_DIR.glob("skeletons/*.py"))}
     name = name.removesuffix(".py")
     source = (shipped_nodes() if example else skeletons).get(name)
     if source is None:
         raise BadInput(
             f"there is no {'example' if example else 'skeleton'} {name}; choose from "
-            f"{', '.join(skeletons)}, or with --example from {', '.join(shipped_nodes())}"
+            f"{', '.join(skeletons)}, program, or with --example from {', '.join(shipped_nodes())}"
         )
     file = file or Path(source.name)
     if not is_node_name(file.name):
         raise BadInput(f"the file of a node must end with .py; name it {file.stem}.py")
+    return _write(file, source.read_bytes(), f"name another file after {name}")
+
+
+def _write(file: Path, content: bytes, cure: str) -> None:
     try:
         with file.open("xb") as written:
-            written.write(source.read_bytes())
+            written.write(content)
     except FileExistsError:
-        raise BadInput(f"{file} exists already; name another file after {name}") from None
+        raise BadInput(f"{file} exists already; {cure}") from None
     click.echo(f"Wrote {file}. See it anew at each save: ringscope serve {shlex.quote(str(file))}")
+
+
+def _copy_program(folder: Path) -> None:
+    if folder.exists():
+        raise BadInput(f"{folder} exists already; name another folder after program")
+    example = TESTCASES_DIR / "programs" / "heartbeat"
+    shutil.copytree(example, folder, ignore=shutil.ignore_patterns("__pycache__"))
+    click.echo(f"Wrote {folder}{os.sep}. Next: ringscope new program {shlex.quote(str(folder))}")
+
+
+def _describe_program(folder: Path | None) -> None:
+    from ringscope.nodes.programs.guess import guess_class
+
+    if folder is None or not folder.is_dir():
+        raise BadInput("name the folder of your program, as in: ringscope new program mp2")
+    place = folder.resolve()
+    # Inside the folder, a file of its name may be the program's own.
+    file = Path(f"{place.name}{'-peers' * Path.cwd().is_relative_to(place)}.py")
+    text, guesses = guess_class(place, Path(os.path.relpath(place)).as_posix())
+    _write(file, text.encode(), "edit it, or remove it first")
+    click.echo("Check what was guessed:")
+    for one in guesses:
+        click.echo(f"  {one.name} = {one.value}  # {one.reason}")

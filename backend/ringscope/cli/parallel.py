@@ -2,14 +2,17 @@
 
 import sys
 from collections.abc import Callable, Iterator
-from concurrent.futures import Executor
 from contextlib import contextmanager
+from typing import TYPE_CHECKING, Any
 
 import click
 
 from ringscope import __version__
 from ringscope.cli.group import BadInput
 from ringscope.compat import same_release
+
+if TYPE_CHECKING:
+    from concurrent.futures import Executor
 
 dask_option = click.option(
     "--dask",
@@ -19,7 +22,7 @@ dask_option = click.option(
 
 
 @contextmanager
-def open_executor(processes: int, dask: str | None = None) -> Iterator[Executor | None]:
+def open_executor(processes: int, dask: str | None = None) -> "Iterator[Executor | None]":
     """Return a context with the executor of `--jobs` and `--dask`; None for this process alone.
 
     Its processes end with the context, whatever they are doing.
@@ -39,11 +42,11 @@ def open_executor(processes: int, dask: str | None = None) -> Iterator[Executor 
 
 
 @contextmanager
-def _cluster(address: str) -> Iterator[Executor]:
+def _cluster(address: str) -> "Iterator[Executor]":
     try:
         from distributed import Client
     except ImportError:
-        raise BadInput("--dask needs Dask; pip install 'ringscope[dask]'") from None
+        raise BadInput("--dask needs Dask; install it with: pip install distributed") from None
     try:
         client = Client(address, timeout="10s")  # type: ignore[no-untyped-call]
     except (OSError, ValueError) as error:
@@ -79,6 +82,8 @@ def progress(title: str, total: int, shown: bool = True) -> Iterator[Callable[[]
     columns = (
         TextColumn("{task.description}"), BarColumn(), MofNCompleteColumn(), TimeRemainingColumn(),
     )  # fmt: skip
-    with Progress(*columns, console=Console(stderr=True), transient=True) as bar:
+    # Results that go to a file must not be drawn above the bar.
+    options: dict[str, Any] = {"transient": True, "redirect_stdout": sys.stdout.isatty()}
+    with Progress(*columns, console=Console(stderr=True), **options) as bar:
         task = bar.add_task(title, total=total)
         yield lambda: bar.advance(task)

@@ -61,8 +61,9 @@ def print_grade(grade: "ProgramGrade", file: TextIO, in_detail: bool) -> None:
         console.print()
         return
     print_what_to_mend(console, what_to_mend(grade.checks))
-    console.print(_scenario_table(grade.scenarios))
-    console.print(_check_table([check for one in grade.scenarios for check in one.checks]))
+    if grade.scenarios:  # none if logs were handed in
+        console.print(_scenario_table(grade.scenarios))
+        console.print(_check_table([check for one in grade.scenarios for check in one.checks]))
     for one in grade.scenarios:
         if one.said:
             console.print(f"  last words in the worst run of {one.name}: {escape(one.said[-1])}")
@@ -76,9 +77,8 @@ def _verdict(grade: "ProgramGrade") -> str:
         return f"[red]not graded[/red]: {escape(grade.reason)}"
     colour = COLOURS[grade.verdict]
     points = f"{_points(grade)} of {grade.max} points"
-    return (
-        f"[{colour}]{grade.verdict}[/{colour}], {points} in {pluralize(len(grade.totals), 'run')}"
-    )
+    runs = pluralize(len(grade.totals), "run") if grade.scenarios else "the logs"
+    return f"[{colour}]{grade.verdict}[/{colour}], {points} in {runs}"
 
 
 def _scenario_table(scenarios: "Sequence[ScenarioRates]") -> Table:

@@ -2,7 +2,6 @@
 
 import os
 import subprocess
-import sys
 from collections import Counter
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -14,7 +13,13 @@ from typing import TYPE_CHECKING
 import click
 import msgspec
 
-from ringscope.cli.grade import Rate, number_range, processes_for
+from ringscope.cli.grade import (
+    Rate,
+    advice_if_unbuilt,
+    number_range,
+    print_standings,
+    processes_for,
+)
 from ringscope.cli.group import (
     FAILED,
     PASSED,
@@ -25,9 +30,11 @@ from ringscope.cli.group import (
     seed_option,
 )
 from ringscope.cli.parallel import open_executor, progress
-from ringscope.cli.scenarios import announce, given_node, load
+from ringscope.cli.scenarios import announce, each_assignment, given_node, load
 from ringscope.events import AnyEvent, TickEnded
 from ringscope.parallel.map import map_parallel
+from ringscope.parallel.start import python_command
+from ringscope.phrasing import join_words, verb
 from ringscope.testcases import find_conf
 
 if TYPE_CHECKING:
@@ -67,7 +74,7 @@ class JudgedRun(msgspec.Struct, frozen=True):
 @click.option(
     "--properties",
     is_flag=True,
-    help="Judge the properties; exit with 1 if one is violated at the end.",
+    help="Judge the properties; exit with 1 if one ends violated, or too little was checked.",
 )
 @click.option("--json", "in_json", is_flag=True, help="With --properties: print JSON.")
 @click.option(
@@ -94,7 +101,11 @@ def run(
     complete recording, to OUT/SCENARIO.
     """
     from ringscope.exports.run_folder import write_run
+    from ringscope.faults.fault import Fault
     from ringscope.history.node_errors import NodeErrors
+    from ringscope.history.observations import Observations
+    from ringscope.phrasing import capitalize, name_peers, with_seconds
+    from ringscope.scenario.course_driver import course_timeline
     from ringscope.scenario.run_id import run_id
     from ringscope.simulation.determinism import check_played
 
@@ -105,8 +116,9 @@ def run(
             raise BadInput("--seeds judges many runs by their properties; add --properties")
         if seed is not None:
             raise BadInput("give either --seed or --seeds, not both")
-        context.exit(judge_seeds(load(confs), number_range(seeds), jobs, in_json))
-    scenarios = load(confs)
+        context.exit(judge_seeds(load(each_assignment(confs)), number_range(seeds), jobs, in_json))
+    with advice_if_unbuilt(is_shown=not in_json):
+        scenarios = load(each_assignment(confs))
     for name, times in Counter(scenario.name for scenario in scenarios).items():
         if times > 1:
             raise BadInput(
@@ -114,6 +126,7 @@ def run(
                 "rename one or run them with different --out"
             )
     announce(scenarios)
+    print_standings(scenarios, err=in_json)
     judged, has_errors = [], False
     for scenario in scenarios:
         used = scenario.seed if seed is None else seed
@@ -121,18 +134,25 @@ def run(
         click.echo(
             f"{scenario.name}: seed {used}, run {which}, writing to {folder}{os.sep}", err=in_json
         )
-        errors = NodeErrors()
+        errors, seen, tick_ms = NodeErrors(), Observations(), scenario.capabilities.tick_ms
         monitor, judges = None, list["EventObserver"]()
-        if properties or scenario.code:  # importing the properties takes a tenth of a short run
+        # Importing the properties takes a tenth of a short run.
+        may_miss = any(isinstance(one, Fault) for one in scenario.timeline)
+        may_miss |= any(one.tick >= scenario.ticks for one in course_timeline(scenario, used))
+        if properties or scenario.code or may_miss:
             from ringscope.history import properties as checks
 
             monitor, judges = checks.new_monitor(scenario)
         with progress(scenario.name, scenario.ticks) as advance:
-            write_run(scenario, used, folder, [TickCounter(advance), errors, *judges], recorded)
+            observers: list[EventObserver] = [TickCounter(advance), errors, seen, *judges]
+            write_run(scenario, used, folder, observers, recorded)
         check_played(scenario, used)
+        for first, peers in seen.all:
+            who = f"{capitalize(name_peers(sorted(peers)))}, from tick {first.tick}"
+            click.secho(f"{with_seconds(who, tick_ms)}: {first.text}", fg="yellow", err=True)
         if errors.events:
             has_errors = True
-            click.secho(errors.text, fg="red", err=True)
+            click.secho(with_seconds(errors.text, tick_ms), fg="red", err=True)
         for silent in (
             checks.violated_liveness(monitor.changes) if monitor and not properties else ()
         ):
@@ -140,6 +160,9 @@ def run(
             click.secho(
                 f"{silent.name.capitalize()} is violated. {silent.text}", fg="red", err=True
             )
+        for remark in checks.summarize_properties(monitor.changes) if monitor else ():
+            if not properties and remark.name in ("assumptions", "faults"):
+                click.secho(remark.text, fg="yellow", err=True)
         if monitor and properties:
             found = checks.summarize_properties(monitor.changes)
             judged.append(JudgedRun(scenario.name, used, which, found))
@@ -150,6 +173,8 @@ def run(
 
         for one in judged:
             Console().print(_table(one))
+    for scenario, one in zip(scenarios, judged, strict=False):
+        has_errors |= _lacks_evidence(scenario, [one])
     if has_errors or not all(found.kept for one in judged for found in one.properties):
         context.exit(FAILED)
 
@@ -179,7 +204,21 @@ def judge_seeds(
             kept = kept and not any(map(violated, runs))
             if not in_json:
                 _print_summary(scenario.name, runs)
+            kept = not _lacks_evidence(scenario, runs) and kept
     return PASSED if kept else FAILED
+
+
+def _lacks_evidence(scenario: "Scenario", runs: Sequence[JudgedRun]) -> bool:
+    """Return whether all `runs` have checked too little to pass, and say so."""
+    from ringscope.history.properties.evidence import lacking_evidence
+
+    lacking = [[one.name for one in lacking_evidence(scenario, run.properties)] for run in runs]
+    if not all(lacking) or any(map(violated, runs)):
+        return False
+    were = verb(len(lacking[0]), "was", "were")
+    text = f"{scenario.name} is undecided: {join_words(lacking[0])} {were} not checked."
+    click.secho(text, fg="yellow", err=True)
+    return True
 
 
 def judge_seed(scenario: "Scenario", seed: int) -> JudgedRun:
@@ -207,13 +246,26 @@ def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
     table.add_column("Property", no_wrap=True)
     table.add_column("Kept (95 % interval)")
     table.add_column("First violation")
-    for column in zip(*(run.properties for run in runs), strict=True):
-        lost = [(run.seed, one) for run, one in zip(runs, column, strict=True) if not one.kept]
-        rate = Rate(len(runs) - len(lost), len(runs))
+    columns: dict[str, list[tuple[int, PropertySummary]]] = {}
+    for run in runs:
+        for one in run.properties:
+            columns.setdefault(one.name, []).append((run.seed, one))
+    for title, column in columns.items():
+        checked = [one for _, one in column if not one.is_unchecked]
+        if not checked:
+            seed, one = column[0]
+            table.add_row(
+                title, f"not checked in {len(column)}", escape(f"seed {seed}: {one.text}")
+            )
+            continue
+        lost = [(seed, one) for seed, one in column if not one.kept]
+        rate = Rate(len(checked) - len(lost), len(checked))
         colour, what = ("red", f"seed {lost[0][0]}: {lost[0][1].text}") if lost else ("green", "")
-        if not lost and (undecided := sum(one.standing == "open" for one in column)):
+        if not lost and (undecided := sum(one.standing == "open" for one in checked)):
             colour, what = "yellow", f"none, but it is open at the end of {undecided} of them"
-        table.add_row(column[0].name, f"[{colour}]{rate}[/]", escape(what))
+        if others := len(column) - len(checked):
+            what = f"{what or 'none'} (not checked in {others} more)"
+        table.add_row(title, f"[{colour}]{rate}[/]", escape(what))
     console.print(table)
     worst = max(runs, key=lambda run: len(violated(run)))
     if found := violated(worst):
@@ -249,14 +301,11 @@ def _table(judged: JudgedRun) -> "Table":
     table.add_column("At the end", no_wrap=True)
     table.add_column("First violated", justify="right", no_wrap=True)
     table.add_column("What is so")
-    shown = {
-        "holds": "[green]holds[/]",
-        "open": "[yellow]not yet decided[/]",
-        "violated": "[red]violated[/]",
-    }
+    colours = {"holds": "green", "open": "yellow", "violated": "red"}
     for one in judged.properties:
         tick = "never" if one.violated_at is None else f"tick {one.violated_at}"
-        table.add_row(one.name, shown[one.standing], tick, escape(one.text))
+        colour = "default" if one.is_unchecked else colours[one.standing]
+        table.add_row(one.name, f"[{colour}]{one.status}[/]", tick, escape(one.text_with_count))
     return table
 
 
@@ -303,7 +352,7 @@ def run_twice(conf: Path, seed: int, scratch: Path) -> list[Path]:
     memory or on the clock.
     """
     folders = [scratch / "1", scratch / "2"]
-    command = [sys.executable, "-m", "ringscope.cli", "run", "--seed", str(seed)]
+    command = python_command("ringscope.cli", "run", "--seed", str(seed))
     if node := given_node():
         command += ["--node", node]
     children = [

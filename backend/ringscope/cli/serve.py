@@ -6,7 +6,8 @@ from typing import BinaryIO, Literal
 
 import click
 
-from ringscope.cli.group import BadInput, main
+from ringscope.cli.group import BadInput, main, membership_option
+from ringscope.cli.scenarios import each_assignment, given_membership
 from ringscope.testcases import find_conf, shipped
 
 
@@ -20,6 +21,7 @@ from ringscope.testcases import find_conf, shipped
     type=click.Path(exists=True, file_okay=False, path_type=Path),
     help="Offer the nodes in this folder; their code runs with the rights of the server.",
 )
+@membership_option
 @click.option("--host", default="127.0.0.1", show_default=True, help="Address to listen on.")
 @click.option(
     "--port",
@@ -53,6 +55,14 @@ from ringscope.testcases import find_conf, shipped
     "--public-url",
     metavar="URL",
     help="Address behind a proxy, such as https://host/ringscope.",
+)
+@click.option(
+    "--trusted-proxy",
+    "trusted_proxies",
+    metavar="ADDRESS",
+    envvar="RINGSCOPE_TRUSTED_PROXY",
+    multiple=True,
+    help="Address or network of a proxy on another machine, which names its clients.",
 )
 @click.option(
     "--embed-from",
@@ -98,6 +108,7 @@ def serve(
     grade_programs: bool,
     guest_programs: bool,
     public_url: str | None,
+    trusted_proxies: tuple[str, ...],
     embed_from: tuple[str, ...],
     instance: Path | None,
     demo: str | None,
@@ -113,6 +124,8 @@ def serve(
         raise BadInput("--demo plays a shipped scenario; leave it out to play your files")
     if demo is not None and demo not in shipped():
         raise BadInput(f"there is no scenario {demo}; there are {', '.join(shipped())}")
+    if given_membership() and not files:
+        raise BadInput("--membership applies to your files; name a folder of C++ or a scenario")
     if guest_programs and not guests:
         raise BadInput("--guest-programs and --no-guests contradict each other; give only one")
     from ringscope.server.web import app  # loads Flask
@@ -126,10 +139,12 @@ def serve(
         guest_programs=guest_programs,
         secrets=[Path(str(token_file.name))] if token_file else [],
         public_url=public_url,
+        trusted_proxies=trusted_proxies,
         embed_from=embed_from,
         instance=instance,
         play=demo,
-        files=[find_conf(file) for file in files],
+        files=[*map(find_conf, each_assignment(files))],
+        membership=given_membership(),
         node_folders=nodes,
         log_format=log_format,
         log_level=log_level,

@@ -42,16 +42,22 @@ def _load_run(conf: str, seed: int | None) -> "RunInputs":
     help="Explain why this peer was removed by --by.",
 )
 @click.option(
+    "--listed",
+    metavar="PEER",
+    type=click.IntRange(1),
+    help="Explain why this peer is listed by --by at the end, or why not.",
+)
+@click.option(
     "--by",
     metavar="PEER",
     type=click.IntRange(1),
-    help="Peer that suspected or removed the other one.",
+    help="Peer that suspected, removed or lists the other one.",
 )
 @click.option(
     "--before",
     metavar="TICK",
     type=click.IntRange(0),
-    help="With --by: the last time before this tick.",
+    help="With --by or --key: look only at the ticks before this one.",
 )
 @click.option(
     "--operation",
@@ -65,6 +71,14 @@ def _load_run(conf: str, seed: int | None) -> "RunInputs":
     metavar="NAME",
     help="Explain the first violation of this property, such as invariant.",
 )
+@click.option("--key", metavar="KEY", help="Explain where this key is, and why it is not repaired.")
+@click.option("--check", metavar="ID", help="Explain this check of the course, such as read.2.")
+@click.option(
+    "--incident",
+    metavar="TICK",
+    type=click.IntRange(0),
+    help="Explain the crashes, starts and faults of this tick, and what came of them.",
+)
 @click.option("--failed", is_flag=True, help="Explain every operation without success.")
 @seed_option
 @node_option
@@ -73,11 +87,15 @@ def why(
     conf: str,
     suspect: int | None,
     removed: int | None,
+    listed: int | None,
     by: int | None,
     before: int | None,
     operation: int | None,
     message: str | None,
     violated: str | None,
+    key: str | None,
+    check: str | None,
+    incident: int | None,
     failed: bool,
     seed: int | None,
     as_json: bool,
@@ -85,49 +103,80 @@ def why(
     """Run a scenario and explain why something happened, step by step.
 
     Steps are marked with * (root cause: without it, this does not happen), x (it should have
-    happened) and > (the event in question).  In brackets are messages that --message explains.
+    happened), ? (your code did something unusual) and > (the event in question).  In brackets are
+    messages that --message explains.
 
     \b
     ringscope why read --failed
     ringscope why singlefailure --suspect 10 --by 7
     ringscope why partition --violated accuracy
+    ringscope why read --node my-mp2/ --check read.2
     """
     from ringscope.simulation.rerun import QueryError
     from ringscope.why.explanation import Explanation
     from ringscope.why.operation import explain_each
-    from ringscope.why.queries import Query, WhyDetection, WhyMessage, WhyOperation, WhyProperty
+    from ringscope.why.programs import with_output
+    from ringscope.why.queries import (
+        Query,
+        WhyDetection,
+        WhyIncident,
+        WhyKey,
+        WhyListed,
+        WhyMessage,
+        WhyOperation,
+        WhyProperty,
+    )
 
     queries: list[Query] = []
-    if (suspect or removed) and not by:
+    if (suspect or removed or listed) and not by:
         raise click.UsageError("say by whom, for example --by 7")
     if suspect and by:
         queries.append(WhyDetection("suspect", by, suspect, before))
     if removed and by:
         queries.append(WhyDetection("remove", by, removed, before))
+    if listed and by:
+        queries.append(WhyListed(by, listed, before))
+    if key is not None:
+        queries.append(WhyKey(key, before))
+    if incident is not None:
+        queries.append(WhyIncident(incident))
     if operation is not None:
         queries.append(WhyOperation(operation))
     if message is not None:
         queries.append(WhyMessage(message))
     if violated is not None:
         queries.append(WhyProperty(violated.lower()))
-    if not queries and not failed:
+    if not (queries or failed or check):
         raise click.UsageError(
-            "ask something: --suspect PEER --by PEER, --removed PEER --by PEER, "
-            "--operation NUMBER, --message ID, --violated NAME or --failed"
+            "ask something: --suspect, --removed or --listed PEER --by PEER, --operation NUMBER, "
+            "--message ID, --violated NAME, --key KEY, --check ID, --incident TICK or --failed"
         )
-    rerun = _load_run(conf, seed).rerun()
+    inputs = _load_run(conf, seed)
+    rerun = inputs.rerun()
     unsuccessful = [
         event.transaction
-        for tick in (rerun.ticks() if failed else ())
-        for event in tick.events
+        for span in (rerun.spans() if failed else ())
+        for event in span.events
         if isinstance(event, OperationEnded) and event.outcome != "success"
     ]
-    if not queries and not unsuccessful:
+    if not (queries or check or unsuccessful):
         click.echo("Every operation that ended succeeded.", err=as_json)
-    answers = chain((one.answer(rerun) for one in queries), explain_each(rerun, unsuccessful))
+
+    def explain_lost(check: str) -> Explanation:
+        from ringscope.grader import causes_of_check  # slow to import, and only for this question
+        from ringscope.why.check import explain_check
+
+        return explain_check(inputs, check, inputs.ticks, advise=causes_of_check)
+
+    answers = chain(
+        map(explain_lost, [check] if check else []),
+        (one.answer(rerun) for one in queries),
+        explain_each(rerun, unsuccessful),
+    )
     try:
         for number, answer in enumerate(answers):
             assert isinstance(answer, Explanation)
+            answer = with_output(answer, rerun)
             if as_json:
                 click.echo(msgspec.json.encode(answer))
             else:

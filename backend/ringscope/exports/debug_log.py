@@ -13,9 +13,13 @@ where the compiler has them, so peer 128 becomes `-128.0.0.0:0` on most machines
 """
 
 from bisect import bisect_left
-from collections.abc import Callable
-from itertools import chain, count
+from collections import Counter
+from collections.abc import Callable, Iterator
+from itertools import accumulate, chain, count
+from operator import add
 from typing import NamedTuple, TextIO, cast
+
+import numpy as np
 
 from ringscope.actions.operations import OPERATIONS
 from ringscope.events import (
@@ -65,10 +69,13 @@ class DebugLog:
     """The log of a run, in memory or written to an open `file` tick by tick.
 
     store: the scenario has a CRUD test, so each peer also announces its store.
+    members: False leaves out joins and removals, which grow with the square of the peers; the
+    other `lines` keep their numbers.
     """
 
-    def __init__(self, store: bool, file: TextIO | None = None) -> None:
-        self._store, self._file = store, file
+    def __init__(self, store: bool, file: TextIO | None = None, *, members: bool = True) -> None:
+        self._store, self._file, self._members = store, file, members
+        self._left_out = Counter[int]()  # by the index of the line that follows them
         self._lines: list[str] = []
         self._ticks: list[int] = []  # of the lines of all ticks that have ended
         self._keeper_lives = self._peers_log = False
@@ -96,8 +103,16 @@ class DebugLog:
     def lines(self) -> list[LogLine]:
         """All records so far; the first one is line 3 of the file."""
         unfinished = (_tick(line) for line in self._lines[len(self._ticks) :])
-        records = zip(count(3), chain(self._ticks, unfinished), self._lines, strict=False)
+        numbers: Iterator[int] = count(3)
+        if self._left_out:
+            numbers = map(add, numbers, accumulate(self._left_out[index] for index in count()))
+        records = zip(numbers, chain(self._ticks, unfinished), self._lines, strict=False)
         return list(map(LogLine._make, records))
+
+    @property
+    def has_ended(self) -> bool:
+        """Whether a student's C++ has crashed, so that no later tick adds a record."""
+        return self._end is not None
 
     def count_before(self, tick: int) -> int:
         """Return the number of records in the ticks before `tick`, which must have ended."""
@@ -162,6 +177,10 @@ class DebugLog:
 
     def _members_changed(self, event: MembersJoined | MembersRemoved, what: str) -> None:
         if self._peers_log:
+            return
+        if not self._members:
+            others = np.not_equal(event.observers, event.members)
+            self._left_out[len(self._lines)] += int(np.count_nonzero(others))
             return
         middle, end = f" [{event.tick}] Node ", f" {what} at time {event.tick}"
         observers, members = (map(address, _plain(one)) for one in (event.observers, event.members))

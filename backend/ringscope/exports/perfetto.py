@@ -137,7 +137,7 @@ def _beginning(started: OperationStarted) -> TraceEvent:
 
 def _slice(phase: str, tick: int, started: OperationStarted) -> TraceEvent:
     """Return one end of an operation (an async event, since operations overlap)."""
-    name, at = started.request or f"{started.kind} {started.key}", tick * TICK + EVENT
+    name, at = started.asked, tick * TICK + EVENT
     event = _event(phase, name, at, started.coordinator, THREADS["store"], "operation")
     return event | {"id": started.transaction}
 

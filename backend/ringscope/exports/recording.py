@@ -10,7 +10,7 @@ from ringscope.actions.action import Action
 from ringscope.actions.line_parser import LineParser, ScenarioError
 from ringscope.actions.operations import OPERATIONS
 from ringscope.actions.request import Request
-from ringscope.events import AnyEvent, RunStarted, to_json_value
+from ringscope.events import AnyEvent, FaultStruck, RunStarted, to_json_value
 from ringscope.faults.registry import ANY_PEER, VERBS, parse_line, split_tick
 
 
@@ -27,7 +27,8 @@ class EventRecorder:
 
     def on_event(self, event: AnyEvent) -> None:
         """Write `event`."""
-        self._file.write(self._encoder.encode(event) + b"\n")
+        if type(event) is not FaultStruck:
+            self._file.write(self._encoder.encode(event) + b"\n")
 
 
 def read_recording(path: str | PathLike[str]) -> Iterator[AnyEvent]:

@@ -17,10 +17,11 @@ from typing import TYPE_CHECKING
 from urllib.error import HTTPError
 
 from ringscope.notebook.iframe import iframe_html
+from ringscope.parallel.start import python_command
 from ringscope.server.web import app
 
 if TYPE_CHECKING:
-    from ringscope.nodes.code import NodeCode
+    from ringscope.nodes.loading.code import NodeCode
     from ringscope.scenario import Scenario
 
 
@@ -29,6 +30,8 @@ def serve(
     timeline: str = "",
     *,
     hub: str | None = None,
+    port: int | None = None,
+    public_url: str | None = None,
     **values: object,
 ) -> "Dashboard":
     """Open the live dashboard in a frame, to watch a run and inject faults.
@@ -38,14 +41,29 @@ def serve(
     what you want to keep.  After a change of a node call it again: open frames follow.
 
     hub: address of the JupyterHub that the notebook runs on, such as `https://hub.example`; its
-    server needs the package jupyter-server-proxy.  Raises `ValueError` if that is missing, and
-    `ScenarioError` for values that no `.conf` could have.
+    server needs the package jupyter-server-proxy.
+    port: where to listen, so that a tunnel can be set up beforehand; default: any free port.
+    public_url: the address at which your browser reaches that port, behind any other proxy.
+    Another `hub`, `port` or `public_url` than before ends the earlier server.
+
+    Raises `ValueError` if the browser could not reach the server, and `ScenarioError` for values
+    that no `.conf` could have.
     """
     global _server
     if sys.platform == "win32":
         raise RuntimeError(app.NEEDS_UNIX)
     prefix = os.environ.get("JUPYTERHUB_SERVICE_PREFIX")
-    if prefix and not hub:
+    if public_url and (hub or not port):
+        raise ValueError("public_url is the address of one port: give port, too, and no hub")
+    if _server is not None and _server.runs() and not (hub or port):
+        port, public_url = _server.port, _server.public_url
+    if "google.colab" in sys.modules and not public_url:
+        raise ValueError(
+            "in Colab your browser reaches the dashboard only through a proxy: pass port=5000, "
+            'public_url=google.colab.output.eval_js("google.colab.kernel.proxyPort(5000)"); '
+            "rs.run shows a run without any server"
+        )
+    if prefix and not (hub or public_url):
         raise ValueError(
             "your browser reaches the dashboard only through JupyterHub: install "
             "jupyter-server-proxy there, and say where it is, as in hub='https://hub.example'"
@@ -55,9 +73,25 @@ def serve(
         from ringscope.notebook.run import load
 
         conf = load(scenario, timeline, **values)
+    port = port or (_server.port if _server and _server.runs() else _free_port())
+    if hub:
+        public_url = f"{hub.rstrip('/')}{prefix or '/'}proxy/{port}"
+    public_url = public_url and public_url.rstrip("/")
+    if _server and _server.runs() and (_server.port, _server.public_url) != (port, public_url):
+        if port != _server.port:
+            _free_port(port)  # a port that cannot be used must not end the running server
+        _server.stop()
     if _server is None or not _server.runs():
-        _server = _Server(f"{hub.rstrip('/')}{prefix or '/'}proxy" if hub else None)
+        _server = _Server(_free_port(port), public_url)
     return Dashboard(_server.url + (_server.play(conf) if conf else "/"))
+
+
+def _free_port(wanted: int = 0) -> int:
+    try:
+        with socket.create_server(("127.0.0.1", wanted)) as free:
+            return int(free.getsockname()[1])
+    except (OSError, OverflowError) as error:
+        raise ValueError(f"port {wanted} cannot be used ({error}); give another port") from None
 
 
 class Dashboard:
@@ -75,22 +109,20 @@ class Dashboard:
 
 
 class _Server:
-    """A server on a free port that ends with this process, however that ends.
+    """A server on `port` that ends with this process, however that ends.
 
     Its standard input is a socket whose other end only this process has.
-    proxy: address below which browsers reach the ports of this machine; None if they reach it
-    directly.
+    public_url: at which browsers reach it; None if they reach it directly.
     """
 
-    def __init__(self, proxy: str | None) -> None:
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            port = free.getsockname()[1]
+    def __init__(self, port: int, public_url: str | None) -> None:
+        self.port, self.public_url = port, public_url
         self._local = f"http://127.0.0.1:{port}"
-        self.url = f"{proxy}/{port}" if proxy else self._local
+        self.url = public_url or self._local
         self._held, theirs = socket.socketpair()
         with theirs, TemporaryFile() as complaints:
             self._process = subprocess.Popen(
-                [sys.executable, "-m", __name__, str(port), *([self.url] if proxy else [])],
+                python_command(__name__, str(port), public_url or ""),
                 stdin=theirs.fileno(),
                 stdout=subprocess.PIPE,
                 stderr=complaints,
@@ -99,6 +131,7 @@ class _Server:
             assert self._process.stdout is not None
             folder = self._process.stdout.readline()
             if not self._process.stdout.readline():
+                self.stop()
                 complaints.seek(0)
                 raise RuntimeError(complaints.read().decode().strip())
         self._folder = json.loads(folder)
@@ -107,10 +140,15 @@ class _Server:
         """Return whether the process is still running."""
         return self._process.poll() is None
 
+    def stop(self) -> None:
+        """End the process, and wait until its port is free."""
+        self._held.close()
+        self._process.communicate()
+
     def play(self, scenario: "Scenario") -> str:
         """Start a run; return the path of its page.  Raises `ScenarioError` if it is refused."""
-        from ringscope.nodes.code import reference_of
-        from ringscope.nodes.files import write_source
+        from ringscope.nodes.loading.code import reference_of
+        from ringscope.nodes.loading.files import write_source
         from ringscope.scenario import ScenarioError
         from ringscope.scenario.conf_syntax import with_value
 

@@ -7,7 +7,7 @@ from os import PathLike
 
 from ringscope import hunting
 from ringscope.hunting import Findings, RandomSchedules, SchedulePlan, quiet_scenario
-from ringscope.hunting.schedules import DEFAULT_CLASSES, with_rules
+from ringscope.hunting.schedules import DEFAULT_CLASSES, allowing, with_rules
 from ringscope.hunting.search import RunContext
 from ringscope.notebook.run import ScenarioSource, load
 from ringscope.scenario import Scenario
@@ -22,6 +22,7 @@ def hunt(
     operations: int = 50,
     seed: int = 1,
     rules: int | None = None,
+    allow: Sequence[str] | str | None = None,
     findings: int = 1,
     schedules: int | None = 2000,
     seconds: float | None = None,
@@ -37,15 +38,20 @@ def hunt(
     `ringscope.hunting`, which defines its own.
     node: a class derived from `Node`, or its `.py`, for all peers to run.
     rules: number of the rules to play by instead of the scenario's.
+    allow: assumptions of the node to drop, such as `"loss"`, instead of those of `ALLOW`.
     The other parameters are those of `ringscope.hunting.hunt`.  Afterwards the `coverage` of the
     result tells what the search has reached.
     """
     if plan is None or isinstance(plan, Scenario | PathLike | str | type):
         source = quiet_scenario() if plan is None else plan
         scenario = load(node if plan is None else source, node=node) if node else load(source)
+        names = allow.replace(",", " ").split() if isinstance(allow, str) else allow
+        scenario = allowing(scenario, names)
         plan = RandomSchedules(with_rules(scenario, rules), seed, faults, operations)
     elif node is not None:
         raise ValueError("a plan has the node of its scenario; set it there, or give a scenario")
+    elif allow is not None:
+        raise ValueError("a plan has the ALLOW of its scenario; set it there, or give a scenario")
     elif rules is not None:
         raise ValueError("a plan has the rules of its scenario; set them there, or give a scenario")
     return hunting.hunt(

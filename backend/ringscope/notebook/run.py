@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import warnings
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
@@ -43,10 +42,11 @@ from ringscope.history.comparison import (
 )
 from ringscope.history.measures import COMPARED
 from ringscope.history.plots import PLOTS
-from ringscope.history.properties import PropertySummary, summarize_properties
+from ringscope.history.properties import PropertySummary, faults, summarize_properties
 from ringscope.history.run_history import History
 from ringscope.intake import NotedText
 from ringscope.notebook.iframe import iframe_html
+from ringscope.notebook.memory_warning import warn_of_memory
 from ringscope.notebook.ring_svg import SvgPicture, ring
 from ringscope.notebook.tables import table, table_of
 from ringscope.output import check_output
@@ -57,14 +57,23 @@ from ringscope.scenario.conf_syntax import with_final_newline
 from ringscope.scenario.recorded import load_run
 from ringscope.scenario.with_node import node_code, parse_with_node, scenario_of
 from ringscope.simulation.checkpoints import state_hash
-from ringscope.simulation.determinism import check_determinism, check_played, find_luck
+from ringscope.simulation.determinism import check_determinism, check_played
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import deferred_gc
 from ringscope.simulation.rerun import Rerun
 from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
 from ringscope.testcases import find_conf
+from ringscope.why.check import explain_check
 from ringscope.why.explanation import Explanation
-from ringscope.why.queries import WhyDetection, WhyMessage, WhyOperation, WhyProperty
+from ringscope.why.programs import with_output
+from ringscope.why.queries import (
+    WhyDetection,
+    WhyKey,
+    WhyListed,
+    WhyMessage,
+    WhyOperation,
+    WhyProperty,
+)
 
 #: See `load`.
 ScenarioSource = Scenario | PathLike[str] | str | type
@@ -105,8 +114,6 @@ def load(scenario: ScenarioSource, timeline: str = "", **values: object) -> Scen
         text = with_final_newline(plain_text(scenario.text)) + with_final_newline(timeline)
         scenario = parse_scenario(text, scenario.name, rules=scenario.rules)
     check_determinism(scenario)
-    if finding := find_luck(scenario):
-        warnings.warn(finding, stacklevel=3)
     return scenario
 
 
@@ -153,15 +160,22 @@ class Run:
         unsuccessful = sum(one.outcome != "success" for one in history.operations)
         verdicts = summarize_properties(history.properties)
         violated = [one for one in verdicts if not one.kept]
-        undecided = ", ".join(one.name for one in verdicts if one.standing == "open")
-        kept = f"leaves {undecided} open" if undecided else "keeps all properties"
+        open_ones = [one for one in verdicts if one.standing == "open"]
+        undecided = ", ".join(one.name for one in open_ones if not one.is_unchecked)
+        unchecked = ", ".join(
+            one.name for one in open_ones if one.is_unchecked and one.name != faults.NAME
+        )
+        missed = "".join(f". {one.text}" for one in open_ones if one.name == faults.NAME)
+        ends = [f"leaves {undecided} open"] if undecided else []
+        ends += [f"does not check {unchecked}"] if unchecked else []
+        kept = ", ".join(ends) or "keeps all properties"
         broken = ", ".join(one.name for one in violated)
         if violated and scenario.code:
-            broken += f". {violated[0].text}"
+            broken += f". {violated[0].text}".removesuffix("." if missed else "")
         return (
             f"Run {self.id} of {scenario.name}, seed {scenario.seed}: {scenario.peers} peers, "
             f"{scenario.ticks} ticks, {len(history.operations)} operations, {unsuccessful} of them "
-            "without success, " + (f"violates {broken}" if broken else kept)
+            "without success, " + (f"violates {broken}" if broken else kept) + missed
         )
 
     def _repr_html_(self) -> str:
@@ -200,6 +214,7 @@ class Run:
         with deferred_gc():
             engine.finish()
         check_played(self.scenario, self.scenario.seed)
+        warn_of_memory(self.scenario)
         return _Played(engine.history(), engine.log, changes.rows)
 
     @property
@@ -284,6 +299,7 @@ class Run:
             log = self._played.log
         else:
             self._inputs.play([log := DebugLog(store=self.scenario.crud_test is not None)])
+            warn_of_memory(self.scenario)
         return [
             check for section in grade_run(self.scenario, log.lines) for check in section.checks
         ]
@@ -306,6 +322,9 @@ class Run:
         by: int | None = None,
         before: int | None = None,
         violated: str | None = None,
+        listed: int | None = None,
+        key: str | None = None,
+        check: str | None = None,
     ) -> Explanation:
         """Return why something happened, in sentences and `steps`.
 
@@ -313,22 +332,38 @@ class Run:
         suspect, removed: or the peer that was suspected or removed, by peer `by`, the last time
         before tick `before`.
         violated: or the name of a property, such as "invariant".
+        listed, key: or a peer that `by` lists or does not, or a key, before tick `before`.
+        check: or the id of a check of the course, such as "read.2".
         Raises `QueryError` if it never happened.
         """
-        is_detection = suspect is not None or removed is not None
-        if [what, suspect, removed, violated].count(None) != 3 or is_detection == (by is None):
+        asked = [
+            one for one in (what, suspect, removed, violated, listed, key, check) if one is not None
+        ]
+        is_of_pair = (suspect, removed, listed) != (None, None, None)
+        if len(asked) != 1 or is_of_pair == (by is None):
             raise TypeError("ask one thing, such as why(103), why('100m5') or why(suspect=3, by=5)")
         if violated is not None:
-            return WhyProperty(violated).answer(self._rerun)
+            return self._answer(WhyProperty(violated))
+        if key is not None:
+            return self._answer(WhyKey(key, before))
+        if check is not None:
+            from ringscope.grader import causes_of_check  # slow to import, and seldom needed
+
+            return explain_check(self._inputs, check, self.scenario.ticks, advise=causes_of_check)
         if isinstance(what, str):
-            return WhyMessage(what).answer(self._rerun)
+            return self._answer(WhyMessage(what))
         if what is not None:  # a number from a table is numpy's, and no `int`
-            return WhyOperation(index(what)).answer(self._rerun)
+            return self._answer(WhyOperation(index(what)))
         assert by is not None
+        if listed is not None:
+            return self._answer(WhyListed(by, listed, before))
         if suspect is not None:
-            return WhyDetection("suspect", by, suspect, before).answer(self._rerun)
+            return self._answer(WhyDetection("suspect", by, suspect, before))
         assert removed is not None
-        return WhyDetection("remove", by, removed, before).answer(self._rerun)
+        return self._answer(WhyDetection("remove", by, removed, before))
+
+    def _answer(self, query: Any) -> Explanation:
+        return with_output(query.answer(self._rerun), self._rerun)
 
     def branch(self, tick: int, *actions: str) -> Run:
         """Return the run that equals this one up to `tick`, and then has these `actions` too."""

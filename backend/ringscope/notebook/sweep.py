@@ -12,7 +12,7 @@ from time import process_time
 from typing import Any, TypeVar
 
 from ringscope.course.campaign import grade_seed, scenarios_to_grade
-from ringscope.course.official import course_test, grading_note
+from ringscope.course.verdict import all_checks
 from ringscope.events import to_json_value
 from ringscope.history.measures import Measure, Numbers
 from ringscope.notebook.fingerprint import fingerprint
@@ -122,12 +122,9 @@ def grade(
 
     Defaults: the seven scenarios of the course, each with its own seed.  executor: as for `sweep`.
     A node is graded by the scenarios of the assignments that it implements.
-    Raises `ScenarioError` if the rules do not cover a scenario.
+    Where more happens than the course's tests, the properties are checks, too, without points.
     """
     loaded = scenarios_to_grade([*map(load, scenarios or COURSE_SCENARIOS)])
-    for scenario in loaded:
-        if course_test(scenario) is None:
-            raise ScenarioError(f"{scenario.name}: {grading_note(scenario)}")
     chosen = [None] if seeds is None else _distinct(map(index, seeds))
     runs = [RunInputs.of(one, seed) for one in loaded for seed in chosen]
     graded = zip(runs, _map_on(executor, _grade_rows, runs), strict=True)
@@ -137,9 +134,7 @@ def grade(
 
 def _grade_rows(run: RunInputs) -> list[tuple[object, ...]]:
     report = grade_seed([run.scenario], run.seed)
-    return [
-        check_row(check) for check in (*report.mp1.checks, *report.mp2.checks, *report.properties)
-    ]
+    return [check_row(check) for check in all_checks(report)]
 
 
 # --- sharing the work -----------------------------------------------------------------------------

@@ -1,65 +1,140 @@
 """The one pool of processes outside the server.
 
-It is the standard library's, with processes that are spawned on every system.  loky's pool offers
-the same, but starts a further interpreter and imports more in each, which every command would pay.
+Each process has its own pair of pipes, and a thread that serves it. So killing the process ends
+whatever that thread waits for, however large the task or the result on its way. The standard
+library's pool shares its pipes, and can wait for ever once its processes are killed; it also starts
+them with the working folder on their path.
 """
 
 import os
 import pickle
 import signal
+import subprocess
 import sys
 import threading
 from collections.abc import Callable, Iterator
-from concurrent.futures import Future, InvalidStateError, ProcessPoolExecutor
-from contextlib import ExitStack, contextmanager
+from concurrent.futures import BrokenExecutor, Executor, Future
+from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
-from multiprocessing import parent_process
-from multiprocessing.connection import wait
-from multiprocessing.context import SpawnContext, SpawnProcess
-from types import ModuleType
+from queue import SimpleQueue
 from typing import Any
 
 import cloudpickle
 
-from ringscope.parallel.start import ENGINE, import_and_freeze, usable_cores
+from ringscope.parallel.start import ending_of, python_command, usable_cores
+from ringscope.parallel.worker import READY, receive, send
 
 #: Seconds for which `reused_pool` keeps idle processes.
 IDLE_SECONDS = 60.0
-_MAX_ON_WINDOWS = 61
+
+_Task = tuple[Future[Any], Callable[[], Any]]
 
 
-class ProcessPool(ProcessPoolExecutor):
+class ProcessPool(Executor):
     """Up to `processes` processes, which start with the first tasks and end with its `with`.
 
-    They ignore Ctrl-C, which is for their parent, and do not outlive it.  Functions and classes of
-    a script or a notebook reach them by value.
+    They do not get Ctrl-C, which is for their parent, and do not outlive it.  Functions and classes
+    of a script or a notebook reach them by value.  If one of them ends, all remaining tasks fail
+    with `BrokenExecutor`.
     """
 
     def __init__(self, processes: int) -> None:
-        self._context = _Context()
-        self.processes = min(processes, _MAX_ON_WINDOWS) if os.name == "nt" else processes
-        super().__init__(self.processes, self._context, _prepare_worker)
+        self.processes = processes
+        self._workers: list[subprocess.Popen[bytes]] = []
+        self._threads: list[threading.Thread] = []
+        self._tasks = SimpleQueue[_Task | None]()  # None ends a thread
+        self._lock = threading.Lock()
+        self._is_shut = False
+        self._broken: str | None = None  # why
 
     def submit(self, work: Callable[..., Any], /, *arguments: Any, **named: Any) -> Future[Any]:
-        """Schedule a call, like any executor."""
-        return super().submit(_call, _ByValue(partial(work, *arguments, **named)))
+        """Schedule a call, like any executor; it is pickled only when its turn comes."""
+        future = Future[Any]()
+        with self._lock:
+            if self._is_shut:
+                raise RuntimeError("cannot schedule new futures after shutdown")
+            if len(self._workers) < self.processes:
+                self._start_worker()
+            self._tasks.put((future, partial(work, *arguments, **named)))
+        return future
 
     @property
     def is_intact(self) -> bool:
         """Whether none of its processes has ended."""
-        # Not `is_alive`: it is true of a process whose exit code another thread is collecting.
-        return not wait([worker.sentinel for worker in self._context.workers], timeout=0)
+        return all(worker.poll() is None for worker in self._workers)
+
+    def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
+        """End the processes after their tasks, like any executor."""
+        with self._lock:
+            self._is_shut = True
+            if cancel_futures:
+                self._broken = self._broken or "the pool was closed"
+            for _ in self._threads:
+                self._tasks.put(None)
+        for thread in self._threads if wait else ():
+            thread.join()
 
     def close(self) -> None:
         """End the processes immediately; tasks that have not ended fail."""
-        with _without_error_of_cancelled_tasks():
-            for worker in self._context.workers:
-                if worker.pid is not None:
-                    worker.terminate()
-            self.shutdown()
+        self.shutdown(wait=False, cancel_futures=True)
+        for worker in self._workers:
+            _kill(worker)
+        self.shutdown()
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+    def _start_worker(self) -> None:
+        worker = subprocess.Popen(
+            python_command("ringscope.parallel.worker"),
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            start_new_session=True,
+            creationflags=getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0),  # the same on Windows
+        )
+        self._workers.append(worker)
+        thread = threading.Thread(target=self._serve, args=[worker], daemon=True)
+        thread.start()
+        self._threads.append(thread)
+
+    def _serve(self, worker: "subprocess.Popen[bytes]") -> None:
+        """Let one process work off tasks, until the pool is shut down."""
+        assert worker.stdin is not None and worker.stdout is not None  # noqa: PT018
+        with suppress(OSError), worker:
+            with suppress(OSError):  # its first task reports that it has ended
+                any(line.endswith(READY) for line in worker.stdout)
+                send(worker.stdin, pickle.dumps(sys.path))
+            while task := self._tasks.get():
+                future, call = task
+                if future.set_running_or_notify_cancel():
+                    try:
+                        future.set_result(self._call(worker, call))
+                    except BaseException as error:
+                        future.set_exception(error)
+
+    def _call(self, worker: "subprocess.Popen[bytes]", call: Callable[[], Any]) -> Any:
+        assert worker.stdin is not None and worker.stdout is not None  # noqa: PT018
+        if self._broken:
+            raise BrokenExecutor(self._broken)
+        task = cloudpickle.dumps(call)
+        try:
+            send(worker.stdin, task)
+            answer = receive(worker.stdout)
+        except (OSError, EOFError):
+            self._broken = self._broken or f"a worker process {ending_of(worker.wait())}"
+            raise BrokenExecutor(self._broken) from None
+        result, traceback = pickle.loads(answer)
+        if traceback is not None:
+            raise result from RuntimeError(f"in a worker process:\n{traceback}")
+        return result
+
+
+def _kill(worker: "subprocess.Popen[bytes]") -> None:
+    """Kill a process together with those that it has started, such as a compiler."""
+    if sys.platform != "win32" and worker.poll() is None:
+        with suppress(OSError):
+            os.killpg(worker.pid, signal.SIGKILL)
+    worker.kill()
 
 
 #: The pool that waits for the next `reused_pool`, with the timer that ends it, by `code`.
@@ -95,80 +170,3 @@ def _take_idle(code: str | None) -> ProcessPool | None:
         return pool
     pool.close()
     return None
-
-
-# --- starting and ending processes ----------------------------------------------------------------
-
-
-class _Worker(SpawnProcess):
-    def start(self) -> None:
-        with ExitStack() as restore:
-            # The process would execute the main script again, which may call for more processes.
-            restore.callback(sys.modules.__setitem__, "__main__", sys.modules["__main__"])
-            sys.modules["__main__"] = ModuleType("__main__")
-            # It inherits this, and so ignores Ctrl-C already while Python starts.
-            is_main = threading.current_thread() is threading.main_thread()
-            if is_main and (handler := signal.getsignal(signal.SIGINT)) is not None:
-                restore.callback(signal.signal, signal.SIGINT, handler)
-                signal.signal(signal.SIGINT, signal.SIG_IGN)
-            super().start()
-
-
-class _Context(SpawnContext):
-    """Makes the processes of one pool, and lists them in `workers`."""
-
-    def __init__(self) -> None:
-        self.workers: list[_Worker] = []
-
-    def Process(self, **options: Any) -> _Worker:  # type: ignore[override]  # noqa: N802
-        self.workers.append(worker := _Worker(**options))
-        return worker
-
-
-def _prepare_worker() -> None:
-    signal.signal(signal.SIGINT, signal.SIG_IGN)
-    threading.Thread(target=_end_with_parent, daemon=True).start()
-    import_and_freeze(ENGINE)
-
-
-def _end_with_parent() -> None:
-    if parent := parent_process():
-        parent.join()
-        os._exit(1)
-
-
-@contextmanager
-def _without_error_of_cancelled_tasks() -> Iterator[None]:
-    """Hide an error that Python 3.11 prints when processes with cancelled tasks are ended."""
-    usual = threading.excepthook
-
-    def hook(failure: threading.ExceptHookArgs) -> None:
-        if failure.exc_type is not InvalidStateError:
-            usual(failure)
-
-    threading.excepthook = hook
-    try:
-        yield
-    finally:
-        threading.excepthook = usual
-
-
-# --- code by value --------------------------------------------------------------------------------
-
-
-class _ByValue(Exception):  # noqa: N818
-    """Arrives in the other process as its argument, with the classes and functions of `__main__`.
-
-    It is an exception so that it can carry errors too.  Pickling waits until it is sent, so
-    submitting thousands of tasks does not delay the first.
-    """
-
-    def __reduce__(self) -> tuple[object, ...]:
-        return pickle.loads, (cloudpickle.dumps(self.args[0]),)
-
-
-def _call(call: Any) -> _ByValue:
-    try:
-        return _ByValue(call())
-    except Exception as error:
-        raise _ByValue(error) from error

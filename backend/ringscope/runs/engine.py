@@ -4,28 +4,38 @@ The server's live run, the saved page and the notebook's `Run` are built on it.
 """
 
 import logging
+from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterable
 
 import msgspec
+from msgspec.structs import replace
 
+from ringscope.course.counted_mp1 import CountedLog
+from ringscope.course.expected_failures import with_expected_failures
 from ringscope.course.official import (
-    EMPTY,
     GRADED_PEERS,
+    MAX_MEMBERSHIP_PEERS,
     course_test,
     evaluate_rules,
     grading_note,
+    if_repeatable,
     sections_after,
 )
-from ringscope.course.report import Section
+from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
+from ringscope.course.report import Check, Section
 from ringscope.course.rubric import OfficialResult
-from ringscope.events import AnyEvent, NodeFailed
+from ringscope.events import AnyEvent, NodeFailed, OperationStarted, PeerFailed
 from ringscope.exports.debug_log import DebugLog
 from ringscope.faults.registry import parse_line
+from ringscope.history.properties import summarize_properties
+from ringscope.history.properties.evidence import lacking_evidence
 from ringscope.history.properties.key_histories import KEYS_LISTED, KeyHistories, KeyHistoryBuilder
 from ringscope.history.run_history import History, HistoryBuilder
+from ringscope.phrasing import count
 from ringscope.scenario import Scenario
+from ringscope.scenario.course_driver import TEST_TICKS
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.play import EventDispatcher, EventObserver, play
+from ringscope.simulation.play import EventDispatcher, EventObserver, deferred_gc, play
 
 _log = logging.getLogger(__name__)
 
@@ -34,6 +44,7 @@ class RunGrade(msgspec.Struct, frozen=True):
     """The grade of a run as of `tick`; `final` once the run has ended.
 
     Sections: `mp1` (membership) and `mp2` (store); the one that does not apply has no checks.
+    `lacking_evidence`: the untested properties without which the run is no success.
     """
 
     run: str
@@ -42,10 +53,11 @@ class RunGrade(msgspec.Struct, frozen=True):
     mp1: Section
     mp2: Section
     note: str = ""
+    lacking_evidence: tuple[str, ...] = ()
 
 
 def is_graded_live(scenario: Scenario) -> bool:
-    """Return whether an engine keeps the log of `scenario`, which grows with the peers' square."""
+    """Return whether an engine keeps the whole log of `scenario`; see `GRADED_PEERS`."""
     return scenario.peers <= GRADED_PEERS
 
 
@@ -53,7 +65,7 @@ class RunEngine:
     """Computes the run `inputs`, called `run`, from its first tick on.
 
     also: further observers of its events.
-    log: its dbg.log; empty unless the course's rules cover the run and it `is_graded_live`.
+    log: its dbg.log; empty unless the course's rules cover the run; whole if `is_graded_live`.
     node_failure: the first exception of a user's node so far.
     """
 
@@ -63,21 +75,36 @@ class RunEngine:
         self.cluster = inputs.cluster()
         self.history_builder = HistoryBuilder(inputs.scenario.placement)
         self._keys = KeyHistoryBuilder(inputs.scenario)
-        self.log = DebugLog(store=inputs.scenario.crud_test is not None)
+        is_small = is_graded_live(inputs.scenario)
+        self.log = DebugLog(store=inputs.scenario.crud_test is not None, members=is_small)
+        self._is_graded_last = not is_small and inputs.scenario.single_failure is not None
+        self._last_results: list[OfficialResult] = []
         # By number of lines, for the last grade only: most ticks add nothing to the log.
         self._results: dict[int, list[OfficialResult]] = {}
+        self._lacking: dict[int, tuple[str, ...]] = {}  # likewise, by number of verdicts
         observers: list[EventObserver] = [self.history_builder, self._keys, *also]
-        if is_graded_live(inputs.scenario) and course_test(inputs.scenario):
+        if course_test(inputs.scenario):
             observers.append(self.log)
+        self._counted: CountedLog | None = None
+        if self._is_graded_last and inputs.scenario.peers > MAX_MEMBERSHIP_PEERS:
+            observers.append(counted := CountedLog(inputs.scenario.peers))
+            self._counted = counted
         self.node_failure: NodeFailed | None = None
-        if inputs.scenario.code:
+        self._operations: list[OperationStarted] = []  # of the kind that the course's test is about
+        self._crash_ticks: list[int] = []
+        self._tested = course_test(inputs.scenario)
+        if inputs.scenario.code or self._tested:
             observers.append(self)
         self._observers = EventDispatcher(observers)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Note the first exception of a node."""
+        """Note the first exception of a node, crashes, and the operations of the course's test."""
         if isinstance(event, NodeFailed):
             self.node_failure = self.node_failure or event
+        elif isinstance(event, OperationStarted) and event.kind == self._tested:
+            self._operations.append(event)
+        elif isinstance(event, PeerFailed):
+            self._crash_ticks.append(event.tick)
 
     def report_prints(self) -> None:
         """Let the history have what nodes print, for the page; see `nodes.printing`."""
@@ -129,19 +156,63 @@ class RunEngine:
         """Return the grade after `tick` ticks. `injected`: the run has injected actions."""
         final = tick >= self.cluster.ticks
         scenario = self.cluster.scenario
-        if not is_graded_live(scenario):
-            return RunGrade(self._run, tick, final, EMPTY, EMPTY, _TOO_MANY_PEERS)
-        if (count := self.log.count_before(tick)) not in self._results:
-            self._results = {count: evaluate_rules(scenario, self.log.lines[:count])}
-        mp1, mp2 = sections_after(scenario, self._results[count], None if final else tick)
+        results = self._results_at_end(final) if self._is_graded_last else self._results_at(tick)
+        mp1, mp2 = sections_after(scenario, results, None if final else tick)
+        started = [one for one in self._operations if one.tick < tick]
+        mp2 = with_expected_failures(mp2, started, TEST_TICKS[2] + scenario.schedule_delay)
         note = grading_note(scenario)
         if injected:
             note = f"{note} {_INJECTED}".strip()
-        return RunGrade(self._run, tick, final, mp1, mp2, note)
+        if misfit := self._misfit(tick):
+            mp1 = Section.of([_excused(check, misfit) for check in mp1.checks])
+            note = f"{grading_note(scenario)} {misfit}".strip()
+        return RunGrade(self._run, tick, final, mp1, mp2, note, self._lacking_at(tick))
+
+    def _lacking_at(self, tick: int) -> tuple[str, ...]:
+        changes = self.history_builder.property_changes
+        if (known := bisect_right(changes, tick, key=lambda one: one.tick)) not in self._lacking:
+            lacking = lacking_evidence(self.cluster.scenario, summarize_properties(changes[:known]))
+            self._lacking = {known: tuple(one.name for one in lacking)}
+        return self._lacking[known]
+
+    def _misfit(self, tick: int) -> str:
+        """Return sentences if more peers have crashed than a test of MP1 reckons with, else ""."""
+        scenario = self.cluster.scenario
+        expected = 1 if scenario.single_failure else scenario.peers // 2
+        crashes = bisect_left(self._crash_ticks, tick)
+        if scenario.single_failure is None or crashes <= expected:
+            return ""
+        misfit = (
+            f"The course's test reckons with {count(expected, 'crash', 'crashes')}, so it no "
+            f"longer fits this run with {crashes}."
+        )
+        latest = {one.name: one.standing for one in self.history().properties if one.tick <= tick}
+        if latest.get("completeness") == latest.get("accuracy") == "holds":
+            return f"The protocol did right: it removed all crashed peers, and no others. {misfit}"
+        return misfit
+
+    def _results_at(self, tick: int) -> list[OfficialResult]:
+        if (lines := self.log.count_before(tick)) not in self._results:
+            self._results = {lines: evaluate_rules(self.cluster.scenario, self.log.lines[:lines])}
+        return self._results[lines]
+
+    def _results_at_end(self, has_ended: bool) -> list[OfficialResult]:
+        """Return results that only the end decides: from counts, or by playing again."""
+        scenario = self.cluster.scenario
+        if not has_ended:
+            return [one._replace(decided_at=None) for one in evaluate_rules(scenario, [])]
+        if self._counted and self._tested:
+            return if_repeatable(scenario, self._counted.results(MEMBERSHIP_TESTS[self._tested]))
+        if not self._last_results:
+            log = DebugLog(store=scenario.crud_test is not None)
+            with deferred_gc():
+                self._inputs.play([log])
+                self._last_results = evaluate_rules(scenario, log.lines)
+        return self._last_results
 
 
-_TOO_MANY_PEERS = (
-    f"Groups of more than {GRADED_PEERS} peers are not graded while they run; "
-    "`ringscope grade` grades their scenario."
-)
+def _excused(check: Check, misfit: str) -> Check:
+    return replace(check, reason=f"{misfit} {check.reason}") if check.passed is False else check
+
+
 _INJECTED = "The course's rules do not cover the injected actions of this run."

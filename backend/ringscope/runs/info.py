@@ -5,11 +5,15 @@ from typing import Literal
 
 import msgspec
 
+from ringscope.actions.action import Action
+from ringscope.faults.fault import Fault, LastingFault
 from ringscope.scenario import Scenario, ScenarioError
-from ringscope.scenario.capabilities import habits_under
+from ringscope.scenario.capabilities import features_under
 from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.scenario.settings import ScenarioSettings
+from ringscope.scenario.with_node import can_be_graded
 from ringscope.simulation.inputs import RunInputs
+from ringscope.why.deeds import deed_before_peers, deed_of
 
 RunState = Literal["running", "paused", "finished", "broken"]
 RunOrigin = Literal["run", "log"]
@@ -32,6 +36,9 @@ class NodeInfo(msgspec.Struct, frozen=True):
     `operations`, `messages`: the kinds that it handles. `uses_ring`: it places keys on the ring.
     `lists`: who keeps the member lists, the node or a protocol beneath it; null: there are none.
     `gossip`: the kinds of its own messages in the membership layer.
+    `source`, `title`: as in `PeerWords`. `shows_variables`, `writes_log`: as in `Capabilities`.
+    `tick_ms`: the milliseconds of a tick on the clocks of an ordinary program; else null.
+    `can_be_graded`: some of the course's scenarios apply to it.
     """
 
     name: str
@@ -43,14 +50,53 @@ class NodeInfo(msgspec.Struct, frozen=True):
     workload: WorkloadInfo | None = None
     language: str = "Python"
     gossip: Sequence[str] = ()
+    source: str = ""
+    title: str = ""
+    shows_variables: bool = True
+    writes_log: bool = False
+    tick_ms: int | None = None
+    can_be_graded: bool = False
+
+
+class ActionInfo(msgspec.Struct, frozen=True, gc=False):
+    """An action in parts, so that no client has to parse its line.
+
+    `verb`: the words that its line begins with, such as `FAIL` or `PARTITION HALVES`. `peers`:
+    those that it names. `text`: its line without the tick. `until`: the tick at which a lasting
+    fault ends by itself. `is_fault`: otherwise it is a client's operation.
+
+    `words`: what was done, to follow "You", such as "crashed peer 3". `deed`: the same without the
+    peers, to join several actions as in "crashed peers 3 and 5"; empty if they cannot be joined.
+    """
+
+    tick: int
+    verb: str
+    peers: Sequence[int]
+    words: str
+    deed: str
+    text: str
+    until: int | None
+    is_fault: bool
+
+
+def action_info(action: Action) -> ActionInfo:
+    """Return the parts of `action`."""
+    tick, text, peers, words = action.tick, action.text, action.peers, deed_of(action)
+    if not isinstance(action, Fault):  # a workload's requests share one class, so ask the line
+        return ActionInfo(tick, text.split()[0], peers, words, "", text, None, False)
+    deed = deed_before_peers(action)
+    until = action.end_tick if isinstance(action, LastingFault) else None
+    return ActionInfo(tick, action.verb(), peers, words, deed, text, until, True)
 
 
 class RunInfo(msgspec.Struct, frozen=True):
     """A run as a whole. `tick`: the live tick; `ticks`: its length; `speed`: ticks per second, 0
-    for as fast as possible. `actions`: the injected actions so far, as lines with their ticks.
+    for as fast as possible. `actions`: the injected actions so far, as lines with their ticks;
+    `injected`: the same in parts. `faults`: those of the scenario's own timeline, in parts.
 
     `scenario`: its text, and `conf`: the whole run as one `.conf`, with its seed and the injected
-    actions; both are empty in lists of runs, which would be too long with them.
+    actions. These two and `faults` are empty in lists of runs, which would be too long with them.
+    `tested_key`: the key that the scenario uses most; null also in lists.
 
     `id` is an address on this server. `run_id` identifies the run anywhere: it is a hash of
     scenario, seed, actions and engine. `parent`: the run that it branched off after `forked_at`
@@ -94,6 +140,9 @@ class RunInfo(msgspec.Struct, frozen=True):
     newest_rules: int = NEWEST_RULES
     node: NodeInfo | None = None
     store: str = "SOUND"
+    injected: Sequence[ActionInfo] = ()
+    faults: Sequence[ActionInfo] = ()
+    tested_key: str | None = None
 
 
 def run_info(
@@ -113,14 +162,17 @@ def run_info(
     """Return the info of the run `inputs`, called `id`, after `tick` ticks.
 
     Text that is not valid any more leaves its fields at the defaults. Without `with_text`,
-    `scenario` and `conf` are empty.
+    `scenario`, `conf` and `faults` are empty.
     """
     try:
         settings: ScenarioSettings = inputs.scenario
         run_id, conf = inputs.run_id, inputs.conf if with_text else ""
-        node = _node_info(inputs.scenario)
+        node, injected = _node_info(inputs.scenario), inputs.actions
+        timeline = inputs.scenario.timeline if with_text else ()
+        tested_key = inputs.tested_key if with_text else None
     except ScenarioError:  # opening the run reports it
         settings, run_id, conf, node = ScenarioSettings(), "", "", None
+        injected, timeline, tested_key = (), (), None
     return RunInfo(
         id=id,
         name=inputs.name,
@@ -148,6 +200,9 @@ def run_info(
         rules=settings.rules,
         node=node,
         store=settings.store,
+        injected=[action_info(action) for action in injected],
+        faults=[action_info(action) for action in timeline if isinstance(action, Fault)],
+        tested_key=tested_key,
     )
 
 
@@ -155,15 +210,21 @@ def _node_info(scenario: Scenario) -> NodeInfo | None:
     code = scenario.code
     if code is None:
         return None
-    one, habits = code.workload, habits_under(code, scenario.rules)
+    one, features = code.workload, features_under(code, scenario.rules)
     return NodeInfo(
         code.name,
         code.reference,
         code.operations,
         scenario.capabilities.messages or (),
-        habits.uses_ring,
-        "node" if habits.keeps_members else None if scenario.membership == "NODE" else "protocol",
+        features.uses_ring,
+        "protocol" if scenario.membership != "NODE" else "node" if features.keeps_members else None,
         WorkloadInfo(one.name, one.rule, [*map(one.usage, one.handled)]) if one else None,
         code.language,
         scenario.capabilities.gossip,
+        scenario.capabilities.words.source,
+        scenario.capabilities.words.title,
+        scenario.capabilities.shows_variables,
+        scenario.capabilities.writes_log,
+        scenario.capabilities.tick_ms,
+        can_be_graded(scenario),
     )

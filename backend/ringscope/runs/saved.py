@@ -12,6 +12,7 @@ import hashlib
 import zlib
 from base64 import b64encode
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing
 from html import escape
 from pathlib import Path
 from typing import Any
@@ -28,6 +29,7 @@ from ringscope.history.properties.key_histories import KeyHistories
 from ringscope.history.run_history import History
 from ringscope.runs.engine import RunEngine, RunGrade
 from ringscope.runs.info import RunInfo, run_info
+from ringscope.scenario import parse_scenario
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import deferred_gc
 from ringscope.simulation.rerun import ComputedTick, Rerun
@@ -36,7 +38,9 @@ from ringscope.teaching.lessons.lesson_file import Lesson
 from ringscope.teaching.story.build import build_story
 from ringscope.why.explanation import Explanation
 from ringscope.why.operation import explain
-from ringscope.why.violation import CLAIMS, WhyProperty
+from ringscope.why.other_run import with_other_run
+from ringscope.why.programs import with_output
+from ringscope.why.violation import WhyProperty
 
 #: Where the frontend is built to.
 STATIC_DIR = Path(__file__).parents[1] / "server" / "static"
@@ -48,6 +52,8 @@ MAX_SAVED_KEYS = 1_000
 MAX_SAVED_MESSAGES = 50_000
 #: Operations that are explained, those with a wrong answer or without success first.
 MAX_EXPLAINED = 300
+#: Runs without the causes of an explanation that are stored, those of the worst operations first.
+MAX_OTHER_RUNS = 4
 #: Fields of a `Snapshot` that are lists with few changes per tick.
 _LISTS = ("peers", "keys")
 
@@ -56,12 +62,20 @@ class SaveError(ValueError):
     """The run cannot be saved now; the message says why."""
 
 
+class SavedOtherRun(msgspec.Struct, frozen=True):
+    """A run without some causes. `pictures`: as in `SavedRun`, but only for the ticks of steps."""
+
+    history: History
+    pictures: Sequence[dict[str, Any]]
+
+
 class SavedRun(msgspec.Struct, frozen=True):
     """The content of the file.
 
     `pictures`: a `Snapshot`, then one `difference` per tick. `grades`: in order of tick.
     `messages`: None if there are too many. `plots`: figures by name, for programs that read the
-    file. `why`: explanations by the query that asks the server for them.
+    file. `why`: explanations by the query that asks the server for them. `other_runs`: by their
+    `other_run`.
     """
 
     info: RunInfo
@@ -73,6 +87,7 @@ class SavedRun(msgspec.Struct, frozen=True):
     messages: MessageWindow | None
     plots: dict[str, PlotlyFigure]
     why: dict[str, Explanation]
+    other_runs: dict[str, SavedOtherRun] = {}
 
 
 def save_run(
@@ -99,13 +114,56 @@ def save_run(
     explanations = explain(rerun, [one.transaction for one in worst_first[:MAX_EXPLAINED]])
     why = {f"operation={transaction}": answer for transaction, answer in explanations.items()}
     violated = {one.name for one in history.properties if one.standing == "violated"}
-    for name in filter(violated.__contains__, CLAIMS):
-        why[f"violated={name}"] = WhyProperty(name).answer(rerun)
+    for name in sorted(violated):
+        why[f"violated={name}"] = with_output(WhyProperty(name).answer(rerun), rerun)
+    why, other_runs = _with_other_runs(why, inputs, history, yield_now)
     return SavedRun(
         info, history, recorder.pictures, recorder.grades, keys, story, recorder.messages,
         {name: draw(history) for name, draw in PLOTS.items()},
-        why,
+        why, other_runs,
     )  # fmt: skip
+
+
+def _with_other_runs(
+    why: dict[str, Explanation],
+    inputs: RunInputs,
+    history: History,
+    yield_now: Callable[[], object],
+) -> tuple[dict[str, Explanation], dict[str, SavedOtherRun]]:
+    """Return the explanations with their `other_run`, as far as these are stored, and the runs."""
+    ends = {one.transaction: one.ended for one in history.operations}
+    confs: dict[tuple[str, ...], str] = {}  # by the causes
+    ticks: dict[str, set[int]] = {}
+    found = dict(why)
+    for query, one in sorted(why.items(), key=lambda item: item[0].startswith("operation=")):
+        causes = tuple(one.without)
+        if causes and causes not in confs and len(ticks) < MAX_OTHER_RUNS:
+            confs[causes] = with_other_run(one, inputs).other_run
+        if conf := confs.get(causes):
+            shown = one.tick, ends.get(one.transaction), *(step.tick for step in one.steps)
+            ticks.setdefault(conf, set()).update(tick for tick in shown if tick is not None)
+            found[query] = replace(one, other_run=conf)
+    others = {
+        conf: _other_run(RunInputs.of(parse_scenario(conf, inputs.name)), shown, yield_now)
+        for conf, shown in ticks.items()
+    }
+    return found, others
+
+
+def _other_run(
+    inputs: RunInputs, ticks: set[int], yield_now: Callable[[], object]
+) -> SavedOtherRun:
+    engine = RunEngine(inputs, "")
+    with closing(cluster := engine.cluster):
+        before = cluster.snapshot()
+        pictures = [_fields(before)]
+        for tick in range(min(max(ticks) + 1, inputs.ticks)):
+            if error := engine.advance(tick + 1):
+                raise SaveError(f"The run cannot be saved: without a root cause, {error}.")
+            if tick in ticks:
+                pictures.append(difference(before, before := cluster.snapshot()))
+            yield_now()
+        return SavedOtherRun(engine.history(), pictures)
 
 
 class _Recorder:

@@ -4,7 +4,9 @@ import re
 from dataclasses import dataclass
 
 from ringscope.actions.action import Action
+from ringscope.course.official import MAX_MEMBERSHIP_PEERS
 from ringscope.faults.peers import Join
+from ringscope.faults.registry import VERBS
 from ringscope.intake.values import RANGE_SIGN, normalize
 from ringscope.scenario import MAX_FILE, Scenario, ScenarioError
 from ringscope.scenario.run_id import parse_injected
@@ -25,9 +27,10 @@ _COMMENT_BYTES = 20
 
 #: A range of peers on a timeline line.
 _RANGE = re.compile(rf"(?<!\d)0*+(\d{{1,6}})\s*{RANGE_SIGN}\D*+0*+(\d{{1,6}})(?!\d)")
-#: A line that has a tick, in any spelling, and one whose numbers are keys and values.
+#: A line that has a tick, in any spelling.
 _TIMED = re.compile(r"(?i)[^\w#/;]*+(at|tick\b|time\b|t ?=|\d+\W+[a-z]+\s)|[^#]*\s(at\s|@)\d")
-_OPERATION = re.compile(r"(?i)\s*AT\s+\d+\s+(CREATE|READ|UPDATE|DELETE)\s")
+#: Finds the verb of such a line, and the word after it.
+_VERB = re.compile(r"(?<![A-Z])(?!(?:AT|TICK|TIME|T)(?![A-Z]))([A-Z][A-Z_]*)\s*([A-Z]*)")
 
 
 def timeline_of(text: str) -> list[str]:
@@ -36,8 +39,16 @@ def timeline_of(text: str) -> list[str]:
 
 
 def _peers_named(line: str) -> int:
-    """Return about how many peers a line names, without parsing it."""
+    """Return about how many peers a line names, without parsing it.
+
+    Only faults name several. A key or a value, such as a date, may look like a range, too.
+    """
     line = normalize(line).upper()
+    words = _VERB.search(line)
+    action = words and (VERBS.get(" ".join(words.groups())) or VERBS.get(words[1]))
+    if not action or any(one.name == "key" for one in action.parameters()):
+        return 0
+    line = re.split(r"\s#", line)[0]
     if "FROM" in line:  # its first TO makes no range
         line = re.sub(r"\sTO\s", " ", line, count=1)
     spans = (abs(int(last) - int(first)) for first, last in _RANGE.findall(line))
@@ -83,7 +94,7 @@ class ServerLimits:
     facts: int = 1_000_000  # changes of member lists in these events
     # Gradings of scenarios
     grade_files: int = 32
-    grade_peers: int = 1000
+    grade_peers: int = MAX_MEMBERSHIP_PEERS
     grade_cells: int = 7_000  # scenarios times seeds
     at_once: int = 5  # seeds of a grading whose result the request waits for
     jobs: int = 2  # concurrent gradings
@@ -134,7 +145,7 @@ class ServerLimits:
         if len(text) > self.upload:
             raise invalid(f"{name}.conf has more than {self.upload} characters", "too-large")
         timeline = timeline_of(text)
-        named = sum(_peers_named(line) for line in timeline if not _OPERATION.match(line))
+        named = sum(map(_peers_named, timeline))
         for found, what, limit in (
             (len(timeline), "has {} lines", self.timeline),
             (named, "names {} peers", self.named),

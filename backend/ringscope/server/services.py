@@ -12,6 +12,7 @@ from ringscope.server.jobs.hunts import HuntJobs
 from ringscope.server.jobs.log_gradings import LogGradings
 from ringscope.server.jobs.node_checks import NodeChecks
 from ringscope.server.jobs.program_gradings import ProgramGradingJobs
+from ringscope.server.jobs.standings import Standings
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.lectures import Lectures
 from ringscope.server.limits import ServerLimits
@@ -28,6 +29,8 @@ _log = logging.getLogger(__name__)
 _MAINTENANCE_SECONDS = 5.0
 #: Between two looks at the served files.
 _WATCH_SECONDS = 0.2
+#: For this long after the start, the first picture has the processor to itself.
+_PICTURE_SECONDS = 0.5
 
 
 #: The server itself.
@@ -54,6 +57,7 @@ class Services:
     sender: ClientSender
     files: ServedFiles
     checks: NodeChecks
+    standings: Standings
     lessons: CustomLessons
     lectures: Lectures
     caller: Caller = INTERNAL_CALLER
@@ -70,6 +74,15 @@ class Services:
     def watch_files(self) -> None:
         """Load the served files whenever they are saved, until the server stops."""
         self._repeat(_WATCH_SECONDS, self.files.refresh)
+
+    def tell_standings(self, say: Callable[[str], object]) -> None:
+        """Say the points of served code and what to mend next at each save, until the end."""
+
+        def tell() -> None:
+            self.standings.tell(say)
+
+        self.runtime.sleep(_PICTURE_SECONDS)
+        self._repeat(_WATCH_SECONDS, tell)
 
     def _repeat(self, seconds: float, *functions: Callable[[], object]) -> None:
         while not self.storage.closed:
@@ -111,10 +124,12 @@ def create_services(
     files = ServedFiles(offer, folder / "ringscope.nodes")
     library = ScenarioLibrary(storage, limits, runtime.time_slice, files)
     workers = pool(limits, runtime)
+    files.before_build = workers.prepare
     runs = RunManager(storage, workers, limits, runtime)
     runs.publisher = broadcast = Broadcaster(runs.get_viewable, sender, runtime)
     # This folder is emptied, so it has a name that no folder of the user has.
     logs = LogGradings(storage.logs, library, workers, limits, folder / "ringscope.uploads")
+    checks = NodeChecks(workers, limits, runtime)
     return Services(
         limits,
         runtime,
@@ -130,7 +145,8 @@ def create_services(
         broadcast,
         sender,
         files,
-        NodeChecks(workers, limits, runtime),
+        checks,
+        Standings(checks, files),
         CustomLessons(workers, files, limits),
         Lectures(storage.lectures, limits, runtime),
     )

@@ -19,13 +19,15 @@ import msgspec
 
 from ringscope.course.official import Assignment
 from ringscope.course.report import Report, Section
+from ringscope.course.verdict import GradingVerdict
 from ringscope.faults.palette import ConfWord
-from ringscope.grader import GradeBook, ToMend
+from ringscope.grader import GradeBook, MarkSheet, PlatformTable, ToMend
 from ringscope.history.marks import Lane, Mark
 from ringscope.history.operations import OperationView, ReplicaAnswer
 from ringscope.history.run_history import History, Series
 from ringscope.hunting import Finding
 from ringscope.intake import FileKind
+from ringscope.nodes.branches.gaps import CodeCoverage
 from ringscope.runs.engine import RunGrade
 from ringscope.runs.info import RunInfo, RunOrigin, RunState
 from ringscope.simulation.snapshot import Snapshot
@@ -92,6 +94,9 @@ class ServedFile(msgspec.Struct, frozen=True):
 
     `version` and, for a `.py`, `node` (as in `NODE`) are of the last content that could be loaded.
     `error`: why today's cannot.
+
+    Of a node that was named to the server itself, and not by its folder: `source` is what to call
+    it, such as `my-mp2/`, and `tests` are the course's scenarios that grade it.
     """
 
     file: str
@@ -99,6 +104,8 @@ class ServedFile(msgspec.Struct, frozen=True):
     node: str | None
     version: str
     error: str | None
+    source: str = ""
+    tests: Sequence[str] = ()
 
 
 class ServedFileList(msgspec.Struct, frozen=True):
@@ -127,6 +134,8 @@ class Grading(msgspec.Struct, frozen=True):
     """A grading of scenarios, of which `done` of `total` runs are complete.
 
     `reports`: one per seed, as far as they are known. `error`: why it `failed`.
+    `nodes`: whose code is graded; none: the built-in store. `verdict`: on all reports together,
+    null until they are complete. `summary`: the same in words, with the points.
     """
 
     job: str
@@ -137,6 +146,17 @@ class Grading(msgspec.Struct, frozen=True):
     total: int
     reports: Sequence[Report]
     error: str | None = None
+    nodes: Sequence[str] = ()
+    verdict: GradingVerdict | None = None
+    summary: str = ""
+
+
+class Assumption(msgspec.Struct, frozen=True):
+    """Something that a node assumes, as a clause in `text`; `is_dropped`: in this search."""
+
+    name: str
+    text: str
+    is_dropped: bool
 
 
 class Hunt(msgspec.Struct, frozen=True):
@@ -145,6 +165,8 @@ class Hunt(msgspec.Struct, frozen=True):
     `tried`: schedules so far; `broke`: those that violated a guarantee; `seconds`: how long it has
     taken; `shrinking`: one of them is being made smaller, and has `lines` left. `error`: why it
     `failed` or was ended. `coverage`: what the schedules have reached, in sentences.
+    `assumptions`: those that its node declares. `code`: what they have reached of the code of the
+    `node`, which is named as in `NODE`.
     """
 
     job: str
@@ -158,6 +180,9 @@ class Hunt(msgspec.Struct, frozen=True):
     error: str | None = None
     lines: int = 0
     coverage: Sequence[str] = ()
+    assumptions: Sequence[Assumption] = ()
+    node: str | None = None
+    code: CodeCoverage = CodeCoverage()
 
 
 class LogOf(msgspec.Struct, frozen=True):
@@ -181,6 +206,8 @@ class LogSetGrade(msgspec.Struct, frozen=True):
     could not be graded; then `kind` may be null. `notes`: what else is worth knowing.
     `page`: id of a grading with only this student's grades. `missing`: scenarios without a log.
     `to_mend`: the distinct causes of lost points, by rubric.
+    `uncorrected`: the grade as it was, if staff have corrected it; the first note says why.
+    `needs_scenario`: the error is that the log does not tell its scenario.
     """
 
     path: str
@@ -193,6 +220,8 @@ class LogSetGrade(msgspec.Struct, frozen=True):
     page: str | None = None
     missing: Sequence[str] = ()
     to_mend: dict[str, Sequence[ToMend]] = {}
+    uncorrected: "LogSetGrade | None" = None
+    needs_scenario: bool = False
 
 
 class LogGrading(msgspec.Struct, frozen=True):
@@ -200,7 +229,8 @@ class LogGrading(msgspec.Struct, frozen=True):
 
     `rules`: which run counts, if programs were uploaded. Of a class: `remarks` say what was assumed
     and who is missing, `problems` what staff have to settle, such as files of no student, and
-    `tables` are the further reports that its programs have.
+    `tables` are its further reports. `exports`: what the platforms' tables would do there.
+    `sheet`: the points of each person, the roster, and the choices of staff.
     """
 
     id: str
@@ -210,12 +240,14 @@ class LogGrading(msgspec.Struct, frozen=True):
     remarks: Sequence[str] = ()
     problems: Sequence[str] = ()
     tables: Sequence[str] = ()
+    exports: Sequence[PlatformTable] = ()
+    sheet: MarkSheet | None = None
 
 
 class ProgramGrading(msgspec.Struct, frozen=True):
     """A job that has graded `done` of `total` programs.
 
-    Once it is done it has a `book`, and `job` is also the id of a `LogGrading`.
+    Once it is done it has a `book` and `exports`, and `job` is also the id of a `LogGrading`.
     """
 
     job: str
@@ -224,6 +256,7 @@ class ProgramGrading(msgspec.Struct, frozen=True):
     total: int
     error: str | None = None
     book: GradeBook | None = None
+    exports: Sequence[PlatformTable] = ()
 
 
 class LogLines(msgspec.Struct, frozen=True):

@@ -14,6 +14,7 @@ from zipfile import ZipFile
 
 import msgspec
 
+from ringscope.parallel.start import python_command
 from ringscope.site import prepared
 from ringscope.site.javascript import all_kernels, translate
 from ringscope.testcases import TESTCASES_DIR, shipped
@@ -88,7 +89,7 @@ def _collect_packages(packages: Path) -> None:
             shutil.copytree(part, packages / part.relative_to(folder.parent), ignore=unused)
     wheels = packages.with_name("wheels")
     _run(
-        sys.executable, "-m", "pip", "download", "--quiet", "--disable-pip-version-check",
+        *python_command("pip"), "download", "--quiet", "--disable-pip-version-check",
         "--no-deps", "--require-hashes", "-r", "site-requirements.txt", *_PLATFORM,
         f"--dest={wheels}",
     )  # fmt: skip

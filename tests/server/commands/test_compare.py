@@ -42,6 +42,7 @@ def test_equal_runs_do_not_differ(client: FlaskClient) -> None:
     assert found == {
         "a": a, "b": b, "until": 120, "differ_at": None, "actions_a": [], "actions_b": [],
         "operations": [], "checks": [], "marks_a": [], "marks_b": [], "settings": [],
+        "ticks_a": [], "ticks_b": [],
     }  # fmt: skip
     assert compare(client, a, a)["differ_at"] is None
 
@@ -126,6 +127,7 @@ def test_checks_with_different_points_are_listed(client: FlaskClient) -> None:
     assert check["a"] == check["most"] == 3
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("all_processes")
 def test_large_runs_are_compared_in_worker_processes(
     client: FlaskClient, monkeypatch: pytest.MonkeyPatch
@@ -149,3 +151,25 @@ def test_only_reached_ticks_have_a_hash(client: FlaskClient) -> None:
     run = start(client, tick=10)
     assert client.get(f"/api/runs/{run}/hash?tick=11").status_code == 422
     assert read(client, f"/api/runs/{run}/hash") == {"tick": 10, "hash": state(client, run, 10)}
+
+
+@pytest.mark.slow
+def test_a_run_is_compared_with_itself_without_the_latest_clicks(client: FlaskClient) -> None:
+    text = "MAX_NNB: 6\nTICKS: 90\nAT 30 CREATE a b\nAT 50 READ a\n"
+    run = client.post("/api/runs", json={"text": text, "tick": 20, "paused": True}).json["id"]
+    for line in ("FAIL 6", "FAIL REPLICAS 2 a"):
+        client.post(f"/api/runs/{run}/actions", json={"line": line})
+        client.post(f"/api/runs/{run}/step", json={"ticks": 30})
+    found = client.get(f"/api/runs/{run}/without?since=50").json
+    assert (found["actions_a"], found["actions_b"]) == ([], ["AT 50 FAIL REPLICAS 2 a"])
+    [read] = found["operations"]
+    assert read["a"]["outcome"] == "success" != read["b"]["outcome"]
+    assert client.get(f"/api/runs/{run}/without?since=51").json["differ_at"] is None
+
+
+def test_a_preview_shows_what_a_run_would_and_stores_none(client: FlaskClient) -> None:
+    frame = client.post("/api/preview", json={"scenario": "crash", "tick": 90}).json
+    assert client.get("/api/runs").json == []
+    run = client.post("/api/runs", json={"scenario": "crash", "tick": 90, "paused": True}).json
+    for part in ("snapshot", "history"):
+        assert frame[part] == client.get(f"/api/runs/{run['id']}/{part}").json

@@ -40,10 +40,11 @@ def test_messages_are_filtered_by_tick_layer_and_key(shared_client: FlaskClient,
 @pytest.mark.parametrize(
     ("query", "reason"),
     [
-        ("suspect=3&by=1", "Peer 3 crashed at tick 25 (AT 25 FAIL 3)"),
-        ("removed=3&by=1", "Peer 3 crashed at tick 25 (AT 25 FAIL 3)"),
+        ("suspect=3&by=1", "because of AT 25 FAIL 3"),
+        ("removed=3&by=1", "because of AT 25 FAIL 3"),
         ("operation=1", "succeeded at tick 24"),
-        ("operation=2", "No client had ever written key milk"),
+        ("operation=2", "key milk did not exist"),
+        ("listed=3&by=1", "Peer 1 removed peer 3, which is down"),
         ("message=40m0", "gossip with the heartbeats of"),
     ],
 )
@@ -58,12 +59,8 @@ def test_the_histories_of_keys(shared_client: FlaskClient, run: str) -> None:
     found = shared_client.get(f"{run}/consistency?tick=30&key=tea").json
     assert found is not None
     [tea] = found["keys"]
-    assert (tea["key"], tea["operations"], tea["standing"], tea["order"]) == (
-        "tea",
-        1,
-        "holds",
-        [1],
-    )
+    assert (tea["key"], tea["operations"], tea["order"]) == ("tea", 1, [1])
+    assert (tea["standing"], tea["checked"]) == ("open", 0)  # one confirmation shows nothing
     assert [one["says"] for one in found["disturbances"]] == ["peer 3 is down"]
     now = shared_client.get(f"{run}/consistency?key=milk").json
     assert now is not None
@@ -86,7 +83,7 @@ def test_the_histories_of_keys(shared_client: FlaskClient, run: str) -> None:
         ("why", 422, "Give one of suspect"),
         ("why?suspect=3&removed=3&by=1", 422, "Give one of suspect"),
         ("why?suspect=3", 422, "By is missing"),
-        ("why?operation=1&by=2", 422, "By and tick belong to suspect and removed only"),
+        ("why?operation=1&by=2", 422, "By belongs to suspect, removed and listed only"),
         ("why?operation=9", 422, "There is no operation 9"),
         ("why?suspect=3&by=1&tick=20", 422, "Peer 1 did not suspect peer 3"),
         ("why?message=40x1", 422, "is not the id of a message"),
@@ -133,7 +130,10 @@ def test_an_injected_action_can_be_a_root_cause(client: FlaskClient) -> None:
     client.post(f"{run}/step", json={"ticks": 15})
     explanation = client.get(f"{run}/why?suspect=5&by=1").json
     assert explanation is not None
-    assert "Peer 5 crashed at tick 60 (AT 60 FAIL 5)" in explanation["answer"]
+    assert explanation["without"] == ["AT 60 FAIL 5"]
+    assert explanation["steps"][0]["fact"]["kind"] == "peers-changed"
+    assert "MAX_NNB" in explanation["other_run"]
+    assert "FAIL 5" not in explanation["other_run"]
 
 
 @pytest.mark.parametrize("file", ["dbg.log", *(one.file for one in FORMATS.values())])

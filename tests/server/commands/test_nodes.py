@@ -19,7 +19,7 @@ from tests.server.conftest import (
     stored,
 )
 
-from ringscope.nodes.code import LOADED
+from ringscope.nodes.loading.code import LOADED
 from ringscope.server.limits import MAX_LOCAL_NODES
 from ringscope.server.web.auth import parse_site
 from ringscope.server.web.factory import Config
@@ -214,6 +214,7 @@ def test_no_request_executes_code(file: Path, monkeypatch: pytest.MonkeyPatch) -
     assert not Path("executed").exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", [{"public": PUBLIC}, {"host": "0.0.0.0", "token": "secret"}])
 def test_a_public_server_offers_no_node_not_even_of_earlier_runs(file: Path, how: Any) -> None:
     with server_of(file, files=(file,)) as client:

@@ -162,6 +162,7 @@ def test_the_logs_equal_those_of_the_command_line(client: FlaskClient, tmp_path:
     assert isinstance(first, RunStarted)
 
 
+@pytest.mark.slow
 def test_every_tick_has_a_grade(client: FlaskClient) -> None:
     run = start(client, text="MAX_NNB: 10\nTICKS: 120\nCRUD_TEST: CREATE\n")
     step(client, run, 120)
@@ -198,18 +199,19 @@ BAD = [
     ("POST", "/api/runs/unknown/pause", {}, 404),
     ("GET", "/api/scenarios/unknown", {}, 404),
     ("DELETE", "/api/scenarios/read", {}, 409),
-    ("POST", "/api/scenarios", {}, 415),
+    ("POST", "/api/scenarios", {}, 422),
     ("POST", "/api/scenarios", {"data": SMALL, "content_type": "text/plain"}, 400),
     ("POST", "/api/scenarios?nane=x", {"data": SMALL, "content_type": "text/plain"}, 400),
     ("POST", "/api/scenarios?name=x", {"data": b"\xff\xfe", "content_type": "text/plain"}, 422),
     ("POST", "/api/scenarios?name=x", {"data": "?", "content_type": "text/plain"}, 422),
-    ("POST", "/api/scenarios", {"json": {"name": "x"}}, 400),
+    ("POST", "/api/scenarios", {"json": {"name": "x"}}, 422),
     ("POST", "/api/scenarios", {"json": {"name": "x", "text": 3}}, 400),
     ("POST", "/api/scenarios", {"json": [1]}, 400),
     ("POST", "/api/scenarios", {"data": "{", "content_type": "application/json"}, 400),
-    ("POST", "/api/scenarios", {"data": {"a": "b"}}, 415),
+    ("POST", "/api/scenarios", {"data": {"a": "b"}}, 400),
+    ("POST", "/api/scenarios", {"data": SMALL, "content_type": "image/png"}, 415),
     ("POST", "/api/runs", {}, 422),
-    ("POST", "/api/runs", {"data": "{}", "content_type": "text/plain"}, 415),
+    ("POST", "/api/runs", {"data": "{}", "content_type": "text/plain"}, 422),
     ("POST", "/api/runs", {"data": "", "content_type": "application/json"}, 422),
     ("POST", "/api/runs", {"data": b"\xff", "content_type": "application/json"}, 400),
     ("POST", "/api/runs", {"data": "[" * 100_000, "content_type": "application/json"}, 400),

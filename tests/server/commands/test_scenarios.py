@@ -106,6 +106,7 @@ def test_the_list_has_all_lessons_in_order(client: FlaskClient) -> None:
     assert all(info["minutes"] and info["steps"] and info["summary"] for info in listed)
 
 
+@pytest.mark.slow
 def test_a_lesson_comes_with_its_scenario_and_its_answers(client: FlaskClient) -> None:
     lesson = client.get("/api/lessons/quorum-lost").get_json()
     assert "FAIL REPLICAS 2 milk" in lesson["conf"]

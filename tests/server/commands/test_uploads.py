@@ -12,7 +12,7 @@ from tests.intake.forms import COPIES, golden, written
 
 from ringscope.cli import main
 from ringscope.cli.serve import _token_in
-from ringscope.nodes.files import read_source
+from ringscope.nodes.loading.files import read_source
 from ringscope.scenario import ScenarioError
 from ringscope.scenario.recorded import load_run
 from ringscope.teaching.lessons.lesson_file import read_lesson

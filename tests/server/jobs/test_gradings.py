@@ -134,12 +134,14 @@ def test_scenarios_without_a_course_test_are_graded_by_the_properties(client: Fl
     assert "b.durability" in names
 
 
+@pytest.mark.slow
 def test_an_incomplete_grading_has_no_junit_report(one_job: FlaskClient) -> None:
     answer = one_job.post("/api/grade/junit.xml?seeds=1-900&wait=0")
     assert answer.status_code == 409
     assert "of 6300 runs" in answer.text
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("all_processes")
 def test_a_cancelled_job_makes_room_for_another(one_job: FlaskClient) -> None:
     started = one_job.post("/api/grade?seeds=1-900")
@@ -176,7 +178,7 @@ def test_a_grading_has_failed_after_its_server_was_killed(
 def test_a_grading_fails_when_its_worker_dies(
     one_job: FlaskClient, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ringscope.server.jobs.worker_process.sys.executable", "/nowhere/python")
+    monkeypatch.setattr("sys.executable", "/nowhere/python")
     job = one_job.post("/api/grade", json={"scenarios": [conf("x")]}).json
     assert job is not None
     grading = ended(one_job, job["job"])

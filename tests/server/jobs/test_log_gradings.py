@@ -201,7 +201,10 @@ def test_a_replay_shows_the_grade_of_its_log(
     grade = shared_client.get(f"/api/runs/{replay_of(read_log)}/grade?tick=5").json
     shown = msgspec.convert(grade, RunGrade)
     assert shown.final
-    assert shown.mp2 == only(read_log).official
+    expected = {one.id: one.expected_failures for one in shown.mp2.checks if one.expected_failures}
+    assert expected == {"read.3.1": [103], "read.5": [106]}
+    checks = [msgspec.structs.replace(one, expected_failures=[]) for one in shown.mp2.checks]
+    assert checks == only(read_log).official.checks
     assert shown.note
 
 
@@ -406,6 +409,7 @@ def test_a_grading_that_takes_too_long_ends_with_a_reason(tmp_path: Path) -> Non
         assert "not graded" in one.error
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("all_processes")
 def test_a_hostile_regular_expression_ends_only_its_own_grading(tmp_path: Path) -> None:
     log = correct_log("create")
@@ -435,6 +439,7 @@ def test_concurrent_uploads_wait_for_each_other(tmp_path: Path) -> None:
         assert all(client.get(f"/api/grade-log/{grading}").status_code == 200 for grading in found)
 
 
+@pytest.mark.slow
 def test_the_oldest_gradings_are_deleted_to_make_room(tmp_path: Path) -> None:
     with application(limited(tmp_path, log_gradings=2, replays=1)) as client:
         log = correct_log("create")
@@ -460,6 +465,7 @@ def test_uploads_need_the_token(tmp_path: Path) -> None:
         assert upload(client, ("read.log", b"x")).status_code == 401
 
 
+@pytest.mark.slow
 def test_a_running_server_grades_and_replays(tmp_path: Path) -> None:
     with serving(tmp_path / "instance") as server:
         body, kind = multipart(("read.log", correct_log("read")))

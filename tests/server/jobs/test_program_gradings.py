@@ -120,6 +120,48 @@ def test_a_download_is_accounted_for_and_goes_back_to_canvas(client: FlaskClient
     assert "Cy" not in client.get(f"/api/grade-log/{grading['sets'][0]['page']}").text
 
 
+@needs_make
+@pytest.mark.slow
+def test_programs_logs_and_corrections_are_one_table(client: FlaskClient) -> None:
+    files = {"bob_102_902_Makefile": BROKEN, "bob_102_903_MP2Node.cpp": ""}
+    files["cy_103_904_read.log"] = READ_LOG
+    roster = {"grades.csv": "Student,ID,Section,Store (7)\nBob,102,A,\nCy,103,A,12\n"}
+    sent = form(file=files, roster=roster, corrections={"c.csv": "id,points,reason\n102,30,oral"})
+    done = client.post("/api/grade-program?wait=600&column=Store", data=sent).json
+    assert [(one["before"], one["after"]) for one in done["exports"][0]["changes"]] == [
+        ("12", "40")
+    ]
+    table = f"/api/grade-program/{done['job']}/canvas.csv"
+    assert client.get(table).text.splitlines()[1:] == ["Bob,102,A,30", "Cy,103,A,40"]
+    client.post(f"/api/grade-log/{done['job']}/choices", json={"columns": ["7"]})
+    assert client.get(table).text.splitlines()[1:] == ["Bob,102,A,0", "Cy,103,A,40"]
+
+
+@pytest.mark.slow
+def test_staff_choose_the_column_and_correct_a_class_of_logs(client: FlaskClient) -> None:
+    logs = {"bob_102_902_read.log": READ_LOG, "cy_103_904_read.log": READ_LOG}
+    roster = "Student,ID,Section,MP2 (7),Key-Value Store (8)\nBob,102,A,,5\nCy,103,A,,EX\n"
+    grading = client.post("/api/grade-log", data=form(log=logs, roster={"g.csv": roster})).json
+    address, page = (f"/api/grade-log/{one}" for one in (grading["id"], grading["sets"][0]["page"]))
+    assert (len(grading["problems"]), client.get(f"{address}/canvas.csv").status_code) == (1, 422)
+
+    correction = {"student": "Bob (102)", "points": 77, "reason": "on appeal"}
+    choices = {"columns": ["mp2=Key-Value Store"], "corrections": [correction]}
+    assert client.post(f"{address}/choices", json=choices).json["problems"] == []
+    assert client.get(f"{address}/canvas.csv").text.splitlines() == [
+        "Student,ID,Section,Key-Value Store (8)", "Bob,102,A,77", "Cy,103,A,EX",
+    ]  # fmt: skip
+    own = client.get(page)
+    assert (own.json["sets"][0]["official"]["total"], "on appeal" in own.text) == (77, True)
+    assert "Cy" not in own.text
+    assert client.post(f"{page}/choices", json=choices).status_code == 422, "a student cannot"
+
+    assert client.post(f"{address}/choices", json={"columns": ["Quiz"]}).status_code == 422
+    client.post(f"{address}/choices", json={})
+    assert client.get(page).json["sets"] == grading["sets"][:1]
+
+
+@pytest.mark.slow
 def test_a_server_removes_the_uploads_that_it_left_when_killed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

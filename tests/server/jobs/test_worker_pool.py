@@ -2,6 +2,7 @@
 
 from collections import deque
 from collections.abc import Callable, Iterator
+from contextlib import closing
 
 import pytest
 from tests.server.conftest import SMALL, VirtualTime
@@ -35,6 +36,7 @@ def pool(time: VirtualTime) -> Iterator[Callable[..., WorkerPool]]:
         workers.close()
 
 
+@pytest.mark.slow
 def test_the_number_of_concurrent_tasks_is_limited(pool: Callable[..., WorkerPool]) -> None:
     workers = pool(transcripts=1)
     reading = workers.results(LOG)
@@ -45,6 +47,7 @@ def test_the_number_of_concurrent_tasks_is_limited(pool: Callable[..., WorkerPoo
     assert workers._open() == []
 
 
+@pytest.mark.slow
 def test_a_task_whose_results_are_not_read_is_ended(pool: Callable[..., WorkerPool]) -> None:
     workers = pool(transcripts=1)
     for _ in range(3):
@@ -54,6 +57,7 @@ def test_a_task_whose_results_are_not_read_is_ended(pool: Callable[..., WorkerPo
         assert workers._open() == []
 
 
+@pytest.mark.slow
 def test_an_idle_process_ends_after_a_while(
     pool: Callable[..., WorkerPool], time: VirtualTime
 ) -> None:
@@ -70,6 +74,19 @@ def test_an_idle_process_ends_after_a_while(
     assert worker._process.poll() is not None
 
 
+def test_the_process_that_grades_a_node_outlasts_the_pause_between_saves(
+    pool: Callable[..., WorkerPool], time: VirtualTime
+) -> None:
+    workers = pool(idle=30.0)
+    grader = workers.start("standings")
+    grader.users, grader.used = 0, time.seconds
+    for seconds, is_closed in (600, False), (3600, True):
+        time.seconds += seconds
+        workers.cleanup()
+        assert grader.closed == is_closed
+
+
+@pytest.mark.slow
 def test_a_prepared_process_gets_the_next_task(
     pool: Callable[..., WorkerPool], time: VirtualTime
 ) -> None:
@@ -77,6 +94,8 @@ def test_a_prepared_process_gets_the_next_task(
     workers.prepare()
     assert workers._spare is not None
     prepared = workers._spare.process
+    with closing(workers.start("standings")) as grader:  # the spare is for the picture
+        grader.run(QUERY)
     [_] = workers.results(QUERY, "run")
     [worker] = workers._open()
     assert worker.process == prepared.pid
@@ -87,6 +106,7 @@ def test_a_prepared_process_gets_the_next_task(
     assert unused.poll() is not None
 
 
+@pytest.mark.slow
 def test_the_processor_time_of_a_process_is_limited() -> None:
     endless = grade_seeds([("x", SMALL)], 1, 2**40)
     worker = Worker(TaskKind("graded", 1, "", seconds=3))

@@ -68,6 +68,7 @@ def past_worker(session: Session) -> Worker:
 # --- the same as here ----------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_worker_process_computes_the_same_as_the_server(time: VirtualTime) -> None:
     far, near = WorkerPool(ServerLimits(), time.runtime).start("runs"), TaskContext(time.now)
     encode = msgspec.json.encode
@@ -89,6 +90,7 @@ def test_a_worker_process_computes_the_same_as_the_server(time: VirtualTime) -> 
     far.close()
 
 
+@pytest.mark.slow
 def test_a_large_session_behaves_like_a_small_one(
     session: Session, time: VirtualTime, listener: RecordingListener
 ) -> None:
@@ -107,6 +109,7 @@ def test_a_large_session_behaves_like_a_small_one(
     assert session.grade().final
 
 
+@pytest.mark.slow
 def test_a_paused_run_stays_at_its_tick(session: Session, time: VirtualTime) -> None:
     session.set_speed(20)
     time.at(1.0, session.pause)
@@ -117,6 +120,7 @@ def test_a_paused_run_stays_at_its_tick(session: Session, time: VirtualTime) -> 
     assert seen(session).tick == session.tick
 
 
+@pytest.mark.slow
 def test_a_restored_run_is_equal(
     session: Session, time: VirtualTime, listener: RecordingListener
 ) -> None:
@@ -133,6 +137,7 @@ def test_a_restored_run_is_equal(
 # --- going back ----------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_reading_the_past_does_not_move_the_run_and_its_process_ends_later(
     session: Session, time: VirtualTime
 ) -> None:
@@ -151,6 +156,7 @@ def test_reading_the_past_does_not_move_the_run_and_its_process_ends_later(
     assert session.snapshot(20) == then, "another look takes another process"
 
 
+@pytest.mark.slow
 def test_repeated_reads_of_the_past_share_a_process(session: Session) -> None:
     session.step(60)
     pictures = {tick: session.snapshot(tick) for tick in (50, 20)}
@@ -166,6 +172,7 @@ def test_repeated_reads_of_the_past_share_a_process(session: Session) -> None:
 # --- what goes wrong -----------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_killed_process_breaks_only_its_run(
     session: Session, time: VirtualTime, listener: RecordingListener
 ) -> None:
@@ -180,6 +187,7 @@ def test_a_killed_process_breaks_only_its_run(
             ask()
 
 
+@pytest.mark.slow
 def test_a_process_killed_while_it_computes_breaks_its_run(
     session: Session, time: VirtualTime
 ) -> None:
@@ -190,6 +198,7 @@ def test_a_process_killed_while_it_computes_breaks_its_run(
     assert "ended with signal 9" in str(session.error)
 
 
+@pytest.mark.slow
 def test_the_past_can_be_read_again_after_its_process_was_killed(session: Session) -> None:
     session.step(30)
     then = session.snapshot(20)
@@ -247,6 +256,7 @@ def test_a_large_run_cannot_start_without_a_process(
 # --- with the server -----------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_worker_processes_end_when_the_server_is_killed(tmp_path: Path) -> None:
     command = [sys.executable, "-m", "ringscope.cli", "serve", "--port", "0"]
     with subprocess.Popen(

@@ -273,6 +273,7 @@ class FakePublisher:
         return run in self.watched
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("small_is_large")
 def test_only_a_few_large_runs_are_in_memory(open_runs: Open) -> None:
     runs = open_runs(large=2)
@@ -302,6 +303,7 @@ def test_reading_the_info_of_a_run_does_not_restore_it(open_runs: Open) -> None:
         restarted.info("unknown")
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("small_is_large")
 def test_idle_large_runs_leave_memory_after_a_while(open_runs: Open, time: VirtualTime) -> None:
     runs = open_runs(idle=60)
@@ -321,6 +323,7 @@ def test_idle_large_runs_leave_memory_after_a_while(open_runs: Open, time: Virtu
     runs.close()
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("small_is_large")
 def test_a_large_run_deleted_while_it_is_restored_leaves_no_process(
     open_runs: Open, time: VirtualTime, monkeypatch: pytest.MonkeyPatch

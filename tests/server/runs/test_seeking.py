@@ -46,6 +46,7 @@ def test_a_past_state_has_the_hash_it_had_when_it_was_live(
     session.close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("computed", ["in the server process", "in a worker process"])
 def test_this_holds_at_every_tick_of_a_run_with_injected_actions(
     computed: str, time: VirtualTime, listener: RecordingListener, monkeypatch: pytest.MonkeyPatch

@@ -65,6 +65,7 @@ def page(session: Session, first: int, until: int, trace: bool, **limits: int) -
     return list_events(session.inputs, first, until, trace, ServerLimits(**limits))
 
 
+@pytest.mark.slow
 def test_tasks_have_the_same_results_in_a_worker_process(small: Session, large: Session) -> None:
     inputs = small.inputs
     all_tasks: list[Task[bytes]] = [
@@ -89,6 +90,7 @@ def test_tasks_have_the_same_results_in_a_worker_process(small: Session, large: 
     assert list(small.run_query(hashes)) == list(large.run_query(hashes))
 
 
+@pytest.mark.slow
 def test_tasks_have_the_same_errors_in_a_worker_process(small: Session, large: Session) -> None:
     for session in (small, large):
         with pytest.raises(ProblemError, match="There is no operation 9"):
@@ -111,6 +113,7 @@ def test_events_come_in_pages_of_whole_ticks(small: Session) -> None:
     assert ticks.count(0) == ticks.index(1), "no tick came twice"
 
 
+@pytest.mark.slow
 def test_a_task_ends_when_its_client_disconnects(
     small: Session, large: Session, time: VirtualTime
 ) -> None:
@@ -122,6 +125,7 @@ def test_a_task_ends_when_its_client_disconnects(
     assert large._workers._open() == [large._engine]
 
 
+@pytest.mark.slow
 def test_a_process_that_dies_is_replaced_for_the_next_task(large: Session) -> None:
     task = answer_query(large.inputs, WhyOperation(1), 65)
     assert answer(large, task)

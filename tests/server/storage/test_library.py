@@ -34,7 +34,6 @@ def test_an_uploaded_scenario_can_be_read_and_replaced(library: ScenarioLibrary)
 @pytest.mark.parametrize(
     ("name", "text", "reason"),
     [
-        ("read", "MAX_NNB: 3\n", "ships with Ringscope"),
         ("", "MAX_NNB: 3\n", "cannot be the name"),
         ("../../etc/passwd", "MAX_NNB: 3\n", "cannot be the name"),
         ("a b", "MAX_NNB: 3\n", "cannot be the name"),
@@ -125,3 +124,22 @@ def test_parsing_a_long_scenario_yields_to_other_requests(tmp_path: Path) -> Non
     parse_scenario("MAX_NNB: 11\n" + "AT 20 READ tea\n" * 500, "here")
     assert len(turns) == yields, "only the library yields"
     storage.close()
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "AT 5 WRITE phone 217-333100",
+        "at tick 5: write day 2026-01-05",
+        "AT 5 FAIL REPLICAS 1 217-333100",
+        "AT 5 CUT FROM 1 # since 2026-01-05",
+    ],
+)
+def test_keys_values_and_comments_are_no_peers(line: str) -> None:
+    ServerLimits().check_text("MAX_NNB: 3\n" + f"{line}\n" * 60, "mine")
+
+
+@pytest.mark.parametrize("line", ["at tick 5: cut from 1-5000", "t=5 PARTITION 1-4999 | 5000"])
+def test_the_peers_of_faults_are_counted_in_any_spelling(line: str) -> None:
+    with pytest.raises(ProblemError, match="peers"):
+        ServerLimits().check_text("MAX_NNB: 5000\n" + f"{line}\n" * 60, "mine")

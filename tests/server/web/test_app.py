@@ -36,6 +36,7 @@ def serve(folder: Path, *options: str) -> subprocess.CompletedProcess[str]:
     )
 
 
+@pytest.mark.slow
 def test_a_port_in_use_is_one_clear_sentence(tmp_path: Path) -> None:
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
@@ -46,6 +47,7 @@ def test_a_port_in_use_is_one_clear_sentence(tmp_path: Path) -> None:
     )
 
 
+@pytest.mark.slow
 def test_a_folder_in_use_is_one_clear_sentence(server: Server) -> None:
     ended = serve(server.instance, "127.0.0.1", "0")
     assert ended.returncode == 2
@@ -55,6 +57,7 @@ def test_a_folder_in_use_is_one_clear_sentence(server: Server) -> None:
     )
 
 
+@pytest.mark.slow
 def test_an_unusable_folder_is_one_clear_sentence(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     ended = serve(tmp_path / "file", "127.0.0.1", "0")
@@ -81,6 +84,7 @@ def test_a_token_that_no_header_can_carry_is_rejected(tmp_path: Path, token: str
     assert os.listdir(tmp_path) == [], "nothing was made"
 
 
+@pytest.mark.slow
 def test_it_stops_cleanly(tmp_path: Path) -> None:
     with serving(tmp_path / "instance") as server:
         assert requests.get(f"{server.url}/api/health", timeout=PATIENCE).json()["status"] == "ok"
@@ -88,6 +92,7 @@ def test_it_stops_cleanly(tmp_path: Path) -> None:
     assert (tmp_path / "instance.stderr").read_text() == ""
 
 
+@pytest.mark.slow
 def test_it_stops_cleanly_while_a_run_advances(tmp_path: Path) -> None:
     with serving(tmp_path / "instance") as server:
         body = {"text": "MAX_NNB: 100\nTICKS: 10000\n", "speed": 0}
@@ -103,6 +108,7 @@ def test_it_stops_cleanly_while_a_run_advances(tmp_path: Path) -> None:
     assert (stored.state, stored.tick >= 20) == ("paused", True)
 
 
+@pytest.mark.slow
 def test_a_demo_starts_with_the_server_and_resumes_after_a_restart(tmp_path: Path) -> None:
     def plays(server: Server) -> str:
         found = re.search(r"/runs/(\w+)", server.greeting)
@@ -119,6 +125,11 @@ def test_a_demo_starts_with_the_server_and_resumes_after_a_restart(tmp_path: Pat
         server.stop()
     with serving(tmp_path / "instance", "--demo", "read") as server:
         assert plays(server) == first
+        click = f"{server.url}/api/runs/{first}/actions"
+        requests.post(click, json={"line": "DROP 1%"}, timeout=PATIENCE).raise_for_status()
+        server.stop()
+    with serving(tmp_path / "instance", "--demo", "read") as server:
+        assert plays(server) != first, "the tutorial's run has no earlier clicks"
 
 
 def test_an_unknown_host_name_is_rejected(server: Server) -> None:
@@ -146,6 +157,7 @@ def test_the_page_of_another_site_cannot_change_anything(server: Server) -> None
     )
 
 
+@pytest.mark.slow
 def test_the_port_is_not_shared(server: Server, tmp_path: Path) -> None:
     port = server.url.rsplit(":", 1)[1]
     assert serve(tmp_path, "127.0.0.1", port).returncode == 2

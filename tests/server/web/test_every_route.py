@@ -4,6 +4,7 @@ A request has what the document requires of it, from `VALUES`; so a new route is
 """
 
 import io
+import json
 import re
 import shutil
 from functools import cached_property
@@ -44,15 +45,25 @@ PROGRAM = {
     "moodle/Cy_7_assignsubmission_file_essay.txt": "",
 }
 
+LOG = (ROOT / "tests/golden/create.log").read_text()
+LOGS = {
+    "canvas/ann_101_501_create.log": LOG,
+    "canvas/bob_102_502_create.log": LOG,
+    "moodle/Cy_7_assignsubmission_file_create.log": LOG,
+}
+
 #: By the name of a parameter or a field; a dictionary of files where the route takes a form.
 VALUES = {
+    "after": 20,
     "choice": 1,
     "file": {"mine.conf": CONF},
     "label": "mine",
     "line": "FAIL 3",
-    "log": {"create.log": (ROOT / "tests/golden/create.log").read_text()},
+    "log": LOGS,
     "name": "read",
+    "peer": 2,
     "poll": 0,
+    "since": 100,
     "speed": 5,
     "step": 1,
     "text": CONF,
@@ -63,19 +74,24 @@ VALUES = {
 }
 #: What routes are sent besides, or instead, by a pattern of method and path.
 SPECIAL = {
+    "POST /api/(scenarios.*|experiments|preview|runs|grade(/.*)?|hunts)$": lambda made: {
+        "text": CONF,
+        "file": VALUES["file"],
+    },
     "POST /api/scenarios$": lambda made: {"name": next(NAMES)},
     "DELETE /api/scenarios/": lambda made: {"name": made.scenario},
     "POST /api/(shared-)?lessons$": lambda made: {"text": LESSON},
     ".* /api/lessons/.+": lambda made: {"name": "joining"},
     ".* /api/lectures/": lambda made: {"code": made.lecture, "question": QUESTION},
     ".* /api/shared-lessons/": lambda made: {"code": made.lesson},
-    ".* /api/experiments": lambda made: {"seeds": 1},
-    "POST /api/runs$": lambda made: {"scenario": "read", "paused": True},
+    ".* /api/experiments": lambda made: {"seeds": 1, "vary": VALUES["vary"]},
+    "POST /api/runs$": lambda made: {"paused": True},
     "GET /api/runs/": lambda made: {"run": made.run, "other": made.run},
     "(?!GET).* /api/runs/": lambda made: {"run": made.new_run()},
+    "POST /api/preview": lambda made: {"tick": 100},
     ".*/plots/": lambda made: {"name": "traffic"},
     ".*/why": lambda made: {"operation": 1},
-    "POST /api/grade(/|$)": lambda made: {"scenarios": SCENARIOS, "wait": PATIENCE},
+    "POST /api/grade(/|$)": lambda made: {"wait": PATIENCE},
     ".* /api/grade/{": lambda made: {"job": made.grading},
     ".* /api/grade-log/{": lambda made: {"grading": made.logs["id"]},
     ".* /api/logs/": lambda made: {"log": made.logs["sets"][0]["logs"][0]["replay"]},
@@ -172,7 +188,13 @@ def arguments(media, content, special):
     fields = chosen(shape["properties"], shape.get("required", ()), special)
     if media == "application/json":
         return {"json": fields}
-    return {"data": {name: form(files) for name, files in fields.items()}}
+    fields.pop("text", None)  # the file stands for it
+    files = {name for name in fields if "binary" in str(shape["properties"][name])}
+    return {"data": {name: (form if name in files else as_text)(fields[name]) for name in fields}}
+
+
+def as_text(value):
+    return value if isinstance(value, str) else json.dumps(value)
 
 
 def chosen(names, required, special):
@@ -182,6 +204,7 @@ def chosen(names, required, special):
     return {name: (VALUES | special)[name] for name in names if name in {*required, *special}}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("method", "path"), ROUTES)
 def test_a_valid_request_succeeds_as_documented(made, schema, method, path):
     operation = DOCUMENT["paths"][path][method.lower()]
@@ -196,9 +219,9 @@ def test_a_valid_request_succeeds_as_documented(made, schema, method, path):
         query = chosen(names, required, special)
         within = {one["name"]: query.pop(one["name"]) for one in parameters if one["in"] == "path"}
         body = arguments(media, bodies[media], special) if media else {}
-        # Nothing is given twice: JSON has all arguments, and a file of a form has a name.
-        given = body.get("json", ["name"] if media == "multipart/form-data" else [])
-        query = {name: query[name] for name in query if name in required or name not in given}
+        # Nothing is given twice: a file or plain text stands for `text`.
+        given = {"text", *body.get("json", ()), *(body["data"] if "form" in str(media) else ())}
+        query = {name: as_text(query[name]) for name in query if name not in given}
         answer = made.client.open(
             path.format(**within),
             method=method,

@@ -62,6 +62,7 @@ def test_an_error_in_one_maintenance_task_is_logged_and_does_not_stop_the_others
     assert [record.getMessage() for record in caplog.records] == ["RunManager.cleanup failed"]
 
 
+@pytest.mark.slow
 def test_a_damaged_database_and_each_request_are_logged_as_json(tmp_path: Path) -> None:
     instance = tmp_path / "instance"
     instance.mkdir()

@@ -69,7 +69,12 @@ def test_generated_requests_are_answered_as_the_document_says(
     document: schemathesis.BaseSchema, method: str, path: str
 ) -> None:
     body = {"text": SMALL, "paused": True, "tick": 30}
-    run = document["/api/runs"]["POST"].Case(body=body).call().json()["id"]
+    run = (
+        document["/api/runs"]["POST"]
+        .Case(body=body, media_type="application/json")
+        .call()
+        .json()["id"]
+    )
     known = {"run": run, "other": run, "text": SMALL, "line": "FAIL 2", "scenario": "read"}
     ask(document[path][method], known, CASES // 2)
 
@@ -91,6 +96,11 @@ def ask(operation: schemathesis.APIOperation, known: dict[str, str], cases: int)
                 part.update({name: known[name] for name in part.keys() & known.keys()})
         if case.media_type == "text/plain":  # only a description can say that it needs a name
             case.query = {"name": "mine", **(case.query or {})}
+        if case.media_type in ("text/plain", "multipart/form-data"):
+            # An argument stands in the query or in the form, once: OpenAPI cannot say that.
+            form = case.body if isinstance(case.body, dict) else {}
+            case.query = {name: one for name, one in (case.query or {}).items() if name not in form}
+            assume(operation.path != "/api/experiments" or "vary" in {*case.query, *form})
         case.call_and_validate(headers=PLAIN)
 
     @each

@@ -233,6 +233,7 @@ def test_sockets_are_not_compressed(server: Server) -> None:
     socket.close()
 
 
+@pytest.mark.slow
 def test_without_the_token_a_client_can_only_watch(tmp_path: Path) -> None:
     (tmp_path / "token").write_text("secret\n")
     with serving(tmp_path / "instance", "--token-file", str(tmp_path / "token")) as server:
@@ -252,6 +253,7 @@ def test_without_the_token_a_client_can_only_watch(tmp_path: Path) -> None:
 # --- load and accidents --------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_viewer_that_does_not_read_does_not_affect_others(server: Server, viewer: Viewer) -> None:
     run = start(server, text="MAX_NNB: 100\nTICKS: 10000\nKEYS: 1\n", speed=50)
     slow = open_socket(server)
@@ -264,6 +266,7 @@ def test_a_viewer_that_does_not_read_does_not_affect_others(server: Server, view
     slow.close()
 
 
+@pytest.mark.slow
 def test_after_kill_9_all_runs_are_restored(tmp_path: Path) -> None:
     with serving(tmp_path / "instance") as server, viewing(server.url) as viewer:
         run = start(server)

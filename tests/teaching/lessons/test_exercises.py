@@ -5,7 +5,7 @@ from textwrap import indent
 import pytest
 
 from ringscope.history.properties import judge_run
-from ringscope.nodes.code import from_source
+from ringscope.nodes.loading.code import from_source
 from ringscope.scenario.with_node import scenario_of
 from ringscope.teaching.lessons.exercise import exercises
 from ringscope.teaching.lessons.lesson_file import parse_lesson
@@ -35,7 +35,7 @@ def reasons_of_failures(node: str, source: str) -> list[str]:
 @each_exercise
 def test_the_skeleton_runs_and_fails_each_step(node: str) -> None:
     verdicts = judge_run(scenario_of(from_source(node, solved(node, 0))))
-    assert [one.standing for one in verdicts if one.name == "code"] == ["holds"]
+    assert [one.kept for one in verdicts if one.name == "code"] == [True]
     assert len(reasons_of_failures(node, solved(node, 0))) == len(STEPS[node])
 
 

@@ -8,7 +8,13 @@ import pytest
 
 from ringscope.scenario import parse_scenario
 from ringscope.teaching.lessons.conditions import LessonError
-from ringscope.teaching.lessons.lesson_file import VIEWS, Highlight, Lesson, read_lesson
+from ringscope.teaching.lessons.lesson_file import (
+    VIEWS,
+    Highlight,
+    Lesson,
+    button_labels,
+    read_lesson,
+)
 from ringscope.teaching.lessons.resolve import resolve_lesson
 
 HEAD = '''\
@@ -165,4 +171,9 @@ def test_the_example_in_the_manual_is_valid(tmp_path: Path) -> None:
 
 def test_every_view_that_a_lesson_can_highlight_is_one_of_the_page() -> None:
     views = Path(__file__).parents[3] / "frontend" / "src" / "views" / "index.ts"
-    assert {*re.findall(r'{ name: "(\w+)"', views.read_text(encoding="utf-8"))} >= {*VIEWS}
+    assert {*re.findall(r'\bname: "(\w+)"', views.read_text(encoding="utf-8"))} >= {*VIEWS}
+
+
+def test_a_suggestion_is_offered_in_words_or_else_by_its_line() -> None:
+    lines = ["FAIL 3", "FAIL REPLICAS 2 tea", "SKEW 1 BY 3", "WRITE x 1"]
+    assert button_labels(lines) == ["Crash peer 3", "Crash 2 replicas of tea", *lines[2:]]

@@ -10,7 +10,15 @@ from msgspec import Meta
 
 from ringscope.scenario.settings import SETTINGS
 from ringscope.server.access import check_code
+from ringscope.server.commands.scenario_choice import (
+    ConfName,
+    ConfText,
+    NodeName,
+    StoredName,
+    choose_scenario,
+)
 from ringscope.server.commands.table import rest
+from ringscope.server.commands.uploads import ONE_CONF
 from ringscope.server.jobs.experiments import ExperimentProgress, measure_experiment
 from ringscope.server.problems import ProblemError, invalid
 from ringscope.server.services import Services
@@ -22,13 +30,15 @@ SettingValues = Annotated[Sequence[Annotated[str, Meta(max_length=40)]], Meta(mi
 _json = msgspec.json.Encoder().encode
 
 
-@rest("POST /api/experiments", media="application/jsonl", open_to="guests")
+@rest("POST /api/experiments", media="application/jsonl", upload=ONE_CONF, open_to="guests")
 def run_experiment(
     server: Services,
-    text: Annotated[str, Meta(description="text of a .conf")],
     vary: Annotated[Mapping[str, SettingValues], Meta(description="values by setting")],
     seeds: Annotated[int, Meta(ge=1, description="seeds 1 to this one")] = 20,
-    name: Annotated[str, Meta(max_length=64, description="what to call it")] = "unnamed",
+    scenario: StoredName = None,
+    text: ConfText = None,
+    name: ConfName = None,
+    node: NodeName = None,
 ) -> Annotated[Iterator[bytes], ExperimentProgress]:
     """Measure every combination of values with every seed; each line has further runs."""
     limits = server.limits
@@ -40,8 +50,9 @@ def run_experiment(
             "`ringscope sweep` takes more",
             "too-large",
         )
-    check_code(server.library.check(text, name), server.caller.trusted)
-    task = measure_experiment(text, name, vary, seeds, limits)
+    conf = choose_scenario(server, scenario, text, name, node)
+    check_code(server.library.check(conf.text, conf.name), server.caller.trusted)
+    task = measure_experiment(conf.text, conf.name, vary, seeds, limits)
     wanted, is_guest = server.caller.is_connected, not server.caller.trusted
     with closing(server.workers.results(task, wanted=wanted, for_guest=is_guest)) as reports:
         yield _json(next(reports)) + b"\n"

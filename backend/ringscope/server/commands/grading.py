@@ -1,17 +1,33 @@
 """Commands that grade scenarios over many seeds, and uploaded logs."""
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import Annotated, Any
+from typing import Annotated, Any, Literal
 
 from msgspec import Meta
 
+from ringscope.course.campaign import scenarios_to_grade
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
-from ringscope.course.junit import Suite, junit
-from ringscope.grader import Rubric
+from ringscope.course.junit import grading_as_junit
+from ringscope.course.official import TESTS, Assignment
+from ringscope.grader import Correction, Rubric, StaffChoices
+from ringscope.nodes.loading.files import find_node
+from ringscope.scenario import ScenarioError
 from ringscope.server.commands.runs import Seed
+from ringscope.server.commands.scenario_choice import (
+    ConfName,
+    ConfText,
+    NodeName,
+    choose_scenario,
+)
 from ringscope.server.commands.table import F, rest
 from ringscope.server.commands.uploads import CONFS, LOGS, Conf
-from ringscope.server.jobs.reports import REPORTS, SMALL_REPORT, ReportFormat, logs_report
+from ringscope.server.jobs.reports import (
+    BOOK_REPORTS,
+    REPORTS,
+    SMALL_REPORT,
+    BookFormat,
+    logs_report,
+)
 from ringscope.server.problems import conflict, invalid
 from ringscope.server.services import Services
 from ringscope.server.storage.log_storage import GzippedGrading
@@ -22,7 +38,11 @@ LineNumber = Annotated[int, Meta(ge=1, le=2**53)]
 MAX_WAIT = 3600.0
 Seeds = Annotated[str, Meta(max_length=64, description="for example 1-200")] | None
 Wait = Annotated[float, Meta(ge=0, le=MAX_WAIT, description="seconds to wait for the end")] | None
+Scenarios = Annotated[Sequence[Conf | str], Meta(description="texts with names, or stored names")]
+StoredNames = Annotated[Sequence[str] | str, Meta(description="names of stored scenarios")]
 GradingId = Annotated[str, Meta(description="id of the grading")]
+Column = Annotated[str, Meta(max_length=300, description="of Canvas: TITLE, or mp2=TITLE")]
+Exported = Annotated[Literal["mp1", "mp2", "both"], Meta(description="for a platform's table")]
 ConfOfLogs = Annotated[str, Meta(description="scenario of logs whose names do not tell it")] | None
 
 
@@ -45,31 +65,66 @@ def reports(
 @rest("POST /api/grade", status=202, location="/api/grade/{job}", upload=CONFS)
 def grade_scenarios(
     server: Services,
-    scenarios: Sequence[Conf] = (),
+    scenarios: Scenarios = (),
     seed: Seed | None = None,
     seeds: Seeds = None,
     wait: Wait = None,
+    scenario: StoredNames = (),
+    text: ConfText = None,
+    name: ConfName = None,
+    node: NodeName = None,
 ) -> Grading:
     """Grade scenarios, or the course's seven; a grading that takes long becomes a job."""
     if seed is not None and seeds is not None:
         raise invalid("give either seed or seeds, not both")
     seeds = seeds if seed is None else str(seed)
-    files = [(conf.name.removesuffix(".conf"), conf.text) for conf in scenarios]
+    given = [*([scenario] if isinstance(scenario, str) else scenario), *scenarios]
+    if text is not None:
+        given.append(Conf("unnamed" if name is None else name, text))
+    elif name is not None:
+        raise invalid("name is what to call one text or file; choose a stored one with scenario")
+    server.gradings.check_count(len(given))
+    files = [file for one in given for file in _to_grade(server, one, node)]
+    if node and not files:
+        files = _own_scenarios(server, node)
     grading = server.gradings.start(files, seeds)
     seconds = server.gradings.default_wait(grading) if wait is None else wait
     return server.gradings.wait(grading.job, seconds, server.caller.is_connected)
 
 
+def _to_grade(server: Services, given: Conf | str, node: str | None) -> list[tuple[str, str]]:
+    """Return names and texts; as in the shell, a node's name stands for the course's scenarios."""
+    if isinstance(given, Conf):
+        conf = choose_scenario(server, None, given.text, given.name, node)
+        return [(conf.name, conf.text)]
+    conf = choose_scenario(server, given, None, None, node)
+    scenarios = scenarios_to_grade([server.library.check(conf.text, conf.name)])
+    return [(one.name, one.text) for one in scenarios]
+
+
+def _own_scenarios(server: Services, node: str) -> list[tuple[str, str]]:
+    server.files.refresh()
+    try:
+        own = server.files.scenario_of(find_node(node))
+        return [(one.name, one.text) for one in scenarios_to_grade([own])]
+    except ScenarioError as error:
+        raise invalid(str(error), "invalid-scenario") from None
+
+
 @rest("POST /api/grade/junit.xml", media="text/xml", upload=CONFS)
 def grade_for_ci(
     server: Services,
-    scenarios: Sequence[Conf] = (),
+    scenarios: Scenarios = (),
     seed: Seed | None = None,
     seeds: Seeds = None,
     wait: Wait = MAX_WAIT,
+    scenario: StoredNames = (),
+    text: ConfText = None,
+    name: ConfName = None,
+    node: NodeName = None,
 ) -> str:
     """Grade scenarios, and answer in the format of JUnit when all are graded."""
-    return _junit(grade_scenarios(server, scenarios, seed, seeds, wait))
+    return _junit(grade_scenarios(server, scenarios, seed, seeds, wait, scenario, text, name, node))
 
 
 @rest("GET /api/grade/<job>/junit.xml", media="text/xml")
@@ -83,13 +138,7 @@ def _junit(grading: Grading) -> str:
     if grading.state != "done":
         reason = grading.error or f"it has done {grading.done} of {grading.total} runs"
         raise conflict(f"grading {grading.job} is {grading.state}: {reason}", "not-done")
-    return junit(
-        "ringscope",
-        (
-            Suite(f"seed {one.seed}", [*one.mp1.checks, *one.mp2.checks, *one.properties])
-            for one in grading.reports
-        ),
-    )
+    return grading_as_junit(grading.reports)
 
 
 @rest("GET /api/grade/<job>")
@@ -114,26 +163,51 @@ def grade_logs(
     conf: ConfOfLogs = None,
     rubric: Rubric = "both",
     edition: EditionName = EDITION_OF_LOGS,
+    roster: Sequence[Any] = (),
+    corrections: Sequence[Any] = (),
+    kind: Exported | None = None,
+    column: Column | None = None,
 ) -> Annotated[GzippedGrading, LogGrading]:
     """Grade logs, or zips of them."""
-    return server.log_gradings.grade(log, conf, rubric, server.caller.owner, edition)
+    tables = {"roster": roster, "corrections": corrections}
+    kinds = [one for one in TESTS if kind in (one, "both")]
+    choices = StaffChoices(kinds, [column] if column else [])
+    owner = server.caller.owner
+    return server.log_gradings.grade(log, conf, rubric, owner, edition, tables, choices)
 
 
-@reports("POST /api/grade-log", upload=LOGS)
+@reports("POST /api/grade-log", BOOK_REPORTS, upload=LOGS)
 def report_logs(
     server: Services,
-    form: ReportFormat,
+    form: BookFormat,
     log: Sequence[Any],
     conf: ConfOfLogs = None,
     rubric: Rubric = "official",
     edition: EditionName = EDITION_OF_LOGS,
+    roster: Sequence[Any] = (),
+    corrections: Sequence[Any] = (),
+    kind: Exported | None = None,
+    column: Column | None = None,
 ) -> str:
     """Grade logs, and answer in this format."""
-    return read_log_report(server, grade_logs(server, log, conf, rubric, edition).id, form)
+    graded = grade_logs(server, log, conf, rubric, edition, roster, corrections, kind, column)
+    return read_log_report(server, graded.id, form)
 
 
-@reports("GET /api/grade-log/<grading>")
-def read_log_report(server: Services, grading: GradingId, form: ReportFormat) -> str:
+@rest("POST /api/grade-log/<grading>/choices", open_to="owner")
+def choose_for_class(
+    server: Services,
+    grading: GradingId,
+    assignments: Annotated[Sequence[Assignment], Meta(max_length=2)] = (),
+    columns: Annotated[Sequence[Column], Meta(max_length=2)] = (),
+    corrections: Sequence[Correction] = (),
+) -> Annotated[GzippedGrading, LogGrading]:
+    """Replace what staff have decided about a class of logs or programs."""
+    return server.log_gradings.choose(grading, StaffChoices(assignments, columns, corrections))
+
+
+@reports("GET /api/grade-log/<grading>", BOOK_REPORTS)
+def read_log_report(server: Services, grading: GradingId, form: BookFormat) -> str:
     """Read the grades of logs in this format."""
     stored = server.log_gradings.find(grading).content
     report = logs_report(stored, form)

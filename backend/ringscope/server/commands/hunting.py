@@ -7,18 +7,27 @@ from msgspec import Meta
 
 from ringscope.server.access import check_code
 from ringscope.server.commands.runs import Seed
+from ringscope.server.commands.scenario_choice import (
+    ConfName,
+    ConfText,
+    NodeName,
+    StoredName,
+    choose_scenario,
+)
 from ringscope.server.commands.table import rest
+from ringscope.server.commands.uploads import ONE_CONF
 from ringscope.server.services import Services
 from ringscope.server.wire import Hunt
 
 HuntId = Annotated[str, Meta(description="id of the search")]
 
 
-@rest("POST /api/hunts", status=202, location="/api/hunts/{job}", open_to="guests")
+@rest("POST /api/hunts", status=202, location="/api/hunts/{job}", upload=ONE_CONF, open_to="guests")
 def start_hunt(
     server: Services,
-    text: Annotated[str, Meta(description="text of a .conf to search around")],
-    name: Annotated[str, Meta(max_length=64, description="what to call it")] = "hunt",
+    scenario: StoredName = None,
+    text: ConfText = None,
+    name: ConfName = None,
     seed: Seed = 1,
     faults: Annotated[Sequence[str], Meta(description="classes of faults; none: all")] = (),
     promise: Annotated[
@@ -29,13 +38,19 @@ def start_hunt(
     rules: Annotated[
         int | None, Meta(description="to play by instead of those of the text")
     ] = None,
+    node: NodeName = None,
+    allow: Annotated[
+        Sequence[str] | None,
+        Meta(description="assumptions of the node to drop, instead of those of ALLOW"),
+    ] = None,
 ) -> Hunt:
     """Search for runs that violate a guarantee, by adding random faults and operations."""
-    server.library.check_name(name)
-    scenario = server.library.check(text, name)
-    check_code(scenario, server.caller.trusted)
+    conf = choose_scenario(server, scenario, text, name, node, "hunt")
+    server.library.check_name(conf.name)
+    base = server.library.check(conf.text, conf.name)
+    check_code(base, server.caller.trusted)
     is_guest = not server.caller.trusted
-    return server.hunts.start(scenario, seed, faults, promise, seconds, rules, is_guest)
+    return server.hunts.start(base, seed, faults, promise, seconds, rules, is_guest, allow)
 
 
 @rest("GET /api/hunts/<job>")

@@ -31,6 +31,8 @@ from ringscope.why.queries import (
     Query,
     WhyDetection,
     WhyIncident,
+    WhyKey,
+    WhyListed,
     WhyMessage,
     WhyOperation,
     WhyProperty,
@@ -193,7 +195,8 @@ def why(
     run: RunId,
     suspect: Annotated[Number, Meta(description="peer that was suspected, by `by`")] | None = None,
     removed: Annotated[Number, Meta(description="peer that was removed, by `by`")] | None = None,
-    by: Annotated[Number, Meta(description="peer that suspected or removed it")] | None = None,
+    by: Annotated[Number, Meta(description="peer that suspected, removed or lists it")]
+    | None = None,
     tick: Annotated[TickNumber, Meta(description="the last time before this tick")] | None = None,
     operation: Annotated[Number, Meta(description="transaction number")] | None = None,
     message: MessageId = None,
@@ -202,16 +205,22 @@ def why(
     check: Annotated[str, Meta(max_length=40, description="such as read.2; `tick` ends the run")]
     | None = None,
     violated: Annotated[str, Meta(max_length=40, description="name of a property")] | None = None,
+    listed: Annotated[Number, Meta(description="peer that `by` lists, or does not")] | None = None,
+    key: Annotated[str, Meta(max_length=1000, description="key whose copies are explained")]
+    | None = None,
 ) -> Annotated[bytes, Explanation]:
-    """Explain a suspicion, a removal, an outcome, a message, a fault, a check or a violation."""
-    asked_for = suspect, removed, operation, message, incident, check, violated
+    """Explain a member list, an outcome, a message, a key, a fault, a check or a violation."""
+    asked_for = suspect, removed, operation, message, incident, check, violated, listed, key
     if sum(one is not None for one in asked_for) != 1:
         raise invalid(
-            "give one of suspect (with by), removed (with by), operation, message, incident, "
-            "check and violated"
+            "give one of suspect (with by), removed (with by), listed (with by), operation, "
+            "message, key, incident, check and violated"
         )
-    if suspect is None and removed is None and (by is not None or (tick is not None and not check)):
-        raise invalid("by and tick belong to suspect and removed only, and tick to check, too")
+    is_of_pair = (suspect, removed, listed) != (None, None, None)
+    if not is_of_pair and (by is not None or (tick is not None and not (check or key))):
+        raise invalid(
+            "by belongs to suspect, removed and listed only, and tick also to check and key"
+        )
     if check is not None:
         session = _computed(server, run)
         until = session.tick if tick is None else min(tick, session.tick)
@@ -220,6 +229,8 @@ def why(
     query: Query
     if violated is not None:
         query = WhyProperty(violated)
+    elif key is not None:
+        query = WhyKey(key, tick)
     elif incident is not None:
         query = WhyIncident(incident)
     elif operation is not None or message is not None:
@@ -228,6 +239,8 @@ def why(
         raise invalid(
             "by is missing: the peer that suspected or removed the other one, for example by=7"
         )
+    elif listed is not None:
+        query = WhyListed(by, listed, tick)
     elif suspect is not None:
         query = WhyDetection("suspect", by, suspect, tick)
     else:

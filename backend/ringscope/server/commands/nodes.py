@@ -7,7 +7,8 @@ import msgspec
 from msgspec import Meta
 from msgspec.structs import replace
 
-from ringscope.nodes.files import find_node
+from ringscope.grader import Standing
+from ringscope.nodes.loading.files import find_node
 from ringscope.scenario import ScenarioError
 from ringscope.scenario.with_node import course_scenarios
 from ringscope.server.commands.runs import RunId
@@ -85,9 +86,20 @@ def list_course_scenarios(
     """List the course's scenarios that grade a node: MP1, MP2 or both."""
     server.files.refresh()
     try:
-        return [NodeScenario(one.name, one.text) for one in course_scenarios(find_node(node))]
+        membership = server.files.scenario_of(code := find_node(node)).membership
+        return [NodeScenario(one.name, one.text) for one in course_scenarios(code, membership)]
     except ScenarioError as error:
         raise invalid(str(error)) from None
+
+
+@rest("GET /api/nodes/<node>/standing")
+def read_standing(
+    server: Services,
+    node: Annotated[str, Meta(max_length=64, description="its name, as in `NODE`")],
+) -> Standing:
+    """Grade a node by the course's scenarios, and name the one thing to mend next."""
+    server.files.refresh(may_build=False)
+    return server.standings.of(node)
 
 
 @rest("GET /api/exercises")

@@ -9,7 +9,7 @@ from msgspec import Meta
 from ringscope.course.editions import NEWEST_EDITION, EditionName
 from ringscope.course.official import Assignment
 from ringscope.grader import CountedRun, Language
-from ringscope.server.commands.grading import MAX_WAIT, GradingId, Wait, reports
+from ringscope.server.commands.grading import MAX_WAIT, Column, GradingId, Wait, reports
 from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import PROGRAMS
 from ringscope.server.jobs.program_grader import ProgramRules
@@ -20,6 +20,7 @@ from ringscope.server.wire import ProgramGrading
 RunsPerScenario = Annotated[
     int, Meta(ge=1, le=20, description="default: 5; in a class only those that decide the points")
 ]
+CountsLogs = Annotated[bool, Meta(description="grade students without a program by their logs")]
 StudentName = Annotated[str, Meta(min_length=1, max_length=100, description="who made all of it")]
 
 
@@ -46,10 +47,12 @@ def grade_programs(
     student: StudentName | None = None,
     wait: Wait = None,
     language: Language = "auto",
+    logs: CountsLogs | None = None,
+    column: Column | None = None,
 ) -> ProgramGrading:
     """Build, run and grade a submission or a class, as a job."""
     jobs, caller = server.program_gradings, server.caller
-    rules = ProgramRules(kind, runs, count, edition, student, language)
+    rules = ProgramRules(kind, runs, count, edition, student, language, logs, column)
     grading = jobs.start(file, rules, caller.owner)
     return jobs.wait(grading.job, wait or 0, caller.is_connected)
 
@@ -72,9 +75,12 @@ def report_programs(
     student: StudentName | None = None,
     wait: Wait = None,
     language: Language = "auto",
+    logs: CountsLogs | None = None,
+    column: Column | None = None,
 ) -> Iterator[bytes]:
     """Grade programs, and answer in this format."""
-    job = grade_programs(server, file, kind, runs, count, edition, student, None, language).job
+    rules = kind, runs, count, edition, student, None, language, logs, column
+    job = grade_programs(server, file, *rules).job
     for state in server.program_gradings.progress(
         job, wait or MAX_WAIT, server.caller.is_connected
     ):

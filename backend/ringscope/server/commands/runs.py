@@ -1,18 +1,25 @@
 """Commands that start, drive and watch runs."""
 
-import re
 from typing import Annotated, Any, Literal
 
 import msgspec
 from msgspec import Meta
 
-from ringscope.actions.line_parser import ScenarioError
 from ringscope.history.comparison import Comparison
-from ringscope.intake import is_recording
-from ringscope.scenario.recorded import recorded_run
+from ringscope.server.access import check_code
+from ringscope.server.commands.scenario_choice import (
+    ConfName,
+    ConfText,
+    NodeName,
+    StoredName,
+    choose_scenario,
+    has_lost_line_ends,
+)
 from ringscope.server.commands.table import event, rest
-from ringscope.server.limits import MAX_STEP, MAX_WEB_SEED
+from ringscope.server.commands.uploads import ONE_CONF
+from ringscope.server.limits import MAX_STEP, MAX_WEB_SEED, is_large
 from ringscope.server.problems import conflict, invalid, too_many
+from ringscope.server.runs.tasks import frame_at
 from ringscope.server.services import Services
 from ringscope.server.storage.stored_run import MAX_LABEL, new_run
 from ringscope.server.wire import Done, Frame, RunInfo
@@ -36,15 +43,12 @@ def list_runs(server: Services) -> list[RunInfo]:
     return server.runs.all(server.caller.key)
 
 
-@rest("POST /api/runs", status=201, location="/api/runs/{id}", open_to="guests")
+@rest("POST /api/runs", status=201, location="/api/runs/{id}", upload=ONE_CONF, open_to="guests")
 def start(
     server: Services,
-    scenario: Annotated[str, Meta(description="name of a stored scenario")] | None = None,
-    text: Annotated[str, Meta(description="text of a .conf, instead of a stored one")]
-    | None = None,
-    name: Annotated[str, Meta(max_length=64, description="what to call its scenario")] = (
-        "unnamed"
-    ),
+    scenario: StoredName = None,
+    text: ConfText = None,
+    name: ConfName = None,
     seed: Annotated[Seed, Meta(description="replaces the scenario's own")] | None = None,
     speed: Speed = 20.0,
     paused: Annotated[bool, Meta(description="stay at that tick until resume or step")] = False,
@@ -56,27 +60,17 @@ def start(
     run_id: Annotated[
         str, Meta(max_length=64, description="of a shared run, to play it by its own rules")
     ] = "",
+    node: NodeName = None,
 ) -> RunInfo:
     """Start a run of a stored scenario, or of the text of a .conf."""
-    if (scenario is None) == (text is None):
-        raise invalid("give either scenario (the name of a stored one) or text (a .conf)")
     if (parent is None) != (forked_at is None):
         raise invalid("give both parent and forked_at, or neither")
-    if text is None:
-        stored = server.library.find(str(scenario))
-        name, text = stored.name if name == "unnamed" else name, stored.text
-    elif is_recording(text):
-        name, text = _recorded(text)
-    inputs = server.library.run_inputs(text, name.removesuffix(".conf"), seed, run_id)
+    if run_id and text is not None and has_lost_line_ends(text):
+        text += "\n"  # a run that was shared stays what it is
+    conf = choose_scenario(server, scenario, text, name, node)
+    inputs = server.library.run_inputs(conf.text, conf.name, seed, run_id)
     run = new_run(inputs, tick, speed, parent, forked_at, label, server.caller.owner)
     return server.runs.start(run, paused, server.caller.address).info()
-
-
-def _recorded(text: str) -> tuple[str, str]:
-    try:
-        return recorded_run(re.split("[\r\n]", text.removeprefix("\ufeff")))
-    except ScenarioError as error:
-        raise invalid(f"the text {error}", "invalid-scenario") from None
 
 
 @rest("GET /api/runs/<run>")
@@ -213,6 +207,41 @@ def compare(
     """Compare two runs."""
     runs = server.runs.find(run), server.runs.find(other)
     return server.comparer.compare(*runs, server.caller.is_connected)
+
+
+@rest("GET /api/runs/<run>/without")
+def compare_without(
+    server: Services,
+    run: RunId,
+    since: Annotated[TickNumber, Meta(description="first tick without its injected actions")],
+    tick: Annotated[TickNumber, Meta(description="the live tick if left out")] | None = None,
+) -> Comparison:
+    """Compare a run (b) with the same run without its latest injected actions (a)."""
+    session = server.runs.find(run)
+    until = session.tick if tick is None else tick
+    return server.comparer.without_actions(session, since, until, server.caller.is_connected)
+
+
+@rest("POST /api/preview", upload=ONE_CONF, open_to="guests")
+def preview(
+    server: Services,
+    tick: Annotated[TickNumber, Meta(description="number of ticks that have passed")],
+    scenario: StoredName = None,
+    text: ConfText = None,
+    name: ConfName = None,
+    node: NodeName = None,
+) -> Annotated[bytes, Frame]:
+    """Read the state and the history of a scenario at a tick, without starting a run."""
+    conf = choose_scenario(server, scenario, text, name, node)
+    inputs = server.library.run_inputs(conf.text, conf.name)
+    check_code(inputs.scenario, server.caller.trusted)
+    if tick > inputs.ticks:
+        raise invalid(f"tick {tick} is beyond the {inputs.ticks} ticks of the scenario")
+    [frame] = server.workers.results(
+        frame_at(inputs, tick), inputs.run_id, small=not is_large(inputs),
+        wanted=server.caller.is_connected, for_guest=not server.caller.trusted,
+    )  # fmt: skip
+    return frame
 
 
 # --- watching ------------------------------------------------------------------------------------

@@ -12,11 +12,19 @@ from ringscope.intake import IntakeError, clean_name, decode, kind_of, read_file
 from ringscope.phrasing import capitalize
 from ringscope.scenario.scenario import conf_words
 from ringscope.scenario.stored_text import as_saved
+from ringscope.server.commands.scenario_choice import (
+    STRIPPED,
+    ConfName,
+    ConfText,
+    StoredName,
+    choose_scenario,
+    has_lost_line_ends,
+)
 from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import ANY_FILE, ONE_CONF
-from ringscope.server.problems import ProblemError, invalid, not_found
+from ringscope.server.problems import ProblemError, bad_request, invalid, not_found
 from ringscope.server.services import Services
-from ringscope.server.wire import CheckedConf, ConfWord, RecognizedFile, ScenarioInfo
+from ringscope.server.wire import CheckedConf, ConfProblem, ConfWord, RecognizedFile, ScenarioInfo
 from ringscope.teaching.lessons.conditions import LessonError
 from ringscope.teaching.lessons.lesson_file import (
     MAX_FILE,
@@ -63,33 +71,35 @@ def list_scenarios(server: Services) -> list[ScenarioInfo]:
 @rest("GET /api/scenarios/<name>")
 def read_scenario(server: Services, name: ScenarioName) -> ScenarioInfo:
     """Read a scenario."""
-    return server.library.find(name)
+    return server.library.find(name.removesuffix(".conf"))
 
 
 @rest("POST /api/scenarios", status=201, upload=ONE_CONF)
 def keep_scenario(
-    server: Services,
-    name: Annotated[str, Meta(max_length=70, description="required with text/plain")],
-    text: str,
+    server: Services, name: ConfName = None, text: ConfText = None, scenario: StoredName = None
 ) -> ScenarioInfo:
-    """Upload a .conf, as a file in multipart/form-data, plain text, or JSON."""
-    return server.library.save(name, text)
+    """Upload a .conf, under the name of its file or a given one."""
+    if name is None and text is not None:
+        raise bad_request("name: it is missing; a text needs one, as in ?name=mine")
+    conf = choose_scenario(server, scenario, text, name)
+    return server.library.save(name or conf.name, conf.text)
 
 
 @rest("DELETE /api/scenarios/<name>")
 def delete_scenario(server: Services, name: ScenarioName) -> None:
     """Delete an uploaded scenario."""
-    server.library.delete(name)
+    server.library.delete(name.removesuffix(".conf"))
 
 
-@rest("POST /api/scenarios/check", open_to="guests")
+@rest("POST /api/scenarios/check", upload=ONE_CONF, open_to="guests")
 def check_conf(
-    server: Services,
-    text: Annotated[str, Meta(description="text of a .conf")],
-    name: Annotated[str, Meta(max_length=64, description="what to call it")] = "unnamed",
+    server: Services, text: ConfText = None, name: ConfName = None, scenario: StoredName = None
 ) -> CheckedConf:
     """Find the errors in a .conf."""
-    return server.library.validate(text, name)
+    if text is not None and has_lost_line_ends(text):
+        return CheckedConf([ConfProblem(1, STRIPPED)])
+    conf = choose_scenario(server, scenario, text, name)
+    return server.library.validate(conf.text, conf.name)
 
 
 @rest("POST /api/recognize", upload=ANY_FILE, open_to="guests")

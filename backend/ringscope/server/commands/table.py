@@ -70,7 +70,7 @@ class Route(NamedTuple):
     def in_query(self) -> set[str]:
         """The arguments in the query."""
         if self.upload is not None:
-            return set(self.upload.query)
+            return self._others if self.upload.query is None else set(self.upload.query)
         return self._others if self.method == "GET" else set()
 
     @property

@@ -1,11 +1,12 @@
 """Reads uploads: scenarios, as files, plain text or JSON; logs; and programs."""
 
+import re
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple, get_args
 
 import msgspec
 from flask import Request, Response, after_this_request
-from werkzeug.datastructures import FileStorage
+from werkzeug.datastructures import FileStorage, MultiDict
 from werkzeug.exceptions import RequestEntityTooLarge
 
 from ringscope.grader import RUBRICS, Rubric
@@ -21,19 +22,20 @@ def _number(text: str) -> float:
     return int(number) if number.is_integer() else number
 
 
+_URL_ENCODED = "application/x-www-form-urlencoded"
 _json = msgspec.json.Decoder(float_hook=_number)
 
 
 class Upload(NamedTuple):
     """How `read` gets the arguments of a command from a request that may have files.
 
-    `query`: arguments that may be in the query instead. `media`: accepted types of the body. A form
-    has files in the field `files` (one, or several if `many`), and texts in the fields `texts`.
-    `optional`: further fields with files.
+    `query`: arguments that may be in the query instead; None: all, and in a form, too. `media`:
+    accepted types of the body. A form has files in the field `files` (one, or several if `many`),
+    and texts in the fields `texts`. `optional`: further fields with files.
     """
 
     read: Callable[[Request, ServerLimits], dict[str, Any]]
-    query: tuple[str, ...]
+    query: tuple[str, ...] | None
     media: tuple[str, ...]
     files: str = "file"
     many: bool = True
@@ -85,16 +87,20 @@ def _unsupported(detail: str) -> ProblemError:
     return ProblemError(415, "Unsupported Media Type", detail)
 
 
-def _form(request: Request, files: str, *texts: str) -> list[FileStorage]:
-    """Return the files of a form; raises `ProblemError` for fields but `files` and `texts`."""
-    if files in request.form:
-        raise bad_request(
-            f"field `{files}` holds a text and no file; curl sends a file as -F {files}=@NAME"
-        )
+def _form(
+    request: Request, files: str, *texts: str, optional: tuple[str, ...] = ()
+) -> list[FileStorage]:
+    """Return the `files` of a form; raises `ProblemError` for a field that is not named here."""
+    for field in files, *optional:
+        if field in request.form:
+            raise bad_request(
+                f"field `{field}` holds a text and no file; curl sends a file as -F {field}=@NAME"
+            )
     fields = {str(name) for name in (*request.files, *request.form)}  # the name may be None
-    unknown = sorted(fields - {files, *texts})
+    unknown = sorted(fields - {files, *texts, *optional})
     if unknown:
-        beside = f", and {' and '.join(f'`{text}`' for text in texts)} may stand beside them"
+        others = " and ".join(f"`{field}`" for field in (*texts, *optional))
+        beside = f", and {others} may stand beside them"
         raise bad_request(
             f"there is no field {unknown[0][:40]!r}; send files in fields `{files}`"
             + (beside if texts else "")
@@ -126,35 +132,56 @@ def _conf(file: FileStorage) -> dict[str, str]:
     return {"name": name, "text": _text(file.read(), file.mimetype_params, f"{name}.conf")}
 
 
-def _one_conf(request: Request, _: ServerLimits) -> dict[str, Any]:
-    """Read one `.conf`: a file, plain text, or JSON."""
-    if request.mimetype == "multipart/form-data":
-        files = _form(request, "file")
-        if len(files) != 1:
-            raise bad_request(f"expected one .conf, found {len(files)}")
-        return _conf(files[0])
-    if request.mimetype == "text/plain":
-        return {"text": _text(content(request), request.mimetype_params)}
-    if request.mimetype == "application/json":
-        return json_body(request)
-    raise _unsupported("Send a .conf as multipart/form-data, text/plain or application/json.")
+def text_fields(request: Request) -> MultiDict[str, str]:
+    """Return the fields of a form that are no files.
+
+    `curl -d` and `--data-binary` call any body a form, also the text of a scenario.
+    """
+    if request.mimetype == _URL_ENCODED:
+        content(request)  # keeps the body, which the form would use up
+        if not _is_form(request):
+            return MultiDict()
+    return request.form
+
+
+def _is_form(request: Request) -> bool:
+    return bool(re.fullmatch(rb"[a-z_]+=[^\r\n]*", content(request)))
 
 
 def _confs(request: Request, _: ServerLimits) -> dict[str, Any]:
-    """Read any number of scenarios: files, or JSON, which may have seeds, too."""
+    """Read scenarios: files, or one as the body. JSON may have all other arguments, too."""
     if request.mimetype == "multipart/form-data":
-        return {"scenarios": [_conf(file) for file in _form(request, "file")]}
-    if not content(request):
+        if "file" not in request.form and not request.files:
+            return {}
+        files = [_conf(file) for file in _form(request, "file", *request.form)]
+        if len(files) > 1:
+            return {"scenarios": files}
+        is_named = "name" in request.args or "name" in request.form
+        return {"text": files[0]["text"]} if is_named else files[0]
+    body = content(request)
+    if not body or (request.mimetype == _URL_ENCODED and _is_form(request)):
         return {}
-    if request.mimetype == "application/json":
+    is_text = request.mimetype in ("text/plain", "application/octet-stream", _URL_ENCODED, "")
+    if request.mimetype == "application/json" or (
+        request.mimetype != "text/plain" and body.startswith(b"{") and b"\n{" not in body
+    ):
         return json_body(request)
-    raise _unsupported("Send .conf files as multipart/form-data, in fields `file`, or JSON.")
+    if not is_text:
+        raise _unsupported("Send a .conf as multipart/form-data, text/plain or application/json.")
+    return {"text": _text(body, request.mimetype_params)}
 
 
-ONE_CONF = Upload(
-    _one_conf, ("name",), ("multipart/form-data", "text/plain", "application/json"), many=False
-)
-CONFS = Upload(_confs, ("seed", "seeds", "wait"), ("multipart/form-data", "application/json"))
+def _one_conf(request: Request, limits: ServerLimits) -> dict[str, Any]:
+    """Read one scenario, as `_confs` does."""
+    is_form = request.mimetype == "multipart/form-data"
+    if is_form and (files := len(request.files.getlist("file"))) > 1:
+        raise bad_request(f"expected one .conf, found {files}")
+    return _confs(request, limits)
+
+
+_CONF_MEDIA = ("application/json", "multipart/form-data", "text/plain")
+ONE_CONF = Upload(_one_conf, None, _CONF_MEDIA, many=False)
+CONFS = Upload(_confs, None, _CONF_MEDIA)
 
 
 def _any_file(request: Request, _: ServerLimits) -> dict[str, Any]:
@@ -172,21 +199,38 @@ ANY_FILE = Upload(_any_file, (), ("multipart/form-data",), many=False)
 # --- logs ----------------------------------------------------------------------------------------
 
 
+#: The fields for the tables of staff.
+_TABLES = "roster", "corrections"
+
+
 def _logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
     """Read logs or zips of them, the name of their scenario, and the rubric."""
     request.max_content_length = limits.log_upload
-    request.max_form_parts = limits.log_files + 2
+    request.max_form_parts = limits.log_files + 4
     if request.mimetype != "multipart/form-data":
         raise _unsupported("Send logs or zips of them as multipart/form-data, in fields `log`.")
-    logs = [(file.filename or "", file.save) for file in _form(request, "log", "conf", "rubric")]
+    logs = [
+        (file.filename or "", file.save)
+        for file in _form(request, "log", "conf", "rubric", optional=_TABLES)
+    ]
+    tables = {
+        name: [(f.filename or "", f.save) for f in request.files.getlist(name)] for name in _TABLES
+    }
     rubric = request.form.get("rubric", "both")
     if rubric not in get_args(Rubric):
         raise bad_request(f"rubric is {', '.join(RUBRICS)}, not {rubric[:40]!r}")
     chosen = {"rubric": rubric} if "rubric" in request.form else {}
-    return {"log": logs, "conf": request.form.get("conf") or None, **chosen}
+    return {"log": logs, "conf": request.form.get("conf") or None, **tables, **chosen}
 
 
-LOGS = Upload(_logs, ("edition",), ("multipart/form-data",), "log", texts=("conf", "rubric"))
+LOGS = Upload(
+    _logs,
+    ("edition", "kind", "column"),
+    ("multipart/form-data",),
+    "log",
+    texts=("conf", "rubric"),
+    optional=_TABLES,
+)
 
 
 # --- programs ------------------------------------------------------------------------------------
@@ -204,8 +248,9 @@ def _programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
     fields = PROGRAMS.files, *PROGRAMS.optional
     if request.form or PROGRAMS.files not in request.files or request.files.keys() - fields:
         raise bad_request(
-            "send a form with files in the fields `file`, and perhaps `skeleton`, `tests` and "
-            "`roster`, as curl does with -F file=@NAME; options belong in the query"
+            "send a form with files in the fields `file`, and perhaps `skeleton`, `tests`, "
+            "`roster` and `corrections`, as curl does with -F file=@NAME; options belong in the "
+            "query"
         )
     sent = request.files.getlist
     return {
@@ -215,7 +260,7 @@ def _programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
 
 PROGRAMS = Upload(
     _programs,
-    ("kind", "runs", "count", "edition", "student", "wait", "language"),
+    ("kind", "runs", "count", "edition", "student", "wait", "language", "logs", "column"),
     ("multipart/form-data",),
-    optional=("skeleton", "tests", "roster"),
+    optional=("skeleton", "tests", *_TABLES),
 )

@@ -6,6 +6,7 @@ from msgspec.structs import replace
 
 from ringscope.course.campaign import grade_seed
 from ringscope.course.report import Report
+from ringscope.course.verdict import summary_of, verdict_of
 from ringscope.intake.values import UnreadableError, read_range
 from ringscope.scenario import COURSE_SCENARIOS, Scenario, parse_scenario
 from ringscope.server.ids import new_id
@@ -69,14 +70,11 @@ class GradingJobs(Jobs[Grading]):
         files: names and texts of scenarios; none: the course's seven. seeds: such as "1-20"; None:
         the seed that the scenarios have.
         """
-        if len(files) > self._limits.grade_files:
-            raise too_many(
-                f"a grading takes at most {self._limits.grade_files} scenarios", "too-large"
-            )
+        self.check_count(len(files))
         names = [name for name, _ in files]
         if len(set(names)) != len(names):
             raise invalid("two of the scenarios have the same name")
-        files = files or [(name, self._library.find(name).text) for name in COURSE_SCENARIOS]
+        files = files or [(name, self._library.shipped_text(name)) for name in COURSE_SCENARIOS]
         scenarios = [self._gradable(name, text) for name, text in files]
         first, last = parse_seeds(seeds) if seeds is not None else _own_seed(scenarios)
         runs = (last - first + 1) * len(files)
@@ -87,9 +85,9 @@ class GradingJobs(Jobs[Grading]):
                 "too-large",
             )
         worker = self._workers.start("gradings")
-        grading = Grading(
-            new_id(), "running", f"{first}-{last}", [name for name, _ in files], 0, runs, ()
-        )
+        names = [one.name for one in scenarios]
+        nodes = [*dict.fromkeys(one.code.name for one in scenarios if one.code)]
+        grading = Grading(new_id(), "running", f"{first}-{last}", names, 0, runs, (), nodes=nodes)
         try:
             self._storage.save_grading(grading)
         except StorageFullError:
@@ -97,6 +95,11 @@ class GradingJobs(Jobs[Grading]):
             raise
         reports = grade_seeds([(one.name, one.text) for one in scenarios], first, last)
         return self._launch(grading, _states(grading, worker.results(reports)), worker.close)
+
+    def check_count(self, scenarios: int) -> None:
+        """Raise `ProblemError` if a grading cannot take so many scenarios."""
+        if scenarios > (most := self._limits.grade_files):
+            raise too_many(f"a grading takes at most {most} scenarios", "too-large")
 
     def default_wait(self, grading: Grading) -> float:
         """Return the seconds that a request waits for `grading`: none for a large one."""
@@ -131,7 +134,10 @@ class GradingJobs(Jobs[Grading]):
 def _states(grading: Grading, reports: Iterator[Report]) -> Iterator[Grading]:
     for report in reports:
         done = grading.done + len(grading.scenarios)
-        yield (grading := replace(grading, done=done, reports=(*grading.reports, report)))
+        grading = replace(grading, done=done, reports=(*grading.reports, report))
+        if done < grading.total:
+            yield grading
+    yield replace(grading, verdict=verdict_of(grading.reports), summary=summary_of(grading.reports))
 
 
 def _own_seed(scenarios: Sequence[Scenario]) -> tuple[int, int]:

@@ -6,7 +6,13 @@ from msgspec.structs import replace
 
 from ringscope.hunting import RandomSchedules, search
 from ringscope.hunting.guarantees import check_property_names
-from ringscope.hunting.schedules import DEFAULT_CLASSES, check_class_names, with_rules
+from ringscope.hunting.schedules import (
+    DEFAULT_CLASSES,
+    allowing,
+    check_assumptions,
+    check_class_names,
+    with_rules,
+)
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.server.ids import new_id
 from ringscope.server.jobs.job import Jobs
@@ -15,7 +21,7 @@ from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import invalid, not_found
 from ringscope.server.runtime import Runtime
-from ringscope.server.wire import Hunt
+from ringscope.server.wire import Assumption, Hunt
 
 #: A search ends with this number of findings.
 _MAX_FINDINGS = 5
@@ -43,6 +49,7 @@ def hunt_failures(
             findings=state.findings,
             lines=state.lines,
             coverage=state.coverage.lines,
+            code=state.coverage.code,
         )
 
 
@@ -62,10 +69,11 @@ class HuntJobs(Jobs[Hunt]):
         seconds: float,
         rules: int | None = None,
         for_guest: bool = False,
+        allow: Sequence[str] | None = None,
     ) -> Hunt:
         """Start a search around a scenario; raises `ProblemError`.
 
-        For the other parameters, see `RandomSchedules` and `search`.
+        For the other parameters, see `RandomSchedules`, `allowing` and `search`.
         """
         name = scenario.name
         if scenario.peers > self._limits.hunt_peers:
@@ -75,13 +83,19 @@ class HuntJobs(Jobs[Hunt]):
                 "too-large",
             )
         try:
-            text = with_rules(scenario, rules).text
+            scenario = allowing(with_rules(scenario, rules), allow)
             check_class_names(faults)
+            check_assumptions(RandomSchedules(scenario, seed, faults or DEFAULT_CLASSES))
             check_property_names(promise, scenario)
         except ScenarioError as error:
             raise invalid(error.reason) from None
         worker = self._workers.start("hunts", for_guest=for_guest)
-        hunt = Hunt(new_id(), "running", name)
+        declared, kept = scenario.capabilities.assumptions, scenario.assumptions.declared
+        assumptions = [
+            Assumption(one, declared.describe(one), one not in kept) for one in declared.declared
+        ]
+        node, text = scenario.code.reference if scenario.code else None, scenario.text
+        hunt = Hunt(new_id(), "running", name, assumptions=assumptions, node=node)
         seconds = min(seconds, self._limits.hunt_seconds)
         task = hunt_failures(hunt, text, seed, faults or DEFAULT_CLASSES, promise, seconds)
         return self._launch(hunt, worker.results(task), worker.close)

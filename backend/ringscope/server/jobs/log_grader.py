@@ -4,7 +4,6 @@ It always runs in a worker process with a time limit: the official rules use the
 regular expressions, and a hostile one may take forever.
 """
 
-import gzip
 import zlib
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -18,11 +17,12 @@ from ringscope.grader import (
     GradeBook,
     GradedLogSet,
     IntakeError,
-    Inventory,
     LogClass,
     LoggedRun,
     LogSet,
+    MarkSheet,
     Rubric,
+    StaffChoices,
     UserFile,
     ZipLimits,
     grade_log_set,
@@ -33,6 +33,7 @@ from ringscope.phrasing import escape_undecoded
 from ringscope.runs.engine import RunGrade
 from ringscope.scenario import parse_scenario
 from ringscope.server.ids import new_id
+from ringscope.server.jobs.staff_choices import to_store, uploaded_tables
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import invalid
@@ -57,7 +58,7 @@ class LogUpload(msgspec.Struct, frozen=True):
     """An upload to grade.
 
     `files`: paths by the names that the browser sent. `conf`: name and text of the scenario of the
-    logs, None if it follows from their names.
+    logs, None if it follows from their names. `tables`: the paths of `roster` and `corrections`.
     """
 
     id: str
@@ -66,6 +67,8 @@ class LogUpload(msgspec.Struct, frozen=True):
     conf: tuple[str, str] | None
     rubric: Rubric
     edition: EditionName = EDITION_OF_LOGS
+    tables: Mapping[str, Mapping[str, str]] = {}
+    choices: StaffChoices = StaffChoices()
 
 
 @task("logs")
@@ -82,8 +85,16 @@ def grade_logs(
             return GradedLogSet(escape_undecoded(log_set.path), log_set.kind, problem=problem)
         return grade_log_set(log_set, upload.rubric, min(left, limits.log_patience), upload.edition)
 
-    sets, inventory = _log_class(upload, limits)
-    yield from archiver.results([(one, grade(one)) for one in sets], inventory=inventory)
+    try:
+        roster, choices = uploaded_tables(upload.tables, upload.choices)
+    except IntakeError as error:
+        raise invalid(str(error)) from None
+    found = _log_class(upload, limits)
+    grades, sheet = [*map(grade, found.sets)], None
+    if found.inventory or roster or choices.corrections:
+        inventory, students = found.call_roll(roster)
+        sheet = MarkSheet.of_logs(zip(students, grades, strict=True), roster, choices, inventory)
+    yield from archiver.results([*zip(found.sets, grades, strict=True)], sheet=sheet)
 
 
 def zip_limits(limits: ServerLimits) -> ZipLimits:
@@ -133,35 +144,24 @@ class UploadArchiver:
         self,
         sets: Sequence[tuple[LogSet, GradedLogSet]],
         book: GradeBook | None = None,
-        inventory: Inventory | None = None,
+        sheet: MarkSheet | None = None,
     ) -> Iterator[ArchivedLog | GradedUpload]:
         """Yield the logs, then the grades.
 
         Each student of a class gets a page. Neither it nor its replays contain the id of the class.
         """
         ids = {graded.path: new_id() + new_id() for _, graded in sets}
-        if len(ids) == 1 and book is None:  # a book may have hidden tests
+        if len(ids) == 1 and not (book or sheet):  # these may have hidden tests, or a roster
             ids = dict.fromkeys(ids, self._id)
-        pages: dict[str, list[LogSetGrade]] = {self._id: []}
+        grades = []
         for log_set, graded in sets:
             page = ids[graded.path]
             logs = [self._read(log_set, test, graded, page) for test in log_set.wanted]
             yield from (log.archived for log in logs if log.archived is not None)
-            for grading in {page, self._id}:
-                pages.setdefault(grading, []).append(_log_set_grade(graded, logs, page))
-        rules = book.rules if book else None
-        gradings = {
-            page: LogGrading(page, self._created, own, rules) for page, own in pages.items()
-        }
-        if account := book or inventory:
-            gradings[self._id] = msgspec.structs.replace(
-                gradings[self._id],
-                remarks=account.remarks,
-                problems=account.problems,
-                tables=[f"{form}.csv" for form in ("excel", *book.sheet.formats)] if book else (),
-            )
-        stored = {page: _compress(grading) for page, grading in gradings.items()}
-        yield GradedUpload(self._id, stored.pop(self._id), stored, _compress(book) if book else b"")
+            grades.append(_log_set_grade(graded, logs, page, log_set.needs_scenario))
+        rules, problems = (book.rules, book.problems) if book else (None, [])
+        whole = LogGrading(self._id, self._created, grades, rules, problems=problems, sheet=sheet)
+        yield to_store(whole, book)
 
     def _read(self, log_set: LogSet, test: str, graded: GradedLogSet, page: str) -> _ReadLog:
         if self._now() > self.deadline or self._archived_bytes > self._limits.log_kept:
@@ -207,16 +207,14 @@ class UploadArchiver:
         return chunks
 
 
-def _compress(value: object) -> bytes:
-    return gzip.compress(msgspec.json.encode(value), 6, mtime=0)
-
-
 def _chunk(first: int, data: bytes) -> LogChunk:
     lines = data.count(b"\n") + (not data.endswith(b"\n"))
     return LogChunk(first, lines, zlib.compress(data, 6))
 
 
-def _log_set_grade(graded: GradedLogSet, logs: Sequence[_ReadLog], page: str) -> LogSetGrade:
+def _log_set_grade(
+    graded: GradedLogSet, logs: Sequence[_ReadLog], page: str, needs_scenario: bool
+) -> LogSetGrade:
     notes = [f"{log.listed.test}: the log {note}" for log in logs for note in log.notes]
     return LogSetGrade(
         graded.path,
@@ -229,4 +227,5 @@ def _log_set_grade(graded: GradedLogSet, logs: Sequence[_ReadLog], page: str) ->
         page,
         graded.missing,
         dict(graded.to_mend.items()),
+        needs_scenario=needs_scenario,
     )

@@ -1,14 +1,16 @@
 """Gradings of uploaded logs: started, stored, and read again until newer ones need the room."""
 
 import shutil
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
-from ringscope.grader import Rubric
+from ringscope.grader import Rubric, StaffChoices
 from ringscope.phrasing import escape_undecoded
 from ringscope.server.ids import new_id, now
 from ringscope.server.jobs.log_grader import LogUpload, grade_logs
+from ringscope.server.jobs.reports import SMALL_REPORT
+from ringscope.server.jobs.staff_choices import apply_choices
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import WorkerDiedError
 from ringscope.server.limits import ServerLimits
@@ -51,10 +53,13 @@ class LogGradings:
         rubric: Rubric,
         owner: str = "",
         edition: EditionName = EDITION_OF_LOGS,
+        tables: Mapping[str, Sequence[UploadedFile]] | None = None,
+        choices: StaffChoices | None = None,
     ) -> GzippedGrading:
         """Grade an upload and return the stored grades; raises `ProblemError`.
 
         conf: name of the scenario of logs whose names do not tell it.
+        tables: the files of `roster` and `corrections`.
         """
         scenario = None
         if conf is not None:
@@ -65,7 +70,12 @@ class LogGradings:
         worker = self._workers.start("logs", for_guest=bool(owner))
         try:
             folder.mkdir(mode=0o700, parents=True)
-            upload = LogUpload(grading, now(), save_files(files, folder), scenario, rubric, edition)
+            logs, saved = save_files(files, folder), {}
+            for field, some in (tables or {}).items():
+                (folder / field).mkdir()
+                saved[field] = save_files(some, folder / field)
+            staff = saved, choices or StaffChoices()
+            upload = LogUpload(grading, now(), logs, scenario, rubric, edition, *staff)
             results = list(worker.results(grade_logs(upload, self._limits)))
         except WorkerDiedError as error:
             raise invalid(f"the logs were not graded: {error.reason}", "not-computable") from None
@@ -87,6 +97,14 @@ class LogGradings:
         if found is None:
             raise _no_grading(grading)
         return found
+
+    def choose(self, grading: str, choices: StaffChoices) -> GzippedGrading:
+        """Replace the choices of a class's staff; raises `ProblemError`."""
+        content, book = self.find(grading).content, self._storage.book(grading)
+        work = apply_choices(content, book, choices)
+        [graded] = self._workers.results(work, small=len(content) < SMALL_REPORT)
+        self._storage.replace(graded)
+        return GzippedGrading(graded.id, graded.content)
 
     def delete(self, grading: str) -> None:
         """Delete a grading with its logs; raises `ProblemError` if it does not exist."""

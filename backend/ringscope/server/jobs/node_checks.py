@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import TypeVar
 
-from ringscope.nodes.files import find_node
+from ringscope.nodes.loading.files import find_node
 from ringscope.server.jobs.task import Task, TaskContext, task
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.limits import ServerLimits

@@ -22,7 +22,9 @@ from ringscope.grader import (
     Language,
     LogSet,
     OwnTests,
+    StaffChoices,
     class_in,
+    counting_logs,
     log_path,
     read_own_tests,
     read_skeleton,
@@ -32,10 +34,10 @@ from ringscope.intake import (
     FileTree,
     clean_name,
     is_of_the_machine,
-    read_roster,
     uploaded_tree,
 )
 from ringscope.server.jobs.log_grader import UploadArchiver, zip_limits
+from ringscope.server.jobs.staff_choices import uploaded_tables
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import conflict, invalid
@@ -51,6 +53,8 @@ class ProgramRules(msgspec.Struct, frozen=True):
     edition: EditionName
     student: str | None
     language: Language = "auto"
+    logs: bool | None = None
+    column: str | None = None
 
 
 class ProgramUpload(msgspec.Struct, frozen=True):
@@ -99,24 +103,28 @@ def _graded(
     context: TaskContext, upload: ProgramUpload, limits: ServerLimits
 ) -> Iterator[GradedSoFar | ArchivedLog | GradedUpload]:
     logs = Path(tempfile.mkdtemp())
-    found, options = _read(upload, limits)
+    found, options, choices = _read(upload, limits)
+    options = options._replace(logs=logs)
     submissions = found.submissions
     secrets = Path(upload.folder).parent, *map(Path, upload.secrets)  # with the other uploads
-    batch = Batch(submissions, options._replace(logs=logs, secrets=secrets), limits.program_cores)
+    batch = Batch(submissions, options._replace(secrets=secrets), limits.program_cores)
     if limits.program_isolation and not batch.is_isolated:
         raise invalid("this server runs programs only under bubblewrap, which does not work here")
     yield GradedSoFar(0, len(submissions))
     grades = []
     with closing(batch.grades()) as coming:
-        for grade in coming:
+        for grade in counting_logs(coming, submissions, options, upload.rules.logs):
             grades.append(grade)
             yield GradedSoFar(len({one.name for one in grades}), len(submissions))
-    book = GradeBook.of(grades, submissions, options).of_class(found)
+    book = GradeBook.of(grades, submissions, options).of_class(found, choices)
     archiver = UploadArchiver(upload.id, upload.created, limits, context.now)
-    yield from archiver.results([*_counted_runs(book, logs)], book)
+    sheet = book.sheet if book.inventory else None
+    yield from archiver.results([*_counted_runs(book, logs)], book, sheet)
 
 
-def _read(upload: ProgramUpload, limits: ServerLimits) -> tuple[FoundClass, BatchOptions]:
+def _read(
+    upload: ProgramUpload, limits: ServerLimits
+) -> tuple[FoundClass, BatchOptions, StaffChoices]:
     def tree(field: str) -> FileTree:
         files = {name: Path(path) for name, path in upload.files[field].items()}
         return uploaded_tree(files, zip_limits(limits))
@@ -129,7 +137,8 @@ def _read(upload: ProgramUpload, limits: ServerLimits) -> tuple[FoundClass, Batc
     origin = Path("upload" if more else clean_name(name.removesuffix(".zip")))
     tests = _tests(private / "tests") if upload.files["tests"] else OwnTests()
     language = tests.language if rules.language == "auto" else rules.language
-    found = class_in(tree("file"), origin, read_skeleton(skeleton), rules.student, language)
+    given = read_skeleton(skeleton)
+    found = class_in(tree("file"), origin, given, rules.student, language)
     submissions = found.submissions
     if len(submissions) > upload.most:
         raise invalid(
@@ -137,15 +146,15 @@ def _read(upload: ProgramUpload, limits: ServerLimits) -> tuple[FoundClass, Batc
             "`ringscope grade-program` takes more",
             "too-large",
         )
-    if len(rosters := upload.files.get("roster", {})) > 1:
-        raise invalid(f"`roster` must be one file, not {len(rosters)}")
-    for path in map(Path, rosters.values()):
-        found = found.with_roster(read_roster(path.rename(private / "roster")))
+    kinds = [rules.kind] if rules.kind else [kind for kind in given if kind]
+    chosen = StaffChoices(kinds, [rules.column] if rules.column else [])
+    roster, choices = uploaded_tables(upload.files, chosen)
     options = BatchOptions.of(rules.kind, rules.runs or 5, skeleton, None)
     all_runs = rules.runs is not None or found.students == 1
-    return found, options._replace(
+    options = options._replace(
         counted=rules.count, edition=rules.edition, tests=tests, all_runs=all_runs
     )
+    return found.with_roster(roster), options, choices
 
 
 def _tests(folder: Path) -> OwnTests:
@@ -164,7 +173,7 @@ def _tests(folder: Path) -> OwnTests:
 
 
 def _counted_runs(book: GradeBook, logs: Path) -> Iterator[tuple[LogSet, GradedLogSet]]:
-    for row in book.without_secrets().rows:
+    for row in book.without_secrets().graded_rows:
         for grade, graded in zip(row.grades.values(), row.sets, strict=True):
             tests = TESTS[grade.kind] if grade.kind else ()
             paths = {test: log_path(logs, grade.name, test, grade.counted_run) for test in tests}

@@ -11,7 +11,7 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.grader import GradeBook, remove
+from ringscope.grader import GradeBook, platform_tables, remove
 from ringscope.server.ids import new_id, now
 from ringscope.server.jobs.job import Jobs
 from ringscope.server.jobs.log_gradings import LogGradings, UploadedFile, save_files
@@ -121,4 +121,6 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
     def _load(self, job: str) -> ProgramGrading:
         book = msgspec.json.decode(gzip.decompress(self.book(job)), type=GradeBook)
         total = len({grade.name for grade in book.grades})
-        return ProgramGrading(job, "done", total, total, book=book)
+        return ProgramGrading(
+            job, "done", total, total, book=book, exports=platform_tables(book.sheet)
+        )

@@ -1,9 +1,9 @@
 """Stored grades in the formats of the command line."""
 
 import gzip
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from io import StringIO
-from typing import Literal
+from typing import Literal, TextIO
 
 import msgspec
 
@@ -13,15 +13,18 @@ from ringscope.grader import (
     GradeBook,
     GradedLogSet,
     IntakeError,
+    MarkSheet,
+    for_excel,
     write_csv,
     write_html,
     write_junit,
+    write_platform_table,
 )
+from ringscope.server.jobs.staff_choices import graded_set
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.problems import invalid
 from ringscope.server.wire import LogGrading
 
-ReportFormat = Literal["junit", "html", "csv"]
 #: The last part of the address, and the media type.
 REPORTS: dict[str, tuple[str, str]] = {
     "junit": ("junit.xml", "text/xml"),
@@ -29,10 +32,16 @@ REPORTS: dict[str, tuple[str, str]] = {
     "csv": ("grades.csv", "text/csv"),
 }
 BookFormat = Literal["junit", "html", "csv", "excel", "canvas", "moodle"]
-#: Those of programs.
+#: Those of logs and programs.
 BOOK_REPORTS: dict[str, tuple[str, str]] = {
     **REPORTS,
     **{form: (f"{form}.csv", "text/csv") for form in ("excel", *IMPORTERS)},
+}
+_WRITERS: dict[str, Callable[[Iterable[GradedLogSet], TextIO], None]] = {
+    "junit": write_junit,
+    "html": write_html,
+    "csv": write_csv,
+    "excel": for_excel(write_csv),
 }
 #: Up to this many stored bytes, those of a few students, a report needs no worker process.
 SMALL_REPORT = 50_000
@@ -50,14 +59,14 @@ def book_report(context: TaskContext, stored: bytes, form: BookFormat) -> Iterat
 
 
 @task("logs")
-def logs_report(context: TaskContext, stored: bytes, form: ReportFormat) -> Iterator[str]:
+def logs_report(context: TaskContext, stored: bytes, form: BookFormat) -> Iterator[str]:
     """Yield the report of a stored `LogGrading`."""
-    grades = [
-        GradedLogSet(
-            one.path, one.kind, one.official, one.strict, one.missing, one.notes, one.error
-        )
-        for one in msgspec.json.decode(gzip.decompress(stored), type=LogGrading).sets
-    ]
-    write = write_junit if form == "junit" else write_html if form == "html" else write_csv
-    write(grades, out := StringIO())
+    grading, out = msgspec.json.decode(gzip.decompress(stored), type=LogGrading), StringIO()
+    if form in _WRITERS:
+        _WRITERS[form](map(graded_set, grading.sets), out)
+    else:
+        try:
+            write_platform_table(grading.sheet or MarkSheet((), {}), form, out)
+        except IntakeError as error:
+            raise invalid(str(error)) from None
     yield out.getvalue()

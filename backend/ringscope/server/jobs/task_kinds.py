@@ -8,6 +8,8 @@ from ringscope.server.limits import ServerLimits
 _COMPARED = 2
 #: Seconds beyond the time of a log grading, for the worker to return what it has by then.
 _GRACE = 10.0
+#: Seconds for which a student may think; a new process would delay the advice by a second.
+_BETWEEN_SAVES = 1800.0
 
 
 class TaskKind(NamedTuple):
@@ -17,7 +19,8 @@ class TaskKind(NamedTuple):
     concurrently. `busy_message`: the error when there is no free one after `wait` seconds; `{}`
     stands for that number. `seconds` of processor time and bytes of `memory` are per process; 0:
     unlimited. `caches`: the process is kept for a while, since its cache makes the next task about
-    the same run faster.
+    the same run faster. `takes_spare`: it may have the process that was started ahead for a run.
+    `lingers`: seconds for which it is kept longer than other idle processes.
     """
 
     does: str
@@ -27,6 +30,8 @@ class TaskKind(NamedTuple):
     seconds: float = 0.0
     memory: int = 4_000_000_000
     caches: bool = False
+    takes_spare: bool = True
+    lingers: float = 0.0
 
 
 def task_kinds(limits: ServerLimits) -> dict[str, TaskKind]:
@@ -56,6 +61,10 @@ def task_kinds(limits: ServerLimits) -> dict[str, TaskKind]:
             wait=2.0, seconds=limits.experiment_seconds,
         ),
         "checks": TaskKind("checked the node", 1, "{} node is being checked already", caches=True),
+        "standings": TaskKind(
+            "graded the node", 1, "{} node is being graded already", caches=True, takes_spare=False,
+            lingers=_BETWEEN_SAVES,
+        ),
         "programs": TaskKind(
             "graded them", limits.program_jobs, "programs of {} uploads are being graded already",
             wait=limits.log_wait, seconds=limits.grade_seconds,

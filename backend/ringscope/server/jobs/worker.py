@@ -2,6 +2,9 @@
 
 It runs tasks for the server, see `ringscope.server.jobs.channel`. Its standard input is the socket
 to the server. When the server exits, whatever the reason, the socket closes and the worker exits.
+
+Its standard error is a pipe from which the server learns why it could not start. Once it has
+started, its errors go to the server's log, which it was given as its standard output.
 """
 
 import logging
@@ -29,6 +32,7 @@ from ringscope.server.jobs.channel import (
 from ringscope.server.jobs.task import Task, TaskContext
 from ringscope.server.log_format import start_log
 from ringscope.server.problems import INTERNAL_ERROR, ProblemError, invalid, problem_error
+from ringscope.server.storage.database import NO_ROOM, StorageFullError
 
 _log = logging.getLogger(__name__)
 
@@ -64,7 +68,9 @@ def as_problems(task: Task[Any]) -> Iterator[None]:
         raise invalid(str(error), "invalid-scenario") from None
     except MemoryError:
         raise problem_error(_NO_MEMORY) from None
-    except Exception:
+    except Exception as error:
+        if isinstance(error, OSError) and error.errno in NO_ROOM:
+            raise StorageFullError("the disk is full") from None
         _log.exception("%s failed", task.function.__name__)
         raise problem_error(INTERNAL_ERROR) from None
 
@@ -84,6 +90,8 @@ def _exit_with(server: int) -> None:
 
 def main() -> None:
     """Run tasks until the server closes the socket."""
+    os.dup2(1, 2)
+    os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # Ctrl-C is meant for the server
     os.nice(2)  # requests to the server go first
     start_log()

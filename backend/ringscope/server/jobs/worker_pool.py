@@ -7,7 +7,7 @@ from typing import TypeVar
 
 from ringscope.server.jobs.task import Task, TaskContext
 from ringscope.server.jobs.task_kinds import TaskKind, task_kinds
-from ringscope.server.jobs.worker_process import ChildProcess, Worker, start_process
+from ringscope.server.jobs.worker_process import ChildProcess, Worker, end_process, start_process
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import too_many
 from ringscope.server.runtime import ClientDisconnectedError, Runtime, always_wanted
@@ -106,11 +106,13 @@ class WorkerPool:
                 self._spare = start_process()
 
     def _new_worker(self, kind: TaskKind, topic: str) -> Worker:
-        return Worker(kind, topic, self._take_spare)
+        return Worker(kind, topic, self._take_spare if kind.takes_spare else start_process)
 
     def _take_spare(self) -> ChildProcess:
+        if self._spare and self._spare.process.poll() is not None:
+            self._end_spare()
         spare, self._spare = self._spare, None
-        return spare if spare and spare.process.poll() is None else start_process()
+        return spare or start_process()
 
     def end_for(self, topic: str) -> None:
         """End the idle processes that are kept for `topic`."""
@@ -122,7 +124,7 @@ class WorkerPool:
         """End the processes that have been idle for too long."""
         now = self._runtime.now()
         for worker in self._open():
-            if not worker.users and now - worker.used >= self._limits.idle:
+            if not worker.users and now - worker.used >= self._limits.idle + worker.kind.lingers:
                 worker.close()
         if now - self._prepared >= self._limits.idle:
             self._end_spare()
@@ -141,8 +143,7 @@ class WorkerPool:
     def _end_spare(self) -> None:
         spare, self._spare = self._spare, None
         if spare is not None:
-            spare.process.kill()
-            spare.process.wait()
+            end_process(spare.process)
             spare.channel.close()
 
     def _open(self) -> list[Worker]:

@@ -3,13 +3,13 @@
 import signal
 import socket
 import subprocess
-import sys
 from collections.abc import Callable, Iterator
 from threading import Lock
 from typing import NamedTuple, TypeVar
 
 import msgspec
 
+from ringscope.parallel.start import ending_of, python_command
 from ringscope.server.jobs.channel import (
     END,
     LIMITS,
@@ -27,6 +27,8 @@ from ringscope.server.runtime import ClientDisconnectedError, always_wanted
 from ringscope.server.wire import Problem
 
 T = TypeVar("T")
+
+_STANDARD_ERROR = 2
 
 
 class WorkerDiedError(ProblemError):
@@ -49,9 +51,11 @@ class ChildProcess(NamedTuple):
 def start_process() -> ChildProcess:
     """Start a worker process; raises OSError if the system has no room for one."""
     ours, theirs = socket.socketpair()
-    command = [sys.executable, "-m", "ringscope.server.jobs.worker"]
+    command = python_command("ringscope.server.jobs.worker")
     try:
-        process = subprocess.Popen(command, stdin=theirs.fileno(), stdout=subprocess.DEVNULL)
+        process = subprocess.Popen(
+            command, stdin=theirs.fileno(), stdout=_STANDARD_ERROR, stderr=subprocess.PIPE
+        )
     except OSError:
         ours.close()
         raise
@@ -162,13 +166,19 @@ def _check_wanted(wanted: Callable[[], bool]) -> None:
         raise ClientDisconnectedError
 
 
+def end_process(process: "subprocess.Popen[bytes]") -> str:
+    """Kill a worker process; return the last line of its errors if it could not even start."""
+    process.kill()
+    process.wait()
+    assert process.stderr is not None
+    with process.stderr as errors:
+        return errors.read().decode(errors="replace").strip().rpartition("\n")[2]
+
+
 def _end(process: "subprocess.Popen[bytes]", kind: TaskKind) -> str:
     """Kill a process if it still runs; return how it ended."""
-    process.kill()
-    code = process.wait()
+    last_words = end_process(process)
+    code = process.returncode
     if code == -signal.SIGXCPU:
         return f"took more than {kind.seconds:g} seconds of processor time"
-    if code >= 0:
-        return f"ended with exit code {code}"
-    hint = "; perhaps memory was short" if code == -signal.SIGKILL else ""
-    return f"ended with signal {-code} ({signal.strsignal(-code)}){hint}"
+    return f"{ending_of(code)}: {last_words}" if code > 0 and last_words else ending_of(code)

@@ -11,13 +11,15 @@ from ringscope.history.comparison import (
     divergence_ticks,
 )
 from ringscope.history.measures import Numbers
+from ringscope.history.run_history import History
+from ringscope.runs.engine import RunGrade
 from ringscope.scenario.run_id import all_actions
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import WorkerDiedError
 from ringscope.server.limits import is_large
 from ringscope.server.problems import conflict, too_many
 from ringscope.server.runs.session import Session
-from ringscope.server.runs.tasks import hashes_at, measure
+from ringscope.server.runs.tasks import hashes_at, measure, outcome_at
 from ringscope.simulation.inputs import RunInputs
 
 #: Seconds that a comparison waits for the one before it.
@@ -61,6 +63,19 @@ class Comparer:
             settings,
         )
 
+    def without_actions(
+        self, session: Session, since: int, until: int, wanted: Callable[[], bool]
+    ) -> Comparison:
+        """Compare a run (b) with itself without the actions injected from `since` on (a).
+
+        The result has no measures, and `differ_at` is the snapshot after the first such action.
+        """
+        side_b, other = _side(session, until), session.inputs.truncated(since)
+        [(history, grade)] = session.run_query(outcome_at(other, until), wanted)
+        side_a = _compared("", other, history, grade)
+        ticks = _candidate_ticks(other, session.inputs, until)
+        return compare(side_a, side_b, until, min(ticks, default=None))
+
     def _measure(self, inputs: RunInputs, until: int, wanted: Callable[[], bool]) -> Numbers:
         task = measure(inputs, until)
         [numbers] = self._workers.results(task, small=not is_large(inputs), wanted=wanted)
@@ -99,11 +114,13 @@ def _candidate_ticks(a: RunInputs, b: RunInputs, until: int) -> list[int]:
 
 
 def _side(session: Session, until: int) -> ComparedRun:
-    grade = session.grade(until)
+    return _compared(session.id, session.inputs, session.history, session.grade(until))
+
+
+def _compared(run: str, inputs: RunInputs, history: History, grade: RunGrade) -> ComparedRun:
     points = {
         (section, check.id): (check.points, check.max)
         for section, graded in (("mp1", grade.mp1), ("mp2", grade.mp2))
         for check in graded.checks
     }
-    actions = all_actions(session.inputs.scenario, session.inputs.actions)
-    return ComparedRun(session.id, actions, session.history, points)
+    return ComparedRun(run, all_actions(inputs.scenario, inputs.actions), history, points)

@@ -3,7 +3,10 @@
 from collections.abc import Iterator
 
 import msgspec
+from msgspec.structs import replace
 
+from ringscope.course.expected_failures import with_expected_failures
+from ringscope.events import OperationStarted
 from ringscope.grader import Replay
 from ringscope.history.run_history import History
 from ringscope.runs.engine import RunGrade
@@ -30,6 +33,8 @@ class ReplayedLog:
         self.id = run
         self._stored = stored
         self._replay = Replay(stored.run, runtime.time_slice())
+        started = [event for event in stored.run.events if isinstance(event, OperationStarted)]
+        self._grade = replace(stored.grade, mp2=with_expected_failures(stored.grade.mp2, started))
 
     @property
     def tick(self) -> int:
@@ -71,7 +76,7 @@ class ReplayedLog:
 
     def grade(self, tick: int | None = None) -> RunGrade:
         """Return the grade of the whole log, at any tick."""
-        return self._stored.grade
+        return self._grade
 
     def draw(self, whole: bool = False) -> EncodedFrames:
         """Return a full frame if `whole`; there are never changes."""

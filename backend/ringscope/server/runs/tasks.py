@@ -2,6 +2,7 @@
 
 import dataclasses
 from collections.abc import Iterator, Sequence
+from contextlib import closing, contextmanager
 from io import StringIO
 
 import msgspec
@@ -18,22 +19,31 @@ from ringscope.events import (
 from ringscope.exports.debug_log import DebugLog
 from ringscope.exports.formats import FORMATS
 from ringscope.exports.traces import ExportTooLargeError
+from ringscope.grader import causes_of_check
 from ringscope.history.measures import COMPARED
+from ringscope.history.run_history import History
+from ringscope.runs.engine import RunEngine, RunGrade
 from ringscope.runs.saved import SaveError, save_run, saved_page
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import conflict, invalid
 from ringscope.server.storage.stored_run import StoredRun
+from ringscope.server.wire import Frame
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import QueryError, Rerun
 from ringscope.teaching.story.build import build_story, story_to_toml
 from ringscope.why.check import explain_check
+from ringscope.why.explanation import Explanation
+from ringscope.why.other_run import with_other_run
+from ringscope.why.programs import with_output
 from ringscope.why.queries import Query
 
 _MEMBERSHIP_EVENTS = (MembersJoined, MembersRemoved, MembersSuspected, MembersTrusted)
 #: The most bytes of a text in one result.
 _CHUNK_BYTES = 1 << 18
+#: Ticks that are computed between two chances for other requests.
+_TICKS_AT_ONCE = 4
 
 _json = msgspec.json.Encoder().encode
 
@@ -74,6 +84,33 @@ def measure(
     yield {name: value for one in measures for name, value in one.result().items()}
 
 
+@task("inquiries")
+def frame_at(context: TaskContext, inputs: RunInputs, tick: int) -> Iterator[bytes]:
+    """Return the whole frame after `tick` ticks of a run that is not stored, as JSON."""
+    with _played(inputs, tick, context) as engine:
+        yield _json(Frame("", 0, True, "paused", engine.cluster.snapshot(), engine.history()))
+
+
+@task("inquiries")
+def outcome_at(
+    context: TaskContext, inputs: RunInputs, tick: int
+) -> Iterator[tuple[History, RunGrade]]:
+    """Return history and grade after `tick` ticks of a run that is not stored."""
+    with _played(inputs, tick, context) as engine:
+        yield engine.history(), engine.grade(tick, bool(inputs.lines))
+
+
+@contextmanager
+def _played(inputs: RunInputs, until: int, context: TaskContext) -> Iterator[RunEngine]:
+    engine = RunEngine(inputs, "")
+    with closing(engine.cluster):
+        while engine.cluster.tick < until:
+            if error := engine.advance(min(until, engine.cluster.tick + _TICKS_AT_ONCE)):
+                raise conflict(error, "not-computable")
+            context.yield_now()
+        yield engine
+
+
 # --- messages and causes -------------------------------------------------------------------------
 
 
@@ -83,7 +120,10 @@ def answer_query(
 ) -> Iterator[bytes]:
     """Return the answer to `query` about the ticks before `until`, as JSON."""
     try:
-        yield _json(query.answer(_rerun(inputs, until, context)))
+        answer = query.answer(rerun := _rerun(inputs, until, context))
+        if isinstance(answer, Explanation):
+            answer = with_other_run(with_output(answer, rerun), inputs)
+        yield _json(answer)
     except QueryError as error:
         raise invalid(str(error)) from None
 
@@ -94,7 +134,8 @@ def answer_about_check(
 ) -> Iterator[bytes]:
     """Return why `check` passed or failed by tick `until`, as JSON; see `explain_check`."""
     try:
-        yield _json(explain_check(inputs, check, until, is_final, context.yield_now))
+        answer = explain_check(inputs, check, until, is_final, context.yield_now, causes_of_check)
+        yield _json(with_other_run(answer, inputs))
     except QueryError as error:
         raise invalid(str(error)) from None
 

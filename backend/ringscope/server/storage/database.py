@@ -1,5 +1,6 @@
 """An open SQLite file that any number of threads can use."""
 
+import errno
 import sqlite3
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
@@ -8,6 +9,9 @@ from threading import RLock
 from typing import Any
 
 from ringscope.server.problems import ProblemError, sentence
+
+#: The errors of the system for a full disk, a used-up quota and a limit on the size of files.
+NO_ROOM = errno.ENOSPC, errno.EDQUOT, errno.EFBIG
 
 
 class StorageFullError(ProblemError):

@@ -10,7 +10,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from ringscope.actions.line_parser import ScenarioError
-from ringscope.nodes.files import load_node
+from ringscope.nodes.loading.files import load_node
 from ringscope.scenario.conf_syntax import yield_hook
 from ringscope.scenario.rules import NEWEST_RULES, RULES
 from ringscope.scenario.run_id import run_id
@@ -62,7 +62,7 @@ class ScenarioLibrary:
     def all(self) -> list[ScenarioInfo]:
         """Return all scenarios, shipped ones first.
 
-        An uploaded one replaces a shipped one of the same name, which a later release has brought.
+        An uploaded one takes the place of a shipped one of the same name, until it is deleted.
         """
         uploaded = self._storage.scenarios()
         shipped = {name: text for name, text in self._shipped.items() if name not in uploaded}
@@ -93,18 +93,23 @@ class ScenarioLibrary:
             return self._info(name, self._shipped[name], True)
         if found := next((one for one in self._of_files() if one.name == name), None):
             return found
-        raise not_found(f"there is no scenario called {name[:64]!r}", "unknown-scenario")
+        raise not_found(
+            f"there is no scenario called {name[:64]!r}; GET /api/scenarios lists them",
+            "unknown-scenario",
+        )
+
+    def shipped_text(self, name: str) -> str:
+        """Return the text that `name` ships with, whatever was uploaded under that name."""
+        return self._shipped[name]
 
     def save(self, name: str, text: str) -> ScenarioInfo:
-        """Check and store an uploaded scenario; replaces the one with this name."""
+        """Check and store an uploaded scenario; replaces or hides the one with this name."""
         name = name.removesuffix(".conf")
         self.check_name(name)
         stored = self._storage.scenarios()
-        if name in self._shipped and name not in stored:
-            raise conflict(
-                f"{name} is a scenario that ships with Ringscope; choose another name",
-                "shipped-scenario",
-            )
+        if text == self._shipped.get(name):
+            self._storage.delete_scenario(name)
+            return self._info(name, text, True)
         self.check(text, name)
         if name not in stored and len(stored) >= self._limits.stored_scenarios:
             raise too_many(

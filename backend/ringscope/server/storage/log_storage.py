@@ -112,6 +112,18 @@ class LogStorage:
                     write("INSERT INTO log_pieces VALUES (?, ?, ?, ?)", *row)
             self._make_room(max_gradings, room, bool(owner))
 
+    def replace(self, grading: GradedUpload) -> None:
+        """Replace the grades, book and pages of a stored grading; its logs stay."""
+        write = self._database.write
+        with self._database.transaction():
+            write(
+                "UPDATE log_gradings SET size = size - length(grading) + ?, grading = ?, book = ? "
+                "WHERE id = ?",
+                len(grading.content), grading.content, grading.book, grading.id,
+            )  # fmt: skip
+            for page, content in grading.pages.items():
+                write("UPDATE student_pages SET page = ? WHERE id = ?", content, page)
+
     def _make_room(self, max_gradings: int, room: int, of_guests: bool) -> None:
         alike = "FROM log_gradings WHERE (owner != '') = ?"
         sizes = self._database.rows(f"SELECT number, size {alike} ORDER BY number DESC", of_guests)

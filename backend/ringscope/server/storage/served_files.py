@@ -10,21 +10,25 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, suppress
 from pathlib import Path
 from threading import RLock
+from time import monotonic
 from typing import NamedTuple
 
 from ringscope.history.properties import properties_of
-from ringscope.nodes.code import NodeCode, reference_of
-from ringscope.nodes.files import has_node, load_node, offering, write_source
+from ringscope.nodes.loading.code import NodeCode, reference_of
+from ringscope.nodes.loading.files import has_node, load_node, offering, write_source
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.conf_syntax import with_value
 from ringscope.scenario.recorded import load_run
 from ringscope.scenario.scenario import read_conf
-from ringscope.scenario.with_node import scenario_of
+from ringscope.scenario.with_node import course_scenarios, scenario_of, with_membership
 from ringscope.server.wire import ServedFile, ServedFileList
 from ringscope.teaching.lessons.resolve import forget_lessons
 from ringscope.testcases import is_node_file, is_solution, shipped, shipped_nodes
 
 _log = logging.getLogger(__name__)
+
+#: Seconds after which a file is loaded again if the machine was to blame, as for a full disk.
+RETRY_SECONDS = 5.0
 
 _NODE_LINE = re.compile(r"^[^#\n]*\bNODE\s*:\s*([\w-]+)", re.MULTILINE)
 
@@ -34,11 +38,13 @@ class FileOffer(NamedTuple):
 
     files: nodes and scenarios; one that names no node is played with the first of these.
     folders: of nodes.  is_public: other machines reach the server, so it offers nothing else.
+    membership: a built-in protocol that keeps the member lists in `files`; None: as they say.
     """
 
     files: Sequence[Path] = ()
     folders: Sequence[Path] = ()
     is_public: bool = False
+    membership: str | None = None
 
 
 class ServedFiles:
@@ -46,6 +52,7 @@ class ServedFiles:
 
     scenarios: of these files, by path.
     listeners: by client, what is called after a change.
+    before_build: is called before a saved solution is compiled, which leaves a core idle.
     Raises `ScenarioError` if two files have one name.
     """
 
@@ -53,10 +60,12 @@ class ServedFiles:
         self._offer, self.folder = offer, folder.absolute()
         self.scenarios: dict[Path, Scenario] = {}
         self.listeners: dict[str, Callable[[ServedFileList], object]] = {}
+        self.before_build: Callable[[], object] = lambda: None
         self._files: dict[Path, ServedFile] = {}
         self._stamps: dict[Path, dict[Path, object]] = {}
         self._needed: dict[Path, set[Path]] = {}  # by node, the paths that its loading looked at
         self._origins: dict[tuple[str, str], Path] = {}  # by name and text, of all versions
+        self._retries: dict[Path, float] = {}  # when to load again what the machine has spoilt
         self._lock = RLock()
         self._is_building = False
         _check_names(offer.files)
@@ -77,6 +86,10 @@ class ServedFiles:
         """Return the state of each file."""
         return ServedFileList(list(self._files.values()))
 
+    def named(self) -> list[ServedFile]:
+        """Return the state of the files that were named, without those in folders of nodes."""
+        return [self._files[path] for path in self._offer.files if path in self._files]
+
     @property
     def examples(self) -> dict[str, Path]:
         """The files of the shipped nodes by name, but for those that a served file hides."""
@@ -87,7 +100,21 @@ class ServedFiles:
     def find_code(self, name: str) -> NodeCode | None:
         """Return today's version of the served node `name`."""
         codes = (one.code for path, one in self.scenarios.items() if is_node_file(path))
-        return next((code for code in codes if code and code.name == name), None)
+        return next((code for code in filter(None, codes) if code.name == name), None)
+
+    def scenario_of(self, code: NodeCode) -> Scenario:
+        """Return the node's own scenario, `as_offered`."""
+        return self.as_offered(scenario_of(code))
+
+    def as_offered(self, scenario: Scenario) -> Scenario:
+        """Return a scenario with the membership of the offer, if a named node plays it."""
+        named = map(_name, filter(is_node_file, self._offer.files))
+        is_named = scenario.code is not None and scenario.code.name in named
+        return self._with_membership(scenario) if is_named else scenario
+
+    def _with_membership(self, scenario: Scenario) -> Scenario:
+        membership = self._offer.membership
+        return with_membership(scenario, membership) if membership else scenario
 
     def renew(self, old: Scenario) -> str:
         """Return the text that `old` has with today's files."""
@@ -97,8 +124,8 @@ class ServedFiles:
         if old.code is None or (code := self.find_code(old.code.name)) is None:
             return old.text
         with suppress(ScenarioError):
-            if old.text == scenario_of(old.code).text:  # from before a restart
-                return scenario_of(code).text
+            if old.text == self.scenario_of(old.code).text:  # from before a restart
+                return self.scenario_of(code).text
         return with_value(old.text, "NODE", code.reference)
 
     def keep(self, code: NodeCode) -> None:
@@ -121,6 +148,9 @@ class ServedFiles:
         if self._is_building:  # a compiler takes seconds; until then, the last version counts
             return
         with self._lock:
+            for path in [path for path, due in self._retries.items() if due <= monotonic()]:
+                del self._retries[path]
+                self._stamps.pop(path, None)
             stamps = {path: self._stamp(path) for path in self._paths()}
             if stamps == self._stamps:
                 return
@@ -150,7 +180,7 @@ class ServedFiles:
         """Return whether a `.py` is served: of several with one name, the first."""
         if path in self._offer.files or path in self._files:
             return True
-        with suppress(ScenarioError):
+        with suppress(ScenarioError, OSError):
             if "@" in path.stem:
                 self.keep(load_node(path))
             elif has_node(path):  # a folder may have other programs, which must not be executed
@@ -163,14 +193,21 @@ class ServedFiles:
             scenario = self._load_node(path) if is_node_file(path) else self._load_conf(path)
             self.scenarios[path] = scenario.with_(name=name)
             self._origins[name, scenario.text] = path
-        except ScenarioError as mistake:
-            error = str(mistake)
-            if path in self._files or path not in self._offer.files:  # else `serve` exits with it
-                _log.warning("%s", error)
+        except Exception as failure:  # of any kind, or the other files would not be loaded
+            error = _describe(failure, path)
+            if isinstance(failure, OSError) or isinstance(failure.__cause__, OSError):
+                self._retries[path] = monotonic() + RETRY_SECONDS
+            known = self._files.get(path)
+            if known.error != error if known else path not in self._offer.files:
+                # `serve` itself prints the first error of a file that it was given.
+                is_bug = not isinstance(failure, ScenarioError | OSError)
+                _log.warning("%s", error, exc_info=is_bug)
         last = self.scenarios.get(path)
         node = last.node if last and is_node_file(path) else None
         version = reference_of(name, last.text) if last else ""
-        self._files[path] = ServedFile(path.name, name, node, version, error)
+        own = last if node and path in self._offer.files else None
+        source = own.capabilities.words.source if own else ""
+        self._files[path] = ServedFile(path.name, name, node, version, error, source, _tests(own))
 
     def _load_node(self, path: Path) -> Scenario:
         needed = self._needed[path] = set()
@@ -183,13 +220,15 @@ class ServedFiles:
             }
         self._is_building = True
         try:
+            if is_solution(path):
+                self.before_build()
             code.prepare()
         finally:
             self._is_building = False
         self.keep(code)
         if self.find_code(code.name) is None:  # else a public server could not parse its scenario
             self._write(code.name, code)
-        scenario = scenario_of(code)
+        scenario = self.scenario_of(code)
         properties_of(scenario)
         self._write(code.name, code)
         _forget_parsed()
@@ -200,7 +239,7 @@ class ServedFiles:
         named = _NODE_LINE.search(read_conf(path)) if path.suffix != ".jsonl" else None
         first = next(map(_name, filter(is_node_file, self._offer.files)), "")
         code = self.find_code(named[1] if named else first)
-        return load_run(path, code.reference if code else None)
+        return self._with_membership(load_run(path, code.reference if code else None))
 
     def _free_name(self, path: Path) -> str:
         """Return the name in the library, where a shipped scenario keeps its own."""
@@ -213,6 +252,26 @@ class ServedFiles:
     def _write(self, stem: str, code: NodeCode) -> None:
         assert code.sources is not None
         write_source(self.folder / f"{stem}.py", code.sources.text)
+
+
+def _tests(of_node: Scenario | None) -> list[str]:
+    """Return the names of the course's scenarios that grade the node of a scenario."""
+    with suppress(ScenarioError):
+        if of_node and of_node.code:
+            return [one.name for one in course_scenarios(of_node.code)]
+    return []
+
+
+def _describe(failure: Exception, path: Path) -> str:
+    if isinstance(failure, ScenarioError):
+        return str(failure)
+    if isinstance(failure, OSError):
+        where = f" ({failure.filename})" if failure.filename else ""
+        return (
+            f"{path.name} cannot be loaded now: {failure.strerror or failure}{where}. Your code is "
+            "not to blame, and the server keeps trying."
+        )
+    return f"{path.name} cannot be loaded, because of a bug in Ringscope: {failure!r}"
 
 
 def _forget_parsed() -> None:

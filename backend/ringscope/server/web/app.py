@@ -7,10 +7,12 @@ import sys
 from collections.abc import Sequence
 from contextlib import closing, redirect_stdout
 from functools import partial
+from ipaddress import ip_network
 from pathlib import Path
 from typing import TYPE_CHECKING, NoReturn
 
 from ringscope.server.web.auth import is_loopback, is_valid_token, parse_site
+from ringscope.server.web.proxies import hosted_address
 from ringscope.testcases import is_node_file
 
 if TYPE_CHECKING:
@@ -41,6 +43,8 @@ def serve(
     log_level: "LogLevel" = "warning",
     guest_programs: bool = False,
     secrets: Sequence[Path] = (),
+    trusted_proxies: Sequence[str] = (),
+    membership: str | None = None,
 ) -> None:
     """Serve until Ctrl-C; exits with code 2 and a sentence if the server cannot be started.
 
@@ -50,11 +54,12 @@ def serve(
     grade_programs: whether uploaded programs are built and run; guest_programs: those of guests.
     secrets: files that these programs must not see, such as the token's.
     public_url: public URL when behind a proxy, else None.
+    trusted_proxies: addresses or networks whose X-Forwarded-For is believed, beside this machine.
     embed_from: origins that may show the page in a frame; "*" for any.
     instance: folder for the server's data; None: `instance` in the current folder.
-    play: a shipped scenario to start, unless one of its runs can be resumed.
-    files, node_folders: see `FileOffer`. The first scenario among the files is played, else the
-    first node.
+    play: a shipped scenario to start, unless an untouched run of it can be resumed.
+    files, node_folders, membership: see `FileOffer`. The first scenario among the files is played,
+    else the first node.
     exit_with_parent: standard input is a socket that the parent process holds; stop when it closes.
     log_level: `info` to log each request, too.
     """
@@ -72,6 +77,7 @@ def serve(
     try:
         public = parse_site(public_url) if public_url else None
         embedders = tuple(url if url == "*" else parse_site(url).origin for url in embed_from)
+        proxies = tuple(str(ip_network(proxy, strict=False)) for proxy in trusted_proxies)
     except ValueError as error:
         _exit(str(error))
     server = EventletServer()  # before the imports below
@@ -96,7 +102,7 @@ def serve(
     config = Config(
         instance or Path("instance"), host, token, public, embedders, async_mode="eventlet",
         files=tuple(files), node_folders=tuple(node_folders), guests=guests,
-        limits=limits, secrets=tuple(secrets),
+        limits=limits, secrets=tuple(secrets), proxies=proxies, membership=membership,
     )  # fmt: skip
     # What nodes print goes to the log: programs read the address here, and then nothing more.
     say = partial(print, file=sys.stdout, flush=True)
@@ -115,6 +121,11 @@ def serve(
             "RINGSCOPE_TOKEN, unless the proxy checks its users",
             file=sys.stderr,
         )
+    if not public and (hosted := hosted_address(port)):
+        print(
+            f"ringscope: if your browser is on another machine, add --public-url {hosted}",
+            file=sys.stderr,
+        )
     if notice := uncompiled_notice():
         print(f"ringscope: {notice}", file=sys.stderr)
     with node_output, closing(services):
@@ -127,6 +138,9 @@ def serve(
         for one in exercises().values():
             if services.files.find_code(one.node):
                 say(f'The lesson "{one.title}" is at {_local_url(host, port)}/learn/{one.name}')
+        if files and log_format == "text" and not exit_with_parent:
+            tell = partial(print, file=sys.stderr, flush=True)
+            services.runtime.spawn(partial(services.tell_standings, tell))
         server.start(app, config.limits.connections)
         if exit_with_parent:
             server.exit_with_parent()
@@ -184,13 +198,13 @@ def _play(server: "Services", name: str) -> str:
     """Resume a run of the scenario `name`, or start one; return the path that plays it."""
     from ringscope.server.storage.stored_run import new_run
 
+    inputs = server.library.run_inputs(server.library.shipped_text(name), name)
     for run in server.storage.runs():
-        if run.inputs.name == name and not (run.parent or run.owner) and run.state == "paused":
+        # Equal inputs: after earlier clicks, or with another seed, it would not be the tutorial's.
+        if run.inputs == inputs and not (run.parent or run.owner) and run.state == "paused":
             server.runs.resume(server.runs.find(run.id))
             return f"/runs/{run.id}?play"
-    scenario = server.library.find(name)
-    new = server.runs.start(new_run(server.library.run_inputs(scenario.text, name), speed=20.0))
-    return f"/runs/{new.id}?play"
+    return f"/runs/{server.runs.start(new_run(inputs, speed=20.0)).id}?play"
 
 
 def _play_file(server: "Services", files: Sequence[Path]) -> str:
@@ -204,7 +218,7 @@ def _play_file(server: "Services", files: Sequence[Path]) -> str:
     scenario = server.files.scenarios[min(files, key=is_node_file)]
     try:
         inputs = server.library.run_inputs(scenario.text, scenario.name)
-        return f"/runs/{server.runs.start(new_run(inputs, speed=20.0)).id}"
+        return f"/runs/{server.runs.start(new_run(inputs, speed=20.0)).id}?play"
     except ProblemError as error:
         _exit(error.problem.detail)
 

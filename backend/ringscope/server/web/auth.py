@@ -9,7 +9,7 @@ A server behind a proxy has a public URL, perhaps with a path; the application s
 if they had been sent there directly.
 
 `ringscope.server.web.app` imports this module before eventlet patches Python, so it imports nothing
-of Ringscope.
+of Ringscope but `proxies`.
 """
 
 import hashlib
@@ -26,6 +26,8 @@ from dataclasses import dataclass, field
 from functools import cache
 from typing import Any, NamedTuple
 from urllib.parse import unquote, urlsplit
+
+from ringscope.server.web.proxies import apparent_address, refusal_page
 
 _log = logging.getLogger(__name__)
 
@@ -46,6 +48,8 @@ _SUSPICION_SECONDS = 10.0
 _DELAY_SECONDS = 1.0
 #: Addresses that sent a wrong token and are remembered.
 _MAX_SUSPECTS = 1000
+#: Unknown addresses that the log names, each once.
+_MAX_ADVISED = 20
 
 
 @cache
@@ -134,6 +138,7 @@ class AuthMiddleware:
     sleep: Callable[[float], object] = time.sleep
     guests: bool = True
     _suspects: OrderedDict[str, float] = field(default_factory=OrderedDict)  # until when
+    _advised: set[str] = field(default_factory=set)
 
     def is_allowed_host(self, host: str) -> bool:
         """Return whether the Host header is an IP address, or a name of this server."""
@@ -155,7 +160,12 @@ class AuthMiddleware:
     def is_cross_origin(self, environ: Environ) -> bool:
         """Return whether the page of another site sent the request."""
         origin = environ.get("HTTP_ORIGIN")
-        if origin is not None:
+        # The proxies of some editors put the server's local address in place of the origin.
+        port = environ.get("SERVER_PORT")
+        is_replaced = self.public and re.fullmatch(
+            rf"https?://(localhost|127\.0\.0\.1):{port}", origin or ""
+        )
+        if origin is not None and not is_replaced:
             own = f"{environ.get('wsgi.url_scheme', 'http')}://{environ.get('HTTP_HOST', '')}"
             return origin.lower() not in (own.lower(), self.public and self.public.origin)
         return environ.get("HTTP_SEC_FETCH_SITE") in ("cross-site", "same-site")
@@ -182,13 +192,17 @@ class AuthMiddleware:
     def reject_reason(self, environ: Environ) -> tuple[int, str] | None:
         """Return status and reason if the request is rejected, else None; sets `IS_TRUSTED`."""
         if not self.is_allowed_host(environ.get("HTTP_HOST", "")):
-            return 421, "This server does not go by that Host name; use its address."
+            return 421, "This server does not go by that Host name."
         if environ.get("HTTP_TRANSFER_ENCODING", "chunked").lower() != "chunked":
             return 400, "This server reads no Transfer-Encoding but chunked."
         changes = environ.get("REQUEST_METHOD") not in _SAFE_METHODS
         socket_io = environ.get("PATH_INFO", "").startswith("/socket.io")
         if (changes or socket_io) and self.is_cross_origin(environ):
             return 403, "This request comes from another site's page."
+        if self.public and environ.get("HTTP_RINGSCOPE_ADDRESS"):
+            site = _apparent_site(environ)
+            if site and site.path != self.public.path:
+                return 421, "This server takes itself to be at another path."
         guarded = changes and not socket_io
         token = _bearer_token(environ) if guarded else None
         environ[IS_TRUSTED] = self.is_authorized(token, address_of(environ))
@@ -203,10 +217,44 @@ class AuthMiddleware:
             if self.public:
                 _mount(environ, self.public.path)
             if rejected := self.reject_reason(environ):
-                return _problem(*rejected, start_response)
+                return self._refuse(*rejected, environ, start_response)
             return app(environ, start_response)
 
         return guarded
+
+    def _refuse(
+        self, status: int, reason: str, environ: Environ, start_response: StartResponse
+    ) -> list[bytes]:
+        """Answer with the `reason`; if a proxy may be to blame, with the cure, also in the log."""
+        headers = [("WWW-Authenticate", "Bearer")] if status == 401 else []
+        is_foreign = environ.get("HTTP_SEC_FETCH_SITE") == "cross-site" and status == 403
+        if status in (403, 421) and not is_foreign and (site := _apparent_site(environ)):
+            url = site.origin + site.path
+            reason += (
+                f" If you reach the server through a proxy at {url}, start it with "
+                f"--public-url {url}"
+            )
+            headers.append(("Ringscope-Public-Url", url))
+            if url not in self._advised and len(self._advised) < _MAX_ADVISED:
+                self._advised.add(url)
+                _log.warning("A request was refused. %s", reason)
+        title = _TITLES[status]
+        problem = {"title": title, "status": status, "detail": reason, "type": "about:blank"}
+        media, body = "application/problem+json", json.dumps(problem).encode()
+        if status == 421 and "text/html" in environ.get("HTTP_ACCEPT", ""):
+            page = refusal_page(reason, environ.get("PATH_INFO", "/"))
+            media, body = "text/html; charset=utf-8", page.encode()
+        headers += [("Content-Type", media), ("Content-Length", str(len(body)))]
+        start_response(f"{status} {title}", headers)
+        return [body]
+
+
+def _apparent_site(environ: Environ) -> Site | None:
+    address = apparent_address(environ)
+    try:
+        return parse_site(address) if address.isascii() and len(address) < 300 else None
+    except ValueError:
+        return None
 
 
 def _mount(environ: Environ, path: str) -> None:
@@ -224,14 +272,3 @@ def _bearer_token(environ: Environ) -> str | None:
 
 
 _TITLES = {400: "Bad Request", 401: "Unauthorized", 403: "Forbidden", 421: "Misdirected Request"}
-
-
-def _problem(status: int, detail: str, start_response: StartResponse) -> list[bytes]:
-    title = _TITLES[status]
-    problem = {"title": title, "status": status, "detail": detail, "type": "about:blank"}
-    body = json.dumps(problem).encode()
-    headers = [("Content-Type", "application/problem+json"), ("Content-Length", str(len(body)))]
-    if status == 401:
-        headers.append(("WWW-Authenticate", "Bearer"))
-    start_response(f"{status} {title}", headers)
-    return [body]

@@ -18,6 +18,7 @@ from ringscope.server.web.clients import RateLimiter
 from ringscope.server.web.metrics import Metrics
 from ringscope.server.web.openapi import openapi
 from ringscope.server.web.pages import pages, vendor
+from ringscope.server.web.proxies import trusting
 from ringscope.server.web.rest import serve_rest
 from ringscope.server.web.socket_api import SocketApi, SocketSender, make_socketio, tune_websockets
 
@@ -28,8 +29,9 @@ class Config:
 
     `instance`: folder for its data. `host`, `token`, `public`, `embedders` and `guests`: see
     `AuthMiddleware`. `async_mode`: that of Socket.IO, `threading` in tests, `eventlet` when served.
-    `static`: the built page. `files` and `node_folders`: see `FileOffer`. `secrets`: files that
-    uploaded programs must not see, such as the token's.
+    `static`: the built page. `files`, `node_folders` and `membership`: see `FileOffer`. `secrets`:
+    files that uploaded programs must not see, such as the token's. `proxies`: addresses or networks
+    of those on other machines.
     """
 
     instance: Path
@@ -44,6 +46,8 @@ class Config:
     node_folders: tuple[Path, ...] = ()
     guests: bool = True
     secrets: tuple[Path, ...] = ()
+    proxies: tuple[str, ...] = ()
+    membership: str | None = None
 
 
 def create_app(config: Config) -> OpenAPI:
@@ -72,7 +76,7 @@ def create_app(config: Config) -> OpenAPI:
     path = auth.public.path if auth.public else ""
     app.spec_json = openapi() | {"servers": [{"url": path or "/"}]}  # the library only shows it
     is_public = config.public is not None or not is_loopback(config.host)
-    offer = FileOffer(config.files, config.node_folders, is_public)
+    offer = FileOffer(config.files, config.node_folders, is_public, config.membership)
     services = create_services(
         config.instance,
         config.limits,
@@ -84,13 +88,15 @@ def create_app(config: Config) -> OpenAPI:
     app.extensions["ringscope"] = services
     clients = RateLimiter(config.limits, runtime)
     serve_rest(app, services, auth, clients)
-    app.register_blueprint(pages(config.static))
+    app.register_blueprint(pages(config.static, "".join(config.public or ())))
     app.register_blueprint(vendor)
     SocketApi(services, auth, clients).register(socketio)
     socketio.init_app(app)
     guarded = auth.wrap(tune_websockets(app.wsgi_app))
     app.wsgi_app = clients.throttle(guarded)  # type: ignore[assignment, method-assign]
     Metrics(services, clients).serve(app)
+    if config.proxies:
+        app.wsgi_app = trusting(app.wsgi_app, config.proxies)  # type: ignore[method-assign]
     runtime.spawn(lambda: services.run_maintenance(clients.cleanup))
     if offer.files or offer.folders:
         runtime.spawn(services.watch_files)

@@ -140,7 +140,8 @@ def _parameters(route: Route, fields: dict[str, Any]) -> list[dict[str, Any]]:
 
 def _content(route: Route, fields: dict[str, Any], schemas: dict[str, Any]) -> dict[str, Any]:
     """Return the schemas of the body by media type; adds that of JSON to `schemas`."""
-    media = route.upload.media if route.upload else ("application/json",) * bool(route.in_body)
+    of_body = ("application/json",) if route.in_body else ()
+    media = route.upload.media if route.upload else of_body
     return {one: {"schema": _body(one, route, fields, schemas)} for one in media}
 
 
@@ -152,12 +153,14 @@ def _body(
     if route.upload and media == "multipart/form-data":
         file = {"type": "string", "format": "binary"}
         files = {"type": "array", "items": file, "minItems": 1} if route.upload.many else file
-        texts = {name: _text(fields["properties"][name]) for name in route.upload.texts}
+        takes_all = route.upload.query is None
+        names = [name for name in fields["properties"] if takes_all or name in route.upload.texts]
+        texts = {name: _text(fields["properties"][name]) for name in names}
         return {
             "type": "object",
             "properties": dict.fromkeys((route.upload.files, *route.upload.optional), files)
             | texts,
-            "required": [route.upload.files],
+            "required": [] if takes_all else [route.upload.files],
             "additionalProperties": False,
         }
     name = f"{route.command.arguments.__name__}Body"

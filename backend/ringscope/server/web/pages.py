@@ -8,6 +8,7 @@ from pathlib import Path
 from flask import Blueprint, Response, request, send_from_directory
 
 from ringscope.runs.saved import STATIC_DIR
+from ringscope.server.web.proxies import address_script
 
 _HINT = """<!doctype html>
 <html lang="en"><meta charset="utf-8"><title>Ringscope</title>
@@ -19,8 +20,8 @@ _HINT = """<!doctype html>
 """
 
 
-def pages(static: Path = STATIC_DIR) -> Blueprint:
-    """Return the routes of the page that was built to `static`."""
+def pages(static: Path = STATIC_DIR, public: str = "") -> Blueprint:
+    """Return the routes of the page that was built to `static`; `public`: its public URL."""
     blueprint = Blueprint("pages", __name__)
 
     # All these addresses have the same file; the page reads the address itself.
@@ -41,7 +42,11 @@ def pages(static: Path = STATIC_DIR) -> Blueprint:
     def index(_path: str = "", file: str = "index.html") -> Response:
         built = static / file
         page = built.read_text(encoding="utf-8") if built.is_file() else _HINT
-        rooted = page.replace('"./', f'"{request.script_root}/')
+        # Without a path of its own, the server may still be below one that a proxy has removed.
+        upward = "../" * (request.path.count("/") - 1) or "./"
+        root = f"{request.script_root}/" if request.script_root else upward
+        script = address_script(request.path, public or request.host_url.rstrip("/"))
+        rooted = page.replace('"./', f'"{root}').replace("</body>", f"{script}</body>")
         response = Response(rooted, 503 if page is _HINT else 200, mimetype="text/html")
         response.headers["Cache-Control"] = "no-cache"
         return response

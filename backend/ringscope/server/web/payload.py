@@ -1,10 +1,12 @@
 """Converts what clients send to the types that commands expect."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from functools import cache
 from typing import Any, TypeVar
 
 import msgspec
+from msgspec import inspect
 
 from ringscope.intake.typed_values import read_as
 from ringscope.intake.values import UnreadableError
@@ -20,21 +22,45 @@ def parse_payload(payload: object, kind: type[S]) -> S:
     try:
         return msgspec.convert(payload, kind, dec_hook=_unchanged)
     except msgspec.ValidationError as error:
-        raise bad_request(_describe(str(error))) from None
+        raise bad_request(_describe(str(error), kind.__struct_encode_fields__)) from None
 
 
-def parse_texts(texts: Mapping[str, str], kind: type[msgspec.Struct]) -> dict[str, Any]:
+def parse_texts(texts: Mapping[str, Sequence[str]], kind: type[msgspec.Struct]) -> dict[str, Any]:
     """Return values of some fields of `kind`, parsed from text; raises `ProblemError`."""
     kinds = {field.encode_name: field.type for field in msgspec.structs.fields(kind)}
     values = {}
-    for name, text in texts.items():
+    for name, given in texts.items():
+        forms = _forms_of(kinds[name])
         try:
-            values[name] = _parse_text(text, kinds[name])
+            if inspect.ListType in forms:  # repeated, or with commas
+                values[name] = [item.strip() for text in given for item in text.split(",")]
+            elif len(given) > 1:
+                raise bad_request(f"{name} is given {len(given)} times")
+            elif inspect.DictType in forms:
+                values[name] = msgspec.json.decode(given[0])
+            else:
+                values[name] = _parse_text(given[0], kinds[name])
         except UnreadableError as error:
             raise bad_request(f"{name}: it {error}") from None
         except msgspec.ValidationError as error:
             raise bad_request(_describe(f"{error} - at `$.{name}`")) from None
+        except (msgspec.DecodeError, RecursionError):
+            raise bad_request(f"{name}: it is no JSON") from None
     return values
+
+
+@cache
+def _forms_of(kind: Any) -> set[type]:
+    """Return the classes of `msgspec.inspect` for the alternatives of a type."""
+
+    def forms(info: inspect.Type) -> set[type]:
+        if isinstance(info, inspect.Metadata):
+            return forms(info.type)
+        if isinstance(info, inspect.UnionType):
+            return {form for one in info.types for form in forms(one)}
+        return {type(info)}
+
+    return forms(inspect.type_info(kind))
 
 
 def _parse_text(text: str, kind: Any) -> Any:
@@ -43,13 +69,14 @@ def _parse_text(text: str, kind: Any) -> Any:
     return msgspec.convert(read_as(text, kind), kind, strict=False)
 
 
-def _describe(error: str) -> str:
-    """Return an error of msgspec as "field: reason"."""
+def _describe(error: str, fields: Sequence[str] = ()) -> str:
+    """Return an error of msgspec as "field: reason". `fields`: those of the outermost object."""
     reason, _, place = error.partition(" - at `$")
     field = place.strip(".`")
     if found := _FIELD_ERROR.fullmatch(reason):
+        known = f"; choose among {', '.join(fields)}" if fields and not field else ""
         field = f"{field}.{found[2]}".strip(".")
-        reason = "there is no such field" if found[1] else "it is missing"
+        reason = f"there is no such field{known}" if found[1] else "it is missing"
     return f"{field}: {reason[0].lower()}{reason[1:]}" if field else reason
 
 

@@ -3,7 +3,6 @@
 All errors are answered as problems (RFC 9457).
 """
 
-import errno
 import gzip
 import logging
 from collections.abc import Callable, Iterator
@@ -18,14 +17,15 @@ from werkzeug.exceptions import HTTPException
 
 from ringscope.server.access import Caller
 from ringscope.server.commands import ROUTES, Route, execute
-from ringscope.server.commands.uploads import content, json_body
+from ringscope.server.commands.uploads import content, json_body, text_fields
 from ringscope.server.problems import INTERNAL_ERROR, ProblemError, bad_request, invalid
 from ringscope.server.services import INTERNAL_CALLER, Services
-from ringscope.server.storage.database import StorageFullError
+from ringscope.server.storage.database import NO_ROOM, StorageFullError
 from ringscope.server.storage.log_storage import GzippedGrading
 from ringscope.server.web.auth import IS_CONNECTED, IS_TRUSTED, AuthMiddleware, address_of, key_of
 from ringscope.server.web.clients import RateLimiter
 from ringscope.server.web.payload import parse_payload, parse_texts
+from ringscope.server.web.proxies import SCRIPT_SOURCE
 from ringscope.server.wire import Problem
 
 _log = logging.getLogger(__name__)
@@ -46,7 +46,7 @@ def serve_rest(app: Flask, server: Services, auth: AuthMiddleware, clients: Rate
     for route in ROUTES:
         name = f"{route.method} {route.path}"
         handler = _handler(route, server, clients, auth.guests)
-        app.add_url_rule(route.path, name, handler, methods=[route.method])
+        app.add_url_rule(route.path, name, handler, methods=[route.method], strict_slashes=False)
     app.register_error_handler(ProblemError, lambda error: _problem(error.problem))
     app.register_error_handler(HTTPException, _http_problem)
     app.register_error_handler(OSError, _os_error)
@@ -84,13 +84,20 @@ def _caller(guests: bool) -> Caller:
 
 
 def _query(route: Route) -> dict[str, Any]:
-    """Return the arguments in the query."""
-    for name, values in request.args.lists():
+    """Return the arguments that are sent as text: in the query, and perhaps in a form."""
+    texts = request.args.copy()
+    if route.upload is not None and route.upload.query is None:
+        texts.update(text_fields(request))
+        if texts.poplist("file"):
+            raise bad_request(
+                "field `file` holds a text and no file; curl sends a file as -F file=@NAME"
+            )
+    for name in texts:
         if name not in route.in_query:
-            raise bad_request(f"{name[:40]}: there is no such parameter")
-        if len(values) > 1:
-            raise bad_request(f"{name} is given {len(values)} times")
-    return parse_texts(request.args.to_dict(), route.command.arguments)
+            known = f"choose among {', '.join(sorted(route.in_query))}" if route.in_query else ""
+            place = "send it in the JSON body" if name in route.in_body else known
+            raise bad_request(f"{name[:40]}: there is no such parameter; {place}".rstrip("; "))
+    return parse_texts(texts.to_dict(flat=False), route.command.arguments)
 
 
 def _body(route: Route, server: Services) -> dict[str, Any]:
@@ -168,6 +175,8 @@ def _http_problem(error: HTTPException) -> Response:
     detail = error.description or error.name
     if error.code == 413:
         detail = f"This server takes at most {request.max_content_length} bytes."
+    elif error.code in (404, 405) and request.path.startswith("/api/"):
+        detail = f"There is no request {request.method} {request.path[:80]}; GET /api lists all."
     response = _problem(Problem(error.name, error.code or 500, detail.strip()))
     for name, text in error.get_headers():
         if name != "Content-Type":
@@ -177,7 +186,7 @@ def _http_problem(error: HTTPException) -> Response:
 
 def _os_error(error: OSError) -> Response:
     """Handle uploads for which the disk has no room."""
-    if error.errno in (errno.ENOSPC, errno.EDQUOT, errno.EFBIG):
+    if error.errno in NO_ROOM:
         return _problem(StorageFullError("the disk is full").problem)
     return _internal_error(error)
 
@@ -204,8 +213,10 @@ def _finish(response: Response, auth: AuthMiddleware) -> Response:
         policy += "; frame-ancestors " + (" ".join(auth.embedders) or "'none'")
     if request.path.startswith("/openapi"):
         policy = policy.replace("default-src 'self';", "default-src 'self' 'unsafe-inline';")
+    else:
+        policy = policy.replace("; style-src", f"; script-src 'self' {SCRIPT_SOURCE}; style-src")
     headers.setdefault("Content-Security-Policy", policy)
-    if request.path.startswith("/api/"):
+    if request.path.startswith("/api"):
         headers.setdefault("Cache-Control", "no-store")
     return _compress(response)
 

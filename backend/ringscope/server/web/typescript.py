@@ -17,8 +17,16 @@ from ringscope.actions.param_types import FieldKind
 from ringscope.emulnet.effect import FaultImpact
 from ringscope.events import AnyEvent, OperationKind, Outcome
 from ringscope.history.attributes import MAX_ATTRIBUTES, ROLE_ATTRIBUTES, TERM_ATTRIBUTES
-from ringscope.history.marks import Lane
-from ringscope.history.properties import NODE_LIVENESS, NODE_PROPERTIES, PROPERTIES, PropertyStatus
+from ringscope.history.mark_words import Lane, MarkKind
+from ringscope.history.properties import (
+    NODE_LIVENESS,
+    NODE_PROPERTIES,
+    PROPERTIES,
+    PropertyStatus,
+    assumptions,
+    faults,
+)
+from ringscope.history.properties.property import VerdictKind
 from ringscope.nodes.look_view import MAX_CELLS, MAX_DETAILED
 from ringscope.server import wire
 from ringscope.server.commands import EVENTS, ROUTES, Route
@@ -35,6 +43,8 @@ _ALIASES = {
     "GradingState": wire.GradingState,
     "ScenarioGroup": wire.ScenarioGroup,
     "Lane": Lane,
+    "MarkKind": MarkKind,
+    "VerdictKind": VerdictKind,
     "PropertyStatus": PropertyStatus,
     "FaultImpact": FaultImpact,
     "FieldKind": FieldKind,
@@ -78,6 +88,7 @@ def typescript() -> str:
         + "".join(
             f"  {json.dumps([one.name, one.rule])},\n" for one in NODE_PROPERTIES + PROPERTIES
         )
+        + "".join(f"  {json.dumps([one.NAME, one.RULE])},\n" for one in (assumptions, faults))
         + "];",
         "/** Those that users' nodes have besides, or instead of one with the same name. */\n"
         "export const NODE_LIVENESS: readonly (readonly [string, string])[] = "
@@ -85,7 +96,7 @@ def typescript() -> str:
         _operations(),
         *(_alias(name, get_args(alias)) for name, alias in _ALIASES.items()),
         *map(_interface, structs),
-        *map(_body, [route for route in ROUTES if route.in_body]),
+        *map(_body, [route for route in ROUTES if _takes_json(route)]),
         "/** All events of a run. */\nexport type AnyEvent =\n"
         + "\n".join(f"  | {event.__name__}" for event in events)
         + ";",
@@ -153,6 +164,13 @@ def _parts(kind: schema.Type) -> Sequence[schema.Type]:
 def _interface(struct: type[msgspec.Struct]) -> str:
     sent = struct in [command.arguments for command in EVENTS.values()]
     return _fields(struct, _name(struct), sent, set())
+
+
+def _takes_json(route: Route) -> bool:
+    """Return whether a route takes a JSON body, if need be instead of one file."""
+    if upload := route.upload:
+        return not upload.many and "application/json" in upload.media
+    return bool(route.in_body)
 
 
 def _body(route: Route) -> str:

@@ -6,7 +6,7 @@ from typing import Annotated
 
 from msgspec import Meta
 
-from ringscope.nodes.files import MAX_SOURCE
+from ringscope.nodes.loading.files import MAX_SOURCE
 from ringscope.server.problems import ProblemError
 from ringscope.server.services import Services
 from ringscope.server.wire import Done, ServedFile

@@ -17,7 +17,7 @@ from ringscope.simulation.cluster import Cluster
 T = TypeVar("T")
 
 #: Kinds of tasks that play many runs without yielding, since a server gives them a process.
-_UNYIELDING = ("hunts", "checks")
+_UNYIELDING = ("hunts", "checks", "standings")
 _before_tick: ContextVar[Callable[[], None] | None] = ContextVar("before_tick", default=None)
 
 
@@ -38,6 +38,17 @@ class InlineWorkerPool(WorkerPool):
 
     def prepare(self) -> None:
         """Do nothing: a worker is there at once."""
+
+    def start(
+        self,
+        kind_name: str,
+        topic: str = "",
+        wanted: Callable[[], bool] = always_wanted,
+        for_guest: bool = False,
+    ) -> Worker:
+        """Let the grading of a node wait for its checks: both reset its module and mute it."""
+        shared = "checks" if kind_name == "standings" else kind_name
+        return super().start(shared, topic, wanted, for_guest)
 
     def _new_worker(self, kind: TaskKind, topic: str) -> Worker:
         return _InlineWorker(kind, topic, self._runtime)

@@ -9,6 +9,8 @@ from typing import Literal
 
 import msgspec
 
+from ringscope.faults.fault import Fault
+from ringscope.faults.registry import parse_action
 from ringscope.history.properties import PROPERTIES
 from ringscope.intake import IntakeError, read_file, unwrap
 from ringscope.intake.values import read_word
@@ -71,6 +73,7 @@ class LessonStep(msgspec.Struct, frozen=True):
     wrong: whether it shows a wrong answer or a mistake, in the colour of failure.
     suggest: action lines without `AT <tick>`, for the learner to try in a branch from here.
     values: peers and the values of their copies of the highlighted key.
+    offers: the label of a button for each line of `suggest`.
     """
 
     tick: int
@@ -84,6 +87,20 @@ class LessonStep(msgspec.Struct, frozen=True):
     wrong: bool = False
     suggest: Sequence[str] = ()
     values: Sequence[tuple[int, str]] = ()
+    offers: Sequence[str] = ()
+
+
+def button_labels(lines: Iterable[str]) -> list[str]:
+    """Return the label of a button for each action line; an operation is its own label."""
+
+    def label(line: str) -> str:
+        try:
+            action = parse_action(line, 0)
+        except ScenarioError:  # the operation of a workload
+            return line
+        return action.button_label() if isinstance(action, Fault) else line
+
+    return [*map(label, lines)]
 
 
 class LessonInfo(msgspec.Struct, frozen=True):

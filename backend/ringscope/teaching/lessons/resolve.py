@@ -35,6 +35,7 @@ from ringscope.teaching.lessons.lesson_file import (
     ParsedStep,
     QuizQuestion,
     StepSource,
+    button_labels,
     read_lesson,
 )
 from ringscope.testcases import TESTCASES_DIR
@@ -225,7 +226,7 @@ def _steps(
         key = next((h.what for h in step.highlights if h.kind == "key"), "")
         yield LessonStep(
             tick, text, step.highlights, question, source.chapter, since, traces, hunt,
-            source.wrong, source.suggest, tracker.values(key, tick),
+            source.wrong, source.suggest, tracker.values(key, tick), button_labels(source.suggest),
         )  # fmt: skip
 
 

@@ -10,7 +10,7 @@ from ringscope.course.official import grade_run
 from ringscope.events import AnyEvent, InvariantViolated, NodeFailed, OperationEnded, TickEnded
 from ringscope.exports.debug_log import DebugLog
 from ringscope.history.properties import summarize_properties
-from ringscope.nodes.code import NodeCode
+from ringscope.nodes.loading.code import NodeCode
 from ringscope.phrasing import pluralize
 from ringscope.scenario import Scenario, shipped
 from ringscope.scenario.with_node import parse_with_node
@@ -32,6 +32,7 @@ class StepResult(msgspec.Struct, frozen=True):
     """Whether a step is `passed`, and the `reason`.
 
     The run `conf` shows it after `tick` ticks; `key` and `operation`: of a wrong answer.
+    `brief`: a shorter reason, if that quotes an exception.
     """
 
     passed: bool
@@ -40,6 +41,7 @@ class StepResult(msgspec.Struct, frozen=True):
     tick: int
     key: str | None = None
     operation: int | None = None
+    brief: str = ""
 
 
 class _Failure(NamedTuple):
@@ -47,6 +49,7 @@ class _Failure(NamedTuple):
     reason: str
     key: str | None = None
     operation: int | None = None
+    brief: str = ""
 
 
 def check_step(step: ExerciseStep, code: NodeCode) -> StepResult:
@@ -57,9 +60,9 @@ def check_step(step: ExerciseStep, code: NodeCode) -> StepResult:
         if complaint := first_complaint(scenario) or complaint_after(scenario):
             failure = _Failure(0, f"{complaint}.")
         if failure:
-            tick, reason, key, operation = failure
+            tick, reason, key, operation, brief = failure
             end = min(tick + 1, scenario.ticks)
-            return StepResult(False, reason, scenario.text, end, key, operation)
+            return StepResult(False, reason, scenario.text, end, key, operation, brief)
     _, first = runs[0]
     return StepResult(True, f"Checked in {pluralize(len(runs), 'run')}.", first.text, first.ticks)
 
@@ -92,7 +95,10 @@ class _TestRun:
 
     def _of_event(self, event: AnyEvent) -> Iterator[_Failure]:
         match event:
-            case NodeFailed() | InvariantViolated():
+            case NodeFailed(tick=tick, peer=peer, handler=handler):
+                brief = f"Peer {peer} raised an exception in {handler} at tick {tick}."
+                yield _Failure(tick, event.text, brief=brief)
+            case InvariantViolated():
                 yield _Failure(event.tick, event.text)
             case OperationEnded() if self._test.answers:
                 yield from _wrong_answer(event, self._test.answers[event.transaction - 1])

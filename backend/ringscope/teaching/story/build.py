@@ -19,7 +19,7 @@ from ringscope.history.operations import OperationView
 from ringscope.history.properties import properties_of
 from ringscope.history.properties.answers import AnswerTracker
 from ringscope.history.properties.store import Consistency
-from ringscope.phrasing import join_words, name_peers, quote_names, verb
+from ringscope.phrasing import OUTCOME_WORDS, join_words, name_peers, quote_names, verb
 from ringscope.protocol.ring import Placement
 from ringscope.simulation.rerun import ComputedTick, Rerun
 from ringscope.teaching.lessons.lesson_file import (
@@ -32,6 +32,7 @@ from ringscope.teaching.lessons.lesson_file import (
     QuestionSource,
     QuizQuestion,
     StepSource,
+    button_labels,
     format_source,
 )
 from ringscope.teaching.story.claim_scenes import claim_causes, false_claims, with_counterexamples
@@ -55,7 +56,7 @@ from ringscope.why.operation_trace import (
     trace_operations,
 )
 from ringscope.why.outcome import OutcomeCauses
-from ringscope.why.violation import Violation
+from ringscope.why.violation import ExplainedViolation
 
 #: The most scenes of a story.  By weight, in this order: scenes are left out above this number.
 _MAX_SCENES = {1: 12, 2: 16}
@@ -154,10 +155,11 @@ def _scenes(
     trace: TraceOperation,
     failure: str = "The answer is no.",
     checks: Sequence[Check] = (),
-    claims: Mapping[str, Violation] | None = None,
+    claims: Mapping[str, ExplainedViolation] | None = None,
 ) -> list[Scene]:
-    has_workload = story.run.code and story.run.code.workload
-    clients = (WorkloadScenes if has_workload else ClientScenes)(story, trace, failure)
+    clients = (WorkloadScenes if story.run.offered.workload else ClientScenes)(
+        story, trace, failure
+    )
     scenes = [
         *group_scenes(story),
         *node_scenes(story),
@@ -297,6 +299,7 @@ def _lesson(name: str, conf: str, scenes: Sequence[Scene], trace: TraceOperation
                 wrong=scene.is_wrong,
                 suggest=scene.suggest,
                 values=scene.values,
+                offers=button_labels(scene.suggest),
             )
         )
     return Lesson(name, name, "", max(1, len(steps) // 4), conf, steps, "story")
@@ -340,7 +343,7 @@ def story_to_toml(lesson: Lesson) -> str:
 
 
 #: By outcome of an operation: the condition for it in a lesson's file.
-_ENDS = {"success": "succeeds", "failure": "fails", "timeout": "times out"}
+_ENDS = {end: OUTCOME_WORDS[end].present for end in ("success", "failure", "timeout")}
 
 
 def _question(scene: Scene, following: Scene | None) -> QuizQuestion | None:

@@ -44,6 +44,10 @@ def describe_request(operation: OperationView) -> str:
     return f"asks {peer} to {phrase}"
 
 
+def _needed(one: OperationView) -> str:
+    return f"{number_word(one.quorum)} {verb(one.quorum, 'is', 'are')} needed"
+
+
 def _phrase(operation: OperationView) -> str:
     """Return what a client wants, such as `change coffee to white`."""
     kind = OPERATIONS[operation.kind]
@@ -161,12 +165,13 @@ class ClientScenes:
             stored = None if kind.deletes else one.value
             holders = [peer for peer, copy in story.stored(end).items() if copy.value == stored]
             peers = capitalize(name_peers(holders)) if holders else ""
-            if holders and kind.deletes and not self._run.code:
+            if holders and kind.deletes and self._run.offered.has_versions:
                 store = verb(len(holders), "stores", "store")
                 note = f"{peers} {store} that it was deleted, so that no old copy comes back."
             elif holders and kind.stores:
                 title += f" {peers} now {verb(len(holders), 'keeps', 'keep')} it."
-            elif self._run.code:  # a user's node, such as a counter, may store something else
+            elif not self._run.offered.has_versions:
+                # A user's node, such as a counter, may store something else.
                 title = f"A client {describe_request(one)}. It is told that this is done."
             if not kind.needs_key and story.is_new("create"):
                 weight, chapter = 3, "A key"
@@ -204,12 +209,12 @@ class ClientScenes:
         quorum = f"{number_word(one.quorum)} {verb(one.quorum, 'is', 'are')}"
         weight = 2 if one.key == story.key and story.is_new("read") else 0
         key, value = quote_names(one.key), quote_names(one.value)
-        if self._run.code:  # how many answers a user's node needs is unknown
+        if not self._run.offered.shows_rounds:  # how many answers it needs is unknown
             title, note = f"A client {describe_request(one)}. It gets {value}.", ""
         elif is_repeated:
             title = f"A client asks for {key} once more. It gets {value}."
             peers = capitalize(count(len(answered), "peer has", "peers have"))
-            note = f"{peers} answered, and {quorum} needed."
+            note = f"{peers} answered, and {_needed(one)}."
         elif silent:
             peers = name_peers(silent)
             if {*silent} & {*self._run.members(end)}:
@@ -245,11 +250,13 @@ class ClientScenes:
         if one.outcome == "failure":
             title = f"{title} {self._failure}"
             # In a log a timeout looks like a failure.
-            if (answers := len(self._trace(one).answers)) < one.quorum and not self._run.code:
+            if (
+                answers := len(self._trace(one).answers)
+            ) < one.quorum and self._run.offered.shows_rounds:
                 some = (
                     f"Only {count(answers, 'peer has', 'peers have')}" if answers else "No peer has"
                 )
-                note = f"{some} answered, and {number_word(one.quorum)} are needed."
+                note = f"{some} answered, and {_needed(one)}."
         elif one.outcome == "lost":
             title = f"{title} But peer {one.coordinator} goes down, so there will be no answer."
         else:
@@ -266,19 +273,25 @@ class ClientScenes:
         heard = {m.source for m in trace.messages if m.arrives and m.target == one.coordinator}
         heard |= {one.coordinator} & {*one.replicas, *trace.replicas}
         is_counted = trace.writes or heard <= {answer.peer for answer in trace.answers}
-        is_few = replies == len(trace.answers) < one.quorum and is_counted and not self._run.code
+        is_few = (
+            replies == len(trace.answers) < one.quorum
+            and is_counted
+            and self._run.offered.shows_rounds
+        )
         does = "confirm" if trace.writes else "answer"
         some = f"No peer {does}s"
         if replies:
-            of = count(len(trace.replicas), "peer")
-            some = f"Only {number_word(replies)} of {of} {verb(replies, f'{does}s', does)}"
+            few = count(replies, "peer")
+            if replies < len(trace.replicas):
+                few = f"{number_word(replies)} of {count(len(trace.replicas), 'peer')}"
+            some = f"Only {few} {verb(replies, f'{does}s', does)}"
         some += " it" if trace.writes else ""
         after = f"After {count(end - start, 'tick')}"
         needs = count(one.quorum, "confirmation" if trace.writes else "answer")
         note = f"Peer {one.coordinator} needs {needs}"
         if one.quorum > 1:
             note += f": one alone could {'crash' if trace.writes else 'be out of date'}"
-        note = "" if self._run.code else f"{note}."
+        note = f"{note}." if self._run.offered.shows_rounds else ""
         if replied < end - 1 and is_few:
             yield Scene(start, replied, f"{request} {some}.", note, 3, "", highlights, (one,))
             start = replied
@@ -286,7 +299,7 @@ class ClientScenes:
         else:
             title = f"{request} {after} it has no answer."
             if is_few:
-                note = f"{some}, and {number_word(one.quorum)} are needed."
+                note = f"{some}, and {_needed(one)}."
         yield Scene(start, end, title, note, 3, "", highlights, (one,), True)
         yield from self._written_anyway(one, end)
 
@@ -326,7 +339,7 @@ class ClientScenes:
         if kind.stores and kind.needs_key:
             title += f", {join_words([f'to {quote_names(one.value)}' for one in asked])}"
         values = {one.value for one in asked if one.outcome == "success"}
-        note = "" if self._run.code else self._count_on_sides(first, sides)
+        note = self._count_on_sides(first, sides) if self._run.offered.shows_rounds else ""
         if not kind.writes and len(values) > 1 and _all_succeeded(asked):
             note = "No side can know what the others have done."
             if two:

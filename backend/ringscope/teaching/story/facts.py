@@ -41,6 +41,7 @@ from ringscope.history.operations import OperationTracker, OperationView
 from ringscope.history.properties import PropertyMonitor
 from ringscope.protocol.ring import Placement, Ring
 from ringscope.scenario import Scenario
+from ringscope.scenario.capabilities import STORE_CAPABILITIES
 
 #: Changes of peers and faults.
 GroupChangeKind = Literal["crashed", "left", "joined", "returned", "began", "ended"]
@@ -97,17 +98,17 @@ class StoryFacts:
     first: number of peers that start with the run; complete: first snapshot in which they all list
     each other, or None.
     properties: of the run of the scenario `judged`; None without one.
-    code: of the user's node in the scenario `played`, else None; nodes: what these did.
+    offered: by the peers of the scenario `played`, else by the store; nodes: what users' code did.
     has_lists, has_ring: whether peers keep member lists, and place keys on the ring.
     """
 
     def __init__(
         self, placement: Placement, judged: Scenario | None = None, played: Scenario | None = None
     ) -> None:
-        self.code = played.code if played else None
-        self.has_lists = played is None or played.capabilities.has_member_lists
+        self.offered = played.capabilities if played else STORE_CAPABILITIES
+        self.has_lists = self.offered.has_member_lists
         self.keeps_lists = self.has_lists and played is not None and played.membership == "NODE"
-        self.has_ring = played is None or played.capabilities.uses_ring
+        self.has_ring = self.offered.uses_ring
         self.nodes = NodeStateTracker()
         self._placement = placement
         self.tick = 0
@@ -156,7 +157,7 @@ class StoryFacts:
         self._membership.on_event(event)
         self._copies.on_event(event)
         self.incidents.on_event(event)
-        if self.code:
+        if self.offered.may_crash:
             self.nodes.on_event(event)
         if self.properties:
             self.properties.on_event(event)
@@ -279,7 +280,7 @@ class StoryFacts:
 
     def _tick_ended(self, event: TickEnded) -> None:
         self.tick = event.tick + 1
-        if self.code is None:  # a node may keep any number of copies, and elsewhere
+        if self.offered.has_versions:  # only then it is known which copies are missing
             self.counts = (*self._copies.counts(), self._copies.lost())
         if self.counts[2] != self._lost[-1][1]:
             self._lost.append((self.tick, self.counts[2]))

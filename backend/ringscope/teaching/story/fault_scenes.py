@@ -208,7 +208,7 @@ class FaultScenes:
         winner = max(story.stored(time).values(), key=lambda copy: copy.version)
         if winner.value is None:
             return  # the key is being deleted
-        if self._run.code:  # a user's node need not choose the newest version
+        if not self._run.offered.has_versions:  # a user's node need not choose the newest version
             [value] = {*story.values(time).values()}
             title = f"All copies of {quote_names(story.key)} are {quote_names(value)} now."
             yield Scene(time - 2, time, title, "", 3, "", story.highlights())

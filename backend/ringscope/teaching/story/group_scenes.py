@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from ringscope.history.properties import faults, summarize_properties
 from ringscope.history.properties.wrong_answers import MAX_WRONG_ANSWERS
 from ringscope.phrasing import capitalize, count, number_word, verb
 from ringscope.teaching.story.facts import StoryFacts
@@ -35,8 +36,8 @@ def opening_scene(run: StoryFacts) -> Scene | None:
         "A peer is a computer. Each has a list of the peers that are alive, and together they "
         "store data. Time passes in ticks."
     )
-    if run.code:
-        note = f"A peer is a computer, and each runs `{run.code.name}`. Time passes in ticks."
+    if run.offered.may_crash:  # of users' code only the name is known
+        note = f"A peer is a computer, and each runs `{run.offered.name}`. Time passes in ticks."
     return Scene(time, time, title, note, 3, "The group")
 
 
@@ -56,6 +57,18 @@ def group_scenes(story: StoryContext) -> Iterator[Scene]:
     for change in run.changes:
         yield from makers[change.what](change)
     yield from wait_scenes(story)
+
+
+def _not_checked(story: StoryContext) -> Iterator[str]:
+    """Yield what a run has not put to the test, although its story may look as if it had."""
+    monitor, names = story.run.properties, {"invariant", "eventually"}
+    if story.run.offered.may_crash and any(not one.writes for one in story.operations):
+        names.add("consistency")
+    for one in summarize_properties(monitor.changes if monitor else ()):
+        if one.name == faults.NAME:
+            yield one.text
+        elif one.is_unchecked and one.name in names:
+            yield f"The property {one.name} was not checked. {one.text}"
 
 
 def closing_scene(story: StoryContext) -> Scene:
@@ -91,14 +104,19 @@ def closing_scene(story: StoryContext) -> Scene:
         notes.append(
             f"{capitalize(some) if wrong < MAX_WRONG_ANSWERS else f'At least {some}'} wrong."
         )
-    if (open_ := len(story.operations) - len(ended)) and not story.t_fail and not run.code:
+    if (
+        (open_ := len(story.operations) - len(ended))
+        and not story.t_fail
+        and run.offered.shows_rounds
+    ):
         notes.append(f"The log does not show how {count(open_, 'request')} ended.")
+    notes += _not_checked(story)
     # A peer that leaves has a list of its own until the end.
     has_left = any(change.what == "left" for change in run.changes)
     if run.complete_since[-1][0] <= complete < run.false_suspicions[-1][0] and not has_left:
         notes.append("No live peer was ever removed from a list.")
     if active := active_faults(run, run.changes[-1].tick) if run.changes else []:
         notes.append(f"Until the end {active[-1].format_sentence(active[-1].says)}.")
-    if not story.operations and not run.changes and not run.code:
+    if not story.operations and not run.changes and not run.offered.may_crash:
         notes = ["Nothing has happened to them. In the workbench you can change that."]
     return Scene(time, time, title, " ".join(notes), 3, "The end")

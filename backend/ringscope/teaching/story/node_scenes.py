@@ -32,7 +32,7 @@ def node_scenes(story: StoryContext) -> Iterator[Scene]:
     for one in run.nodes.violations:
         time = one.tick + 1
         title = f"Something has gone wrong. The invariant “{one.invariant.removesuffix('.')}” "
-        title += f"fails: {_code(one.error)}." if one.error else "is violated."
+        title += f"fails: {as_code(one.error)}." if one.error else "is violated."
         note = " ".join(describe_states(run, run.members(time), time))
         yield Scene(one.tick, time, title, note, 3, is_wrong=True, violates="invariant")
 
@@ -44,7 +44,7 @@ def _changed(run: StoryFacts, group: Sequence[StateChange], weight: int) -> Scen
     )
     notes = []
     if all(one.before == first.before for one in group):
-        notes.append(f"Before, that was {', then '.join(map(_code, first.before[-3:]))}.")
+        notes.append(f"Before, that was {', then '.join(map(as_code, first.before[-3:]))}.")
     along, *others = (run.nodes.changed_with(one).items() for one in group)
     if shared := [_pair(*pair) for pair in along if all(pair in other for other in others)]:
         notes.append(f"With it {verb(len(shared), 'comes', 'come')} {join_words(shared[:3])}.")
@@ -55,7 +55,9 @@ def _changed(run: StoryFacts, group: Sequence[StateChange], weight: int) -> Scen
     ]
     if len(same) == 1:
         notes.append(f"Peer {same[0]} has {_pair(first.name, first.value)}, too.")
-    return Scene(first.since - 1, time, title, " ".join(notes), weight, "", highlight_peers(peers))
+    shown = _pair(first.name, first.value), *shared[:3]
+    note, highlights = " ".join(notes), highlight_peers(peers)
+    return Scene(first.since - 1, time, title, note, weight, "", highlights, states=shown)
 
 
 def describe_states(
@@ -86,10 +88,12 @@ def with_error(story: StoryContext, scene: Scene, crash: GroupChange) -> Scene:
     if error is None:
         return scene
     place = f"{error.file}:{error.line}"
-    handled = f", while it handled {_code(error.handled)}" if error.handled else ""
-    note = f"The handler {_code(error.handler)} of peer {error.peer} raised {_code(error.error)} "
-    note += f"in {_code(place)}{handled}."
-    if story.run.code and story.run.code.language != "Python":  # its error is a whole clause
+    handled = f", while it handled {as_code(error.handled)}" if error.handled else ""
+    note = (
+        f"The handler {as_code(error.handler)} of peer {error.peer} raised {as_code(error.error)} "
+    )
+    note += f"in {as_code(place)}{handled}."
+    if story.run.offered.is_remote:  # the end of a process is told in a whole clause
         note = error.text
     return scene._replace(
         note=note, weight=3 if story.is_new(place) else scene.weight, is_wrong=True
@@ -97,9 +101,9 @@ def with_error(story: StoryContext, scene: Scene, crash: GroupChange) -> Scene:
 
 
 def _pair(name: str, value: object) -> str:
-    return _code(f"{name} = {value}")
+    return as_code(f"{name} = {value}")
 
 
-def _code(value: object) -> str:
+def as_code(value: object) -> str:
     """Return a value of the author as code in a caption, which it cannot end."""
     return "`" + " ".join(str(value).replace("`", "'").split()) + "`"

@@ -127,7 +127,7 @@ class PeerScenes:
             are = verb(len(restored), "is", "are")
             note = f"{copies} of {quote_names(story.key)} {are} back. {note}".strip()
         # What a user's node restores from its disk in this tick was not copied from another peer.
-        since = tick + 1 if restored and self._run.code else tick
+        since = tick + 1 if restored and not self._run.offered.has_versions else tick
         copied = [*self._reactions.copied(since, min(next_change, tick + AFTERMATH_TICKS))]
         weight = 2 if story.is_new(change.what) or copied or restored else 0
         chapter = f"{'Return' if change.what == 'returned' else 'Join'} of {short_list(peers)}"

@@ -36,6 +36,7 @@ class Scene(NamedTuple):
     violates: the name of the property whose violation it shows.
     suggest, values: see `LessonStep`.
     is_said: whether its title is a sentence of a node.
+    states: the new values of its peers that it shows, such as `role = leader`.
     """
 
     since: int
@@ -54,6 +55,7 @@ class Scene(NamedTuple):
     values: tuple[tuple[int, str], ...] = ()
     violates: str = ""
     is_said: bool = False
+    states: tuple[str, ...] = ()
 
     @property
     def order(self) -> tuple[int, int]:

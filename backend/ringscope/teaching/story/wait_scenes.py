@@ -18,9 +18,8 @@ def wait_scenes(story: StoryContext) -> Iterator[Scene]:
     changes = _progress(run)
     for change, after in zip(changes, [*changes[1:], None], strict=False):
         if change.cures and (after is None or after.tick - change.tick >= _LASTING_TICKS):
-            title, advice = _sentences(change)
             cure = (change.cures[0].line,)
-            yield Scene(change.tick, change.tick, title, advice, 3, suggest=cure)
+            yield Scene(change.tick, change.tick, change.brief, change.advice, 3, suggest=cure)
     for tick, forgotten in groupby(run.forgotten, key=lambda one: one[0]):
         peers = [peer for _, peer in forgotten]
         title = f"A person tells the store to go on without {name_peers(peers)}."
@@ -30,16 +29,10 @@ def wait_scenes(story: StoryContext) -> Iterator[Scene]:
 
 def last_wait(run: StoryFacts) -> str:
     """Return for whom the store waits at the end of the run, and the cure; empty if it does not."""
-    changes = _progress(run)
-    return " ".join(_sentences(changes[-1])) if changes and changes[-1].cures else ""
+    return "".join(f"{one.brief} {one.advice}" for one in _progress(run)[-1:] if one.cures)
 
 
 def _progress(run: StoryFacts) -> list[PropertyChange]:
     return (
         [one for one in run.properties.changes if one.name == "progress"] if run.properties else []
     )
-
-
-def _sentences(wait: PropertyChange) -> tuple[str, str]:
-    statement, advice = wait.text.split(". ")[:2]
-    return f"{statement}.", f"{advice.removesuffix('.')}."

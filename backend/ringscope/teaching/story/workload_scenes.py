@@ -39,7 +39,7 @@ def describe_mistakes(
     found = {}
     for one in operations:
         if mistake := answers.objects[one.key].mistakes.get(one.transaction):
-            reason = capitalize(mistake.reason.removeprefix("But "))
+            reason = capitalize(mistake.reason)
             found[one.transaction] = f"{_describe_answer(one)} That is wrong. {reason}"
     return found
 

@@ -100,7 +100,7 @@ def _violation(story: StoryContext) -> Iterator[Scene]:
         note = f"It requires that {rule[:1].lower()}{rule[1:]}"
         if first.name == "eventually":
             title = f"Something has gone wrong. {first.text}"
-        elif story.run.code:
+        elif story.run.offered.needs_calm:
             note += f" {first.text}"
         time, shown = min(first.tick, story.run.tick - 1), (("key", first.key),) if key else ()
         yield Scene(time, time, title, note, 3, "", shown, is_wrong=True, violates=first.name)

@@ -1,0 +1,121 @@
+"""`ringscope debug`: stop a student's C++ in a debugger, at any moment of a run."""
+
+import os
+import shlex
+import shutil
+from pathlib import Path
+from typing import TYPE_CHECKING, cast
+
+import click
+
+from ringscope.cli.group import BadInput, main, node_option, seed_option
+from ringscope.cli.scenarios import given_node, load
+from ringscope.testcases import find_conf
+
+if TYPE_CHECKING:
+    from ringscope.nodes.cpp.debugger import Stop
+    from ringscope.nodes.loading.sources import NodeSources
+
+#: A folder with this file may be filled again.
+_MARK = "RINGSCOPE_SEED"
+
+
+@main.command()
+@click.argument("conf")
+@click.option("--tick", type=click.IntRange(0), help="Stop in this tick, in the turn of --peer.")
+@click.option("--peer", type=click.IntRange(1), help="The peer to stop in.")
+@click.option("--at", metavar="PLACE", help="With --tick: stop at this function, or at FILE:LINE.")
+@click.option("--message", metavar="ID", help="Stop where this message, such as 100m5, is handled.")
+@seed_option
+@node_option
+@click.option(
+    "--debugger",
+    type=click.Choice(["gdb", "lldb", "none"]),
+    help="Default: the one that is installed. none: only write the replay, as for VS Code.",
+)
+@click.option(
+    "--out",
+    type=click.Path(file_okay=False, path_type=Path),
+    default="runs/debug",
+    show_default=True,
+    help="Folder for the program and its replay.",
+)
+def debug(
+    conf: str,
+    tick: int | None,
+    peer: int | None,
+    at: str | None,
+    message: str | None,
+    seed: int | None,
+    debugger: str | None,
+    out: Path,
+) -> None:
+    """Stop a folder of C++ in gdb or lldb: in a peer's turn, at a message, or at the first crash.
+
+    \b
+    ringscope debug my-mp2/ --tick 122 --peer 3
+    ringscope debug read --node my-mp2/ --message 150s2
+    ringscope debug update --node my-mp2/
+    """
+    from ringscope.nodes.cpp.build import build
+    from ringscope.nodes.cpp.code import CppCode
+    from ringscope.nodes.cpp.debugger import (
+        LAUNCH,
+        debugger_command,
+        installed_debugger,
+        write_replay,
+    )
+    from ringscope.runs.cpp_replay import Recording
+    from ringscope.simulation.inputs import RunInputs
+    from ringscope.simulation.rerun import QueryError
+
+    if (tick is None) != (peer is None) or (at and tick is None) or (message and peer):
+        raise click.UsageError("give --tick with --peer and perhaps --at, or --message, or nothing")
+    if at and not (at.isprintable() and {*at}.isdisjoint("'\"")):
+        raise click.UsageError("--at takes a function or a line, as in MP1Node.cpp:120")
+    debugger = debugger or installed_debugger()
+    if debugger is None or not (debugger == "none" or shutil.which(debugger)):
+        raise BadInput(f"there is no {debugger or 'gdb or lldb'} on this machine; install it")
+    if out.exists() and any(out.iterdir()) and not (out / _MARK).exists():
+        raise BadInput(f"{out} has files that Ringscope did not write; name another with --out")
+    [scenario] = load([conf], examined=False)
+    try:
+        recording = Recording(RunInputs.of(scenario, seed), tick, message)
+        if tick is not None and peer is not None:
+            stop = recording.stop_at_turn(tick, peer, at)
+        else:
+            stop = recording.stop_at_message() if message else recording.stop_at_crash()
+    except QueryError as error:
+        raise BadInput(str(error)) from None
+    code = cast(CppCode, scenario.code)
+    sources = cast("NodeSources", code.sources)
+    out.mkdir(parents=True, exist_ok=True)
+    (out / _MARK).touch()
+    home = _home_of(sources, find_conf(given_node() or conf), out)
+    write_replay(recording.replay(stop), build(code.name, sources, home).program, out)
+    click.echo(_describe(stop))
+    if earlier := [one for one in recording.crashes if one.tick < stop.tick]:
+        click.echo(f"It stops first at the crash of tick {earlier[0].tick}; `continue` goes on.")
+    if debugger == "none":
+        click.echo(f"For VS Code, copy {shlex.quote(str(out / LAUNCH))} into the folder .vscode.")
+        return
+    os.chdir(out)
+    os.execvp(debugger, debugger_command(debugger))  # so that Ctrl-C reaches only the debugger
+
+
+def _describe(stop: "Stop") -> str:
+    where = f"at {stop.location}" if stop.location else "at the crash"
+    return (
+        f"The debugger stops {where}, in the turn of peer {stop.peer} at tick {stop.tick}. "
+        "Further breakpoints can test ringscope_tick and ringscope_peer."
+    )
+
+
+def _home_of(sources: "NodeSources", named: Path, out: Path) -> Path:
+    """Return the student's folder with these sources; for a zip or an old version, a copy."""
+    from ringscope.nodes.cpp.folder import folder_of
+
+    if home := folder_of(sources, named):
+        return home.resolve()
+    sources.write(copy := out.resolve() / "sources")
+    return copy

@@ -1,0 +1,54 @@
+"""The options with which staff decide about the grades of a class."""
+
+from collections.abc import Callable, Iterable, Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from ringscope.cli.group import roster_option
+from ringscope.phrasing import escape_unprintable
+
+if TYPE_CHECKING:
+    from ringscope.course.official import Assignment
+    from ringscope.grader import StaffChoices
+    from ringscope.intake import Roster
+
+_COLUMN = click.option(
+    "--column",
+    "columns",
+    metavar="[KIND=]TITLE",
+    multiple=True,
+    help="Canvas's column for the points: its title or id in the roster, or `new`.",
+)
+_CORRECTIONS = click.option(
+    "--corrections",
+    type=click.Path(exists=True, dir_okay=False, path_type=Path),
+    help="CSV of student, assignment, points (or excused, or dropped) and reason.",
+)
+
+
+def staff_options(command: Callable[..., None]) -> Callable[..., None]:
+    """Add --roster, --column and --corrections."""
+    return roster_option(_COLUMN(_CORRECTIONS(command)))
+
+
+def staff_choices(
+    assignments: "Sequence[Assignment]",
+    columns: Sequence[str],
+    roster: "Roster | None",
+    *corrections: Path | None,
+) -> "StaffChoices":
+    """Return the choices, with those files of corrections that exist; raises `IntakeError`."""
+    from ringscope.grader import StaffChoices, check_columns, read_corrections
+
+    files = (path for path in corrections if path and path.exists())
+    choices = StaffChoices(assignments, columns, [c for f in files for c in read_corrections(f)])
+    check_columns(choices, roster)
+    return choices
+
+
+def print_account(remarks: Iterable[str], problems: Iterable[str]) -> None:
+    """Tell staff what became of the files and people of a class."""
+    for line in (*remarks, *(f"Error: {problem}" for problem in problems)):
+        click.echo(escape_unprintable(line), err=True)

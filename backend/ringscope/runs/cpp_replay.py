@@ -1,0 +1,136 @@
+"""Plays a run of a student's C++ once, to record it for a debugger and to find where to stop."""
+
+import re
+from contextlib import closing
+from posixpath import basename
+
+from ringscope.events import NodeFailed
+from ringscope.history.message_tracker import MessageTracker, parse_id
+from ringscope.nodes.cpp import wire
+from ringscope.nodes.cpp.debugger import Replay, Stop
+from ringscope.nodes.cpp.messages import CppMessage
+from ringscope.nodes.cpp.process import Launch
+from ringscope.nodes.cpp.text import without_comments
+from ringscope.simulation.hosts.cpp_host import CppCall, CppHost
+from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.rerun import ComputedTick, QueryError
+
+_OF_MP1 = ("nodeStart", "nodeLoop", "finishUpThisNode")
+_TAKES_MESSAGE = re.compile(r"\bfront\s*\(")
+
+
+class Recording:
+    """A whole run; `crashes` are those of the student's code, in order.
+
+    message: the id of the message that `stop_at_message` is to find.
+    Raises `QueryError` if the peers run no C++, or if that is no id.
+    """
+
+    def __init__(self, inputs: RunInputs, tick: int | None, message: str | None = None) -> None:
+        self.crashes: list[NodeFailed] = []
+        self._inputs, self._tapes = inputs, list[list[bytes]]()
+        self._calls: list[CppCall] = []
+        self._tape_of: dict[int, int] = {}  # by tick: a process that has ended gets a successor
+        self._up: list[bool] = []
+        self._content: object = None
+        try:
+            sent = parse_id(message)[0] if message else None
+        except ValueError as error:
+            raise QueryError(str(error)) from None
+        with closing(inputs.cluster(sent is not None)) as cluster:
+            if not isinstance(host := cluster.hosting, CppHost):
+                raise QueryError("this run has no C++ to debug; name your folder, or add --node")
+            self._host, host.launch = host, Launch(tapes=self._tapes)
+            host.watched, host.watcher = range(inputs.ticks), self._calls.append
+            while not cluster.finished:
+                now, cluster.trace = cluster.tick, cluster.tick == sent
+                kept = len(self._calls)
+                computed = ComputedTick(cluster, now, cluster.step())
+                self._tape_of[now] = len(self._tapes) - 1
+                self.crashes += (one for one in computed.events if isinstance(one, NodeFailed))
+                if now == sent:
+                    self._find(computed, message)
+                if now == tick:
+                    self._up = computed.peers_up()
+                else:
+                    self._calls[kept:] = filter(self._has_message, self._calls[kept:])
+
+    def _find(self, tick: ComputedTick, message: str | None) -> None:
+        for one in MessageTracker().on_tick(tick).sent:
+            # The built-in membership sends no envelopes.
+            is_own = one.layer == "store" or self._inputs.scenario.membership == "NODE"
+            if one.id == message and is_own:
+                self._content = tick.cluster.network.sent_in(one.layer)[one.original][2]
+
+    def _has_message(self, call: CppCall) -> bool:
+        return any(one and one[2] is self._content for one in (call.handled, *call.sent))
+
+    def replay(self, stop: Stop) -> Replay:
+        """Return what a debugger needs to get to `stop`."""
+        tape = b"".join(self._tapes[self._tape_of[stop.tick]])
+        has_loop = any(one.is_endless for one in self.crashes)
+        return Replay(tape, self._inputs.seed, self._host.conf, stop, has_loop)
+
+    def stop_at_crash(self) -> Stop:
+        """Return the stop at the first crash; raises `QueryError` if there is none."""
+        if not self.crashes:
+            raise QueryError(
+                "the code does not crash in this run; say where to stop, with --tick and --peer, "
+                "or with --message"
+            )
+        return _at_crash(self.crashes[0])
+
+    def stop_at_turn(self, tick: int, peer: int, location: str | None) -> Stop:
+        """Return the stop at `location`, else at the peer's crash or its most telling call."""
+        if tick >= self._inputs.ticks:
+            raise QueryError(f"the run has the ticks 0 to {self._inputs.ticks - 1}, and no {tick}")
+        if peer > len(self._up) or not self._up[peer - 1]:
+            raise QueryError(f"peer {peer} does not run at tick {tick}; choose another")
+        crashes = [one for one in self.crashes if (one.tick, one.peer) == (tick, peer)]
+        if location or crashes:
+            return Stop(tick, peer, location) if location else _at_crash(crashes[0])
+        calls = [one for one in self._calls if (one.tick, one.peer) == (tick, peer)]
+        usual = "nodeLoop" if self._inputs.scenario.membership == "NODE" else "checkMessages"
+        return Stop(tick, peer, _method(max(calls, key=_interest).name if calls else usual))
+
+    def stop_at_message(self) -> Stop:
+        """Return the stop where the message is taken from the queue; if it never is, where sent."""
+        if not isinstance(content := self._content, CppMessage):
+            raise QueryError("your code sends no such message in this run; the page shows the ids")
+        for call in self._calls:
+            if call.handled and call.handled[2] is content:
+                if line := self._line_after_taking(call.name):
+                    return Stop(call.tick, call.peer, line, call.place)
+                return Stop(call.tick, call.peer, _method(call.name))
+        sender, places = self._calls[0], self._host.code.lines.of(content.stack)
+        where = f"{basename(places[0].file)}:{places[0].line}" if places else _method(sender.name)
+        return Stop(sender.tick, sender.peer, where, sender.place if places else None)
+
+    def _line_after_taking(self, function: str) -> str:
+        sources = self._host.code.sources
+        assert sources is not None
+        layer = 1 if function in _OF_MP1 else 2
+        file = f"MP{layer}Node.cpp"
+        texts = (text for path, text in sources.modules.items() if basename(path) == file)
+        code = without_comments(next(texts, ""))
+        if layer == 1 and "MP1Node::recvCallBack" in code:
+            return "MP1Node::recvCallBack"
+        lines = enumerate(code.split("\n"), 1)
+        taking = (n for n, line in lines if f"mp{layer}q" in line and _TAKES_MESSAGE.search(line))
+        return next((f"{file}:{number + 1}" for number in taking), "")
+
+
+def _at_crash(crash: NodeFailed) -> Stop:
+    return Stop(crash.tick, crash.peer, "", function=crash.handler if crash.line else "")
+
+
+def _method(name: str) -> str:
+    return f"MP1Node::{name}" if name in _OF_MP1 else f"MP2Node::{name}"
+
+
+def _interest(call: CppCall) -> tuple[bool, ...]:
+    """Rank the calls of a turn: a client's, a logged change, the store's work, and then gossip."""
+    is_named = call.name not in (wire.FUNCTIONS[wire.CONSTRUCT], "recvLoop", "findNodes")
+    logs = any(one[0] in (wire.MEMBER, wire.RESULT) for one in call.records)
+    works = call.name not in _OF_MP1 and bool(call.handled or call.sent)
+    return is_named, call.name.startswith("client"), logs, works, call.name in _OF_MP1

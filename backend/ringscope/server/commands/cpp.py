@@ -1,0 +1,68 @@
+"""Commands that look into a student's C++: its variables, its review, and a debugger."""
+
+import shlex
+from pathlib import Path
+from typing import Annotated
+
+import msgspec
+from msgspec import Meta
+
+from ringscope.output import replace_file
+from ringscope.server.commands.runs import RunId
+from ringscope.server.commands.table import rest
+from ringscope.server.jobs.cpp_looks import Remarks, Variables, look_into, review_node
+from ringscope.server.problems import invalid
+from ringscope.server.services import Services
+
+#: The number of runs whose `.conf` is kept for `ringscope debug`.
+_KEPT_CONFS = 20
+
+
+@rest("GET /api/runs/<run>/variables")
+def read_variables(
+    server: Services,
+    run: RunId,
+    peer: Annotated[int, Meta(ge=1, description="its number")],
+    after: Annotated[int, Meta(ge=0, description="the number of ticks that have passed")],
+) -> Variables:
+    """Read `memberList` and the hash table of a peer that runs C++."""
+    session = server.runs.find(run)
+    if after > session.tick:
+        raise invalid(f"only {session.tick} ticks have been computed yet, not {after}")
+    [found] = session.run_query(look_into(session.inputs, peer, after), server.caller.is_connected)
+    return found
+
+
+@rest("GET /api/runs/<run>/review")
+def read_review(server: Services, run: RunId) -> Remarks:
+    """Read what `make` and the course's script would make of the C++ of a run."""
+    if (code := server.runs.find(run).inputs.scenario.code) is None:
+        return Remarks("", (), ())
+    return server.checks.result(review_node(code.reference))
+
+
+class DebugCommand(msgspec.Struct, frozen=True):
+    """A `command` for the server's machine; null if the run has no C++.
+
+    Add `--tick` and `--peer` to it, or `--message`.
+    """
+
+    command: str | None
+
+
+@rest("POST /api/runs/<run>/debug")
+def prepare_debugger(server: Services, run: RunId) -> DebugCommand:
+    """Save a run of C++ for `ringscope debug`, and name the command that replays it."""
+    info, scenario = server.runs.info(run), server.runs.find(run).inputs.scenario
+    if scenario.code is None or not scenario.capabilities.writes_log:
+        return DebugCommand(None)
+    files, reference = server.files, scenario.code.reference
+    served = (path for path, one in files.scenarios.items() if one.node == reference)
+    node = next(filter(Path.is_dir, served), files.folder / f"{reference}.py")
+    (folder := files.folder.with_name("debug")).mkdir(exist_ok=True)
+    for old in sorted(folder.glob("*.conf"), key=lambda one: -one.stat().st_mtime)[_KEPT_CONFS:]:
+        old.unlink()
+    replace_file(conf := folder / f"{info.run_id}.conf", info.conf.encode())
+    return DebugCommand(
+        shlex.join(["ringscope", "debug", str(conf), "--node", str(node.resolve())])
+    )

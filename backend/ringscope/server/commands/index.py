@@ -1,0 +1,57 @@
+"""The command that lists all requests, so that `curl` needs no manual."""
+
+from collections.abc import Mapping, Sequence
+from typing import Annotated
+
+import msgspec
+
+from ringscope.server.commands.table import ROUTES, Route, rest
+from ringscope.server.services import Services
+
+_EXAMPLES = {
+    "Upload a scenario": "curl -F file=@mine.conf $api/scenarios",
+    "Upload it under another name": "curl -F file=@mine.conf -F name=other $api/scenarios",
+    "Grade stored scenarios, and read `verdict`": "curl -d scenario=mine,other $api/grade",
+    "Grade a file, for CI": "curl -F file=@mine.conf -F seeds=1-5 $api/grade/junit.xml",
+    "Grade the course's seven": "curl -X POST $api/grade",
+    "Grade a log": "curl -F log=@dbg.log -F conf=read $api/grade-log",
+    "Start a run, shown at /runs/{id}": "curl -d scenario=mine -d seed=7 $api/runs",
+    "Crash a peer": """curl --json '{"line": "FAIL 3"}' $api/runs/{run}/actions""",
+}
+
+
+class RequestInfo(msgspec.Struct, frozen=True):
+    """Method and path of a request, what it does, and the fields of its query and body."""
+
+    request: str
+    does: str
+    fields: str
+
+
+class ApiIndex(msgspec.Struct, frozen=True):
+    """`examples`: commands by purpose, in which `$api` stands for the address of this list."""
+
+    about: str
+    examples: Mapping[str, str]
+    requests: Sequence[RequestInfo]
+
+
+@rest("GET /api")
+def list_requests(server: Services) -> Annotated[bytes, ApiIndex]:
+    """List all requests, with examples."""
+    about = (
+        "$api is this address. A scenario is given by name (scenario), as text (text, or the "
+        "body) or as a file (file). /openapi/openapi.json has all types."
+    )
+    index = ApiIndex(about, _EXAMPLES, [*map(_request_info, ROUTES)])
+    return msgspec.json.format(msgspec.json.encode(index)) + b"\n"
+
+
+def _request_info(route: Route) -> RequestInfo:
+    upload = route.upload
+    files = (upload.files, *upload.optional, *upload.texts) if upload else ()
+    names = route.command.arguments.__struct_encode_fields__
+    fields = [*files, *(name for name in names if name in route.in_query | route.in_body)]
+    path = route.path.replace("<", "{").replace(">", "}")
+    does = (route.command.function.__doc__ or "").partition("\n")[0]
+    return RequestInfo(f"{route.method} {path}", does, ", ".join(dict.fromkeys(fields)))

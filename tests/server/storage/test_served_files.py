@@ -1,0 +1,68 @@
+"""A save that the machine spoils is shown, loses no other save, and is tried again."""
+
+import errno
+import os
+import subprocess
+import sys
+from contextlib import closing
+
+import pytest
+from tests.server.conftest import full_disk
+
+from ringscope.server.jobs.gradings import grade_seeds
+from ringscope.server.jobs.worker import as_problems
+from ringscope.server.problems import ProblemError
+from ringscope.server.storage import served_files
+from ringscope.server.storage.served_files import FileOffer, ServedFiles
+
+NODE = "import ringscope as rs\nclass Own(rs.Node):\n    def tick(self): self.version = {}\n"
+WITH_DATA = "from pathlib import Path\nPath(__file__).with_name('data.txt').read_text()\n" + NODE
+
+
+@pytest.mark.parametrize("source", [NODE, WITH_DATA])
+def test_a_save_on_a_full_disk_is_loaded_once_there_is_room(tmp_path, monkeypatch, source):
+    monkeypatch.setattr(served_files, "RETRY_SECONDS", 0)
+    node, conf = tmp_path / "own.py", tmp_path / "plain.conf"
+    (tmp_path / "data.txt").write_text("data")
+    node.write_text(source.format(1))
+    conf.write_text("MAX_NNB: 2\n")
+    with closing(ServedFiles(FileOffer([node, conf]), tmp_path / "kept")) as files:
+        before = files.all().files
+        node.write_text(source.format(22))
+        conf.write_text("MAX_NNB: 3\n\n")
+        with full_disk():
+            files.refresh()
+        spoilt, other = files.all().files
+        assert "File too large" in spoilt.error
+        assert (spoilt.node, files.scenarios[conf].peers) == (before[0].node, 3)
+        files.refresh()
+        mended, _ = files.all().files
+        assert mended.error is other.error is None
+        assert mended.node != before[0].node
+
+
+LOAD = """
+import os, pathlib, sys
+from ringscope.nodes.loading.files import load_node
+load_node(pathlib.Path("own.py"))
+if sys.argv[1:]:
+    os.kill(os.getpid(), 9)
+"""
+
+
+@pytest.mark.slow
+def test_the_next_process_removes_the_copies_of_a_killed_one(tmp_path):
+    (tmp_path / "data.txt").write_text("data")
+    (tmp_path / "own.py").write_text(WITH_DATA.format(1))
+    (temporary := tmp_path / "temporary").mkdir()
+    options = {"cwd": tmp_path, "env": os.environ | {"TMPDIR": str(temporary)}, "check": False}
+    subprocess.run([sys.executable, "-c", LOAD, "kill"], **options)
+    assert [*temporary.rglob("data.txt")]
+    subprocess.run([sys.executable, "-c", LOAD], **options)
+    assert [*temporary.iterdir()] == []
+
+
+def test_a_full_disk_in_a_worker_is_no_mistake_of_the_server():
+    with pytest.raises(ProblemError) as raised, as_problems(grade_seeds([], 1, 1)):
+        raise OSError(errno.ENOSPC, "No space left on device")
+    assert raised.value.problem.status == 507
