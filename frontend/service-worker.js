@@ -5,7 +5,9 @@ const CACHE = PREFIX + VERSION;
 const PATIENCE = 700;
 
 oninstall = (event) => {
-  const requests = FILES.map((file) => new Request(file, { cache: file.startsWith("assets/") ? "force-cache" : "no-cache" }));
+  const requests = FILES.map(
+    (file) => new Request(file, { cache: file.startsWith("assets/") ? "force-cache" : "no-cache" }),
+  );
   event.waitUntil(caches.open(CACHE).then((cache) => cache.addAll(requests)));
 };
 
@@ -20,6 +22,9 @@ onfetch = (event) => event.respondWith(answer(event.request));
 async function answer(request) {
   const kept = await caches.match(request.url.replace(/(index\.html)?([?#].*)?$/, ""));
   if (!kept || request.mode !== "navigate") return kept ?? fetch(request);
-  const newest = fetch(request).then((response) => (response.ok ? response : kept), () => kept);
+  const newest = fetch(request).then(
+    (response) => (response.ok ? response : kept),
+    () => kept,
+  );
   return Promise.race([newest, new Promise((resolve) => setTimeout(resolve, PATIENCE, kept))]);
 }

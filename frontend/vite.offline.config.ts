@@ -10,6 +10,7 @@ export default defineConfig({
     target: "es2022",
     modulePreload: false,
     cssCodeSplit: false,
+    chunkSizeWarningLimit: 700, // in kB; this page cannot be split
     rolldownOptions: {
       checks: { bundlerTimings: false },
       input: "src/app/savedRunMain.ts",

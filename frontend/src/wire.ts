@@ -28,6 +28,8 @@ export const PROPERTIES: readonly (readonly [string, string])[] = [
   ["accuracy", "No live member is ever removed from a list."],
   ["agreement", "All live members have the same ring."],
   ["progress", "An operation whose quorum can be reached gets an answer in time."],
+  ["assumptions", "The run stays within what the node assumes."],
+  ["faults", "Each fault of the run takes effect."],
 ];
 
 /** Those that users' nodes have besides, or instead of one with the same name. */
@@ -58,6 +60,10 @@ export type GradingState = "running" | "done" | "failed" | "cancelled";
 export type ScenarioGroup = "course" | "ours" | "fault" | "uploaded" | "node" | "served";
 
 export type Lane = "failure" | "detection" | "operation" | "unserved" | "network" | "peer" | "property" | "role" | "error" | "said";
+
+export type MarkKind = "" | "crashed" | "restarted" | "restarted-with-disk" | "joined" | "leaving" | "forgotten" | "suspected" | "wrongly-suspected" | "removed" | "wrongly-removed" | "fault-began" | "fault-ended" | "started" | "failure" | "timeout" | "lost" | "rejected" | "exception" | "role" | "said" | "said-no-more" | "wait" | "violated" | "never-struck" | "outside";
+
+export type VerdictKind = "" | "outside" | "unchecked" | "misplaced" | "lost-write" | "wrong-answer" | "too-hard" | "workload-error" | "unlisted" | "still-listed" | "no-group" | "outsider" | "different-lists" | "removed-alive" | "timeout" | "never-answered" | "waiting-client" | "wait" | "exception" | "false-claim" | "copies-differ";
 
 export type PropertyStatus = "holds" | "open" | "violated";
 
@@ -121,10 +127,12 @@ export interface Frame {
 
 /**
  * A run as a whole. `tick`: the live tick; `ticks`: its length; `speed`: ticks per second, 0
- * for as fast as possible. `actions`: the injected actions so far, as lines with their ticks.
+ * for as fast as possible. `actions`: the injected actions so far, as lines with their ticks;
+ * `injected`: the same in parts. `faults`: those of the scenario's own timeline, in parts.
  *
  * `scenario`: its text, and `conf`: the whole run as one `.conf`, with its seed and the injected
- * actions; both are empty in lists of runs, which would be too long with them.
+ * actions. These two and `faults` are empty in lists of runs, which would be too long with them.
+ * `tested_key`: the key that the scenario uses most; null also in lists.
  *
  * `id` is an address on this server. `run_id` identifies the run anywhere: it is a hash of
  * scenario, seed, actions and engine. `parent`: the run that it branched off after `forked_at`
@@ -168,12 +176,16 @@ export interface RunInfo {
   newest_rules: number;
   node: NodeInfo | null;
   store: string;
+  injected: readonly ActionInfo[];
+  faults: readonly ActionInfo[];
+  tested_key: string | null;
 }
 
 /**
  * The grade of a run as of `tick`; `final` once the run has ended.
  *
  * Sections: `mp1` (membership) and `mp2` (store); the one that does not apply has no checks.
+ * `lacking_evidence`: the untested properties without which the run is no success.
  */
 export interface RunGrade {
   run: string;
@@ -182,6 +194,7 @@ export interface RunGrade {
   mp1: Section;
   mp2: Section;
   note: string;
+  lacking_evidence: readonly string[];
 }
 
 /** An error, in the form of RFC 9457 (application/problem+json). */
@@ -330,12 +343,6 @@ export interface SharedLesson {
   name: string;
 }
 
-/** The runs that were measured since the last report. `error`: why no more will follow. */
-export interface ExperimentProgress {
-  runs: readonly MeasuredRun[];
-  error: string | null;
-}
-
 /**
  * How run `b` differs from run `a`, up to the last tick that both have reached.
  *
@@ -344,6 +351,7 @@ export interface ExperimentProgress {
  * actions_a, actions_b: lines that only one of them has; marks_a, marks_b: marks that only one
  * has.
  * settings: settings and seed that differ; numbers: measures of both, also equal ones.
+ * ticks_a, ticks_b: the ticks of `actions_a` and `actions_b`.
  */
 export interface Comparison {
   a: string;
@@ -358,12 +366,49 @@ export interface Comparison {
   marks_b: readonly Mark[];
   settings: readonly SettingDifference[];
   numbers: readonly NumberDifference[];
+  ticks_a: readonly number[];
+  ticks_b: readonly number[];
+}
+
+/** The `variables` of a `peer` after some ticks; null if it does not run then, or no C++. */
+export interface Variables {
+  peer: number;
+  after: number;
+  variables: PeerVariables | null;
+}
+
+/**
+ * How a node is `built`, if it is, and what its author should know before handing it in.
+ *
+ * `blocking`: why it would not build by `make`, or when handed in. `warnings`: the compiler's.
+ */
+export interface Remarks {
+  built: string;
+  blocking: readonly string[];
+  warnings: readonly string[];
+}
+
+/**
+ * A `command` for the server's machine; null if the run has no C++.
+ *
+ * Add `--tick` and `--peer` to it, or `--message`.
+ */
+export interface DebugCommand {
+  command: string | null;
+}
+
+/** The runs that were measured since the last report. `error`: why no more will follow. */
+export interface ExperimentProgress {
+  runs: readonly MeasuredRun[];
+  error: string | null;
 }
 
 /**
  * A grading of scenarios, of which `done` of `total` runs are complete.
  *
  * `reports`: one per seed, as far as they are known. `error`: why it `failed`.
+ * `nodes`: whose code is graded; none: the built-in store. `verdict`: on all reports together,
+ * null until they are complete. `summary`: the same in words, with the points.
  */
 export interface Grading {
   job: string;
@@ -374,6 +419,9 @@ export interface Grading {
   total: number;
   reports: readonly Report[];
   error: string | null;
+  nodes: readonly string[];
+  verdict: "failed" | "passed" | "undecided" | null;
+  summary: string;
 }
 
 /**
@@ -381,7 +429,8 @@ export interface Grading {
  *
  * `rules`: which run counts, if programs were uploaded. Of a class: `remarks` say what was assumed
  * and who is missing, `problems` what staff have to settle, such as files of no student, and
- * `tables` are the further reports that its programs have.
+ * `tables` are its further reports. `exports`: what the platforms' tables would do there.
+ * `sheet`: the points of each person, the roster, and the choices of staff.
  */
 export interface LogGrading {
   id: string;
@@ -391,6 +440,8 @@ export interface LogGrading {
   remarks: readonly string[];
   problems: readonly string[];
   tables: readonly string[];
+  exports: readonly PlatformTable[];
+  sheet: MarkSheet | null;
 }
 
 /** Lines of a log, which has `total` lines; `first`: number of the first one. */
@@ -406,6 +457,8 @@ export interface LogLines {
  * `tried`: schedules so far; `broke`: those that violated a guarantee; `seconds`: how long it has
  * taken; `shrinking`: one of them is being made smaller, and has `lines` left. `error`: why it
  * `failed` or was ended. `coverage`: what the schedules have reached, in sentences.
+ * `assumptions`: those that its node declares. `code`: what they have reached of the code of the
+ * `node`, which is named as in `NODE`.
  */
 export interface Hunt {
   job: string;
@@ -419,6 +472,16 @@ export interface Hunt {
   error: string | null;
   lines: number;
   coverage: readonly string[];
+  assumptions: readonly Assumption[];
+  node: string | null;
+  code: CodeCoverage;
+}
+
+/** `examples`: commands by purpose, in which `$api` stands for the address of this list. */
+export interface ApiIndex {
+  about: string;
+  examples: Readonly<Record<string, string>>;
+  requests: readonly RequestInfo[];
 }
 
 /**
@@ -437,6 +500,7 @@ export interface Hunt {
  * places: by peer all its positions on the ring, if it has several; None: too many to draw.
  * attributes: of users' nodes, by peer: the name and the shortened value of each.
  * looks: of users' nodes, by peer; empty if none has a look, a timer or a list.
+ * repairs: those of `keys` that were sent in the last tick and are not lost.
  * unknown: what a snapshot made from a log cannot show.  Without `messages` there are none, nor
  * `faults`; without `ages` there are only 0 for listed and `NOT_LISTED`; without `positions` peers
  * and keys are spaced evenly in order; without `keys` the replicas are the peers that answered,
@@ -455,6 +519,7 @@ export interface Snapshot {
   places: readonly (readonly number[])[] | null;
   attributes: readonly (Readonly<Record<string, string>>)[];
   looks: readonly LookView[];
+  repairs: readonly Repair[];
 }
 
 /** A hash of the whole state of peers and network after `tick` ticks. */
@@ -502,7 +567,7 @@ export interface EventsPage {
   from: number;
   to: number;
   next: number | null;
-  events: readonly (RunStarted | ActionApplied | ActionRejected | PeerStarted | PeerFailed | PeerLeaving | PeerLeft | MembersJoined | MembersSuspected | MembersTrusted | MembersRemoved | FaultBegan | FaultEnded | MessagesSent | MessagesHeld | MessagesReleased | MessagesCounted | TickEnded | OperationStarted | ReplicaAnswered | OperationEnded | CopyStored | CopyDropped | WaitChanged | NodeChanged | NodeSaid | NodePrinted | PeerLogged | NodeFailed | InvariantViolated | EventuallyChanged)[];
+  events: readonly (RunStarted | ActionApplied | ActionRejected | PeerStarted | PeerFailed | PeerLeaving | PeerLeft | MembersJoined | MembersSuspected | MembersTrusted | MembersRemoved | FaultBegan | FaultEnded | FaultStruck | MessagesSent | MessagesHeld | MessagesReleased | MessagesCounted | TickEnded | OperationStarted | ReplicaAnswered | OperationEnded | CopyStored | CopyDropped | WaitChanged | NodeChanged | NodeSaid | NodePrinted | PeerLogged | NodeFailed | InvariantViolated | EventuallyChanged)[];
 }
 
 /**
@@ -541,15 +606,27 @@ export interface MessageWindow {
 }
 
 /**
- * Answer to a *why* question, in a few sentences and as steps in order of time.
+ * Answer to a *why* question, in a sentence or two and as steps in order of time.
  *
  * faults: for a message, lines that lose, delay and duplicate it in the tick of the first step.
+ * notes: sentences to follow the steps, such as a cure, or what to mend.
+ * facts: what `answer` and then `notes` say, as kinds and subjects.
+ * tick: the deciding one.  key, transaction: the key and the operation that it is about, if any.
+ * without: the lines of its root causes.
+ * other_run: from a server, the whole run without these lines as a `.conf`, if one can say it.
  */
 export interface Explanation {
   question: string;
   answer: string;
   steps: readonly ExplanationStep[];
   faults?: readonly string[];
+  notes?: readonly string[];
+  facts?: readonly (FaultActive | FaultOver | PeersChanged | LineApplied | NoFaultYet | IncidentOrigin | OperationOtherwise | OperationsUnchanged | PropertyOtherwise | ViolatedAnyway | ListOtherwise | CheckOtherwise | MaybeLuck | WithMoreTime | WithDisks | StillInForce | LongOver | CauseUnknown | FailsAnyway | ClientAsked | ClientGot | WrongResult | CoordinatorLost | NeverWritten | KeyInTheWay | KeyHolders | CopiesChanged | CopiesNow | NoCopySent | CopiesRestored | RoundBegan | ReplicasReplied | ReplicasDown | RoundHindered | ReplicasSilent | RepliesUseless | RoundTally | RefusalDecided | NoTimeLeft | OperationSlow | WriteState | ReplicasEmpty | StoreWaits | WriteStored | WriteMissed | WriteLost | CopyObtained | DecidedEarly | LastHeartbeat | NoHeartbeat | MemberSilent | MemberDetected | DetectionJudged | LastNews | NoNews | ListChanged | ListState | ListSeen | MembersNoticed | MessageCarried | MessageMoved | MessageHindered | TargetDown | TargetReacted | ListUpdated | ReplyDecided | MessagesMissed | HandlerRan | StepsOmitted | TrailEnded | PeerAnswered | NoResult | ReplicasLogged | PeerWaits | ValuesHeld | PeerPrinted | SystemObserved | PropertyViolated | CheckJudged | OperationBehind | LogLine | CheckOutgrown | DefectFound)[];
+  tick?: number | null;
+  key?: string;
+  transaction?: number;
+  without?: readonly string[];
+  other_run?: string;
 }
 
 /** `difference`: the first one between two plays, in a sentence; null: there is none. */
@@ -561,6 +638,20 @@ export interface Determinism {
 export interface NodeScenario {
   name: string;
   text: string;
+}
+
+/**
+ * The points of a node or a folder of C++, called `source`, with one `seed`.
+ *
+ * next: the one thing to mend next; None: there is nothing.
+ * scenario: the name of the one that shows it; "": none does, as for an error of `make`.
+ */
+export interface Standing {
+  source: string;
+  seed: number;
+  scenarios: readonly ScenarioPoints[];
+  next: Cause | null;
+  scenario: string;
 }
 
 /**
@@ -581,6 +672,7 @@ export interface Exercise {
  * Whether a step is `passed`, and the `reason`.
  *
  * The run `conf` shows it after `tick` ticks; `key` and `operation`: of a wrong answer.
+ * `brief`: a shorter reason, if that quotes an exception.
  */
 export interface StepResult {
   passed: boolean;
@@ -589,12 +681,13 @@ export interface StepResult {
   tick: number;
   key: string | null;
   operation: number | null;
+  brief: string;
 }
 
 /**
  * A job that has graded `done` of `total` programs.
  *
- * Once it is done it has a `book`, and `job` is also the id of a `LogGrading`.
+ * Once it is done it has a `book` and `exports`, and `job` is also the id of a `LogGrading`.
  */
 export interface ProgramGrading {
   job: string;
@@ -603,6 +696,7 @@ export interface ProgramGrading {
   total: number;
   error: string | null;
   book: GradeBook | null;
+  exports: readonly PlatformTable[];
 }
 
 /**
@@ -735,6 +829,17 @@ export interface FaultEnded {
 }
 
 /**
+ * A fault has met its first message, or a wrong clock was first read; recordings omit this.
+ *
+ * So they stay what earlier releases wrote and can read.
+ */
+export interface FaultStruck {
+  event: "FaultStruck";
+  tick: number;
+  line: string;
+}
+
+/**
  * All messages of one layer sent in this tick, in sending order.
  *
  * fates[i]: 0: message i arrives in the next tick; 1: lost by chance; 2: cut off; 3: held back.
@@ -856,6 +961,9 @@ export interface ReplicaAnswered {
  * lost: the coordinator went down, so the client gets no answer.
  *
  * An operation still pending when the run ends has no end.
+ *
+ * logged: of a timeout, what a student's C++ has logged instead of an answer: a `fail` where a
+ * success was due, or something that may be right and is `unclear`.
  */
 export interface OperationEnded {
   event: "OperationEnded";
@@ -868,6 +976,7 @@ export interface OperationEnded {
   outcome: Outcome;
   accepted: number;
   answered: number;
+  logged?: "" | "fail" | "unclear";
 }
 
 /**
@@ -899,6 +1008,7 @@ export interface CopyDropped {
  *
  * reason: after an `outage` of the whole group they may have newer copies, or their `hand-over`
  * does not arrive.  Waits that end by themselves within T_CLEANUP ticks are not reported.
+ * wiped: members that are back without their disks, and so cannot stand in for the awaited.
  */
 export interface WaitChanged {
   event: "WaitChanged";
@@ -906,6 +1016,7 @@ export interface WaitChanged {
   peer: number;
   awaited: readonly number[];
   reason: "hand-over" | "outage";
+  wiped?: readonly number[];
 }
 
 /** These attributes of a user's node have new values; a container `log` counts as `len(log)`. */
@@ -916,12 +1027,19 @@ export interface NodeChanged {
   attributes: Readonly<Record<string, string | number | number | boolean | null>>;
 }
 
-/** A user's node said a sentence about what it does, with `say`. */
+/**
+ * A user's node said a sentence about what it does, with `say`.
+ *
+ * observed: if the virtual system of a program says it, what it has seen, such as `cut`.
+ * place: the `file:line` at which it has seen that, if any.
+ */
 export interface NodeSaid {
   event: "NodeSaid";
   tick: number;
   peer: number;
   text: string;
+  observed?: string;
+  place?: string;
 }
 
 /** A user's code printed a line; Python's are reported only in a run that the page shows. */
@@ -945,6 +1063,9 @@ export interface PeerLogged {
  * A `handler` of a user's node raised `error`, so its peer crashes in this tick.
  *
  * handled: the message or client operation that it was called for, if any.
+ * callers: of a student's C++, the lines that led to `line`, innermost first.
+ * is_endless: the C++ was stopped in an endless loop.
+ * peer_goes_on: it has only ended the thread `handler` of a program, so no crash need follow.
  */
 export interface NodeFailed {
   event: "NodeFailed";
@@ -955,6 +1076,9 @@ export interface NodeFailed {
   handler: string;
   handled: string;
   error: string;
+  callers?: readonly Caller[];
+  is_endless?: boolean;
+  peer_goes_on?: boolean;
 }
 
 /** An `invariant` of a user's node was false for the first time, or raised `error`. */
@@ -983,6 +1107,9 @@ export interface EventuallyChanged {
  * `operations`, `messages`: the kinds that it handles. `uses_ring`: it places keys on the ring.
  * `lists`: who keeps the member lists, the node or a protocol beneath it; null: there are none.
  * `gossip`: the kinds of its own messages in the membership layer.
+ * `source`, `title`: as in `PeerWords`. `shows_variables`, `writes_log`: as in `Capabilities`.
+ * `tick_ms`: the milliseconds of a tick on the clocks of an ordinary program; else null.
+ * `can_be_graded`: some of the course's scenarios apply to it.
  */
 export interface NodeInfo {
   name: string;
@@ -994,6 +1121,33 @@ export interface NodeInfo {
   workload: WorkloadInfo | null;
   language: string;
   gossip: readonly string[];
+  source: string;
+  title: string;
+  shows_variables: boolean;
+  writes_log: boolean;
+  tick_ms: number | null;
+  can_be_graded: boolean;
+}
+
+/**
+ * An action in parts, so that no client has to parse its line.
+ *
+ * `verb`: the words that its line begins with, such as `FAIL` or `PARTITION HALVES`. `peers`:
+ * those that it names. `text`: its line without the tick. `until`: the tick at which a lasting
+ * fault ends by itself. `is_fault`: otherwise it is a client's operation.
+ *
+ * `words`: what was done, to follow "You", such as "crashed peer 3". `deed`: the same without the
+ * peers, to join several actions as in "crashed peers 3 and 5"; empty if they cannot be joined.
+ */
+export interface ActionInfo {
+  tick: number;
+  verb: string;
+  peers: readonly number[];
+  words: string;
+  deed: string;
+  text: string;
+  until: number | null;
+  is_fault: boolean;
 }
 
 /** The checks of one assignment, in the official order, and their sum. */
@@ -1008,6 +1162,9 @@ export interface Section {
  *
  * `version` and, for a `.py`, `node` (as in `NODE`) are of the last content that could be loaded.
  * `error`: why today's cannot.
+ *
+ * Of a node that was named to the server itself, and not by its folder: `source` is what to call
+ * it, such as `my-mp2/`, and `tests` are the course's scenarios that grade it.
  */
 export interface ServedFile {
   file: string;
@@ -1015,6 +1172,8 @@ export interface ServedFile {
   node: string | null;
   version: string;
   error: string | null;
+  source: string;
+  tests: readonly string[];
 }
 
 /** An error on `line` (from 1) of a `.conf`; null: it concerns the whole file. */
@@ -1055,6 +1214,7 @@ export interface FaultField {
  * wrong: whether it shows a wrong answer or a mistake, in the colour of failure.
  * suggest: action lines without `AT <tick>`, for the learner to try in a branch from here.
  * values: peers and the values of their copies of the highlighted key.
+ * offers: the label of a button for each line of `suggest`.
  */
 export interface LessonStep {
   tick: number;
@@ -1068,6 +1228,7 @@ export interface LessonStep {
   wrong: boolean;
   suggest: readonly string[];
   values: readonly (readonly [number, string])[];
+  offers: readonly string[];
 }
 
 /** The content of a lesson's file.  `scenario`: a text, or the name of a shipped one. */
@@ -1096,13 +1257,6 @@ export interface Poll {
   right: number | null;
 }
 
-/** A run of an experiment: its value of each varied setting, its seed, and its measures. */
-export interface MeasuredRun {
-  values: Readonly<Record<string, string>>;
-  seed: number;
-  numbers: Readonly<Record<string, number | number | null>>;
-}
-
 /** An operation that ended otherwise, or that only one run has (the other is None). */
 export interface OperationDifference {
   a: OperationView | null;
@@ -1121,7 +1275,16 @@ export interface CheckDifference {
 /**
  * A labelled tick; `text` is a sentence, `peer` the one that it is about, if any.
  *
+ * The sentence is for people.  Programs read `kind` and the fields after it.
+ *
  * why: the query of `/why` that explains it; empty if there is none.
+ * by: the peer that suspects or removes `peer`.
+ * count: how many peers or operations share the mark.
+ * key, transaction: the operation that it is about, or that violates a property.
+ * detail: what tells marks of one kind apart: the kind of an operation, the verb of a fault, a
+ * rejected line, a new role, what a node said, the handler that raised, or the property.
+ * injected: a person has crashed, started or removed the peer while the run played.
+ * brief: a shorter sentence, if `text` quotes an exception or gives advice; else empty.
  */
 export interface Mark {
   tick: number;
@@ -1129,6 +1292,14 @@ export interface Mark {
   peer: number | null;
   text: string;
   why: string;
+  kind: MarkKind;
+  by: number | null;
+  count: number;
+  key: string | null;
+  transaction: number | null;
+  detail: string;
+  injected: boolean;
+  brief: string;
 }
 
 /** A rule of the scenario, or the seed, by its name in a `.conf`, with its value in each run. */
@@ -1146,16 +1317,39 @@ export interface NumberDifference {
 }
 
 /**
+ * The `inGroup`, `heartbeat` and `memberList` of a peer's `Member`, and its `hashTable`.
+ *
+ * `members` and `table` have the first 200 of `member_count` and `key_count` entries.
+ */
+export interface PeerVariables {
+  in_group: boolean;
+  heartbeat: number;
+  members: readonly ListEntry[];
+  member_count: number;
+  table: readonly (readonly [string, string])[];
+  key_count: number;
+}
+
+/** A run of an experiment: its value of each varied setting, its seed, and its measures. */
+export interface MeasuredRun {
+  values: Readonly<Record<string, string>>;
+  seed: number;
+  numbers: Readonly<Record<string, number | number | null>>;
+}
+
+/**
  * The grade of one seed: both assignments.
  *
- * properties: checks without points, of the scenarios that have no test of the course.  `passed`
- * is None if the run ended before the property was decided.
+ * properties: checks without points, of the scenarios that have no test of the course, or more
+ * than that.  `passed` is None if the run ended before the property was decided.
+ * unchecked: ids of such properties that the run did not put to the test, and need not have.
  */
 export interface Report {
   seed: number;
   mp1: Section;
   mp2: Section;
   properties: readonly Check[];
+  unchecked: readonly string[];
 }
 
 /**
@@ -1165,6 +1359,8 @@ export interface Report {
  * could not be graded; then `kind` may be null. `notes`: what else is worth knowing.
  * `page`: id of a grading with only this student's grades. `missing`: scenarios without a log.
  * `to_mend`: the distinct causes of lost points, by rubric.
+ * `uncorrected`: the grade as it was, if staff have corrected it; the first note says why.
+ * `needs_scenario`: the error is that the log does not tell its scenario.
  */
 export interface LogSetGrade {
   path: string;
@@ -1177,6 +1373,36 @@ export interface LogSetGrade {
   page: string | null;
   missing: readonly string[];
   to_mend: Readonly<Record<string, readonly ToMend[]>>;
+  uncorrected: LogSetGrade | null;
+  needs_scenario: boolean;
+}
+
+/**
+ * What the table for a platform does there.
+ *
+ * assignments: those whose points it has.  columns: where the points of each go.
+ * choices: the columns that the roster has.
+ * remarks: what staff have to know before they import it, apart from the `changes`.
+ * problem: why there is no table; else "".
+ */
+export interface PlatformTable {
+  form: string;
+  platform: string;
+  assignments: readonly ("mp1" | "mp2")[];
+  columns: Readonly<Record<string, string>>;
+  choices: readonly string[];
+  changes: readonly GradeChange[];
+  remarks: readonly string[];
+  problem: string;
+}
+
+/** The marks of a class, with the full marks of each assignment. */
+export interface MarkSheet {
+  marks: readonly PersonMark[];
+  maxima: Readonly<Record<string, number>>;
+  roster: Roster | null;
+  choices: StaffChoices;
+  inventory: Inventory;
 }
 
 /**
@@ -1185,6 +1411,9 @@ export interface LogSetGrade {
  * broken: the violation; conf: the run as a scenario with its seed; run: its id.
  * key: the only key that its clients use, else empty.
  * schedule, faults: number of the schedule it came from, and its class of faults.
+ * actions: the lines of its timeline.
+ * needs: the names of the assumptions that would rule it out, or that the search has dropped.
+ * advice: sentences on what the peers may not be written for, and lines of code that say so.
  */
 export interface Finding {
   broken: Violation;
@@ -1193,6 +1422,38 @@ export interface Finding {
   key: string;
   schedule: number;
   faults: string;
+  actions: readonly string[];
+  needs: readonly string[];
+  advice: readonly string[];
+}
+
+/** Something that a node assumes, as a clause in `text`; `is_dropped`: in this search. */
+export interface Assumption {
+  name: string;
+  text: string;
+  is_dropped: boolean;
+}
+
+/**
+ * How much of a node's protocol runs have reached; all is 0 if its text is unknown.
+ *
+ * lines: number of those on which a statement begins; reached_lines: of these, the executed ones.
+ * conditions: number of the operands of tests; varied_conditions: those that were true and false.
+ * gaps: in the order of the files.
+ */
+export interface CodeCoverage {
+  lines: number;
+  reached_lines: number;
+  conditions: number;
+  varied_conditions: number;
+  gaps: readonly Gap[];
+}
+
+/** Method and path of a request, what it does, and the fields of its query and body. */
+export interface RequestInfo {
+  request: string;
+  does: string;
+  fields: string;
 }
 
 /**
@@ -1220,6 +1481,7 @@ export interface PeerView {
  *
  * replicas: the replica set over the live members, primary first.
  * holders: live peers with the newest version; stale: live peers with an older one.
+ * stale_values: what each of `stale` holds, None for a deletion; empty if that is not known.
  */
 export interface KeyView {
   key: string;
@@ -1228,6 +1490,7 @@ export interface KeyView {
   replicas: readonly number[];
   holders: readonly number[];
   stale: readonly number[];
+  stale_values: readonly (string | null)[];
 }
 
 /**
@@ -1285,10 +1548,18 @@ export interface LookView {
   error?: string;
 }
 
+/** A message about `key`, for no client, from a holder to a replica that lacks its version. */
+export interface Repair {
+  key: string;
+  source: number;
+  target: number;
+}
+
 /**
  * A client operation so far; `ended` and `outcome` are null while it runs.
  *
  * `request`, `reads`: as in `OperationStarted`; with a request, `value` is the answer.
+ * `logged`: as in `OperationEnded`.
  */
 export interface OperationView {
   transaction: number;
@@ -1305,6 +1576,7 @@ export interface OperationView {
   operands?: readonly string[];
   request?: string;
   reads?: boolean;
+  logged?: "" | "fail" | "unclear";
 }
 
 /**
@@ -1335,6 +1607,11 @@ export interface Series {
  *
  * text: the reason in a sentence.  key: a key that shows it, if it is about keys.
  * cures: if the store waits for peers, what ends that.
+ * kind: what is wrong or undecided.  peers, transaction: those that it is about.
+ * claim: the author's claim that is false.  place: the `file:line` of an exception.
+ * brief: a shorter sentence, if `text` quotes an exception or gives `advice`; else empty.
+ * advice: the `cures` in a sentence.
+ * checked: how many cases it rests on; 0 if its kind is `unchecked`, None if it is no property.
  */
 export interface PropertyChange {
   tick: number;
@@ -1343,6 +1620,14 @@ export interface PropertyChange {
   text: string;
   key: string | null;
   cures: readonly Cure[];
+  kind: VerdictKind;
+  peers: readonly number[];
+  transaction: number | null;
+  claim: string;
+  place: string;
+  brief: string;
+  advice: string;
+  checked: number | null;
 }
 
 /** The value of an attribute from the end of `tick` on; null also while its peer is down. */
@@ -1364,11 +1649,12 @@ export interface PrintedLine {
  * Whether the operations on `key` are linearizable.
  *
  * operations: their number.
- * standing: `open` if that is too hard to compute.
+ * standing: `open` if that is too hard to compute, or if no answer could be `checked`.
  * since: tick of the first result that no order explains.
  * misplaced: transactions whose results contradict each other; the last one does not fit `order`.
  * order: transactions in an order that explains all results, or as many as possible.
  * wrong: transactions with a wrong answer; at most 25, of over 100 operations only the first.
+ * checked: if it holds, the answers that this rests on; 0: none; null for any other verdict.
  */
 export interface KeyVerdict {
   key: string;
@@ -1379,6 +1665,7 @@ export interface KeyVerdict {
   misplaced: readonly number[];
   order: readonly number[];
   wrong: readonly number[];
+  checked: number | null;
 }
 
 /**
@@ -1414,6 +1701,9 @@ export interface MembershipChange {
  * part: `root` is a root cause and `effect` what is explained; between them lie `cause`, and
  * `missing` for what should have happened and did not.
  * messages: those it is about, the first 50 if there are more.
+ * fact: what `text` says, as its kind and its subjects.
+ * suspect: if a user's code did something unusual here, its handler and line; else empty.  That is
+ * a place to look at first, and need not be the faulty line.
  */
 export interface ExplanationStep {
   tick: number;
@@ -1421,6 +1711,1056 @@ export interface ExplanationStep {
   part: "cause" | "effect" | "missing" | "root";
   text: string;
   messages: readonly MessageRef[];
+  fact: FaultActive | FaultOver | PeersChanged | LineApplied | NoFaultYet | IncidentOrigin | OperationOtherwise | OperationsUnchanged | PropertyOtherwise | ViolatedAnyway | ListOtherwise | CheckOtherwise | MaybeLuck | WithMoreTime | WithDisks | StillInForce | LongOver | CauseUnknown | FailsAnyway | ClientAsked | ClientGot | WrongResult | CoordinatorLost | NeverWritten | KeyInTheWay | KeyHolders | CopiesChanged | CopiesNow | NoCopySent | CopiesRestored | RoundBegan | ReplicasReplied | ReplicasDown | RoundHindered | ReplicasSilent | RepliesUseless | RoundTally | RefusalDecided | NoTimeLeft | OperationSlow | WriteState | ReplicasEmpty | StoreWaits | WriteStored | WriteMissed | WriteLost | CopyObtained | DecidedEarly | LastHeartbeat | NoHeartbeat | MemberSilent | MemberDetected | DetectionJudged | LastNews | NoNews | ListChanged | ListState | ListSeen | MembersNoticed | MessageCarried | MessageMoved | MessageHindered | TargetDown | TargetReacted | ListUpdated | ReplyDecided | MessagesMissed | HandlerRan | StepsOmitted | TrailEnded | PeerAnswered | NoResult | ReplicasLogged | PeerWaits | ValuesHeld | PeerPrinted | SystemObserved | PropertyViolated | CheckJudged | OperationBehind | LogLine | CheckOutgrown | DefectFound | null;
+  suspect: string;
+}
+
+/** The lasting fault of `line` began; `says`: what it does, in the words of its class. */
+export interface FaultActive {
+  kind: "fault-active";
+  tick: number;
+  peers: readonly number[];
+  line: string;
+  says: string;
+}
+
+/** A lasting fault ended. */
+export interface FaultOver {
+  kind: "fault-over";
+  tick: number;
+  peers: readonly number[];
+  fault: FaultActive;
+}
+
+/**
+ * Peers started or stopped, by the action of `line` if there is one.
+ *
+ * handler, error: where their code crashed, and how.
+ * lost_disk: they came back without the disk that they had used.
+ * replicas_of: the key whose replicas the line was to crash.
+ * is_injected: a person added the line while the run played.
+ */
+export interface PeersChanged {
+  kind: "peers-changed";
+  tick: number;
+  peers: readonly number[];
+  change: "crashed" | "joined" | "leaving" | "left" | "returned" | "started";
+  line: string;
+  handler: string;
+  error: string;
+  lost_disk: boolean;
+  replicas_of: string;
+  is_injected: boolean;
+}
+
+/** The run has the action of `line`, which is no fault; `is_operation`: it is a client's. */
+export interface LineApplied {
+  kind: "line-applied";
+  tick: number;
+  peers: readonly number[];
+  line: string;
+  is_operation: boolean;
+}
+
+/** Up to this tick no fault was active, and no peer crashed or left. */
+export interface NoFaultYet {
+  kind: "no-fault-yet";
+  tick: number;
+  peers: readonly number[];
+}
+
+/**
+ * What made peers or the network change in this tick.
+ *
+ * injected, written, of_test: the lines that a person added while the run played, those of the
+ * scenario, and those of the course's test.  Without any, `by` tells what it was.
+ */
+export interface IncidentOrigin {
+  kind: "incident-origin";
+  tick: number;
+  peers: readonly number[];
+  injected: readonly string[];
+  written: readonly string[];
+  of_test: readonly string[];
+  by: "code" | "lines" | "settings";
+  deeds: Readonly<Record<string, string>>;
+}
+
+/**
+ * Without `lines` the operation has this `outcome` in this tick.
+ *
+ * got: its result as it is shown, if that is the point; is_right: it is known to be no wrong one.
+ * took: its ticks, if they are the point.
+ */
+export interface OperationOtherwise {
+  kind: "operation-otherwise";
+  tick: number;
+  peers: readonly number[];
+  lines: readonly string[];
+  transaction: number;
+  outcome: Outcome;
+  got: string;
+  is_right: boolean;
+  took: number | null;
+  deeds: Readonly<Record<string, string>>;
+}
+
+/** Without `lines`, all operations before this tick end as they do but for the `others`. */
+export interface OperationsUnchanged {
+  kind: "operations-unchanged";
+  tick: number;
+  peers: readonly number[];
+  lines: readonly string[];
+  others: readonly number[];
+}
+
+/** Without `lines` the property `name` is not violated up to this tick, or the end. */
+export interface PropertyOtherwise {
+  kind: "property-otherwise";
+  tick: number;
+  peers: readonly number[];
+  lines: readonly string[];
+  name: string;
+  is_end: boolean;
+  deeds: Readonly<Record<string, string>>;
+}
+
+/** Without `lines`, which are all faults so far, the property `name` does not hold either. */
+export interface ViolatedAnyway {
+  kind: "violated-anyway";
+  tick: number;
+  peers: readonly number[];
+  lines: readonly string[];
+  name: string;
+}
+
+/** Without `lines` the observer lists `member` after this tick, or does not. */
+export interface ListOtherwise {
+  kind: "list-otherwise";
+  tick: number;
+  peers: readonly number[];
+  member: number;
+  is_listed: boolean;
+  lines: readonly string[];
+  deeds: Readonly<Record<string, string>>;
+}
+
+/** Without `lines` the `check` passes. */
+export interface CheckOtherwise {
+  kind: "check-otherwise";
+  tick: number;
+  peers: readonly number[];
+  lines: readonly string[];
+  check: string;
+  deeds: Readonly<Record<string, string>>;
+}
+
+/**
+ * It ends better without any one of `lines`, but maybe only since chance falls otherwise.
+ *
+ * It is the operation `transaction`, or else the property `name`.
+ */
+export interface MaybeLuck {
+  kind: "maybe-luck";
+  tick: number;
+  peers: readonly number[];
+  lines: readonly string[];
+  has_roots: boolean;
+  transaction: number;
+  name: string;
+}
+
+/** With the `longer` timeout the operation gets an answer after `took` ticks. */
+export interface WithMoreTime {
+  kind: "with-more-time";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  timeout: number;
+  longer: number;
+  took: number;
+}
+
+/** If the restarts of `lines` keep their disks, the operation has `outcome` in this tick. */
+export interface WithDisks {
+  kind: "with-disks";
+  tick: number;
+  peers: readonly number[];
+  lines: readonly string[];
+  transaction: number;
+  outcome: Outcome;
+}
+
+/** Of the root causes, only those of `lines` lasted until the operation. */
+export interface StillInForce {
+  kind: "still-in-force";
+  tick: number;
+  peers: readonly number[];
+  lines: readonly string[];
+  transaction: number;
+}
+
+/** What `lines` did was over from this tick on, long before the operation. */
+export interface LongOver {
+  kind: "long-over";
+  tick: number;
+  peers: readonly number[];
+  lines: readonly string[];
+}
+
+/** The run has more than `most` actions, which are too many to leave out in turn. */
+export interface CauseUnknown {
+  kind: "cause-unknown";
+  tick: number;
+  peers: readonly number[];
+  most: number;
+}
+
+/** The `check` also fails without `lines`, which are all written and injected ones. */
+export interface FailsAnyway {
+  kind: "fails-anyway";
+  tick: number;
+  peers: readonly number[];
+  lines: readonly string[];
+  check: string;
+}
+
+/**
+ * An operation began; `request`: its line, if it is one of a workload.
+ *
+ * round: the first one of the built-in store, sent to `replicas`, of which it needs `quorum`.
+ */
+export interface ClientAsked {
+  kind: "client-asked";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  operation: string;
+  key: string;
+  request: string;
+  round: "" | "query" | "write";
+  replicas: readonly number[];
+  quorum: number;
+}
+
+/**
+ * An operation ended; `got`: its result as it is shown, if that is the point.
+ *
+ * name: what it is called in an explanation that is about something else.
+ * logged: as in `OperationEnded`.
+ */
+export interface ClientGot {
+  kind: "client-got";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  outcome: Outcome;
+  got: string;
+  name: string;
+  logged: "" | "fail" | "unclear";
+}
+
+/**
+ * The result of an operation contradicts those of the `others`, as the checker's `reason` says.
+ *
+ * asked, got: the request and the result as they are shown.
+ * refusal: what a refusal says of the key.
+ */
+export interface WrongResult {
+  kind: "wrong-result";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  asked: string;
+  outcome: Outcome;
+  got: string;
+  refusal: string;
+  others: readonly number[];
+  reason: string;
+}
+
+/** The peer that a client had asked stopped before it answered. */
+export interface CoordinatorLost {
+  kind: "coordinator-lost";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+}
+
+/** No peer had stored a value for `key` by this tick. */
+export interface NeverWritten {
+  kind: "never-written";
+  tick: number;
+  peers: readonly number[];
+  key: string;
+}
+
+/**
+ * The `state` of a key did not allow an operation.
+ *
+ * writer, operation: number and kind of the operation that made it so in this tick; 0: unknown.
+ */
+export interface KeyInTheWay {
+  kind: "key-in-the-way";
+  tick: number;
+  peers: readonly number[];
+  key: string;
+  state: "absent" | "differs" | "exists";
+  value: string | null;
+  writer: number;
+  operation: string;
+}
+
+/** The running peers that had a value for `key` when an operation began, by that value. */
+export interface KeyHolders {
+  kind: "key-holders";
+  tick: number;
+  peers: readonly number[];
+  key: string;
+  transaction: number;
+  holders: Readonly<Record<string, readonly number[]>>;
+}
+
+/** Peers stored `value` for `key`, where None is a tombstone, or they dropped their copies. */
+export interface CopiesChanged {
+  kind: "copies-changed";
+  tick: number;
+  peers: readonly number[];
+  key: string;
+  value: string | null;
+  is_dropped: boolean;
+}
+
+/**
+ * After this tick the running peers `peers` have the newest copy of `key`, which is `value`.
+ *
+ * lacking: the peers that should have it, too.
+ */
+export interface CopiesNow {
+  kind: "copies-now";
+  tick: number;
+  peers: readonly number[];
+  key: string;
+  value: string | null;
+  lacking: readonly number[];
+}
+
+/** From tick `since` up to this one, no message about `key` was sent to these peers. */
+export interface NoCopySent {
+  kind: "no-copy-sent";
+  tick: number;
+  peers: readonly number[];
+  key: string;
+  since: number;
+}
+
+/** From this tick to tick `until`, these peers stored `count` copies by stabilisation. */
+export interface CopiesRestored {
+  kind: "copies-restored";
+  tick: number;
+  peers: readonly number[];
+  until: number;
+  count: number;
+}
+
+/** The coordinator began a further round with `replicas`, for this `reason`. */
+export interface RoundBegan {
+  kind: "round-began";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  round: "query" | "repair" | "write";
+  reason: "allowed" | "declined" | "newer-write" | "replicas" | "unconfirmed";
+  replicas: readonly number[];
+}
+
+/** Replicas replied to a query with their copy of `key`, or confirmed a new one. */
+export interface ReplicasReplied {
+  kind: "replicas-replied";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  key: string;
+  is_query: boolean;
+  has_copy: boolean;
+  value: string | null;
+}
+
+/** The coordinator asked `replicas` that were down; `went_later`: some only after the start. */
+export interface ReplicasDown {
+  kind: "replicas-down";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  replicas: readonly number[];
+  went_later: boolean;
+  t_cleanup: number;
+}
+
+/** Messages between the coordinator and `replicas` came late or never. */
+export interface RoundHindered {
+  kind: "round-hindered";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  replicas: readonly number[];
+  what: "copy" | "query" | "reply";
+  is_late: boolean;
+  fates: Fates;
+}
+
+/** Replicas received a request and sent no reply; `at_first`: they replied later. */
+export interface ReplicasSilent {
+  kind: "replicas-silent";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  reasons: readonly NoReplyReason[];
+  at_first: boolean;
+}
+
+/** Replicas replied, but that did not count; `writer`: the operation of the newer copy. */
+export interface RepliesUseless {
+  kind: "replies-useless";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  why: "newer-copy" | "newer-query" | "replica-gone" | "disagreement";
+  writer: number;
+}
+
+/**
+ * Of the replicas `peers` of the last round, those in `replied` counted.
+ *
+ * outcome: of the operation, in this tick; None: it still runs.
+ * same: for a successful query, how many had the same copy.
+ * has_discarded: further replies arrived, which did not count.
+ */
+export interface RoundTally {
+  kind: "round-tally";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  key: string;
+  round: "query" | "repair" | "write";
+  replied: readonly number[];
+  quorum: number;
+  outcome: Outcome | null;
+  same: number;
+  has_discarded: boolean;
+}
+
+/**
+ * An operation failed, since by a quorum of replies `key` had this `state`.
+ *
+ * writer: the operation that made it so; 0: none, or an unknown one.
+ */
+export interface RefusalDecided {
+  kind: "refusal-decided";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  key: string;
+  state: "absent" | "differs" | "exists";
+  writer: number;
+}
+
+/** The last round began after `took` ticks, too late for replies; `is_first_write`: or again. */
+export interface NoTimeLeft {
+  kind: "no-time-left";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  took: number;
+  is_first_write: boolean;
+}
+
+/** An operation `took` more ticks than the `usual` ones. */
+export interface OperationSlow {
+  kind: "operation-slow";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  took: number;
+  usual: number;
+}
+
+/** What became of a write without success by its end; `peers` stored it. */
+export interface WriteState {
+  kind: "write-state";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  state: "in-flight" | "replaced" | "stored" | "unsent" | "unstored";
+}
+
+/** Replicas had no copy of `key`, which `holders` had; `started`: their memory was new then. */
+export interface ReplicasEmpty {
+  kind: "replicas-empty";
+  tick: number;
+  peers: readonly number[];
+  key: string;
+  holders: readonly number[];
+  started: number | null;
+}
+
+/**
+ * The store waits for these peers, in the words of `history.waits`.
+ *
+ * goes_on: the tick in which it goes on by itself; None: it does not.
+ */
+export interface StoreWaits {
+  kind: "store-waits";
+  tick: number;
+  peers: readonly number[];
+  statement: string;
+  advice: string;
+  goes_on: number | null;
+}
+
+/** Peers stored the write of an operation; `quorums`: of it and of a read, if they are small. */
+export interface WriteStored {
+  kind: "write-stored";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  key: string;
+  value: string | null;
+  quorums: readonly number[];
+}
+
+/**
+ * The write `transaction`, sent in this tick, was not stored at these peers by tick `until`.
+ *
+ * replicas: those to which its `coordinator` sent it.
+ */
+export interface WriteMissed {
+  kind: "write-missed";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  key: string;
+  value: string | null;
+  until: number;
+  why: "down" | "ignored" | "network" | "not-sent" | "not-yet";
+  coordinator: number;
+  replicas: readonly number[];
+  fates: Fates | null;
+}
+
+/** Peers lost their copy `value` of `key`; `by`: the value that replaced it. */
+export interface WriteLost {
+  kind: "write-lost";
+  tick: number;
+  peers: readonly number[];
+  key: string;
+  value: string | null;
+  how: "crashed" | "dropped" | "higher" | "left" | "lower";
+  by: string | null;
+}
+
+/** Peers stored `value`, for the `cause` of `CopyStored`: from peer `source`, or `writer`. */
+export interface CopyObtained {
+  kind: "copy-obtained";
+  tick: number;
+  peers: readonly number[];
+  key: string;
+  value: string | null;
+  cause: "disk" | "repair" | "stabilisation" | "write";
+  source: number;
+  writer: number;
+}
+
+/** The coordinator decided with fewer replies than a quorum; only a buggy store does that. */
+export interface DecidedEarly {
+  kind: "decided-early";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  replies: number;
+  quorum: number;
+}
+
+/** The last newer heartbeat of `member` reached the observer, by way of the peers `via`. */
+export interface LastHeartbeat {
+  kind: "last-heartbeat";
+  tick: number;
+  peers: readonly number[];
+  member: number;
+  via: readonly number[];
+}
+
+/** Why no newer heartbeat of `member` reached `observer`; `knowing`: the peers that had one. */
+export interface NoHeartbeat {
+  kind: "no-heartbeat";
+  tick: number;
+  peers: readonly number[];
+  observer: number;
+  member: number;
+  why: "all-shun" | "chance" | "far" | "hindered" | "most-shun" | "stopped" | "unlisted";
+  fates: Fates | null;
+  knowing: readonly number[];
+  fanout: number;
+}
+
+/** The observer had no news of `member` after tick `since`, because of `lines` if any. */
+export interface MemberSilent {
+  kind: "member-silent";
+  tick: number;
+  peers: readonly number[];
+  member: number;
+  since: number;
+  lines: readonly string[];
+  deeds: Readonly<Record<string, string>>;
+}
+
+/**
+ * The observer suspected or removed `member`.
+ *
+ * since, limit: its last news, and the silence that it allows, if these decided it.
+ * trigger, place: what its code was doing, and where; by_goodbye: the member's goodbye arrived.
+ */
+export interface MemberDetected {
+  kind: "member-detected";
+  tick: number;
+  peers: readonly number[];
+  verb: "remove" | "suspect";
+  member: number;
+  since: number | null;
+  limit: number | null;
+  trigger: string;
+  place: string;
+  by_goodbye: boolean;
+}
+
+/**
+ * Whether `member` was `down` when it was suspected or removed.
+ *
+ * is_cause: that was the reason; back: the tick of its recent return, if it was up.
+ * lines: the proven causes, unless another fact names them.
+ * stands_alone: no fact before it has said what happened.
+ */
+export interface DetectionJudged {
+  kind: "detection-judged";
+  tick: number;
+  peers: readonly number[];
+  verb: "remove" | "suspect";
+  member: number;
+  down: PeersChanged | null;
+  is_cause: boolean;
+  back: number | null;
+  lines: readonly string[];
+  deeds: Readonly<Record<string, string>>;
+  stands_alone: boolean;
+}
+
+/**
+ * The observer last set its `entry` of `member`, or last handled a `message` of that peer.
+ *
+ * sender: of the message that it was handling; 0: none.
+ */
+export interface LastNews {
+  kind: "last-news";
+  tick: number;
+  peers: readonly number[];
+  member: number;
+  sender: number;
+  entry: string;
+  message: string;
+}
+
+/** From this tick to tick `until` the observer handled no message of `member`. */
+export interface NoNews {
+  kind: "no-news";
+  tick: number;
+  peers: readonly number[];
+  member: number;
+  until: number;
+}
+
+/**
+ * The observer added `member` to its list, or removed it; `again`: not for the first time.
+ *
+ * trigger: what its code was doing; place: the line that did it.
+ */
+export interface ListChanged {
+  kind: "list-changed";
+  tick: number;
+  peers: readonly number[];
+  member: number;
+  is_added: boolean;
+  again: boolean;
+  trigger: string;
+  place: string;
+}
+
+/**
+ * After this tick the observer lists `member` or not; `since`: the last change, if any.
+ *
+ * undid: the tick of the opposite change before that, if that was the right one.
+ * is_up: whether the member runs; started: the tick in which the observer last started.
+ */
+export interface ListState {
+  kind: "list-state";
+  tick: number;
+  peers: readonly number[];
+  member: number;
+  is_listed: boolean;
+  is_up: boolean;
+  since: number | null;
+  undid: number | null;
+  started: number;
+}
+
+/** After this tick the observer lists `member`, or does not. */
+export interface ListSeen {
+  kind: "list-seen";
+  tick: number;
+  peers: readonly number[];
+  member: number;
+  is_listed: boolean;
+}
+
+/** From this tick to tick `until`, these peers suspected, removed or added one of `members`. */
+export interface MembersNoticed {
+  kind: "members-noticed";
+  tick: number;
+  peers: readonly number[];
+  how: "added" | "removed" | "suspected";
+  members: readonly number[];
+  until: number;
+}
+
+/**
+ * The `message` with this id, of kind `name`, was sent to `target`.
+ *
+ * content: a protocol's or a node's own words for it; trigger: what the sender's code was doing.
+ * Otherwise it is one of the store, with this `purpose` if that is not its name.
+ */
+export interface MessageCarried {
+  kind: "message-carried";
+  tick: number;
+  peers: readonly number[];
+  message: string;
+  name: string;
+  target: number;
+  transaction: number;
+  content: string;
+  trigger: string;
+  purpose: "" | "query" | "repair" | "reply" | "settle" | "write";
+  keys: readonly string[];
+  has_copy: boolean;
+  value: string | null;
+}
+
+/** The `message` with this id was sent, arrived, or had done neither by this tick. */
+export interface MessageMoved {
+  kind: "message-moved";
+  tick: number;
+  peers: readonly number[];
+  message: string;
+  stage: "arrived" | "in-flight" | "missing" | "sent" | "too-early" | "unhandled";
+}
+
+/** The `message` with this id had this `fate`, because of `faults`. */
+export interface MessageHindered {
+  kind: "message-hindered";
+  tick: number;
+  peers: readonly number[];
+  message: string;
+  fate: string;
+  faults: readonly FaultActive[];
+}
+
+/** The target of `message` was `down`; `was_waiting`: it went down while that waited there. */
+export interface TargetDown {
+  kind: "target-down";
+  tick: number;
+  peers: readonly number[];
+  message: string;
+  down: PeersChanged;
+  was_waiting: boolean;
+}
+
+/** How the built-in store reacted to `message`; `other`: a third peer, or a term. */
+export interface TargetReacted {
+  kind: "target-reacted";
+  tick: number;
+  peers: readonly number[];
+  message: string;
+  how: "began-writing" | "goodbye-free" | "goodbye-waits" | "handed-over" | "in-term" | "later-term" | "lists-differ" | "nothing" | "passed-on" | "refused-leaving" | "replied" | "still-waits" | "unwrapped" | "waits-no-more";
+  other: number;
+}
+
+/** A message changed what its target knew of `members`. */
+export interface ListUpdated {
+  kind: "list-updated";
+  tick: number;
+  peers: readonly number[];
+  how: "added" | "newer" | "removed" | "trusted";
+  members: readonly number[];
+}
+
+/** A reply ended an operation. */
+export interface ReplyDecided {
+  kind: "reply-decided";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  outcome: Outcome;
+}
+
+/**
+ * `count` messages from `sources` to these peers reached no handler by tick `until`.
+ *
+ * names: their kinds; lines: the faults behind their `fate`.
+ * down: for the fate `down`, how and when their receivers had stopped.
+ * transaction: the other operation that they belong to, if any; meanwhile: they belong to none.
+ */
+export interface MessagesMissed {
+  kind: "messages-missed";
+  tick: number;
+  peers: readonly number[];
+  sources: readonly number[];
+  names: readonly string[];
+  count: number;
+  until: number;
+  fate: string;
+  lines: readonly string[];
+  down: readonly [string, number] | null;
+  transaction: number;
+  meanwhile: boolean;
+}
+
+/**
+ * These peers each ran a handler with the same effects.
+ *
+ * changes: after a restart, against the state before the crash.
+ * timers, cancelled: the handlers for which it set a timer, and those whose timer it cancelled.
+ * kept: own values that it compared with its message, as they were before.
+ * error: how it crashed; goes_on: that has only ended a thread of a program.
+ * is_complete: its variables were watched, so no change is missing.
+ * unusual: why it is a suspect, if it is one.
+ */
+export interface HandlerRan {
+  kind: "handler-ran";
+  tick: number;
+  peers: readonly number[];
+  trigger: Trigger;
+  changes: readonly StateChange[];
+  sendings: readonly Sending[];
+  answers: readonly Answering[];
+  timers: readonly string[];
+  cancelled: readonly string[];
+  kept: readonly (readonly [string, string])[];
+  error: string;
+  is_complete: boolean;
+  goes_on: boolean;
+  unusual: Unusual | null;
+}
+
+/** `count` steps from this tick to tick `until` are not shown. */
+export interface StepsOmitted {
+  kind: "steps-omitted";
+  tick: number;
+  peers: readonly number[];
+  count: number;
+  until: number;
+}
+
+/** An attempt to get `member` listed led to the call for `trigger`. */
+export interface TrailEnded {
+  kind: "trail-ended";
+  tick: number;
+  peers: readonly number[];
+  member: number;
+  trigger: Trigger;
+  sent_nothing: boolean;
+}
+
+/** A peer ended an operation in the call for `trigger`; `helpers`: all that had a part in it. */
+export interface PeerAnswered {
+  kind: "peer-answered";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  outcome: Outcome;
+  trigger: Trigger;
+  helpers: readonly number[];
+}
+
+/**
+ * No peer had ended an operation by this tick, as `no_answer` says in the words of its host.
+ *
+ * last, trigger: the tick and the reason of the last call for it, which `peers` made, if any.
+ * is_over: it timed out in this tick.
+ */
+export interface NoResult {
+  kind: "no-result";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  no_answer: string;
+  is_over: boolean;
+  last: number | null;
+  trigger: Trigger | null;
+  sent_nothing: boolean;
+}
+
+/**
+ * For an operation, replicas reported success (`agreed`) or failure (`refused`).
+ *
+ * lacking: those of the latter that had no copy of `key`; silent: the replicas without a report.
+ */
+export interface ReplicasLogged {
+  kind: "replicas-logged";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  key: string;
+  agreed: readonly number[];
+  refused: readonly number[];
+  lacking: readonly number[];
+  silent: readonly number[];
+  quorum: number;
+}
+
+/**
+ * A peer is stuck after this tick; `timers`: the handlers for which it has one, `tick` too.
+ *
+ * name, since: the kind and the tick of its last message to the peers `awaited`, none of which
+ * has sent it anything that it handled since.
+ */
+export interface PeerWaits {
+  kind: "peer-waits";
+  tick: number;
+  peers: readonly number[];
+  timers: readonly string[];
+  awaited: readonly number[];
+  name: string;
+  since: number;
+}
+
+/**
+ * After this tick these peers have `values` by place, and nothing in the places `missing`.
+ *
+ * An element of a set has no value, and a place such as `3 in votes`.
+ */
+export interface ValuesHeld {
+  kind: "values-held";
+  tick: number;
+  peers: readonly number[];
+  values: Readonly<Record<string, string>>;
+  missing: readonly string[];
+}
+
+/** A peer printed these `lines` in this tick, and `more`. */
+export interface PeerPrinted {
+  kind: "peer-printed";
+  tick: number;
+  peers: readonly number[];
+  lines: readonly string[];
+  more: number;
+}
+
+/** The virtual system of these peers has said `sentence`, for the first time in this tick. */
+export interface SystemObserved {
+  kind: "system-observed";
+  tick: number;
+  peers: readonly number[];
+  sentence: string;
+}
+
+/** The property `name` was violated; `statement`: the verdict, unless another fact has it. */
+export interface PropertyViolated {
+  kind: "property-violated";
+  tick: number;
+  peers: readonly number[];
+  name: string;
+  statement: string;
+}
+
+/**
+ * The grader's `reason` for its verdict on `check`; `lost`: the points that this cost.
+ *
+ * `needed`: the kind of the operation that had to succeed and did not, if that says it all.
+ */
+export interface CheckJudged {
+  kind: "check-judged";
+  tick: number;
+  peers: readonly number[];
+  check: string;
+  reason: string;
+  lost: number;
+  needed: string;
+}
+
+/** A check counts the operation `transaction`, shown as `asked`; `detail`: how that ended. */
+export interface OperationBehind {
+  kind: "operation-behind";
+  tick: number;
+  peers: readonly number[];
+  transaction: number;
+  asked: string;
+  detail: CoordinatorLost | WrongResult | NoResult | PeerAnswered | ReplicasLogged | NoTimeLeft | OperationSlow | RefusalDecided | RoundTally;
+}
+
+/** Line `number` of dbg.log, which the grader has read. */
+export interface LogLine {
+  kind: "log-line";
+  tick: number;
+  peers: readonly number[];
+  number: number;
+  content: string;
+}
+
+/** The `properties` that a check is about hold so far; it fails only because of `lines`. */
+export interface CheckOutgrown {
+  kind: "check-outgrown";
+  tick: number;
+  peers: readonly number[];
+  check: string;
+  lines: readonly string[];
+  properties: readonly string[];
+}
+
+/** What the grader makes of the lost points of `check`: a defect's `title`, and its `advice`. */
+export interface DefectFound {
+  kind: "defect-found";
+  tick: number;
+  peers: readonly number[];
+  check: string;
+  title: string;
+  advice: string;
+}
+
+/** The points in one scenario; `text` plays it with the student's code. */
+export interface ScenarioPoints {
+  name: string;
+  points: number;
+  max: number;
+  text: string;
+}
+
+/**
+ * A defect that cost points.
+ *
+ * title: the defect in a few words; the same in all checks that it costs points.
+ * finding: what the log shows, in sentences.
+ * reasons: what in a program does that.  One: the log excludes the others.  Several: the log fits
+ * each of them, so the cause is uncertain.  None: there is no more to say than the finding.
+ * line: the line of the log that shows it best.
+ * place: where a live run locates it in the code, as `file:line`.  tick, peer: where it shows.
+ */
+export interface Cause {
+  title: string;
+  finding: string;
+  reasons: readonly string[];
+  line: LogEvidence | null;
+  kind: "" | "build" | "crash" | "start" | "stop" | "unseen-stop";
+  place: string;
+  tick: number | null;
+  peer: number | null;
 }
 
 /** A step.  `goal`: what its tests demand.  `solution`: methods to add or to replace. */
@@ -1437,7 +2777,7 @@ export interface ExerciseStep {
  * The grades of programs, by the scripts of `edition`; of `runs`, the `counted` one counts.
  *
  * `similar`: solutions of different students that share most of their code.
- * `inventory`, `roster`: of a class, for its staff.
+ * `inventory`, `roster`, `choices`: of a class, for its staff.
  */
 export interface GradeBook {
   edition: "2014" | "2014-first" | "2015" | "2015-accuracy" | "2023";
@@ -1447,6 +2787,14 @@ export interface GradeBook {
   similar: readonly SimilarPair[];
   inventory: Inventory | null;
   roster: Roster | null;
+  choices: StaffChoices;
+}
+
+/** A line of a user's code that has called another function. */
+export interface Caller {
+  file: string;
+  line: number;
+  function: string;
 }
 
 /**
@@ -1468,6 +2816,8 @@ export interface WorkloadInfo {
  * reason: one sentence with what was expected and what was seen.
  * tick: when it happened, None if there is no such tick.
  * explanation: of lost points; None if there are none, or if none was requested.
+ * expected_failures: transactions that have to fail for this check; known only where a run is
+ * shown with its operations.
  */
 export interface Check {
   id: string;
@@ -1479,6 +2829,7 @@ export interface Check {
   evidence: readonly LogEvidence[];
   tick: number | null;
   explanation: LostPoints | null;
+  expected_failures: readonly number[];
 }
 
 /** Something to highlight, such as `peer`, `3`. */
@@ -1540,6 +2891,13 @@ export interface StepSource {
   suggest: readonly string[];
 }
 
+/** An entry of `memberList`; a field that the student has taken out is -1. */
+export interface ListEntry {
+  id: number;
+  heartbeat: number;
+  timestamp: number;
+}
+
 /**
  * The log of one of the course's scenarios, `test`, in a log set.
  *
@@ -1569,16 +2927,108 @@ export interface ToMend {
   shared: number;
 }
 
+/** A grade that the roster has, and that an import would replace. */
+export interface GradeChange {
+  student: string;
+  column: string;
+  before: string;
+  after: string;
+}
+
+/**
+ * The points of one person before any correction, by assignment.
+ *
+ * is_certain: they may be handed out.
+ * has_other: the person handed in something that is of no assignment, and earns nothing.
+ * paths: those of the graded sets that are this person's alone.
+ */
+export interface PersonMark {
+  name: string;
+  id: string;
+  platform: string;
+  points: Readonly<Record<string, number>>;
+  is_certain: boolean;
+  has_other: boolean;
+  paths: readonly string[];
+}
+
+/**
+ * The students of a course.
+ *
+ * platform: whose ids they have: Canvas, Moodle, or "".
+ * maxima: the platform's full marks, by the heading of each column of grades; "": not known.
+ */
+export interface Roster {
+  students: readonly Enrolled[];
+  platform: string;
+  maxima: Readonly<Record<string, string>>;
+  words: MoodleWords;
+}
+
+/**
+ * What staff decide about the grades of a class.
+ *
+ * assignments: those that go to the platform; none: those that most students have handed in.
+ * columns: Canvas's column of each assignment, as `TITLE` or `mp2=TITLE`; its id serves, too.
+ */
+export interface StaffChoices {
+  assignments: readonly ("mp1" | "mp2")[];
+  columns: readonly string[];
+  corrections: readonly Correction[];
+}
+
+/**
+ * The account of a class.
+ *
+ * platforms: those whose downloads it was taken for; none: folders name the students.
+ * unassigned: files that belong to no row; a folder stands for all in it.
+ * missing: students of the roster who handed in nothing.
+ * unknown: those who handed in, and are not on the roster.
+ * left: those of them whom the platform's id shows to be nobody on it; they are not `unknown`.
+ */
+export interface Inventory {
+  platforms: readonly string[];
+  unassigned: readonly string[];
+  missing: readonly string[];
+  unknown: readonly string[];
+  left: readonly string[];
+}
+
 /**
  * A property that a run violated first at `tick`; `text` states the problem.
  *
- * excuse: why no guarantee covers it; empty if one is broken.
+ * excuse: why no guarantee covers it, in a sentence; empty if one is broken.
+ * excuse_name: the name of that excuse.
+ * kind: what is wrong; key, peers, transaction: what that is about, if anything.
+ * claim: the author's claim that is false; place: the `file:line` of an exception.
  */
 export interface Violation {
   property: string;
   tick: number;
   text: string;
   excuse: string;
+  excuse_name: string;
+  kind: VerdictKind;
+  key: string | null;
+  peers: readonly number[];
+  transaction: number | null;
+  claim: string;
+  place: string;
+}
+
+/**
+ * Lines that were never reached, or a condition that always had the same outcome.
+ *
+ * file: for a class of a notebook its name; the lines are then those of the function's cell.
+ * text: the first of the lines, or the condition.
+ */
+export interface Gap {
+  kind: "always-false" | "always-true" | "never-reached";
+  file: string;
+  line: number;
+  last_line: number;
+  function: string;
+  text: string;
 }
 
 /** All links from one of `sources` to one of `targets`, in that direction; empty: all peers. */
@@ -1621,6 +3071,100 @@ export interface MessageRef {
   target: number;
 }
 
+/** Messages that did not arrive in time: their number by fate, and the `lines` behind that. */
+export interface Fates {
+  counts: Readonly<Record<string, number>>;
+  lines: readonly string[];
+}
+
+/**
+ * Why a replica did not reply to a request that it had received.
+ *
+ * named: the replicas by its own list, or the peers that it waited for.
+ * writer: the operation that had a lease on the key; asked: the replicas by the request.
+ */
+export interface NoReplyReason {
+  why: "group" | "hand-over" | "incomplete" | "lease" | "leaving" | "not-replica" | "outage" | "outside";
+  named: readonly number[];
+  writer: number;
+  asked: readonly number[];
+}
+
+/**
+ * Why `handler` was called: for a `message` from `sender`, else by a client or a timer.
+ *
+ * sent: the tick in which the message was sent, if it came late or twice.
+ * name, fields: the kind of the message and its named fields, or the handler and its arguments.
+ */
+export interface Trigger {
+  handler: string;
+  sender: number;
+  message: string;
+  sent: number | null;
+  is_copy: boolean;
+  is_restart: boolean;
+  name: string;
+  fields: readonly (readonly [string, string])[];
+}
+
+/**
+ * A change of the attribute `name`, or of its `entry` such as `[3]`; values are as shown.
+ *
+ * A change of the peer's store has the key as its entry.  A deleted value may be left out.
+ */
+export interface StateChange {
+  how: "added" | "appended" | "changed" | "cut" | "deleted" | "dropped" | "removed" | "replaced" | "set" | "stored";
+  name: string;
+  entry: string;
+  old: string;
+  new: string;
+}
+
+/**
+ * A message of kind `name`, shown as `content`, that a handler sent to `targets`.
+ *
+ * fields: those in `content`, if it has any with names.
+ */
+export interface Sending {
+  name: string;
+  content: string;
+  targets: readonly number[];
+  fields: readonly (readonly [string, string])[];
+}
+
+/**
+ * A handler ended an operation; `asked` and `got`: its request and result as they are shown.
+ *
+ * logged: as in `OperationEnded`.
+ */
+export interface Answering {
+  transaction: number;
+  outcome: Outcome;
+  asked: string;
+  got: string;
+  logged: "" | "fail" | "unclear";
+}
+
+/**
+ * Why a call is a suspect.
+ *
+ * field: the one of its message that is stale.  place: the variable that loses something.
+ * since: the first tick whose calls were compared.
+ */
+export interface Unusual {
+  reasons: readonly ("copy" | "first" | "forgets" | "late" | "loses" | "lowers" | "near" | "restart" | "silent" | "stale" | "timer-ends")[];
+  field: string;
+  place: string;
+  since: number;
+}
+
+/** A line of a log that a check is based on: its number in the file (from 1), tick and text. */
+export interface LogEvidence {
+  line: number;
+  tick: number;
+  text: string;
+}
+
 /**
  * A `scenario`, or the name of a shipped one, that is played with the seeds 1 to `seeds`.
  *
@@ -1648,6 +3192,7 @@ export interface StepTest {
  * platform: whose id `student_id` is.  members: who gets the grade, if a group or roster says so.
  * doubt: why the grader's machine may have cost points, although it tried twice; else "".
  * live: if C++ has lost points, the command that shows such a scenario, in its folder.
+ * built_with: the compiler of C++, as in `g++ 12.2.0`; "" if none was used.
  */
 export interface ProgramGrade {
   path: string;
@@ -1677,6 +3222,7 @@ export interface ProgramGrade {
   members: readonly GradedPerson[];
   doubt: string;
   live: string;
+  built_with: string;
 }
 
 /** Two solutions by name.  `share`: the part of the shorter one that both have, up to 1. */
@@ -1684,40 +3230,6 @@ export interface SimilarPair {
   first: string;
   second: string;
   share: number;
-}
-
-/**
- * The account of a class.
- *
- * platforms: those whose downloads it was taken for; none: folders name the students.
- * unassigned: files that belong to no row; a folder stands for all in it.
- * missing: students of the roster who handed in nothing.
- * unknown: those who handed in, and are not on the roster.
- */
-export interface Inventory {
-  platforms: readonly string[];
-  unassigned: readonly string[];
-  missing: readonly string[];
-  unknown: readonly string[];
-}
-
-/**
- * The students of a course.
- *
- * platform: whose ids they have: Canvas, Moodle, or "".
- * maxima: the platform's full marks, by the heading of each column of grades.
- */
-export interface Roster {
-  students: readonly Enrolled[];
-  platform: string;
-  maxima: Readonly<Record<string, string>>;
-}
-
-/** A line of a log that a check is based on: its number in the file (from 1), tick and text. */
-export interface LogEvidence {
-  line: number;
-  tick: number;
-  text: string;
 }
 
 /**
@@ -1771,19 +3283,42 @@ export interface QuestionSource {
 }
 
 /**
- * A defect that cost points.
+ * A student of a roster.
  *
- * title: the defect in a few words; the same in all checks that it costs points.
- * finding: what the log shows, in sentences.
- * reasons: what in a program does that.  One: the log excludes the others.  Several: the log fits
- * each of them, so the cause is uncertain.  None: there is no more to say than the finding.
- * line: the line of the log that shows it best.
+ * aliases: other ids, such as a login.
+ * modified: when Moodle's grade last changed, in its words.
+ * grades: those that the platform has, by the heading of their column; "": none yet.
  */
-export interface Cause {
-  title: string;
-  finding: string;
-  reasons: readonly string[];
-  line: LogEvidence | null;
+export interface Enrolled {
+  name: string;
+  id: string;
+  aliases: readonly string[];
+  group: string;
+  section: string;
+  modified: string;
+  grades: Readonly<Record<string, string>>;
+}
+
+/** The words of a grading worksheet; Moodle imports only those of its user's language. */
+export interface MoodleWords {
+  identifier: string;
+  name: string;
+  grade: string;
+  modified: string;
+  participant: string;
+}
+
+/**
+ * A decision of staff that replaces a student's points.
+ *
+ * student: a name, id, login or address.
+ * assignment: None: the only one of the class, or all if the student is excused or has dropped.
+ */
+export interface Correction {
+  student: string;
+  points: number | "dropped" | "excused";
+  reason: string;
+  assignment: "mp1" | "mp2" | null;
 }
 
 /** A `Cell`, in the column called `column`: its key, or its number in a list. */
@@ -1840,21 +3375,6 @@ export interface GradedPerson {
   platform: string;
 }
 
-/**
- * A student of a roster.
- *
- * aliases: other ids, such as a login.
- * modified: when Moodle's grade last changed, in its words.
- */
-export interface Enrolled {
-  name: string;
-  id: string;
-  aliases: readonly string[];
-  group: string;
-  section: string;
-  modified: string;
-}
-
 /** A possible answer, right if the prediction `when` comes true. */
 export interface ChoiceSource {
   text: string;
@@ -1884,10 +3404,18 @@ export interface CheckRate {
   reason: string;
 }
 
+/** Upload a .conf, under the name of its file or a given one. */
+export interface KeepScenarioBody {
+  name?: string | null;
+  text?: string | null;
+  scenario?: string | null;
+}
+
 /** Find the errors in a .conf. */
 export interface CheckConfBody {
-  text: string;
-  name?: string;
+  text?: string | null;
+  name?: string | null;
+  scenario?: string | null;
 }
 
 /** Compute a lesson from its file, without storing it. */
@@ -1928,19 +3456,11 @@ export interface ShareLessonBody {
   name?: string;
 }
 
-/** Measure every combination of values with every seed; each line has further runs. */
-export interface RunExperimentBody {
-  text: string;
-  vary: Readonly<Record<string, readonly string[]>>;
-  seeds?: number;
-  name?: string;
-}
-
 /** Start a run of a stored scenario, or of the text of a .conf. */
 export interface StartBody {
   scenario?: string | null;
   text?: string | null;
-  name?: string;
+  name?: string | null;
   seed?: number | null;
   speed?: number;
   paused?: boolean;
@@ -1949,6 +3469,7 @@ export interface StartBody {
   parent?: string | null;
   forked_at?: number | null;
   run_id?: string;
+  node?: string | null;
 }
 
 /** Label a run. */
@@ -1979,15 +3500,44 @@ export interface BranchBody {
   ticks?: number;
 }
 
+/** Read the state and the history of a scenario at a tick, without starting a run. */
+export interface PreviewBody {
+  tick: number;
+  scenario?: string | null;
+  text?: string | null;
+  name?: string | null;
+  node?: string | null;
+}
+
+/** Measure every combination of values with every seed; each line has further runs. */
+export interface RunExperimentBody {
+  vary: Readonly<Record<string, readonly string[]>>;
+  seeds?: number;
+  scenario?: string | null;
+  text?: string | null;
+  name?: string | null;
+  node?: string | null;
+}
+
+/** Replace what staff have decided about a class of logs or programs. */
+export interface ChooseForClassBody {
+  assignments?: readonly ("mp1" | "mp2")[];
+  columns?: readonly string[];
+  corrections?: readonly Correction[];
+}
+
 /** Search for runs that violate a guarantee, by adding random faults and operations. */
 export interface StartHuntBody {
-  text: string;
-  name?: string;
+  scenario?: string | null;
+  text?: string | null;
+  name?: string | null;
   seed?: number;
   faults?: readonly string[];
   promise?: readonly string[];
   seconds?: number;
   rules?: number | null;
+  node?: string | null;
+  allow?: readonly string[] | null;
 }
 
 /** Check the served node of an exercise against one of its steps. */
@@ -2010,6 +3560,7 @@ export type AnyEvent =
   | MembersRemoved
   | FaultBegan
   | FaultEnded
+  | FaultStruck
   | MessagesSent
   | MessagesHeld
   | MessagesReleased

@@ -36,7 +36,10 @@ describe("actions of a peer", () => {
   });
 
   it("are disabled when the run has broken", () => {
-    expect([readOnlyReason(info()), readOnlyReason(info({ state: "broken" }))]).toEqual([null, "The run has stopped with an error."]);
+    expect([readOnlyReason(info()), readOnlyReason(info({ state: "broken" }))]).toEqual([
+      null,
+      "The run has stopped with an error.",
+    ]);
   });
 });
 
@@ -59,13 +62,20 @@ describe("URLs", () => {
     expect(parseUrl(path, "")).toEqual(page);
   });
 
-  it.each(["/", "/course", "/runs/a?panel=faults&play=", "/grade", "/compare/a/b%20c?tick=9", "/compare/a/b/c", "/learn", "/learn/quorum", "/play#x-_9"])(
-    "%s is a route with the same URL",
-    (address) => {
-      const { pathname, search, hash } = new URL(address, "http://host");
-      expect(formatUrl(parseUrl(pathname, search, hash)!)).toBe(address);
-    },
-  );
+  it.each([
+    "/",
+    "/course",
+    "/runs/a?panel=faults&play=",
+    "/grade",
+    "/compare/a/b%20c?tick=9",
+    "/compare/a/b/c",
+    "/learn",
+    "/learn/quorum",
+    "/play#x-_9",
+  ])("%s is a route with the same URL", (address) => {
+    const { pathname, search, hash } = new URL(address, "http://host");
+    expect(formatUrl(parseUrl(pathname, search, hash)!)).toBe(address);
+  });
 
   it.each(["/compare/a", "/learn/a/b", "/elsewhere"])("%s is not a route", (path) => {
     expect(parseUrl(path, "")).toBeNull();

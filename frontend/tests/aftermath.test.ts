@@ -2,19 +2,29 @@ import { describe, expect, it } from "vitest";
 import { chooseVictim } from "../src/faults/formValues";
 import { type AftermathInput, describeAftermath, interventionAt, settledAt } from "../src/run/aftermath";
 import type { Check, PropertyChange } from "../src/wire";
-import { key, mark, operation, peer } from "./fixtures";
+import { action, key, mark, operation, peer, NO_SUBJECTS } from "./fixtures";
 
-const change = (tick: number, name: string, standing: PropertyChange["standing"]): PropertyChange => ({ tick, name, standing, text: "", key: null, cures: [] });
+const change = (tick: number, name: string, standing: PropertyChange["standing"]): PropertyChange => ({
+  tick,
+  name,
+  standing,
+  text: "",
+  key: null,
+  ...NO_SUBJECTS,
+  kind: name === "replicas" && standing !== "holds" ? "misplaced" : "",
+});
 const REPAIR = [change(101, "replicas", "open"), change(126, "replicas", "holds")];
-const REMOVAL = mark(122, { lane: "detection", peer: 7, why: "removed=7&by=1&tick=123" });
+const REMOVAL = mark(122, { lane: "detection", kind: "removed", peer: 7 });
+const CRASH = action(100, "FAIL 7");
 
 describe("an intervention", () => {
-  const ACTIONS = ["AT 10 FAIL 1", "AT 100 FAIL 7", "AT 104 READ k", "AT 120 FAIL 8"];
+  const [read, second] = [action(104, "READ k", { is_fault: false }), action(120, "FAIL 8")];
+  const ACTIONS = [action(10, "FAIL 1"), CRASH, read, second];
 
   it("joins faults that are close together, and leaves out operations and what is still to come", () => {
-    expect(interventionAt(ACTIONS, 200, 30)).toEqual({ first: 100, last: 120, lines: ["FAIL 7", "FAIL 8"] });
-    expect(interventionAt(ACTIONS, 120, 30)?.lines).toEqual(["FAIL 7"]);
-    expect(interventionAt(["AT 5 READ k"], 200, 30)).toBeNull();
+    expect(interventionAt(ACTIONS, 200, 30)).toEqual({ first: 100, last: 120, faults: [CRASH, second] });
+    expect(interventionAt(ACTIONS, 120, 30)?.faults).toEqual([CRASH]);
+    expect(interventionAt([read], 200, 30)).toBeNull();
   });
 
   it("is over when the group has had its time and no property is open, or after four times as long", () => {
@@ -25,18 +35,37 @@ describe("an intervention", () => {
   });
 
   it("is over as soon as the member lists and the copies are right again", () => {
-    const crash = [change(101, "completeness", "open"), REPAIR[0]!, change(123, "completeness", "holds"), REPAIR[1]!, change(128, "completeness", "open")];
+    const crash = [
+      change(101, "completeness", "open"),
+      REPAIR[0]!,
+      change(123, "completeness", "holds"),
+      REPAIR[1]!,
+      change(128, "completeness", "open"),
+    ];
     expect(settledAt(100, crash, 30, 500)).toBe(126);
   });
 });
 
 describe("the aftermath", () => {
+  const SAME = { operations: [], checks: [], marks_a: [], marks_b: [] };
+  const violation = (tick: number, detail: string) => mark(tick, { kind: "violated", detail });
+  const failed = [{ id: "read.1", max: 9, points: 0 }] as Check[];
+  const timedOut = operation(1, { ended: 111, outcome: "timeout" });
   const told = (over: Partial<AftermathInput>) =>
-    describeAftermath({ intervention: { first: 100, last: 100, lines: ["FAIL 7"] }, until: 130, isOver: true, marks: [REMOVAL], properties: REPAIR, operations: [], grade: null, ...over });
+    describeAftermath({
+      intervention: { first: 100, last: 100, faults: [CRASH] },
+      until: 130,
+      isOver: true,
+      marks: [mark(100, { peer: 7, injected: true }), REMOVAL],
+      properties: REPAIR,
+      comparison: SAME,
+      grade: null,
+      ...over,
+    });
 
   it("tells of removal, repair and the grade", () => {
     expect(told({ grade: { failed: [], isFinal: true } })).toEqual({
-      text: "You crashed peer 7 at tick 100: all had removed it 22 ticks later, every key had its copies again 25 ticks later, and no points were lost since.",
+      text: "You crashed peer 7 at tick 100: all had removed it 22 ticks later, every key had its copies again 25 ticks later, and that cost no points.",
       isBad: false,
     });
   });
@@ -46,17 +75,64 @@ describe("the aftermath", () => {
   });
 
   it("does not call a loss a repair", () => {
-    const failed = [{ max: 9, points: 0 }] as Check[];
     const properties = [...REPAIR, change(101, "durability", "violated")];
-    expect(told({ marks: [], properties, operations: [operation(1, { ended: 111, outcome: "timeout" })], grade: { failed, isFinal: false } })).toEqual({
-      text: "You crashed peer 7 at tick 100: at least one key was lost, 1 operation got no answer, and 1 check has failed since, for 9 points.",
+    expect(
+      told({
+        marks: [],
+        properties,
+        comparison: {
+          operations: [{ a: { ...timedOut, outcome: "success" }, b: timedOut }],
+          checks: [{ section: "mp2", check: "read.1", a: 9, b: 0, most: 9 }],
+          marks_a: [],
+          marks_b: [violation(100, "durability")],
+        },
+        grade: { failed, isFinal: false },
+      }),
+    ).toEqual({
+      text: "You crashed peer 7 at tick 100: at least one key was lost, 1 operation got no answer, and 1 check failed, for 9 points.",
       isBad: true,
     });
   });
 
+  it("does not call a timeout free of cost while the checks are open", () => {
+    const comparison = { ...SAME, operations: [{ a: { ...timedOut, outcome: "success" as const }, b: timedOut }] };
+    expect(told({ comparison, grade: { failed: [], isFinal: false } }).text).toBe(
+      "You crashed peer 7 at tick 100: 1 operation got no answer, and the checks have yet to judge that.",
+    );
+  });
+
+  it("does not blame a click for what happens without it, too", () => {
+    const marks = [mark(100, { peer: 7, injected: true }), mark(110, { peer: 1 }), REMOVAL];
+    const operations = [{ a: timedOut, b: { ...timedOut, ended: 112 } }];
+    const comparison = {
+      ...SAME,
+      operations,
+      marks_a: [violation(110, "progress")],
+      marks_b: [violation(112, "progress")],
+    };
+    expect(told({ marks, comparison, grade: { failed, isFinal: true } })).toEqual({
+      text: "You crashed peer 7 at tick 100: all had removed it 22 ticks later, and that cost no points.",
+      isBad: false,
+    });
+  });
+
+  it("claims no innocence before the runs are compared", () => {
+    expect(told({ marks: [], properties: [], comparison: null }).text).toBe("You crashed peer 7 at tick 100.");
+  });
+
   it("names any fault", () => {
-    const intervention = { first: 100, last: 110, lines: ["CUT BETWEEN 2 AND OTHERS", "SKEW 3 BY 5", "HEAL"] };
-    expect(told({ intervention, properties: [] }).text).toBe("You cut off peer 2, injected SKEW 3 BY 5 and ended the faults in ticks 100 to 110: no guarantee was violated.");
+    const intervention = {
+      first: 100,
+      last: 110,
+      faults: [
+        action(100, "FAIL 2"),
+        action(105, "FAIL 4"),
+        action(110, "HEAL", { deed: "", words: "ended the faults" }),
+      ],
+    };
+    expect(told({ intervention, marks: [], properties: [] }).text).toBe(
+      "You crashed peers 2 and 4 and ended the faults in ticks 100 to 110: that cost no answer and no guarantee.",
+    );
   });
 });
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { branchName } from "../src/run/family";
 import { describeBranch, layoutTree, emptyUntil } from "../src/workbench/timeline/branches";
-import { info } from "./fixtures";
+import { action, info } from "./fixtures";
 
 const branch = (id: string, parent: string, forked_at: number, over = {}) =>
   info({ id, parent, forked_at, tick: forked_at + 10, ...over });
@@ -35,7 +35,12 @@ describe("the tree of branches", () => {
   });
 
   it("leaves room for names up to the first fork", () => {
-    const rows = layoutTree([root, branch("early", "root", 50), branch("late", "root", 200), branch("child", "late", 205)]);
+    const rows = layoutTree([
+      root,
+      branch("early", "root", 50),
+      branch("late", "root", 200),
+      branch("child", "late", 205),
+    ]);
     expect(rows.map((_, at) => emptyUntil(rows, at))).toEqual([0, 50, 50, 50]);
   });
 
@@ -46,10 +51,10 @@ describe("the tree of branches", () => {
 
 describe("a branch", () => {
   it("is named by its label, else by the action at the fork", () => {
-    const actions = ["AT 20 FAIL 1", "AT 100 FAIL 3", "AT 120 HEAL"];
-    expect(branchName(branch("a", "root", 100, { label: "mine", actions }))).toBe("mine");
-    expect(branchName(branch("a", "root", 100, { actions }))).toBe("FAIL 3");
-    expect(branchName(branch("a", "root", 130, { actions }))).toBe("tick 130");
+    const injected = [action(20, "FAIL 1"), action(100, "FAIL 3"), action(120, "HEAL")];
+    expect(branchName(branch("a", "root", 100, { label: "mine", injected }))).toBe("mine");
+    expect(branchName(branch("a", "root", 100, { injected }))).toBe("crashed peer 3");
+    expect(branchName(branch("a", "root", 130, { injected }))).toBe("tick 130");
     expect(branchName(root)).toBe("read");
   });
 

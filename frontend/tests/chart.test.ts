@@ -4,7 +4,11 @@ import { countPoints, pointsWithin, stairsPath } from "../src/ui/chartShapes";
 
 it("a long run is drawn with a stroke per pixel, and keeps its peaks", () => {
   const counts = Array.from({ length: 20_000 }, (_, i) => (i === 7_777 ? 99 : i % 3));
-  const path = stairsPath(countPoints(0, counts), (tick) => tick / 200, (count) => count);
+  const path = stairsPath(
+    countPoints(0, counts),
+    (tick) => tick / 200,
+    (count) => count,
+  );
   expect(path.match(/H/g)).toHaveLength(101);
   expect(path).toContain("V99.0");
 });

@@ -1,5 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { eventsOf, groupDifferences, keyDifferences, peerDifferences, settingsOf, sharedMarks } from "../src/compare/differences";
+import {
+  eventsOf,
+  groupDifferences,
+  keyDifferences,
+  peerDifferences,
+  settingsOf,
+  sharedMarks,
+} from "../src/compare/differences";
 import type { Comparison } from "../src/wire";
 import { key, mark, peer, snapshot } from "./fixtures";
 
@@ -14,7 +21,11 @@ describe("two snapshots of one tick", () => {
   it("differ in a peer's state, suspicions and copies", () => {
     const after = snapshot(9, { peers: [peer(1), peer(2), peer(3, { state: "failed", suspected_by: 2, copies: 0 })] });
     expect(peerDifferences(before, after)).toEqual([
-      { what: 3, a: ["member", "suspected by none", "stores 30 copies"], b: ["crashed", "suspected by 2", "stores 0 copies"] },
+      {
+        what: 3,
+        a: ["member", "suspected by none", "stores 30 copies"],
+        b: ["crashed", "suspected by 2", "stores 0 copies"],
+      },
     ]);
   });
 
@@ -37,8 +48,16 @@ describe("two snapshots of one tick", () => {
 });
 
 it("equal differences are grouped, the largest group first", () => {
-  const [a, b] = [["holds 3", "lists 3"], ["holds 4", "lacks 3"]];
-  expect(groupDifferences([{ what: 1, a, b }, { what: 2, a: ["lists 3"], b: ["lacks 3"] }])).toEqual([
+  const [a, b] = [
+    ["holds 3", "lists 3"],
+    ["holds 4", "lacks 3"],
+  ];
+  expect(
+    groupDifferences([
+      { what: 1, a, b },
+      { what: 2, a: ["lists 3"], b: ["lacks 3"] },
+    ]),
+  ).toEqual([
     { what: [1, 2], a: "lists 3", b: "lacks 3" },
     { what: [1], a: "holds 3", b: "holds 4" },
   ]);
@@ -57,5 +76,7 @@ it("different settings have the value of each run", () => {
   const found = (...settings: Comparison["settings"]) => ({ settings }) as Comparison;
   const fanout = (b: string) => ({ name: "FANOUT", a: "1", b });
   expect(settingsOf([found(fanout("2")), found(fanout("3"))])).toEqual([{ name: "FANOUT", values: ["1", "2", "3"] }]);
-  expect(settingsOf([found(), found({ name: "SEED", a: "7", b: "8" })])).toEqual([{ name: "SEED", values: ["7", "7", "8"] }]);
+  expect(settingsOf([found(), found({ name: "SEED", a: "7", b: "8" })])).toEqual([
+    { name: "SEED", values: ["7", "7", "8"] },
+  ]);
 });

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Checker } from "../src/editor/checker.svelte";
 import { conf, wordKindAt } from "../src/editor/codeEditor";
 import { Draft, draftOf, saveEdits, loadEdits } from "../src/editor/draft.svelte";
-import { diffLines, changedLineCount, nextDueLine, findDivergence, tickOf } from "../src/run/confLines";
+import { diffLines, changedLineCount, nextDueLine, findDivergence, tickOf } from "../src/editor/confLines";
 import type { CheckedConf } from "../src/wire";
 import { info } from "./fixtures";
 
@@ -67,7 +67,13 @@ describe("the tokens of a .conf", () => {
 
 describe("the lines of a .conf", () => {
   it("have a tick if they begin with AT", () => {
-    expect(["AT 120 FAIL 3", "  at 7 HEAL", "# AT 3", "AT x", "MAX_NNB: 10"].map(tickOf)).toEqual([120, 7, null, null, null]);
+    expect(["AT 120 FAIL 3", "  at 7 HEAL", "# AT 3", "AT x", "MAX_NNB: 10"].map(tickOf)).toEqual([
+      120,
+      7,
+      null,
+      null,
+      null,
+    ]);
   });
 
   it("that are due next are found in any order", () => {

@@ -14,20 +14,28 @@ test.each([
   ["gossip, ALL_TO_ALL", "GOSSIP ALL_TO_ALL"],
 ])("the values %s are read", (text, values) => expect(parseValues(text, 6).join(" ")).toBe(values));
 
-test.each(["", "5 to 1", "0 to 0.5", "1 to 5 by 0", "1 to 9999999999", "0,1; 0,2"])("the values '%s' are refused", (text) =>
-  expect(() => parseValues(text, 6)).toThrow(RangeError),
+test.each(["", "5 to 1", "0 to 0.5", "1 to 5 by 0", "1 to 9999999999", "0,1; 0,2"])(
+  "the values '%s' are refused",
+  (text) => expect(() => parseValues(text, 6)).toThrow(RangeError),
 );
 
-test.each([[2, 12.706], [6, 2.571], [20, 2.093], [100, 1.984]])("the interval of %i runs has the t of the tables", (n, t) => {
+test.each([
+  [2, 12.706],
+  [6, 2.571],
+  [20, 2.093],
+  [100, 1.984],
+])("the interval of %i runs has the t of the tables", (n, t) => {
   const { y, high } = estimate(Array.from({ length: n }, (_, i) => (i % 2 ? 21 : 19)));
   expect((high! - y) * Math.sqrt(n - 1)).toBeCloseTo(t, 2);
 });
 
 const FANOUT = { setting: "FANOUT", values: ["1", "4"] };
-const runsOf = (value: string, ...all: (number | null)[]) => all.map((latency, i) => ({ values: { FANOUT: value }, seed: i + 1, numbers: { latency } }));
+const runsOf = (value: string, ...all: (number | null)[]) =>
+  all.map((latency, i) => ({ values: { FANOUT: value }, seed: i + 1, numbers: { latency } }));
 
 test("a point is the mean of what was measured, and stands for the closest run", () => {
-  const [many, single] = meanCurves([...runsOf("1", 1, null, 5, 12), ...runsOf("4", 3)], [FANOUT], "latency")[0]!.points;
+  const [many, single] = meanCurves([...runsOf("1", 1, null, 5, 12), ...runsOf("4", 3)], [FANOUT], "latency")[0]!
+    .points;
   expect(many).toMatchObject({ x: 1, y: 6, run: { seed: 3 }, label: "mean of 3 of 4 runs" });
   expect([single!.x, single!.low]).toEqual([4, undefined]);
 });
@@ -41,6 +49,7 @@ const WITH = "With 4 instead of 1 for gossip targets per tick (FANOUT)";
 test.each([
   [[9, 10, 11, 10, 10], [3, 4, 5, 4, 5], `${WITH}, ticks to a success fall from 10 to 4.2.`],
   [[1, 1, 1, 1, 1], [1.02, 1.02, 1.02, 1.02, 1.02], `${WITH}, ticks to a success rise from 1 to 1.02.`],
+  [Array(5).fill(11_800), Array(5).fill(11_801), `${WITH}, these runs show no clear difference.`],
   [[0, 0, 0, 0, 50], [0, 0, 0, 0, 0], `${WITH}, these runs show no clear difference.`],
   [[9, 9, 9, 9, null], [3, 3, 3, 3, 3], `${WITH}, these runs show no clear difference.`],
   [[9, 9], [3, 3], "A conclusion needs at least 5 seeds for each point."],

@@ -1,11 +1,15 @@
 import { describe, expect, it } from "vitest";
 import type { FaultView } from "../src/wire";
-import { layoutFaults, MAX_CHORDS, pairsOf, splitOf } from "../src/ring/faultShapes";
+import { layoutFaults, MAX_CHORDS, pairsOf } from "../src/ring/faultShapes";
+import { splitOf } from "../src/run/split";
 import { ringGeometry, layoutNodes } from "../src/ring/ringLayout";
 import { fault, peer } from "./fixtures";
 
 const oneWay = (sources: readonly number[], targets: readonly number[]) => [{ sources, targets }];
-const between = (some: readonly number[], others: readonly number[]) => [...oneWay(some, others), ...oneWay(others, some)];
+const between = (some: readonly number[], others: readonly number[]) => [
+  ...oneWay(some, others),
+  ...oneWay(others, some),
+];
 const ALL = oneWay([], []);
 
 it.each([
@@ -23,7 +27,7 @@ describe("a fault on the ring", () => {
   const drawn = (size: number, ...faults: readonly FaultView[]) => {
     const peers = Array.from({ length: size }, (_, i) => peer(i + 1, { position: i / size }));
     const frame = ringGeometry(760, 600, size);
-    return layoutFaults(faults, layoutNodes(peers, frame, new Set()), frame, splitOf(faults, size));
+    return layoutFaults(faults, layoutNodes(peers, frame, new Set()), frame);
   };
 
   it("is a chord per affected link, with an arrow if it affects one direction", () => {
@@ -67,7 +71,11 @@ describe("a fault on the ring", () => {
   });
 
   it("is a badge if it affects all messages, or no peer in particular", () => {
-    const { badges } = drawn(10, fault("loses", { links: ALL, label: "30 %" }), fault("crashes", { label: "every 25" }));
+    const { badges } = drawn(
+      10,
+      fault("loses", { links: ALL, label: "30 %" }),
+      fault("crashes", { label: "every 25" }),
+    );
     expect(badges.map((badge) => badge.text)).toEqual(["30 %", "every 25"]);
   });
 
@@ -78,19 +86,17 @@ describe("a fault on the ring", () => {
   });
 
   it("is a partition if it cuts all links between groups", () => {
-    const apart = [
-      ...oneWay([1, 2], [3, 4, 5, 6]),
-      ...oneWay([3, 4, 5], [1, 2, 6]),
-      ...oneWay([6], [1, 2, 3, 4, 5]),
-    ];
+    const apart = [...oneWay([1, 2], [3, 4, 5, 6]), ...oneWay([3, 4, 5], [1, 2, 6]), ...oneWay([6], [1, 2, 3, 4, 5])];
     const cut = fault("cuts", { links: apart });
-    expect(splitOf([cut], 6)?.sides).toEqual([[3, 4, 5], [1, 2], [6]]);
-    expect(drawn(6, cut)).toMatchObject({ chords: [], badges: [{ text: "3 | 2 | 1" }] });
+    expect(splitOf([cut], 6)?.sides).toEqual([[1, 2], [3, 4, 5], [6]]);
     expect(splitOf([cut], 7)).toBeNull();
     expect(splitOf([fault("loses", { links: apart })], 6)).toBeNull();
   });
 
   it("is a partition if it isolates a single peer", () => {
-    expect(splitOf([fault("cuts", { links: [...oneWay([3], []), ...oneWay([], [3])] })], 4)?.sides).toEqual([[1, 2, 4], [3]]);
+    expect(splitOf([fault("cuts", { links: [...oneWay([3], []), ...oneWay([], [3])] })], 4)?.sides).toEqual([
+      [1, 2, 4],
+      [3],
+    ]);
   });
 });

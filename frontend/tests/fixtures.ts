@@ -1,6 +1,7 @@
 /** Small default values, which each test overrides as needed. */
 import type { FaultImpact, FaultView } from "../src/wire";
 import type {
+  ActionInfo,
   Check,
   Frame,
   KeyView,
@@ -36,6 +37,7 @@ export const key = (name: string, over: Partial<KeyView> = {}): KeyView => ({
   replicas: [1, 2, 3],
   holders: [1, 2, 3],
   stale: [],
+  stale_values: [],
   ...over,
 });
 
@@ -52,6 +54,7 @@ export const snapshot = (tick: number, over: Partial<Snapshot> = {}): Snapshot =
   places: [],
   attributes: [],
   looks: [],
+  repairs: [],
   ...over,
 });
 
@@ -103,8 +106,29 @@ export const mark = (tick: number, over: Partial<Mark> = {}): Mark => ({
   peer: 3,
   text: "Peer 3 crashes.",
   why: "",
+  kind: "crashed",
+  by: null,
+  count: 1,
+  key: null,
+  transaction: null,
+  detail: "",
+  injected: false,
+  brief: "",
   ...over,
 });
+
+/** The further fields of a `PropertyChange` that is about nothing in particular. */
+export const NO_SUBJECTS = {
+  cures: [],
+  kind: "" as const,
+  peers: [],
+  transaction: null,
+  claim: "",
+  place: "",
+  brief: "",
+  advice: "",
+  checked: 1,
+};
 
 export const frame = (number: number, over: Partial<Frame> = {}): Frame => ({
   run: "r",
@@ -133,6 +157,9 @@ export const info = (over: Partial<RunInfo> = {}): RunInfo => ({
   read_quorum: 2,
   write_quorum: 2,
   actions: [],
+  injected: [],
+  tested_key: null,
+  faults: [],
   created: "2026-01-01T00:00:00Z",
   error: null,
   origin: "run",
@@ -159,6 +186,7 @@ export const check = (id: string, over: Partial<Check> = {}): Check => ({
   evidence: [],
   tick: null,
   explanation: null,
+  expected_failures: [],
   ...over,
 });
 
@@ -188,6 +216,8 @@ export const logSet = (path: string, over: Partial<LogSetGrade> = {}): LogSetGra
   page: null,
   missing: [],
   to_mend: {},
+  uncorrected: null,
+  needs_scenario: false,
   ...over,
 });
 
@@ -219,5 +249,24 @@ export const step = (tick: number, over: Partial<ExplanationStep> = {}): Explana
   part: "cause",
   text: "",
   messages: [],
+  fact: null,
+  suspect: "",
   ...over,
 });
+
+/** An injected crash, unless `over` says otherwise. */
+export function action(tick: number, text: string, over: Partial<ActionInfo> = {}): ActionInfo {
+  const [verb = "", ...rest] = text.split(" ");
+  const peers = rest.slice(0, 1).map(Number).filter(Boolean);
+  return {
+    tick,
+    text,
+    verb,
+    peers,
+    words: `crashed peer ${peers}`,
+    deed: "crashed",
+    until: null,
+    is_fault: true,
+    ...over,
+  };
+}

@@ -115,7 +115,12 @@ describe("the validation of a form", () => {
 describe("the initial values of a form", () => {
   it("contain the selected peer", () => {
     expect(prefill(CUT, context, { type: "peer", peer: 4 })).toEqual({ from: "4", to: "5", until: "" });
-    expect(prefill(DROP, context, { type: "peer", peer: 4 })).toEqual({ probability: "0.3", from: "", to: "", until: "" });
+    expect(prefill(DROP, context, { type: "peer", peer: 4 })).toEqual({
+      probability: "0.3",
+      from: "",
+      to: "",
+      until: "",
+    });
   });
 
   it("contain the selected key", () => {

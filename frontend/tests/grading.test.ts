@@ -182,7 +182,10 @@ const dropped = (...paths: string[]) => paths.map((path) => ({ path, file: new F
 describe("dropped files", () => {
   it("are sent without hidden ones, and with empty sources", () => {
     const files = ["s/a.cpp", "s/output", "s/.git/x"].map((path) => ({ path, file: new File(["x"], path) }));
-    expect(logsAmong(files).map(({ path, file }) => [path, file.size])).toEqual([["s/a.cpp", 0], ["s/output", 1]]);
+    expect(logsAmong(files).map(({ path, file }) => [path, file.size])).toEqual([
+      ["s/a.cpp", 0],
+      ["s/output", 1],
+    ]);
   });
 
   it("may have a common folder", () => {

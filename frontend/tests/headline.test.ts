@@ -1,13 +1,26 @@
 import { describe, expect, it } from "vitest";
 import { headlines, type HeadlineInput } from "../src/run/headline";
 import { PROPERTIES, type PropertyChange } from "../src/wire";
-import { fault, key, operation, peer, snapshot } from "./fixtures";
+import { fault, key, operation, peer, snapshot, NO_SUBJECTS } from "./fixtures";
 
-const change = (name: string, over: Partial<PropertyChange> = {}): PropertyChange => ({ tick: 1, name, standing: "holds", text: "", key: null, cures: [], ...over });
+const change = (name: string, over: Partial<PropertyChange> = {}): PropertyChange => ({
+  tick: 1,
+  name,
+  standing: "holds",
+  text: "",
+  key: null,
+  ...NO_SUBJECTS,
+  ...over,
+});
 const ALL_HOLD = PROPERTIES.map(([name]) => change(name));
 
 /** Headlines at the end of tick 50, by default of three healthy members and a key. */
-const texts = ({ shown = snapshot(51), keys = shown.keys ?? [], operations = [], properties = ALL_HOLD }: Partial<HeadlineInput>): string[] =>
+const texts = ({
+  shown = snapshot(51),
+  keys = shown.keys ?? [],
+  operations = [],
+  properties = ALL_HOLD,
+}: Partial<HeadlineInput>): string[] =>
   headlines({ shown, keys, operations, properties, marks: [], node: null, role: undefined }).map(({ text }) => text);
 
 describe("the headline", () => {
@@ -18,6 +31,15 @@ describe("the headline", () => {
     expect(texts({ properties: [] }), "a log has no properties").toEqual(["3 members, 1 key."]);
   });
 
+  it("puts a wrong answer before an older removal, which it tells in the past tense", () => {
+    const removal = change("accuracy", { tick: 11, standing: "violated", kind: "removed-alive", peers: [1, 3] });
+    const wrong = change("consistency", { tick: 21, standing: "violated", key: "a" });
+    expect(texts({ properties: [...ALL_HOLD, removal, wrong] })).toEqual([
+      "Clients got answers about a that contradict each other.",
+      "Peer 1 took peer 3 for dead at tick 10, although it was alive.",
+    ]);
+  });
+
   it("shows the worst first: lost keys, waiting clients, partitions, crashes, faults, missing copies", () => {
     const lost = change("durability", { tick: 45, standing: "violated", text: "No copy is left.", key: "b" });
     const shown = snapshot(51, {
@@ -26,7 +48,9 @@ describe("the headline", () => {
       keys: [key("a", { holders: [1, 2] })],
     });
     const written = operation(1, { kind: "create", key: "b", started: 10, ended: 12, outcome: "success" });
-    expect(texts({ shown, properties: [...ALL_HOLD, lost], operations: [written, operation(2, { started: 44 })] })).toEqual([
+    expect(
+      texts({ shown, properties: [...ALL_HOLD, lost], operations: [written, operation(2, { started: 44 })] }),
+    ).toEqual([
       "1 key lost: no running peer has a copy.",
       "A client has waited 6 ticks to read a.",
       "Peer 3 is down; no peer has noticed.",
@@ -36,37 +60,63 @@ describe("the headline", () => {
   });
 
   it("is not red for a fault, which is injected on purpose, but for what it breaks", () => {
-    const shown = snapshot(51, { peers: [peer(1), peer(2), peer(3, { state: "failed", since: 48 })], faults: [fault("loses")] });
-    const tones = (properties: PropertyChange[]) => headlines({ shown, keys: [], operations: [], properties, marks: [], node: null, role: undefined }).map(({ tone }) => tone);
+    const shown = snapshot(51, {
+      peers: [peer(1), peer(2), peer(3, { state: "failed", since: 48 })],
+      faults: [fault("loses")],
+    });
+    const tones = (properties: PropertyChange[]) =>
+      headlines({ shown, keys: [], operations: [], properties, marks: [], node: null, role: undefined }).map(
+        ({ tone }) => tone,
+      );
     expect(tones(ALL_HOLD)).toEqual(["doubtful", "doubtful"]);
-    expect(tones([...ALL_HOLD, change("completeness", { tick: 40, standing: "violated" })])).toEqual(["bad", "doubtful", "doubtful"]);
+    expect(tones([...ALL_HOLD, change("completeness", { tick: 40, standing: "violated" })])).toEqual([
+      "bad",
+      "doubtful",
+      "doubtful",
+    ]);
   });
 
   it("does not report waiting clients of a log, which may lack answers", () => {
     const [open] = [operation(2, { started: 44 })];
     expect(texts({ operations: [open!] })[0]).toBe("A client has waited 6 ticks to read a.");
-    expect(texts({ shown: snapshot(51, { unknown: ["messages"] }), operations: [open!] })).toEqual(["All well: 3 members, 1 key."]);
+    expect(texts({ shown: snapshot(51, { unknown: ["messages"] }), operations: [open!] })).toEqual([
+      "All well: 3 members, 1 key.",
+    ]);
   });
 
   it("reports a split only if each side lists only itself", () => {
     const apart = btoa("\x00\xff\xff\xff\x00\x01\xff\x01\x00");
     const torn = btoa("\x00\x01\xff\xff\x00\x01\xff\x01\x00");
     const properties = [...ALL_HOLD, change("agreement", { tick: 50, standing: "open", text: "There are 2 rings." })];
-    expect(texts({ shown: snapshot(51, { ages: apart }), properties })).toEqual(["Split into groups of 1 and 2; each lists only itself."]);
+    expect(texts({ shown: snapshot(51, { ages: apart }), properties })).toEqual([
+      "Split into groups of 1 and 2; each lists only itself.",
+    ]);
     expect(texts({ shown: snapshot(51, { ages: torn }), properties })).toEqual(["There are 2 rings."]);
   });
 
   it("shows old failures of clients after current problems", () => {
     const timedOut = operation(7, { started: 10, ended: 20, outcome: "timeout" });
     const shown = snapshot(51, { peers: [peer(1), peer(2), peer(3, { state: "failed", since: 45, suspected_by: 1 })] });
-    expect(texts({ shown, operations: [timedOut] })).toEqual(["Peer 3 is down; 1 of 2 have noticed.", "The read of a timed out at tick 20."]);
+    expect(texts({ shown, operations: [timedOut] })).toEqual([
+      "Peer 3 is down; 1 of 2 have noticed.",
+      "The read of a timed out at tick 20.",
+    ]);
     expect(texts({ shown, operations: [{ ...timedOut, ended: 45 }] })[0]).toBe("The read of a timed out at tick 45.");
   });
 
   it("names first whom the store waits for, since that is why clients get no answer", () => {
     const cures = [{ title: "Restart peer 3", line: "RESTART 3 KEEP", risk: "" }];
-    const wait = change("progress", { tick: 40, standing: "open", text: "The store waits for peer 3. Restart it.", cures });
+    const wait = change("progress", {
+      tick: 40,
+      standing: "open",
+      text: "The store waits for peer 3. Restart it.",
+      brief: "The store waits for peer 3.",
+      cures,
+    });
     const timedOut = operation(7, { started: 35, ended: 45, outcome: "timeout" });
-    expect(texts({ operations: [timedOut], properties: [...ALL_HOLD, wait] })).toEqual(["The store waits for peer 3.", "The read of a timed out at tick 45."]);
+    expect(texts({ operations: [timedOut], properties: [...ALL_HOLD, wait] })).toEqual([
+      "The store waits for peer 3.",
+      "The read of a timed out at tick 45.",
+    ]);
   });
 });

@@ -7,8 +7,12 @@ import type { Disturbance, OperationView } from "../src/wire";
 import { operation } from "./fixtures";
 
 /** A successful operation of peer `via` in these ticks. */
-const done = (transaction: number, via: number, [started, ended]: readonly [number, number], over: Partial<OperationView>) =>
-  operation(transaction, { coordinator: via, started, ended, outcome: "success", ...over });
+const done = (
+  transaction: number,
+  via: number,
+  [started, ended]: readonly [number, number],
+  over: Partial<OperationView>,
+) => operation(transaction, { coordinator: via, started, ended, outcome: "success", ...over });
 
 /** Two concurrent writes, then a read; then another write, and a read that misses it. */
 const OPERATIONS = [
@@ -22,7 +26,14 @@ const scene = layoutOperations(OPERATIONS, [1, 2, 3, 4], 200, 600);
 const at = (transaction: number) => scene.bars.find((bar) => bar.operation.transaction === transaction)!;
 
 describe("the time axis of a history", () => {
-  const axis = layoutAxis([{ from: 10, to: 13, room: 90 }, { from: 12, to: 13, room: 0 }, { from: 5000, to: 5003, room: 90 }], 0);
+  const axis = layoutAxis(
+    [
+      { from: 10, to: 13, room: 90 },
+      { from: 12, to: 13, room: 0 },
+      { from: 5000, to: 5003, room: 90 },
+    ],
+    0,
+  );
 
   it("has room for labels, and compresses long gaps", () => {
     const [start, end, next] = [10, 13, 5000].map((edge) => placeOf(axis, edge));
@@ -49,13 +60,21 @@ describe("the time axis of a history", () => {
 
 describe("the bars of a history", () => {
   it("are in the lane of their coordinator, in separate rows if concurrent", () => {
-    expect(scene.lanes).toEqual([{ peer: 1, row: 0, rows: 2 }, { peer: 2, row: 2, rows: 1 }, { peer: 3, row: 3, rows: 1 }]);
+    expect(scene.lanes).toEqual([
+      { peer: 1, row: 0, rows: 2 },
+      { peer: 2, row: 2, rows: 1 },
+      { peer: 3, row: 3, rows: 1 },
+    ]);
     expect(scene.bars.map(({ row }) => row)).toEqual([0, 1, 2, 3, 2]);
   });
 
   it("of a contradiction are in the top lanes", () => {
     const { lanes } = layoutOperations(OPERATIONS, [], 200, 600, 1, 1, [5, 4]);
-    expect(lanes.map(({ peer, row }) => [peer, row])).toEqual([[2, 0], [3, 1], [1, 2]]);
+    expect(lanes.map(({ peer, row }) => [peer, row])).toEqual([
+      [2, 0],
+      [3, 1],
+      [1, 2],
+    ]);
   });
 
   it("have the numbers of the linearization at possible points", () => {
@@ -68,7 +87,11 @@ describe("the bars of a history", () => {
 
   it("may take effect after a timeout", () => {
     const late = layoutOperations(
-      [operation(1, { kind: "create", value: "a", started: 10, ended: 20, outcome: "timeout" }), done(2, 1, [30, 32], { outcome: "failure" }), done(3, 2, [40, 42], { value: "a" })],
+      [
+        operation(1, { kind: "create", value: "a", started: 10, ended: 20, outcome: "timeout" }),
+        done(2, 1, [30, 32], { outcome: "failure" }),
+        done(3, 2, [40, 42], { value: "a" }),
+      ],
       [2, 1, 3],
       50,
       900,
@@ -88,17 +111,27 @@ describe("the bars of a history", () => {
 
   it("extend to the end of the run while there is no answer", () => {
     const { axis, bars } = layoutOperations([operation(1, { started: 10 }), done(2, 2, [10, 12], {})], [], 90, 300);
-    expect(bars.map(({ open, to }) => [open, to === axisLength(axis)])).toEqual([[true, true], [false, false]]);
+    expect(bars.map(({ open, to }) => [open, to === axisLength(axis)])).toEqual([
+      [true, true],
+      [false, false],
+    ]);
     expect(layoutOperations([], [], 15, 300).bars).toEqual([]);
   });
 
   it("are limited to those around the cursor, with unchanged numbers", () => {
-    const many = Array.from({ length: 3 * MAX_OPERATIONS }, (_, i) => done(i + 1, (i % 10) + 1, [i, i + 3], { value: "x" }));
+    const many = Array.from({ length: 3 * MAX_OPERATIONS }, (_, i) =>
+      done(i + 1, (i % 10) + 1, [i, i + 3], { value: "x" }),
+    );
     expect(operationsAround(many.slice(0, MAX_OPERATIONS), 5)).toHaveLength(MAX_OPERATIONS);
     for (const at of [0, 700, 1234, many.length - 1]) expect(operationsAround(many, at)).toContain(many[at]);
     const some = operationsAround(many, 1234);
     expect(operationsAround(many, 1240)).toEqual(some);
-    const [first] = layoutOperations(some, many.map(({ transaction }) => transaction), many.length, 800).order;
+    const [first] = layoutOperations(
+      some,
+      many.map(({ transaction }) => transaction),
+      many.length,
+      800,
+    ).order;
     expect(first!.number).toBe(first!.operation.transaction);
   });
 });
@@ -125,7 +158,11 @@ describe("the texts of a history", () => {
   });
 
   it("are truncated if there is no room", () => {
-    expect([truncate("read → coffee", 20), truncate("read → coffee", 8), truncate("read", 2)]).toEqual(["read → coffee", "read → …", ""]);
+    expect([truncate("read → coffee", 20), truncate("read → coffee", 8), truncate("read", 2)]).toEqual([
+      "read → coffee",
+      "read → …",
+      "",
+    ]);
   });
 
   it("label the starts first, without overlaps", () => {
@@ -139,11 +176,22 @@ describe("the texts of a history", () => {
 
 describe("a disturbance", () => {
   const axis: EdgeAxis = { edges: [0, 100], places: [0, 1000] };
-  const fault = (since: number, until: number | null, says = "x"): Disturbance => ({ title: "Title", says, does: "cuts", peer: null, since, until });
+  const fault = (since: number, until: number | null, says = "x"): Disturbance => ({
+    title: "Title",
+    says,
+    does: "cuts",
+    peer: null,
+    since,
+    until,
+  });
 
   it("has a band, in a separate row if concurrent", () => {
     const { shown, rows } = layoutBands([fault(10, 50), fault(20, null), fault(60, 70)], axis, 100);
-    expect(shown.map(({ row, from, to }) => [row, from, to])).toEqual([[0, 100, 500], [1, 200, 1000], [0, 600, 700]]);
+    expect(shown.map(({ row, from, to }) => [row, from, to])).toEqual([
+      [0, 100, 500],
+      [1, 200, 1000],
+      [0, 600, 700],
+    ]);
     expect(rows).toBe(2);
   });
 

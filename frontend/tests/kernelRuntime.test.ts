@@ -9,7 +9,14 @@ test("integers are exact, also in arrays", () => {
     cell.set(0, a);
     for (const b of EDGES) {
       const [x, y] = [BigInt(a), BigInt(b)];
-      const found = [cell.at(-1), rt.and(a, b), rt.or(a, b), rt.xor(a, b), rt.shiftRight(rt.multiply(a, b), 32), rt.shiftLeft(a, 24)];
+      const found = [
+        cell.at(-1),
+        rt.and(a, b),
+        rt.or(a, b),
+        rt.xor(a, b),
+        rt.shiftRight(rt.multiply(a, b), 32),
+        rt.shiftLeft(a, 24),
+      ];
       expect(found.map((one) => BigInt(one as number))).toEqual([x, x & y, x | y, x ^ y, (x * y) >> 32n, x << 24n]);
     }
   }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { splitCaption, suggestionOf } from "../src/learn/scene";
+import { splitCaption } from "../src/learn/scene";
 import { paragraphs } from "../src/ui/Prose.svelte";
 
 describe("the markup of lessons", () => {
@@ -27,9 +27,5 @@ describe("a scene", () => {
     expect(splitCaption("One.\n\nTwo.\n\nThree.", "workbench")).toEqual(["One.", "Two.\n\nThree."]);
     expect(splitCaption(long, "workbench")).toEqual(["", long]);
     expect(splitCaption(long, "story")).toEqual([long, ""]);
-  });
-
-  it("suggests common actions in words, and others by their line", () => {
-    expect(["FAIL 3", "FAIL REPLICAS 2 tea", "SKEW 1 BY 3"].map((line) => suggestionOf(line).text)).toEqual(["Crash peer 3", "Crash 2 replicas of tea", "SKEW 1 BY 3"]);
   });
 });

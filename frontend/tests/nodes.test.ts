@@ -7,16 +7,34 @@ import { cellTable } from "../src/run/node";
 import { stepPath, valueSpans } from "../src/views/attributes/trackShapes";
 import { queryOf, readFilter } from "../src/views/messages/filter";
 import type { AttributeChange, NodeInfo } from "../src/wire";
-import { mark, snapshot } from "./fixtures";
+import { mark, snapshot, NO_SUBJECTS } from "./fixtures";
 
-const node: NodeInfo = { name: "raft", reference: "raft@0", operations: [], messages: ["gossip", "all"], uses_ring: false, lists: null, workload: null, language: "Python", gossip: [] };
+const node: NodeInfo = {
+  name: "raft",
+  reference: "raft@0",
+  operations: [],
+  messages: ["gossip", "all"],
+  uses_ring: false,
+  lists: null,
+  workload: null,
+  language: "Python",
+  gossip: [],
+  source: "raft.py",
+  title: "node raft.py",
+  shows_variables: true,
+  writes_log: false,
+  can_be_graded: false,
+  tick_ms: null,
+};
 /** Values of peer 1 from the ticks 0, 10, 20, … on. */
-const changes = (name: string, ...values: AttributeChange["value"][]) => values.map((value, i) => ({ tick: 10 * i, peer: 1, name, value }));
+const changes = (name: string, ...values: AttributeChange["value"][]) =>
+  values.map((value, i) => ({ tick: 10 * i, peer: 1, name, value }));
 
 describe("the messages of a folder of C++", () => {
   const detector: NodeInfo = { ...node, language: "C++", lists: "node", messages: [], gossip: ["PING", "ACK"] };
   const store = { ...detector, messages: ["READ"] };
-  const query = (filter: string | null, of: NodeInfo) => queryOf(readFilter(filter, of), { first: 1, until: 2 }, 10, 9, 5);
+  const query = (filter: string | null, of: NodeInfo) =>
+    queryOf(readFilter(filter, of), { first: 1, until: 2 }, 10, 9, 5);
 
   it("are those of the store first, and gossip on request", () => {
     expect(query(null, store)).toContain("layer=store");
@@ -27,26 +45,32 @@ describe("the messages of a folder of C++", () => {
 
   it("have a hue each without a store", () => {
     expect(query(null, detector)).not.toContain("layer");
-    expect(["PING", "ACK"].map((kind) => roleOf(kind, detector, true))).toEqual(roleNames(detector).map(([role]) => role));
+    expect(["PING", "ACK"].map((kind) => roleOf(kind, detector, true))).toEqual(
+      roleNames(detector).map(([role]) => role),
+    );
   });
 });
 
 describe("the headline of a node", () => {
   const first = (roles: string[], over: Partial<HeadlineInput> = {}) => {
     const shown = snapshot(51, { key_count: 0, attributes: roles.map((role, i) => ({ role, term: String(i + 1) })) });
-    const properties = [{ tick: 1, name: "code", standing: "holds", text: "", key: null, cures: [] } as const];
+    const properties = [{ tick: 1, name: "code", standing: "holds", text: "", key: null, ...NO_SUBJECTS } as const];
     return headlines({ shown, keys: [], operations: [], properties, marks: [], node, role: "role", ...over })[0]!;
   };
 
   it("tells of leaders, else of roles", () => {
     expect(first(["follower", "leader", "follower"]).text).toBe("All well: 3 peers. Peer 2 is leader in term 2.");
     expect(first(["follower", "candidate", "follower"]).text).toBe("No peer is leader.");
-    expect(first(["leader", "follower", "leader"]).text).toBe("Peer 1 is leader in term 1 and peer 3 is leader in term 3.");
+    expect(first(["leader", "follower", "leader"]).text).toBe(
+      "Peer 1 is leader in term 1 and peer 3 is leader in term 3.",
+    );
     expect(first(["idle", "ready", "idle"]).text).toBe("All well: 3 peers. Role: 2 idle, 1 ready.");
   });
 
   it("is the first error, from its tick on", () => {
-    const errors = (...ticks: number[]) => ({ marks: ticks.map((tick) => mark(tick, { lane: "error", text: "KeyError" })) });
+    const errors = (...ticks: number[]) => ({
+      marks: ticks.map((tick) => mark(tick, { lane: "error", text: "KeyError" })),
+    });
     expect(first(["follower"], errors(40, 50))).toMatchObject({ text: "KeyError", tick: 40, peer: 3 });
     expect(first(["leader"], errors(51)).tone).toBe("good");
   });
@@ -56,12 +80,20 @@ describe("attributes", () => {
   it("on the ring are role and term, else those that vary", () => {
     const plain = [...changes("limit", 5), ...changes("len(log)", 0, 1), ...changes("count", 0, 1)];
     expect(tellingNames(tracksOf(plain, {}))).toEqual(["count"]);
-    expect(tellingNames(tracksOf([...plain, ...changes("term", 0), ...changes("role", "follower")], {}))).toEqual(["role", "term"]);
+    expect(tellingNames(tracksOf([...plain, ...changes("term", 0), ...changes("role", "follower")], {}))).toEqual([
+      "role",
+      "term",
+    ]);
   });
 
   it("have a size only as long as it is recorded", () => {
     const tracks = tracksOf(changes("len(log)", 0, 4), { "len(log)": 20 });
-    expect([10, 11, 20, 21].map((tick) => attributeAt(snapshot(tick), 1, "len(log)", tracks))).toEqual(["0", "4", "4", undefined]);
+    expect([10, 11, 20, 21].map((tick) => attributeAt(snapshot(tick), 1, "len(log)", tracks))).toEqual([
+      "0",
+      "4",
+      "4",
+      undefined,
+    ]);
   });
 
   it("may have any name", () => {
@@ -78,14 +110,33 @@ describe("attributes", () => {
 });
 
 it("the messages of a node are its own, whatever their names", () => {
-  expect([roleOf("gossip", node), roleOf("all", node), roleOf("gossip", node, true)]).toEqual(["hue-0", "hue-1", "gossip"]);
+  expect([roleOf("gossip", node), roleOf("all", node), roleOf("gossip", node, true)]).toEqual([
+    "hue-0",
+    "hue-1",
+    "gossip",
+  ]);
   expect(queryOf(readFilter("show:on_all", node), { first: 1, until: 9 }, 3, 9, 5)).toContain("layer=store&kind=all");
 });
 
 it("without a look, the table of cells has the list whose length changes", () => {
-  const list = (title: string, ...columns: number[]) => ({ title, cells: columns.map((column) => ({ column, text: "" })) });
-  const shown = snapshot(9, { looks: [{ lists: [list("others", 0), list("log", 9, 10)] }, {}, { lists: [list("log", 8, 9)] }] });
-  const tracks = tracksOf([0, 1].flatMap((tick) => [{ tick, peer: 1, name: "len(log)", value: tick }, { tick, peer: 1, name: "len(others)", value: 1 }]), {});
-  expect(cellTable(shown, tracks)).toMatchObject({ title: "log", columns: [8, 9, 10], rows: [list("log", 9, 10), undefined, list("log", 8, 9)] });
+  const list = (title: string, ...columns: number[]) => ({
+    title,
+    cells: columns.map((column) => ({ column, text: "" })),
+  });
+  const shown = snapshot(9, {
+    looks: [{ lists: [list("others", 0), list("log", 9, 10)] }, {}, { lists: [list("log", 8, 9)] }],
+  });
+  const tracks = tracksOf(
+    [0, 1].flatMap((tick) => [
+      { tick, peer: 1, name: "len(log)", value: tick },
+      { tick, peer: 1, name: "len(others)", value: 1 },
+    ]),
+    {},
+  );
+  expect(cellTable(shown, tracks)).toMatchObject({
+    title: "log",
+    columns: [8, 9, 10],
+    rows: [list("log", 9, 10), undefined, list("log", 8, 9)],
+  });
   expect(cellTable(shown, [])).toBeNull();
 });

@@ -1,15 +1,31 @@
 import { describe, expect, it } from "vitest";
-import { gradeAt, restoreSnapshots, SavedSource, type SavedRun, selectMessages, decodeSavedRun } from "../src/run/savedSource";
+import {
+  gradeAt,
+  restoreSnapshots,
+  SavedSource,
+  type SavedRun,
+  selectMessages,
+  decodeSavedRun,
+} from "../src/run/savedSource";
 import { emptyModel, reduce, type RunModel } from "../src/run/runModel";
 import { info, key, mark, peer, section, series, snapshot } from "./fixtures";
 
 const grade = (tick: number, total: number) => {
   const own = { ...section([]), total };
-  return { run: "r", tick, final: false, note: "", mp1: own, mp2: own };
+  return { run: "r", tick, final: false, lacking_evidence: [], note: "", mp1: own, mp2: own };
 };
 const saved: SavedRun = {
   info: info({ tick: 3, state: "finished" }),
-  history: { operations: [], marks: [mark(1)], series: series(0, [1, 2, 3]), properties: [], attributes: [], cut_off: {}, output: [] },
+  history: {
+    operations: [],
+    marks: [mark(1)],
+    series: series(0, [1, 2, 3]),
+    properties: [],
+    attributes: [],
+    cut_off: {},
+    output: [],
+  },
+  other_runs: {},
   pictures: [
     snapshot(0),
     { tick: 1, peers: { at: [2], to: [peer(3, { state: "failed" })] } },
@@ -59,7 +75,11 @@ describe("a saved run", () => {
     expect((await source.fetch("grade", "tick=1")).mp1.total).toBe(0);
     expect((await source.fetch("info")).state).toBe("finished");
     expect((await source.fetch("why", "operation=7")).answer).toBe("Because.");
-    expect([source.canAnswer("why"), source.canAnswer("why", "operation=8"), source.canAnswer("consistency")]).toEqual([true, false, true]);
+    expect([source.canAnswer("why"), source.canAnswer("why", "operation=8"), source.canAnswer("consistency")]).toEqual([
+      true,
+      false,
+      true,
+    ]);
     await expect(source.fetch("why", "operation=8")).rejects.toThrow("does not contain");
     expect(await source.act()).toMatchObject({ status: 409 });
     expect(await source.control()).toMatchObject({ status: 409 });
@@ -68,7 +88,13 @@ describe("a saved run", () => {
 
   it("selects messages like the server", () => {
     const ask = (query: string) => selectMessages(saved.messages!, new URLSearchParams(query));
-    expect(ask("from=1&to=2&limit=9")).toMatchObject({ ids: ["1s0", "1s1"], counts: [2], total: 2, every: 1, moments: [] });
+    expect(ask("from=1&to=2&limit=9")).toMatchObject({
+      ids: ["1s0", "1s1"],
+      counts: [2],
+      total: 2,
+      every: 1,
+      moments: [],
+    });
     expect(ask("layer=membership").ids).toEqual(["0m0"]);
     expect(ask("kind=read&peer=3").ids).toEqual(["1s1"]);
     expect(ask("transaction=7&limit=1")).toMatchObject({ ids: ["1s0"], total: 2, every: 2 });

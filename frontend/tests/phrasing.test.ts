@@ -30,9 +30,7 @@ describe("the actual state of a peer", () => {
 
   it("is described in a sentence", () => {
     const view = peer(3, { state: "failed", since: 100, known_by: 2, suspected_by: 1 });
-    expect(describePeer(view, around(view))).toBe(
-      "Crashed at tick 100. 2 of 2 live peers list it, 1 suspect it.",
-    );
+    expect(describePeer(view, around(view))).toBe("Crashed at tick 100. 2 of 2 live peers list it, 1 suspect it.");
   });
 });
 
@@ -49,7 +47,11 @@ describe("the local view of an observer", () => {
   it("is a row of the matrix", () => {
     const now = snapshot(5);
     expect([ageOf(now, 1, 3), ageOf(now, 2, 3), ageOf(now, 3, 1)]).toEqual([15, 2, NOT_LISTED]);
-    expect(peerAppearances(now, 1, limits).map((appearance) => appearance.status)).toEqual(["self", "alive", "suspected"]);
+    expect(peerAppearances(now, 1, limits).map((appearance) => appearance.status)).toEqual([
+      "self",
+      "alive",
+      "suspected",
+    ]);
   });
 
   it("of a large cluster is the oldest heartbeat of a block", () => {
@@ -119,9 +121,13 @@ describe("the replay of a log", () => {
 
 it("explains why a key has no copy", () => {
   const none = snapshot(42, { keys: [], key_count: 0 });
-  const [created, deleted] = (["create", "delete"] as const).map((kind, i) => operation(i + 1, { kind, key: "milk", outcome: "success" }));
+  const [created, deleted] = (["create", "delete"] as const).map((kind, i) =>
+    operation(i + 1, { kind, key: "milk", outcome: "success" }),
+  );
   expect(describeAbsence("milk", none, [])).toBe("Not stored at tick 41.");
   expect(describeAbsence("milk", none, [created!])).toMatch("Lost: at tick 41 no running peer has a copy");
   expect(describeAbsence("milk", none, [created!, deleted!])).toMatch("Deleted");
-  expect(describeAbsence("milk", snapshot(42, { key_count: 900 }), [created!]), "not all are shown").toBe("Not shown at tick 41: only 1 of 900 keys are.");
+  expect(describeAbsence("milk", snapshot(42, { key_count: 900 }), [created!]), "not all are shown").toBe(
+    "Not shown at tick 41: only 1 of 900 keys are.",
+  );
 });

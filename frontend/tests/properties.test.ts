@@ -1,12 +1,13 @@
 import { describe, expect, it } from "vitest";
-import { propertiesAt } from "../src/run/history";
+import { propertiesAt, statusOf } from "../src/run/history";
 import type { PropertyChange } from "../src/wire";
+import { NO_SUBJECTS } from "./fixtures";
 
 const change = (tick: number, name: PropertyChange["name"], standing: PropertyChange["standing"]): PropertyChange => ({
   tick,
   name,
   standing,
-  cures: [],
+  ...NO_SUBJECTS,
   text: `${name} since ${tick}`,
   key: standing === "violated" ? "k" : null,
 });
@@ -41,5 +42,14 @@ describe("properties at the cursor", () => {
 
   it("have a fixed order", () => {
     expect(propertiesAt(CHANGES, 300).map((r) => r.name)).toEqual(["completeness", "accuracy"]);
+  });
+});
+
+describe("a property that was not put to the test", () => {
+  const unchecked = (name: string): PropertyChange => ({ ...change(1, name, "open"), kind: "unchecked", checked: 0 });
+
+  it("has a word of its own", () => {
+    const rows = propertiesAt([unchecked("durability"), change(1, "agreement", "open")], 5);
+    expect(rows.map(statusOf)).toEqual(["not checked", "not yet decided"]);
   });
 });

@@ -55,7 +55,16 @@ describe("frames", () => {
 });
 
 describe("history", () => {
-  const history = (over = {}) => ({ operations: [], marks: [], series: series(0, []), properties: [], attributes: [], cut_off: {}, output: [], ...over });
+  const history = (over = {}) => ({
+    operations: [],
+    marks: [],
+    series: series(0, []),
+    properties: [],
+    attributes: [],
+    cut_off: {},
+    output: [],
+    ...over,
+  });
 
   it("adds new operations and replaces changed ones", () => {
     const model = fold(

@@ -3,45 +3,109 @@ import { continuedRun } from "../src/run/family";
 import type { Headline } from "../src/run/headline";
 import type { PropertyRow } from "../src/run/history";
 import { expectedFailures, failedChecks, verdictOf, withVerdict } from "../src/run/results";
-import type { Mark, RunGrade, RunInfo } from "../src/wire";
+import type { RunGrade, RunInfo } from "../src/wire";
 import { operation } from "./fixtures";
 
 const graded = (passed: boolean | null) =>
-  ({ mp1: { total: 0, max: 0, checks: [] }, mp2: { total: passed ? 9 : 0, max: 9, checks: [{ id: "read.3.1", title: "Read it", tick: 35, max: 9, passed }] } }) as unknown as RunGrade;
-const CRASH = [{ lane: "failure", tick: 30 }] as Mark[];
-const READS = [1, 2, 3].map((n) => operation(n, { started: 10 * n, ended: 10 * n + 5, outcome: n > 2 ? "timeout" : "success" }));
-const UNGRADED = { mp1: { total: 0, max: 0, checks: [] }, mp2: { total: 0, max: 0, checks: [] } } as unknown as RunGrade;
-const row = (name: string, standing = "holds", before = false) => ({ name, standing, before, changedAt: 5, key: null }) as PropertyRow;
+  ({
+    lacking_evidence: [],
+    mp1: { total: 0, max: 0, checks: [] },
+    mp2: {
+      total: passed ? 9 : 0,
+      max: 9,
+      checks: [
+        {
+          id: "read.3.1",
+          title: "Read it",
+          tick: 35,
+          max: 9,
+          passed,
+          expected_failures: passed === false ? [] : [2, 3],
+        },
+      ],
+    },
+  }) as unknown as RunGrade;
+const READS = [1, 2, 3].map((n) =>
+  operation(n, { started: 10 * n, ended: 10 * n + 5, outcome: n > 2 ? "timeout" : "success" }),
+);
+const UNGRADED = {
+  lacking_evidence: [],
+  mp1: { total: 0, max: 0, checks: [] },
+  mp2: { total: 0, max: 0, checks: [] },
+} as unknown as RunGrade;
+const row = (name: string, standing = "holds", before = false) =>
+  ({ name, standing, before, changedAt: 5, key: null }) as PropertyRow;
 function verdict(grade: RunGrade | null, expected: number[], rows = [row("consistency")]): string {
   const { tone, text } = verdictOf(grade, READS, { expected: new Set(expected), wrong: new Set() }, rows);
   return `${tone}: ${text}`;
 }
 
 it("a failure is expected only where the rubric asks for it", () => {
-  expect([...expectedFailures(READS, CRASH, graded(true))]).toEqual([3]);
-  expect([...expectedFailures(READS, CRASH, graded(false)), ...expectedFailures(READS, [], graded(true)), ...expectedFailures(READS, CRASH, null)]).toEqual([]);
+  expect([...expectedFailures(READS, graded(true))]).toEqual([3]);
+  expect([...expectedFailures(READS, graded(false)), ...expectedFailures(READS, null)]).toEqual([]);
 });
 
 it("the verdict is one short sentence with the tone of the worst that is known", () => {
   expect(verdict(graded(true), [3])).toBe("good: Passed: 9 of 9 points.");
   expect(verdict(graded(false), [])).toBe("bad: Failed 1 check: 0 of 9 points.");
   expect(verdict(graded(true), [])).toBe("doubtful: 9 of 9 points, but 1 operation got no answer.");
-  expect(verdict(graded(true), [3], [row("consistency", "violated")])).toBe("bad: 9 of 9 points, but consistency was violated.");
+  expect(verdict(graded(true), [3], [row("consistency", "violated")])).toBe(
+    "bad: 9 of 9 points, but consistency was violated.",
+  );
   expect(verdict(UNGRADED, [3])).toBe("good: Finished: all guarantees held.");
   expect(verdict(UNGRADED, [3], [row("agreement", "holds", true)])).toBe("bad: Finished: agreement was violated.");
   expect(verdict(UNGRADED, [3], [row("replicas", "open")])).toBe("doubtful: Finished: replicas was not decided yet.");
-  expect(verdict(UNGRADED, [], ["a", "b", "c"].map((name) => row(name, "violated")))).toBe("bad: Finished: 3 guarantees were violated.");
+  expect(
+    verdict(
+      UNGRADED,
+      [],
+      ["a", "b", "c"].map((name) => row(name, "violated")),
+    ),
+  ).toBe("bad: Finished: 3 guarantees were violated.");
+});
+
+it("the server says whether too little was checked", () => {
+  const rows = [row("agreement"), { ...row("consistency", "open"), isUntested: true }];
+  expect(verdict(UNGRADED, [3], rows)).toBe("good: Finished: 1 guarantee held, 1 not checked.");
+  const lacking = { ...UNGRADED, lacking_evidence: ["consistency"] };
+  expect(verdict(lacking, [3], rows)).toBe("doubtful: Finished: consistency was not checked.");
+});
+
+it("a test of the member lists is not spoilt by operations that went down with their peer", () => {
+  const { mp1, mp2, ...rest } = graded(true);
+  const judged = { expected: new Set<number>(), wrong: new Set<number>() };
+  const toneOf = (grade: RunGrade, outcome: "lost" | "timeout") =>
+    verdictOf(grade, [operation(1, { outcome })], judged, []).tone;
+  const ofLists = { ...rest, mp1: mp2, mp2: mp1 };
+  expect([toneOf(ofLists, "lost"), toneOf(ofLists, "timeout"), toneOf(graded(true), "lost")]).toEqual([
+    "good",
+    "doubtful",
+    "doubtful",
+  ]);
 });
 
 it("a grade that is not complete reads neither as passed nor as failed", () => {
-  expect([verdict(graded(null), [3]), verdict(null, [3])]).toEqual(Array(2).fill("plain: Finished. The grade is on its way."));
+  expect([verdict(graded(null), [3]), verdict(null, [3])]).toEqual(
+    Array(2).fill("plain: Finished. The grade is on its way."),
+  );
   expect(failedChecks(graded(null))).toBeNull();
-  expect(failedChecks(graded(false))).toMatchObject({ text: "The check “Read it” has failed: 9 points lost.", why: "check=read.3.1" });
+  expect(failedChecks(graded(false))).toMatchObject({
+    text: "The check “Read it” has failed: 9 points lost.",
+    why: "check=read.3.1",
+  });
 });
 
 it("only a mistake in a user's code comes before the verdict", () => {
-  const lines: Headline[] = [{ tone: "doubtful", text: "Peer 3 is down." }, { tone: "bad", text: "KeyError", covers: ["code"] }, { tone: "good", text: "All well." }];
-  expect(withVerdict({ tone: "good", text: "Passed." }, lines).map(({ text }) => text)).toEqual(["KeyError", "Passed.", "Peer 3 is down."]);
+  const lines: Headline[] = [
+    { tone: "doubtful", text: "Peer 3 is down." },
+    { tone: "bad", text: "KeyError", covers: ["code"] },
+    { tone: "good", text: "All well." },
+  ];
+  expect(withVerdict({ tone: "good", text: "Passed." }, lines).map(({ text }) => text)).toEqual([
+    "KeyError",
+    "Passed.",
+    "Peer 3 is down.",
+  ]);
 });
 
 it("a branch keeps the grade of a run only if it contains all of it", () => {
@@ -52,4 +116,12 @@ it("a branch keeps the grade of a run only if it contains all of it", () => {
     { id: "d", parent: "b", forked_at: 100, ticks: 1200 },
   ] as RunInfo[];
   expect(family.map((run) => continuedRun(run, family)?.id)).toEqual([undefined, "a", "a", undefined]);
+});
+
+it("a verdict names whose code it is about, if asked to", () => {
+  const judged = { expected: new Set([3]), wrong: new Set<number>() };
+  expect([true, false].map((passed) => verdictOf(graded(passed), READS, judged, [], "mp2/").text)).toEqual([
+    "mp2/ passed: 9 of 9 points.",
+    "mp2/ failed 1 check: 0 of 9 points.",
+  ]);
 });

@@ -1,6 +1,18 @@
 import { describe, expect, it } from "vitest";
 import { flightAt, createFlights, MAX_FLIGHTS, progress } from "../src/ring/flights";
-import { along, ringGeometry, layoutNodes, markAt, placeLabels, positionsAfter, positionsOf, spread, TURN } from "../src/ring/ringLayout";
+import {
+  along,
+  ringGeometry,
+  layoutNodes,
+  markAt,
+  shiftedLike,
+  placeLabels,
+  positionsAfter,
+  positionsOf,
+  spread,
+  TURN,
+} from "../src/ring/ringLayout";
+import { boxAround, placeTags, sharedArea } from "../src/ring/tags";
 import { textWidth } from "../src/ring/textWidth";
 import { roleOf } from "../src/run/messages";
 import { peer } from "./fixtures";
@@ -32,7 +44,10 @@ describe("spreading angles", () => {
 
   it.each([2, 10, 60, 140])("keeps %i peers apart", (n) => {
     const gap = (0.9 * TURN) / n;
-    const angles = spread(scattered(n).map((p) => p.position * TURN), gap);
+    const angles = spread(
+      scattered(n).map((p) => p.position * TURN),
+      gap,
+    );
     expect(Math.min(...gaps(angles))).toBeGreaterThan(gap - 1e-9);
   });
 
@@ -45,17 +60,29 @@ describe("spreading angles", () => {
 const NO_PEERS: ReadonlySet<number> = new Set();
 
 describe("positions of peers", () => {
-  const nodes = layoutNodes([peer(1, { position: 0.5 }), peer(2, { position: 0.1 })], ringGeometry(760, 600, 2), NO_PEERS);
+  const nodes = layoutNodes(
+    [peer(1, { position: 0.5 }), peer(2, { position: 0.1 })],
+    ringGeometry(760, 600, 2),
+    NO_PEERS,
+  );
   const order = (places: Parameters<typeof positionsOf>[1]) => positionsOf(nodes, places).map(({ peer }) => peer);
 
   it("are one per peer, all virtual nodes, or none if there are too many", () => {
     expect(order([])).toEqual([2, 1]);
-    expect(order([[0.5, 0.2, 0.3], [0.1, 0.4]])).toEqual([2, 1, 1, 2, 1]);
+    expect(
+      order([
+        [0.5, 0.2, 0.3],
+        [0.1, 0.4],
+      ]),
+    ).toEqual([2, 1, 1, 2, 1]);
     expect(order(null)).toEqual([]);
   });
 
   it("lead from a key to its replicas, also across the top", () => {
-    const clockwise = positionsOf(nodes, [[0.5, 0.2, 0.3], [0.1, 0.4]]);
+    const clockwise = positionsOf(nodes, [
+      [0.5, 0.2, 0.3],
+      [0.1, 0.4],
+    ]);
     const after = (share: number) => positionsAfter(share * TURN, [1, 2], clockwise).map(({ angle }) => angle / TURN);
     expect(after(0.25)).toEqual([0.3, 0.4]);
     expect(after(0.45)).toEqual([0.5, 0.1]);
@@ -75,7 +102,8 @@ describe("the mark of a key", () => {
     const nodes = layoutNodes(scattered(10), frame, NO_PEERS);
     for (let position = 0; position < 1; position += 0.01) {
       const mark = markAt(position, nodes, frame, half);
-      for (const node of nodes) expect(Math.hypot(mark.x - node.x, mark.y - node.y)).toBeGreaterThan(node.r + 0.9 * half);
+      for (const node of nodes)
+        expect(Math.hypot(mark.x - node.x, mark.y - node.y)).toBeGreaterThan(node.r + 0.9 * half);
     }
   });
 });
@@ -85,9 +113,10 @@ describe("discs and labels", () => {
     const frame = ringGeometry(760, 600, n);
     const nodes = layoutNodes(scattered(n), frame, NO_PEERS);
     for (const a of nodes)
-      for (const b of nodes)
-        if (a.peer < b.peer) expect(Math.hypot(a.x - b.x, a.y - b.y)).toBeGreaterThan(a.r + b.r);
-    const notes = new Map(nodes.filter(({ peer }) => n <= 30 && peer % 5 === 0).map(({ peer }) => [peer, "suspected by 3/9"]));
+      for (const b of nodes) if (a.peer < b.peer) expect(Math.hypot(a.x - b.x, a.y - b.y)).toBeGreaterThan(a.r + b.r);
+    const notes = new Map(
+      nodes.filter(({ peer }) => n <= 30 && peer % 5 === 0).map(({ peer }) => [peer, "suspected by 3/9"]),
+    );
     const labels = placeLabels(nodes, notes, frame);
     const rows = labels.flatMap(({ x, y, anchor, number, lines }) =>
       [...(number ? [number] : []), ...lines].map((_, i) => ({ x, y: y + i * 1.15 * frame.em, anchor })),
@@ -123,7 +152,11 @@ describe("discs and labels", () => {
       for (const note of ["coordinator", "suspected by 998/999", "a_word_that_is_longer_than_any_margin"]) {
         const frame = ringGeometry(width, height, n, scale, scale > 1);
         const notes = new Map(Array.from({ length: Math.min(n, 50) }, (_, i) => [n - i, note]));
-        for (const { x, y, size, anchor, number, lines } of placeLabels(layoutNodes(scattered(n), frame, new Set(notes.keys())), notes, frame)) {
+        for (const { x, y, size, anchor, number, lines } of placeLabels(
+          layoutNodes(scattered(n), frame, new Set(notes.keys())),
+          notes,
+          frame,
+        )) {
           const widest = size * Math.max(...[number, ...lines].map((line) => textWidth(line)));
           expect(anchor === "end" ? x - widest : width - x - widest).toBeGreaterThan(0);
           expect(y).toBeGreaterThan(size / 2);
@@ -166,22 +199,47 @@ describe("discs and labels", () => {
   });
 });
 
-describe("the circles of a partition", () => {
-  it("contain one side each, and no disc touches another circle", () => {
-    const frame = ringGeometry(760, 600, 12, 1, false, 3);
-    const nodes = layoutNodes(scattered(12), frame, NO_PEERS, new Map(scattered(12).map(({ peer }) => [peer, peer % 3])));
-    for (const { out, r } of nodes)
-      for (const circle of frame.circles) if (circle !== out) expect(Math.abs(circle - out)).toBeGreaterThan(r);
-    for (const a of nodes)
-      for (const b of nodes) if (a.peer < b.peer) expect(Math.hypot(a.x - b.x, a.y - b.y)).toBeGreaterThan(a.r + b.r);
-    expect(frame.rim).toBeGreaterThan(frame.radius / 3);
+it("a key is drawn between the same two peers, however far their discs are shifted", () => {
+  const nodes = layoutNodes(scattered(30), ringGeometry(760, 600, 30), NO_PEERS);
+  const order = nodes.toSorted((a, b) => a.angle - b.angle);
+  const clockwise = (from: number, to: number) => (to - from + 2 * TURN) % TURN;
+  order.forEach((after, i) => {
+    const before = order.at(i - 1)!;
+    const drawn = shiftedLike(nodes)((before.angle + clockwise(before.angle, after.angle) / 2) % TURN);
+    expect(clockwise(before.shown, drawn)).toBeCloseTo(clockwise(before.shown, after.shown) / 2);
   });
+});
+
+it.each([
+  [760, 480],
+  [340, 440],
+])("the values of three neighbours hide no disc and not each other, in %i by %i pixels", (width, height) => {
+  const frame = ringGeometry(width, height, 10, 1, false, true);
+  const order = layoutNodes(scattered(10), frame, NO_PEERS).sort((a, b) => a.angle - b.angle);
+  const discs = order.map((node) => boxAround(node, node.r));
+  for (let first = 0; first < 10; first++) {
+    const three = [0, 1, 2].map((i) => order[(first + i) % 10]!);
+    const wanted = three.map(({ x, y, r, shown }) => ({ x, y, r: r + 2, angle: shown, width: 62, height: 20 }));
+    const tags = placeTags(wanted, discs, frame);
+    for (const tag of tags) {
+      const others = [...discs, ...tags.filter((other) => other !== tag)];
+      expect(Math.max(...others.map((other) => sharedArea(tag, other)))).toBeLessThan(0.05 * 62 * 20);
+      expect(Math.abs(tag.x - width / 2) + tag.width / 2).toBeLessThanOrEqual(width / 2);
+    }
+  }
 });
 
 describe("messages", () => {
   const frame = ringGeometry(760, 600, 3);
   const nodes = layoutNodes([peer(1), peer(2), peer(3)], frame, NO_PEERS);
-  const sent = { kinds: ["gossip", "create"], sources: [1, 2], targets: [2, 3], fates: [0, 1], every: 1, membership: 0 };
+  const sent = {
+    kinds: ["gossip", "create"],
+    sources: [1, 2],
+    targets: [2, 3],
+    fates: [0, 1],
+    every: 1,
+    membership: 0,
+  };
   const flights = createFlights(sent, nodes, frame, 1000, 500);
 
   it("move from the sender to the receiver", () => {
@@ -218,7 +276,8 @@ describe("messages", () => {
       sources: Array<number>(n).fill(1),
       targets: Array<number>(n).fill(2),
       fates: Array<number>(n).fill(0),
-      every: 1, membership: 0,
+      every: 1,
+      membership: 0,
     };
     expect(createFlights(many, nodes, frame, 0, 1)).toHaveLength(MAX_FLIGHTS);
   });

@@ -5,13 +5,30 @@ import { fateOf, roleOf } from "../src/run/messages";
 import { ALL, queryOf, readFilter, showOf, writeFilter } from "../src/views/messages/filter";
 import {
   rangeAround, type Axis, edgeOf, rangeContaining, labelledTicks, layoutLanes, rangeLength, middleOf, moved, peersAt, rowAt, rangeShowing, tickAt, within, yOf, zoomed,
-} from "../src/views/messages/messageLayout"; // prettier-ignore
-import { barAt, barsOf, cellsOf, countBars, hitAt, lineAt, linesOf, linesOfSlice, nextMessageLine, explainedMessages } from "../src/views/messages/messageScene";
-import { describeAmount, describeRow, downIntervals, describeFate, paceIntervals } from "../src/views/messages/messageTexts";
-import { whyButtonText, whyOperation } from "../src/why/questions";
+ placeBarLabels } from "../src/views/messages/messageLayout"; // prettier-ignore
+import {
+  barAt,
+  barsOf,
+  cellsOf,
+  countBars,
+  hitAt,
+  lineAt,
+  linesOf,
+  linesOfSlice,
+  nextMessageLine,
+  explainedMessages,
+} from "../src/views/messages/messageScene";
+import {
+  describeAmount,
+  describeRow,
+  downIntervals,
+  describeFate,
+  paceIntervals,
+} from "../src/views/messages/messageTexts";
+import { whyOperation } from "../src/why/questions";
 import { operationIn } from "../src/run/history";
 import type { MessageWindow } from "../src/wire";
-import { mark, messages, operation, step } from "./fixtures";
+import { action, mark, messages, operation, step } from "./fixtures";
 
 const range = (n: number): number[] => Array.from({ length: n }, (_, i) => i + 1);
 /** Ten ticks from 100 on, 20 pixels wide; ten lanes, 40 pixels apart. */
@@ -134,15 +151,24 @@ describe("messages", () => {
       title: "read: peer 1 → peer 2",
       text: "Query round. Sent in tick 102, lost; key k, transaction 7.",
     });
-    expect(describeRow(sent, 4, [], lines[4]!.role).text).toBe("Sent in tick 104, arrives in tick 107, 2 ticks late; duplicated by a fault; key k, transaction 7.");
-    const ends = messages([["5s0", "read", 1, 2, 2, null], ["5s1", "read", 1, 2, 3, null], ["5s2", "read", 1, 2, 0, 6], ["5s3", "read", 1, 2, 0, null]]);
+    expect(describeRow(sent, 4, [], lines[4]!.role).text).toBe(
+      "Sent in tick 104, arrives in tick 107, 2 ticks late; duplicated by a fault; key k, transaction 7.",
+    );
+    const ends = messages([
+      ["5s0", "read", 1, 2, 2, null],
+      ["5s1", "read", 1, 2, 3, null],
+      ["5s2", "read", 1, 2, 0, 6],
+      ["5s3", "read", 1, 2, 0, null],
+    ]);
     expect(range(4).map((row) => describeFate(ends, row - 1, []))).toEqual([
       "cut off by the network",
       "held, has not arrived",
       "arrives in tick 6",
       "in flight",
     ]);
-    expect(describeFate(ends, 2, [{ peer: 2, how: "down", from: 5, to: null }])).toBe("arrives in tick 6, while the peer is down");
+    expect(describeFate(ends, 2, [{ peer: 2, how: "down", from: 5, to: null }])).toBe(
+      "arrives in tick 6, while the peer is down",
+    );
   });
 
   it("that are omitted are counted", () => {
@@ -159,10 +185,13 @@ it("queries are sent one at a time, then the latest", async () => {
   vi.useFakeTimers();
   const answers: (() => void)[] = [];
   const asked: string[] = [];
-  const diagram = new LatestQuery<MessageWindow>((query) => {
-    asked.push(query);
-    return new Promise((resolve) => answers.push(() => resolve(messages([]))));
-  }, { interval: 500 });
+  const diagram = new LatestQuery<MessageWindow>(
+    (query) => {
+      asked.push(query);
+      return new Promise((resolve) => answers.push(() => resolve(messages([]))));
+    },
+    { interval: 500 },
+  );
   diagram.request("from=1");
   await vi.runAllTimersAsync();
   for (const query of ["from=2", "from=3", "from=4"]) diagram.request(query);
@@ -178,7 +207,14 @@ it("queries are sent one at a time, then the latest", async () => {
 describe("density", () => {
   it("counts the messages of each band, including unlisted ones", () => {
     const bands = layoutLanes(range(1000), new Set(range(400)), 0, 480);
-    const sent = { ...messages([["5m0", "gossip", 1, 3, 0, 6], ["5s4", "read", 25, 3, 1, null], ["5m8", "gossip", 26, 3, 2, null]]), every: 4 };
+    const sent = {
+      ...messages([
+        ["5m0", "gossip", 1, 3, 0, 6],
+        ["5s4", "read", 25, 3, 1, null],
+        ["5m8", "gossip", 26, 3, 2, null],
+      ]),
+      every: 4,
+    };
     expect(cellsOf(sent, bands)).toEqual([
       { row: 0, tick: 5, sent: 8, gossip: 4, lost: 4 },
       { row: 1, tick: 5, sent: 4, gossip: 4, lost: 4 },
@@ -188,7 +224,10 @@ describe("density", () => {
   it("has a bar per tick, or per several ticks", () => {
     const sent = { ...messages([]), first: 9, counts: [1, 2, 0, 4] };
     expect(countBars(sent, 1).map((bar) => bar.count)).toEqual([1, 2, 0, 4]);
-    expect(countBars(sent, 10)).toEqual([{ tick: 0, count: 1 }, { tick: 10, count: 6 }]);
+    expect(countBars(sent, 10)).toEqual([
+      { tick: 0, count: 1 },
+      { tick: 10, count: 6 },
+    ]);
   });
 });
 
@@ -230,8 +269,9 @@ describe("peers", () => {
   });
 
   it("are paused or slow according to the timeline", () => {
-    const scenario = "MAX_NNB: 10\nAT 100 PAUSE 3 UNTIL 140\nAT 120 PAUSE 4\nAT 200 HEAL\n";
-    expect(paceIntervals({ scenario, actions: ["AT 130 RESUME 3", "AT 150 SLOW 5 EVERY 4"] })).toEqual([
+    const faults = [action(100, "PAUSE 3", { until: 140 }), action(120, "PAUSE 4"), action(200, "HEAL")];
+    const injected = [action(130, "RESUME 3"), action(140, "SKEW 4 BY 2"), action(150, "SLOW 5 EVERY 4")];
+    expect(paceIntervals({ faults, injected })).toEqual([
       { peer: 3, how: "paused", from: 100, to: 130 },
       { peer: 4, how: "paused", from: 120, to: 200 },
       { peer: 5, how: "slow", from: 150, to: 200 },
@@ -264,12 +304,13 @@ describe("operations", () => {
 
   it("have a tooltip and a question", () => {
     const scene = { axis, lanes, messages: messages([]), lines: [], bars, cells: [], intervals: [] };
-    expect(hitAt(scene, 150, yOf(lanes, 2)!, 6)).toMatchObject({ question: "operation=3", tooltip: { title: "read a through peer 2" } });
+    expect(hitAt(scene, 150, yOf(lanes, 2)!, 6)).toMatchObject({
+      question: "operation=3",
+      tooltip: { title: "read a through peer 2" },
+    });
   });
 
-  it("have a button that fits their outcome", () => {
-    expect(whyButtonText(some[0]!)).toBe("Why did it time out?");
-    expect(whyButtonText(some[2]!)).toBe("Why?");
+  it("are found again in their question", () => {
     expect([operationIn(whyOperation(12)), operationIn("message=1s0"), operationIn(null)]).toEqual([12, null, null]);
   });
 });
@@ -292,9 +333,23 @@ it("an explanation shows its messages even if the filter hides them", () => {
   ];
   const slice = explainedMessages({ question: "", answer: "", steps });
   expect([...slice.peers]).toEqual([3, 1, 2]);
-  const listed = linesOf(messages([["102s1", "read", 1, 2, 1, null], ["103s0", "read", 1, 2, 0, 104]]), lanes, axis);
+  const listed = linesOf(
+    messages([
+      ["102s1", "read", 1, 2, 1, null],
+      ["103s0", "read", 1, 2, 0, 104],
+    ]),
+    lanes,
+    axis,
+  );
   expect(linesOfSlice(slice, listed, lanes, axis).map((line) => [line.id, line.fate])).toEqual([
     ["102s1", "lost"],
     ["105s1", "lost"],
   ]);
+});
+
+it("the words of overlapping operations stand above and below their lane, and never on each other", () => {
+  const labels = [...[0, 20, 40, 100].map((x) => ({ x, y: 50, width: 60 })), { x: 0, y: 90, width: 60 }];
+  const places = (hasRoom: boolean) => placeBarLabels(labels, hasRoom).map(({ x, isBelow }) => [x, isBelow]);
+  expect(places(true)).toEqual([[0, false], [20, true], [100, false], [0, false]]); // prettier-ignore
+  expect(places(false).map(([x]) => x)).toEqual([0, 100, 0]);
 });

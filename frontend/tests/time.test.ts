@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { lossBands, lostPoints, type MarkKind, nextSnapshot, previousSnapshot, ticksOf } from "../src/run/history";
-import { asOf, BULK, groupOperations, matches, operationsAt, votes, quorumReason } from "../src/run/history";
+import { asOf, BULK, groupOperations, matches, operationsAt, votes, failureReason } from "../src/run/history";
 import { lanePaths, marksNear } from "../src/workbench/timeline/lanes";
 import { roundNumbers } from "../src/ui/axis";
 import { check, mark, operation, section } from "./fixtures";
@@ -27,11 +27,20 @@ describe("operations at a tick", () => {
     expect(votes({ ...done, ended: done.answers[0]!.tick })).toEqual(["waiting", "waiting", "waiting"]);
   });
 
-  it("describe what was missing for a quorum: answers or copies", () => {
+  it("say why they had no success", () => {
     const no = (peer: number) => ({ ...done.answers[0]!, peer, ok: false });
-    expect(quorumReason({ ...done, answers: [] })).toBe("none answered");
-    expect(quorumReason({ ...done, answers: [done.answers[0]!] })).toBe("1 of 3 answered");
-    expect(quorumReason({ ...done, kind: "read", answers: [1, 2, 3].map(no) })).toBe("none had it");
+    const timedOut = { ...done, outcome: "timeout" as const };
+    expect(failureReason({ ...timedOut, kind: "read", answers: [] })).toBe("none answered, 2 needed");
+    expect(failureReason({ ...timedOut, kind: "update", answers: [] })).toBe("too few answered, 2 needed");
+    expect(failureReason({ ...timedOut, replicas: [no(1).peer], answers: [no(1)] })).toBe("1 answered, 2 needed");
+    expect(failureReason({ ...done, kind: "read", outcome: "failure", answers: [1, 2, 3].map(no) })).toBe(
+      "there is no such key",
+    );
+    const refused = { ...done, kind: "create", outcome: "failure", answers: [1, 2, 3].map(no) } as const;
+    expect([refused, { ...refused, quorum: 0 }].map(failureReason)).toEqual([
+      "the key exists already",
+      "3 of 3 refused it",
+    ]);
   });
 
   it("are listed newest first, in batches", () => {
@@ -64,7 +73,15 @@ describe("marks", () => {
     const all = [mark(1), mark(2, { lane: "peer" }), mark(3, { lane: "detection" }), mark(4, { lane: "operation" })];
     const broken = [mark(5, { lane: "property" }), mark(6, { lane: "network" }), mark(8, { lane: "unserved" })];
     const lost = [check("a", { passed: false, tick: 7 }), check("b", { passed: null, tick: 8 })];
-    const grade = { run: "r", tick: 9, final: false, note: "", mp1: section(lost), mp2: section([]) };
+    const grade = {
+      run: "r",
+      tick: 9,
+      final: false,
+      lacking_evidence: [],
+      note: "",
+      mp1: section(lost),
+      mp2: section([]),
+    };
     const of = (kind: MarkKind) => ticksOf(kind, [...all, ...broken], grade);
     expect(of("failure")).toEqual([1, 2]);
     expect(of("detection")).toEqual([3]);
@@ -76,9 +93,34 @@ describe("marks", () => {
   });
 
   it("of lost points belong to failed checks only", () => {
-    const check = { id: "", title: "t", points: 0, max: 3, reason: "r", evidence: [], tick: 9, explanation: null };
-    const section = { total: 0, max: 3, checks: [{ ...check, passed: false }, { ...check, passed: null }] };
-    const grade = { run: "r", tick: 9, final: false, note: "", mp1: section, mp2: { ...section, checks: [] } };
+    const check = {
+      id: "",
+      title: "t",
+      points: 0,
+      max: 3,
+      reason: "r",
+      evidence: [],
+      tick: 9,
+      explanation: null,
+      expected_failures: [],
+    };
+    const section = {
+      total: 0,
+      max: 3,
+      checks: [
+        { ...check, passed: false },
+        { ...check, passed: null },
+      ],
+    };
+    const grade = {
+      run: "r",
+      tick: 9,
+      final: false,
+      lacking_evidence: [],
+      note: "",
+      mp1: section,
+      mp2: { ...section, checks: [] },
+    };
     expect(lostPoints(grade)).toEqual([{ tick: 9, text: "t: r", lane: "lost" }]);
   });
 
@@ -95,7 +137,11 @@ describe("marks", () => {
 describe("bands of loss", () => {
   it("bridge short gaps only", () => {
     const lost = [0, 1, 0, 0, 1, ...Array<number>(20).fill(0), 5, 5];
-    const bands = lossBands(100, lost.map(() => 10), lost);
+    const bands = lossBands(
+      100,
+      lost.map(() => 10),
+      lost,
+    );
     expect(bands.map((band) => [band.from, band.to])).toEqual([
       [101, 105],
       [125, 127],

@@ -17,7 +17,8 @@ DROP = """text => {
 }"""
 
 
-def drops_a_conf_and_touches_nothing(page: Page) -> None:
+def drops_a_conf_and_sees_it_pass(page: Page, hurry: bool = True) -> None:
+    """Without `hurry` the person touches nothing, and the run takes about 40 seconds."""
     expect(page.get_by_role("button", name="Load a .conf")).to_be_in_viewport(ratio=1)
     page.evaluate(DROP, READ_CONF)
     status = page.get_by_role("region", name="Status")
@@ -27,6 +28,8 @@ def drops_a_conf_and_touches_nothing(page: Page) -> None:
         const note = () => tones.add(document.querySelector("[data-tone].status")?.dataset.tone);
         new MutationObserver(note).observe(document.body, { subtree: true, attributes: true });
     }""")
+    if hurry:
+        page.get_by_label("Speed").select_option("0")
     expect(status).to_contain_text("Passed: 40 of 40 points.")
     assert "bad" not in page.evaluate("[...tones]"), "the course's own faults are never red"
 
@@ -56,10 +59,13 @@ def crashes_two_replicas_and_asks_why(page: Page) -> None:
     failed = page.locator("[data-verdict=failed]", has_text="Read a key").first
     expect(failed).to_be_in_viewport(ratio=0.99)
     expect(page.locator("[data-aftermath]")).to_contain_text(
-        re.compile(r"You crashed peers 8 and 10 in ticks 140 to 14\d: all had removed .* failed")
+        re.compile(r"You crashed peers 8 and 10 in ticks 140 to 14\d: .*no answer.* failed")
     )
     expect(page.get_by_role("region", name="Status")).to_have_attribute("data-tone", "bad")
     failed.get_by_role("button", name="Why?").click()
     why = page.get_by_role("dialog", name="Why did “Read a key” fail?")
     expect(why.locator("li.root")).to_contain_text(["(AT 140 FAIL 8)", "FAIL 10)"])
-    expect(failed).to_be_visible()
+    expect(why.locator("[data-what-happened] [data-caption]")).to_contain_text(
+        "1 answered, 2 needed"
+    )
+    expect(why.locator("[data-other-run] [data-caption=good]")).to_contain_text("read banut")

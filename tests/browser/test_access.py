@@ -10,11 +10,13 @@ from tests.browser.conftest import LONG
 from tests.browser.workbench import (
     action,
     expect_state,
+    expect_text,
     expect_tick,
     info,
     open_branches,
     option,
     status,
+    view_field,
     visit,
 )
 
@@ -119,7 +121,7 @@ def test_axe_finds_nothing_serious_on_other_pages(open_page: OpenPage) -> None:
     page = open_page("/nowhere")
     for path, text in PAGES:
         visit(page, path)
-        expect(page.get_by_text(text).first).to_be_visible()
+        expect_text(page, text)
         assert serious_in_both_themes(page) == [], path
 
 
@@ -151,14 +153,7 @@ def test_canvases_are_drawn_with_forced_colours(open_page: OpenPage, run_at: Run
         )
 
 
-def test_the_focus_is_never_lost(open_page: OpenPage, run_at: RunAt) -> None:
-    page = open_page("/nowhere")
-    the_focus_outlives_a_panel_and_the_actions_of_a_peer(page, run_at)
-    a_new_page_is_focused_and_announced(page, run_at)
-    what_takes_the_place_of_a_page_has_the_focus(page, run_at)
-
-
-def the_focus_outlives_a_panel_and_the_actions_of_a_peer(page: Page, run_at: RunAt) -> None:
+def test_the_focus_outlives_a_panel_and_the_actions_of_a_peer(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(70, LONG, "long") + "?panel=scenario")
     main, panel = page.get_by_role("main"), page.get_by_role("region", name="Scenario")
     panel.press("Escape")
@@ -169,13 +164,13 @@ def the_focus_outlives_a_panel_and_the_actions_of_a_peer(page: Page, run_at: Run
     expect(page.get_by_role("region", name="Faults")).to_be_focused()
     page.keyboard.press("Escape")
     expect(opener).to_be_focused()
-    page.get_by_label("Select a peer or a key").fill("4")
+    view_field(page, "Select a peer or a key").fill("4")
     page.keyboard.press("Enter")
     action(page, "Crash").press("Enter")
     expect(main).to_be_focused()
 
 
-def a_new_page_is_focused_and_announced(page: Page, run_at: RunAt) -> None:
+def test_a_new_page_is_focused_and_announced(page: Page, run_at: RunAt) -> None:
     visit(page, f"{run_at(150)}?tick=100")
     expect(page.locator("[data-peer]")).to_have_count(10)
     before = page.url.split("?")[0]
@@ -188,7 +183,7 @@ def a_new_page_is_focused_and_announced(page: Page, run_at: RunAt) -> None:
     expect(page.get_by_role("status").filter(has_text="New branch at tick 100")).to_be_visible()
 
 
-def what_takes_the_place_of_a_page_has_the_focus(page: Page, run_at: RunAt) -> None:
+def test_what_takes_the_place_of_a_page_has_the_focus(page: Page, run_at: RunAt) -> None:
     visit(page, f"{run_at(150)}?story=1")
     main = page.get_by_role("main")
     expect(page.locator("[data-peer]")).to_have_count(10)
@@ -208,12 +203,12 @@ def test_a_phone_shows_everything_without_horizontal_scrolling(
     open_page: OpenPage, run_at: RunAt
 ) -> None:
     page = open_page("/", viewport={"width": 360, "height": 740})
-    expect(page.get_by_text("Beyond the course")).to_be_visible()
+    expect_text(page, "Beyond the course")
     assert page.evaluate("document.documentElement.scrollWidth") <= 360
     run = run_at(150)
     for tab in "ring", "members", "counts", "events", "grade", "guarantees", "operations":
         visit(page, f"{run}?tick=120&tab={tab}")
-        expect(status(page)).to_contain_text("All well")
+        expect(status(page)).to_contain_text("All checks have passed")
         assert page.evaluate("document.documentElement.scrollWidth") <= 360, tab
         box = page.get_by_role("region", name="Timeline").bounding_box()
         assert box is not None

@@ -9,6 +9,7 @@ from playwright.sync_api import Page, expect
 from tests.browser.test_access import serious_in_both_themes
 from tests.browser.workbench import (
     action,
+    expect_text,
     expect_tick,
     open_branches,
     option,
@@ -38,13 +39,9 @@ def family(run_at: RunAt, post: Post) -> tuple[str, str]:
     return parent, f"/runs/{branch['id']}"
 
 
-def test_branches_are_created(open_page: OpenPage, run_at: RunAt) -> None:
-    page = open_page("/nowhere")
-    an_action_in_the_past_creates_a_branch_with_the_same_view(page, run_at)
-    a_branch_can_be_created_without_an_action(page, run_at)
-
-
-def an_action_in_the_past_creates_a_branch_with_the_same_view(page: Page, run_at: RunAt) -> None:
+def test_an_action_in_the_past_creates_a_branch_with_the_same_view(
+    page: Page, run_at: RunAt
+) -> None:
     run = run_at(200, STORY, "story")
     visit(page, f"{run}?tick=100&peer=3&tab=members")
     expect_tick(page, 100)
@@ -59,7 +56,7 @@ def an_action_in_the_past_creates_a_branch_with_the_same_view(page: Page, run_at
     expect(page.locator("[data-aftermath]")).to_have_count(0)
 
 
-def a_branch_can_be_created_without_an_action(page: Page, run_at: RunAt) -> None:
+def test_a_branch_can_be_created_without_an_action(page: Page, run_at: RunAt) -> None:
     run = run_at(200, STORY, "story")
     visit(page, f"{run}?tick=120")
     option(page, "Time", "Branch from here").click()
@@ -72,19 +69,12 @@ def a_branch_can_be_created_without_an_action(page: Page, run_at: RunAt) -> None
     expect(page).to_have_url(re.compile(re.escape(f"{run}?tick=120")))
 
 
-def test_the_tree_of_branches_is_used(open_page: OpenPage, family: tuple[str, str]) -> None:
-    page = open_page("/nowhere")
-    the_tree_opens_a_branch_at_the_same_tick(page, family)
-    a_name_is_kept_when_one_goes_on_elsewhere(page, family)
-    a_branch_is_renamed_and_deleted_and_deleting_undone(page, family)
-
-
-def the_tree_opens_a_branch_at_the_same_tick(page: Page, family: tuple[str, str]) -> None:
+def test_the_tree_opens_a_branch_at_the_same_tick(page: Page, family: tuple[str, str]) -> None:
     parent, branch = family
     visit(page, f"{parent}?tick=140&peer=3")
     open_branches(page)
     assert serious_in_both_themes(page, ".bottom") == []
-    assert branches(page) == ["story", "FAIL 3"]
+    assert branches(page) == ["story", "crashed peer 3"]
     page.locator(f'[data-branch="{branch[6:]}"]').click()
     expect(page).to_have_url(re.compile(re.escape(f"{branch}?tick=140&peer=3")))
     expect(selected(page)).to_contain_text("Crashed at tick 100")
@@ -96,11 +86,12 @@ def the_tree_opens_a_branch_at_the_same_tick(page: Page, family: tuple[str, str]
     expect_tick(page, 179)
 
 
-def a_branch_is_renamed_and_deleted_and_deleting_undone(
+def test_a_branch_is_renamed_and_deleted_and_deleting_undone(
     page: Page, family: tuple[str, str]
 ) -> None:
     parent, branch = family
     visit(page, branch)
+    open_branches(page)
     page.get_by_role("button", name="Rename").click()
     field = page.get_by_label("Name of the branch")
     field.fill("without three")
@@ -119,8 +110,9 @@ def a_branch_is_renamed_and_deleted_and_deleting_undone(
     expect_tick(page, 179)
 
 
-def a_name_is_kept_when_one_goes_on_elsewhere(page: Page, family: tuple[str, str]) -> None:
+def test_a_name_is_kept_when_one_goes_on_elsewhere(page: Page, family: tuple[str, str]) -> None:
     visit(page, family[1])
+    open_branches(page)
     page.get_by_role("button", name="Rename").click()
     page.get_by_label("Name of the branch").fill("another name")
     elsewhere = page.get_by_label("Operation to send")
@@ -141,15 +133,15 @@ def test_two_branches_are_compared_side_by_side_also_on_a_phone(
     right = page.get_by_role("region", name="Run B")
     expect(left.get_by_role("group", name="Ring at tick 99", exact=True)).to_be_visible()
     expect(right.get_by_role("group", name="Ring at tick 99", exact=True)).to_be_visible()
-    expect(page.get_by_text("Identical up to tick 99, different from tick 100 on.")).to_be_visible()
+    expect_text(page, "Identical up to tick 99, different from tick 100 on.")
     expect(page.get_by_role("button", name="AT 100 FAIL 3")).to_be_visible()
-    expect(page.get_by_text("All peers and keys are equal.")).to_be_visible()
+    expect_text(page, "All peers and keys are equal.")
 
     page.get_by_role("button", name="First difference: 100").click()
     expect(left.get_by_role("group", name="Ring at tick 100", exact=True)).to_be_visible()
     expect(right.locator('[data-peer="3"][data-status="crashed"]')).to_be_visible()
     expect(page.get_by_role("row", name="Peer 3 member crashed")).to_be_visible()
-    expect(page.get_by_text("Peer 3 crashes")).to_be_visible()
+    expect_text(page, "Peer 3 crashes")
     assert serious_in_both_themes(page) == []
     page.locator("body").press("End")
     expect_tick(page, 199)

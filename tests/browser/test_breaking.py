@@ -11,6 +11,7 @@ from tests.browser.conftest import LONG
 from tests.browser.workbench import (
     action,
     expect_state,
+    expect_text,
     expect_tick,
     injected,
     open_branches,
@@ -18,6 +19,7 @@ from tests.browser.workbench import (
     part,
     selected,
     status,
+    view_field,
     visit,
 )
 
@@ -76,25 +78,7 @@ def test_a_crash_is_watched_until_the_group_has_recovered_and_is_undone(
     expect(victim).to_have_attribute("data-status", "alive")
 
 
-def test_peers_and_keys_are_acted_on(open_page: OpenPage, run_at: RunAt, post: Post) -> None:
-    page = open_page("/nowhere")
-    a_click_on_the_rim_selects_the_key_there(page, run_at)
-    the_replicas_of_a_key_change_after_a_crash(page, run_at, post)
-    escape_returns_to_the_peer_whose_action_has_gone_meanwhile(page, run_at, post)
-    a_local_view_is_separate_from_the_actual_state(page, run_at)
-    a_click_on_a_peer_holds_time(page, run_at, post)
-
-
-def test_actions_are_injected(open_page: OpenPage, run_at: RunAt, post: Post) -> None:
-    page = open_page("/nowhere")
-    an_operation_is_sent(page, run_at)
-    a_planned_action_is_undone_or_resumed(page, run_at, post)
-    a_key_held_down_acts_once(page, run_at)
-    an_action_in_the_past_says_that_it_creates_a_branch(page, run_at)
-    a_rejected_action_is_explained(page, run_at)
-
-
-def a_click_on_a_peer_holds_time(page: Page, run_at: RunAt, post: Post) -> None:
+def test_a_click_on_a_peer_holds_time(page: Page, run_at: RunAt, post: Post) -> None:
     run = run_at(130, LONG, "long")
     post(f"{run}/speed", {"speed": 5})
     visit(page, run)
@@ -102,12 +86,12 @@ def a_click_on_a_peer_holds_time(page: Page, run_at: RunAt, post: Post) -> None:
     expect_state(page, "running")
     page.locator('[data-peer="3"]').click()
     expect_state(page, "paused")
-    expect(page.get_by_text("Time stands still while you choose.")).to_be_visible()
+    expect_text(page, "Time stands still while you choose.")
     page.keyboard.press("Escape")
     expect_state(page, "running")
 
 
-def escape_returns_to_the_peer_whose_action_has_gone_meanwhile(
+def test_escape_returns_to_the_peer_whose_action_has_gone_meanwhile(
     page: Page, run_at: RunAt, post: Post
 ) -> None:
     run = run_at(20, "MAX_NNB: 3\nTICKS: 30\nAT 20 FAIL 2\n", "ending")
@@ -122,7 +106,7 @@ def escape_returns_to_the_peer_whose_action_has_gone_meanwhile(
     expect(page.locator('[data-peer="2"]')).to_be_focused()
 
 
-def the_replicas_of_a_key_change_after_a_crash(page: Page, run_at: RunAt, post: Post) -> None:
+def test_the_replicas_of_a_key_change_after_a_crash(page: Page, run_at: RunAt, post: Post) -> None:
     run = run_at(130)
     visit(page, run)
     rim = page.get_by_role("button", name=re.compile("^100 keys"))
@@ -140,7 +124,7 @@ def the_replicas_of_a_key_change_after_a_crash(page: Page, run_at: RunAt, post: 
     expect(panel.locator("ol")).not_to_contain_text(re.compile(rf"Peer {primary}\b"))
 
 
-def a_click_on_the_rim_selects_the_key_there(page: Page, run_at: RunAt) -> None:
+def test_a_click_on_the_rim_selects_the_key_there(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(130))
     rim = page.get_by_role("button", name=re.compile("^100 keys"))
     rim.focus()
@@ -157,7 +141,7 @@ def a_click_on_the_rim_selects_the_key_there(page: Page, run_at: RunAt) -> None:
     expect(panel).to_have_text(wanted)
 
 
-def an_operation_is_sent(page: Page, run_at: RunAt) -> None:
+def test_an_operation_is_sent(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(120, LONG, "long"))
     operations, field = part(page, "operations"), page.get_by_label("Operation to send")
     field.fill("make tea")
@@ -176,14 +160,14 @@ def an_operation_is_sent(page: Page, run_at: RunAt) -> None:
     expect(selected(page)).to_contain_text("my value")
 
 
-def a_rejected_action_is_explained(page: Page, run_at: RunAt) -> None:
+def test_a_rejected_action_is_explained(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(120) + "?peer=99")
     expect(page.locator("[data-peer]")).to_have_count(10)
     page.keyboard.press("f")
     expect(page.get_by_role("status").filter(has_text="Not done")).to_contain_text("99")
 
 
-def a_planned_action_is_undone_or_resumed(page: Page, run_at: RunAt, post: Post) -> None:
+def test_a_planned_action_is_undone_or_resumed(page: Page, run_at: RunAt, post: Post) -> None:
     run = run_at(120)
     post(f"{run}/actions", {"line": "FAIL 3"})
     visit(page, run)
@@ -199,7 +183,7 @@ def a_planned_action_is_undone_or_resumed(page: Page, run_at: RunAt, post: Post)
     expect(note).to_have_count(0)
 
 
-def a_key_held_down_acts_once(page: Page, run_at: RunAt) -> None:
+def test_a_key_held_down_acts_once(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(120, LONG, "long") + "?peer=3")
     expect(action(page, "Crash")).to_be_visible()
     # In one go: the answer to the first would deselect the peer.
@@ -212,10 +196,10 @@ def a_key_held_down_acts_once(page: Page, run_at: RunAt) -> None:
     assert injected(page) == ["AT 120 FAIL 3"]
 
 
-def an_action_in_the_past_says_that_it_creates_a_branch(page: Page, run_at: RunAt) -> None:
+def test_an_action_in_the_past_says_that_it_creates_a_branch(page: Page, run_at: RunAt) -> None:
     run = run_at(120)
     visit(page, f"{run}?tick=60")
-    expect(page.get_by_text("The past: acting starts a branch.")).to_be_visible()
+    expect_text(page, "The past: acting starts a branch.")
     page.locator('[data-peer="5"]').click()
     expect(action(page, "Crash")).to_have_attribute("title", "Adds AT 61 FAIL 5, in a branch")
     action(page, "Crash").click()
@@ -224,12 +208,12 @@ def an_action_in_the_past_says_that_it_creates_a_branch(page: Page, run_at: RunA
     expect(page.get_by_text("New branch")).to_have_count(0)
 
 
-def a_local_view_is_separate_from_the_actual_state(page: Page, run_at: RunAt) -> None:
+def test_a_local_view_is_separate_from_the_actual_state(page: Page, run_at: RunAt) -> None:
     run = run_at(133, "MAX_NNB: 6\nTICKS: 300\nAT 120 FAIL 3\n", "six")
     visit(page, run)
     expect(page.locator('[data-peer="3"]')).to_have_attribute("data-status", "crashed")
-    page.get_by_label("Seen by").select_option("2")
-    expect(page.get_by_text("Local view of peer 2, not the actual state")).to_be_visible()
+    view_field(page, "Seen by").select_option("2")
+    expect_text(page, "Local view of peer 2, not the actual state")
     expect(page.locator('[data-peer="3"]')).to_have_attribute("data-status", "suspected")
     page.get_by_role("button", name="Show the actual state").click()
     expect(page.locator('[data-peer="3"]')).to_have_attribute("data-status", "crashed")

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 from playwright.sync_api import Page, expect
+from tests.browser.workbench import expect_text
 from tests.cpp.conftest import edited, line_of
 
 from ringscope.benchmarks.browser import ask, serving
@@ -38,17 +39,25 @@ def test_the_page_speaks_the_language_of_the_student_and_follows_each_save(
 ) -> None:
     run = json.loads(ask(f"{address}/api/runs", {"scenario": "my-mp2", "tick": 200}))["id"]
     page = open_page(f"/runs/{run}?tick=113")
-    expect(page.get_by_text("C++ in my-mp2/")).to_be_visible(timeout=BUILD)
+    expect_text(page, "C++ in my-mp2/", timeout=BUILD)
     page.keyboard.press("t")
-    expect(page.get_by_text("my ring has 10 peers").first).to_be_visible()
+    expect_text(page, "my ring has 10 peers")
     page.keyboard.press("m")
     legend = page.get_by_role("list", name="Legend").filter(has_text="not running")
     expect(legend).to_contain_text("REPLY")
     expect(legend).not_to_contain_text(re.compile("DELETE|membership"))
 
+    page.goto(f"{address}/runs/{run}?tick=113&peer=3")
+    card = page.locator("[data-panel=variables]")
+    expect(card.get_by_role("row", name="3 113 113")).to_be_visible()
+    card.get_by_role("button", name="Debug its turn at tick 113").click()
+    expect(card.get_by_role("textbox")).to_have_value(re.compile("debug .* --tick 113 --peer 3$"))
+    page.get_by_text("1 warning of the compiler").click(timeout=BUILD)
+    expect_text(page, "ends a function without `return`")
+
     edited(folder, old="value = table[key];", new="value = tabel[key];")
     where = f"MP2Node.cpp:{line_of(folder, 'tabel')}: "
-    expect(page.get_by_text(where)).to_be_visible(timeout=BUILD)
+    expect_text(page, where, timeout=BUILD)
     assert run in page.url
 
     edited(folder, old="tabel[key];", new="table.at(value);")

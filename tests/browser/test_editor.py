@@ -4,9 +4,11 @@ import re
 from collections.abc import Callable
 from typing import Any
 
+import pytest
 from playwright.sync_api import Locator, Page, Route, expect
 from tests.browser.workbench import (
     action,
+    expect_text,
     open_scenario,
     visit,
 )
@@ -51,78 +53,44 @@ def append(page: Page, text: Locator, words: str) -> None:
     text.focus()
 
 
-def fresh(page: Page, run_at: RunAt) -> Locator:
-    """Open the editor of a new run of the text above, paused at tick 130."""
+@pytest.fixture
+def text(page: Page, run_at: RunAt) -> Locator:
+    """The editor of a new run of the text above, paused at tick 130."""
     visit(page, run_at(130, CONF, "mine"))
     return open_text(page)
 
 
-def revert(page: Page) -> None:
-    page.get_by_role("button", name="Revert").click()
-    expect(page.get_by_text("not edited")).to_be_visible()
-
-
-def test_a_text_is_read_and_edited(open_page: OpenPage, run_at: RunAt) -> None:
+def test_the_editor_is_loaded_only_when_it_is_opened(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(run_at(130, CONF, "mine"))
-    text = the_editor_is_loaded_only_when_it_is_opened(page)
-    the_text_is_that_of_the_run_and_shows_the_cursor(page)
-    tab_leaves_the_editor_and_undo_reverts_a_change(page, text)
-    a_problem_has_a_link_to_its_line(page, text)
-    verbs_are_completed_and_explained(page, text)
-    revert(page)
-    edits_survive_a_reload(page, text)
-    a_line_has_a_link_to_its_tick(page, text)
-
-
-def test_a_text_follows_its_run_and_is_run(open_page: OpenPage, run_at: RunAt) -> None:
-    page = open_page("/nowhere")
-    fresh(page, run_at)
-    an_injected_action_is_added_and_highlighted(page)
-    edits_survive_injected_actions_and_can_be_merged_with_them(page, fresh(page, run_at))
-    an_edited_text_becomes_a_branch_where_it_diverges_from_the_run(page, fresh(page, run_at))
-    an_edited_text_runs_to_the_tick_of_the_cursor(page, fresh(page, run_at))
-    an_invalid_text_is_not_run(page, fresh(page, run_at))
-
-
-def test_a_text_is_saved_also_from_the_wide_editor(open_page: OpenPage, run_at: RunAt) -> None:
-    page = open_page("/nowhere")
-    a_text_is_saved_under_a_name_and_downloaded(page, fresh(page, run_at))
-    a_text_can_be_saved_once_a_free_name_is_known(page)
-    the_wide_editor_keeps_text_and_history(page, fresh(page, run_at))
-    the_wide_editor_shows_results_and_problems(page, fresh(page, run_at))
-
-
-def the_editor_is_loaded_only_when_it_is_opened(page: Page) -> Locator:
     loaded = "performance.getEntriesByType('resource').some(one => /codeEditor/.test(one.name))"
     expect(page.locator("[data-peer]")).to_have_count(10)
     assert not page.evaluate(loaded)
-    text = open_text(page)
+    open_text(page)
     assert page.evaluate(loaded)
-    return text
 
 
-def the_text_is_that_of_the_run_and_shows_the_cursor(page: Page) -> None:
-    expect(page.get_by_text("not edited")).to_be_visible()
+def test_the_text_is_that_of_the_run_and_shows_the_cursor(page: Page, text: Locator) -> None:
+    expect_text(page, "not edited")
     expect(line(page, "# Ten peers, of which two crash.")).to_be_visible()
     expect(line(page, "AT 200 CREATE")).to_have_attribute("data-here", re.compile("tick 129"))
-    expect(page.get_by_text("No problems: 10 peers, 300 ticks, seed 7")).to_be_visible()
+    expect_text(page, "No problems: 10 peers, 300 ticks, seed 7")
 
 
-def an_injected_action_is_added_and_highlighted(page: Page) -> None:
+def test_an_injected_action_is_added_and_highlighted(page: Page, text: Locator) -> None:
     page.locator('[data-peer="5"]').click()
     action(page, "Crash").click()
     expect(line(page, "AT 130 FAIL 5")).to_have_class(re.compile("cm-fresh"))
-    expect(page.get_by_text("not edited")).to_be_visible()
+    expect_text(page, "not edited")
 
 
-def a_problem_has_a_link_to_its_line(page: Page, text: Locator) -> None:
+def test_a_problem_has_a_link_to_its_line(page: Page, text: Locator) -> None:
     append(page, text, "AT 140 FAIL 99")
     verdict = page.locator(".verdict")
     expect(verdict).to_contain_text("1 problem")
     expect(verdict).to_contain_text("FAIL needs a peer from 1 to 10")
     expect(page.locator(".cm-lintRange-error")).to_have_text("AT 140 FAIL 99")
-    expect(page.get_by_text("edited: 1 line differs")).to_be_visible()
-    page.get_by_label("Select a peer or a key").focus()
+    expect_text(page, "edited: 1 line differs")
+    page.get_by_label("Speed").focus()
     verdict.get_by_role("button", name="Line 8").click()
     expect(text).to_be_focused()
     page.keyboard.press("ControlOrMeta+a")
@@ -131,10 +99,10 @@ def a_problem_has_a_link_to_its_line(page: Page, text: Locator) -> None:
     page.get_by_role("button", name="Revert").click()
     expect(verdict).to_contain_text("No problems")
     expect(line(page, "AT 140")).to_have_count(0)
-    expect(page.get_by_text("not edited")).to_be_visible()
+    expect_text(page, "not edited")
 
 
-def verbs_are_completed_and_explained(page: Page, text: Locator) -> None:
+def test_verbs_are_completed_and_explained(page: Page, text: Locator) -> None:
     text.focus()
     page.keyboard.press("ControlOrMeta+End")
     page.keyboard.type("AT 140 PAU")
@@ -147,18 +115,18 @@ def verbs_are_completed_and_explained(page: Page, text: Locator) -> None:
     expect(page.locator(".verdict")).to_contain_text("No problems")
 
 
-def tab_leaves_the_editor_and_undo_reverts_a_change(page: Page, text: Locator) -> None:
+def test_tab_leaves_the_editor_and_undo_reverts_a_change(page: Page, text: Locator) -> None:
     append(page, text, "# mine")
     expect(line(page, "# mine")).to_be_visible()
     page.keyboard.press("ControlOrMeta+z")
     expect(line(page, "# mine")).to_have_count(0)
-    expect(page.get_by_text("not edited")).to_be_visible()
+    expect_text(page, "not edited")
     page.keyboard.press("Tab")
     expect(text).not_to_be_focused()
     tab_to(page, page.get_by_role("button", name="Download"), most=10)
 
 
-def a_line_has_a_link_to_its_tick(page: Page, text: Locator) -> None:
+def test_a_line_has_a_link_to_its_tick(page: Page, text: Locator) -> None:
     page.locator(".cm-ways span", has_text="▸").first.click()
     expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "120")
     expect(line(page, "AT 200 CREATE")).to_have_attribute("data-here", re.compile("tick 120"))
@@ -169,7 +137,9 @@ def a_line_has_a_link_to_its_tick(page: Page, text: Locator) -> None:
     expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "60")
 
 
-def edits_survive_injected_actions_and_can_be_merged_with_them(page: Page, text: Locator) -> None:
+def test_edits_survive_injected_actions_and_can_be_merged_with_them(
+    page: Page, text: Locator
+) -> None:
     append(page, text, "AT 250 FAIL 2")
     page.locator('[data-peer="5"]').click()
     action(page, "Crash").click()
@@ -182,7 +152,7 @@ def edits_survive_injected_actions_and_can_be_merged_with_them(page: Page, text:
     expect(line(page, "AT 250 FAIL 2")).to_be_visible()
 
 
-def an_edited_text_runs_to_the_tick_of_the_cursor(page: Page, text: Locator) -> None:
+def test_an_edited_text_runs_to_the_tick_of_the_cursor(page: Page, text: Locator) -> None:
     before = page.url.split("?")[0]
     append(page, text, "AT 125 FAIL 8")
     page.get_by_role("button", name="Run to tick 129").click()
@@ -191,7 +161,7 @@ def an_edited_text_runs_to_the_tick_of_the_cursor(page: Page, text: Locator) -> 
     expect(page.locator('[data-peer="8"]')).to_have_attribute("data-status", "crashed")
 
 
-def an_edited_text_becomes_a_branch_where_it_diverges_from_the_run(
+def test_an_edited_text_becomes_a_branch_where_it_diverges_from_the_run(
     page: Page, text: Locator
 ) -> None:
     page.evaluate("localStorage['fold.branches'] = 'open'")
@@ -201,29 +171,29 @@ def an_edited_text_becomes_a_branch_where_it_diverges_from_the_run(
     expect(note).to_contain_text("FAIL 8")
     branch = page.get_by_role("link", name=re.compile("^FAIL 8.*branch of mine at tick 100"))
     expect(branch).to_have_attribute("aria-current", "page")
-    expect(page.get_by_text("not edited")).to_be_visible()
+    expect_text(page, "not edited")
     note.get_by_role("button", name="Back to mine").click()
-    expect(page.get_by_text("edited: 1 line differs")).to_be_visible()
+    expect_text(page, "edited: 1 line differs")
 
 
-def edits_survive_a_reload(page: Page, text: Locator) -> None:
+def test_edits_survive_a_reload(page: Page, text: Locator) -> None:
     append(page, text, "AT 250 FAIL 2")
-    expect(page.get_by_text("edited: 1 line differs")).to_be_visible()
+    expect_text(page, "edited: 1 line differs")
     expect(page).to_have_url(re.compile("panel=scenario"))
     page.reload()
     expect(line(page, "AT 250 FAIL 2")).to_be_visible()
     page.get_by_role("button", name="Revert").click()
     page.reload()
-    expect(page.get_by_text("not edited")).to_be_visible()
+    expect_text(page, "not edited")
 
 
-def an_invalid_text_is_not_run(page: Page, text: Locator) -> None:
+def test_an_invalid_text_is_not_run(page: Page, text: Locator) -> None:
     append(page, text, "AT 140 FAIL 99")
     page.get_by_role("button", name="Run", exact=True).first.click()
     expect(page.get_by_role("alert")).to_contain_text("FAIL needs a peer from 1 to 10")
 
 
-def a_text_is_saved_under_a_name_and_downloaded(page: Page, text: Locator) -> None:
+def test_a_text_is_saved_under_a_name_and_downloaded(page: Page, text: Locator) -> None:
     append(page, text, "AT 250 FAIL 2")
     page.get_by_role("button", name="Save …").click()
     name = page.get_by_label("Name", exact=True)
@@ -239,7 +209,7 @@ def a_text_is_saved_under_a_name_and_downloaded(page: Page, text: Locator) -> No
     assert stored.json()["text"] == RUN_CONF + "AT 250 FAIL 2"
 
 
-def a_text_can_be_saved_once_a_free_name_is_known(page: Page) -> None:
+def test_a_text_can_be_saved_once_a_free_name_is_known(page: Page, text: Locator) -> None:
     save = page.get_by_role("button", name="Save", exact=True)
     offered: list[int] = []
 
@@ -254,7 +224,7 @@ def a_text_can_be_saved_once_a_free_name_is_known(page: Page) -> None:
     page.unroute("**/api/scenarios")
 
 
-def the_wide_editor_keeps_text_and_history(page: Page, text: Locator) -> None:
+def test_the_wide_editor_keeps_text_and_history(page: Page, text: Locator) -> None:
     append(page, text, "# one")
     opener = page.get_by_role("button", name="Edit in a wide window")
     opener.click()
@@ -271,7 +241,7 @@ def the_wide_editor_keeps_text_and_history(page: Page, text: Locator) -> None:
     expect(line(page, "# two")).to_be_visible()
 
 
-def the_wide_editor_shows_results_and_problems(page: Page, text: Locator) -> None:
+def test_the_wide_editor_shows_results_and_problems(page: Page, text: Locator) -> None:
     append(page, text, "AT 140 FAIL 9")
     page.get_by_role("button", name="Edit in a wide window").click()
     dialog = page.get_by_role("dialog", name="mine as text")

@@ -11,6 +11,7 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 from tests.browser.workbench import (
     action,
+    expect_text,
 )
 
 import ringscope as rs
@@ -84,4 +85,4 @@ def test_a_notebook_that_removes_the_frame_says_what_to_do(browser: Browser) -> 
         page.set_content(html)
         expect(page.get_by_text("Trust this notebook")).to_be_hidden()
         page.set_content(re.sub("<iframe.*</iframe>", "", html))
-        expect(page.get_by_text("Trust this notebook")).to_be_visible()
+        expect_text(page, "Trust this notebook")

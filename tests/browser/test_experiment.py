@@ -3,6 +3,7 @@
 import csv
 import re
 
+import pytest
 from playwright.sync_api import expect
 
 from ringscope.history.measures import messages
@@ -19,6 +20,7 @@ ANSWERS = [
 ]
 
 
+@pytest.mark.usefixtures("patience")
 def test_ready_questions_are_answered_with_one_click(open_page: OpenPage) -> None:
     page = open_page("/experiment")
     options = page.get_by_label("Vary").get_by_role("option")
@@ -33,6 +35,7 @@ def test_ready_questions_are_answered_with_one_click(open_page: OpenPage) -> Non
         expect(conclusion).to_be_in_viewport()
 
 
+@pytest.mark.usefixtures("patience")
 def test_a_point_opens_the_run_that_was_measured(
     open_page: OpenPage, run_at: RunAt, address: str
 ) -> None:

@@ -7,6 +7,7 @@ import pytest
 from playwright.sync_api import Locator, Page, expect
 from tests.browser.test_access import serious, serious_in_both_themes
 from tests.browser.workbench import (
+    expect_text,
     option,
     visit,
 )
@@ -37,16 +38,9 @@ def bar(page: Page, words: str) -> Locator:
     return page.locator("[data-operation]").and_(page.get_by_role("button", name=words))
 
 
-def test_the_history_of_a_key_is_read(open_page: OpenPage, split: str) -> None:
-    page = open_page("/nowhere")
-    the_contradicting_answer_is_visible_first(page, split)
-    an_operation_is_selected_everywhere(page, split)
-    it_is_used_by_keyboard_and_has_a_table(page, split)
-
-
-def the_contradicting_answer_is_visible_first(page: Page, split: str) -> None:
+def test_the_contradicting_answer_is_visible_first(page: Page, split: str) -> None:
     visit(page, f"{split}?tab=history")
-    expect(page.get_by_text(re.compile("^Peer 1 read 'red' at .* 'blue' was conf"))).to_be_visible()
+    expect_text(page, re.compile("^Peer 1 read 'red' at .* 'blue' was conf"))
     expect(bar(page, "read → red")).to_have_accessible_name(re.compile("part of the contradiction"))
     expect(bar(page, "create green")).to_have_accessible_name(re.compile("number 1 in the order"))
     fault = page.locator("#view text", has_text="the network is split: 1-3 | 4-6")
@@ -54,21 +48,21 @@ def the_contradicting_answer_is_visible_first(page: Page, split: str) -> None:
     assert serious_in_both_themes(page, "#view") == []
 
 
-def an_operation_is_selected_everywhere(page: Page, split: str) -> None:
+def test_an_operation_is_selected_everywhere(page: Page, split: str) -> None:
     visit(page, split)
-    page.locator('[data-property="consistency"] button').click()
+    page.locator('[data-property="consistency"] button').first.click()
     expect(page).to_have_url(re.compile(r"tick=182&key=colour&tab=history"))
     bar(page, "update blue").click()
     expect(page).to_have_url(re.compile(r"key=colour&operation=4"))
     expect(page.locator(".operations tr.chosen")).to_have_count(1)
     expect(page.get_by_role("heading", name="Key colour")).to_be_visible()
-    expect(page.get_by_text("Linearizable up to here")).to_be_visible()
+    expect_text(page, "Linearizable up to here")
     page.get_by_role("button", name=re.compile("^Go to tick")).click()
     page.get_by_role("button", name="Why? this read").click()
     expect(page.get_by_role("dialog", name=re.compile("^Why did operation 5"))).to_be_visible()
 
 
-def it_is_used_by_keyboard_and_has_a_table(page: Page, split: str) -> None:
+def test_the_history_is_used_by_keyboard_and_has_a_table(page: Page, split: str) -> None:
     page.set_viewport_size({"width": 360, "height": 740})
     visit(page, split)
     expect(page.locator("[data-peer]")).to_have_count(6)
@@ -79,7 +73,7 @@ def it_is_used_by_keyboard_and_has_a_table(page: Page, split: str) -> None:
     page.keyboard.press("Enter")
     expect(page).to_have_url(re.compile("operation=3"))
     page.get_by_role("combobox", name="Key", exact=True).select_option("shape")
-    expect(page.get_by_text("A single copy could have given all these results")).to_be_visible()
+    expect_text(page, "A single copy could have given all these results")
     option(page, "View", "Show as").click()
     table = page.get_by_role("region", name="Operations on shape as a table")
     expect(table.get_by_role("row")).to_have_count(2)

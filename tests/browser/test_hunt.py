@@ -3,6 +3,7 @@
 import re
 from collections.abc import Callable
 
+import pytest
 from playwright.sync_api import Page, expect
 from tests.browser.test_access import serious
 from tests.browser.workbench import open_scenario
@@ -11,6 +12,7 @@ OpenPage = Callable[..., Page]
 RunAt = Callable[..., str]
 
 
+@pytest.mark.usefixtures("patience")
 def test_a_failure_is_found_opened_and_explained(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(run_at(10, "MAX_NNB: 4\nTICKS: 150\n", "four"))
     open_scenario(page)
@@ -29,6 +31,7 @@ def test_a_failure_is_found_opened_and_explained(open_page: OpenPage, run_at: Ru
     expect(page.locator("[data-panel=properties]")).to_contain_text("violated")
 
 
+@pytest.mark.usefixtures("patience")
 def test_a_search_without_a_finding_says_what_it_has_reached(
     open_page: OpenPage, run_at: RunAt
 ) -> None:

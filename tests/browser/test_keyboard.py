@@ -24,6 +24,8 @@ def test_a_branch_is_created_compared_and_shared_by_keyboard(
         page.keyboard.press("Shift+ArrowRight")
     expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "30")
 
+    tab_to(page, page.get_by_role("button", name="View options"))
+    page.keyboard.press("Enter")
     tab_to(page, page.get_by_label("Select a peer or a key"))
     page.keyboard.type("4")
     page.keyboard.press("Enter")
@@ -31,7 +33,7 @@ def test_a_branch_is_created_compared_and_shared_by_keyboard(
     tab_to(page, action(page, "Crash"))
     page.keyboard.press("Enter")
     page.get_by_role("button", name="Branches 2").press("Enter")
-    name = re.compile("^FAIL 4.*branch of short at tick 31")
+    name = re.compile("^crashed peer 4.*branch of short at tick 31")
     branch = page.get_by_role("link", name=name)
     expect(branch).to_have_attribute("aria-current", "page")
 

@@ -6,6 +6,7 @@ from pathlib import Path
 
 from playwright.sync_api import Page, expect
 from tests.browser.test_access import serious
+from tests.browser.workbench import expect_text
 
 OpenPage = Callable[..., Page]
 
@@ -46,7 +47,8 @@ def test_a_lesson_to_its_end_then_a_branch_and_back(open_page: OpenPage) -> None
 
     go_on(page, "The read times out.")
     press(page, "Why did it time out?")
-    press(page, "Return to this scene")  # the explanation has moved to the crash
+    page.locator("li.root").first.get_by_role("button").first.click()
+    press(page, "Return to this scene")  # that step has moved to the crash
     expect(page.locator(".when b")).to_have_text("tick 62")
 
     page.keyboard.press("p")  # for an audience a choice is marked, and the next press reveals
@@ -76,7 +78,7 @@ def test_a_lesson_to_its_end_then_a_branch_and_back(open_page: OpenPage) -> None
 
 def test_an_unknown_lesson_is_reported_with_a_link_to_all_lessons(open_page: OpenPage) -> None:
     page = open_page("/learn/nothing")
-    expect(page.get_by_text("There is no lesson 'nothing'")).to_be_visible()
+    expect_text(page, "There is no lesson 'nothing'")
     page.get_by_role("link", name="All lessons").click()
     expect(page.get_by_role("heading", name="Learn by watching")).to_be_visible()
 
@@ -108,7 +110,7 @@ def test_properties_follow_the_cursor_and_link_to_their_first_violation(
     row = page.locator('[data-property="accuracy"]')
     expect(row).to_contain_text("violated")
     expect(row).to_contain_text("though it is alive")
-    row.get_by_role("button").click()
+    row.get_by_role("button").first.click()
     expect(page.locator('[data-property="agreement"]')).to_contain_text("not yet decided")
     page.keyboard.press("Home")
     page.keyboard.press("Shift+ArrowRight")
@@ -167,7 +169,7 @@ def test_a_custom_story_is_a_file_and_a_link(
     file.write_text("title = 7", "utf-8")
     page.goto(f"{address}/learn")
     page.get_by_label("Choose the .toml of a lesson").set_input_files(file)
-    expect(page.get_by_text("monday.toml")).to_be_visible()
+    expect_text(page, "monday.toml")
 
 
 def test_a_lesson_shows_the_panels_that_it_names(open_page: OpenPage, tmp_path: Path) -> None:

@@ -12,6 +12,7 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 from tests.browser.workbench import (
     action,
+    expect_text,
     selected,
     visit,
 )
@@ -108,8 +109,11 @@ def test_a_dropped_log_explains_lost_points_within_two_clicks(
     expect(page.get_by_role("tab", name="Official")).to_contain_text("74 / 90")
 
     # Without a click: what to mend, and explanations of all 16 lost points.
-    first = page.get_by_role("region", name="What to mend").get_by_role("listitem").first
-    expect(first).to_contain_text("Coordinators log no fail when replies are missing: 9 points")
+    causes = page.get_by_role("region", name="What to mend")
+    expect(causes.get_by_role("listitem").first).to_contain_text(
+        "Too few replicas answer: 7 points"
+    )
+    expect(causes).to_contain_text("Coordinators log no fail when replies are missing: 9 points")
     lost = page.locator("li.failed", has=page.locator("[data-check]"))
     expect(lost).to_have_count(3)
     texts = "".join(lost.all_inner_texts())
@@ -128,14 +132,7 @@ def test_a_dropped_log_explains_lost_points_within_two_clicks(
     expect(around).to_contain_text("READ OPERATION KEY")
 
 
-def test_a_graded_class_is_explored(open_page: OpenPage, graded: str) -> None:
-    page = open_page("/nowhere")
-    points_are_bars_or_a_table(page, graded)
-    the_rubrics_are_never_mixed(page, graded)
-    a_lost_check_opens_the_replay_at_its_tick(page, graded)
-
-
-def a_lost_check_opens_the_replay_at_its_tick(page: Page, graded: str) -> None:
+def test_a_lost_check_opens_the_replay_at_its_tick(page: Page, graded: str) -> None:
     visit(page, f"{graded}?submission=2")
     read = page.locator("li", has=page.locator('[data-check="read.3.1"]'))
     read.get_by_role("link", name=re.compile("Show in the replay")).click()
@@ -162,9 +159,9 @@ def test_a_dropped_log_is_replayed_as_a_story_and_the_workbench_opens_at_its_tic
     expect(heading).to_have_text("Ten peers have found each other.")
     page.get_by_role("button", name=re.compile(r"^Crash of \d$")).first.click()
     expect(heading).to_have_text(re.compile(r"^Peer \d crashes\.$"))
-    expect(page.get_by_text("tick 175", exact=True)).to_be_visible()
+    expect_text(page, "tick 175", exact=True)
     page.get_by_role("button", name="Open the workbench here").click()
-    expect(page.get_by_text(re.compile("^Replay of a log: read"))).to_be_visible()
+    expect_text(page, re.compile("^Replay of a log: read"))
     expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "175")
 
 
@@ -181,9 +178,9 @@ def test_a_replay_is_read_only_and_shows_what_the_log_lacks(
 ) -> None:
     page = open_page(f"{graded}?submission=1")
     replay(page)
-    expect(page.get_by_text(re.compile("^Replay of a log: read of"))).to_be_visible()
-    expect(page.get_by_text("messages: not in the log")).to_be_visible()
-    expect(page.get_by_text("positions: not in the log, spaced evenly")).to_be_visible()
+    expect_text(page, re.compile("^Replay of a log: read of"))
+    expect_text(page, "messages: not in the log")
+    expect_text(page, "positions: not in the log, spaced evenly")
     expect(page.get_by_role("group", name="Break it")).to_have_count(0)
     expect(page.get_by_label("Operation to send")).to_have_count(0)
     page.locator('[data-peer="1"]').click()
@@ -192,7 +189,7 @@ def test_a_replay_is_read_only_and_shows_what_the_log_lacks(
     page.locator("body").press("f")
     expect(page.get_by_role("status").filter(has_text="Not done")).to_contain_text("read-only")
     page.get_by_role("button", name="Enlarge Membership").click()
-    expect(page.get_by_text("Row observes column; a log does not contain the ages")).to_be_visible()
+    expect_text(page, "Row observes column; a log does not contain the ages")
     expect(page.get_by_text("over T_fail")).to_have_count(0)
     assert serious(page, "#view") == []
     a_replay_is_played_and_paused(page)
@@ -228,19 +225,11 @@ def test_a_single_log_is_graded_as_the_guessed_scenario_or_another_one(
 
     drop(page, {"a.conf": "MAX_NNB: 3", "b.cfg": "# é\nMAX_NNB: 4\nTICKS: 30".encode("cp1252")})
     page.get_by_role("button", name="b.cfg scenario").click()
-    expect(page.get_by_text("read as Windows-1252")).to_be_visible()
+    expect_text(page, "read as Windows-1252")
     expect(page.locator("[data-peer]")).to_have_count(4)
 
 
-def test_unusual_logs_are_explained(open_page: OpenPage, perfect: Logs) -> None:
-    page = open_page("/nowhere")
-    deleted_logs_are_reported_with_a_link_to_the_upload(page)
-    the_page_asks_for_the_scenario_of_an_unclear_log(page)
-    a_strict_grade_above_the_official_one_is_explained(page)
-    markup_in_logs_is_shown_as_text(page, perfect)
-
-
-def the_page_asks_for_the_scenario_of_an_unclear_log(page: Page) -> None:
+def test_the_page_asks_for_the_scenario_of_an_unclear_log(page: Page) -> None:
     visit(page, "/")
     drop(page, {"dbg.log": "hello\n"})
     expect(page.get_by_role("alert")).to_contain_text("does not name its scenario")
@@ -269,6 +258,7 @@ def test_files_that_cannot_be_graded_are_rejected_with_a_reason(
 
 
 @needs_make
+@pytest.mark.usefixtures("patience")
 def test_a_zip_of_zips_is_built_if_it_has_programs_and_else_read_for_logs(
     browser: Browser, tmp_path: Path, student: Logs
 ) -> None:
@@ -307,7 +297,32 @@ def test_a_zip_of_zips_is_built_if_it_has_programs_and_else_read_for_logs(
         assert saved.value.path().read_text().splitlines()[1:] == ["Ann,101,A,0", "Bob,102,A,0"]
 
 
-def markup_in_logs_is_shown_as_text(page: Page, perfect: Logs) -> None:
+def test_staff_choose_a_column_and_correct_a_grade(page: Page, perfect: Logs) -> None:
+    with zipfile.ZipFile(content := io.BytesIO(), "w") as archive:
+        for student in "ann_101_501", "bob_102_502":
+            archive.writestr(f"{student}_read.log", perfect["read.log"])
+    roster = b"Student,ID,Section,Store (7),MP2 Report (8)\nAnn,101,A,12,88\nBob,102,A,EX,81\n"
+    files = {"submissions.zip": content.getvalue(), "grades.csv": roster}
+    visit(page, "/grade")
+    drop(page, files)
+    page.get_by_label("Column of MP2").select_option("Store (7)")
+    export = page.get_by_role("region", name="Table for Canvas")
+    expect(export.get_by_role("listitem")).to_have_text(["Ann (101): from 12 to 43"])
+    page.get_by_text("Correct a grade").click()
+    page.get_by_role("combobox", name="Student").select_option("Ann (101)")
+    page.get_by_role("spinbutton", name="Points").fill("70")
+    page.get_by_label("Reason").fill("on appeal")
+    page.get_by_role("button", name="Correct", exact=True).click()
+    expect(export.get_by_role("listitem")).to_have_text(["Ann (101): from 12 to 70"])
+    with page.expect_download() as saved:
+        page.get_by_role("button", name="Download corrections.csv").click()
+
+    visit(page, "/grade")
+    drop(page, files | {"corrections.csv": saved.value.path().read_bytes()})
+    expect(page.get_by_role("list", name="Corrections")).to_contain_text("70. on appeal")
+
+
+def test_markup_in_logs_is_shown_as_text(page: Page, perfect: Logs) -> None:
     evil = "<img src=x onerror=document.title='owned'>"
     visit(page, "/grade")
     drop(
@@ -326,7 +341,7 @@ def test_a_class_is_a_table_that_is_sorted_filtered_and_opened(
     page = open_page("/")
     drop(page, {"class.zip": zipped({"ada": perfect, "bob": student, "cyd": perfect})})
     expect(page.get_by_role("heading", name="3 submissions")).to_be_visible()
-    expect(page.get_by_text("2 of 3 submissions")).to_be_visible()
+    expect_text(page, "2 of 3 submissions")
     names = page.locator("tbody th")
     expect(names).to_have_text(["ada", "bob", "cyd"])
     official = page.get_by_role("columnheader", name="Official", exact=True)
@@ -345,7 +360,7 @@ def test_a_class_is_a_table_that_is_sorted_filtered_and_opened(
     expect(page).to_have_url(re.compile(r"/runs/log-.*tick=225"))
 
 
-def points_are_bars_or_a_table(page: Page, graded: str) -> None:
+def test_points_are_bars_or_a_table(page: Page, graded: str) -> None:
     visit(page, graded)
     bars = page.get_by_role("list", name=re.compile("^Points, "))
     expect(bars.get_by_role("listitem")).to_have_count(10)
@@ -355,7 +370,7 @@ def points_are_bars_or_a_table(page: Page, graded: str) -> None:
     expect(page.get_by_role("row", name=re.compile("^eve "))).to_contain_text("no logs")
 
 
-def a_strict_grade_above_the_official_one_is_explained(page: Page) -> None:
+def test_a_strict_grade_above_the_official_one_is_explained(page: Page) -> None:
     log = DebugLog(store=False)
     run(load_scenario(shipped()["singlefailure"]), observers=[log])
     visit(page, "/grade")
@@ -363,10 +378,10 @@ def a_strict_grade_above_the_official_one_is_explained(page: Page) -> None:
     drop(page, {"singlefailure.log": without(log.text(), " 1.0.0.0:0 [", "removed")})
     expect(page.get_by_role("tab", name="Official")).to_contain_text("20 / 30")
     expect(page.get_by_role("tab", name="Strict")).to_contain_text(re.compile("2[1-9] / 30"))
-    expect(page.get_by_text("Why can Strict give more points?")).to_be_visible()
+    expect_text(page, "Why can Strict give more points?")
 
 
-def the_rubrics_are_never_mixed(page: Page, graded: str) -> None:
+def test_the_rubrics_are_never_mixed(page: Page, graded: str) -> None:
     visit(page, f"{graded}?submission=2")
     expect(page.locator('[data-check^="strict."]')).to_have_count(0)
     page.get_by_role("tab", name="Official").focus()
@@ -398,7 +413,7 @@ def test_a_folder_is_chosen_by_keyboard_and_keeps_its_paths(
     expect(page.locator("tbody th")).to_have_text(["ada", "bob"])
 
 
-def deleted_logs_are_reported_with_a_link_to_the_upload(page: Page) -> None:
+def test_deleted_logs_are_reported_with_a_link_to_the_upload(page: Page) -> None:
     visit(page, "/grade/nosuch")
     expect(page.get_by_role("alert")).to_contain_text("These logs have been deleted")
     page.get_by_role("link", name="Grade logs").click()

@@ -4,6 +4,7 @@ import re
 
 import pytest
 from playwright.sync_api import expect
+from tests.browser.workbench import expect_text
 
 from . import main_job
 from .test_access import AXE
@@ -12,6 +13,23 @@ STILL = {"viewport": main_job.SMALL_LAPTOP, "reduced_motion": "reduce"}
 SEVEN = "singlefailure multifailure msgdropsinglefailure create delete read update"
 ALL_FINDINGS = """async () => (await axe.run({ resultTypes: ["violations"], preload: false }))
     .violations.map(one => `${one.id}: ${one.nodes.map(node => node.target)}`)"""
+HOLD_EARLY_GRADES = """() => {
+    const fetchNow = window.fetch;
+    window.asked = Promise.withResolvers();
+    window.released = Promise.withResolvers();
+    window.fetch = async (url, init) => {
+        if (!String(url).endsWith("/grade")) return fetchNow(url, init);
+        const early = await (await fetchNow(`${url}?tick=0`, init)).json();
+        asked.resolve();
+        await released.promise;
+        return { ok: true, status: 200, json: async () => early };
+    };
+}"""
+DELIVER_THEM = """async () => {
+    await asked.promise;
+    released.resolve();
+    await new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)));
+}"""
 
 
 def status(page):
@@ -23,25 +41,45 @@ def findings(page):
     return page.evaluate(ALL_FINDINGS)
 
 
-def test_a_dropped_conf_plays_to_its_verdict_and_a_crash_goes_on_from_there(open_page):
+def test_a_dropped_conf_plays_to_its_verdict(open_page):
+    main_job.drops_a_conf_and_sees_it_pass(open_page("/", **STILL))
+
+
+@pytest.mark.slow
+def test_an_early_grade_that_arrives_late_does_not_replace_the_verdict(open_page):
     page = open_page("/", **STILL)
-    main_job.drops_a_conf_and_touches_nothing(page)
+    page.evaluate(HOLD_EARLY_GRADES)
+    main_job.drops_a_conf_and_sees_it_pass(page)
+
+    page.evaluate(DELIVER_THEM)
+
+    expect(status(page)).to_contain_text("Passed: 40 of 40 points.")
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("patience")
+def test_untouched_it_plays_to_its_verdict_too_and_a_crash_goes_on_from_there(open_page):
+    page = open_page("/", **STILL)
+    main_job.drops_a_conf_and_sees_it_pass(page, hurry=False)
 
     page.locator('[data-peer="9"]').click()
     page.get_by_role("button", name="Crash", exact=True).click()
     expect(page.locator("[data-aftermath=over]")).to_contain_text(
         re.compile(
-            r"You crashed peer 9 at tick 700: all had removed it \d+ ticks later, and every key "
-            r"had its copies again \d+ ticks later\. The grade was final before that\."
+            r"You crashed peer 9 at tick 700: all had removed it \d+ ticks later, every key had "
+            r"its copies again \d+ ticks later, and that cost no answer and no guarantee\. "
+            r"The grade was final before that\."
         )
     )
-    expect(page.get_by_text("paused", exact=True)).to_be_visible()
+    expect_text(page, "paused", exact=True)
     expect(status(page)).to_contain_text("9 and 10 are down; all others have removed them.")
     assert findings(page) == []
 
     page.get_by_role("link", name="Ringscope").click()
     expect(page.get_by_role("link", name=re.compile("^read 40 of 40 points")).first).to_be_visible()
-    expect(page.get_by_role("link", name=re.compile("^read with FAIL 9")).first).to_be_visible()
+    expect(
+        page.get_by_role("link", name=re.compile("^read you crashed peer 9")).first
+    ).to_be_visible()
 
 
 def test_two_clicks_fail_a_check_and_why_names_them(open_page, post):
@@ -51,6 +89,7 @@ def test_two_clicks_fail_a_check_and_why_names_them(open_page, post):
     assert findings(page) == []
 
 
+@pytest.mark.slow
 def test_each_line_leads_to_its_tick_and_each_part_can_be_enlarged(open_page, post):
     run = post("/runs", {"scenario": "read", "tick": 260, "paused": True})["id"]
     page = open_page(f"/runs/{run}", color_scheme="dark", **STILL)
@@ -76,6 +115,7 @@ def test_each_line_leads_to_its_tick_and_each_part_can_be_enlarged(open_page, po
     expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "104")
 
 
+@pytest.mark.slow
 def test_a_rewound_run_is_broken_by_one_click_and_undone_by_another(open_page, run_at):
     page = open_page(run_at(200, "MAX_NNB: 3\nTICKS: 400\n", "three") + "?tick=50", **STILL)
     expect(page.locator("[data-property=consistency]")).to_be_in_viewport(ratio=0.99)
@@ -92,10 +132,11 @@ def test_a_rewound_run_is_broken_by_one_click_and_undone_by_another(open_page, r
     field.fill("Create tea “green tea” via 2")
     field.press("Enter")
     expect(page.get_by_role("region", name="Events")).to_contain_text("Create of tea succeeds")
-    expect(page.get_by_text("paused", exact=True)).to_be_visible()
+    expect_text(page, "paused", exact=True)
     expect(page.get_by_title("tea = green tea")).to_be_visible()
 
 
+@pytest.mark.slow
 def test_a_run_that_has_ended_before_its_viewer_came_is_played_from_the_start(open_page, post):
     run = post("/runs", {"scenario": "read", "tick": 700, "speed": 0.1})["id"]
     page = open_page(f"/runs/{run}?play", **STILL)
@@ -104,6 +145,7 @@ def test_a_run_that_has_ended_before_its_viewer_came_is_played_from_the_start(op
 
 
 @pytest.mark.parametrize("screen", [main_job.SMALL_LAPTOP, {"width": 390, "height": 844}])
+@pytest.mark.slow
 def test_the_first_screen_offers_a_file_and_the_seven_scenarios(open_page, screen):
     page = open_page("/", viewport=screen)
     for name in "Load a .conf", *(re.compile(rf"^{name}\b") for name in SEVEN.split()):
@@ -123,6 +165,7 @@ def test_all_seven_are_graded_by_one_click_and_a_row_opens_its_run(open_page):
     expect(page.get_by_role("heading", level=1)).to_have_text("Passed: 90 + 90 points")
 
 
+@pytest.mark.slow
 def test_every_chooser_takes_a_scenario(open_page):
     page = open_page("/", **STILL)
     file = {"name": "read.conf", "mimeType": "text/plain", "buffer": main_job.READ_CONF.encode()}

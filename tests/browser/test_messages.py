@@ -8,6 +8,7 @@ import pytest
 from playwright.sync_api import Locator, Page, expect
 from tests.browser.test_access import serious_in_both_themes
 from tests.browser.workbench import (
+    expect_text,
     expect_tick,
     option,
     part,
@@ -43,87 +44,69 @@ def read(run_at: RunAt) -> str:
     return run_at(300, READ, "read")
 
 
-def test_messages_are_found(open_page: OpenPage, read: str) -> None:
-    page = open_page("/nowhere")
-    messages_are_shown_around_the_cursor(page, read)
-    the_filter_finds_messages_and_stays_in_the_address(page, read)
-    without_store_messages_the_view_offers_gossip(page, read)
-    omitted_messages_are_counted(page, read)
-
-
-def messages_are_shown_around_the_cursor(page: Page, read: str) -> None:
+def test_messages_are_shown_around_the_cursor(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=240")
     page.get_by_role("tab", name="Messages").click()
     expect(diagram(page)).to_be_visible()
-    expect(page.get_by_text(re.compile(r"^\d+ messages in ticks 2\d\d to 2\d\d"))).to_be_visible()
+    expect_text(page, re.compile(r"^\d+ messages in ticks 2\d\d to 2\d\d"))
     expect(page).to_have_url(re.compile("tab=messages"))
     expect(page.get_by_role("list", name="Legend")).to_contain_text("suspects")
 
 
-def the_filter_finds_messages_and_stays_in_the_address(page: Page, read: str) -> None:
+def test_the_filter_finds_messages_and_stays_in_the_address(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=235&tab=messages")
     amount = page.get_by_text(re.compile(r"messages in ticks"))
     expect(amount).to_be_visible()
     page.get_by_role("combobox", name="Shown").select_option("read")
-    expect(page.get_by_text(re.compile("^9 messages in ticks"))).to_be_visible()
+    expect_text(page, re.compile("^9 messages in ticks"))
     page.get_by_role("searchbox", name=re.compile("^Peer")).fill("2")
     page.keyboard.press("Enter")
-    expect(page.get_by_text(re.compile("^4 messages in ticks"))).to_be_visible()
+    expect_text(page, re.compile("^4 messages in ticks"))
     expect(page).to_have_url(re.compile(r"messages=show%3Aread\+peer%3A2"))
     page.reload()
-    expect(page.get_by_text(re.compile("^4 messages in ticks"))).to_be_visible()
+    expect_text(page, re.compile("^4 messages in ticks"))
     page.get_by_role("searchbox", name=re.compile("^Peer")).fill("99")
     page.keyboard.press("Enter")
-    expect(page.get_by_text("No message matches the filter in these ticks.")).to_be_visible()
+    expect_text(page, "No message matches the filter in these ticks.")
     page.get_by_role("button", name="Clear the filter").click()
     expect(amount).to_be_visible()
 
 
-def without_store_messages_the_view_offers_gossip(page: Page, read: str) -> None:
+def test_without_store_messages_the_view_offers_gossip(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=40&tab=messages")
-    expect(page.get_by_text("The store sends no messages in these ticks.")).to_be_visible()
+    expect_text(page, "The store sends no messages in these ticks.")
     page.get_by_role("button", name="Show gossip too").click()
     expect(page.get_by_role("combobox", name="Shown")).to_have_value("all")
-    expect(page.get_by_text(re.compile(r"^[\d,]{3,5} messages in ticks"))).to_be_visible()
+    expect_text(page, re.compile(r"^[\d,]{3,5} messages in ticks"))
 
 
-def omitted_messages_are_counted(page: Page, read: str) -> None:
+def test_omitted_messages_are_counted(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=200&tab=messages&messages=show:all")
     for _ in range(6):
         page.get_by_role("button", name="Zoom out").click()
     text = re.compile(r"^1 of every \d+ of \d,\d+ messages .* shown: zoom in or filter\.")
-    expect(page.get_by_text(text)).to_be_visible()
+    expect_text(page, text)
 
 
-def test_failures_and_suspicions_are_explained(open_page: OpenPage, read: str) -> None:
-    page = open_page("/nowhere")
-    the_headline_explains_why_the_read_failed(page, read)
-    from_one_answer_to_the_next_the_keyboard_goes_along(page, read)
-    failed_operations_have_an_explanation(page, read)
-    a_suspicion_has_an_explanation(page, read)
-    a_cell_of_the_matrix_has_an_explanation(page, read)
-
-
-def the_headline_explains_why_the_read_failed(page: Page, read: str) -> None:
+def test_the_headline_explains_why_the_read_failed(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=240")
     status(page).get_by_role("button", name=re.compile("^Why.* The read of .* timed out")).click()
     expect(explanation(page)).to_be_focused()
     expect(explanation(page)).to_contain_text("a quorum is 2")
     expect(explanation(page).get_by_text("root cause").first).to_be_visible()
     expect(page).to_have_url(re.compile("why=operation%3D103"))
-    # The cursor moves to the cause, and the ring shows the replicas that were queried.
-    cursor, votes = page.locator("[data-tick]"), page.locator('[data-mark="vote"]')
-    expect(cursor).to_have_attribute("data-tick", str(STARTED))
-    expect(votes).to_have_text(["?", "?", "?"])
-    explanation(page).get_by_role("button", name=re.compile(f"tick {STARTED + 1}")).first.click()
-    expect(cursor).to_have_attribute("data-tick", str(STARTED + 1))
-    expect(page.get_by_text("1 of 2 needed")).to_be_visible()
+    # The cursor moves to the deciding moment, and a step shows the replicas that were queried.
+    happened = page.locator("[data-what-happened]")
+    expect(happened.locator("[data-caption]")).to_contain_text("1 answered, 2 needed")
+    explanation(page).get_by_role("button", name=re.compile(f"tick {STARTED}")).first.click()
+    expect(page.locator("[data-tick]")).to_have_attribute("data-tick", str(STARTED))
+    expect(happened.locator('[data-mark="vote"]')).to_have_text(["?", "?", "?"])
     page.keyboard.press("Escape")
     expect(explanation(page)).to_have_count(0)
 
 
-def from_one_answer_to_the_next_the_keyboard_goes_along(page: Page, read: str) -> None:
-    visit(page, f"{read}?tick=240&why=operation%3D103")
+def test_from_one_answer_to_the_next_the_keyboard_goes_along(page: Page, read: str) -> None:
+    visit(page, f"{read}?tick=240&tab=messages&why=operation%3D103")
     explanation(page).get_by_role("button", name="Follow this message").first.press("Enter")
     panel = page.get_by_role("dialog", name=re.compile("message"))
     expect(panel).to_be_focused()
@@ -132,11 +115,11 @@ def from_one_answer_to_the_next_the_keyboard_goes_along(page: Page, read: str) -
     expect(panel).to_have_count(0)
 
 
-def failed_operations_have_an_explanation(page: Page, read: str) -> None:
+def test_failed_operations_have_an_explanation(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=240")
     row = page.locator("tr.failed.why")
     expect(row).to_have_count(1)
-    expect(row).to_contain_text("1 of 3 answered")
+    expect(row).to_contain_text("1 answered, 2 needed")
     row.get_by_role("button", name=re.compile("^Why did it time out")).click()
     expect(explanation(page)).to_contain_text("timed out")
     page.get_by_role("button", name="Close the explanation").click()
@@ -144,7 +127,7 @@ def failed_operations_have_an_explanation(page: Page, read: str) -> None:
     expect(explanation(page)).to_contain_text("quorum")
 
 
-def a_suspicion_has_an_explanation(page: Page, read: str) -> None:
+def test_a_suspicion_has_an_explanation(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=240&peer=2")
     page.get_by_role("button", name="Why does peer 8 suspect peer 2?").click()
     panel = page.get_by_role("dialog", name=re.compile("suspect peer 2"))
@@ -152,7 +135,7 @@ def a_suspicion_has_an_explanation(page: Page, read: str) -> None:
     expect(panel.get_by_text("root cause")).to_be_visible()
 
 
-def a_cell_of_the_matrix_has_an_explanation(page: Page, read: str) -> None:
+def test_a_cell_of_the_matrix_has_an_explanation(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=240&tab=members")
     matrix = page.get_by_role("application", name=re.compile("^Membership matrix"))
     matrix.focus()
@@ -162,17 +145,9 @@ def a_cell_of_the_matrix_has_an_explanation(page: Page, read: str) -> None:
     expect(page.get_by_role("dialog", name=re.compile("suspect peer 2"))).to_be_visible()
 
 
-def test_the_diagram_is_explored(open_page: OpenPage, read: str) -> None:
-    page = open_page("/nowhere")
-    messages_are_explained_by_keyboard(page, read)
-    a_click_on_a_tick_moves_the_cursor_and_a_click_on_a_message_explains_it(page, read)
-    the_wheel_zooms_at_the_pointer_and_does_not_scroll_the_page(page, read)
-    the_table_contains_the_same_messages(page, read)
-
-
-def messages_are_explained_by_keyboard(page: Page, read: str) -> None:
+def test_messages_are_explained_by_keyboard(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=232&tab=messages&messages=show:read")
-    expect(page.get_by_text(re.compile("^9 messages in ticks"))).to_be_visible()
+    expect_text(page, re.compile("^9 messages in ticks"))
     diagram(page).focus()
     page.keyboard.press("ArrowRight")
     description = page.locator("#message-description")
@@ -183,7 +158,7 @@ def messages_are_explained_by_keyboard(page: Page, read: str) -> None:
     page.keyboard.press("Enter")
     panel = page.get_by_role("dialog", name=re.compile(f"{STARTED}s"))
     expect(panel).to_be_focused()
-    expect(page.locator("[data-tick]")).to_have_attribute("data-tick", str(STARTED))
+    expect(page.locator("[data-tick]")).to_have_attribute("data-tick", str(STARTED + 1))
     page.keyboard.press("Escape")
     expect(diagram(page)).to_be_focused()
     expect_tick(page, 232)  # where the question was asked
@@ -195,11 +170,11 @@ def messages_are_explained_by_keyboard(page: Page, read: str) -> None:
     expect_tick(page, 232)
 
 
-def a_click_on_a_tick_moves_the_cursor_and_a_click_on_a_message_explains_it(
+def test_a_click_on_a_tick_moves_the_cursor_and_a_click_on_a_message_explains_it(
     page: Page, read: str
 ) -> None:
     visit(page, f"{read}?tick=232&tab=messages&messages=show:read")
-    expect(page.get_by_text(re.compile("^9 messages in ticks"))).to_be_visible()
+    expect_text(page, re.compile("^9 messages in ticks"))
     box = diagram(page).bounding_box()
     assert box is not None
     page.mouse.click(box["x"] + box["width"] - 60, box["y"] + 12)
@@ -212,7 +187,7 @@ def a_click_on_a_tick_moves_the_cursor_and_a_click_on_a_message_explains_it(
     expect(page.get_by_role("dialog", name=re.compile(f"{STARTED}s|operation 103"))).to_be_visible()
 
 
-def the_wheel_zooms_at_the_pointer_and_does_not_scroll_the_page(page: Page, read: str) -> None:
+def test_the_wheel_zooms_at_the_pointer_and_does_not_scroll_the_page(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=232&tab=messages")
     ticks = page.get_by_role("button", name=re.compile("^Ticks shown"))
     expect(ticks).to_have_text(re.compile("220 – 245"))
@@ -224,7 +199,7 @@ def the_wheel_zooms_at_the_pointer_and_does_not_scroll_the_page(page: Page, read
     assert page.evaluate("document.documentElement.scrollHeight <= innerHeight")
 
 
-def the_table_contains_the_same_messages(page: Page, read: str) -> None:
+def test_the_table_contains_the_same_messages(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=232&tab=messages&messages=show:read")
     option(page, "View", "Show as").click()
     table = page.get_by_role("region", name="Messages as a table")
@@ -242,7 +217,7 @@ def test_the_shown_ticks_follow_a_running_run(open_page: OpenPage, run_at: RunAt
     timeline = page.get_by_role("region", name="Timeline")
     since = monotonic()
     timeline.get_by_role("button", name="Play", exact=True).click()
-    expect(page.get_by_text(re.compile(r"^[3-9]\d\d messages in ticks"))).to_be_visible()
+    expect_text(page, re.compile(r"^[3-9]\d\d messages in ticks"))
     timeline.get_by_role("button", name="Pause").click()
     # At most two queries per second, and a few at the start and end.
     queries = [address for address in requests if "/messages?" in address]
@@ -272,13 +247,7 @@ def test_views_are_saved_as_images(open_page: OpenPage, read: str) -> None:
         assert save("This view as PNG", f"{tab}.png").startswith(b"\x89PNG")
 
 
-def test_diagram_and_explanation_are_accessible(open_page: OpenPage, read: str) -> None:
-    page = open_page("/nowhere")
-    axe_finds_nothing_serious(page, read)
-    a_phone_shows_explanation_and_diagram_without_horizontal_scrolling(page, read)
-
-
-def axe_finds_nothing_serious(page: Page, read: str) -> None:
+def test_axe_finds_nothing_serious(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=240&tab=messages&why=operation%3D103")
     expect(explanation(page).get_by_text("root cause").first).to_be_visible()
     assert serious_in_both_themes(page, "#view") == []
@@ -287,7 +256,7 @@ def axe_finds_nothing_serious(page: Page, read: str) -> None:
     assert serious_in_both_themes(page, "#view") == []
 
 
-def a_phone_shows_explanation_and_diagram_without_horizontal_scrolling(
+def test_a_phone_shows_explanation_and_diagram_without_horizontal_scrolling(
     page: Page, read: str
 ) -> None:
     page.set_viewport_size({"width": 360, "height": 740})

@@ -6,10 +6,12 @@ from collections.abc import Callable
 from pathlib import Path
 from urllib.parse import urlsplit
 
+import pytest
 from playwright.sync_api import Page, expect
 from tests.browser.workbench import (
     action,
     expect_state,
+    expect_text,
     injected,
     open_branches,
     open_scenario,
@@ -77,7 +79,7 @@ def test_a_branch_without_the_leader_is_compared(open_page: OpenPage, run_at: Ru
     open_branches(page)
     visit(page, f"{urlsplit(page.url).path}?tick=66")
     page.get_by_role("button", name="Compare with raft").click()
-    expect(page.get_by_text("No peer is leader.")).to_be_visible()
+    expect_text(page, "No peer is leader.")
     page.get_by_role("button", name="Attributes").click()
     expect(page.get_by_role("slider", name="role over time")).to_have_count(2)
 
@@ -105,6 +107,7 @@ def test_every_fault_of_the_palette_hits_raft(
     expect_state(page, "paused")
 
 
+@pytest.mark.usefixtures("patience")
 def test_mistakes_in_raft_are_shown_and_found(open_page: OpenPage, tmp_path: Path) -> None:
     source = (NODES_DIR / "raft.py").read_text(encoding="utf-8")
     for name, mistake in ("raising", '{}["<b>x</b>"]'), ("forgetful", "pass"):
@@ -134,6 +137,7 @@ def test_mistakes_in_raft_are_shown_and_found(open_page: OpenPage, tmp_path: Pat
         expect(status(page)).to_contain_text("“No term has two leaders” is false")
 
 
+@pytest.mark.usefixtures("patience")
 def test_a_served_node_is_drawn_heard_graded_and_kept(open_page: OpenPage, tmp_path: Path) -> None:
     source = (NODES_DIR / "gossip.py").read_text(encoding="utf-8")
     source = source.replace("del self.members[peer]", "pass")
@@ -184,7 +188,7 @@ def test_a_detector_has_no_keys_and_a_dropped_node_gets_advice(
         dataTransfer.items.add(new File(["pass"], "mine.py"));
         dispatchEvent(new DragEvent("drop", { dataTransfer }));
     }""")
-    expect(page.get_by_text("ringscope serve mine.py")).to_be_visible()
+    expect_text(page, "ringscope serve mine.py")
 
 
 def test_a_violated_invariant_shows_its_values_also_in_a_saved_run(
@@ -195,7 +199,8 @@ def test_a_violated_invariant_shows_its_values_also_in_a_saved_run(
     page = open_page(run_at(160, text, "raft"))
     why = page.locator("[aria-labelledby=why-title]")
     page.locator("[data-property=invariant]").get_by_role("button", name="Why?").click()
-    expect(why).to_contain_text(re.compile(r"is false at tick \d+\. Peers? \d.* (role|log).* = "))
+    expect(why).to_contain_text(re.compile(r"is false at tick \d+\."))
+    expect(why).to_contain_text(re.compile(r"Peers \d and \d have role = 'leader' and term = 1"))
 
     page.get_by_role("button", name="Share", exact=True).click()
     with page.expect_download() as download:
@@ -203,4 +208,4 @@ def test_a_violated_invariant_shows_its_values_also_in_a_saved_run(
     download.value.save_as(tmp_path / "raft.html")
     page.goto((tmp_path / "raft.html").as_uri() + "#tick=150")
     page.locator("[data-property=invariant]").get_by_role("button", name="Why?").click()
-    expect(why).to_contain_text("the property would have held")
+    expect(why).to_contain_text("the property would not have been violated")

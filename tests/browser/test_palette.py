@@ -147,7 +147,7 @@ def the_list_is_one_tab_stop_with_arrow_keys(page: Page) -> None:
     expect(page.locator('[data-fault="crash-at-random"]')).to_be_focused()
     page.keyboard.press("ArrowUp")
     page.keyboard.press("ArrowUp")
-    expect(page.locator('[data-fault="heal"]')).to_be_focused()
+    expect(page.locator("[data-fault]").last).to_be_focused()
 
 
 def an_invalid_value_is_reported_at_its_field_and_not_sent(page: Page) -> None:
@@ -205,24 +205,17 @@ def test_loss_and_a_partition_are_shown_together_and_ended_together(page: Page) 
     split.get_by_role("button", name="In halves").click()
     expect(split.get_by_label("Groups")).to_have_value("1-5 | 6-10")
     split.get_by_role("button", name="Inject").click()
-    expect(page.locator("svg circle.side")).to_have_count(2)
+    expect(page.locator("[data-side]")).to_have_count(2)
     status(page).get_by_role("button", name=re.compile(r"and \d more")).click()
     expect(status(page)).to_contain_text("30 % of the messages are lost")
     expect(status(page)).to_contain_text("The network is split: 1-5 | 6-10")
     page.get_by_role("button", name="Heal: end all").click()
     expect(page.get_by_role("region", name="Active faults")).to_have_count(0)
-    expect(page.locator("svg circle.side")).to_have_count(0)
+    expect(page.locator("[data-side]")).to_have_count(0)
     expect(status(page)).not_to_contain_text(re.compile("messages are lost|network is split"))
 
 
-def test_faults_are_drawn(open_page: OpenPage, run_at: RunAt, post: Post) -> None:
-    page = open_page("/nowhere")
-    paused_and_slow_peers_are_visible_and_end_separately(page, run_at, post)
-    many_cut_links_are_a_badge_that_marks_their_peers(page, run_at, post)
-    a_fault_in_the_past_creates_a_branch(page, run_at)
-
-
-def paused_and_slow_peers_are_visible_and_end_separately(
+def test_paused_and_slow_peers_are_visible_and_end_separately(
     page: Page, run_at: RunAt, post: Post
 ) -> None:
     run = run_at(130, LONG, "long")
@@ -245,7 +238,7 @@ def paused_and_slow_peers_are_visible_and_end_separately(
     expect(table).to_contain_text("AT 130 SLOW 6 EVERY 4")
 
 
-def many_cut_links_are_a_badge_that_marks_their_peers(
+def test_many_cut_links_are_a_badge_that_marks_their_peers(
     page: Page, run_at: RunAt, post: Post
 ) -> None:
     run = run_at(40, "MAX_NNB: 160\nTICKS: 100\n", "crowd")
@@ -268,7 +261,7 @@ def a_peer_opens_the_forms_of_its_faults(page: Page) -> None:
     expect(form.locator("code")).to_have_text("AT 130 FLAP 7 DOWN 12 UP 8")
 
 
-def a_fault_in_the_past_creates_a_branch(page: Page, run_at: RunAt) -> None:
+def test_a_fault_in_the_past_creates_a_branch(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(130) + "?tick=60")
     expect(page.locator("[data-banner=past]")).to_be_visible()
     before = page.url.split("?")[0]

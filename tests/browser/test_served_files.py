@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Page, expect
 from tests.browser.test_access import serious
+from tests.browser.workbench import expect_text
 from tests.teaching.lessons.test_exercises import STEPS, solved
 
 from ringscope.benchmarks.browser import ask, serving
@@ -37,8 +38,9 @@ def test_the_page_follows_each_save_at_its_tick(
     ring = page.get_by_role("group", name="Ring at tick 75")
     expect(ring).to_be_visible()
 
+    alerts = page.get_by_role("alert")  # the advice repeats their words, sooner or later
     file.write_text("class Store(", "utf-8")
-    expect(page.get_by_text("store.py:1: SyntaxError")).to_be_visible()
+    expect(alerts.filter(has_text="store.py:1: SyntaxError")).to_be_visible()
     assert run in page.url
 
     file.write_text(solved("store", 2), "utf-8")
@@ -47,13 +49,14 @@ def test_the_page_follows_each_save_at_its_tick(
     expect(page.get_by_text("SyntaxError")).to_have_count(0)
 
     page.go_back()
-    expect(page.get_by_text("keeps an earlier version of store.py")).to_be_visible()
+    expect_text(page, "keeps an earlier version of store.py")
 
     chance = "    def start(self):\n        import random\n        self.luck = random.random()\n"
     file.write_text(solved("store", 2) + chance, "utf-8")
-    expect(page.get_by_text("draws randomness that no seed repeats")).to_be_visible()
+    expect(alerts.filter(has_text="draws randomness that no seed repeats")).to_be_visible()
 
 
+@pytest.mark.usefixtures("patience")
 def test_a_store_is_written_step_by_step(open_page: OpenPage, file: Path) -> None:
     file.write_text(solved("store", 0), "utf-8")
     page = open_page("/learn")

@@ -12,10 +12,14 @@ from playwright.sync_api import Browser, Page, expect
 from tests.browser.test_access import serious
 from tests.browser.workbench import (
     expect_state,
+    expect_text,
     expect_tick,
     selected,
     visit,
 )
+
+from ringscope.runs.saved import whole_page
+from ringscope.simulation.inputs import RunInputs
 
 OpenPage = Callable[..., Page]
 RunAt = Callable[..., str]
@@ -43,7 +47,7 @@ def test_a_link_opens_the_same_tick_and_finds_its_run_or_starts_it(
     expect(page.get_by_role("dialog", name="Share tick 105 of story")).to_be_visible()
     assert link(page, "^Link to this tick") == f"{address}{run}?tick=105&peer=3"
     page.get_by_role("button", name="Copy the link to this tick").click()
-    expect(page.get_by_text("Copied", exact=True)).to_be_visible()
+    expect_text(page, "Copied", exact=True)
     assert page.evaluate("navigator.clipboard.readText()") == f"{address}{run}?tick=105&peer=3"
     for name in ("run.conf", "run.html", "dbg.log", "events.jsonl", "messages.csv", "trace.json"):
         expect(page.get_by_role("dialog").get_by_role("link", name=name)).to_be_visible()
@@ -66,14 +70,7 @@ def test_a_link_opens_the_same_tick_and_finds_its_run_or_starts_it(
     expect_state(anew, "paused")
 
 
-def test_what_a_link_cannot_do_is_reported(open_page: OpenPage, run_at: RunAt) -> None:
-    page = open_page("/nowhere")
-    a_truncated_link_is_reported(page)
-    a_link_from_another_version_warns_that_the_run_may_differ(page)
-    a_run_too_long_for_a_link_is_reported(page, run_at)
-
-
-def a_truncated_link_is_reported(page: Page) -> None:
+def test_a_truncated_link_is_reported(page: Page) -> None:
     visit(page, "/play#q1bKS8xNVbJ")
     expect(page.get_by_role("heading", name="This link contains no run")).to_be_visible()
 
@@ -85,19 +82,19 @@ def packed(**shared: str) -> str:
     return f"/play#{letters.rstrip('=')}"
 
 
-def a_link_from_another_version_warns_that_the_run_may_differ(page: Page) -> None:
+def test_a_link_from_another_version_warns_that_the_run_may_differ(page: Page) -> None:
     visit(page, packed(run_id="of other rules"))
-    expect(page.get_by_text("This may not be the shared run")).to_be_visible()
+    expect_text(page, "This may not be the shared run")
     visit(page, packed(conf=f"{STORY}AT 120 METEOR 3\n"))
     expect(page.get_by_role("alert")).to_contain_text("story.conf, line 6: unknown verb 'METEOR'")
     expect(page.get_by_role("alert")).to_contain_text("may come from another version of Ringscope")
 
 
-def a_run_too_long_for_a_link_is_reported(page: Page, run_at: RunAt) -> None:
+def test_a_run_too_long_for_a_link_is_reported(page: Page, run_at: RunAt) -> None:
     noise = "\n".join(f"# {hash_of(n)}" for n in range(700))
     visit(page, run_at(10, f"{STORY}{noise}\n", "long"))
     page.get_by_role("button", name="Share", exact=True).click()
-    expect(page.get_by_text("The run is too long for a link that contains it")).to_be_visible()
+    expect_text(page, "The run is too long for a link that contains it")
 
 
 def hash_of(number: int) -> str:
@@ -118,6 +115,17 @@ def saved(open_page: OpenPage, run_at: RunAt, tmp_path: Path) -> str:
     return path.as_uri()
 
 
+def test_a_saved_run_shows_the_run_without_the_cause(open_page: OpenPage, tmp_path: Path) -> None:
+    text = "MAX_NNB: 3\nTICKS: 50\nAT 20 CREATE a one\nAT 30 FAIL 2\nAT 30 FAIL 3\nAT 32 READ a\n"
+    (file := tmp_path / "run.html").write_text(whole_page(RunInputs("x", text, 1)), "utf-8")
+    page = open_page()
+    page.goto(file.as_uri())
+    page.locator("tr.why button").click()
+    expect(page.locator("[data-what-happened] [data-caption=bad]")).to_contain_text("no answer")
+    expect(page.locator("[data-other-run] [data-caption=good]")).to_contain_text("✓ one")
+    expect(page.get_by_role("button", name="Open this run")).to_have_count(0)
+
+
 def test_a_saved_run_opens_without_a_network(browser: Browser, saved: str, tmp_path: Path) -> None:
     assert (tmp_path / "story.html").stat().st_size < 1_000_000
     context = browser.new_context(offline=True, viewport={"width": 1440, "height": 900})
@@ -128,7 +136,7 @@ def test_a_saved_run_opens_without_a_network(browser: Browser, saved: str, tmp_p
     page.on("request", lambda request: errors.append(request.url) if request.url != saved else 0)
     page.goto(saved)
     expect_tick(page, 299)
-    expect(page.get_by_text("A saved run.")).to_be_visible()
+    expect_text(page, "A saved run.")
     page.locator("body").press("1")
     page.locator("body").press("p")
     for tick in (0, 60, 100, 101, 150, 199):
@@ -143,7 +151,7 @@ def test_a_saved_run_opens_without_a_network(browser: Browser, saved: str, tmp_p
     page.get_by_role("button", name="Enlarge Membership").click()
     expect(page.locator("#view canvas")).to_be_visible()
     page.get_by_role("tab", name="History").click()
-    expect(page.get_by_text("A single copy could have given all these results")).to_be_visible()
+    expect_text(page, "A single copy could have given all these results")
     page.get_by_role("tab", name="Counts").click()
     expect(
         page.get_by_role("figure", name="Messages per tick").get_by_text("received")

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 from playwright.sync_api import Browser, Page, Route, expect
+from tests.browser.workbench import expect_text
 
 from ringscope.benchmarks.site import READY, ask_engine, differences, static_host
 from ringscope.exports.debug_log import DebugLog
@@ -18,7 +19,7 @@ from ringscope.site.build import build_site
 from ringscope.site.prepared import empty_server
 
 from . import main_job
-from .conftest import TIMEOUT
+from .conftest import LONG_TIMEOUT
 from .test_logs import drop
 
 DOWN = "[data-peer]:is([data-status=crashed], [data-status=removed])"
@@ -76,11 +77,12 @@ def site(tmp_path: Path) -> Path:
     return tmp_path / "host/course"
 
 
+@pytest.mark.usefixtures("patience")
 def test_a_visitor_needs_no_server(browser: Browser, site: Path, tmp_path: Path) -> None:
     is_told_why_nothing_starts(browser, site)
     size = {"width": 1280, "height": 720}
     with browser.new_context(viewport=size, reduced_motion="reduce") as context:
-        context.set_default_timeout(TIMEOUT * 1000)
+        context.set_default_timeout(LONG_TIMEOUT * 1000)
         page, errors, requests = context.new_page(), [], []
         page.on("pageerror", lambda error: errors.append(error))
         context.on("request", lambda request: requests.append(request.url))
@@ -91,6 +93,7 @@ def test_a_visitor_needs_no_server(browser: Browser, site: Path, tmp_path: Path)
             does_the_main_job(page)
             gets_the_runs_of_a_server(page, tmp_path)
             link = writes_a_node(page, CURIOUS.replace("PROBE", f"{address}probe"))
+            sees_what_a_search_has_left_out(page)
             survives_an_endless_loop(page)
             opens_a_link_with_code(page, link)
             assert [path for path in asked if "probe" in path] == []
@@ -152,7 +155,7 @@ def asks_why_and_crashes_a_peer(page: Page) -> str:
     press(page, "Crash a peer")
     expect(page).not_to_have_url(re.compile("demo-"))
     expect(page.locator("[data-aftermath=over]")).to_be_visible()
-    expect(page.get_by_text("paused", exact=True)).to_be_visible()
+    expect_text(page, "paused", exact=True)
     expect(page.locator(DOWN)).to_have_count(5)
     return page.url
 
@@ -163,7 +166,7 @@ def does_the_main_job(page: Page) -> None:
     page.get_by_role("link", name="to be broken").click()
     main_job.crashes_two_replicas_and_asks_why(page)
     page.get_by_role("link", name="Ringscope").click()
-    main_job.drops_a_conf_and_touches_nothing(page)
+    main_job.drops_a_conf_and_sees_it_pass(page)
 
 
 def has_a_log_graded(page: Page) -> None:
@@ -184,7 +187,7 @@ def gets_the_runs_of_a_server(page: Page, tmp_path: Path) -> None:
 
 
 def writes_a_node(page: Page, source: str) -> str:
-    editor = page.get_by_role("complementary", name="Your node")
+    editor = page.get_by_role("complementary", name="Your node", exact=True)
     drop(page, {"mine.py": NODE.format("= 1")})
     press(page, "Save and play")
     expect(editor.get_by_role("alert")).to_contain_text("mine.py:5: SyntaxError")
@@ -212,6 +215,21 @@ def writes_a_node(page: Page, source: str) -> str:
     found = link.input_value()
     page.keyboard.press("Escape")
     return found
+
+
+def sees_what_a_search_has_left_out(page: Page) -> None:
+    editor = page.get_by_role("complementary", name="Your node", exact=True)
+    save(page, NODE.format("'calm'") + "        if self.id > 99:\n            self.role = 'odd'\n")
+    expect_role(page, "calm")
+    editor.get_by_role("button", name="Find a failure").click()
+    dialog = page.get_by_role("dialog")
+    dialog.get_by_text("Lines reached: 2 of 3.").click()
+    expect(dialog).to_contain_text("mine.py:7, never reached: self.role = 'odd'")
+    page.keyboard.press("Escape")
+    expect(editor.locator("[data-note='never reached']")).to_contain_text("'odd'")
+    expect(editor.locator("[data-note='always false: self.id > 99']")).to_contain_text("if self")
+    page.get_by_role("textbox", name="mine.py").press("Enter")
+    expect(editor.locator("[data-note]")).to_have_count(0)
 
 
 def survives_an_endless_loop(page: Page) -> None:

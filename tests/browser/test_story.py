@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Page, expect
 from tests.browser.test_access import serious
+from tests.browser.workbench import expect_text
 from tests.history.runs import STALE_READ
 
 from ringscope.benchmarks.lecture import press_until
@@ -34,21 +35,21 @@ def test_a_story_to_the_workbench_and_back_by_keyboard(open_page: OpenPage, run_
     chapters = page.get_by_role("navigation", name="Chapters").get_by_role("button")
     expect(chapters.last).to_have_text("The end")
 
-    expect(page.get_by_text("A peer is a computer.")).to_be_visible()  # the scene has been played
+    expect_text(page, "A peer is a computer.")  # the scene has been played
     page.keyboard.press("Space")
     expect(heading).to_contain_text(re.compile("^A client saves"))
     page.keyboard.press("PageUp")
     expect(heading).to_contain_text("found each other")
     page.keyboard.press("3")
     expect(heading).to_contain_text("crash")
-    expect(page.get_by_text("Nothing announces a crash.")).to_be_visible()
+    expect_text(page, "Nothing announces a crash.")
 
     page.keyboard.press("w")
     expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "175")
     page.get_by_role("button", name="Story", exact=True).focus()
     page.keyboard.press("Enter")
     expect(heading).to_contain_text("crash")
-    expect(page.get_by_text("tick 175", exact=True)).to_be_visible()
+    expect_text(page, "tick 175", exact=True)
 
 
 def test_try_it_yourself_then_crash_restart_and_back_to_the_story(
@@ -79,7 +80,7 @@ def test_a_graded_story_ends_on_its_grade_also_in_its_html_file(
         page.goto(url)
         page.get_by_role("button", name="The end", exact=True).click()
         expect(page.get_by_role("heading", level=1)).to_have_text("The run gets 31 of 40 points.")
-        expect(page.get_by_text("9 points in “Read it after one replica failed”")).to_be_visible()
+        expect_text(page, "9 points in “Read it after one replica failed”")
 
 
 #: Texts in the picture that cross its edge or are shortened.
@@ -109,7 +110,7 @@ def test_the_run_plays_before_a_guess_is_marked(open_page: OpenPage, run_at: Run
     expect(page.get_by_text("The end", exact=True)).to_have_count(1)
     page.keyboard.press("g")
     press_until(page, ".quiz")
-    expect(page.locator(".result")).to_have_text("1 of 2 needed")
+    expect(page.locator(".result")).to_have_text("1 answered, 2 needed")
     page.keyboard.press("1")
     seen = page.wait_for_function("""() => document.querySelector(".quiz .right")
         && [document.querySelector(".result")?.textContent]""")
@@ -129,12 +130,12 @@ def test_axe_finds_nothing_serious_in_a_story(
     page = open_page(f"{run_at(0, LOST, 'lost')}?story=1", **look)
     expect(page.get_by_text("The end", exact=True)).to_have_count(1)  # the whole story is loaded
     page.keyboard.press("3")
-    expect(page.get_by_text("One copy of tea is left.")).to_be_visible()
+    expect_text(page, "One copy of tea is left.")
     assert serious(page) == []
 
     page.keyboard.press("g")
     page.keyboard.press("PageDown")
-    expect(page.get_by_text("one alone could be out of date")).to_be_visible()
+    expect_text(page, "one alone could be out of date")
     page.keyboard.press("PageDown")
     expect(page.get_by_role("heading", level=1)).to_have_text("What answer will the client get?")
     assert serious(page) == []
@@ -144,9 +145,9 @@ def test_a_wrong_answer_has_the_colour_of_failure(open_page: OpenPage, run_at: R
     page = open_page(f"{run_at(0, STALE_READ, 'stale')}?story=1", **STILL)
     expect(page.get_by_text("The end", exact=True)).to_have_count(1)
     page.keyboard.press("End")
-    expect(page.get_by_text("One answer was wrong.")).to_be_visible()
+    expect_text(page, "One answer was wrong.")
     page.keyboard.press("PageUp")
-    expect(page.get_by_text("No client had to ask for that.")).to_be_visible()
+    expect_text(page, "No client had to ask for that.")
     page.keyboard.press("PageUp")
     expect(page.locator("h1 .wrong")).to_contain_text("It gets old. That is wrong")
     expect(page.locator(".result.bad")).to_have_text("= old")

@@ -5,6 +5,7 @@ from collections.abc import Callable
 
 from playwright.sync_api import Page, expect
 from tests.browser.workbench import (
+    expect_text,
     expect_tick,
     visit,
 )
@@ -29,25 +30,16 @@ def test_the_grade_follows_the_cursor(open_page: OpenPage, run_at: RunAt) -> Non
     points = page.locator("[data-total]")
     expect(points).to_have_text("40 of 40 points")
     page.locator("body").press("Home")
-    expect(page.get_by_text("As of tick 0.")).to_be_visible()
+    expect_text(page, "As of tick 0.")
     expect(points).to_have_text("40 points to be won")
     visit(page, f"{run}?tick=230&tab=grade")
-    expect(page.get_by_text("As of tick 230.")).to_be_visible()
+    expect_text(page, "As of tick 230.")
     expect(points).to_have_text("12 points so far, 28 to come")
     page.locator("body").press("End")
     expect(points).to_have_text("40 of 40 points")
 
 
-def test_keys_move_the_cursor_and_change_the_speed(open_page: OpenPage, run_at: RunAt) -> None:
-    page = open_page("/nowhere")
-    keys_jump_to_marks_by_kind(page, run_at)
-    the_keys_of_a_presenter_jump_to_marks(page, run_at)
-    speed_can_be_changed_by_keys(page, run_at)
-    each_key_counts_that_comes_before_the_server_has_answered(page, run_at)
-    the_help_lists_every_key(page, run_at)
-
-
-def keys_jump_to_marks_by_kind(page: Page, run_at: RunAt) -> None:
+def test_keys_jump_to_marks_by_kind(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(200, STORY, "story") + "?tick=0")
     expect_tick(page, 0)
     expect(page.locator("[data-peer]")).to_have_count(10)
@@ -66,11 +58,12 @@ def keys_jump_to_marks_by_kind(page: Page, run_at: RunAt) -> None:
     page.get_by_label("Jump to").select_option("operations")
     page.get_by_role("button", name="Next mark").click()
     expect_tick(page, 150)
+    page.get_by_role("button", name="Time options").click()
     page.get_by_role("button", name="Previous mark").click()
     expect_tick(page, 60)
 
 
-def the_keys_of_a_presenter_jump_to_marks(page: Page, run_at: RunAt) -> None:
+def test_the_keys_of_a_presenter_jump_to_marks(page: Page, run_at: RunAt) -> None:
     run = run_at(300, STORY, "story")
     visit(page, f"{run}?tick=60")
     expect(page.locator("[data-peer]")).to_have_count(10)
@@ -84,7 +77,7 @@ def the_keys_of_a_presenter_jump_to_marks(page: Page, run_at: RunAt) -> None:
     expect(page.locator("button.play")).to_have_accessible_name("Play from here")
 
 
-def the_help_lists_every_key(page: Page, run_at: RunAt) -> None:
+def test_the_help_lists_every_key(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(10))
     expect(page.locator("[data-peer]")).to_have_count(10)
     page.locator("body").press("?")
@@ -94,7 +87,7 @@ def the_help_lists_every_key(page: Page, run_at: RunAt) -> None:
         assert key in names
 
 
-def speed_can_be_changed_by_keys(page: Page, run_at: RunAt) -> None:
+def test_speed_can_be_changed_by_keys(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(10))
     expect(page.locator("[data-peer]")).to_have_count(10)
     speed = page.get_by_label("Speed")
@@ -106,7 +99,9 @@ def speed_can_be_changed_by_keys(page: Page, run_at: RunAt) -> None:
     expect(speed).to_have_value("20")
 
 
-def each_key_counts_that_comes_before_the_server_has_answered(page: Page, run_at: RunAt) -> None:
+def test_each_key_counts_that_comes_before_the_server_has_answered(
+    page: Page, run_at: RunAt
+) -> None:
     visit(page, run_at(10))
     speed = page.get_by_label("Speed")
     expect(speed).to_have_value("0")

@@ -8,10 +8,12 @@ from playwright.sync_api import Page, expect
 from tests.browser.conftest import LONG
 from tests.browser.workbench import (
     expect_state,
+    expect_text,
     expect_tick,
     option,
     part,
     status,
+    view_field,
     visit,
 )
 
@@ -53,17 +55,9 @@ def test_a_scenario_is_started_played_and_graded(open_page: OpenPage) -> None:
     expect(part(page, "grade").get_by_text("Read a key that does not exist")).to_be_visible()
 
 
-def test_runs_are_rewound_and_replayed(open_page: OpenPage, run_at: RunAt) -> None:
-    page = open_page("/nowhere")
-    a_finished_run_can_be_rewound_or_run_again(page, run_at)
-    the_cursor_is_dragged_to_the_past_and_back(page, run_at)
-    the_past_can_be_replayed(page, run_at)
-    a_reload_shows_the_same_snapshot(page, run_at)
-
-
-def a_finished_run_can_be_rewound_or_run_again(page: Page, run_at: RunAt) -> None:
+def test_a_finished_run_can_be_rewound_or_run_again(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(30, "MAX_NNB: 3\nTICKS: 30\nSEED: 7\n", "short"))
-    expect(page.get_by_text("The scenario ends here.")).to_be_visible()
+    expect_text(page, "The scenario ends here.")
     before = page.url
     option(page, "Time", "Rewind").click()
     expect_snapshot(page, 0)
@@ -75,16 +69,7 @@ def a_finished_run_can_be_rewound_or_run_again(page: Page, run_at: RunAt) -> Non
     expect(page.get_by_label("Seed", exact=True)).to_have_value("7")
 
 
-def test_checks_and_views_follow_the_run(open_page: OpenPage, run_at: RunAt) -> None:
-    page = open_page("/nowhere")
-    an_undecided_check_has_not_passed(page, run_at)
-    a_check_explains_itself_and_moves_the_cursor(page, run_at)
-    counts_are_plotted(page, run_at)
-    the_matrix_shows_every_local_view(page, run_at)
-    invalid_parameters_of_an_address_are_ignored(page, run_at)
-
-
-def a_check_explains_itself_and_moves_the_cursor(page: Page, run_at: RunAt) -> None:
+def test_a_check_explains_itself_and_moves_the_cursor(page: Page, run_at: RunAt) -> None:
     run = run_at(300, READ, "read")
     visit(page, run)
     check = page.locator('[data-check="read.3.1"]')
@@ -105,7 +90,7 @@ def a_check_explains_itself_and_moves_the_cursor(page: Page, run_at: RunAt) -> N
     expect(first).to_contain_text("READ OPERATION")
 
 
-def an_undecided_check_has_not_passed(page: Page, run_at: RunAt) -> None:
+def test_an_undecided_check_has_not_passed(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(120, READ, "read"))
     undecided = page.locator("li.pending", has=page.locator("[data-check]"))
     expect(undecided).to_have_count(6)
@@ -113,7 +98,7 @@ def an_undecided_check_has_not_passed(page: Page, run_at: RunAt) -> None:
     expect(page.locator("[data-score]")).to_have_count(0)
 
 
-def the_cursor_is_dragged_to_the_past_and_back(page: Page, run_at: RunAt) -> None:
+def test_the_cursor_is_dragged_to_the_past_and_back(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(300))
     expect_snapshot(page, 299)
     slider = page.get_by_role("slider", name="Tick")
@@ -131,7 +116,7 @@ def the_cursor_is_dragged_to_the_past_and_back(page: Page, run_at: RunAt) -> Non
     expect_snapshot(page, 299)
 
 
-def the_past_can_be_replayed(page: Page, run_at: RunAt) -> None:
+def test_the_past_can_be_replayed(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(400) + "?tick=390")
     expect_snapshot(page, 390)
     page.get_by_role("button", name="Play from here").click()
@@ -139,7 +124,7 @@ def the_past_can_be_replayed(page: Page, run_at: RunAt) -> None:
     expect(page.locator("[data-banner=past]")).to_have_count(0)
 
 
-def a_reload_shows_the_same_snapshot(page: Page, run_at: RunAt) -> None:
+def test_a_reload_shows_the_same_snapshot(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(250) + "?tick=120&peer=4")
     expect_snapshot(page, 120)
     before = peers(page)
@@ -171,26 +156,26 @@ def test_an_unknown_run_or_address_is_reported_with_a_link(open_page: OpenPage) 
     page.get_by_role("link", name="Choose a scenario or a run").click()
     expect(page.get_by_role("heading", name="All scenarios")).to_be_visible()
     visit(page, "/runs/nosuchrun")
-    expect(page.get_by_text("nosuchrun")).to_be_visible()
+    expect_text(page, "nosuchrun")
     page.get_by_role("link", name="Choose a scenario or another run").click()
     expect(page.get_by_role("heading", name="All scenarios")).to_be_visible()
 
 
-def invalid_parameters_of_an_address_are_ignored(page: Page, run_at: RunAt) -> None:
+def test_invalid_parameters_of_an_address_are_ignored(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(120) + "?tab=matrix&view=55")
     expect_snapshot(page, 119)
     expect(page.get_by_role("tab", name="Ring")).to_have_attribute("aria-selected", "true")
-    expect(page.get_by_label("Seen by")).to_have_value("0")
+    expect(view_field(page, "Seen by")).to_have_value("0")
 
 
-def counts_are_plotted(page: Page, run_at: RunAt) -> None:
+def test_counts_are_plotted(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(200) + "?tab=counts")
     expect(page.locator("[data-chart]")).to_contain_text(["lost 0", "listed 90", "copies 300"])
     option(page, "View", "Show as").click()
     expect(page.get_by_role("row", name=re.compile("^199 "))).to_be_visible()
 
 
-def the_matrix_shows_every_local_view(page: Page, run_at: RunAt) -> None:
+def test_the_matrix_shows_every_local_view(page: Page, run_at: RunAt) -> None:
     run = run_at(150, "MAX_NNB: 5\nTICKS: 300\nAT 120 FAIL 3\n", "five")
     visit(page, f"{run}?tick=133&tab=members")
     matrix = page.get_by_role("application", name=re.compile("Membership matrix"))
@@ -221,7 +206,7 @@ def test_a_large_cluster_is_usable(open_page: OpenPage, run_at: RunAt) -> None:
     page.keyboard.press("Enter")
     expect(page.get_by_role("heading", name=f"Peer {number}")).to_be_visible()
     page.keyboard.press("Escape")
-    page.get_by_label("Select a peer or a key").fill("700")
+    view_field(page, "Select a peer or a key").fill("700")
     page.keyboard.press("Enter")
     expect(page.get_by_role("heading", name=re.compile("Peer 700"))).to_contain_text("crashed")
     page.keyboard.press("Escape")
@@ -232,7 +217,7 @@ def test_a_large_cluster_is_usable(open_page: OpenPage, run_at: RunAt) -> None:
 
 def the_matrix_of_a_large_cluster_explains_its_cells(page: Page) -> None:
     page.get_by_role("button", name="Enlarge Membership").click()
-    expect(page.get_by_text("Each cell shows the oldest heartbeat of 2 × 2 peers")).to_be_visible()
+    expect_text(page, "Each cell shows the oldest heartbeat of 2 × 2 peers")
     matrix = page.get_by_role("application", name=re.compile("1500 observers by 1500 members"))
     matrix.focus()
     for key in ("ArrowDown", "ArrowRight", "ArrowRight"):

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from typing import Any
 
 from playwright.sync_api import Page, expect
-from tests.browser.workbench import action, expect_state, part, status
+from tests.browser.workbench import action, expect_state, expect_text, part, status
 
 OpenPage = Callable[..., Page]
 Post = Callable[[str, dict[str, Any]], dict[str, Any]]
@@ -58,7 +58,7 @@ def test_a_finished_run_is_summed_up_zoomed_and_goes_on(open_page: OpenPage, pos
     peer.click()
     action(page, "Crash").click()
     expect(peer).not_to_have_attribute("data-status", "alive")
-    expect(page.get_by_text("The graded part ended at tick 699.")).to_be_visible()
+    expect_text(page, "The graded part ended at tick 699.")
     expect(page.locator("[data-score]")).to_have_text("40/40 points")
     assert peer.locator(".target").evaluate(DIAMETER) >= 340
 

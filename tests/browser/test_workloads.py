@@ -26,6 +26,6 @@ def test_a_counter_is_added_to_and_read(
     ).to_be_visible()
     assert injected(page) == ["AT 50 ADD 4 VIA 3"]
     page.get_by_role("tab", name="History").click()
-    expect(page.locator(".history")).to_contain_text("A read counts no more than was added")
+    expect(page.locator(".history")).to_contain_text("No read was due")
     expect(page.locator(".history")).to_contain_text("read → 3")
     assert serious(page) == []

@@ -46,6 +46,12 @@ def option(page: Page, menu: str, name: str) -> Locator:
     return page.get_by_role("group", name=f"{menu} options").get_by_role("button", name=name)
 
 
+def view_field(page: Page, label: str) -> Locator:
+    """Open the menu "View", and return one of its fields."""
+    page.get_by_role("button", name="View options").click()
+    return page.get_by_label(label)
+
+
 def open_scenario(page: Page) -> None:
     """Open the panel with the editor."""
     page.get_by_role("button", name=re.compile("^Scenario: ")).click()
@@ -54,6 +60,18 @@ def open_scenario(page: Page) -> None:
 def open_branches(page: Page) -> None:
     """Open the list of branches, which stays open from then on."""
     page.get_by_role("button", name=re.compile(r"^Branches \d"), expanded=False).click()
+
+
+def expect_text(
+    page: Page, text: str | re.Pattern[str], exact: bool = False, timeout: float | None = None
+) -> None:
+    """Wait until the page shows a text, once or more often.
+
+    Playwright fails on a locator with two elements.  A part of the page that arrives later may
+    repeat a text, so a plain locator would pass or fail by the machine's speed.
+    """
+    shown = page.get_by_text(text, exact=exact).filter(visible=True)
+    expect(shown.first).to_be_visible(timeout=timeout)
 
 
 def expect_tick(page: Page, wanted: int) -> None:

@@ -6,6 +6,7 @@
   import FaultyFile from "../editor/FaultyFile.svelte";
   import RejectedScenario from "../editor/RejectedScenario.svelte";
   import UploadDialog from "../grade/UploadDialog.svelte";
+  import { servedFiles } from "../run/servedFiles.svelte";
   import TokenDialog from "../run/TokenDialog.svelte";
   import { takeFocus } from "../ui/focus";
   import Header from "../ui/Header.svelte";
@@ -34,25 +35,39 @@
 {:else if route?.name === "start"}
   <StartPage />
 {:else if route?.name === "course"}
-  {#key route.node}<Lazy code={import("./CoursePage.svelte")} {onshown}>{#snippet children(Page)}<Page node={route.node} />{/snippet}</Lazy>{/key}
+  <!-- Without a node in its address, it is about the served code, and grades that anew whenever it is saved. -->
+  {#await servedFiles.followIfAny() then}
+    {@const node = route.node ?? servedFiles.own?.node ?? undefined}
+    {#key node}<Lazy code={import("./CoursePage.svelte")} {onshown}>
+        {#snippet children(Page)}<Page {node} />{/snippet}
+      </Lazy>{/key}
+  {/await}
 {:else if route?.name === "run"}
   <Lazy code={import("./RunPage.svelte")} {onshown}>{#snippet children(Page)}<Page {route} />{/snippet}</Lazy>
 {:else if route?.name === "compare"}
   {#key `${route.a}/${route.b}`}
-    <Lazy code={import("../compare/ComparePage.svelte")} {onshown}>{#snippet children(Page)}<Page route={route} />{/snippet}</Lazy>
+    <Lazy code={import("../compare/ComparePage.svelte")} {onshown}>
+      {#snippet children(Page)}<Page {route} />{/snippet}
+    </Lazy>
   {/key}
 {:else if route?.name === "experiment"}
-  <Lazy code={import("../experiment/ExperimentPage.svelte")} {onshown}>{#snippet children(Page)}<Page {route} />{/snippet}</Lazy>
+  <Lazy code={import("../experiment/ExperimentPage.svelte")} {onshown}>
+    {#snippet children(Page)}<Page {route} />{/snippet}
+  </Lazy>
 {:else if route?.name === "play"}
   {#key route.packed}
-    <Lazy code={import("./SharedRunPage.svelte")} {onshown}>{#snippet children(Page)}<Page encoded={route.packed} />{/snippet}</Lazy>
+    <Lazy code={import("./SharedRunPage.svelte")} {onshown}>
+      {#snippet children(Page)}<Page encoded={route.packed} />{/snippet}
+    </Lazy>
   {/key}
 {:else if route?.name === "learn" && route.lesson === null}
   <Lazy code={import("../learn/LearnPage.svelte")} {onshown}>{#snippet children(Page)}<Page />{/snippet}</Lazy>
 {:else if route?.name === "learn"}
-  {#key route.lesson}<Lazy code={import("../learn/LessonPage.svelte")} {onshown}>{#snippet children(Page)}<Page name={route.lesson!} />{/snippet}</Lazy>{/key}
+  {#key route.lesson}<Lazy code={import("../learn/LessonPage.svelte")} {onshown}>
+      {#snippet children(Page)}<Page name={route.lesson!} />{/snippet}
+    </Lazy>{/key}
 {:else if route?.name === "grade"}
-  <Lazy code={import("../grade/GradePage.svelte")} {onshown}>{#snippet children(Page)}<Page route={route} />{/snippet}</Lazy>
+  <Lazy code={import("../grade/GradePage.svelte")} {onshown}>{#snippet children(Page)}<Page {route} />{/snippet}</Lazy>
 {:else}
   <Header />
   <main class="message">

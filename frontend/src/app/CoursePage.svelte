@@ -10,26 +10,39 @@
   import { onDestroy } from "svelte";
   import { link } from "../routing/router.svelte";
   import { runRoute, snapshotAfter } from "../routing/routes";
-  import { ApiError, fetchTopic, readCourseOf, readDeterminism, startRun, stepRun } from "../run/api";
-  import { verdict } from "../run/phrasing";
-  import { checksOf } from "../run/results";
+  import { ApiError, fetchTopic, readCourseOf, readDeterminism, readScenarios, startRun, stepRun } from "../run/api";
+  import { joinWords, verdict } from "../run/phrasing";
+  import { checksOf, whyCheck } from "../run/results";
+  import { servedFiles } from "../run/servedFiles.svelte";
   import { type Assignment, ASSIGNMENT_IDS, ASSIGNMENTS, SCENARIOS } from "../run/submissions";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import Header from "../ui/Header.svelte";
   import Verdict from "../ui/Verdict.svelte";
-  import type { Problem } from "../wire";
+  import NextStep from "../workbench/NextStep.svelte";
+  import type { Check, Problem } from "../wire";
 
   /** `node`: its reference; undefined: the built-in store. */
   let { node }: { node?: string | undefined } = $props();
 
   const scenariosOf = (assignment: Assignment) => scenarios.filter(({ kind }) => kind === assignment);
-  const file = $derived(node && `${node.split("@")[0]}.py`);
+  const nodeName = $derived(node?.split("@")[0]);
+  const served = $derived(nodeName ? servedFiles.ofNode(nodeName) : undefined);
+  /** What its runs call the node. */
+  let source: string | undefined = $state();
+  const file = $derived(nodeName && (served?.source || source || served?.file || nodeName));
+  /** Only the built-in store needs no name, and only while no code is served. */
+  const whose = $derived(file ?? (servedFiles.named.length ? "The built-in store" : ""));
   /** The scenarios that grade the node, as texts by name; null: not known yet. */
   let texts: ReadonlyMap<string, string> | null = $state.raw(null);
   const scenarios = $derived(node ? SCENARIOS.filter(({ name }) => texts?.has(name)) : SCENARIOS);
   const assignments = $derived(ASSIGNMENT_IDS.filter((assignment) => scenariosOf(assignment).length));
-  const keyOf = (name: string) => `${node ?? ""} ${name}`;
-  const grades = $derived(Object.fromEntries(scenarios.flatMap(({ name }) => (known[keyOf(name)] ? [[name, known[keyOf(name)]!]] : []))));
+  /** By name, the uploads that the built-in store plays in place of the course's scenarios. */
+  let uploads: ReadonlyMap<string, string> = $state.raw(new Map());
+  const uploaded = $derived(SCENARIOS.flatMap(({ name }) => (uploads.has(name) ? `${name}.conf` : [])));
+  const keyOf = (name: string) => `${node ?? uploads.get(name) ?? ""} ${name}`;
+  const grades = $derived(
+    Object.fromEntries(scenarios.flatMap(({ name }) => (known[keyOf(name)] ? [[name, known[keyOf(name)]!]] : []))),
+  );
   /** Why the node earns no points, whatever its runs show. */
   let refusal: string | null = $state(null);
   let problem: Problem | null = $state.raw(null);
@@ -38,17 +51,32 @@
 
   const done = $derived(scenarios.filter(({ name }) => name in grades).length);
   const isDone = $derived(done > 0 && done === scenarios.length);
-  const sum = (assignment: Assignment, part: "total" | "max") => scenariosOf(assignment).reduce((sum, { name }) => sum + (grades[name]?.[assignment][part] ?? 0), 0);
+  const sum = (assignment: Assignment, part: "total" | "max") =>
+    scenariosOf(assignment).reduce((sum, { name }) => sum + (grades[name]?.[assignment][part] ?? 0), 0);
   const both = (part: "total" | "max") => assignments.map((assignment) => sum(assignment, part)).join(" + ");
+
+  const routeOf = (run: string, check: Check) =>
+    check.passed === false
+      ? runRoute(run, { why: whyCheck(check) })
+      : runRoute(run, { tick: check.tick === null ? null : snapshotAfter(check.tick) });
 
   /** Each is a run like any other, so that a row can open it, and guests may do this too. */
   async function gradeAll() {
     problem = null;
     try {
       if (node) texts = new Map((await readCourseOf(node)).map(({ name, text }) => [name, text]));
+      else
+        uploads = new Map(
+          (await readScenarios()).flatMap(({ name, text, shipped }) => (shipped ? [] : [[name, text]])),
+        );
       for (const { name } of scenarios) {
         if (hasLeft || name in grades) continue;
-        const { id, ticks } = await startRun({ ...(texts ? { name, text: texts.get(name)! } : { scenario: name }), paused: true });
+        const run = await startRun({
+          ...(texts ? { name, text: texts.get(name)! } : { scenario: name }),
+          paused: true,
+        });
+        const { id, ticks } = run;
+        source = run.node?.source;
         if (node && (refusal = (await readDeterminism(id)).difference)) return;
         await stepRun(id, ticks);
         known[keyOf(name)] = await fetchTopic(id, "grade");
@@ -69,10 +97,27 @@
     <h1 class="headline">
       {#if node && (problem || refusal)}{file} is not graded
       {:else if !isDone}Grading {file ?? "the course's scenarios"}…
-      {:else if both("total") === both("max")}{file ? `${file} has passed` : "Passed"}: {both("total")} points
-      {:else}{file ? `${file} earns ` : ""}{both("total")} of {both("max")} points{/if}
+      {:else if both("total") === both("max")}{whose ? `${whose} has passed` : "Passed"}: {both("total")} points
+      {:else}{whose ? `${whose} earns ` : ""}{both("total")} of {both("max")} points{/if}
     </h1>
-    <p class="quiet">{node ? "Every peer runs this node in the course's scenarios" : "The built-in store plays each of the seven scenarios"}, and the course's own rules grade its log. A row opens its run at the tick of that check.</p>
+    <p class="quiet">
+      {node
+        ? "Every peer runs this node in the course's scenarios"
+        : "The built-in store plays each of the seven scenarios"}, and the course's own rules grade its log. A row opens
+      its run; that of a lost check says why.
+    </p>
+    {#if uploaded.length}
+      <p class="notice">
+        This is not the course's grade: an upload takes the place of its {joinWords(uploaded)}.
+      </p>
+    {/if}
+    {#if served?.error}
+      <p class="notice bad wrap" role="alert">This is the grade of an earlier version. {served.error}</p>
+    {:else if served?.node && served.node !== node}
+      <p class="notice">
+        You have saved {file} since. <a {...link({ name: "course", node: served.node })}>Grade the new version</a>
+      </p>
+    {/if}
   </div>
   {#if problem}
     <section class="notice bad"><ErrorPanel {problem} again={gradeAll} home={false} /></section>
@@ -81,12 +126,15 @@
   {:else if !isDone}
     <progress aria-label="Scenarios graded" max={scenarios.length || 1} value={done}></progress>
   {/if}
+  {#if node && isDone && !refusal}<NextStep {node} withPoints={false} />{/if}
   <div class="assignments">
     {#each refusal ? [] : assignments as assignment (assignment)}
       <section class="box" aria-label={ASSIGNMENTS[assignment]}>
         <h2 class="apart">
           {ASSIGNMENTS[assignment]}
-          {#if scenariosOf(assignment).every(({ name }) => name in grades)}<span>{sum(assignment, "total")} of {sum(assignment, "max")}</span>{/if}
+          {#if scenariosOf(assignment).every(({ name }) => name in grades)}<span>
+              {sum(assignment, "total")} of {sum(assignment, "max")}
+            </span>{/if}
         </h2>
         {#each scenariosOf(assignment) as { name, words } (name)}
           {@const grade = grades[name]}
@@ -95,8 +143,11 @@
             <ul>
               {#each checksOf(grade) as check (check.id)}
                 <li>
-                  <a data-check={check.id} title={check.reason} {...link(runRoute(grade.run, { tick: check.tick === null ? null : snapshotAfter(check.tick) }))}>
-                    <Verdict state={verdict(check)} /><span>{check.title}</span><span class="small"><strong>{check.points}</strong><span class="quiet">/{check.max}</span></span>
+                  <a data-check={check.id} title={check.reason} {...link(routeOf(grade.run, check))}>
+                    <Verdict state={verdict(check)} /><span>{check.title}</span><span class="small">
+                      <strong>{check.points}</strong><span class="quiet">/{check.max}</span>
+                    </span>
+                    {#if check.passed === false}<span class="quiet small wrap reason">{check.reason}</span>{/if}
                   </a>
                 </li>
               {/each}
@@ -139,7 +190,7 @@
   h3 span {
     font-weight: 400;
   }
-  a {
+  li a {
     display: grid;
     grid-template-columns: auto minmax(0, 1fr) auto;
     gap: 0.5rem;
@@ -149,7 +200,11 @@
     color: var(--text);
     text-decoration: none;
   }
-  a:hover {
+  .reason {
+    grid-column: 2 / -1;
+    margin-top: -0.5rem;
+  }
+  li a:hover {
     background: var(--sunk);
   }
   .skeleton {

@@ -1,21 +1,34 @@
 <script lang="ts">
-  /** The course's seven scenarios; a click plays one. */
+  /** The course's seven scenarios, or those that grade the served code; a click plays one. */
   import { scenarioLoader } from "../run/scenarioLoader.svelte";
+  import { servedFiles } from "../run/servedFiles.svelte";
   import { ASSIGNMENT_IDS, ASSIGNMENTS, SCENARIOS } from "../run/submissions";
   import Icon from "../ui/Icon.svelte";
+  import type { ScenarioInfo } from "../wire";
+
+  let { scenarios }: { scenarios: readonly ScenarioInfo[] | null } = $props();
+
+  const own = $derived(servedFiles.own);
+  const offered = $derived(SCENARIOS.filter(({ name }) => !own || own.tests.includes(name)));
+  const assignments = $derived(ASSIGNMENT_IDS.filter((one) => offered.some(({ kind }) => kind === one)));
+  const isUploaded = (name: string) => scenarios?.some((one) => one.name === name && !one.shipped);
 </script>
 
 <div class="stack course">
-  {#each ASSIGNMENT_IDS as assignment (assignment)}
+  {#each assignments as assignment (assignment)}
     <section class="stack" aria-label={ASSIGNMENTS[assignment]}>
-      <h2 class="quiet small">{ASSIGNMENTS[assignment]}</h2>
+      <h2 class="quiet small">{ASSIGNMENTS[assignment]}{own ? `, with ${own.source}` : ""}</h2>
       <ul>
-        {#each SCENARIOS.filter(({ kind }) => kind === assignment) as { name, words } (name)}
+        {#each offered.filter(({ kind }) => kind === assignment) as { name, words } (name)}
           <li>
-            <button class="box" disabled={scenarioLoader.busy} onclick={() => scenarioLoader.scenario(name)}>
+            <button
+              class="box"
+              disabled={scenarioLoader.busy}
+              onclick={() => scenarioLoader.scenario(name, undefined, own?.node)}
+            >
               <Icon name="play" size={0.875} />
               <strong class="wrap">{name}</strong>
-              <span class="quiet small">{words}</span>
+              <span class="quiet small">{isUploaded(name) ? "as uploaded here" : words}</span>
             </button>
           </li>
         {/each}
@@ -27,6 +40,9 @@
 <style>
   .course {
     --gap: 1rem;
+  }
+  .course:not(:has(section)) {
+    display: none;
   }
   section {
     --gap: 0.375rem;

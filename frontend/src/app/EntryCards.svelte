@@ -6,8 +6,15 @@
   import FindFailure from "../hunt/FindFailure.svelte";
   import { pausedLesson, readProgress } from "../learn/progress";
   import { readLessons } from "../run/api";
+  import { withSetting } from "../run/confSettings";
   import { scenarioLoader } from "../run/scenarioLoader.svelte";
-  import type { LessonInfo } from "../wire";
+  import { servedFiles } from "../run/servedFiles.svelte";
+  import type { LessonInfo, ScenarioInfo } from "../wire";
+
+  let { scenarios }: { scenarios: readonly ScenarioInfo[] | null } = $props();
+
+  const own = $derived(servedFiles.own);
+  const ownScenario = $derived(scenarios?.find(({ name }) => name === own?.name));
 
   /** A partition in which both sides write. */
   const SCENARIO = "double-booking";
@@ -15,10 +22,17 @@
   let lessons = $state.raw<LessonInfo[]>([]);
   const paused = pausedLesson();
   const done = $derived(lessons.filter((lesson) => readProgress(lesson.name)?.done).length);
-  const nextLesson = $derived(lessons.find((lesson) => lesson.name === paused?.lesson && !readProgress(lesson.name)?.done) ?? lessons.find((lesson) => !readProgress(lesson.name)?.done) ?? null);
+  const nextLesson = $derived(
+    lessons.find((lesson) => lesson.name === paused?.lesson && !readProgress(lesson.name)?.done) ??
+      lessons.find((lesson) => !readProgress(lesson.name)?.done) ??
+      null,
+  );
 
   // Without the list, the card links to the lessons.
-  void readLessons().then((found) => (lessons = found), () => {});
+  void readLessons().then(
+    (found) => (lessons = found),
+    () => {},
+  );
 </script>
 
 <div class="entries">
@@ -48,12 +62,21 @@
   <section class="box" aria-labelledby="explore">
     <h2 id="explore"><a href="#scenarios">Explore</a></h2>
     <p class="quiet">
-      Inject more than twenty kinds of faults, rewind, and branch at any tick; or let a search find what breaks the store.
+      Inject more than twenty kinds of faults, rewind, and branch at any tick; or let a search find what breaks
+      {own?.source ?? "the store"}.
     </p>
     <p class="row way">
-      <button disabled={scenarioLoader.busy} onclick={() => scenarioLoader.scenario(SCENARIO)}>Play “{SCENARIO}”</button>
-      <FindFailure name="ten-peers" text={"MAX_NNB: 10\nTICKS: 200\n"} />
-      <a class="button" {...link(experimentRoute())}>Experiment</a>
+      {#if own}
+        {#if ownScenario}
+          <FindFailure name={own.name} text={withSetting(ownScenario.text, "NODE", own.node!)} />
+        {/if}
+      {:else}
+        <button disabled={scenarioLoader.busy} onclick={() => scenarioLoader.scenario(SCENARIO)}>
+          Play “{SCENARIO}”
+        </button>
+        <FindFailure name="ten-peers" text={"MAX_NNB: 10\nTICKS: 200\n"} />
+        <a class="button" {...link(experimentRoute())}>Experiment</a>
+      {/if}
     </p>
   </section>
 </div>

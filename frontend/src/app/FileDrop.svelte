@@ -41,7 +41,8 @@
       found = await playable(await dropped);
     } catch (error) {
       // The upload reports other errors; it would ask for the token again.
-      if (error instanceof ApiError && error.problem.status === UNAUTHORIZED) return showToast(error.message, "Not read", "bad");
+      if (error instanceof ApiError && error.problem.status === UNAUTHORIZED)
+        return showToast(error.message, "Not read", "bad");
     }
     choices = found;
     if (found.length === 1) open(found[0]!);
@@ -68,9 +69,15 @@
   }
 </script>
 
-<svelte:window ondragover={drag} ondragleave={(event) => event.relatedTarget === null && (isDragging = false)} ondrop={drop} />
+<svelte:window
+  ondragover={drag}
+  ondragleave={(event) => event.relatedTarget === null && (isDragging = false)}
+  ondrop={drop}
+/>
 {#if isDragging}
-  <div class="veil" aria-hidden="true"><p>Drop a scenario to run it, a lesson to open it, or logs, a folder or an archive to grade them</p></div>
+  <div class="veil" aria-hidden="true">
+    <p>Drop a scenario to run it, a lesson to open it, or logs, a folder or an archive to grade them</p>
+  </div>
 {/if}
 {#if choices.length}
   <Modal title="Open which file?" width="28rem" button="Cancel" onclose={() => (choices = [])}>

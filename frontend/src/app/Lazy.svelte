@@ -3,7 +3,11 @@
   import type { Snippet } from "svelte";
   import Header from "../ui/Header.svelte";
 
-  let { code, onshown, children }: { code: Promise<{ default: Page }>; onshown: () => void; children: Snippet<[Page]> } = $props();
+  let {
+    code,
+    onshown,
+    children,
+  }: { code: Promise<{ default: Page }>; onshown: () => void; children: Snippet<[Page]> } = $props();
 </script>
 
 {#await code}

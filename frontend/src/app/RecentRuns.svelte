@@ -3,9 +3,9 @@
   import { link } from "../routing/router.svelte";
   import { IS_SITE, runRoute } from "../routing/routes";
   import { fetchTopic } from "../run/api";
-  import { nodeFile } from "../run/node";
   import { plural } from "../run/phrasing";
   import { scoreOf } from "../run/results";
+  import { servedFiles } from "../run/servedFiles.svelte";
   import type { RunInfo } from "../wire";
 
   /** null: they are loading. */
@@ -17,28 +17,34 @@
 
   /** Ids of the runs to compare, at most two. */
   let selected: readonly string[] = $state.raw([]);
-  const toggle = (id: string) => (selected = selected.includes(id) ? selected.filter((one) => one !== id) : [...selected.slice(-1), id]);
+  const toggle = (id: string) =>
+    (selected = selected.includes(id) ? selected.filter((one) => one !== id) : [...selected.slice(-1), id]);
 
   // The grade of a finished run is stored. One request at a time leaves the server free for what the user does next.
   $effect(() => {
     const leaving = new AbortController();
     const finished = shown.filter(({ state }) => state === "finished");
     void (async () => {
-      for (const { id } of finished) if (!leaving.signal.aborted) scores[id] = scoreOf(await fetchTopic(id, "grade", "", leaving.signal).catch(() => null));
+      for (const { id } of finished)
+        if (!leaving.signal.aborted)
+          scores[id] = scoreOf(await fetchTopic(id, "grade", "", leaving.signal).catch(() => null));
     })();
     return () => leaving.abort();
   });
 
   /** What tells a run from others of its scenario. */
-  function difference({ actions, parent, forked_at, node }: RunInfo): string {
-    const lines = actions.map((line) => line.replace(/^AT \d+ /, ""));
+  function difference({ injected, parent, forked_at, node }: RunInfo): string {
+    const deeds = injected.map(({ words }) => words);
     const branch = parent === null ? "" : `branch at tick ${forked_at}`;
-    return [node && nodeFile(node), lines.length ? `with ${lines.join(", ")}` : branch].filter(Boolean).join(", ");
+    const whose = node?.source ?? (servedFiles.named.length ? "built-in store" : "");
+    return [whose, deeds.length ? `you ${deeds.join(", ")}` : branch].filter(Boolean).join(", ");
   }
 
   function started({ created }: RunInfo): string {
     const date = new Date(created);
-    return Number.isNaN(date.valueOf()) ? created : date.toLocaleString("en-GB", { dateStyle: "medium", timeStyle: "short" });
+    return Number.isNaN(date.valueOf())
+      ? created
+      : date.toLocaleString("en-GB", { dateStyle: "medium", timeStyle: "short" });
   }
 </script>
 
@@ -54,15 +60,26 @@
   {#if runs === null}
     <p class="empty" aria-busy="true">Loading…</p>
   {:else if !runs.length}
-    <p class="empty">No run yet. Start a scenario above. Runs are kept {IS_SITE ? "in this browser" : "here, also after a restart of the server"}.</p>
+    <p class="empty">
+      No run yet. Start a scenario above. Runs are kept {IS_SITE
+        ? "in this browser"
+        : "here, also after a restart of the server"}.
+    </p>
   {:else}
     <ul>
       {#each shown as run (run.id)}
         {@const score = scores[run.id]}
         <li>
-          <input type="checkbox" aria-label="Compare {run.label || run.name}" checked={selected.includes(run.id)} onchange={() => toggle(run.id)} />
+          <input
+            type="checkbox"
+            aria-label="Compare {run.label || run.name}"
+            checked={selected.includes(run.id)}
+            onchange={() => toggle(run.id)}
+          />
           <a title="Run id {run.run_id}" {...link(runRoute(run.id))}>
-            <span class="one-line"><strong>{run.label || run.name}</strong> <span class="quiet">{difference(run)}</span></span>
+            <span class="one-line">
+              <strong>{run.label || run.name}</strong> <span class="quiet">{difference(run)}</span>
+            </span>
             {#if score}
               <strong class={score.lost ? "bad" : ""}>{score.won} of {score.max} points</strong>
             {:else}

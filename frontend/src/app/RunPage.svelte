@@ -10,7 +10,7 @@
 </script>
 
 {#key route.run}
-  <Dashboard route={route}>
+  <Dashboard {route}>
     {#snippet banner(run)}<BackToLesson {run} /><FollowFile {run} />{/snippet}
     {#snippet story(run)}<FollowFile {run} /><EditableStory {run} />{/snippet}
   </Dashboard>

@@ -26,7 +26,9 @@
   };
   const run = untrack(() => new Run(saved.info.id, tickOf(location.hash), (tell) => new SavedSource(saved, tell)));
 
-  const partial = $derived(saved.info.tick < saved.info.ticks ? `, the first ${saved.info.tick} of its ${saved.info.ticks} ticks` : "");
+  const partial = $derived(
+    saved.info.tick < saved.info.ticks ? `, the first ${saved.info.tick} of its ${saved.info.ticks} ticks` : "",
+  );
 
   run.focus.story = storyOf(location.hash);
 
@@ -45,22 +47,27 @@
   });
 </script>
 
-<svelte:window onkeydown={(event) => run.focus.story === null && handleRunKey(run, event)} onhashchange={onHashChange} />
+<svelte:window
+  onkeydown={(event) => run.focus.story === null && handleRunKey(run, event)}
+  onhashchange={onHashChange}
+/>
 {#if run.focus.story !== null}
   <Story {run} />
 {:else}
-<Layout {run}>
-  {#snippet top()}
-    <p class="banner small" data-banner="saved">
-      <span><strong>A saved run{partial}.</strong> It is read-only. To change it, run its scenario in Ringscope.</span>
-    </p>
-  {/snippet}
-  {#snippet source()}
-    <button onclick={() => copy(saved.info.conf, ".conf of this run")}><Icon name="copy" /> Copy the .conf</button>
-    <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
-    <pre class="small" tabindex="0" aria-label="Text of the scenario">{saved.info.conf || saved.info.scenario}</pre>
-  {/snippet}
-</Layout>
+  <Layout {run}>
+    {#snippet top()}
+      <p class="banner small" data-banner="saved">
+        <span>
+          <strong>A saved run{partial}.</strong> It is read-only. To change it, run its scenario in Ringscope.
+        </span>
+      </p>
+    {/snippet}
+    {#snippet source()}
+      <button onclick={() => copy(saved.info.conf, ".conf of this run")}><Icon name="copy" /> Copy the .conf</button>
+      <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
+      <pre class="small" tabindex="0" aria-label="Text of the scenario">{saved.info.conf || saved.info.scenario}</pre>
+    {/snippet}
+  </Layout>
 {/if}
 <ToastList />
 

@@ -1,8 +1,11 @@
 <script lang="ts">
   /** All scenarios in groups, with a search, and ways to run a custom one. */
-  import { newDraft } from "../editor/draft.svelte";
+  import { untrack } from "svelte";
+  import { newDraft, newScenarioText } from "../editor/draft.svelte";
   import ScenarioEditor from "../editor/ScenarioEditor.svelte";
   import { scenarioLoader } from "../run/scenarioLoader.svelte";
+  import { namesNode } from "../run/confSettings";
+  import { servedFiles } from "../run/servedFiles.svelte";
   import { plural } from "../run/phrasing";
   import type { ScenarioGroup, ScenarioInfo } from "../wire";
 
@@ -23,40 +26,70 @@
 
   const chosenSeed = $derived(seed === "" || seed === null ? undefined : Number(seed));
   const wanted = $derived(words.trim().toLowerCase());
-  const found = $derived((scenarios ?? []).filter((one) => `${one.name} ${one.summary}`.toLowerCase().includes(wanted)));
-  const groups = $derived(
-    GROUPS.map(([group, title, about]) => ({ group, title, about, members: found.filter((one) => one.group === group) })).filter(
-      ({ members }) => members.length,
-    ),
+  const found = $derived(
+    (scenarios ?? []).filter((one) => `${one.name} ${one.summary}`.toLowerCase().includes(wanted)),
   );
+  const groups = $derived(
+    GROUPS.map(([group, title, about]) => ({
+      group,
+      title,
+      about,
+      members: found.filter((one) => one.group === group),
+    })).filter(({ members }) => members.length),
+  );
+
+  const own = $derived(servedFiles.own);
+  /** The served code plays each scenario that names no node of its own. */
+  const nodeFor = ({ text }: ScenarioInfo) => (namesNode(text) ? null : own?.node);
+  // So it does a new one, which says so in its text. Without its digest, the name means the latest version.
+  $effect(() => {
+    const text = newScenarioText(own?.node?.split("@")[0]);
+    untrack(() => draft.follow(text));
+  });
 
   const start = (begin: (seed?: number) => void) => seedField.reportValidity() && begin(chosenSeed);
 </script>
 
 <section class="stack" aria-labelledby="scenarios">
   <div class="row bar">
-    <h2 id="scenarios" tabindex="-1">All scenarios</h2>
+    <h2 id="scenarios" tabindex="-1">All scenarios{own ? `, with ${own.source}` : ""}</h2>
     <label class="field">
       Search
       <input type="search" placeholder="partition, quorum …" bind:value={words} />
     </label>
     <label class="field">
       Seed
-      <input type="number" min="0" max={Number.MAX_SAFE_INTEGER} step="1" placeholder="from the scenario" bind:value={seed} bind:this={seedField} />
+      <input
+        type="number"
+        min="0"
+        max={Number.MAX_SAFE_INTEGER}
+        step="1"
+        placeholder="from the scenario"
+        bind:value={seed}
+        bind:this={seedField}
+      />
     </label>
   </div>
   {#if scenarios === null}
-    <ul class="cards">{#each { length: 7 } as _, i (i)}<li class="skeleton" aria-hidden="true"></li>{/each}</ul>
+    <ul class="cards">
+      {#each { length: 7 } as _, i (i)}<li class="skeleton" aria-hidden="true"></li>{/each}
+    </ul>
   {:else if !found.length}
     <p class="empty">No scenario matches “{words}”.</p>
   {/if}
   {#each groups as { group, title, about, members } (group)}
     <details open={group === "served" || wanted !== ""}>
-      <summary><strong>{title}</strong> <span class="quiet small">{plural(members.length, "scenario")}. {about}</span></summary>
+      <summary>
+        <strong>{title}</strong> <span class="quiet small">{plural(members.length, "scenario")}. {about}</span>
+      </summary>
       <ul class="cards">
         {#each members as scenario (scenario.name)}
           <li>
-            <button class="box" disabled={scenarioLoader.busy} onclick={() => start((seed) => scenarioLoader.scenario(scenario.name, seed))}>
+            <button
+              class="box"
+              disabled={scenarioLoader.busy}
+              onclick={() => start((seed) => scenarioLoader.scenario(scenario.name, seed, nodeFor(scenario)))}
+            >
               <strong class="wrap">{scenario.name}</strong>
               <span class="quiet small summary" title={scenario.summary}>{scenario.summary}</span>
             </button>
@@ -66,7 +99,10 @@
     </details>
   {/each}
   <div class="row own">
-    <p><strong>Your own <code>.conf</code></strong> <span class="quiet">Drop it anywhere on this page, or write a new one here.</span></p>
+    <p>
+      <strong>Your own <code>.conf</code></strong>
+      <span class="quiet">Drop it anywhere on this page, or write a new one here.</span>
+    </p>
     <ScenarioEditor {draft} title="A new scenario" button="Write one" />
   </div>
 </section>

@@ -16,7 +16,11 @@
   let code = $state.raw<SharedCode | null>(null);
   let closed = false;
 
-  const BROKEN = problem(0, "This link contains no run", "It may be truncated. Ask the sender for a new one, or for the run's .conf.");
+  const BROKEN = problem(
+    0,
+    "This link contains no run",
+    "It may be truncated. Ask the sender for a new one, or for the run's .conf.",
+  );
 
   const CHANGED = "The link may come from another version of Ringscope, or be damaged.";
   const OTHER_RULES = "The link comes from another version of Ringscope, which may compute another run.";
@@ -35,7 +39,11 @@
   /** Add context to a problem in the scenario, which the user did not write. */
   const withContext = (original: Problem): Problem =>
     original.status === 400 || original.status === 422
-      ? { ...original, title: "This server cannot run the scenario of this link", detail: `${original.detail} ${CHANGED}` }
+      ? {
+          ...original,
+          title: "This server cannot run the scenario of this link",
+          detail: `${original.detail} ${CHANGED}`,
+        }
       : original;
 
   onMount(() => {
@@ -58,7 +66,10 @@
     <ErrorPanel problem={trouble} />
     {#if code && !IS_SITE}
       {@const { node, source } = code}
-      <p>The link carries this code, but a server never runs code from a link. Read it before you serve it: there it has all your rights.</p>
+      <p>
+        The link carries this code, but a server never runs code from a link. Read it before you serve it: there it has
+        all your rights.
+      </p>
       <button onclick={() => download(`${node}.py`, new Blob([source]))}>Download {node}.py</button>
     {/if}
   {:else}

@@ -4,6 +4,8 @@
   import { COURSE, IS_SITE, ROOT, runRoute } from "../routing/routes";
   import { link } from "../routing/router.svelte";
   import { readRuns, readScenarios, ApiError } from "../run/api";
+  import { scenarioLoader } from "../run/scenarioLoader.svelte";
+  import { servedFiles } from "../run/servedFiles.svelte";
   import { fileOpener } from "../run/userFiles";
   import ChooseFiles from "../ui/ChooseFiles.svelte";
   import Icon from "../ui/Icon.svelte";
@@ -14,6 +16,7 @@
   import CourseScenarios from "./CourseScenarios.svelte";
   import EntryCards from "./EntryCards.svelte";
   import HeroRing from "./HeroRing.svelte";
+  import OwnCode from "./OwnCode.svelte";
   import RecentRuns from "./RecentRuns.svelte";
   import ScenarioList from "./ScenarioList.svelte";
 
@@ -21,7 +24,13 @@
   let runs = $state.raw<RunInfo[] | null>(null);
   let problem = $state.raw<Problem | null>(null);
 
-  const playing = $derived(runs?.find((run) => run.state === "running" && !run.label.startsWith("Lesson: ")) ?? null);
+  const own = $derived(servedFiles.own);
+  const playing = $derived(
+    runs?.find(
+      ({ state, label, node }) =>
+        state === "running" && !label.startsWith("Lesson: ") && (!own || node?.source === own.source),
+    ) ?? null,
+  );
 
   async function load() {
     problem = null;
@@ -35,32 +44,60 @@
   onMount(() => {
     document.title = "Ringscope";
     void load();
+    void servedFiles.followIfAny();
   });
 </script>
 
 <Header />
-<main class="stack">
+<!-- Hidden for a moment, so that no click meant for the user's code goes to the built-in store. -->
+<main class="stack" class:waiting={!IS_SITE && !servedFiles.isKnown}>
   <section class="stack hero">
-    <h1 class="headline">Watch a key-value store survive</h1>
-    <p class="quiet">
-      Peers on an emulated network gossip about who is alive and keep three copies of every key.
-      Load a scenario, watch it live, crash peers with a click, and see which checks pass.
-    </p>
+    {#if own}
+      <h1 class="headline wrap">Watch {own.source} run</h1>
+      <p class="quiet">
+        Every peer runs your code, and runs it anew when you save. Load a scenario, watch it live, crash peers with a
+        click, and see which checks pass.
+      </p>
+      {#if own.error}
+        <div class="notice bad" role="alert">
+          <strong>Your last save does not load, so the version before it plays.</strong>
+          <pre class="small">{own.error}</pre>
+        </div>
+      {/if}
+    {:else}
+      <h1 class="headline">Watch a key-value store survive</h1>
+      <p class="quiet">
+        Peers on an emulated network gossip about who is alive and keep three copies of every key. Load a scenario,
+        watch it live, crash peers with a click, and see which checks pass.
+      </p>
+    {/if}
     {#if IS_SITE}
-      <p>All of it runs in your browser. <a {...link({ name: "write", node: null })}>Write your own node</a>, or read the <a href="{ROOT}/manual/index.html">manual</a>.</p>
+      <p>
+        All of it runs in your browser. <a {...link({ name: "write", node: null })}>Write your own node</a>, or read the
+        <a href="{ROOT}/manual/index.html">manual</a>.
+      </p>
     {/if}
     <div class="row ways">
       <ChooseFiles text="Load a .conf" label="Choose a file" many primary onchoose={fileOpener.open} />
-      <a {...link(COURSE)}><Icon name="check" /> Grade all seven</a>
-      {#if playing}<a class="watch" {...link(runRoute(playing.id))}><Icon name="play" size={0.875} /> Watch {playing.label || playing.name}</a>{/if}
+      {#if !own || own.tests.length}
+        <a {...link(COURSE)}><Icon name="check" /> Grade {own?.source ?? "all seven"}</a>
+      {:else}
+        <button disabled={scenarioLoader.busy} onclick={() => scenarioLoader.scenario(own.name)}>
+          <Icon name="play" size={0.875} /> Play {own.source}
+        </button>
+      {/if}
+      {#if playing}<a class="watch" {...link(runRoute(playing.id))}>
+          <Icon name="play" size={0.875} /> Watch {playing.label || playing.name}
+        </a>{/if}
     </div>
     <p class="quiet small hint">Or drop it on this page. Logs, lessons and zips work, too.</p>
+    {#if !IS_SITE}<OwnCode />{/if}
     <div class="picture"><HeroRing /></div>
   </section>
 
-  <CourseScenarios />
+  <CourseScenarios {scenarios} />
 
-  <EntryCards />
+  <EntryCards {scenarios} />
 
   {#if problem}
     <section class="notice bad"><ErrorPanel {problem} again={load} home={false} /></section>
@@ -82,6 +119,19 @@
     max-width: 64rem;
     margin: 0 auto;
     padding: 2rem 1rem 4rem;
+  }
+  .waiting {
+    visibility: hidden;
+  }
+  pre {
+    max-height: 10rem;
+    margin: 0.25rem 0 0;
+    overflow: auto;
+    white-space: pre-wrap;
+  }
+  .notice,
+  h1 {
+    max-width: 42rem;
   }
   .hero {
     --gap: 0.75rem;

@@ -10,7 +10,10 @@
   import QrCode from "./QrCode.svelte";
   import WallAddress from "./WallAddress.svelte";
 
-  let { stage, title }: {
+  let {
+    stage,
+    title,
+  }: {
     stage: {
       readonly index: number;
       /** null: none is on the wall. */
@@ -28,13 +31,22 @@
   const REFRESH_MS = 300;
   const { lecture, url, dialog } = $derived(presenter);
   const phones = $derived(lecture?.phones ?? 0);
-  const shown = $derived(lecture?.results[lecture.shown ?? -1] ?? lecture?.results.findLast(({ scene, poll }) => scene === stage.index && poll.ask === stage.question?.ask));
+  const shown = $derived(
+    lecture?.results[lecture.shown ?? -1] ??
+      lecture?.results.findLast(({ scene, poll }) => scene === stage.index && poll.ask === stage.question?.ask),
+  );
   const votes = $derived(stage.question && shown?.scene === stage.index ? shown.votes : null);
 
   $effect(() => {
     // While the run shows the answer, the phones have no question, so they can neither vote nor know more than the wall.
     const question = stage.phase === "playing" ? null : stage.question;
-    const wall = { title, scene: stage.index, question, revealed: stage.phase === "marked", over: stage.isOver && !stage.question };
+    const wall = {
+      title,
+      scene: stage.index,
+      question,
+      revealed: stage.phase === "marked",
+      over: stage.isOver && !stage.question,
+    };
     untrack(() => presenter.show(wall));
   });
   $effect(() => void (stage.votes = votes));
@@ -64,7 +76,9 @@
 
 <svelte:window onkeydown={key} />
 <section aria-label="Class">
-  <button class="bare code" aria-label="Show the invitation" onclick={() => (presenter.dialog = "invitation")}><QrCode {url} /></button>
+  <button class="bare code" aria-label="Show the invitation" onclick={() => (presenter.dialog = "invitation")}>
+    <QrCode {url} />
+  </button>
   <div>
     <p class="count" class:doubtful={presenter.isOffline}>
       {#if presenter.isOffline}No connection to the phones
@@ -78,10 +92,14 @@
 {#if dialog === "invitation"}
   <Modal title="Join on your phone" width="64rem" onclose={close}>
     <WallAddress {url} />
-    <p class="apart joined"><span role="status">{plural(phones, "phone")} joined</span><button class="primary" onclick={start}>Start</button></p>
+    <p class="apart joined">
+      <span role="status">{plural(phones, "phone")} joined</span><button class="primary" onclick={start}>Start</button>
+    </p>
   </Modal>
 {:else if dialog && lecture}
-  <Modal title="Hardest first" width="64rem" onclose={close}><LectureResults {lecture} onend={() => presenter.end()} /></Modal>
+  <Modal title="Hardest first" width="64rem" onclose={close}>
+    <LectureResults {lecture} onend={() => presenter.end()} />
+  </Modal>
 {/if}
 
 <style>

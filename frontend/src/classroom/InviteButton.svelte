@@ -9,5 +9,13 @@
   let isRefused = $state(false);
 </script>
 
-<button class="bare wide" title="Let the class answer on their phones" onclick={() => (IS_SITE ? (isRefused = true) : presenter.invite(title))}>Invite the class</button>
-{#if isRefused}<Modal title="Invite the class" onclose={() => (isRefused = false)}><NeedsServer what="Answering on phones" /></Modal>{/if}
+<button
+  class="bare wide"
+  title="Let the class answer on their phones"
+  onclick={() => (IS_SITE ? (isRefused = true) : presenter.invite(title))}
+>
+  Invite the class
+</button>
+{#if isRefused}<Modal title="Invite the class" onclose={() => (isRefused = false)}>
+    <NeedsServer what="Answering on phones" />
+  </Modal>{/if}

@@ -19,7 +19,10 @@
 <ol class="stack">
   {#each questions as { poll, votes, scene, share, mistake } (poll.number)}
     <li class="stack">
-      <p class="ask"><strong class="wrap"><Prose plain text={poll.ask} /></strong> <span>{votes[poll.right!]} of {total(votes)} right</span></p>
+      <p class="ask">
+        <strong class="wrap"><Prose plain text={poll.ask} /></strong>
+        <span>{votes[poll.right!]} of {total(votes)} right</span>
+      </p>
       <span class="bar"><i style:width="{100 * share}%"></i></span>
       <p class="quiet wrap">
         Scene {scene + 1}. The right answer: <Prose plain text={poll.choices[poll.right!]!} />
@@ -30,7 +33,11 @@
     <li class="empty">A question appears here when the class has voted and you have revealed its answer.</li>
   {/each}
 </ol>
-<p class="apart"><button disabled={!lecture.results.length} onclick={save}>Download</button><button onclick={onend}>End the lecture</button></p>
+<p class="apart">
+  <button disabled={!lecture.results.length} onclick={save}>Download</button><button onclick={onend}>
+    End the lecture
+  </button>
+</p>
 
 <style>
   ol {

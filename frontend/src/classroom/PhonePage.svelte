@@ -38,7 +38,9 @@
     {/each}
     <div role="status">
       {#if isOpen}
-        <p class="quiet">{pending ? "Sending…" : chosen === null ? "Tap your guess." : "Counted. You can still change it."}</p>
+        <p class="quiet">
+          {pending ? "Sending…" : chosen === null ? "Tap your guess." : "Counted. You can still change it."}
+        </p>
       {:else if closed}
         <p class="quiet">The vote has ended. Watch what happens on the wall.</p>
       {:else}
@@ -49,10 +51,22 @@
       {/if}
     </div>
   {:else if ballot}
-    <p class="quiet">{ballot.over ? "If the lecture goes on, its questions appear here." : "Look at the wall. Questions appear here by themselves."}</p>
+    <p class="quiet">
+      {ballot.over
+        ? "If the lecture goes on, its questions appear here."
+        : "Look at the wall. Questions appear here by themselves."}
+    </p>
   {:else if !code || refusal}
     <form class="stack" onsubmit={join}>
-      <label>The code at the end of the address on the wall<input required autocapitalize="none" autocomplete="off" spellcheck="false" bind:value={typed} /></label>
+      <label>
+        The code at the end of the address on the wall<input
+          required
+          autocapitalize="none"
+          autocomplete="off"
+          spellcheck="false"
+          bind:value={typed}
+        />
+      </label>
       <button class="primary">Join</button>
     </form>
   {/if}

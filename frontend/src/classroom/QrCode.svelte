@@ -4,7 +4,9 @@
 
   let { url }: { url: string } = $props();
   const { size, data } = $derived(encode(url, { ecc: "M", border: 4 }));
-  const path = $derived(data.flatMap((row, y) => row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : ""))).join(""));
+  const path = $derived(
+    data.flatMap((row, y) => row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : ""))).join(""),
+  );
 </script>
 
 <svg viewBox="0 0 {size} {size}" role="img" aria-label="QR code of {url}" shape-rendering="crispEdges">

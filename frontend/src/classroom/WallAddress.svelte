@@ -7,11 +7,13 @@
 </script>
 
 <div><QrCode {url} /></div>
-<a class="wrap" href={url} target="_blank" data-address>{#each url.split(/(?<=\/)/).slice(2) as part, i (i)}{part}<wbr />{/each}</a>
+<a class="wrap" href={url} target="_blank" data-address>
+  {#each url.split(/(?<=\/)/).slice(2) as part, i (i)}{part}<wbr />{/each}
+</a>
 {#if IS_LOCALHOST && !IS_SITE}
   <p class="notice doubtful">
-    Phones cannot reach {location.hostname}. Start the server with a token and <code>--host 0.0.0.0</code>, then open this page by the
-    address that this computer has in the network.
+    Phones cannot reach {location.hostname}. Start the server with a token and <code>--host 0.0.0.0</code>, then open
+    this page by the address that this computer has in the network.
   </p>
 {/if}
 

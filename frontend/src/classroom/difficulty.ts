@@ -9,7 +9,13 @@ export function byDifficulty(results: readonly PollResult[]) {
     .filter(({ poll, votes }) => poll.right !== null && total(votes))
     .map(({ poll, votes, scene }) => {
       const wrong = votes.map((count, i) => (i === poll.right ? 0 : count));
-      return { poll, votes, scene, share: votes[poll.right!]! / total(votes), mistake: wrong.indexOf(Math.max(1, ...wrong)) };
+      return {
+        poll,
+        votes,
+        scene,
+        share: votes[poll.right!]! / total(votes),
+        mistake: wrong.indexOf(Math.max(1, ...wrong)),
+      };
     })
     .sort((a, b) => a.share - b.share);
 }

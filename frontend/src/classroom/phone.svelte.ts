@@ -24,7 +24,10 @@ export class Phone {
   /** Show each change of the lecture, as long as it exists. */
   async follow(): Promise<void> {
     for (;;) {
-      const answer = await this.request(this.ballot && !this.isOffline ? `?version=${this.ballot.version}` : "", WAIT_TIMEOUT);
+      const answer = await this.request(
+        this.ballot && !this.isOffline ? `?version=${this.ballot.version}` : "",
+        WAIT_TIMEOUT,
+      );
       if (answer && "detail" in answer) return void ([this.ballot, this.refusal] = [null, answer.detail]);
       // Within a version only its own vote changes, and the answer to that may be newer.
       if (!answer || answer.version === this.ballot?.version) continue;
@@ -57,7 +60,12 @@ export class Phone {
   /** Return the server's answer; null, after a pause, if it is worth another try. */
   private async request(query: string, timeout: number, init: RequestInit = {}): Promise<Ballot | Problem | null> {
     const headers = { "Content-Type": "application/json", ...guestHeader() };
-    const answer = await fetch(this.url + query, { ...init, headers, cache: "no-store", signal: AbortSignal.timeout(timeout) })
+    const answer = await fetch(this.url + query, {
+      ...init,
+      headers,
+      cache: "no-store",
+      signal: AbortSignal.timeout(timeout),
+    })
       .then((response) => (response.status < 500 ? (response.json() as Promise<Ballot | Problem>) : null))
       .catch(() => null);
     this.isOffline = !answer || ("type" in answer && answer.type.endsWith(":busy"));

@@ -14,7 +14,7 @@
   import { handleTimeKey } from "../workbench/shortcuts";
   import { branchName } from "../run/family";
   import Lanes from "../workbench/timeline/Lanes.svelte";
-  import type { LaneView } from "../workbench/timeline/lanes";
+  import { axisOf, type LaneView } from "../workbench/timeline/lanes";
   import PlaybackControls from "../workbench/timeline/PlaybackControls.svelte";
   import Curves from "./Curves.svelte";
   import Differences from "./Differences.svelte";
@@ -83,7 +83,8 @@
   });
 
   const choose = (side: "a" | "b", id: string) => router.go({ ...route, tick: pair.cursor, [side]: id });
-  const others = (side: RunInfo | null, other: string) => a.family.filter((run) => run.id !== other || run.id === side?.id);
+  const others = (side: RunInfo | null, other: string) =>
+    a.family.filter((run) => run.id !== other || run.id === side?.id);
 </script>
 
 <svelte:window onkeydown={(event) => pair.ready && handleTimeKey(pair, event)} />
@@ -97,20 +98,45 @@
       {#if drawn && pair.ready}
         <Curves {pair} />
       {:else}
-        <RunPane {pair} run={a} letter="A" {differs} {attributes} choices={others(a.info, route.b)} onchoose={(id) => choose("a", id)} />
-        <RunPane {pair} run={b} letter="B" {differs} {attributes} choices={others(b.info, route.a)} onchoose={(id) => choose("b", id)} />
+        <RunPane
+          {pair}
+          run={a}
+          letter="A"
+          {differs}
+          {attributes}
+          choices={others(a.info, route.b)}
+          onchoose={(id) => choose("a", id)}
+        />
+        <RunPane
+          {pair}
+          run={b}
+          letter="B"
+          {differs}
+          {attributes}
+          choices={others(b.info, route.a)}
+          onchoose={(id) => choose("b", id)}
+        />
       {/if}
       <div class="rail"><Differences {pair} /></div>
     </main>
     <section class="bottom" aria-label="Timeline">
       <PlaybackControls time={pair} mark="difference">
         <button aria-pressed={drawn} onclick={() => ([curves, attributes] = [!drawn, false])}>Curves</button>
-        {#if a.node || b.node}<button aria-pressed={attributes} onclick={() => (attributes = !attributes)}>Attributes</button>{/if}
+        {#if a.node || b.node}<button aria-pressed={attributes} onclick={() => (attributes = !attributes)}>
+            Attributes
+          </button>{/if}
         {#if comparison?.differ_at != null}
-          <button class="first" onclick={() => pair.goTo(comparison.differ_at!)}><Icon name="differs" />First difference: {lastTickOf(comparison.differ_at)}</button>
+          <button class="first" onclick={() => pair.goTo(comparison.differ_at!)}>
+            <Icon name="differs" />First difference: {lastTickOf(comparison.differ_at)}
+          </button>
         {/if}
       </PlaybackControls>
-      <Lanes {lanes} time={pair} since={comparison?.differ_at == null ? null : lastTickOf(comparison.differ_at)} />
+      <Lanes
+        {lanes}
+        time={pair}
+        axis={axisOf(lanes, pair)}
+        since={comparison?.differ_at == null ? null : lastTickOf(comparison.differ_at)}
+      />
     </section>
   {/if}
 </div>

@@ -17,13 +17,19 @@
     ["Missing copies", "missing"],
   ] as const;
 
-  const nameOf = (info: RunInfo) => branchName(info) + (pair.runs.some((run) => run.info!.rules !== info.rules) ? `, rules ${info.rules}` : "");
+  const nameOf = (info: RunInfo) =>
+    branchName(info) + (pair.runs.some((run) => run.info!.rules !== info.rules) ? `, rules ${info.rules}` : "");
 
   const plots = $derived.by(() => {
-    const some = PLOTS.filter(([, column]) => pair.runs.some((run) => (column !== "missing" || run.has.ring) && run.model.series[column].some(Boolean)));
+    const some = PLOTS.filter(([, column]) =>
+      pair.runs.some((run) => (column !== "missing" || run.has.ring) && run.model.series[column].some(Boolean)),
+    );
     return some.map(([title, column]) => ({
       title,
-      curves: pair.runs.map(({ info, model: { series } }, at) => ({ name: `${letterOf(at)}: ${nameOf(info!)}`, points: countPoints(series.start, series[column]) })),
+      curves: pair.runs.map(({ info, model: { series } }, at) => ({
+        name: `${letterOf(at)}: ${nameOf(info!)}`,
+        points: countPoints(series.start, series[column]),
+      })),
     }));
   });
 </script>

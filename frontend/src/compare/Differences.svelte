@@ -18,15 +18,21 @@
   const comparison = $derived(pair.comparison);
   const events = $derived(comparison ? eventsOf(comparison.marks_a, comparison.marks_b) : []);
   const sentence = $derived.by(() => {
-    if (pair.a.info && pair.a.info.run_id === pair.b.info?.run_id) return "These runs are identical: same scenario, seed and actions.";
+    if (pair.a.info && pair.a.info.run_id === pair.b.info?.run_id)
+      return "These runs are identical: same scenario, seed and actions.";
     if (!comparison) return "";
-    if (comparison.differ_at === null) return `Identical up to tick ${lastTickOf(comparison.until)}, where the shorter one ends.`;
+    if (comparison.differ_at === null)
+      return `Identical up to tick ${lastTickOf(comparison.until)}, where the shorter one ends.`;
     const from = lastTickOf(comparison.differ_at);
-    return from === 0 ? "Different from the start." : `Identical up to tick ${from - 1}, different from tick ${from} on.`;
+    return from === 0
+      ? "Different from the start."
+      : `Identical up to tick ${from - 1}, different from tick ${from} on.`;
   });
   const rules = $derived(pair.settings.map(({ name, values }) => `${name} (${joinWords(values)})`).join(", "));
   const { peers, keys } = $derived(pair.differences);
-  const counts = $derived([peers.length ? plural(peers.length, "peer") : "", keys.length ? plural(keys.length, "key") : ""].filter(Boolean));
+  const counts = $derived(
+    [peers.length ? plural(peers.length, "peer") : "", keys.length ? plural(keys.length, "key") : ""].filter(Boolean),
+  );
 
   function outcome(operation: OperationView | null, { wrong, isChecking }: Run): string {
     if (operation === null) return "not issued";
@@ -35,8 +41,11 @@
     return wrong.has(operation.transaction) ? `${text} (wrong)` : text;
   }
   const tone = (operation: OperationView | null, { wrong, expected, isChecking }: Run) =>
-    !operation?.outcome || isChecking || expected.has(operation.transaction) ? "" : operation.outcome === "success" && !wrong.has(operation.transaction) ? "good" : "bad";
-  const tickOf = (line: string): number => Number(/^AT (\d+)/.exec(line)?.[1] ?? 0);
+    !operation?.outcome || isChecking || expected.has(operation.transaction)
+      ? ""
+      : operation.outcome === "success" && !wrong.has(operation.transaction)
+        ? "good"
+        : "bad";
   const titleOf = ({ section, check }: CheckDifference): string =>
     pair.a.model.grade?.[section === "mp1" ? "mp1" : "mp2"].checks.find(({ id }) => id === check)?.title ?? check;
 
@@ -50,15 +59,26 @@
     { title: "A", text: ({ a }) => outcome(a, pair.a), tone: ({ a }) => tone(a, pair.a) },
     { title: "B", text: ({ b }) => outcome(b, pair.b), tone: ({ b }) => tone(b, pair.b) },
   ];
-  const figure = (value: number | null) => (value === null ? "–" : value.toLocaleString("en", { maximumFractionDigits: 1 }));
+  const figure = (value: number | null) =>
+    value === null ? "–" : value.toLocaleString("en", { maximumFractionDigits: 1 });
   const OF_LISTS = ["suspected", "removed", "missed", "false_suspicions", "false_removals"];
   const hasLists = $derived(pair.runs.some(({ has }) => has.lists));
   /** False suspicions are shown even if all are 0. */
-  const measures = $derived(pair.measures.filter(({ name, values }) => (hasLists || !OF_LISTS.includes(name)) && (name === "false_suspicions" || values.some(Boolean))));
+  const measures = $derived(
+    pair.measures.filter(
+      ({ name, values }) =>
+        (hasLists || !OF_LISTS.includes(name)) && (name === "false_suspicions" || values.some(Boolean)),
+    ),
+  );
   const toneOf = ({ values }: MeasureValues) => (values.every((value) => value === values[0]) ? "quiet" : "");
   const MEASURE_COLUMNS: Column<MeasureValues>[] = $derived([
     { title: "Measure", kind: "head", text: ({ name }) => measureTitle(name) },
-    ...pair.runs.map((_, at): Column<MeasureValues> => ({ title: letterOf(at), kind: "number", text: ({ values }) => figure(values[at]!), tone: toneOf })),
+    ...pair.runs.map((_, at): Column<MeasureValues> => ({
+      title: letterOf(at),
+      kind: "number",
+      text: ({ values }) => figure(values[at]!),
+      tone: toneOf,
+    })),
   ]);
   const CHECK_COLUMNS: Column<CheckDifference>[] = [
     { title: "Check", kind: "head", text: titleOf },
@@ -68,16 +88,30 @@
   ];
 </script>
 
-{#snippet differenceTable(title: "Peer" | "Key", groups: readonly DifferenceGroup<string | number>[], select: (what: string | number) => void)}
+{#snippet differenceTable(
+  title: "Peer" | "Key",
+  groups: readonly DifferenceGroup<string | number>[],
+  select: (what: string | number) => void,
+)}
   {#if groups.length}
     {#snippet names({ what }: DifferenceGroup<string | number>)}
-      {#each what.slice(0, MAX_NAMES) as one (one)}<button class="link small wrap" aria-label="{title} {one}" onclick={() => select(one)}>{one}</button>{" "}{/each}
+      {#each what.slice(0, MAX_NAMES) as one (one)}<button
+          class="link small wrap"
+          aria-label="{title} {one}"
+          onclick={() => select(one)}
+        >
+          {one}
+        </button>{" "}{/each}
       {#if what.length > MAX_NAMES}<span class="quiet">and {what.length - MAX_NAMES} more</span>{/if}
     {/snippet}
     <Table
       caption="{title}s that differ at tick {pair.tick}"
       quiet
-      columns={[{ title, kind: "head", draw: names }, { title: "A", text: ({ a }) => a }, { title: "B", text: ({ b }) => b }]}
+      columns={[
+        { title, kind: "head", draw: names },
+        { title: "A", text: ({ a }) => a },
+        { title: "B", text: ({ b }) => b },
+      ]}
       rows={groups}
       most={MAX_ROWS}
     />
@@ -85,7 +119,15 @@
 {/snippet}
 
 {#snippet event(letter: string, tick: number, name: string, text: string)}
-  <li><strong>{letter}</strong><button class="link small" aria-label={text ? `Go to tick ${tick}` : undefined} onclick={() => pair.goToMark(tick)}>{name}</button>{text}</li>
+  <li>
+    <strong>{letter}</strong><button
+      class="link small"
+      aria-label={text ? `Go to tick ${tick}` : undefined}
+      onclick={() => pair.goToMark(tick)}
+    >
+      {name}
+    </button>{text}
+  </li>
 {/snippet}
 
 <div class="stack tables-of-differences">
@@ -95,8 +137,8 @@
     <section class="stack">
       <h2>Actions in only one run</h2>
       <ul class="small mono">
-        {#each comparison.actions_a as line, i (i)}{@render event("A", tickOf(line), line, "")}{/each}
-        {#each comparison.actions_b as line, i (i)}{@render event("B", tickOf(line), line, "")}{/each}
+        {#each comparison.actions_a as line, i (i)}{@render event("A", comparison.ticks_a[i]!, line, "")}{/each}
+        {#each comparison.actions_b as line, i (i)}{@render event("B", comparison.ticks_b[i]!, line, "")}{/each}
       </ul>
     </section>
   {/if}
@@ -109,7 +151,13 @@
   {#if comparison?.operations.length}
     <section class="stack">
       <h2>Operations with different outcomes</h2>
-      <Table caption="Operations with different outcomes" quiet columns={OPERATION_COLUMNS} rows={comparison.operations} most={MAX_ROWS} />
+      <Table
+        caption="Operations with different outcomes"
+        quiet
+        columns={OPERATION_COLUMNS}
+        rows={comparison.operations}
+        most={MAX_ROWS}
+      />
     </section>
   {/if}
   {#if comparison?.checks.length}
@@ -130,14 +178,21 @@
         {counts.join(" and ")} differ, marked on the rings.
       {/if}
     </p>
-    {@render differenceTable("Peer", groupDifferences<string | number>(peers), (what) => pair.a.selectPeer(Number(what)))}
+    {@render differenceTable("Peer", groupDifferences<string | number>(peers), (what) =>
+      pair.a.selectPeer(Number(what)),
+    )}
     {@render differenceTable("Key", groupDifferences<string | number>(keys), (what) => pair.a.selectKey(String(what)))}
   </section>
   {#if events.length}
     <section class="stack">
       <h2>Events in only one run</h2>
       <ul class="small">
-        {#each events.slice(0, MAX_ROWS) as { letter, tick, text }, i (i)}{@render event(letter, tick, String(tick), text)}{/each}
+        {#each events.slice(0, MAX_ROWS) as { letter, tick, text }, i (i)}{@render event(
+            letter,
+            tick,
+            String(tick),
+            text,
+          )}{/each}
       </ul>
       {#if events.length > MAX_ROWS}<p class="quiet small">and {events.length - MAX_ROWS} more</p>{/if}
     </section>

@@ -10,7 +10,15 @@
   import { branchName } from "../run/family";
   import type { RunPair } from "./runPair.svelte";
 
-  let { pair, run, letter, differs, attributes, choices, onchoose }: {
+  let {
+    pair,
+    run,
+    letter,
+    differs,
+    attributes,
+    choices,
+    onchoose,
+  }: {
     pair: RunPair;
     run: Run;
     letter: "A" | "B";
@@ -43,7 +51,9 @@
       <p class="behind raised small">
         This run ends at tick {lastTickOf(run.end)}.
         {#if info?.state === "paused"}
-          <button class="link" onclick={() => void run.control("step", pair.cursor - run.end)}>Compute up to {pair.tick}</button>
+          <button class="link" onclick={() => void run.control("step", pair.cursor - run.end)}>
+            Compute up to {pair.tick}
+          </button>
         {/if}
       </p>
     {/if}

@@ -50,7 +50,8 @@ function attributeDifferences(a: Snapshot, b: Snapshot, peer: number): TextPair[
     .filter(([left, right]) => left !== right);
 }
 
-const pace = ({ pace }: PeerView): string => (pace === 1 ? "normal pace" : pace === 0 ? "paused" : `every ${pace} ticks`);
+const pace = ({ pace }: PeerView): string =>
+  pace === 1 ? "normal pace" : pace === 0 ? "paused" : `every ${pace} ticks`;
 
 const copyCount = ({ copies }: PeerView): string => `stores ${plural(copies, "copy", "copies")}`;
 
@@ -96,12 +97,16 @@ function keyPairs(a: KeyView | undefined, b: KeyView | undefined): TextPair[] {
   const unlike = (left: string, right: string) => left !== right && pairs.push([left, right]);
   unlike(`= ${a.value}`, `= ${b.value}`);
   unlike(on(a.holders), on(b.holders));
-  unlike(a.stale.length ? `stale ${on(a.stale)}` : "no stale copies", b.stale.length ? `stale ${on(b.stale)}` : "no stale copies");
+  unlike(
+    a.stale.length ? `stale ${on(a.stale)}` : "no stale copies",
+    b.stale.length ? `stale ${on(b.stale)}` : "no stale copies",
+  );
   unlike(replicaSet(a.replicas), replicaSet(b.replicas));
   return pairs;
 }
 
-const replicaSet = (peers: readonly number[]): string => (peers.length ? `replica set ${peers.join(", ")}` : "no replica set");
+const replicaSet = (peers: readonly number[]): string =>
+  peers.length ? `replica set ${peers.join(", ")}` : "no replica set";
 const on = (peers: readonly number[]): string => (peers.length ? `on ${peers.join(", ")}` : "no copies");
 
 /** A setting, with its value in each run. */

@@ -5,7 +5,13 @@ import { openRun } from "../run/socketSource";
 import { Cursor, NORMAL } from "../run/cursor.svelte";
 import type { Run } from "../run/run.svelte";
 import type { Comparison } from "../wire";
-import { type SnapshotDifference, keyDifferences, peerDifferences, type SettingValues, settingsOf } from "./differences";
+import {
+  type SnapshotDifference,
+  keyDifferences,
+  peerDifferences,
+  type SettingValues,
+  settingsOf,
+} from "./differences";
 
 interface PairDifferences {
   readonly peers: readonly SnapshotDifference<number>[];
@@ -69,7 +75,10 @@ export class RunPair extends Cursor {
       const [first, ...others] = this.runs.map((run) => run.model.run);
       const found = await Promise.all(others.map((other) => compareRuns(first!, other)));
       this.comparison = found[0]!;
-      this.measures = found[0]!.numbers.map(({ name, a }, i) => ({ name, values: [a, ...found.map(({ numbers }) => numbers[i]!.b)] }));
+      this.measures = found[0]!.numbers.map(({ name, a }, i) => ({
+        name,
+        values: [a, ...found.map(({ numbers }) => numbers[i]!.b)],
+      }));
       this.settings = settingsOf(found);
       this.error = null;
       if (begin) this.cursor = this.comparison.differ_at ?? this.comparison.until;

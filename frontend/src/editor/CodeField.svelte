@@ -35,7 +35,7 @@
     problems: readonly ConfProblem[];
     /** Snapshot at the run's cursor; null: there is no run. */
     tick: number | null;
-label: string;
+    label: string;
     /** Shows a tick of the run. */
     seek: (tick: number) => void;
     autofocus?: boolean;

@@ -15,11 +15,16 @@
   import type { ScenarioInfo } from "../wire";
   import { Checker } from "./checker.svelte";
   import { type Draft, saveEdits } from "./draft.svelte";
-  import { findDivergence } from "../run/confLines";
+  import { findDivergence } from "./confLines";
   import CodeField from "./CodeField.svelte";
   import ProblemList from "./ProblemList.svelte";
 
-  let { draft, run = null, wide = false, isKept = true }: {
+  let {
+    draft,
+    run = null,
+    wide = false,
+    isKept = true,
+  }: {
     draft: Draft;
     run?: Run | null;
     wide?: boolean;
@@ -78,7 +83,8 @@
       saving = false;
       draft.name = stored.name;
       const link = await linkTo(stored);
-      const share = link.length > MAX_LINK_LENGTH ? null : { name: "Copy a link to share it", run: () => void copy(link, "link") };
+      const share =
+        link.length > MAX_LINK_LENGTH ? null : { name: "Copy a link to share it", run: () => void copy(link, "link") };
       showToast(`${stored.name}.conf is in the list of scenarios`, "Saved", "good", share);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
@@ -88,7 +94,11 @@
 
   /** Return a link that contains the scenario. */
   const linkTo = async ({ name, text }: ScenarioInfo): Promise<string> =>
-    location.origin + formatUrl({ name: "play", packed: await encodeLink({ name, conf: text, view: "", ...(await nodeOnPage.codeFor(text)) }) });
+    location.origin +
+    formatUrl({
+      name: "play",
+      packed: await encodeLink({ name, conf: text, view: "", ...(await nodeOnPage.codeFor(text)) }),
+    });
 </script>
 
 <div class="panel" class:wide>
@@ -96,10 +106,13 @@
     {#if run}
       <span class="quiet">run</span>
       <button class="link mono" title="Copy the run id" onclick={() => copy(run.info!.run_id, "run id")}>
-        {run.info!.run_id} <Icon name="copy" size={0.75} />
+        {run.info!.run_id}
+        <Icon name="copy" size={0.75} />
       </button>
       {#if draft.isEdited}
-        <span class="edited">edited: {draft.changedLines === 1 ? "1 line differs" : `${draft.changedLines} lines differ`}</span>
+        <span class="edited">
+          edited: {draft.changedLines === 1 ? "1 line differs" : `${draft.changedLines} lines differ`}
+        </span>
         <button class="link" onclick={() => draft.revert()}>Revert</button>
       {:else}
         <span class="quiet">not edited</span>
@@ -130,14 +143,18 @@
       class="primary"
       title={divergence ? `As a branch from tick ${divergence.tick}` : "As a new run"}
       disabled={scenarioLoader.busy}
-      onclick={() => start()}>Run</button
+      onclick={() => start()}
     >
+      Run
+    </button>
     {#if run && tick}
       <button disabled={scenarioLoader.busy} onclick={() => start(tick)}>Run to tick {lastTickOf(tick)}</button>
     {/if}
     <FindFailure name={draft.name} text={draft.text} />
     <button aria-expanded={saving} onclick={openSaveForm}>Save …</button>
-    <button onclick={() => download(`${runName(draft.name)}.conf`, new Blob([draft.text], { type: "text/plain" }))}>Download</button>
+    <button onclick={() => download(`${runName(draft.name)}.conf`, new Blob([draft.text], { type: "text/plain" }))}>
+      Download
+    </button>
     <button onclick={() => copy(draft.text, "scenario")}>Copy</button>
   </div>
   {#if saving}

@@ -7,7 +7,12 @@
   import RejectedScenario from "./RejectedScenario.svelte";
   import EditorPanel from "./EditorPanel.svelte";
 
-  let { draft, run = null, title, button }: {
+  let {
+    draft,
+    run = null,
+    title,
+    button,
+  }: {
     draft: Draft;
     run?: Run | null;
     title: string;

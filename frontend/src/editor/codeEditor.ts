@@ -1,12 +1,36 @@
 /** CodeMirror with the `.conf` language. Loaded only when an editor opens. */
 import type { ConfProblem, ConfWord } from "../wire";
-import { nextDueLine, tickOf } from "../run/confLines";
-import { autocompletion, type Completion, type CompletionContext, type CompletionResult } from "@codemirror/autocomplete";
+import { nextDueLine, tickOf } from "./confLines";
+import { type LineNote, setNotes } from "./lineNotes";
+import {
+  autocompletion,
+  type Completion,
+  type CompletionContext,
+  type CompletionResult,
+} from "@codemirror/autocomplete";
 import { defaultKeymap, history, historyField, historyKeymap } from "@codemirror/commands";
-import { bracketMatching, HighlightStyle, StreamLanguage, type StreamParser, type StringStream, syntaxHighlighting, type TagStyle } from "@codemirror/language";
+import {
+  bracketMatching,
+  HighlightStyle,
+  StreamLanguage,
+  type StreamParser,
+  type StringStream,
+  syntaxHighlighting,
+  type TagStyle,
+} from "@codemirror/language";
 import { lintKeymap, setDiagnostics } from "@codemirror/lint";
 import { Annotation, EditorState, type Extension, StateEffect, StateField, Transaction } from "@codemirror/state";
-import { Decoration, type DecorationSet, drawSelection, EditorView, gutter, GutterMarker, highlightSpecialChars, keymap, lineNumbers } from "@codemirror/view";
+import {
+  Decoration,
+  type DecorationSet,
+  drawSelection,
+  EditorView,
+  gutter,
+  GutterMarker,
+  highlightSpecialChars,
+  keymap,
+  lineNumbers,
+} from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 
 // --- the editor ---
@@ -130,12 +154,20 @@ export class CodeEditor {
   private readonly view: EditorView;
 
   /** Create an editor in `parent`. `kept`: earlier state to continue, ignored if its text is not `text`. */
-  constructor(parent: HTMLElement, savedState: EditorState | null, text: string, label: string, options: EditorOptions) {
+  constructor(
+    parent: HTMLElement,
+    savedState: EditorState | null,
+    text: string,
+    label: string,
+    options: EditorOptions,
+  ) {
     const state = EditorState.create({ doc: text, extensions: extensions(options, label) });
     const json = savedState?.doc.toString() === text ? savedState.toJSON({ history: historyField }) : null;
     this.view = new EditorView({
       parent,
-      state: json ? EditorState.fromJSON(json, { extensions: extensions(options, label) }, { history: historyField }) : state,
+      state: json
+        ? EditorState.fromJSON(json, { extensions: extensions(options, label) }, { history: historyField })
+        : state,
     });
   }
 
@@ -170,6 +202,11 @@ export class CodeEditor {
       return { from, to, severity: "error" as const, message };
     });
     this.view.dispatch(setDiagnostics(this.view.state, diagnostics));
+  }
+
+  /** Show notes beside the lines, if its language has `lineNotes`. */
+  showNotes(notes: readonly LineNote[]): void {
+    this.view.dispatch({ effects: setNotes.of(notes) });
   }
 
   /** Move the caret to a line. */
@@ -360,6 +397,10 @@ export const theme = EditorView.theme({
   ".cm-tooltip-autocomplete li[aria-selected] .cm-completionDetail": { color: "var(--on-accent)" },
   ".cm-completionDetail": { color: "var(--quiet)", fontStyle: "normal", marginLeft: "0.75rem" },
   ".cm-completionMatchedText": { textDecoration: "none", fontWeight: "700" },
-  ".cm-tooltip.cm-completionInfo": { maxWidth: "min(20rem, 80vw)", padding: "0.5rem 0.75rem", font: "var(--small)/1.4 var(--sans)" },
+  ".cm-tooltip.cm-completionInfo": {
+    maxWidth: "min(20rem, 80vw)",
+    padding: "0.5rem 0.75rem",
+    font: "var(--small)/1.4 var(--sans)",
+  },
   ".cm-diagnostic": { borderLeft: "3px solid var(--failed)", font: "var(--small)/1.4 var(--sans)" },
 });

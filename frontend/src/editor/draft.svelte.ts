@@ -1,6 +1,6 @@
 /** The edited text of a scenario. Without edits it follows the text of its run. */
 import type { RunInfo } from "../wire";
-import { diffLines, changedLineCount } from "../run/confLines";
+import { diffLines, changedLineCount } from "./confLines";
 import type { EditorState } from "@codemirror/state";
 
 export class Draft {
@@ -73,6 +73,9 @@ AT 150 READ coffee VIA 9
 AT 250 READ coffee VIA 9
 `;
 let newScenario: Draft | null = null;
+
+/** Return the template of a new scenario, whose peers run `node`, or else the built-in store. */
+export const newScenarioText = (node?: string): string => (node ? `${TEMPLATE}\nNODE: ${node}\n` : TEMPLATE);
 
 /** Return the draft of the new scenario: a template, or its saved edits. */
 export const newDraft = (): Draft => (newScenario ??= new Draft("my-scenario", TEMPLATE, loadEdits("new")));

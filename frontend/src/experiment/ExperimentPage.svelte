@@ -31,18 +31,31 @@
   let mistake = $state("");
   let experiment = $state.raw<Experiment | null>(null);
   const settings = $derived(words.filter(({ kind, word }) => kind === "key" && word !== "SEED" && word !== "NODE"));
-  const answered = $derived(READY_QUESTIONS.find(({ scenario, setting }) => scenario === experiment?.design.name && setting === experiment.design.factors[0]!.setting));
+  const answered = $derived(
+    READY_QUESTIONS.find(
+      ({ scenario, setting }) =>
+        scenario === experiment?.design.name && setting === experiment.design.factors[0]!.setting,
+    ),
+  );
 
   onMount(async () => {
     document.title = "Experiment · Ringscope";
     try {
-      [scenarios, words, run] = await Promise.all([readScenarios(), readWords(), given.run ? readRun(given.run) : null]);
+      [scenarios, words, run] = await Promise.all([
+        readScenarios(),
+        readWords(),
+        given.run ? readRun(given.run) : null,
+      ]);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       problem = error.problem;
     }
     const design = given.seeds && !problem && readForm();
-    if (design) experiment = JSON.stringify(design) === JSON.stringify(Experiment.latest?.design) ? Experiment.latest : new Experiment(design);
+    if (design)
+      experiment =
+        JSON.stringify(design) === JSON.stringify(Experiment.latest?.design)
+          ? Experiment.latest
+          : new Experiment(design);
   });
 
   /** Return what the form describes, or show its mistake. */
@@ -51,7 +64,9 @@
       const base = scenario ? scenarios.find(({ name }) => name === scenario) : { name: run!.name, text: run!.conf };
       if (!base) throw new RangeError(`There is no scenario ${scenario}; choose another.`);
       if (fields[0].setting === fields[1].setting) throw new RangeError("Choose two different settings.");
-      const factors = fields.filter(({ setting }) => setting).map(({ setting, text }, i) => ({ setting, values: parseValues(text, MAX_VALUES[i]!) }));
+      const factors = fields
+        .filter(({ setting }) => setting)
+        .map(({ setting, text }, i) => ({ setting, values: parseValues(text, MAX_VALUES[i]!) }));
       mistake = "";
       return { name: base.name, text: base.text, factors, seeds };
     } catch (error) {
@@ -82,17 +97,30 @@
   }
 </script>
 
-<Header keys={[["←  →", "in a chart: previous, next point"], ["Enter", "watch its run"]]} />
+<Header
+  keys={[
+    ["←  →", "in a chart: previous, next point"],
+    ["Enter", "watch its run"],
+  ]}
+/>
 {#if problem}
   <main class="message"><ErrorPanel {problem} /></main>
 {:else}
   <main class="page">
     <div class="stack intro">
       <h1>Experiment</h1>
-      <p class="quiet">One run may be luck. An experiment plays a scenario many times for each value of a setting, and says what the setting changes.</p>
+      <p class="quiet">
+        One run may be luck. An experiment plays a scenario many times for each value of a setting, and says what the
+        setting changes.
+      </p>
       <div class="questions" role="group" aria-label="Ready questions">
         {#each READY_QUESTIONS as question (question.ask)}
-          <button class="box" disabled={!words.length} aria-pressed={question === answered} onclick={() => ask(question)}>
+          <button
+            class="box"
+            disabled={!words.length}
+            aria-pressed={question === answered}
+            onclick={() => ask(question)}
+          >
             <strong>{question.ask}</strong>
             <span class="quiet">{question.how}</span>
           </button>
@@ -113,14 +141,24 @@
         <fieldset class="stack" aria-label={i ? "Second setting" : "First setting"}>
           <label>
             {i ? "A curve for each value of" : "Vary"}
-            <select bind:value={field.setting} onchange={(event) => (field.text = suggestedValues(event.currentTarget.value))}>
+            <select
+              bind:value={field.setting}
+              onchange={(event) => (field.text = suggestedValues(event.currentTarget.value))}
+            >
               {#if i}<option value="">no second setting</option>{/if}
               {#each settings as { word } (word)}<option value={word}>{settingTitle(word)}</option>{/each}
             </select>
           </label>
           {#if word}
             <p class="quiet small">{word.meaning}</p>
-            <label>Values<input required autocomplete="off" placeholder="{word.example.split(': ')[1]}, …" bind:value={field.text} /></label>
+            <label>
+              Values<input
+                required
+                autocomplete="off"
+                placeholder="{word.example.split(': ')[1]}, …"
+                bind:value={field.text}
+              />
+            </label>
           {/if}
         </fieldset>
       {/each}
@@ -130,10 +168,14 @@
     </form>
     {#if experiment}
       {#key experiment}
-        <div {@attach (results) => results.scrollIntoView({ block: "nearest" })}><ExperimentResults {experiment} question={answered} /></div>
+        <div {@attach (results) => results.scrollIntoView({ block: "nearest" })}>
+          <ExperimentResults {experiment} question={answered} />
+        </div>
       {/key}
     {:else}
-      <p class="message quiet">Choose a question, or ask your own. Its answer and charts appear here, and each point opens its run.</p>
+      <p class="message quiet">
+        Choose a question, or ask your own. Its answer and charts appear here, and each point opens its run.
+      </p>
     {/if}
   </main>
 {/if}

@@ -10,7 +10,10 @@
   import { settingTitle } from "./settingNames";
   import { areNumbers, MAX_VALUES } from "./values";
 
-  let { experiment, question }: {
+  let {
+    experiment,
+    question,
+  }: {
     experiment: Experiment;
     /** The ready question that it answers, if any. */
     question: ReadyQuestion | undefined;
@@ -23,14 +26,23 @@
   /** The setting by which the dots of *Every run* are coloured. */
   const colors = $derived(design.factors.findLast(({ values }) => values.length <= MAX_VALUES[1]));
   const total = $derived(runCount(design));
-  const varying = $derived(measures.filter((name) => runs.some(({ numbers }) => numbers[name] !== runs[0]!.numbers[name])));
+  const varying = $derived(
+    measures.filter((name) => runs.some(({ numbers }) => numbers[name] !== runs[0]!.numbers[name])),
+  );
   const OF_CLIENTS = ["success", "failure", "timeout", "unanswered", "reads", "stale"];
   const hasClients = $derived(runs.some(({ numbers }) => OF_CLIENTS.some((name) => numbers[name])));
-  const constant = $derived(measures.filter((name) => (hasClients || !OF_CLIENTS.includes(name)) && !varying.includes(name) && runs[0]!.numbers[name] !== null));
+  const constant = $derived(
+    measures.filter(
+      (name) =>
+        (hasClients || !OF_CLIENTS.includes(name)) && !varying.includes(name) && runs[0]!.numbers[name] !== null,
+    ),
+  );
   const idle = $derived(runs.length === total ? design.factors.filter((factor) => hasNoEffect(runs, factor)) : []);
   const concluded = $derived(runs.length === total ? conclusions(runs, design.factors, measures) : []);
   const x = $derived(axes.x || varying[0]!);
-  const y = $derived(axes.y || (["false_suspicions", "latency"].find((name) => varying.indexOf(name) > 0) ?? varying[1]!));
+  const y = $derived(
+    axes.y || (["false_suspicions", "latency"].find((name) => varying.indexOf(name) > 0) ?? varying[1]!),
+  );
 
   const figure = (value: number | null | undefined) => value?.toLocaleString("en", { maximumFractionDigits: 2 }) ?? "–";
   const onpick = (_: number, { run }: RunPoint) => experiment.open(run);
@@ -56,24 +68,38 @@
   {#if runs.length || !error}
     <div class="apart">
       <h2 aria-live="polite" aria-busy={isRunning}>
-        {runs.length === total ? "" : `${isRunning ? "" : "Stopped after "}${figure(runs.length)} of `}{figure(total)} runs of {design.name}
+        {runs.length === total ? "" : `${isRunning ? "" : "Stopped after "}${figure(runs.length)} of `}{figure(total)} runs
+        of {design.name}
       </h2>
       <div class="row">
-        {#if isRunning}<progress aria-label="Runs" max={total} value={runs.length}></progress><button onclick={() => experiment.stop()}>Stop</button>{/if}
+        {#if isRunning}<progress aria-label="Runs" max={total} value={runs.length}></progress><button
+            onclick={() => experiment.stop()}
+          >
+            Stop
+          </button>{/if}
         <button aria-pressed={asTables} onclick={() => (asTables = !asTables)}>Tables</button>
-        <button disabled={!runs.length} title="A row for each run, as CSV" onclick={() => experiment.download()}>Download</button>
+        <button disabled={!runs.length} title="A row for each run, as CSV" onclick={() => experiment.download()}>
+          Download
+        </button>
       </div>
     </div>
     {#if concluded.length}
       <div class="box conclusion" role="status">
         {#if question}<h3>{question.ask}</h3>{/if}
         {#each concluded as sentence (sentence)}<p class="wrap">{sentence}</p>{/each}
-        <p class="quiet small">Means in this scenario. Named are only measures that every run has and whose confidence intervals do not overlap.</p>
+        <p class="quiet small">
+          Means in this scenario. Named are only measures that every run has and whose confidence intervals do not
+          overlap.
+        </p>
       </div>
     {/if}
-    <p class="quiet">Means over the seeds, with 95 % confidence intervals. Click a point to watch the run that is closest to it.</p>
+    <p class="quiet">
+      Means over the seeds, with 95 % confidence intervals. Click a point to watch the run that is closest to it.
+    </p>
   {/if}
-  {#each idle as { setting } (setting)}<p class="notice doubtful">In this scenario these values of {settingTitle(setting)} change none of the measures.</p>{/each}
+  {#each idle as { setting } (setting)}<p class="notice doubtful">
+      In this scenario these values of {settingTitle(setting)} change none of the measures.
+    </p>{/each}
   <div class="charts">
     {#each varying as name (name)}
       {@const curves = meanCurves(runs, design.factors, name)}
@@ -82,22 +108,43 @@
         {#if asTables}
           <Table caption={measureTitle(name)} columns={COLUMNS} rows={curves.flatMap(({ points }) => points)} />
         {:else}
-          <Chart title={measureTitle(name)} {curves} legendTitle={design.factors[1] && settingTitle(design.factors[1].setting)} xTitle={settingTitle(first.setting)} categories={areNumbers(first.values) ? undefined : first.values} {onpick} />
+          <Chart
+            title={measureTitle(name)}
+            {curves}
+            legendTitle={design.factors[1] && settingTitle(design.factors[1].setting)}
+            xTitle={settingTitle(first.setting)}
+            categories={areNumbers(first.values) ? undefined : first.values}
+            {onpick}
+          />
         {/if}
-        {#if without}<p class="doubtful small">It never happened in {figure(without)} of the runs, which are left out.</p>{/if}
+        {#if without}<p class="doubtful small">
+            It never happened in {figure(without)} of the runs, which are left out.
+          </p>{/if}
       </div>
     {/each}
     {#if varying.length > 1 && !asTables}
       <div class="box chart every">
-        <Chart title="Every run: {measureTitle(y).toLowerCase()}" curves={scatter(runs, colors, x, y)} legendTitle={colors && settingTitle(colors.setting)} xTitle={measureTitle(x)} {onpick} />
+        <Chart
+          title="Every run: {measureTitle(y).toLowerCase()}"
+          curves={scatter(runs, colors, x, y)}
+          legendTitle={colors && settingTitle(colors.setting)}
+          xTitle={measureTitle(x)}
+          {onpick}
+        />
         <div class="row">{@render axis("Up", "y", y)}{@render axis("Across", "x", x)}</div>
       </div>
     {/if}
   </div>
   {#if constant.length}
-    <p class="quiet">The same in every run: {constant.map((name) => `${measureTitle(name).toLowerCase()} ${figure(runs[0]!.numbers[name])}`).join(", ")}.</p>
+    <p class="quiet">
+      The same in every run: {constant
+        .map((name) => `${measureTitle(name).toLowerCase()} ${figure(runs[0]!.numbers[name])}`)
+        .join(", ")}.
+    </p>
   {/if}
-  {#if runs.length && !hasClients}<p class="quiet">For latency and outcomes, choose a scenario with operations, such as “read”.</p>{/if}
+  {#if runs.length && !hasClients}<p class="quiet">
+      For latency and outcomes, choose a scenario with operations, such as “read”.
+    </p>{/if}
 </section>
 
 <style>

@@ -1,6 +1,6 @@
 /** An experiment and its runs so far. */
 import { ApiError, runExperiment } from "../run/api";
-import { withSetting } from "../run/confLines";
+import { withSetting } from "../run/confSettings";
 import { scenarioLoader } from "../run/scenarioLoader.svelte";
 import { csvFile, download } from "../ui/download";
 import type { MeasuredRun } from "../wire";
@@ -14,7 +14,8 @@ export interface Design {
   readonly seeds: number;
 }
 
-export const runCount = ({ factors, seeds }: Pick<Design, "factors" | "seeds">): number => factors.reduce((count, { values }) => count * values.length, seeds);
+export const runCount = ({ factors, seeds }: Pick<Design, "factors" | "seeds">): number =>
+  factors.reduce((count, { values }) => count * values.length, seeds);
 
 export class Experiment {
   /** It goes on while the user watches one of its runs. */
@@ -41,13 +42,20 @@ export class Experiment {
 
   /** Play one of its runs in the workbench. */
   open(run: MeasuredRun): void {
-    const text = Object.entries(run.values).reduce((text, [setting, value]) => withSetting(text, setting, value), this.design.text);
+    const text = Object.entries(run.values).reduce(
+      (text, [setting, value]) => withSetting(text, setting, value),
+      this.design.text,
+    );
     void scenarioLoader.text(this.design.name, text, { seed: run.seed, label: runLabel(run) });
   }
 
   download(): void {
     const settings = this.design.factors.map(({ setting }) => setting);
-    const rows = this.runs.map(({ values, seed, numbers }) => [...settings.map((name) => values[name]), seed, ...this.measures.map((name) => numbers[name])]);
+    const rows = this.runs.map(({ values, seed, numbers }) => [
+      ...settings.map((name) => values[name]),
+      seed,
+      ...this.measures.map((name) => numbers[name]),
+    ]);
     download(`${this.design.name}-experiment.csv`, csvFile([[...settings, "seed", ...this.measures], ...rows]));
   }
 
@@ -55,9 +63,14 @@ export class Experiment {
     const { factors, ...others } = this.design;
     const vary = Object.fromEntries(factors.map(({ setting, values }) => [setting, values]));
     try {
-      await runExperiment({ ...others, vary }, ({ runs, error }) => ([this.runs, this.error] = [[...this.runs, ...runs], error ?? ""]), this.abort.signal);
+      await runExperiment(
+        { ...others, vary },
+        ({ runs, error }) => ([this.runs, this.error] = [[...this.runs, ...runs], error ?? ""]),
+        this.abort.signal,
+      );
     } catch (error) {
-      if (!this.abort.signal.aborted) this.error = error instanceof ApiError ? error.message : "The connection was lost; run the experiment again.";
+      if (!this.abort.signal.aborted)
+        this.error = error instanceof ApiError ? error.message : "The connection was lost; run the experiment again.";
     }
     this.isRunning = false;
   }

@@ -19,6 +19,7 @@ const WORDS: Readonly<Record<string, string>> = {
   OPERATION_TIMEOUT: "Ticks until a timeout",
   KEYS: "Keys that are created",
   RULES: "Version of the simulator",
+  ALLOW: "Assumptions that are dropped",
   STORE: "Sound or buggy store",
 };
 

@@ -8,14 +8,21 @@ const RANGE = new RegExp(String.raw`${NUMBER}\s*(?:to|\.{2,3}|[-–…])\s*${NUM
 
 /** Return the distinct values of a list such as `1, 2, 4 to 10 by 2`; raises `RangeError` with a sentence. */
 export function parseValues(text: string, most: number): string[] {
-  if (/(?<![\d.,])0,\d+(?![\d.]|,\d)/.test(text)) throw new RangeError("Write a fraction with a point, as in 0.1, and a list with blanks, as in 0, 1.");
+  if (/(?<![\d.,])0,\d+(?![\d.]|,\d)/.test(text))
+    throw new RangeError("Write a fraction with a point, as in 0.1, and a list with blanks, as in 0, 1.");
   const listed = text.normalize("NFKC").replace(RANGE, (range, from: string, to: string, by?: string) => {
     const step = Number(by ?? 1);
     const count = Math.floor((+to - +from) / step + 1e-9) + 1;
-    if (!step || count < 2) throw new RangeError(`“${range}” is no range; write for example 2 to 10, or 0 to 0.5 by 0.1.`);
-    return Array.from({ length: Math.min(count, most + 1) }, (_, i) => Number((+from + i * step).toPrecision(12))).join(" ");
+    if (!step || count < 2)
+      throw new RangeError(`“${range}” is no range; write for example 2 to 10, or 0 to 0.5 by 0.1.`);
+    return Array.from({ length: Math.min(count, most + 1) }, (_, i) => Number((+from + i * step).toPrecision(12))).join(
+      " ",
+    );
   });
-  const words = listed.replace(/\s+%/g, "%").split(/[\s,;[\]]+/).filter(Boolean);
+  const words = listed
+    .replace(/\s+%/g, "%")
+    .split(/[\s,;[\]]+/)
+    .filter(Boolean);
   const values = [...new Set(words.map((word) => (isNaN(+word) ? word.toUpperCase() : String(+word))))];
   if (!values.length || values.length > most) throw new RangeError(`Give 1 to ${most} values, such as 2, 4, 8.`);
   return areNumbers(values) ? values.sort((a, b) => +a - +b) : values;

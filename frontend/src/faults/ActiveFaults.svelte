@@ -13,7 +13,12 @@
 </script>
 
 {#snippet end(line: string, name: string, words: string)}
-  <button disabled={run.disabledReason !== null} title="AT {run.cursor} {line}" aria-label={name} onclick={() => run.act(line)}>
+  <button
+    disabled={run.disabledReason !== null}
+    title="AT {run.cursor} {line}"
+    aria-label={name}
+    onclick={() => run.act(line)}
+  >
     {words}
   </button>
 {/snippet}

@@ -1,34 +1,60 @@
 <script lang="ts">
   /** The common faults, one click each, and the way to all others. */
+  import { splitOf } from "../run/split";
   import type { Run } from "../run/run.svelte";
   import Icon from "../ui/Icon.svelte";
+  import type { FaultView } from "../wire";
   import { chooseVictim } from "./formValues";
 
   let { run }: { run: Run } = $props();
 
   /** While such a fault is active, its button ends it. */
-  const LASTING = [
-    { line: "PARTITION HALVES", start: "Split network", end: "Heal the split" },
-    { line: "DROP 0.3", start: "Lose messages", end: "Stop the loss" },
-  ];
-  const activeLike = (line: string) => run.faults.find((fault) => fault.line.includes(` ${line.split(" ")[0]} `));
+  const lasting = $derived([
+    {
+      line: "PARTITION HALVES",
+      start: "Split network",
+      end: "Heal the split",
+      active: splitOf(run.faults, run.size)?.fault,
+    },
+    {
+      line: "DROP 0.3",
+      start: "Lose messages",
+      end: "Stop the loss",
+      active: run.faults.find(({ does }) => does === "loses"),
+    },
+  ]);
+  const endsOthers = (one: FaultView) => run.faults.some((other) => other !== one && other.ends === one.ends);
   const isDisabled = $derived(run.disabledReason !== null);
 
   function crash() {
-    const victim = chooseVictim(run.shown!.peers, run.keys, run.selection, run.operations.at(-1)?.key);
+    const victim = chooseVictim(run.shown!.peers, run.keys, run.selection, run.followedKey ?? undefined);
     if (victim !== null) void run.act(`FAIL ${victim}`);
   }
 </script>
 
 <div class="row small" role="group" aria-label="Break it">
-  <button disabled={isDisabled || !run.shown!.peers.some(({ state }) => state === "member")} title="The selected peer, else a replica of the key that was used last" onclick={crash}>
+  <button
+    disabled={isDisabled || !run.shown!.peers.some(({ state }) => state === "member")}
+    title="The selected peer, else a replica of the key that the ring follows"
+    onclick={crash}
+  >
     Crash a peer
   </button>
-  {#each LASTING as { line, start, end } (line)}
-    {@const active = activeLike(line)}
-    <button class:active disabled={isDisabled} title="Adds {active?.ends ?? line}" onclick={() => run.act(active?.ends ?? line)}>{active ? end : start}</button>
+  {#each lasting as { line, start, end, active } (line)}
+    <button
+      class:active
+      disabled={isDisabled}
+      title="Adds {active?.ends ?? line}"
+      onclick={() => run.act(active?.ends ?? line)}
+    >
+      {!active ? start : endsOthers(active) ? "End all faults" : end}
+    </button>
   {/each}
-  <button aria-label="More faults" aria-expanded={run.focus.panel === "faults"} onclick={() => Object.assign(run.focus, { panel: run.focus.panel === "faults" ? null : "faults", why: null })}>
+  <button
+    aria-label="More faults"
+    aria-expanded={run.focus.panel === "faults"}
+    onclick={() => Object.assign(run.focus, { panel: run.focus.panel === "faults" ? null : "faults", why: null })}
+  >
     <span>More</span><Icon name="down" size={0.75} />
   </button>
 </div>

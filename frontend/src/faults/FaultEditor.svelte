@@ -4,6 +4,7 @@
   import { scenarioLoader } from "../run/scenarioLoader.svelte";
   import { validateForm, type FormValues, splitInHalves, lineOf, prefill } from "./formValues";
   import type { Run } from "../run/run.svelte";
+  import { servedFiles } from "../run/servedFiles.svelte";
   import type { FaultForm, FaultField } from "../wire";
 
   let { run, fault }: { run: Run; fault: FaultForm } = $props();
@@ -13,7 +14,12 @@
   /** The line that the server rejected; its message stays until the line changes. */
   let rejectedLine: string | null = $state(null);
 
-  const context = $derived({ peers: run.shown!.peers, tick: run.cursor, ticks: run.horizon, messages: run.node?.messages });
+  const context = $derived({
+    peers: run.shown!.peers,
+    tick: run.cursor,
+    ticks: run.horizon,
+    messages: run.node?.messages,
+  });
   const values = $derived({ ...prefill(fault, context, run.selection), ...typed });
   const errors = $derived(validateForm(fault, values, context));
   const line = $derived(lineOf(fault, values));
@@ -56,7 +62,9 @@
         {#if error}<span class="wrong" id="{id}-{field.name}">{error}</span>{/if}
       </label>
       {#if field.kind === "groups"}
-        <button type="button" class="bare" onclick={() => enter(field.name, splitInHalves(context.peers))}>In halves</button>
+        <button type="button" class="bare" onclick={() => enter(field.name, splitInHalves(context.peers))}>
+          In halves
+        </button>
       {/if}
     {/each}
   </div>
@@ -71,8 +79,10 @@
       type="button"
       disabled={scenarioLoader.busy}
       title="Starts {fault.demo}.conf as a new run"
-      onclick={() => scenarioLoader.scenario(fault.demo)}><Icon name="play" size={0.75} /> Play the demo</button
+      onclick={() => scenarioLoader.scenario(fault.demo)}
     >
+      <Icon name="play" size={0.75} /> Play the demo{servedFiles.named.length ? " with the built-in store" : ""}
+    </button>
   {/if}
   <datalist id="{id}-peers"><option value="ALL"></option><option value="OTHERS"></option></datalist>
 </form>
@@ -88,6 +98,9 @@
     grid-template-columns: repeat(2, minmax(0, 1fr));
     gap: 0.5rem;
     align-items: start;
+  }
+  button {
+    white-space: normal;
   }
   .fields:empty {
     display: none;

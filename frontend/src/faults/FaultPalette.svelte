@@ -121,7 +121,9 @@
     {#if all && !hits.length}<p class="quiet small">No fault matches.</p>{/if}
   </div>
   {#if offered.length}
-    <button class="link" aria-expanded={all} onclick={showAll}>{all ? "Only common faults" : `${offered.length - common.length} more faults …`}</button>
+    <button class="link" aria-expanded={all} onclick={showAll}>
+      {all ? "Only common faults" : `${offered.length - common.length} more faults …`}
+    </button>
   {/if}
 {/if}
 

@@ -12,9 +12,14 @@
   const actions = $derived(peerActions(view, run.node !== null));
   /** Faults of a peer or its links. Choosing one opens its form with the peer filled in. */
   const others = $derived(
-    palette.faults.filter((fault) => isOffered(fault, run.node !== null, true) && fault.fields.some(({ kind, optional }) => kind === "peer" || (kind === "peers" && !optional))),
+    palette.faults.filter(
+      (fault) =>
+        isOffered(fault, run.node !== null, true) &&
+        fault.fields.some(({ kind, optional }) => kind === "peer" || (kind === "peers" && !optional)),
+    ),
   );
-  const titleOf = (line: string) => run.disabledReason ?? `Adds AT ${run.cursor} ${line}${run.inPast || run.isOver ? ", in a branch" : ""}`;
+  const titleOf = (line: string) =>
+    run.disabledReason ?? `Adds AT ${run.cursor} ${line}${run.inPast || run.isOver ? ", in a branch" : ""}`;
 
   onMount(() => void palette.load());
   onDestroy(() => run.focus.panel !== "faults" && run.release());
@@ -30,9 +35,21 @@
 
 <div class="actions" role="group" aria-label="Actions for peer {view.peer}">
   {#each actions as { name, line } (name)}
-    <button class="bare" class:crash={name === "Crash"} disabled={run.disabledReason !== null} title={titleOf(line)} onclick={() => void run.act(line)}>{name}</button>
+    <button
+      class="bare"
+      class:crash={name === "Crash"}
+      disabled={run.disabledReason !== null}
+      title={titleOf(line)}
+      onclick={() => void run.act(line)}
+    >
+      {name}
+    </button>
   {/each}
-  <select aria-label="More faults for peer {view.peer}" disabled={!others.length || run.disabledReason !== null} onchange={choose}>
+  <select
+    aria-label="More faults for peer {view.peer}"
+    disabled={!others.length || run.disabledReason !== null}
+    onchange={choose}
+  >
     <option value="">More</option>
     {#each others as fault (fault.name)}<option value={fault.name}>{fault.title}</option>{/each}
   </select>

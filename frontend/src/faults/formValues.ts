@@ -16,7 +16,14 @@ export interface FormContext {
 }
 
 /** Names of the faults that the palette shows first. */
-export const COMMON_FAULTS: readonly string[] = ["crash", "crash-of-replicas", "restart-memory-lost", "slow-peer", "split-in-halves", "loss"];
+export const COMMON_FAULTS: readonly string[] = [
+  "crash",
+  "crash-of-replicas",
+  "restart-memory-lost",
+  "slow-peer",
+  "split-in-halves",
+  "loss",
+];
 
 /** Whether a run can have a fault: only the built-in store forgets peers, and only a ring has replicas of keys. */
 export const isOffered = ({ words, fields }: FaultForm, hasNode: boolean, hasRing: boolean): boolean =>
@@ -36,7 +43,15 @@ export function lineOf(fault: FaultForm, values: FormValues): string {
   const parts = fault.fields.flatMap(({ name, kind, before }) => {
     const text = values[name]?.trim();
     if (!text) return [];
-    return [before, kind === "key" || kind === "message" ? quote(typedWord(text)) : text.replaceAll(/\s*([-,|])\s*/g, "$1").replaceAll("|", " | ").toUpperCase()];
+    return [
+      before,
+      kind === "key" || kind === "message"
+        ? quote(typedWord(text))
+        : text
+            .replaceAll(/\s*([-,|])\s*/g, "$1")
+            .replaceAll("|", " | ")
+            .toUpperCase(),
+    ];
   });
   return [fault.words, ...parts, fault.last_words].filter(Boolean).join(" ");
 }
@@ -47,7 +62,11 @@ export function lineOf(fault: FaultForm, values: FormValues): string {
 const SIDES: Readonly<Record<string, string>> = { FROM: "TO", TO: "FROM", BETWEEN: "AND", AND: "BETWEEN" };
 
 /** Return what is expected, by name of each invalid field. */
-export function validateForm(fault: FaultForm, values: FormValues, context: FormContext): Readonly<Record<string, string>> {
+export function validateForm(
+  fault: FaultForm,
+  values: FormValues,
+  context: FormContext,
+): Readonly<Record<string, string>> {
   const entered = (field?: FaultField) => (field && values[field.name]?.trim()) || "";
   return Object.fromEntries(
     fault.fields.flatMap((field) => {
@@ -67,7 +86,11 @@ function isOtherSpelling({ kind }: FaultField, text: string): boolean {
   return hasComma || (/\p{Nd}/u.test(text) && /[^ -~]|[%/_'"+{[(]|\.\.|\b(to|peers?|nodes?|ticks?)\b/i.test(text));
 }
 
-function ruleOf({ kind }: FaultField, text: string, { peers, tick, ticks }: FormContext): { fits: boolean; needed: string } {
+function ruleOf(
+  { kind }: FaultField,
+  text: string,
+  { peers, tick, ticks }: FormContext,
+): { fits: boolean; needed: string } {
   const size = peers.length;
   const number = /^\d{1,6}$/.test(text) ? Number(text) : NaN;
   switch (kind) {
@@ -82,9 +105,15 @@ function ruleOf({ kind }: FaultField, text: string, { peers, tick, ticks }: Form
       return { fits, needed: `Peers from 1 to ${size}, such as 1,4-6, or ALL or OTHERS` };
     }
     case "groups":
-      return { fits: areGroups(text, size), needed: `Peers from 1 to ${size}, each once, groups separated by |, such as 1-5 | 6-10` };
+      return {
+        fits: areGroups(text, size),
+        needed: `Peers from 1 to ${size}, each once, groups separated by |, such as 1-5 | 6-10`,
+      };
     case "probability":
-      return { fits: /^(\d+\.?\d*|\.\d+)$/.test(text) && Number(text) <= 1, needed: "A number from 0 to 1, such as 0.3" };
+      return {
+        fits: /^(\d+\.?\d*|\.\d+)$/.test(text) && Number(text) <= 1,
+        needed: "A number from 0 to 1, such as 0.3",
+      };
     case "ticks":
       return { fits: number >= 1, needed: "A number of ticks, such as 3" };
     case "offset":
@@ -139,17 +168,30 @@ function defaultOf(field: FaultField, context: FormContext): string {
 
 /** A crashed peer to restart or forget; else peer 3, as in the examples. */
 function defaultPeer(fault: FaultForm, { peers }: FormContext): number | "" {
-  const fit = peers.filter(({ state }) => state === (fault.does === "starts" || fault.words === "FORGET" ? "failed" : "member"));
+  const fit = peers.filter(
+    ({ state }) => state === (fault.does === "starts" || fault.words === "FORGET" ? "failed" : "member"),
+  );
   return (fit.find(({ peer }) => peer === 3) ?? fit[0])?.peer ?? "";
 }
 
 /** Return the member whose crash shows the most: the selected one, else one with a copy of the selected or `lastKey`. */
-export function chooseVictim(peers: readonly PeerView[], keys: readonly KeyView[], selected: Selection | null, lastKey?: string): number | null {
+export function chooseVictim(
+  peers: readonly PeerView[],
+  keys: readonly KeyView[],
+  selected: Selection | null,
+  lastKey?: string,
+): number | null {
   const members = peers.filter(({ state }) => state === "member").map(({ peer }) => peer);
   const name = selected?.type === "key" ? selected.key : lastKey;
   const holders = keys.find(({ key }) => key === name)?.holders ?? [];
   // The last member, since the first is the introducer.
-  return [...(selected?.type === "peer" ? [selected.peer] : []), ...holders.toReversed()].find((peer) => members.includes(peer)) ?? members.at(-1) ?? null;
+  return (
+    [...(selected?.type === "peer" ? [selected.peer] : []), ...holders.toReversed()].find((peer) =>
+      members.includes(peer),
+    ) ??
+    members.at(-1) ??
+    null
+  );
 }
 
 /** Return the members in two groups, such as "1-5 | 6-10"; empty if there are fewer than two. */

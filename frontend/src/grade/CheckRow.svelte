@@ -25,11 +25,19 @@
   });
 </script>
 
-<VerdictRow state={ruling} name={check.title} heading data-check={check.id} aria-expanded={open} onclick={() => (open = !open)}>
+<VerdictRow
+  state={ruling}
+  name={check.title}
+  heading
+  data-check={check.id}
+  aria-expanded={open}
+  onclick={() => (open = !open)}
+>
   {#snippet side()}
     <span>
       {#if step}<span class="quiet small step">step {step}</span>{/if}
-      <strong class={ruling === "failed" ? "bad" : ""}>{check.passed === null ? "–" : check.points}</strong> <span class="quiet">/ {check.max}</span>
+      <strong class={ruling === "failed" ? "bad" : ""}>{check.passed === null ? "–" : check.points}</strong>
+      <span class="quiet">/ {check.max}</span>
     </span>
   {/snippet}
   {#if open}
@@ -44,20 +52,31 @@
       {/if}
       {#if evidence.length}
         <p class="small quiet">
-          Log lines{explanation?.more ? `, and ${plural(explanation.more, "similar line")}` : ""}{replay ? "; a line's number opens the log around it" : ""}:
+          Log lines{explanation?.more ? `, and ${plural(explanation.more, "similar line")}` : ""}{replay
+            ? "; a line's number opens the log around it"
+            : ""}:
         </p>
         <ol class="small">
           {#each evidence as { line, text } (line)}
             <li>
               {#if replay}
-                <button class="link mono" aria-expanded={around === line} aria-label="Line {line}: show the log around it" onclick={() => (around = around === line ? null : line)}>{line}</button>
+                <button
+                  class="link mono"
+                  aria-expanded={around === line}
+                  aria-label="Line {line}: show the log around it"
+                  onclick={() => (around = around === line ? null : line)}
+                >
+                  {line}
+                </button>
               {:else}
                 <span class="mono quiet">{line}</span>
               {/if}
               <code class="wrap">{text}</code>
             </li>
             {#if around === line && replay}
-              <li class="viewer"><LogViewer {replay} {line} marked={evidence.map((one) => one.line)} onclose={() => (around = null)} /></li>
+              <li class="viewer">
+                <LogViewer {replay} {line} marked={evidence.map((one) => one.line)} onclose={() => (around = null)} />
+              </li>
             {/if}
           {/each}
         </ol>

@@ -2,12 +2,26 @@
   /** Table of submissions, sortable and filterable, with links to the lost checks. */
   import { type GradeRoute, snapshotAfter, runRoute } from "../routing/routes";
   import { link, router } from "../routing/router.svelte";
-  import { type Assignment, lostChecks, type Rubric, RUBRICS, scenarioOf, sectionOf, type Submission } from "../run/submissions";
+  import {
+    type Assignment,
+    lostChecks,
+    type Rubric,
+    RUBRICS,
+    scenarioOf,
+    sectionOf,
+    type Submission,
+  } from "../run/submissions";
   import type { Check } from "../wire";
   import { type SortColumn, readOrder, sorted, writeOrder } from "./classStats";
   import { submissionRoute } from "./staff.svelte";
 
-  let { submissions, found, kinds, rubrics, route }: {
+  let {
+    submissions,
+    found,
+    kinds,
+    rubrics,
+    route,
+  }: {
     submissions: readonly Submission[];
     found: readonly Submission[];
     kinds: readonly Assignment[];
@@ -43,7 +57,13 @@
     {@const replay = replayOf(submission, check)}
     {@const name = check.id.replace("strict.", "")}
     {#if replay}
-      <a class="check mono small" title="{check.title}: show tick {check.tick}" {...link(runRoute(replay, { tick: snapshotAfter(check.tick!) }))}>{name}</a>
+      <a
+        class="check mono small"
+        title="{check.title}: show tick {check.tick}"
+        {...link(runRoute(replay, { tick: snapshotAfter(check.tick!) }))}
+      >
+        {name}
+      </a>
     {:else}
       <span class="check mono small" title={check.title}>{name}</span>
     {/if}
@@ -55,7 +75,11 @@
 
 <section class="stack" aria-labelledby="rows-title">
   <div class="apart">
-    <h2 id="rows-title">Submissions <span class="quiet" aria-live="polite">{found.length === submissions.length ? submissions.length : `${found.length} of ${submissions.length}`}</span></h2>
+    <h2 id="rows-title">
+      Submissions <span class="quiet" aria-live="polite">
+        {found.length === submissions.length ? submissions.length : `${found.length} of ${submissions.length}`}
+      </span>
+    </h2>
     <input
       type="search"
       placeholder="Filter: a name, or a check such as read.3.1"
@@ -69,11 +93,19 @@
     <table>
       <thead>
         {#if kinds.length > 1}
-          <tr class="group"><td></td>{#each kinds as kind (kind)}<th colspan={rubrics.length} scope="colgroup">{kind === "mp1" ? "Assignment 1" : "Assignment 2"}</th>{/each}<td></td></tr>
+          <tr class="group">
+            <td></td>{#each kinds as kind (kind)}<th colspan={rubrics.length} scope="colgroup">
+                {kind === "mp1" ? "Assignment 1" : "Assignment 2"}
+              </th>{/each}<td></td>
+          </tr>
         {/if}
         <tr>
           {@render heading("name", "Submission")}
-          {#each sections as { kind, rubric } (kind + rubric)}{@render heading(`${kind}.${rubric}`, RUBRICS[rubric].title, true)}{/each}
+          {#each sections as { kind, rubric } (kind + rubric)}{@render heading(
+              `${kind}.${rubric}`,
+              RUBRICS[rubric].title,
+              true,
+            )}{/each}
           {@render heading("lost", `Lost checks, ${route.rubric}`)}
         </tr>
       </thead>
@@ -83,12 +115,20 @@
             <th scope="row" class="wrap"><a {...link(submissionRoute(submission, route))}>{submission.name}</a></th>
             {#each sections as { kind, rubric } (kind + rubric)}
               {@const section = sectionOf(submission, kind, rubric)}
-              <td class="number {rubric === 'strict' ? 'quiet' : ''} {section && section.total >= section.max ? 'good' : ''}">
-                {#if section}{section.total} <span class="quiet small">/ {section.max}</span>{:else}<span class="quiet">–</span>{/if}
+              <td
+                class="number {rubric === 'strict' ? 'quiet' : ''} {section && section.total >= section.max
+                  ? 'good'
+                  : ''}"
+              >
+                {#if section}{section.total} <span class="quiet small">/ {section.max}</span>{:else}<span class="quiet">
+                    –
+                  </span>{/if}
               </td>
             {/each}
             <td class="lost">
-              {#if submission.error}<span class="bad small wrap">{submission.error}</span>{:else}{@render lost(submission)}{/if}
+              {#if submission.error}<span class="bad small wrap">{submission.error}</span>{:else}{@render lost(
+                  submission,
+                )}{/if}
             </td>
           </tr>
         {:else}

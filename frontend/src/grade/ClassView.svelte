@@ -13,12 +13,21 @@
   import Overview from "./Overview.svelte";
   import StrictCanGiveMore from "./StrictCanGiveMore.svelte";
 
-  let { submissions, route, grading }: { submissions: readonly Submission[]; route: GradeRoute; grading: LogGrading } = $props();
+  interface Props {
+    submissions: readonly Submission[];
+    route: GradeRoute;
+    grading: LogGrading;
+    /** Called with the grading after staff have decided something. */
+    onchange: (grading: LogGrading) => void;
+  }
+  let { submissions, route, grading, onchange }: Props = $props();
 
   const rules = $derived(grading.rules);
   const kinds = $derived(assignmentsIn(submissions));
   const rubrics = $derived(
-    (["official", "strict"] as const).filter((rubric) => submissions.some((one) => kinds.some((kind) => sectionOf(one, kind, rubric)))),
+    (["official", "strict"] as const).filter((rubric) =>
+      submissions.some((one) => kinds.some((kind) => sectionOf(one, kind, rubric))),
+    ),
   );
   const rubric: Rubric = $derived(rubrics.find((name) => name === route.rubric) ?? rubrics[0] ?? "official");
   const found = $derived(filterSubmissions(submissions, route.words));
@@ -35,7 +44,7 @@
 </div>
 
 <Account {grading} />
-<ForStaff {submissions} {route} ofPrograms={!!rules} tables={grading.tables ?? []} />
+<ForStaff {submissions} {route} {grading} {onchange} />
 
 {#if rubrics.length}
   <section class="stack box" aria-labelledby="overview-title">
@@ -48,18 +57,26 @@
       {#if rubrics.length > 1}
         <div class="row" role="group" aria-label="Rubric">
           {#each rubrics as name (name)}
-            <button aria-pressed={rubric === name} onclick={() => router.replaceOptions({ rubric: name })}>{RUBRICS[name].title}</button>
+            <button aria-pressed={rubric === name} onclick={() => router.replaceOptions({ rubric: name })}>
+              {RUBRICS[name].title}
+            </button>
           {/each}
         </div>
       {/if}
     </div>
     {#each kinds as kind (kind)}
-      <Overview submissions={found} all={submissions} {kind} {rubric} onpick={(words) => router.replaceOptions({ words })} />
+      <Overview
+        submissions={found}
+        all={submissions}
+        {kind}
+        {rubric}
+        onpick={(words) => router.replaceOptions({ words })}
+      />
     {/each}
   </section>
 {/if}
 
-<ClassTable {submissions} {found} {kinds} {rubrics} route={route} />
+<ClassTable {submissions} {found} {kinds} {rubrics} {route} />
 
 <style>
   .top {

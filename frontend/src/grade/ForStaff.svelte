@@ -1,23 +1,32 @@
 <script lang="ts">
-  /** What staff take from a class: its files, the links for its students, and similar solutions. */
+  /** What staff take from a class: its files and corrections, the links for its students, and similar solutions. */
   import { formatUrl, type GradeRoute, IS_SITE } from "../routing/routes";
-  import { readProgramGrading, readReport } from "../run/api";
+  import { chooseForClass, readProgramGrading, readReport } from "../run/api";
   import type { Submission } from "../run/submissions";
   import { csvFile, download } from "../ui/download";
   import { showToast } from "../ui/toasts.svelte";
+  import type { LogGrading, StaffChoices } from "../wire";
+  import Corrections from "./Corrections.svelte";
+  import PlatformExport from "./PlatformExport.svelte";
   import { pageOf, submissionRoute } from "./staff.svelte";
 
   interface Props {
     submissions: readonly Submission[];
     route: GradeRoute;
-    ofPrograms: boolean;
-    /** The further files that this class has. */
-    tables: readonly string[];
+    grading: LogGrading;
+    onchange: (grading: LogGrading) => void;
   }
-  let { submissions, route, ofPrograms, tables }: Props = $props();
+  let { submissions, route, grading, onchange }: Props = $props();
 
   const REPORTS = { "grades.csv": "CSV", "report.html": "HTML", "junit.xml": "JUnit" };
-  const TABLES: Record<string, string> = { "excel.csv": "For Excel", "canvas.csv": "For Canvas", "moodle.csv": "For Moodle" };
+  const TABLES: Record<string, string> = {
+    "excel.csv": "For Excel",
+    "canvas.csv": "For Canvas",
+    "moodle.csv": "For Moodle",
+  };
+  const ofPrograms = $derived(!!grading.rules);
+  const { sheet, exports = [] } = $derived(grading);
+  const tables = $derived((grading.tables ?? []).filter((file) => !exports.some(({ form }) => file === `${form}.csv`)));
   const id = $derived(route.grading!);
   const job = $derived(ofPrograms ? readProgramGrading(id) : null);
 
@@ -27,8 +36,21 @@
       (error: Error) => showToast(error.message, "Not downloaded", "bad"),
     );
 
+  async function choose(choices: Partial<StaffChoices>): Promise<boolean> {
+    try {
+      onchange(await chooseForClass(id, { ...sheet!.choices, ...choices }));
+      return true;
+    } catch (error) {
+      showToast((error as Error).message, "Not changed", "bad");
+      return false;
+    }
+  }
+
   function saveLinks() {
-    const rows = submissions.map((one) => [one.name, new URL(formatUrl(submissionRoute(one, route)), location.href).href]);
+    const rows = submissions.map((one) => [
+      one.name,
+      new URL(formatUrl(submissionRoute(one, route)), location.href).href,
+    ]);
     download("links.csv", csvFile([["student", "link"], ...rows]));
   }
 </script>
@@ -39,13 +61,23 @@
   {#each tables as file (file)}<button onclick={() => save(file)}>{TABLES[file] ?? file}</button>{/each}
   {#if !IS_SITE && submissions.every(pageOf)}<button onclick={saveLinks}>A link for each student</button>{/if}
 </div>
+{#if sheet}
+  {#each exports as table (table.form)}
+    <PlatformExport {table} {sheet} {choose} save={() => save(`${table.form}.csv`)} />
+  {/each}
+  <Corrections {sheet} {choose} />
+{/if}
 {#await job then found}
   {#if found?.book?.similar.length}
     <details>
       <summary>Similar solutions ({found.book.similar.length})</summary>
-      <p class="quiet small">The share of the shorter solution that both have, without the template. It is no proof: read both.</p>
+      <p class="quiet small">
+        The share of the shorter solution that both have, without the template. It is no proof: read both.
+      </p>
       <ul>
-        {#each found.book.similar as pair (pair)}<li class="wrap">{Math.round(100 * pair.share)} %: {pair.first} and {pair.second}</li>{/each}
+        {#each found.book.similar as pair (pair)}<li class="wrap">
+            {Math.round(100 * pair.share)} %: {pair.first} and {pair.second}
+          </li>{/each}
       </ul>
     </details>
   {/if}

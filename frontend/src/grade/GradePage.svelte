@@ -44,7 +44,8 @@
     submissions.length === 1 ? submissions[0]! : (submissions.find((one) => one.number === route.submission) ?? null),
   );
   $effect(() => {
-    if (submissions.length > 1 && grading?.id === route.grading) staff.opened = { route: { ...route, submission: null }, submissions };
+    if (submissions.length > 1 && grading?.id === route.grading)
+      staff.opened = { route: { ...route, submission: null }, submissions };
   });
   const title = $derived(chosen?.name ?? (submissions.length ? `${submissions.length} submissions` : "Grade logs"));
 </script>
@@ -56,8 +57,8 @@
     <section class="zone" aria-labelledby="zone-title">
       <h1 class="headline" id="zone-title">Grade a <code>dbg.log</code></h1>
       <p>
-        Drop a log, several logs, a folder or a zip anywhere on this page, written by any program.
-        Each lost point is explained with the lines of the log, and the log can be replayed.
+        Drop a log, several logs, a folder or a zip anywhere on this page, written by any program. Each lost point is
+        explained with the lines of the log, and the log can be replayed.
       </p>
       <ChooseLogs primary />
     </section>
@@ -65,15 +66,27 @@
       <h2 id="kinds-title">What can be graded</h2>
       <dl>
         <dt>One log</dt>
-        <dd>A <code>dbg.log</code>, or a log named after its scenario, such as <code>read.log</code>. For other names the scenario is guessed from the lines, and you can choose another.</dd>
+        <dd>
+          A <code>dbg.log</code>, or a log named after its scenario, such as <code>read.log</code>. For other names the
+          scenario is guessed from the lines, and you can choose another.
+        </dd>
         <dt>One submission</dt>
-        <dd>Some of <code>create.log delete.log read.log update.log</code> and <code>singlefailure.log multifailure.log msgdropsinglefailure.log</code>. A missing log counts as in the course's grader.</dd>
+        <dd>
+          Some of <code>create.log delete.log read.log update.log</code> and
+          <code>singlefailure.log multifailure.log msgdropsinglefailure.log</code>. A missing log counts as in the
+          course's grader.
+        </dd>
         <dt>A program</dt>
         <dd>A folder or zip with C++ sources and their Makefile, if this server builds programs.</dd>
         <dt>A class</dt>
-        <dd>A folder or an archive of submissions, or the download of Canvas, Moodle, Blackboard or Gradescope: you get a table of all submissions and the checks that were lost most often.</dd>
+        <dd>
+          A folder or an archive of submissions, or the download of Canvas, Moodle, Blackboard, Brightspace or
+          Gradescope: you get a table of all submissions and the checks that were lost most often.
+        </dd>
       </dl>
-      <p class="quiet small">Logs stay {IS_SITE ? "in this browser" : "on this server"}. It deletes the oldest ones when it needs the space.</p>
+      <p class="quiet small">
+        Logs stay {IS_SITE ? "in this browser" : "on this server"}. It deletes the oldest ones when it needs the space.
+      </p>
       {#if IS_SITE}<NeedsServer what="Grading C++ programs" />{/if}
     </section>
   {:else if problem}
@@ -87,9 +100,14 @@
     <div class="skeleton" style:height="24rem" aria-hidden="true"></div>
   {:else if chosen}
     {#if submissions.length === 1}<Account {grading} />{/if}
-    {#key `${grading.id} ${chosen.number}`}<SubmissionView submission={chosen} all={submissions} {route} rules={grading.rules} />{/key}
+    {#key `${grading.id} ${chosen.number}`}<SubmissionView
+        submission={chosen}
+        all={submissions}
+        {route}
+        rules={grading.rules}
+      />{/key}
   {:else if submissions.length}
-    <ClassView {submissions} {route} {grading} />
+    <ClassView {submissions} {route} {grading} onchange={(changed) => (grading = upload.newest = changed)} />
   {:else}
     <p class="empty">It contains no logs. <a {...link(gradeRoute(null))}>Grade other logs</a></p>
   {/if}

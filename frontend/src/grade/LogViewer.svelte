@@ -57,7 +57,9 @@
 
 <div class="log box">
   <div class="row bar small">
-    <span class="quiet">{shown ? `Lines ${shown.first} to ${end} of ${shown.total.toLocaleString("en")}` : "Loading the log…"}</span>
+    <span class="quiet">
+      {shown ? `Lines ${shown.first} to ${end} of ${shown.total.toLocaleString("en")}` : "Loading the log…"}
+    </span>
     <button class="small" disabled={from <= 1} onclick={earlier}>Earlier</button>
     <button class="small" disabled={!shown || end >= shown.total} onclick={later}>Later</button>
     <button class="small" onclick={onclose}>Close</button>

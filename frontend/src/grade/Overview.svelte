@@ -5,7 +5,13 @@
   import { plural } from "../run/phrasing";
   import { type Bin, distribution, type FailingCheck, failingChecks } from "./classStats";
 
-  let { submissions, all, kind, rubric, onpick }: {
+  let {
+    submissions,
+    all,
+    kind,
+    rubric,
+    onpick,
+  }: {
     /** The filtered submissions. */
     submissions: readonly Submission[];
     all: readonly Submission[];
@@ -20,7 +26,9 @@
   let every = $state(false);
 
   const name = $derived(`${ASSIGNMENTS[kind]}, ${rubric}`);
-  const totals = $derived(submissions.flatMap((one) => sectionOf(one, kind, rubric)?.total ?? []).sort((a, b) => a - b));
+  const totals = $derived(
+    submissions.flatMap((one) => sectionOf(one, kind, rubric)?.total ?? []).sort((a, b) => a - b),
+  );
   const max = $derived(Math.max(...all.map((one) => sectionOf(one, kind, rubric)?.max ?? 0)));
   const bins = $derived(distribution(totals, max));
   const highest = $derived(Math.max(1, ...bins.map((bin) => bin.count)));
@@ -47,12 +55,23 @@
     <div class="apart">
       <p class="small">
         {#if totals.length}
-          <strong>{bins.at(-1)!.count} of {plural(totals.length, "submission")}</strong> with full marks, median {(totals[(totals.length - 1) >> 1]! + totals[totals.length >> 1]!) / 2} of {max}
+          <strong>{bins.at(-1)!.count} of {plural(totals.length, "submission")}</strong> with full marks, median {(totals[
+            (totals.length - 1) >> 1
+          ]! +
+            totals[totals.length >> 1]!) /
+            2} of {max}
         {:else}
           No submission has points here.
         {/if}
       </p>
-      <button class="small" aria-pressed={table} aria-label="Points as a table: {name}" onclick={() => (table = !table)}>Table</button>
+      <button
+        class="small"
+        aria-pressed={table}
+        aria-label="Points as a table: {name}"
+        onclick={() => (table = !table)}
+      >
+        Table
+      </button>
     </div>
     {#if table}
       <Table caption="Points, {name}" quiet columns={POINTS} rows={bins} />
@@ -61,7 +80,12 @@
         {#each bins as bin (bin.from)}
           <li class="small" title="{range(bin)} points: {plural(bin.count, 'submission')}">
             <span aria-hidden="true">{bin.count || ""}</span>
-            <i class:full={bin.from === max} class:some={bin.count} style:height="{(bin.count / highest) * 5.5}rem" aria-hidden="true"></i>
+            <i
+              class:full={bin.from === max}
+              class:some={bin.count}
+              style:height="{(bin.count / highest) * 5.5}rem"
+              aria-hidden="true"
+            ></i>
             <span class="from quiet" aria-hidden="true">{bin.from}</span>
             <span class="visually-hidden">{range(bin)} points: {bin.count}</span>
           </li>
@@ -82,7 +106,9 @@
         rows={every ? checks : checks.slice(0, FEW)}
       />
       {#if checks.length > FEW}
-        <button class="link small" aria-expanded={every} onclick={() => (every = !every)}>{every ? "Fewer" : plural(checks.length - FEW, "more check")}</button>
+        <button class="link small" aria-expanded={every} onclick={() => (every = !every)}>
+          {every ? "Fewer" : plural(checks.length - FEW, "more check")}
+        </button>
       {/if}
     {:else}
       <p class="quiet small">No points were lost.</p>

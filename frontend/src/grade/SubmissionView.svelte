@@ -23,11 +23,18 @@
   import { upload } from "./upload.svelte";
   import WhatToMend from "./WhatToMend.svelte";
 
-  let { submission, all, route, rules }: { submission: Submission; all: readonly Submission[]; route: GradeRoute; rules: string | null } = $props();
+  let {
+    submission,
+    all,
+    route,
+    rules,
+  }: { submission: Submission; all: readonly Submission[]; route: GradeRoute; rules: string | null } = $props();
 
   const graded = $derived((["official", "strict"] as const).filter((name) => pointsOf(submission, name) !== null));
   const shown: Rubric = $derived(graded.find((name) => name === route.rubric) ?? graded[0] ?? "official");
-  const sets = $derived(ASSIGNMENT_IDS.flatMap((kind) => submission.sets.filter((set) => set.kind === kind && set[shown] && !set.error)));
+  const sets = $derived(
+    ASSIGNMENT_IDS.flatMap((kind) => submission.sets.filter((set) => set.kind === kind && set[shown] && !set.error)),
+  );
   /** Gradings that an earlier release has stored have none. */
   const causes = $derived(sets.flatMap((set) => set.to_mend?.[shown] ?? []));
   const notes = $derived(submission.sets.flatMap((set) => (rules && set.error ? [] : set.notes)));
@@ -62,12 +69,17 @@
 {#snippet section({ scenario, log, checks, total, max }: LogChecks)}
   <section aria-label="Log of {scenario}">
     <div class="apart">
-      <h3><span class="mono">{scenario}</span> <span class="quiet">{SCENARIOS.find(({ name }) => name === scenario)?.words}</span></h3>
+      <h3>
+        <span class="mono">{scenario}</span>
+        <span class="quiet">{SCENARIOS.find(({ name }) => name === scenario)?.words}</span>
+      </h3>
       <p><strong>{total}</strong> <span class="quiet">/ {max}</span></p>
     </div>
     <p class="small quiet wrap facts-of-log">
       {#if log?.lines}
-        {plural(log.lines, "line")}{log.unread ? `, ${log.unread.toLocaleString("en")} of them unknown or not needed` : ""}
+        {plural(log.lines, "line")}{log.unread
+          ? `, ${log.unread.toLocaleString("en")} of them unknown or not needed`
+          : ""}
       {:else if log || !rules}
         no log
       {/if}
@@ -77,7 +89,9 @@
         · no replay: {log.why}
       {/if}
     </p>
-    <ul>{#each checks as check (check.id)}<CheckRow {check} replay={log?.replay ?? null} />{/each}</ul>
+    <ul>
+      {#each checks as check (check.id)}<CheckRow {check} replay={log?.replay ?? null} />{/each}
+    </ul>
   </section>
 {/snippet}
 
@@ -105,8 +119,13 @@
 {/if}
 {#if single}
   <details class="box guess" open={submission.error !== null}>
-    <summary>{only ? `Graded as a log of ${only.test}. Choose another scenario` : "Which scenario is this log of?"}</summary>
-    <ScenarioChoice current={only?.test ?? null} onchoose={(scenario) => void upload.retryAs(scenario, submission.path, single)} />
+    <summary>
+      {only ? `Graded as a log of ${only.test}. Choose another scenario` : "Which scenario is this log of?"}
+    </summary>
+    <ScenarioChoice
+      current={only?.test ?? null}
+      onchoose={(scenario) => void upload.retryAs(scenario, submission.path, single)}
+    />
   </details>
 {/if}
 
@@ -122,7 +141,8 @@
     />
     <div class="stack box checks" role="tabpanel" id="checks" aria-labelledby="checks-{shown}">
       <p class="quiet">{RUBRICS[shown].words}</p>
-      {#if graded.length > 1 && pointsOf(submission, "strict")!.total > pointsOf(submission, "official")!.total}<StrictCanGiveMore />{/if}
+      {#if graded.length > 1 && pointsOf(submission, "strict")!.total > pointsOf(submission, "official")!.total}<StrictCanGiveMore
+        />{/if}
       {#if !lostChecks(submission, shown).length}
         <p class="good"><strong>Full marks.</strong> No points were lost in the {shown} rubric.</p>
       {/if}

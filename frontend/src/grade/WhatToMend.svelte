@@ -13,17 +13,26 @@
       <li class="wrap">
         <p>
           <strong>{cause.title}</strong>: <strong class="bad">{plural(points, "point")}</strong>
-          <span class="quiet small">in {checks.join(", ")}{shared ? `; ${shared === points ? "all" : shared} of them have another cause too` : ""}</span>
+          <span class="quiet small">
+            in {checks.join(", ")}{shared
+              ? `; ${shared === points ? "all" : shared} of them have another cause too`
+              : ""}
+          </span>
         </p>
         <p>{cause.finding}</p>
         {#if cause.reasons.length === 1}
           <p><strong>Cause:</strong> {cause.reasons[0]}.</p>
         {:else if cause.reasons.length}
           <p><strong>The cause is uncertain.</strong> The log fits each of these:</p>
-          <ul>{#each cause.reasons as reason (reason)}<li>{reason}</li>{/each}</ul>
+          <ul>
+            {#each cause.reasons as reason (reason)}<li>{reason}</li>{/each}
+          </ul>
         {/if}
         {#if cause.line}
-          <p class="small line"><span class="quiet">{scenario ? `${scenario}, ` : ""}line {cause.line.line}:</span> <code>{cause.line.text.trim()}</code></p>
+          <p class="small line">
+            <span class="quiet">{scenario ? `${scenario}, ` : ""}line {cause.line.line}:</span>
+            <code>{cause.line.text.trim()}</code>
+          </p>
         {/if}
       </li>
     {/each}

@@ -104,9 +104,21 @@ export async function zip(files: readonly ZipEntry[], onProgress: (done: number)
     const compressed = await deflate(file);
     const name = new TextEncoder().encode(path);
     const fields = [VERSION, UTF8, DEFLATED, 0, DAY].map((value) => [value, 2] as const);
-    const sizes = [[crc32(bytes), 4], [compressed.size, 4], [bytes.length, 4], [name.length, 2], [0, 2]] as const;
+    const sizes = [
+      [crc32(bytes), 4],
+      [compressed.size, 4],
+      [bytes.length, 4],
+      [name.length, 2],
+      [0, 2],
+    ] as const;
     const local = header([LOCAL, 4], ...fields, ...sizes);
-    const rest = [[0, 2], [0, 2], [0, 2], [0, 4], [offset, 4]] as const;
+    const rest = [
+      [0, 2],
+      [0, 2],
+      [0, 2],
+      [0, 4],
+      [offset, 4],
+    ] as const;
     const central = header([CENTRAL, 4], [VERSION, 2], ...fields, ...sizes, ...rest);
     parts.push(local, name, compressed);
     directory.push(central, name);
@@ -114,7 +126,10 @@ export async function zip(files: readonly ZipEntry[], onProgress: (done: number)
     size += central.byteLength + name.length;
     onProgress(i + 1);
   }
-  const count = [[files.length, 2], [files.length, 2]] as const;
+  const count = [
+    [files.length, 2],
+    [files.length, 2],
+  ] as const;
   const end = header([END, 4], [0, 2], [0, 2], ...count, [size, 4], [offset, 4], [0, 2]);
   return new Blob([...parts, ...directory, end], { type: "application/zip" });
 }

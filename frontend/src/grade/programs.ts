@@ -5,10 +5,10 @@ import type { FileWithPath } from "./files";
 const SOURCE = /MP[12]Node(?=(-\d+)?\.cpp)/g;
 const NAMED_LOG = new RegExp(`(${SCENARIOS.map(({ name }) => name).join("|")}|dbg\\.\\d)(?=(/dbg)?\\.log)`, "g");
 const ARCHIVE = /\.(zip|tar|tgz)/i;
-/** What a build makes anew, or does not need. */
-const NEEDLESS = /(^|\/)Application$|\.(o|log)$/;
+/** What a build makes anew. */
+const BUILT = /(^|\/)Application$|\.o$/;
 const HIDDEN = /(^|\/)\./;
-const ROSTER = /^[^/]+\.[ct]sv$/i;
+const TABLE = /^[^/]+\.[ct]sv$/i;
 /** A zip lists its files at its end, within this many bytes for a class. */
 const DIRECTORY_BYTES = 4 << 20;
 
@@ -47,12 +47,20 @@ function tally(counts: Map<string, number>, names: readonly string[] | null): vo
 }
 
 /** Return the files to send. What is needless goes empty, so that each student is listed. */
-export const sourcesAmong = (files: readonly FileWithPath[]): FileWithPath[] =>
-  files.filter(({ path }) => !HIDDEN.test(path)).map(({ path, file }) => ({ path, file: NEEDLESS.test(path) ? new File([], file.name) : file }));
+export function sourcesAmong(files: readonly FileWithPath[]): FileWithPath[] {
+  const homes = new Set(files.filter(({ path }) => path.match(SOURCE)).map(({ path }) => path.replace(/[^/]*$/, "")));
+  const isInProgram = (path: string) =>
+    [...path.matchAll(/\//g)].some(({ index }) => homes.has(path.slice(0, index + 1)));
+  const isNeedless = (path: string) => BUILT.test(path) || (path.endsWith(".log") && isInProgram(path));
+  return files
+    .filter(({ path }) => !HIDDEN.test(path))
+    .map(({ path, file }) => ({ path, file: isNeedless(path) ? new File([], file.name) : file }));
+}
 
-/** Return the table that was dropped beside the folder or archive of a class, if there is just one. */
-export function rosterAmong(files: readonly FileWithPath[]): FileWithPath | null {
-  const tables = files.filter(({ path }) => ROSTER.test(path));
-  const isBeside = files.every(({ path }) => ROSTER.test(path) || path.includes("/") || ARCHIVE.test(path));
-  return tables.length === 1 && isBeside ? tables[0]! : null;
+/** Return the tables that were dropped beside the folder or archive of a class, by the field that takes each. */
+export function tablesAmong(files: readonly FileWithPath[]): [field: string, table: FileWithPath][] {
+  const tables = files.filter(({ path }) => TABLE.test(path));
+  const isBeside = files.every(({ path }) => TABLE.test(path) || path.includes("/") || ARCHIVE.test(path));
+  if (!isBeside || tables.length === files.length) return [];
+  return tables.map((table) => [/correction/i.test(table.path) ? "corrections" : "roster", table]);
 }

@@ -14,5 +14,7 @@ export const pageOf = (submission: Submission): string | null => submission.sets
 /** Return the route of a submission in the class at `route`. */
 export function submissionRoute(submission: Submission, route: GradeRoute): GradeRoute {
   const page = pageOf(submission);
-  return page && page !== route.grading ? gradeRoute(page, { rubric: route.rubric }) : { ...route, submission: submission.number };
+  return page && page !== route.grading
+    ? gradeRoute(page, { rubric: route.rubric })
+    : { ...route, submission: submission.number };
 }

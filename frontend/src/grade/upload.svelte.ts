@@ -1,11 +1,21 @@
 /** Upload of logs and programs: packing, sending, grading, and problems. */
 import { gradeRoute } from "../routing/routes";
 import { router } from "../routing/router.svelte";
-import { ApiError, cancelProgramGrading, mayGradePrograms, problem, readGrading, readLog, readProgramGrading, sendFiles, UNAUTHORIZED } from "../run/api";
+import {
+  ApiError,
+  cancelProgramGrading,
+  mayGradePrograms,
+  problem,
+  readGrading,
+  readLog,
+  readProgramGrading,
+  sendFiles,
+  UNAUTHORIZED,
+} from "../run/api";
 import { showToast } from "../ui/toasts.svelte";
 import type { LogGrading, Problem, ProgramGrading } from "../wire";
 import { type FileWithPath, folderOf, logsAmong, zip } from "./files";
-import { contentOf, NO_PROGRAMS, rosterAmong, sourcesAmong } from "./programs";
+import { contentOf, NO_PROGRAMS, sourcesAmong, tablesAmong } from "./programs";
 
 export type Phase =
   | { readonly name: "idle" }
@@ -34,18 +44,28 @@ class Upload {
   async start(files: Promise<readonly FileWithPath[]> | readonly FileWithPath[]): Promise<void> {
     if (!["idle", "rejected"].includes(this.phase.name)) return;
     await this.attempt(async (signal) => {
-      const all = await files;
+      const dropped = await files;
+      const tables = tablesAmong(dropped);
+      const all = dropped.filter((one) => !tables.some(([, table]) => table === one));
+      const formOf = async (some: readonly FileWithPath[], field: "log" | "file") => {
+        const form = await this.form(some, field);
+        for (const [name, { file }] of tables) form.append(name, file, file.name);
+        return form;
+      };
       if (all.length && all.every(({ path }) => /\.py$/i.test(path)))
-        throw new ApiError(problem(0, "No code", `A server never takes code from an upload. On your own machine, run: ringscope serve ${all[0]!.path}`));
+        throw new ApiError(
+          problem(
+            0,
+            "No code",
+            `A server never takes code from an upload. On your own machine, run: ringscope serve ${all[0]!.path}`,
+          ),
+        );
       const content = await contentOf(all);
       if (content.sources !== "no" && content.logs !== "named") {
         this.label = folderOf(all) ?? all[0]!.file.name;
         if (await mayGradePrograms()) {
           try {
-            const roster = rosterAmong(all);
-            const form = await this.form(sourcesAmong(all.filter((one) => one !== roster)), "file");
-            if (roster) form.append("roster", roster.file, roster.file.name);
-            return await this.gradePrograms(form, signal);
+            return await this.gradePrograms(await formOf(sourcesAmong(all), "file"), signal);
           } catch (error) {
             const isRefused = error instanceof ApiError && [INVALID, UNAUTHORIZED].includes(error.problem.status);
             if (content.sources === "yes" || !isRefused) throw error;
@@ -60,7 +80,12 @@ class Upload {
       const only = logs.length === 1 ? logs[0]!.file : null;
       this.label = only?.name ?? `${logs.length} files`;
       this.singleLog = only;
-      await this.gradeLogs(await this.form(logs, "log"), signal);
+      const graded: LogGrading = await this.send("/grade-log", await formOf(logs, "log"), signal);
+      // Those without logs may have handed in the programs, and a class is one table.
+      const isMixed = content.sources === "yes" && !!graded.sheet && graded.sets.some(({ kind }) => kind === null);
+      if (isMixed && (await mayGradePrograms()))
+        return await this.gradePrograms(await formOf(sourcesAmong(all), "file"), signal);
+      this.finish(graded);
     });
   }
 
@@ -93,7 +118,12 @@ class Upload {
 
   private send<T>(path: string, form: FormData, signal: AbortSignal): Promise<T> {
     signal.throwIfAborted();
-    return sendFiles(path, form, (share) => (this.phase = share < 1 ? { name: "sending", share } : { name: "grading" }), signal);
+    return sendFiles(
+      path,
+      form,
+      (share) => (this.phase = share < 1 ? { name: "sending", share } : { name: "grading" }),
+      signal,
+    );
   }
 
   private async gradeLogs(form: FormData, signal: AbortSignal): Promise<void> {
@@ -108,13 +138,14 @@ class Upload {
       grading = await readProgramGrading(grading.job);
       if (signal.aborted) return void (await cancelProgramGrading(grading.job));
     }
-    if (grading.state !== "done") throw new ApiError(problem(0, "Not graded", grading.error ?? "The grading was cancelled."));
+    if (grading.state !== "done")
+      throw new ApiError(problem(0, "Not graded", grading.error ?? "The grading was cancelled."));
     this.finish(await readGrading(grading.job));
   }
 
   private finish(grading: LogGrading): void {
     this.newest = grading;
-    const isUnclear = grading.sets.length === 1 && grading.sets[0]!.error?.includes("--conf");
+    const isUnclear = grading.sets.length === 1 && grading.sets[0]!.needs_scenario;
     this.unclear = this.singleLog && isUnclear ? { grading: grading.id, file: this.singleLog } : null;
     this.phase = { name: "idle" };
     router.go(gradeRoute(grading.id));

@@ -4,13 +4,20 @@
   import { encodeLink } from "../routing/shareLink";
   import { type RunRoute, runRoute, formatUrl } from "../routing/routes";
   import { router } from "../routing/router.svelte";
-  import { plural } from "../run/phrasing";
+  import { capitalize, plural } from "../run/phrasing";
   import Modal from "../ui/Modal.svelte";
   import type { Finding } from "../wire";
+  import CodeGaps from "./CodeGaps.svelte";
   import { failureSearch } from "./failureSearch.svelte";
   import { explainExcuse, failureTitle } from "./findingWords";
 
-  let { name, text, again = false, prepare, onfound }: {
+  let {
+    name,
+    text,
+    again = false,
+    prepare,
+    onfound,
+  }: {
     name: string;
     /** The scenario, to which the search adds faults and operations. */
     text: string;
@@ -28,7 +35,9 @@
   let strict = $state(untrack(() => onfound !== undefined));
 
   const now = $derived(failureSearch.latest);
-  const rate = $derived(now && now.seconds > 1 && now.tried > now.seconds ? `, ${Math.round(now.tried / now.seconds)} a second` : "");
+  const rate = $derived(
+    now && now.seconds > 1 && now.tried > now.seconds ? `, ${Math.round(now.tried / now.seconds)} a second` : "",
+  );
 
   async function show() {
     if (prepare && !(await prepare())) return;
@@ -58,24 +67,49 @@
     close();
     router.go({ name: "play", packed });
   }
-
-  /** The actions of a finding, without comments and settings. */
-  const lines = ({ conf }: Finding) => conf.split("\n").filter((line) => line.startsWith("AT "));
 </script>
 
-<button type="button" class:primary={onfound && !again} onclick={show}>{again ? "Find another failure" : "Find a failure"}</button>
+<button type="button" class:primary={onfound && !again} onclick={show}>
+  {again ? "Find another failure" : "Find a failure"}
+</button>
 {#if open}
   <Modal title="Find a failure of {name}" width="40rem" onclose={close}>
     <p class="quiet">
       Plays this scenario again and again, with random crashes, network faults and requests, until
-      {isNode ? "the node breaks one of its rules" : strict ? "the store breaks a promise" : "a client gets a wrong answer, such as an old value"}.
-      Then it takes away every step that the failure does not need.
+      {isNode
+        ? "the node breaks one of its rules"
+        : strict
+          ? "the store breaks a promise"
+          : "a client gets a wrong answer, such as an old value"}. Then it takes away every step that the failure does
+      not need.
     </p>
     {#if !onfound && !isNode}
       <label class="choice">
-        <input type="checkbox" bind:checked={strict} onchange={() => failureSearch.start(name, text, strict || isNode)} />
-        <span>Look only for bugs. Skip failures that this store is known to allow, as after a long split of the network or a crash of all copies of a key.</span>
+        <input
+          type="checkbox"
+          bind:checked={strict}
+          onchange={() => failureSearch.start(name, text, strict || isNode)}
+        />
+        <span>
+          Look only for bugs. Skip failures that this store is known to allow, as after a long split of the network or a
+          crash of all copies of a key.
+        </span>
       </label>
+    {/if}
+    {#if failureSearch.assumptions.length}
+      <fieldset>
+        <legend>The node assumes this. Untick a line to see what breaks without it.</legend>
+        {#each failureSearch.assumptions as one (one.name)}
+          <label class="choice">
+            <input
+              type="checkbox"
+              checked={!one.is_dropped}
+              onchange={() => failureSearch.toggle(one.name, name, text)}
+            />
+            <span>{capitalize(one.text)}.</span>
+          </label>
+        {/each}
+      </fieldset>
     {/if}
     {#if failureSearch.problem}
       <p class="notice bad" role="alert">{failureSearch.problem.detail || failureSearch.problem.title}</p>
@@ -100,6 +134,7 @@
       <ul class="quiet small" aria-label="What the search has reached">
         {#each now.coverage as line (line)}<li>{line}</li>{/each}
       </ul>
+      <CodeGaps code={now.code} />
     {/if}
     <ol class="stack">
       {#each now?.findings ?? [] as finding (finding.run)}
@@ -108,8 +143,11 @@
             <strong class="bad">{failureTitle(finding.broken.property)}</strong>
             <span class="wrap">{finding.broken.text}</span>
             {#if finding.broken.excuse}<span class="quiet">{explainExcuse(finding.broken.excuse)}</span>{/if}
-            {#if lines(finding).length}<span class="quiet small">These steps cause it, each at its tick:</span>{/if}
-            <code class="quiet">{#each lines(finding) as line, i (i)}{line}<br />{/each}</code>
+            {#if finding.actions.length}<span class="quiet small">These steps cause it, each at its tick:</span>{/if}
+            <code class="quiet">
+              {#each finding.actions as line, i (i)}{line}<br />{/each}
+            </code>
+            {#each finding.advice as line (line)}<span class="wrap advice">{line}</span>{/each}
             <span class="go">See tick {finding.broken.tick}</span>
           </button>
         </li>
@@ -121,6 +159,21 @@
 <style>
   .progress {
     margin-left: 0.5rem;
+  }
+  fieldset {
+    min-width: 0;
+    margin: 0;
+    padding: 0;
+    border: 0;
+  }
+  legend {
+    padding: 0 0 0.25rem;
+  }
+  fieldset .choice {
+    background: none;
+  }
+  .advice {
+    font-weight: 400;
   }
   ol {
     --gap: 0.75rem;

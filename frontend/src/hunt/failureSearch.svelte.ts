@@ -1,6 +1,6 @@
 /** The failure search on the server, and its findings. */
 import { endHunt, readHunt, ApiError, startHunt } from "../run/api";
-import type { Hunt, Problem } from "../wire";
+import type { Assumption, Hunt, Problem } from "../wire";
 
 /** Milliseconds between two polls. The server cancels a search that no page polls. */
 const POLL_INTERVAL = 400;
@@ -12,6 +12,8 @@ class FailureSearch {
   /** Progress and findings of the last search; null: none. */
   latest: Hunt | null = $state.raw(null);
   problem: Problem | null = $state.raw(null);
+  /** What the node assumes. It outlasts `latest`, so that its checkboxes keep the focus. */
+  assumptions: readonly Assumption[] = $state.raw([]);
   /** Scenario of the search, and the seed of its schedules. */
   private text = "";
   private seed = 0;
@@ -27,10 +29,21 @@ class FailureSearch {
   /** Start a search with new schedules. `strict`: for violated guarantees only. */
   async start(name: string, text: string, strict: boolean): Promise<void> {
     await this.stop();
-    if (text !== this.text) this.seed = 0;
+    if (text !== this.text) [this.seed, this.assumptions] = [0, []];
     this.text = text;
     this.latest = this.problem = null;
-    await this.follow(() => startHunt({ name, text, seed: ++this.seed, ...(strict ? {} : ANY_FAILURE) }));
+    const allow = this.assumptions.length
+      ? this.assumptions.filter((one) => one.is_dropped).map((one) => one.name)
+      : null;
+    await this.follow(() => startHunt({ name, text, seed: ++this.seed, allow, ...(strict ? {} : ANY_FAILURE) }));
+  }
+
+  /** Drop an assumption of the node, or take it up again, and search anew. */
+  async toggle(assumption: string, name: string, text: string): Promise<void> {
+    this.assumptions = this.assumptions.map((one) =>
+      one.name === assumption ? { ...one, is_dropped: !one.is_dropped } : one,
+    );
+    await this.start(name, text, true);
   }
 
   /** Cancel the search; its findings stay. */
@@ -46,6 +59,7 @@ class FailureSearch {
         const hunt = await ask();
         if (request !== this.requests) return;
         this.latest = hunt;
+        if (!this.assumptions.length) this.assumptions = hunt.assumptions;
         if (hunt.state !== "running") return;
         await new Promise((go) => setTimeout(go, POLL_INTERVAL));
         if (request !== this.requests) return;

@@ -14,7 +14,9 @@ const FAILURES: Readonly<Record<string, string>> = {
   code: "The node's code raised an error",
 };
 
-export const failureTitle = (property: string): string => (property in FAILURES ? `${FAILURES[property]} (${property})` : `A promise was broken (${property})`);
+export const failureTitle = (property: string): string =>
+  property in FAILURES ? `${FAILURES[property]} (${property})` : `A promise was broken (${property})`;
 
 /** `excuse`: a sentence on the circumstances under which the store promises nothing. */
-export const explainExcuse = (excuse: string): string => `This is a known limit, not a bug. ${excuse} The store promises nothing in that case.`;
+export const explainExcuse = (excuse: string): string =>
+  `This is a known limit, not a bug. ${excuse} The store promises nothing in that case.`;

@@ -4,7 +4,12 @@
   import Prose from "../ui/Prose.svelte";
   import { splitCaption } from "./scene";
 
-  let { lesson, step, moving, onedit }: {
+  let {
+    lesson,
+    step,
+    moving,
+    onedit,
+  }: {
     lesson: Lesson;
     step: LessonStep;
     moving: boolean;
@@ -18,15 +23,24 @@
   const [first = "", outcome = ""] = $derived(headline.split(/(?<=^[^.]*\.) (.*)/s));
 </script>
 
-<div class:long={step.text.length > LONG}>
-  {#if moving && lesson.form !== "story"}
-    <h1 class="quiet">…</h1>
-  {:else}
-    <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions (the keyboard has the button Edit) -->
-    <h1 class:editable={onedit} title={onedit && "Click to change this caption"} onclick={() => getSelection()?.isCollapsed && onedit?.()}><Prose plain text={first || lesson.title} />{#if !moving && outcome}{" "}<span class:wrong={step.wrong}><Prose plain text={outcome} /></span>{/if}</h1>
-  {/if}
-  {#if !moving}<Prose text={note} />{/if}
-</div>
+<!-- A new element for each text, which a browser may translate: see `Sentence`. -->
+{#key `${step.text} ${moving} ${outcome}`}<div class:long={step.text.length > LONG} translate="yes">
+    {#if moving && lesson.form !== "story"}
+      <h1 class="quiet">…</h1>
+    {:else}
+      <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions (the keyboard has the button Edit) -->
+      <h1
+        class:editable={onedit}
+        title={onedit && "Click to change this caption"}
+        onclick={() => getSelection()?.isCollapsed && onedit?.()}
+      >
+        <Prose plain text={first || lesson.title} />{#if !moving && outcome}{" "}<span class:wrong={step.wrong}>
+            <Prose plain text={outcome} />
+          </span>{/if}
+      </h1>
+    {/if}
+    {#if !moving}<Prose text={note} />{/if}
+  </div>{/key}
 
 <style>
   h1 {

@@ -11,25 +11,35 @@
   let width = $state(0);
   function markTruncated(names: HTMLElement) {
     void [width, chapters, chapter];
-    for (const name of names.querySelectorAll("button")) name.classList.toggle("cut", name.scrollWidth > name.clientWidth + 1);
+    for (const name of names.querySelectorAll("button"))
+      name.classList.toggle("cut", name.scrollWidth > name.clientWidth + 1);
   }
 </script>
 
-<nav aria-label="Chapters" bind:clientWidth={width} {@attach markTruncated}><ol>
-  {#each chapters as first, i (first)}
-    {@const many = (chapters[i + 1] ?? steps.length) - first}
-    <li style:flex-grow={many + 1}>
-      {#if !player.presenting && chapters.length > 1}
-        <button class="bare one-line" aria-current={i === chapter ? "step" : undefined} onclick={() => player.go(first)}>{steps[first]!.chapter || "Beginning"}</button>
-      {:else if !player.presenting && many > 1}
-        <span class="quiet">{index + 1} of {many}</span>
-      {/if}
-      <span class="bars" aria-hidden="true">
-        {#each { length: many } as _, k (k)}<i class:done={first + k < index} class:at={first + k === index}></i>{/each}
-      </span>
-    </li>
-  {/each}
-</ol></nav>
+<nav aria-label="Chapters" bind:clientWidth={width} {@attach markTruncated}>
+  <ol>
+    {#each chapters as first, i (first)}
+      {@const many = (chapters[i + 1] ?? steps.length) - first}
+      <li style:flex-grow={many + 1}>
+        {#if !player.presenting && chapters.length > 1}
+          <button
+            class="bare one-line"
+            aria-current={i === chapter ? "step" : undefined}
+            onclick={() => player.go(first)}
+          >
+            {steps[first]!.chapter || "Beginning"}
+          </button>
+        {:else if !player.presenting && many > 1}
+          <span class="quiet">{index + 1} of {many}</span>
+        {/if}
+        <span class="bars" aria-hidden="true">
+          {#each { length: many } as _, k (k)}<i class:done={first + k < index} class:at={first + k === index}
+            ></i>{/each}
+        </span>
+      </li>
+    {/each}
+  </ol>
+</nav>
 
 <style>
   nav {

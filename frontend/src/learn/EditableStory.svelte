@@ -74,7 +74,11 @@
 
   function discard() {
     const discarded = draft!;
-    if (findDraft(origin)) showToast(discarded.source.title, "Draft discarded", "good", { name: "Undo", run: () => (draft = discarded).keep({}) });
+    if (findDraft(origin))
+      showToast(discarded.source.title, "Draft discarded", "good", {
+        name: "Undo",
+        run: () => (draft = discarded).keep({}),
+      });
     discarded.discard();
     close();
   }
@@ -104,7 +108,9 @@
       <button class="bare" onclick={discard}>Discard</button>
       <button class="primary" style:padding-inline="1em" disabled={draft.busy} onclick={finish}>Done</button>
     {:else if canEdit}
-      <button class="bare wide" title="Change captions and questions" onclick={open}>{isOpening ? "Opening…" : findDraft(origin) ? "Edit draft" : "Edit"}</button>
+      <button class="bare wide" title="Change captions and questions" onclick={open}>
+        {isOpening ? "Opening…" : findDraft(origin) ? "Edit draft" : "Edit"}
+      </button>
     {/if}
   {/snippet}
   {#snippet audience()}
@@ -116,6 +122,11 @@
 </Story>
 {#if draft && showsText}
   {#await import("./LessonText.svelte") then { default: LessonText }}
-    <LessonText {draft} index={player.index} onapply={applyText} onclose={() => ((showsText = false), void draft!.check())} />
+    <LessonText
+      {draft}
+      index={player.index}
+      onapply={applyText}
+      onclose={() => ((showsText = false), void draft!.check())}
+    />
   {/await}
 {/if}

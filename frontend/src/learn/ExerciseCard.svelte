@@ -4,7 +4,7 @@
   import { link } from "../routing/router.svelte";
   import { lastTickOf, LESSONS } from "../routing/routes";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
-  import { mentionError, plural } from "../run/phrasing";
+  import { plural } from "../run/phrasing";
   import Verdict, { type VerdictState } from "../ui/Verdict.svelte";
   import type { ExercisePlayer } from "./exercisePlayer.svelte";
   import Prose from "../ui/Prose.svelte";
@@ -37,7 +37,12 @@
     </div>
     <nav class="row" aria-label="Steps">
       {#each exercise.steps as { title }, number (number)}
-        <button class="bare" {title} aria-current={number === index ? "step" : undefined} onclick={() => player.go(number)}>
+        <button
+          class="bare"
+          {title}
+          aria-current={number === index ? "step" : undefined}
+          onclick={() => player.go(number)}
+        >
           <Verdict state={stateOf(number)} />{number + 1}
         </button>
       {/each}
@@ -47,7 +52,9 @@
     <h3>{step.title}</h3>
     <Prose text={player.done && isLast ? exercise.outlook : step.text} />
     <p><strong>Goal:</strong> {step.goal}</p>
-    {#if nodeOnPage.run?.info}<p class="quiet small">This step plays its own scenario, with {plural(nodeOnPage.run.info.peers, "peer")}, and not the file's.</p>{/if}
+    {#if nodeOnPage.run?.info}<p class="quiet small">
+        This step plays its own scenario, with {plural(nodeOnPage.run.info.peers, "peer")}, and not the file's.
+      </p>{/if}
     <details bind:open={view.hint}><summary>Hint</summary><Prose text={step.hint} /></details>
     {#if step.solution}
       <details bind:open={view.solution}>
@@ -59,16 +66,23 @@
     {/if}
   </div>
   <div class="row foot">
-    <p class="notice small" class:good={!error && result?.passed} class:bad={error || result?.passed === false} role="status">
+    <p
+      class="notice small"
+      class:good={!error && result?.passed}
+      class:bad={error || result?.passed === false}
+      role="status"
+    >
       {#if error}
-        <strong>Not checked.</strong> {nodeOnPage.editing && player.file?.error ? "The editor shows what is wrong." : error}
+        <strong>Not checked.</strong>
+        {nodeOnPage.editing && player.file?.error ? "The editor shows what is wrong." : error}
         {#if player.error}<button class="link" onclick={() => player.check()}>Try again</button>{/if}
       {:else if !result}
         Checking {exercise.node}.py…
       {:else if result.passed}
         <strong>Passed.</strong> {result.reason}
       {:else}
-        <strong>Not yet.</strong> {nodeOnPage.editing ? mentionError(result.reason) : result.reason}
+        <strong>Not yet.</strong>
+        {(nodeOnPage.editing && result.brief) || result.reason}
         <button class="link" onclick={() => player.check()}>Go to tick {lastTickOf(result.tick)}</button>
       {/if}
     </p>

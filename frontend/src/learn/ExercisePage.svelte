@@ -22,7 +22,9 @@
   const verdict: Headline = $derived.by(() => {
     const [result, step] = [player.results[player.index], `Step ${player.index + 1}`];
     if (error || !result) return { text: `${step} is ${error ? "not checked" : "being checked"}.`, tone: "plain" };
-    return result.passed ? { text: `${step} is passed.`, tone: "good" } : { text: `${step} is not passed yet.`, tone: "doubtful" };
+    return result.passed
+      ? { text: `${step} is passed.`, tone: "good" }
+      : { text: `${step} is not passed yet.`, tone: "doubtful" };
   });
   servedFiles.follow();
 
@@ -63,7 +65,11 @@
         <CopyField label="Write a skeleton" what="first command" text="ringscope new {exercise.node}" />
         <CopyField label="Serve it" what="second command" text="ringscope serve {exercise.node}.py" />
       </div>
-      <p>At the same address this page continues by itself. Else open the new one, and choose this lesson under <em>Learn</em>.</p>
+      <p>
+        At the same address this page continues by itself. Else open the new one, and choose this lesson under <em>
+          Learn
+        </em>.
+      </p>
     {/if}
     <p><a {...link(LESSONS)}>All lessons</a></p>
   </main>

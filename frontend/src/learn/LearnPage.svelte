@@ -83,22 +83,37 @@
   {#if exercises.length}
     <h2>Learn by writing</h2>
     <p class="quiet intro">Write a node in Python, in your own editor. Each step is checked whenever you save.</p>
-    <ol class="stack">{#each exercises as exercise, i (exercise.name)}{@render entry(exercise, i)}{/each}</ol>
+    <ol class="stack">
+      {#each exercises as exercise, i (exercise.name)}{@render entry(exercise, i)}{/each}
+    </ol>
   {/if}
   <h2>Make your own</h2>
-  <p class="quiet intro">Press <em>Edit</em> in any story or lesson: change its captions, add questions, and share the link.</p>
+  <p class="quiet intro">
+    Press <em>Edit</em> in any story or lesson: change its captions, add questions, and share the link.
+  </p>
   {#if drafts.length}
     <ol class="stack" aria-label="Your drafts">
       {#each drafts as { link: lesson, source }, i (i)}
         <li>
           <a class="box" {...link({ name: "learn", lesson })}>
-            <span class="number">{i + 1}</span><strong class="wrap">{source.title}</strong><span class="quiet small state">draft in this browser</span>
+            <span class="number">{i + 1}</span><strong class="wrap">{source.title}</strong><span
+              class="quiet small state"
+            >
+              draft in this browser
+            </span>
           </a>
         </li>
       {/each}
     </ol>
   {/if}
-  <div><ChooseFiles text="Open a lesson" label="Choose the .toml of a lesson" accept=".toml,.txt" onchoose={([file]) => void openLesson(file!)} /></div>
+  <div>
+    <ChooseFiles
+      text="Open a lesson"
+      label="Choose the .toml of a lesson"
+      accept=".toml,.txt"
+      onchoose={([file]) => void openLesson(file!)}
+    />
+  </div>
 </main>
 
 <style>

@@ -107,7 +107,14 @@
   {#await import("./ExercisePage.svelte") then { default: ExercisePage }}<ExercisePage {exercise} />{/await}
 {:else if lesson && run && !problem}
   {#key run.id}
-    <LessonStage id={run.id} {lesson} {nextLesson} onfound={openFinding} oncompare={compare} onrunchange={() => open(lesson!)} />
+    <LessonStage
+      id={run.id}
+      {lesson}
+      {nextLesson}
+      onfound={openFinding}
+      oncompare={compare}
+      onrunchange={() => open(lesson!)}
+    />
   {/key}
 {:else}
   <Header />

@@ -6,7 +6,8 @@
   import { LESSONS, type RunRoute } from "../routing/routes";
   import { followBranches } from "../run/followBranches";
   import { openRun } from "../run/socketSource";
-  import { hasFailed, whyButtonText, whyOperation } from "../why/questions";
+  import { hasFailed, OUTCOME_WORDS } from "../run/operations";
+  import { whyOperation } from "../why/questions";
   import WhyButton from "../why/WhyButton.svelte";
   import type { Finding, Highlight, Lesson, LessonInfo, LessonStep } from "../wire";
   import EditableStory from "./EditableStory.svelte";
@@ -14,7 +15,14 @@
   import { highlightsOf, selectKeyOf } from "./scene";
   import { StoryPlayer } from "./storyPlayer.svelte";
 
-  let { id, lesson, nextLesson, onfound, oncompare, onrunchange }: {
+  let {
+    id,
+    lesson,
+    nextLesson,
+    onfound,
+    oncompare,
+    onrunchange,
+  }: {
     /** Of the run: the lesson's, or that of the failure found in the current step. */
     id: string;
     lesson: Lesson;
@@ -27,7 +35,10 @@
     onrunchange: () => void;
   } = $props();
 
-  const EVIDENCE: readonly Highlight[] = [{ kind: "panel", what: "properties" }, { kind: "panel", what: "operations" }];
+  const EVIDENCE: readonly Highlight[] = [
+    { kind: "panel", what: "properties" },
+    { kind: "panel", what: "operations" },
+  ];
   const { name, title, steps } = untrack(() => lesson);
   const run = untrack(() => openRun(id, null));
   const progress = readProgress(name)!;
@@ -41,7 +52,9 @@
 
   const player = untrack(() => new StoryPlayer(run, { ...lesson, steps: steps.map(staged) }));
   const step = $derived(player.step!);
-  const failed = $derived(run.operations.find((one) => hasFailed(one) && highlightsOf(step, "operation").includes(String(one.transaction))));
+  const failed = $derived(
+    run.operations.find((one) => hasFailed(one) && highlightsOf(step, "operation").includes(String(one.transaction))),
+  );
   player.answers = progress.answers;
   run.focus.story = progress.step + 1;
   followBranches(run);
@@ -63,7 +76,11 @@
     const [peer] = highlightsOf(step, "peer");
     if (peer && highlightsOf(step, "panel").includes("selected")) untrack(() => run.selectPeer(Number(peer)));
     else selectKeyOf(step, run);
-    Object.assign(run.focus, { tab: highlightsOf(step, "view")[0] ?? null, observer: Number(highlightsOf(step, "observer")[0]) || null, why: null });
+    Object.assign(run.focus, {
+      tab: highlightsOf(step, "view")[0] ?? null,
+      observer: Number(highlightsOf(step, "observer")[0]) || null,
+      why: null,
+    });
   }
 
   function repeat() {
@@ -79,7 +96,7 @@
     {:else if found && player.revealed}
       <button onclick={() => oncompare(step.tick)}>Compare with the correct store</button>
     {:else if failed && !player.asking && lesson.form !== "story"}
-      <WhyButton {run} question={whyOperation(failed.transaction)} text={whyButtonText(failed)} />
+      <WhyButton {run} question={whyOperation(failed.transaction)} text={OUTCOME_WORDS[failed.outcome!].question} />
     {/if}
     {#if player.isOver && !player.presenting}<button class="link" onclick={repeat}>Repeat the lesson</button>{/if}
   </div>

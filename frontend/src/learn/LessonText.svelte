@@ -7,7 +7,12 @@
   import Modal from "../ui/Modal.svelte";
   import type { LessonDraft } from "./lessonDraft.svelte";
 
-  let { draft, index, onapply, onclose }: {
+  let {
+    draft,
+    index,
+    onapply,
+    onclose,
+  }: {
     draft: LessonDraft;
     /** Of the scene to scroll to. */
     index: number;
@@ -58,10 +63,14 @@
     <div class="box" bind:this={box}></div>
     {#if draft.refusal}<p class="notice bad wrap" role="alert">{draft.refusal}</p>{/if}
     <div class="apart">
-      <p class="quiet small">{draft.stored.text === null ? "" : "This text is kept, but not applied yet. It will replace all scenes."}</p>
+      <p class="quiet small">
+        {draft.stored.text === null ? "" : "This text is kept, but not applied yet. It will replace all scenes."}
+      </p>
       <div class="row">
         {#if draft.stored.text !== null}<button onclick={revert}>Revert</button>{/if}
-        <button class="primary" onclick={() => draft.busy || onapply(text)}>{draft.busy ? "Checking…" : "Apply"}</button>
+        <button class="primary" onclick={() => draft.busy || onapply(text)}>
+          {draft.busy ? "Checking…" : "Apply"}
+        </button>
       </div>
     </div>
   </div>

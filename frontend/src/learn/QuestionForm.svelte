@@ -12,12 +12,15 @@
   const id = $props.id();
   const templates = untrack(() => questionTemplates(draft.checked.lesson.steps, index));
   const saved = $derived(draft.source.steps[index]!.question);
-  const question = $derived(draft.stored.form?.index === index ? draft.stored.form.question : (saved ?? templates[0]!.question));
+  const question = $derived(
+    draft.stored.form?.index === index ? draft.stored.form.question : (saved ?? templates[0]!.question),
+  );
   const choices = $derived(question.choices);
   const topic = $derived(templates.findIndex((one) => one.question.choices[0]!.when === choices[0]!.when));
 
   const change = (some: Partial<QuestionSource>) => draft.keep({ form: { index, question: { ...question, ...some } } });
-  const changeChoice = (at: number, some: Partial<ChoiceSource>) => change({ choices: choices.map((one, i) => (i === at ? { ...one, ...some } : one)) });
+  const changeChoice = (at: number, some: Partial<ChoiceSource>) =>
+    change({ choices: choices.map((one, i) => (i === at ? { ...one, ...some } : one)) });
 
   async function save(question: QuestionSource | null) {
     if (!draft.busy && (await draft.apply(draft.withStep(index, { question })))) onclose();
@@ -36,14 +39,43 @@
     <label>Question <input required bind:value={() => question.ask, (ask) => change({ ask })} /></label>
     {#each choices as choice, i (i)}
       <fieldset aria-label="Choice {i + 1}">
-        <label>Answer {i + 1} <input required bind:value={() => choice.text, (text) => changeChoice(i, { text })} /></label>
-        <label>Right if <input class="mono" required list={id} spellcheck="false" bind:value={() => choice.when, (when) => changeChoice(i, { when })} /></label>
-        <label>Tell those who chose it <input placeholder="optional" bind:value={() => choice.because, (because) => changeChoice(i, { because })} /></label>
-        <button type="button" class="bare" aria-label="Remove answer {i + 1}" disabled={choices.length <= 2} onclick={() => change({ choices: choices.filter((one) => one !== choice) })}><Icon name="cross" /></button>
+        <label>
+          Answer {i + 1} <input required bind:value={() => choice.text, (text) => changeChoice(i, { text })} />
+        </label>
+        <label>
+          Right if <input
+            class="mono"
+            required
+            list={id}
+            spellcheck="false"
+            bind:value={() => choice.when, (when) => changeChoice(i, { when })}
+          />
+        </label>
+        <label>
+          Tell those who chose it <input
+            placeholder="optional"
+            bind:value={() => choice.because, (because) => changeChoice(i, { because })}
+          />
+        </label>
+        <button
+          type="button"
+          class="bare"
+          aria-label="Remove answer {i + 1}"
+          disabled={choices.length <= 2}
+          onclick={() => change({ choices: choices.filter((one) => one !== choice) })}
+        >
+          <Icon name="cross" />
+        </button>
       </fieldset>
     {/each}
-    <datalist {id}>{#each templates.flatMap((one) => one.question.choices) as { when } (when)}<option value={when}></option>{/each}</datalist>
-    <div><button type="button" onclick={() => change({ choices: [...choices, { text: "", when: "", because: "" }] })}>Add an answer</button></div>
+    <datalist {id}>
+      {#each templates.flatMap((one) => one.question.choices) as { when } (when)}<option value={when}></option>{/each}
+    </datalist>
+    <div>
+      <button type="button" onclick={() => change({ choices: [...choices, { text: "", when: "", because: "" }] })}>
+        Add an answer
+      </button>
+    </div>
     {#if draft.refusal}<p class="notice bad wrap" role="alert">{draft.refusal}</p>{/if}
     <div class="apart">
       <p class="quiet">The simulator plays the run and marks the right answer.</p>

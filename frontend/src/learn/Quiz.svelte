@@ -3,7 +3,14 @@
   import type { QuizQuestion } from "../wire";
   import Prose from "../ui/Prose.svelte";
 
-  let { question, answer, revealed, playing, votes = null, onanswer }: {
+  let {
+    question,
+    answer,
+    revealed,
+    playing,
+    votes = null,
+    onanswer,
+  }: {
     question: QuizQuestion;
     answer: number | null;
     /** Show which choice is right. */
@@ -43,7 +50,9 @@
     <button class={verdict} aria-pressed={answer === i} onclick={() => onanswer(i)}>
       {#if votes}<i style:width="{(100 * (votes[i] ?? 0)) / voters}%"></i>{/if}
       <b class="key" aria-hidden="true">{verdict === "right" ? "✓" : verdict === "wrong" ? "✕" : i + 1}</b>
-      <span class="wrap"><Prose plain {text} />{#if verdict === "right"}<span class="visually-hidden"> (right)</span>{/if}</span>
+      <span class="wrap">
+        <Prose plain {text} />{#if verdict === "right"}<span class="visually-hidden"> (right)</span>{/if}
+      </span>
       {#if votes}<b data-votes>{votes[i] ?? 0}</b>{/if}
     </button>
   {/each}

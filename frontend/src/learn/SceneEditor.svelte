@@ -36,20 +36,40 @@
 
   async function drop() {
     const [edited, before, dropped] = [draft, draft.source, headline.replaceAll("`", "")];
-    if (await edited.apply(edited.withoutStep(index))) showToast(dropped, "Scene dropped", "good", { name: "Undo", run: () => void edited.apply(before) });
+    if (await edited.apply(edited.withoutStep(index)))
+      showToast(dropped, "Scene dropped", "good", { name: "Undo", run: () => void edited.apply(before) });
   }
 </script>
 
 <h1 class="visually-hidden">Edit scene {index + 1}</h1>
 <div class="stack editor" onchange={() => draft.check()}>
-  <textarea class="first" aria-label="Caption" placeholder="Caption" readonly={draft.busy} bind:this={first} bind:value={headline} oninput={keep} {@attach fit}></textarea>
-  <textarea class="quiet" aria-label="Explanation" placeholder="Add an explanation" readonly={draft.busy} bind:value={note} oninput={keep} {@attach fit}></textarea>
+  <textarea
+    class="first"
+    aria-label="Caption"
+    placeholder="Caption"
+    readonly={draft.busy}
+    bind:this={first}
+    bind:value={headline}
+    oninput={keep}
+    {@attach fit}></textarea>
+  <textarea
+    class="quiet"
+    aria-label="Explanation"
+    placeholder="Add an explanation"
+    readonly={draft.busy}
+    bind:value={note}
+    oninput={keep}
+    {@attach fit}></textarea>
   <p class="quiet">Write `key` for <code>key</code>, and *word* for <strong>word</strong>.</p>
   {#if question}
     <section class="box stack" aria-label="Question">
       <strong><Prose plain text={question.ask} /></strong>
       {#each question.choices as { text, right }, i (i)}
-        <p class="row"><Verdict state={right ? "passed" : "failed"} word={right ? "right" : "wrong"} /><span><Prose plain {text} /></span></p>
+        <p class="row">
+          <Verdict state={right ? "passed" : "failed"} word={right ? "right" : "wrong"} /><span>
+            <Prose plain {text} />
+          </span>
+        </p>
       {/each}
     </section>
   {/if}
@@ -58,9 +78,18 @@
     <button disabled={draft.source.steps.length === 1} onclick={() => draft.busy || drop()}>Drop this scene</button>
   </div>
   {#if draft.refusal && !asking}<p class="notice bad wrap" role="alert">{draft.refusal}</p>{/if}
-  <label>Title of the lesson <input readonly={draft.busy} bind:value={() => draft.source.title, (title) => draft.keep({ source: { ...draft.source, title } })} /></label>
+  <label>
+    Title of the lesson <input
+      readonly={draft.busy}
+      bind:value={() => draft.source.title, (title) => draft.keep({ source: { ...draft.source, title } })}
+    />
+  </label>
   <p class={draft.isKept ? "quiet" : "bad"} role="status">
-    {draft.busy ? "Checking…" : draft.isKept ? "This browser keeps your draft." : "The storage of this browser is full: the draft is not kept."}
+    {draft.busy
+      ? "Checking…"
+      : draft.isKept
+        ? "This browser keeps your draft."
+        : "The storage of this browser is full: the draft is not kept."}
     <em>Done</em> makes it a lesson with a link to share.
   </p>
 </div>

@@ -3,8 +3,8 @@
   import { MediaQuery } from "svelte/reactivity";
   import FaultPalette from "../faults/FaultPalette.svelte";
   import Cells from "../ring/Cells.svelte";
-  import { groupsOf } from "../ring/faultShapes";
-  import { propertiesAt, STATUS_TEXTS } from "../run/history";
+  import { groupsOf } from "../run/split";
+  import { propertiesAt, statusOf } from "../run/history";
   import { viewIn } from "../views";
   import Grade from "../views/grade/Grade.svelte";
   import Properties from "../views/guarantees/Properties.svelte";
@@ -28,7 +28,9 @@
   const panels = $derived(isLesson ? highlightsOf(step, "panel") : []);
   const explains = $derived(isLesson && run.focus.why !== null);
   const hasAside = $derived(explains || panels.some((name) => name !== "timeline"));
-  const properties = $derived(propertiesAt(run.properties, run.shown!.tick).filter(({ name }) => highlightsOf(step, "property").includes(name)));
+  const properties = $derived(
+    propertiesAt(run.properties, run.shown!.tick).filter(({ name }) => highlightsOf(step, "property").includes(name)),
+  );
 
   /** Maximum number of rings side by side. */
   const MAX_RINGS = 4;
@@ -38,7 +40,17 @@
     const groups = cut.map(({ links }) => groupsOf(links, run.size)).find((groups) => groups !== null) ?? [];
     return groups.length > MAX_RINGS ? [] : groups;
   });
-  const scale = $derived(narrow.current ? (run.hasLook ? 1 : 1.1) : run.hasLook && sides.length ? 1.15 : sides.length > 2 || hasAside || run.cells ? 1.35 : 1.6);
+  const scale = $derived(
+    narrow.current
+      ? run.hasLook
+        ? 1
+        : 1.1
+      : run.hasLook && sides.length
+        ? 1.15
+        : sides.length > 2 || hasAside || run.cells
+          ? 1.35
+          : 1.6,
+  );
 
   function closeExplanation() {
     run.askWhy(null);
@@ -60,20 +72,29 @@
         </div>
       {/each}
     </div>
-    {#if run.cells}<div class="cells" class:beside={!sides.length && !hasAside}><Cells table={run.cells} appearances={run.appearances} /></div>{/if}
+    {#if run.cells}<div class="cells" class:beside={!sides.length && !hasAside}>
+        <Cells table={run.cells} appearances={run.appearances} />
+      </div>{/if}
   {/if}
-  {#each properties as { name, title, standing, text } (name)}
-    <p class="notice property {TONES[standing]}" data-property={name}><strong>{title}: {STATUS_TEXTS[standing]}.</strong> {text}</p>
+  {#each properties as row (row.name)}
+    <p class="notice property {row.isUntested ? '' : TONES[row.standing]}" data-property={row.name}>
+      <strong>{row.title}: {statusOf(row)}.</strong>
+      {row.text}
+    </p>
   {/each}
   {#if explains}
     <div class="box aside" data-own-keys><WhyPanel {run} onclose={closeExplanation} /></div>
   {:else if hasAside}
     <div class="box aside stack" data-own-keys>
       {#if panels.includes("selected")}<SelectionPanel {run} />{/if}
-      {#if panels.includes("faults")}<h2>Faults</h2><FaultPalette {run} />{/if}
-      {#if panels.includes("operations")}<h2>Operations</h2><Operations {run} hasField={false} />{/if}
-      {#if panels.includes("properties")}<h2>Guarantees</h2><Properties {run} />{/if}
-      {#if panels.includes("grade")}<h2>Grade</h2><Grade {run} />{/if}
+      {#if panels.includes("faults")}<h2>Faults</h2>
+        <FaultPalette {run} />{/if}
+      {#if panels.includes("operations")}<h2>Operations</h2>
+        <Operations {run} hasField={false} />{/if}
+      {#if panels.includes("properties")}<h2>Guarantees</h2>
+        <Properties {run} />{/if}
+      {#if panels.includes("grade")}<h2>Grade</h2>
+        <Grade {run} />{/if}
     </div>
   {/if}
   {#if panels.includes("timeline")}<div class="view below" data-own-keys><Timeline {run} /></div>{/if}

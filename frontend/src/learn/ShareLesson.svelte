@@ -16,7 +16,8 @@
   let refusal = $state("");
   const name = $derived(code || lesson.name);
   const url = $derived(location.origin + formatUrl({ name: "learn", lesson: name }));
-  const WHOLE = "The link contains the whole lesson. It works on every Ringscope server: put that server's address in front of /learn.";
+  const WHOLE =
+    "The link contains the whole lesson. It works on every Ringscope server: put that server's address in front of /learn.";
 
   async function shorten() {
     try {
@@ -29,7 +30,9 @@
   }
 </script>
 
-<button class="bare" aria-label="Share" title="Share this lesson" onclick={() => (open = true)}><Icon name="share" /></button>
+<button class="bare" aria-label="Share" title="Share this lesson" onclick={() => (open = true)}>
+  <Icon name="share" />
+</button>
 {#if open}
   <Modal title="Share “{lesson.title}”" width={isCustom(name) ? "34rem" : "64rem"} onclose={() => (open = false)}>
     {#if !isCustom(name)}
@@ -37,7 +40,9 @@
     {:else if IS_SITE}
       <NeedsServer what="A short address" />
     {:else}
-      <p class="row"><button class="primary" onclick={shorten}>Make a short address</button> with a QR code, on this server</p>
+      <p class="row">
+        <button class="primary" onclick={shorten}>Make a short address</button> with a QR code, on this server
+      </p>
       {#if refusal}<p class="notice bad" role="alert">{refusal}</p>{/if}
     {/if}
     <CopyField label="Link to this lesson" what="link to this lesson" text={url} hint={isCustom(name) ? WHOLE : ""} />

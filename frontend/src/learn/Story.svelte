@@ -13,12 +13,22 @@
   import Caption from "./Caption.svelte";
   import Chapters from "./Chapters.svelte";
   import Quiz from "./Quiz.svelte";
-  import { highlightsOf, selectKeyOf, suggestionOf } from "./scene";
+  import { highlightsOf, selectKeyOf, suggestionsOf } from "./scene";
   import ScenePicture from "./ScenePicture.svelte";
   import ShareLesson from "./ShareLesson.svelte";
   import { StoryPlayer } from "./storyPlayer.svelte";
 
-  let { run, lesson = null, player = new StoryPlayer(run), editTools, editor, onedit, audience, children, onward }: {
+  let {
+    run,
+    lesson = null,
+    player = new StoryPlayer(run),
+    editTools,
+    editor,
+    onedit,
+    audience,
+    children,
+    onward,
+  }: {
     run: Run;
     /** Lesson that the player shows instead of the run's own story. */
     lesson?: Lesson | null;
@@ -47,11 +57,20 @@
     ["Esc", "end the presentation"],
     ["w", "open the workbench here"],
   ];
-  const { quizMode, autoplay, moving, step, pictured, index, presenting, question, phase, isOver, draft } = $derived(player);
+  const { quizMode, autoplay, moving, step, pictured, index, presenting, question, phase, isOver, draft } =
+    $derived(player);
   const ready = $derived(run.shown !== null && run.info !== null);
   const isOpenQuestion = $derived(question !== null && phase === "guessing");
   const answerText = $derived(step?.hunt ? "Show the answer" : "See what happens");
-  const nextText = $derived(isOpenQuestion ? answerText : !isOver || draft ? "Next" : run.isSimulated ? "Try it yourself" : "Open the workbench");
+  const nextText = $derived(
+    isOpenQuestion
+      ? answerText
+      : !isOver || draft
+        ? "Next"
+        : run.isSimulated
+          ? "Try it yourself"
+          : "Open the workbench",
+  );
   let isBranching = false;
 
   // Start with the first version of the story that has the scene; later ones only replace the captions.
@@ -85,7 +104,7 @@
     const turning = player.steps.findLast(({ suggest }) => suggest.length) ?? step!;
     isBranching = true;
     run.selectKey(highlightsOf(turning, "key")[0] ?? null);
-    await run.tryAt(turning.tick, turning.suggest.map(suggestionOf));
+    await run.tryAt(turning.tick, suggestionsOf(turning));
     isBranching = false;
   }
 
@@ -109,7 +128,8 @@
   function key(event: KeyboardEvent) {
     const target = event.target as HTMLElement;
     if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector("dialog[open]")) return;
-    if (target.closest("input, select, textarea, [data-own-keys]") && !["PageDown", "PageUp"].includes(event.key)) return;
+    if (target.closest("input, select, textarea, [data-own-keys]") && !["PageDown", "PageUp"].includes(event.key))
+      return;
     if ((event.key === " " || event.key === "Enter") && target.closest("button, a")) return;
     const back = () => player.back();
     const does: Record<string, () => void> = {
@@ -117,7 +137,14 @@
       ...Object.fromEntries(["ArrowLeft", "PageUp", "Backspace"].map((name) => [name, back])),
       Home: () => player.go(0),
       End: () => player.go(player.steps.length - 1),
-      ...(draft ? {} : { a: () => player.toggleAutoplay(), g: () => (player.quizMode = !quizMode), p: () => void player.present(), w: openWorkbench }),
+      ...(draft
+        ? {}
+        : {
+            a: () => player.toggleAutoplay(),
+            g: () => (player.quizMode = !quizMode),
+            p: () => void player.present(),
+            w: openWorkbench,
+          }),
       // Some clickers send the vertical arrows.
       ...(presenting ? { Escape: () => void player.present(), ArrowDown: next, ArrowUp: back } : {}),
     };
@@ -131,14 +158,23 @@
 
 <svelte:window onkeydowncapture={key} onclick={click} />
 <svelte:document onfullscreenchange={() => !document.fullscreenElement && (player.presenting = false)} />
-<div class="story" class:presenting class:moving>
+<div class="story" translate="no" class:presenting class:moving>
   {#if !presenting}
     <Header home={!run.source.offline} keys={KEYS}>
       <span class="name one-line">{(draft ?? lesson)?.title ?? run.info?.name}</span>
       {#snippet tools()}
         {#if !draft}
-          {#if !lesson}<button class="bare" aria-pressed={quizMode} title="Answer a question before each turning point (G)" onclick={() => (player.quizMode = !quizMode)}>Guess first</button>{/if}
-          <button class="bare wide" title="Full screen, without controls (P)" onclick={() => player.present()}>Present</button>
+          {#if !lesson}<button
+              class="bare"
+              aria-pressed={quizMode}
+              title="Answer a question before each turning point (G)"
+              onclick={() => (player.quizMode = !quizMode)}
+            >
+              Guess first
+            </button>{/if}
+          <button class="bare wide" title="Full screen, without controls (P)" onclick={() => player.present()}>
+            Present
+          </button>
         {/if}
         {@render editTools?.()}
         {#if !draft}
@@ -164,7 +200,14 @@
         {#if draft}
           {@render editor?.()}
         {:else if question}
-          <Quiz {question} answer={player.choice} revealed={phase === "marked"} playing={phase === "playing"} votes={player.votes} onanswer={(choice) => player.answer(choice)} />
+          <Quiz
+            {question}
+            answer={player.choice}
+            revealed={phase === "marked"}
+            playing={phase === "playing"}
+            votes={player.votes}
+            onanswer={(choice) => player.answer(choice)}
+          />
         {:else if step}
           <Caption lesson={player.lesson!} {step} {moving} onedit={presenting ? undefined : onedit} />
         {:else if run.story.problem}
@@ -176,9 +219,18 @@
       </div>
       <div class="go">
         <button class="back" disabled={!index && !question} onclick={() => player.back()}>Back</button>
-        <button class="next" class:primary={!isOpenQuestion && !draft} disabled={!step || (isOver && draft !== null)} onclick={next}>{nextText}</button>
+        <button
+          class="next"
+          class:primary={!isOpenQuestion && !draft}
+          disabled={!step || (isOver && draft !== null)}
+          onclick={next}
+        >
+          {nextText}
+        </button>
         {#if !draft && !question && !isOver && !lesson}
-          <button class="bare auto wide" aria-pressed={autoplay} onclick={() => player.toggleAutoplay()}>{autoplay ? "Pause" : "Autoplay"}</button>
+          <button class="bare auto wide" aria-pressed={autoplay} onclick={() => player.toggleAutoplay()}>
+            {autoplay ? "Pause" : "Autoplay"}
+          </button>
         {:else if !draft && isOver && !run.source.offline}
           {#if onward}{@render onward()}{:else}<a class="wide" {...link(START)}>Other scenarios</a>{/if}
         {/if}
@@ -186,7 +238,9 @@
     </main>
     <footer>
       <Chapters {player} />
-      {#if !draft}<button class="bare bench wide" title="W" onclick={openWorkbench}>Open the workbench here</button>{/if}
+      {#if !draft}<button class="bare bench wide" title="W" onclick={openWorkbench}>
+          Open the workbench here
+        </button>{/if}
     </footer>
   {/if}
 </div>
@@ -196,7 +250,9 @@
   .story {
     --u: max(13px, min(calc(100vh / 56.25), calc(100vw / 84)));
     display: grid;
-    grid-template: "head head" auto "picture words" minmax(0, 1fr) "foot foot" auto / minmax(0, 1fr) calc(33 * var(--u));
+    grid-template: "head head" auto "picture words" minmax(0, 1fr) "foot foot" auto / minmax(0, 1fr) calc(
+        33 * var(--u)
+      );
     height: 100dvh;
     overflow: hidden;
     background: var(--surface);

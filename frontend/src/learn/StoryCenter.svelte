@@ -12,13 +12,26 @@
   import type { RingPositions } from "../ring/Ring.svelte";
   import { polar } from "../ring/ringLayout";
   import { fitText, MIN_TEXT, textWidth } from "../ring/textWidth";
+  import { quorumSoFar } from "../run/history";
   import { plural } from "../run/phrasing";
   import { iconColor, iconPath } from "../ui/faultIcons";
-  import { answerOf, meaningOf, requestOf } from "../run/operations";
+  import { answerOf, meaningOf, endingOf, OUTCOME_WORDS, requestOf } from "../run/operations";
   import { type FaultView, type KeyView, type OperationTrace, type OperationView } from "../wire";
-  import { connectorPath } from "./connectors";
+  import { connectorPath } from "../ring/connectors";
 
-  let { places, operation, trace, wrong, time, key, holders, value, figure, alive, fault, bare }: {
+  let {
+    places,
+    operation,
+    trace,
+    wrong,
+    time,
+    key,
+    holders,
+    figure,
+    alive,
+    fault,
+    bare,
+  }: {
     places: RingPositions;
     operation: OperationView | null;
     /** Messages and answers of `operation`. */
@@ -30,8 +43,6 @@
     key: KeyView | null;
     /** Peers that have a copy of `key`. */
     holders: readonly number[];
-    /** What all of them hold, for rings without room for labels; may be empty. */
-    value: string;
     /** Shown when there is no operation. */
     figure: SceneFigure | null;
     /** Live peers; shown when there is nothing else. */
@@ -65,7 +76,13 @@
       const messages = trace.messages.flatMap(({ sent, arrives, source, target }) => {
         if ((source !== peer && target !== peer) || sent >= time || time >= (arrives ?? sent + 1)) return [];
         const share = (time - sent) / ((arrives ?? sent + 1) - sent);
-        return [{ ...connector.at(source === peer ? 1 - share : share), back: source === peer, lost: arrives === null && share > 0.45 }];
+        return [
+          {
+            ...connector.at(source === peer ? 1 - share : share),
+            back: source === peer,
+            lost: arrives === null && share > 0.45,
+          },
+        ];
       });
       return [{ peer, state, connector, messages }];
     });
@@ -73,11 +90,16 @@
 
   const words = $derived.by(() => {
     if (!operation) return "";
-    if (!over) return seats ? `${yes.length} of ${seats} needed` : "waiting";
+    if (!over) return seats ? quorumSoFar(operation, yes.length) : "waiting";
     const { stores, deletes } = meaningOf(operation);
-    const done = stores ? "saved" : deletes ? "deleted" : operation.value === null ? "done" : `= ${short(operation.value)}`;
-    const no = answers.length < seats ? "failed" : "no";
-    return { success: done, failure: no, timeout: "no answer", lost: "lost" }[operation.outcome!];
+    const done = stores
+      ? "saved"
+      : deletes
+        ? "deleted"
+        : operation.value === null
+          ? "done"
+          : `= ${short(operation.value)}`;
+    return operation.outcome === "success" ? done : OUTCOME_WORDS[endingOf(operation)].label;
   });
   const short = (text: string) => (text.length > 11 ? `${text.slice(0, 10)}…` : text);
   const fits = (text: string, wide: number, most: number) => Math.min(most, wide / textWidth(text, true));
@@ -88,7 +110,9 @@
     const stale = holders.filter((peer) => key?.stale.includes(peer)).length;
     return stale < holders.length ? stale : 0;
   });
-  const copies = $derived(`${plural(holders.length, "copy", "copies")}${old ? `, ${plural(old, "differs", "differ")}` : ""}`);
+  const copies = $derived(
+    `${plural(holders.length, "copy", "copies")}${old ? `, ${plural(old, "differs", "differ")}` : ""}`,
+  );
   const operationText = $derived(operation ? requestOf(operation) : "");
   const operationSize = $derived(fits(operationText, 1.4 * hub, 1.15 * em));
   /** The text would be illegible; the caption contains it, too. */
@@ -106,13 +130,30 @@
   {@render line(words, 1.6 * em, "quiet")}
 {/snippet}
 
-<svg class="over" class:wrong={wrong && over} width={frame.width} height={frame.height} viewBox="0 0 {frame.width} {frame.height}" font-size={em} aria-hidden="true">
+<svg
+  class="over"
+  class:wrong={wrong && over}
+  width={frame.width}
+  height={frame.height}
+  viewBox="0 0 {frame.width} {frame.height}"
+  font-size={em}
+  aria-hidden="true"
+>
   {#each connectors as { peer, state, connector, messages } (peer)}
-    <path class="wire {state}" d={connector.path} stroke-width={0.16 * em} stroke-dasharray={state === "silent" ? `0.01 ${0.42 * em}` : null} />
+    <path
+      class="wire {state}"
+      d={connector.path}
+      stroke-width={0.16 * em}
+      stroke-dasharray={state === "silent" ? `0.01 ${0.42 * em}` : null}
+    />
     {#if state === "yes" || state === "no"}<path class="head {state}" d={connector.head(0.75 * em)} />{/if}
     {#each messages as { x, y, back, lost }, i (i)}
       {#if lost}
-        <path class="cross" stroke-width={0.2 * em} d="M{x - 0.35 * em} {y - 0.35 * em}l{0.7 * em} {0.7 * em}m0 {-0.7 * em}l{-0.7 * em} {0.7 * em}" />
+        <path
+          class="cross"
+          stroke-width={0.2 * em}
+          d="M{x - 0.35 * em} {y - 0.35 * em}l{0.7 * em} {0.7 * em}m0 {-0.7 * em}l{-0.7 * em} {0.7 * em}"
+        />
       {:else}<circle class="letter" class:back cx={x} cy={y} r={0.38 * em} />{/if}
     {/each}
   {/each}
@@ -120,19 +161,41 @@
     {#if operation}
       {@const place = places.placeOf(operation.coordinator)}
       {#if place}
-        {@const [a, b, tip] = [-0.28, 0.28, 0].map((by, i) => polar({ cx: 0, cy: 0 }, place.shown + by, i < 2 ? hub * 0.95 : frame.radius - place.r - 0.9 * em))}
+        {@const [a, b, tip] = [-0.28, 0.28, 0].map((by, i) =>
+          polar({ cx: 0, cy: 0 }, place.shown + by, i < 2 ? hub * 0.95 : frame.radius - place.r - 0.9 * em),
+        )}
         <path class="bubble" d="M{a!.x} {a!.y}L{tip!.x} {tip!.y}L{b!.x} {b!.y}Z" />
       {/if}
       <circle class="bubble" r={hub} />
-      {#if !small}<text class="request" y={-hub * (seats ? 0.48 : 0.1)} font-size={operationSize}>{operationText}</text>{/if}
+      {#if !small}<text class="request" y={-hub * (seats ? 0.48 : 0.1)} font-size={operationSize}>
+          {operationText}
+        </text>{/if}
       {#each { length: seats } as _, i (i)}
         {@const x = (i - (seats - 1) / 2) * 2.5 * seat}
         {@const answer = yes[i] ?? (yes.length ? undefined : answers[i])}
         {@const y = small ? -0.25 * hub : 0}
         <circle class="seat" class:yes={answer?.ok} class:no={answer && !answer.ok} cx={x} cy={y} r={seat} />
-        {#if answer}<text class="voter" class:yes={answer.ok} {x} {y} dy="0.36em" font-size={fits(String(answer.peer), 1.6 * seat, Math.max(MIN_TEXT, seat))}>{answer.ok ? answer.peer : "✕"}</text>{/if}
+        {#if answer}<text
+            class="voter"
+            class:yes={answer.ok}
+            {x}
+            {y}
+            dy="0.36em"
+            font-size={fits(String(answer.peer), 1.6 * seat, Math.max(MIN_TEXT, seat))}
+          >
+            {answer.ok ? answer.peer : "✕"}
+          </text>{/if}
       {/each}
-      <text class="result" class:good class:value={good && answerOf(operation) !== null} class:bad={over && !good} y={hub * (seats ? 0.66 : small ? 0.12 : 0.32)} font-size={Math.max(MIN_TEXT, fits(words, 1.4 * hub, Math.min(1.15 * em, 0.38 * hub)))}>{words}</text>
+      <text
+        class="result"
+        class:good
+        class:value={good && answerOf(operation) !== null}
+        class:bad={over && !good}
+        y={hub * (seats ? 0.66 : small ? 0.12 : 0.32)}
+        font-size={Math.max(MIN_TEXT, fits(words, 1.4 * hub, Math.min(1.15 * em, 0.38 * hub)))}
+      >
+        {words}
+      </text>
     {:else if figure}
       {@render count(figure)}
     {:else if key}
@@ -140,13 +203,24 @@
       {@const size = Math.min(1.5 * em, (1.6 * hub) / n / 1.35)}
       {@render line(key.key, -1.7 * em, "request", 1.6 * hub, 1.2 * em)}
       {#each { length: n } as _, i (i)}
-        <rect class="copy" class:missing={i >= holders.length} class:old={i < holders.length && i >= holders.length - old} x={(i - n / 2) * 1.35 * size + 0.175 * size} y={-size / 2} width={size} height={size} rx={0.2 * size} />
+        <rect
+          class="copy"
+          class:missing={i >= holders.length}
+          class:old={i < holders.length && i >= holders.length - old}
+          x={(i - n / 2) * 1.35 * size + 0.175 * size}
+          y={-size / 2}
+          width={size}
+          height={size}
+          rx={0.2 * size}
+        />
       {/each}
-      {@render line(value && !frame.hasLabels ? `${holders.length} × ${value}` : copies, 2 * em, "quiet")}
+      {@render line(copies, 2 * em, "quiet")}
     {:else if fault}
       <g class="fault" style:--color={iconColor(fault.does)}>
         <path class="sign" d={iconPath(fault.does)} transform="translate(0 {-2.4 * em}) scale({0.14 * em})" />
-        <text font-size={fits(fault.label || fault.title, 1.6 * hub, 2.2 * em)} y={0.7 * em}>{fault.label || fault.title.toLowerCase()}</text>
+        <text font-size={fits(fault.label || fault.title, 1.6 * hub, 2.2 * em)} y={0.7 * em}>
+          {fault.label || fault.title.toLowerCase()}
+        </text>
         {#if fault.label}{@render line(fault.title.toLowerCase(), 2 * em, "quiet")}{/if}
       </g>
     {:else if !bare}

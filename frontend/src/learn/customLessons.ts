@@ -7,7 +7,11 @@ import { showToast } from "../ui/toasts.svelte";
 import type { Lesson } from "../wire";
 import { saveProgress } from "./progress";
 
-const BROKEN = problem(0, "This link contains no lesson", "It may be truncated. Ask the sender for a new one, or for the lesson's file.");
+const BROKEN = problem(
+  0,
+  "This link contains no lesson",
+  "It may be truncated. Ask the sender for a new one, or for the lesson's file.",
+);
 
 /** The lesson that was edited last, which need not be computed again. */
 let edited: { readonly name: string; readonly lesson: Lesson } | null = null;

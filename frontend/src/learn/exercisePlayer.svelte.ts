@@ -73,7 +73,13 @@ export class ExercisePlayer {
   private save(): void {
     const { name, title } = this.exercise;
     const run = this.route?.run ?? "";
-    saveProgress(name, { run, step: this.index, found: {}, answers: {}, done: this.done || (readProgress(name)?.done ?? false) });
+    saveProgress(name, {
+      run,
+      step: this.index,
+      found: {},
+      answers: {},
+      done: this.done || (readProgress(name)?.done ?? false),
+    });
     savePausedLesson({ lesson: name, title, run });
   }
 }

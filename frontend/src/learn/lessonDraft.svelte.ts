@@ -27,12 +27,16 @@ export function readDrafts(): StoredDraft[] {
 }
 
 const belongsTo = ({ origins, link }: StoredDraft, origin: string) => link === origin || origins.includes(origin);
-export const findDraft = (origin: string): StoredDraft | undefined => readDrafts().find((draft) => belongsTo(draft, origin));
+export const findDraft = (origin: string): StoredDraft | undefined =>
+  readDrafts().find((draft) => belongsTo(draft, origin));
 
 /** Put `replacement`, if any, in place of the draft of `origin`; false: the storage is full. */
 export function replaceDraft(origin: string, ...replacement: StoredDraft[]): boolean {
   try {
-    localStorage.setItem(STORAGE_KEY, JSON.stringify([...replacement, ...readDrafts().filter((draft) => !belongsTo(draft, origin))]));
+    localStorage.setItem(
+      STORAGE_KEY,
+      JSON.stringify([...replacement, ...readDrafts().filter((draft) => !belongsTo(draft, origin))]),
+    );
     return true;
   } catch {
     return false;
@@ -52,10 +56,21 @@ export class LessonDraft {
   private request = 0;
 
   /** `origin`: run id or name of the lesson where it was opened; `link`: of `checked`. */
-  constructor(private readonly origin: string, checked: EditedLesson, link: string) {
+  constructor(
+    private readonly origin: string,
+    checked: EditedLesson,
+    link: string,
+  ) {
     const earlier = findDraft(origin);
     this.checked = $state.raw(checked);
-    this.stored = $state.raw({ source: checked.source, text: null, form: null, ...earlier, link, origins: [earlier?.origins[0] ?? origin, origin] });
+    this.stored = $state.raw({
+      source: checked.source,
+      text: null,
+      form: null,
+      ...earlier,
+      link,
+      origins: [earlier?.origins[0] ?? origin, origin],
+    });
   }
 
   get source(): LessonSource {
@@ -115,7 +130,8 @@ export class LessonDraft {
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       // Lines mean nothing to those who do not see the text.
-      if (request === this.request) this.refusal = typeof file === "string" ? error.message : error.message.replace(/^.*?line \d+, step/, "Scene");
+      if (request === this.request)
+        this.refusal = typeof file === "string" ? error.message : error.message.replace(/^.*?line \d+, step/, "Scene");
       return false;
     }
   }

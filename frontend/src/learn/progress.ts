@@ -19,7 +19,13 @@ export function readProgress(lesson: string): Progress | null {
   try {
     const stored = JSON.parse(localStorage.getItem(storageKey(lesson)) ?? "null") as Partial<Progress> | null;
     if (typeof stored?.run !== "string" || !Number.isInteger(stored.step)) return null;
-    return { run: stored.run, step: stored.step!, found: stored.found ?? {}, answers: stored.answers ?? {}, done: stored.done === true };
+    return {
+      run: stored.run,
+      step: stored.step!,
+      found: stored.found ?? {},
+      answers: stored.answers ?? {},
+      done: stored.done === true,
+    };
   } catch {
     return null; // not in our format
   }
@@ -35,7 +41,8 @@ export interface PausedLesson {
   readonly run: string;
 }
 
-export const savePausedLesson = (paused: PausedLesson): void => sessionStorage.setItem("lesson", JSON.stringify(paused));
+export const savePausedLesson = (paused: PausedLesson): void =>
+  sessionStorage.setItem("lesson", JSON.stringify(paused));
 
 export function pausedLesson(): PausedLesson | null {
   try {

@@ -25,21 +25,32 @@ export function questionTemplates(steps: readonly LessonStep[], index: number): 
   const named = (kind: "operation" | "peer" | "key") => [...new Set(later.flatMap((step) => highlightsOf(step, kind)))];
   const outcome = (operation: string) => {
     const step = later.find((step) => highlightsOf(step, "operation").includes(operation))!;
-    const [request = ""] = splitCaption(step.text, "story")[0].split(/\.(?: |$)/);
-    const coordinator = step.asked.find(({ transaction }) => String(transaction) === operation)?.messages[0]?.source;
+    const [caption] = splitCaption(step.text, "story");
+    const trace = step.asked.find(({ transaction }) => String(transaction) === operation);
+    const coordinator = trace?.messages[0]?.source;
     const which = coordinator && highlightsOf(step, "operation").length > 1 ? ` at peer ${coordinator}` : "";
-    // Other captions may give the answer away.
-    const context = /^(A client|Clients) /.test(request) ? `${request}. ` : "";
-    return template(`Operation ${operation}${which}: ${request}`, `${context}What answer will the client${which} get?`, {
-      [`operation ${operation} succeeds`]: "That it is done",
-      [`operation ${operation} fails`]: "That it is not possible",
-      [`operation ${operation} times out`]: "None in time",
-    });
+    // The question does not quote the caption, which may give the answer away.
+    const [key] = highlightsOf(step, "key");
+    const context = trace && key ? `Next, a client ${trace.writes ? "writes" : "reads"} \`${key}\`. ` : "";
+    return template(
+      `Operation ${operation}${which}: ${caption}`,
+      `${context}What answer will the client${which} get?`,
+      {
+        [`operation ${operation} succeeds`]: "That it is done",
+        [`operation ${operation} fails`]: "That it is not possible",
+        [`operation ${operation} times out`]: "None in time",
+      },
+    );
   };
   return [
     ...named("operation").map(outcome),
-    ...named("peer").map((peer) => howSoon(`When will all others have removed peer ${peer}?`, `peer ${peer} removed by all`)),
+    ...named("peer").map((peer) =>
+      howSoon(`When will all others have removed peer ${peer}?`, `peer ${peer} removed by all`),
+    ),
     ...named("key").map((key) => howSoon(`When will \`${key}\` have three copies?`, `key ${key} has 3 copies`)),
-    template("False alarms", "Will a live peer be removed?", { "property accuracy is violated": "Yes", "never property accuracy is violated": "No" }),
+    template("False alarms", "Will a live peer be removed?", {
+      "property accuracy is violated": "Yes",
+      "never property accuracy is violated": "No",
+    }),
   ];
 }

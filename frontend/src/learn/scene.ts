@@ -4,7 +4,20 @@ import type { Run } from "../run/run.svelte";
 import type { Highlight, Lesson, LessonStep } from "../wire";
 
 /** Shown until the story is loaded. */
-export const NO_SCENE: LessonStep = { tick: 0, text: "", highlights: [], question: null, chapter: "", since: null, asked: [], hunt: null, wrong: false, suggest: [], values: [] };
+export const NO_SCENE: LessonStep = {
+  tick: 0,
+  text: "",
+  highlights: [],
+  question: null,
+  chapter: "",
+  since: null,
+  asked: [],
+  hunt: null,
+  wrong: false,
+  suggest: [],
+  values: [],
+  offers: [],
+};
 
 /** A longer first paragraph of a lesson was not written as a headline. In characters. */
 const MAX_HEADLINE = 100;
@@ -34,21 +47,6 @@ export function selectKeyOf(step: LessonStep, run: Run): void {
   run.selectKey(highlightsOf(step, "key")[0] ?? null, Number(highlightsOf(step, "operation")[0]) || null);
 }
 
-const ACTION_TEXTS: readonly (readonly [RegExp, string])[] = [
-  [/^FAIL (\d+)$/, "Crash peer $1"],
-  [/^FAIL REPLICAS 1 (\S+)$/, "Crash a replica of $1"],
-  [/^FAIL REPLICAS (\d+) (\S+)$/, "Crash $1 replicas of $2"],
-  [/^RESTART (\d+)$/, "Restart peer $1"],
-  [/^PAUSE (\d+)$/, "Pause peer $1"],
-  [/^RESUME (\d+)$/, "Resume peer $1"],
-  [/^LEAVE (\d+)$/, "Let peer $1 leave"],
-  [/^JOIN (\d+)$/, "Let peer $1 join"],
-  [/^DROP 0\.(\d)$/, "Lose $1 in 10 messages"],
-  [/^HEAL$/, "Heal all faults"],
-];
-
-/** Return the button for an action line. */
-export function suggestionOf(line: string): Suggestion {
-  const known = ACTION_TEXTS.find(([pattern]) => pattern.test(line));
-  return { line, text: known ? line.replace(...known) : line };
-}
+/** Return the buttons for the actions that a step suggests. */
+export const suggestionsOf = ({ suggest, offers }: LessonStep): Suggestion[] =>
+  suggest.map((line, i) => ({ line, text: offers[i] ?? line }));

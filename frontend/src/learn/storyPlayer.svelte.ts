@@ -63,7 +63,9 @@ export class StoryPlayer {
   readonly asking = $derived(this.phase !== "scene");
   readonly revealed = $derived(this.phase === "marked");
   /** What the picture shows: the scene or, after the guess, the moment that answers its question. */
-  readonly pictured: LessonStep | null = $derived.by(() => (this.phase === "playing" || this.revealed ? outcomeOf(this.steps, this.index) : null) ?? this.step);
+  readonly pictured: LessonStep | null = $derived.by(
+    () => (this.phase === "playing" || this.revealed ? outcomeOf(this.steps, this.index) : null) ?? this.step,
+  );
   /** The question that is shown. */
   readonly question: QuizQuestion | null = $derived(this.asking ? (this.step?.question ?? null) : null);
   private readonly hasToAsk = $derived(this.quizMode && !this.draft && Boolean(this.step?.question) && !this.revealed);
@@ -104,7 +106,12 @@ export class StoryPlayer {
   /** Start with the first scene, or with the one in the URL. */
   begin(): void {
     const { run, steps } = this;
-    if (run.focus.story === 0) run.focus.story = Math.max(0, steps.findLastIndex(({ tick }) => tick <= run.cursor)) + 1;
+    if (run.focus.story === 0)
+      run.focus.story =
+        Math.max(
+          0,
+          steps.findLastIndex(({ tick }) => tick <= run.cursor),
+        ) + 1;
     void this.show(run.focus.story === 1 && run.cursor < steps[0]!.tick);
   }
 
@@ -186,7 +193,11 @@ export class StoryPlayer {
     // The clock never runs back, even if an operation began during the scene before.
     const since = Math.max(step.since ?? step.tick - (leadsIn ? LEAD_IN : 0), this.steps[this.index - 1]?.tick ?? 0);
     const seen = lookedAhead <= step.tick ? lookedAhead : 0;
-    await this.play(play && !this.draft ? Math.max(since, seen) : step.tick, step.tick, leadsIn ? LEAD_IN_MS : SCENE_MS);
+    await this.play(
+      play && !this.draft ? Math.max(since, seen) : step.tick,
+      step.tick,
+      leadsIn ? LEAD_IN_MS : SCENE_MS,
+    );
   }
 
   /** Play the run from one tick to another, in about `duration` milliseconds. */

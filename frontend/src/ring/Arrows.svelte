@@ -3,7 +3,11 @@
   import type { PeerAppearance } from "../run/peers";
   import { along, bend, type Point, type RingGeometry, type RingNode } from "./ringLayout";
 
-  let { frame, nodes, appearances }: { frame: RingGeometry; nodes: readonly RingNode[]; appearances: readonly PeerAppearance[] } = $props();
+  let {
+    frame,
+    nodes,
+    appearances,
+  }: { frame: RingGeometry; nodes: readonly RingNode[]; appearances: readonly PeerAppearance[] } = $props();
 
   const STEPS = Array.from({ length: 61 }, (_, i) => i / 60);
   const isClear = (point: Point, node: RingNode) => Math.hypot(point.x - node.x, point.y - node.y) > 1.2 * node.r + 6;
@@ -13,11 +17,24 @@
       arrows.flatMap((target) => {
         const [from, to] = [nodes[i]!, nodes[target - 1]];
         if (!to || to === from) return [];
-        const points = STEPS.map((t) => along({ from, by: bend(frame, from, to), to }, t)).filter((point) => isClear(point, from) && isClear(point, to));
+        const points = STEPS.map((t) => along({ from, by: bend(frame, from, to), to }, t)).filter(
+          (point) => isClear(point, from) && isClear(point, to),
+        );
         const [before, tip] = points.slice(-2);
         if (!before || !tip) return [];
         const angle = (Math.atan2(tip.y - before.y, tip.x - before.x) * 180) / Math.PI;
-        return [{ name: `${from.peer} ${target}`, color: tint?.color, tip, angle, line: points.slice(0, -1).map(({ x, y }) => `${x.toFixed(1)},${y.toFixed(1)}`).join(" ") }];
+        return [
+          {
+            name: `${from.peer} ${target}`,
+            color: tint?.color,
+            tip,
+            angle,
+            line: points
+              .slice(0, -1)
+              .map(({ x, y }) => `${x.toFixed(1)},${y.toFixed(1)}`)
+              .join(" "),
+          },
+        ];
       }),
     ),
   );

@@ -6,20 +6,28 @@
   let { cell }: { cell: CellView } = $props();
 </script>
 
-<span class:filled={cell.color && !cell.hollow} class:hollow={cell.hollow} class:blank={!cell.text && !cell.color} title={cell.hint || null} style:--color={cell.color && namedColor(cell.color)}>{cell.text}</span>
+<span
+  class:filled={cell.color && !cell.hollow}
+  class:hollow={cell.hollow}
+  class:blank={!cell.text && !cell.color}
+  title={cell.hint || null}
+  style:--color={cell.color && namedColor(cell.color)}
+>
+  {cell.text}
+</span>
 
 <style>
   span {
     display: block;
-    min-width: 1.85em;
-    height: 1.85em;
+    min-width: var(--cell, 1.85em);
+    height: var(--cell, 1.85em);
     padding-inline: 0.35em;
     border: 1.5px solid transparent;
     border-radius: 0.25em;
     background: var(--sunk);
     color: var(--text);
     font-weight: 600;
-    line-height: calc(1.85em - 3px);
+    line-height: calc(var(--cell, 1.85em) - 3px);
     text-align: center;
     white-space: pre;
   }

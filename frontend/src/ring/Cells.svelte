@@ -6,39 +6,65 @@
   import Cell from "./Cell.svelte";
   import PeerGlyph from "./PeerGlyph.svelte";
 
-  let { table, appearances, selected = null }: { table: CellTable; appearances: readonly PeerAppearance[]; selected?: number | null } = $props();
+  let {
+    table,
+    appearances,
+    selected = null,
+  }: { table: CellTable; appearances: readonly PeerAppearance[]; selected?: number | null } = $props();
 
   /** A list that is shorter is drawn with room to grow. */
   const MIN_COLUMNS = 4;
   const columns = $derived.by(() => {
     const known = table.columns.slice(-MAX_CELLS);
     const last = known.at(-1) ?? 0;
-    return typeof last === "number" ? [...known, ...Array.from({ length: MIN_COLUMNS - known.length }, (_, i) => last + i + 1)] : known;
+    return typeof last === "number"
+      ? [...known, ...Array.from({ length: MIN_COLUMNS - known.length }, (_, i) => last + i + 1)]
+      : known;
   });
   const id = $props.id();
 </script>
 
 <figure data-cells>
-  <figcaption id={id} class="quiet">{table.title}</figcaption>
+  <figcaption {id} class="quiet">{table.title}</figcaption>
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <div role="group" aria-labelledby={id} tabindex="0">
     <table>
       <thead>
-        <tr><th class="peer"><span class="visually-hidden">Peer</span></th>{#each columns as column (column)}<th scope="col">{column}</th>{/each}</tr>
+        <tr>
+          <th class="peer"><span class="visually-hidden">Peer</span></th>{#each columns as column (column)}<th
+              scope="col"
+            >
+              {column}
+            </th>{/each}
+        </tr>
       </thead>
       <tbody>
         {#each table.rows as row, i (i)}
           {@const appearance = appearances[i]!}
-          <tr class:selected={selected === i + 1}>
-            <th scope="row" class="peer" aria-label="Peer {i + 1}">
-              <svg viewBox="-13 -13 26 26" font-size="13" aria-hidden="true"><PeerGlyph appearance={{ ...appearance, arc: null, suspicion: 0, isFaded: false }} r={12} number={i + 1} /></svg>
+          {@const isKept = row && ["crashed", "removed", "left"].includes(appearance.status)}
+          <tr
+            class:selected={selected === i + 1}
+            class:kept={isKept}
+            title={isKept ? "Its last row. It is down, and has its disk." : null}
+          >
+            <th scope="row" class="peer">
+              <span class="visually-hidden">Peer {i + 1}{isKept ? ", down" : ""}</span>
+              <svg viewBox="-13 -13 26 26" font-size="13" aria-hidden="true">
+                <PeerGlyph
+                  appearance={{ ...appearance, arc: null, suspicion: 0, isFaded: false }}
+                  r={12}
+                  number={i + 1}
+                />
+              </svg>
             </th>
             {#if row}
               {#each columns as column (column)}
                 <td><Cell cell={row.cells.find((cell) => cell.column === column) ?? { column, text: "" }} /></td>
               {/each}
             {:else}
-              <td class="quiet down" colspan={columns.length || 1}>{appearance.status === "alive" ? "" : appearance.status}</td>
+              <td class="quiet down" colspan={columns.length || 1}>
+                {appearance.status === "alive" ? "" : appearance.status}
+              </td>
             {/if}
           </tr>
         {/each}
@@ -82,7 +108,7 @@
   th,
   td {
     position: static;
-    padding: 0.15em 0.08em;
+    padding: var(--row-gap, 0.15em) 0.08em;
     border: 0;
     background: none;
     color: var(--quiet);
@@ -104,12 +130,15 @@
   .selected > * {
     background: var(--accent-soft);
   }
+  .kept td {
+    filter: grayscale(1);
+  }
   .down {
     text-align: left;
   }
   svg {
     display: block;
-    width: 2em;
-    height: 2em;
+    width: calc(var(--cell, 1.85em) + 0.15em);
+    height: calc(var(--cell, 1.85em) + 0.15em);
   }
 </style>

@@ -1,13 +1,21 @@
 <script lang="ts">
-  /** Active faults on the ring: chords for links, one circle per side of a partition, badges in the center. */
+  /** Active faults on the ring: chords for links, tears between the sides of a split, badges in a corner. */
   import type { FaultView } from "../wire";
   import { iconColor, iconPath } from "../ui/faultIcons";
-  import type { Badge, FaultDrawing, Split } from "./faultShapes";
-  import { type RingGeometry, type RingNode, polar } from "./ringLayout";
+  import { type Badge, type FaultDrawing, zigzag } from "./faultShapes";
+  import { type RingGeometry, type RingNode, polar, TURN } from "./ringLayout";
 
-  let { drawing, split, faults, nodes, frame, pointed }: {
+  let {
+    drawing,
+    tears,
+    faults,
+    nodes,
+    frame,
+    pointed,
+  }: {
     drawing: FaultDrawing;
-    split: Split | null;
+    /** Positions at which the circle is torn, from 0 to 1. */
+    tears: readonly number[];
     faults: readonly FaultView[];
     nodes: readonly RingNode[];
     frame: RingGeometry;
@@ -35,20 +43,32 @@
 {/snippet}
 
 <g aria-hidden="true">
-  {#if split}
-    <g class="fault" data-fault-number={numberOf(split.fault)} data-does={split.fault.does} style:--color={iconColor(split.fault.does)}>
-      {#each frame.circles as r (r)}<circle class="side" cx={frame.cx} cy={frame.cy} {r} />{/each}
-    </g>
-  {/if}
+  {#each tears as position (position)}
+    {@const [from, to] = [0, frame.radius + 2 * em].map((out) => polar(frame, position * TURN, out))}
+    <path class="tear" data-does="cuts" d={zigzag(from!, to!)} />
+  {/each}
   {#each drawing.chords as { key, fault, path, icon: sign, hasIcon, arrow } (key)}
-    <g class="fault {fault.does}" data-fault-number={numberOf(fault)} data-does={fault.does} style:--color={iconColor(fault.does)}>
+    <g
+      class="fault {fault.does}"
+      data-fault-number={numberOf(fault)}
+      data-does={fault.does}
+      style:--color={iconColor(fault.does)}
+    >
       <path class="reach" d={path} />
       <path class="chord" d={path} />
       {#if arrow}
-        <path class="head" d="M-5-5 5 0-5 5z" transform="translate({arrow.x} {arrow.y}) rotate({arrow.degrees}) scale({size})" />
+        <path
+          class="head"
+          d="M-5-5 5 0-5 5z"
+          transform="translate({arrow.x} {arrow.y}) rotate({arrow.degrees}) scale({size})"
+        />
       {/if}
       <g transform="translate({sign.x} {sign.y})">
-        {#if fault.does === "cuts"}<path class="bar" d="M-2-8V8M2-8V8" transform="rotate({sign.degrees}) scale({size})" />{/if}
+        {#if fault.does === "cuts"}<path
+            class="bar"
+            d="M-2-8V8M2-8V8"
+            transform="rotate({sign.degrees}) scale({size})"
+          />{/if}
         {#if hasIcon}{@render plate(fault, fault.label)}{/if}
       </g>
     </g>
@@ -60,7 +80,7 @@
       data-fault-number={numberOf(fault)}
       data-does={fault.does}
       style:--color={iconColor(fault.does)}
-      transform="translate({frame.cx} {frame.cy + (i - (drawing.badges.length - 1) / 2) * 1.85 * em})"
+      transform="translate({frame.width - widthOf(text) / 2 - 0.5 * em} {frame.height - (1.2 + 1.85 * i) * em})"
     >
       {@render plate(fault, text)}
     </g>
@@ -74,8 +94,7 @@
   .chord,
   .reach,
   .sign,
-  .bar,
-  .side {
+  .bar {
     fill: none;
     stroke: var(--color);
   }
@@ -110,9 +129,11 @@
   .bar {
     stroke-width: 1.75;
   }
-  .side {
-    stroke: var(--line-strong);
-    stroke-width: 1.5;
+  .tear {
+    fill: none;
+    stroke: var(--suspect);
+    stroke-width: 2.5;
+    stroke-linejoin: round;
   }
   .plate {
     fill: var(--surface);

@@ -6,7 +6,16 @@
   import { type Flight, createFlights, MAX_FLIGHTS, type FlightColors, flightColors, paint } from "./flights";
   import type { RingGeometry, RingNode } from "./ringLayout";
 
-  let { frame, nodes, messages, node, tick, plain, flights = $bindable([]) }: {
+  let {
+    frame,
+    nodes,
+    messages,
+    node,
+    tick,
+    plain,
+    hasGossip,
+    flights = $bindable([]),
+  }: {
     frame: RingGeometry;
     nodes: readonly RingNode[];
     messages: MessageView;
@@ -15,6 +24,8 @@
     tick: number;
     /** Without text. */
     plain: boolean;
+    /** false: only the messages of the store or the node are drawn. */
+    hasGossip: boolean;
     flights: readonly Flight[];
   } = $props();
 
@@ -45,7 +56,7 @@
   });
 
   $effect(() => {
-    void inkOf;
+    void [inkOf, hasGossip];
     untrack(() => draw(performance.now()));
   });
 
@@ -73,7 +84,7 @@
     context.setTransform(ratio, 0, 0, ratio, 0, 0);
     context.clearRect(0, 0, frame.width, frame.height);
     earlier = earlier.filter((f) => now < f.start + f.duration);
-    const gossip = flights.filter((f) => f.role === "gossip");
+    const gossip = hasGossip ? flights.filter((f) => f.role === "gossip") : [];
     const store = flights.filter((f) => f.role !== "gossip");
     paint(context, gossip, now, inkOf, interval > MIN_ANIMATED && !still, unit);
     paint(context, still ? store : [...earlier, ...store], now, inkOf, !still, unit);

@@ -36,7 +36,10 @@
     <circle class="disc" class:slow {r} />
     {#if slow && appearance.pace}
       <!-- filled by the share of turns that it takes -->
-      <path class="pace" d="M0 0V{-r}A{r} {r} 0 0 1 {r * Math.sin(TURN / appearance.pace)} {-r * Math.cos(TURN / appearance.pace)}Z" />
+      <path
+        class="pace"
+        d="M0 0V{-r}A{r} {r} 0 0 1 {r * Math.sin(TURN / appearance.pace)} {-r * Math.cos(TURN / appearance.pace)}Z"
+      />
     {:else if slow}
       <path class="cross" d="M{-arm} {-0.5 * r}V{0.5 * r}M{arm} {-0.5 * r}V{0.5 * r}" />
     {/if}

@@ -16,10 +16,21 @@
   import { address } from "../run/peers";
   import { arrowStep } from "../ui/keyboard";
   import type { PeerView } from "../wire";
-  import { type RingGeometry, type PeerLabel, LINE, type RingNode, polar, spoke } from "./ringLayout";
+  import { type RingGeometry, type PeerLabel, LINE, markPlace, type RingNode, polar, spoke } from "./ringLayout";
   import PeerGlyph from "./PeerGlyph.svelte";
 
-  let { frame, nodes, labels, appearances, peers, marks, ranked, selected, onselect }: {
+  let {
+    frame,
+    nodes,
+    labels,
+    appearances,
+    peers,
+    marks,
+    ranked,
+    selected,
+    isRemote,
+    onselect,
+  }: {
     frame: RingGeometry;
     nodes: readonly RingNode[];
     labels: readonly PeerLabel[];
@@ -29,6 +40,8 @@
     /** Replica set of the selected key, the primary first. */
     ranked: readonly number[];
     selected: number | null;
+    /** Whether a peer is on another side of a split, which has its button. */
+    isRemote: (peer: number) => boolean;
     onselect: (peer: number) => void;
   } = $props();
 
@@ -36,19 +49,21 @@
   /** All peers are one tab stop: this one. */
   let focused = $state(1);
 
-  const tabStop = $derived(Math.min(focused, nodes.length));
-  const buttons = $derived(nodes.filter(({ isDisc, peer }) => isDisc || peer === tabStop));
+  const own = $derived(nodes.filter(({ peer }) => !isRemote(peer)));
+  const tabStop = $derived((own.find(({ peer }) => peer === focused) ?? own[0])?.peer);
+  const buttons = $derived(own.filter(({ isDisc, peer }) => isDisc || peer === tabStop));
+  const remote = $derived(nodes.filter(({ isDisc, peer }) => isDisc && isRemote(peer)));
   const em = $derived(frame.em);
 
   const thick = $derived(Math.max(1.5, Math.min(4, (3 * frame.radius) / nodes.length)));
   /** Paths of the peers that are not discs, by status. */
   const strokes = $derived.by(() => {
     const paths = new Map<Status, string>();
-    for (const { isDisc, peer, angle, out, r } of nodes) {
-      if (isDisc) continue;
+    for (const { isDisc, isAbsent, peer, angle, r } of nodes) {
+      if (isDisc || isAbsent) continue;
       const { status } = appearances[peer - 1]!;
       const length = (status === "waiting" ? 0.6 : 1.5) * r;
-      const from = out - 0.65 * em;
+      const from = frame.radius - 0.65 * em;
       paths.set(status, (paths.get(status) ?? "") + spoke(frame, angle, from, from + length));
     }
     return [...paths];
@@ -59,7 +74,7 @@
     if (!step && event.key !== "Enter" && event.key !== " ") return;
     event.preventDefault();
     if (!step) return onselect(peer);
-    const order = [...nodes].sort((a, b) => a.angle - b.angle);
+    const order = own.toSorted((a, b) => a.angle - b.angle);
     const at = order.findIndex((node) => node.peer === peer);
     focused = order[(at + step + order.length) % order.length]!.peer;
     await tick();
@@ -76,13 +91,17 @@
 </script>
 
 {#each strokes as [status, path] (status)}<path class="stroke {status}" stroke-width={thick} d={path} />{/each}
+{#each remote as { peer, x, y, r } (peer)}
+  <g aria-hidden="true" data-remote={peer} transform="translate({x} {y})">
+    <PeerGlyph appearance={appearances[peer - 1]!} r={0.85 * r} number={frame.hasNumbers ? peer : ""} />
+  </g>
+{/each}
 <g bind:this={group} role="group" aria-label="Peers. The arrow keys move around the ring.">
   {#each buttons as node (node.peer)}
     {@const { peer, r, shown } = node}
     {@const look = appearances[peer - 1]!}
-    {@const rank = ranked.indexOf(peer)}
-    {#if node.isDisc && frame.rim < node.out}
-      {@const [inside, edge] = [polar(frame, node.angle, frame.rim + 2), polar(frame, shown, node.out - r)]}
+    {#if node.isDisc && frame.isCrowded}
+      {@const [inside, edge] = [polar(frame, node.angle, frame.rim + 2), polar(frame, shown, frame.radius - r)]}
       <path class="stem" d="M{inside.x} {inside.y}L{edge.x} {edge.y}" />
     {/if}
     <g
@@ -101,15 +120,25 @@
       <circle class="target" r={Math.max(r * 1.2 + 3, em)} />
       {#if node.isDisc}
         {#if selected === peer}<circle class="chosen" r={r * 1.2 + 5} />{/if}
-        {#if rank >= 0}<circle class="chosen" style:stroke-width={Math.max(1.25, 4 - 1.5 * rank)} r={r * 1.2 + 2} />{/if}
         <PeerGlyph appearance={look} {r} number={frame.hasNumbers ? peer : ""} />
       {/if}
     </g>
     {#each marks.get(peer) ?? [] as mark, i (i)}
-      {@const at = polar({ cx: node.x, cy: node.y }, shown, -(r + (1 + i * 1.35) * em))}
-      <g class="mark" class:filled={mark.filled} data-mark={mark.name} data-of={peer} aria-hidden="true" style:--color={mark.color} transform="translate({at.x} {at.y})">
+      {@const at = markPlace(node, i, frame)}
+      <g
+        class="mark"
+        class:filled={mark.filled}
+        data-mark={mark.name}
+        data-of={peer}
+        aria-hidden="true"
+        style:--color={mark.color}
+        transform="translate({at.x} {at.y})"
+      >
         <circle r={(mark.text.length > 2 ? 1 : 0.66) * em} />
-        {#if mark.text}<text dy="0.36em">{mark.text}</text>{:else}<path d={mark.sign} transform="scale({0.05 * em})" />{/if}
+        {#if mark.text}<text dy="0.36em">{mark.text}</text>{:else}<path
+            d={mark.sign}
+            transform="scale({0.05 * em})"
+          />{/if}
       </g>
     {/each}
   {/each}
@@ -118,7 +147,15 @@
   {#each labels as { peer, number, lines, size, x, y, anchor, leader } (peer)}
     {@const { status, tint } = appearances[peer - 1]!}
     {#if leader}<path class="stem" d="M{leader.x1} {leader.y1}L{leader.x2} {leader.y2}" />{/if}
-    <text {x} {y} font-size={size} text-anchor={anchor} class={status} class:unusual={tint?.isUsual === false} style:--tint={tint?.color}>
+    <text
+      {x}
+      {y}
+      font-size={size}
+      text-anchor={anchor}
+      class={status}
+      class:unusual={tint?.isUsual === false}
+      style:--tint={tint?.color}
+    >
       {#if number}<tspan class="number" {x} dy="0.35em">{number}</tspan>{/if}
       {#each lines as line, i (i)}<tspan {x} dy="{i || number ? LINE : 0.35}em">{line}</tspan>{/each}
       <title>{address(peer)}</title>

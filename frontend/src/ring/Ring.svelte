@@ -24,21 +24,40 @@
   /** The ring with peers, keys, messages and faults, for any number of peers. */
   import type { Snippet } from "svelte";
   import type { Selection } from "../routing/routes";
-  import { clip } from "../run/attributes";
-  import { isUp, type PeerAppearance } from "../run/peers";
+  import { describeCopy, type FollowedKey } from "../run/followedKey";
+  import { type PeerAppearance } from "../run/peers";
+  import type { Side } from "../run/split";
   import { iconColor, iconPath } from "../ui/faultIcons";
   import Tooltip from "../ui/Tooltip.svelte";
   import { type Vote, votes } from "../run/history";
   import type { MessageView, NodeInfo, OperationView, PeerView, Snapshot } from "../wire";
   import Arrows from "./Arrows.svelte";
-  import { layoutFaults, ON_DISCS, splitOf } from "./faultShapes";
+  import type { Caption } from "./caption";
+  import { replyLines } from "./connectors";
+  import Copies from "./Copies.svelte";
+  import { layoutFaults, ON_DISCS } from "./faultShapes";
   import Faults from "./Faults.svelte";
   import { flightAt } from "./flights";
   import Flights from "./Flights.svelte";
   import Keys from "./Keys.svelte";
-  import { arc, ringGeometry, fromMiddle, LARGE, layoutNodes, markAt, MAX_HIGHLIGHTED, nearest, placeLabels, spoke, TURN } from "./ringLayout";
+  import Middle from "./Middle.svelte";
+  import {
+    arc,
+    ringGeometry,
+    fromMiddle,
+    LARGE,
+    layoutNodes,
+    markAt,
+    markPlace,
+    MAX_HIGHLIGHTED,
+    nearest,
+    placeLabels,
+    shiftedLike,
+    spoke,
+    TURN,
+  } from "./ringLayout";
   import Peers, { type PeerMark } from "./Peers.svelte";
-  import Votes from "./Votes.svelte";
+  import { type Box, boxAround, boxesAlong, boxOfLabel } from "./tags";
 
   let {
     tick,
@@ -52,11 +71,15 @@
     node = null,
     selected = null,
     operation = null,
-    isWrong = false,
+    caption = null,
+    highlighted = [],
+    side = null,
+    tears = [],
+    isStill = false,
     differs = null,
     scale = 1,
     plain = false,
-    home = null,
+    followed = null,
     onselect = () => {},
     tooltip = () => null,
     over,
@@ -76,17 +99,24 @@
     /** The user's node that sent them. */
     node?: NodeInfo | null;
     selected?: Selection | null;
-    /** Operation whose votes are shown, instead of the key's current replica set. */
+    /** Operation whose votes are shown. */
     operation?: OperationView | null;
-    /** Its answer is wrong. */
-    isWrong?: boolean;
+    /** The words in the middle. */
+    caption?: Caption | null;
+    /** Peers that do not fade, besides those of the followed key and the operation. */
+    highlighted?: readonly number[];
+    /** The side of a split to which the ring is confined. */
+    side?: Side | null;
+    /** Positions at which the circle is torn, from 0 to 1. */
+    tears?: readonly number[];
+    /** Only a picture: nothing in it can be selected. */
+    isStill?: boolean;
     differs?: RingDifferences | null;
     /** Scale factor of text and discs. */
     scale?: number;
-    /** Without the inner rim for keys. */
+    /** Without the strokes of all keys. */
     plain?: boolean;
-    /** Mark a key: its position, from 0 to 1, and its replica set. */
-    home?: { position: number; replicas: readonly number[] } | null;
+    followed?: FollowedKey | null;
     /** null: a click on nothing. */
     onselect?: (what: Selection | null) => void;
     /** Returns the tooltip of what is under the pointer; null: none. */
@@ -103,39 +133,59 @@
 
   const peer = $derived(selected?.type === "peer" ? selected.peer : null);
   const key = $derived((selected?.type === "key" && keys.find((key) => key.key === selected.key)) || null);
-  const ranked = $derived(operation ? [] : (key?.replicas ?? []));
-  const votesByPeer = $derived(new Map(operation ? votes(operation).map((vote, i) => [operation.replicas[i]!, vote]) : []));
+  const ranked = $derived(operation || !key ? [] : (followed?.replicas ?? []));
+  const votesByPeer = $derived(
+    new Map(operation ? votes(operation).map((vote, i) => [operation.replicas[i]!, vote]) : []),
+  );
   const VOTES: Record<Vote, { text: string; color: string }> = {
     yes: { text: "✓", color: "var(--alive)" },
     no: { text: "✕", color: "var(--failed)" },
     waiting: { text: "?", color: "var(--quiet)" },
   };
-  const WORDS: Record<Vote, string> = { yes: "confirmed", no: "rejected", waiting: "no answer" };
+  const isRemote = (peer: number) => side !== null && !side.peers.has(peer);
+  /** The peers that the picture is about. The others fade, as long as all is well with them. */
+  const involved = $derived(
+    new Set([
+      ...highlighted,
+      ...(followed?.copies.map(({ peer }) => peer) ?? []),
+      ...(operation?.replicas.length ? [operation.coordinator, ...operation.replicas] : []),
+    ]),
+  );
+  const drawn = $derived(
+    involved.size && peers.length <= LARGE
+      ? appearances.map((one, i) =>
+          one.status !== "alive" || one.tint || involved.has(i + 1) || peer === i + 1 ? one : { ...one, isFaded: true },
+        )
+      : appearances,
+  );
   const owners = $derived(
-    new Set(peers.flatMap(({ peer }, i) => (["alive", "suspected", "self"].includes(appearances[i]!.status) ? [peer] : []))),
+    new Set(
+      peers.flatMap(({ peer }, i) => (["alive", "suspected", "self"].includes(appearances[i]!.status) ? [peer] : [])),
+    ),
   );
 
   /** Texts beside peers. */
   const notes = $derived.by(() => {
-    // In large clusters, omit removed and departed peers, and all texts if too many peers have one.
+    // A grey disc needs no words. Large clusters omit departed peers too, and all texts if too many peers have one.
     const large = peers.length > LARGE;
     const candidates = appearances.flatMap(({ note, status }, i): [number, string][] =>
-      note && !(large && (status === "removed" || status === "left")) ? [[i + 1, note]] : [],
+      note && status !== "removed" && !(large && status === "left") && !isRemote(i + 1) ? [[i + 1, note]] : [],
     );
     const notes = new Map(large && candidates.length > MAX_HIGHLIGHTED ? [] : candidates);
-    for (const replica of ranked) if (!notes.has(replica)) notes.set(replica, copies ? copyStatus(key!, replica) : "");
-    if (key && !key.replicas.length && !large)
-      for (const one of [...key.holders, ...key.stale]) if (!notes.has(one)) notes.set(one, key.stale.includes(one) ? "stale" : `= ${clip(key.value, 7)}`);
-    for (const [replica, vote] of votesByPeer) if (!notes.has(replica)) notes.set(replica, vote === "waiting" && !operation!.outcome ? "asked" : WORDS[vote]);
+    // The value beside a crashed holder needs the room; the arc around its disc tells who suspects it.
+    for (const { peer, state } of followed?.copies ?? [])
+      if (state === "gone" && notes.has(peer)) notes.set(peer, "crashed");
+    for (const one of large && involved.size <= MAX_HIGHLIGHTED ? involved : [])
+      if (!notes.has(one)) notes.set(one, "");
     if (peer !== null && !notes.has(peer)) notes.set(peer, appearances[peer - 1]?.note ?? "");
     return notes;
   });
-  const copyStatus = ({ holders, stale }: KeyView, peer: number) =>
-    holders.includes(peer) ? "has a copy" : stale.includes(peer) ? "stale" : "missing";
 
   /** Attributes beside peers: of all if there is room, else of the selected one and of a few with an unusual value. */
   const attributes = $derived.by(() => {
-    const all = appearances.flatMap(({ attributes = [] }, i) => (attributes.length ? [[i + 1, attributes] as const] : []));
+    const all = appearances.flatMap(({ attributes = [] }, i) =>
+      attributes.length ? [[i + 1, attributes] as const] : [],
+    );
     if (peers.length <= MAX_HIGHLIGHTED) return new Map(all);
     const unusual = all.filter(([one]) => appearances[one - 1]!.tint?.isUsual === false);
     return new Map([...(unusual.length > MAX_HIGHLIGHTED ? [] : unusual), ...all.filter(([one]) => one === peer)]);
@@ -152,51 +202,88 @@
     return Math.max(longest, now);
   });
 
-  const split = $derived(splitOf(faults, peers.length));
-  const sideOf = $derived(new Map(split?.sides.flatMap((side, i) => side.map((peer) => [peer, i] as const))));
-
   /** Marks at peers: rank in the replica set, votes, faults, differences. */
   const marks = $derived.by(() => {
     const marks = new Map<number, PeerMark[]>();
     const add = (peer: number, mark: PeerMark) => marks.set(peer, [...(marks.get(peer) ?? []), mark]);
     const accent = { color: "var(--accent)", filled: true };
     ranked.forEach((peer, rank) => add(peer, { name: "rank", text: String(rank + 1), ...accent }));
-    if (operation) add(operation.coordinator, { name: "client", text: "", sign: "M0-8a3.5 3.5 0 1 0 .01 0M-7 8c0-7 14-7 14 0", color: "var(--accent)" });
-    for (const [replica, vote] of votesByPeer) add(replica, { name: "vote", ...VOTES[vote], filled: true });
+    if (operation)
+      add(operation.coordinator, {
+        name: "client",
+        text: "",
+        sign: "M0-8a3.5 3.5 0 1 0 .01 0M-7 8c0-7 14-7 14 0",
+        color: "var(--accent)",
+      });
+    // In a small ring, the arrow from a replica says that it has answered.
+    for (const [replica, vote] of votesByPeer)
+      if (vote !== "yes" || frame.hasLabels) add(replica, { name: "vote", ...VOTES[vote], filled: true });
     for (const { peers, does, label } of faults)
       for (const peer of ON_DISCS.includes(does) ? [] : peers)
         add(peer, { name: does, text: label.length > 3 ? "" : label, sign: iconPath(does), color: iconColor(does) });
-    // Two circles alone are hard to tell apart.
-    for (const [peer, side] of peers.length > LARGE ? [] : sideOf)
-      if (isUp(peers[peer - 1]!)) add(peer, { name: "side", text: "ABCDEFGH"[side]!, color: side % 2 ? "var(--write)" : "var(--reply)" });
     // Without labels, an initial repeats the colour.
     for (const peer of frame.hasLabels ? [] : attributes.keys()) {
       const { tint } = appearances[peer - 1]!;
-      if (tint && !tint.isUsual) add(peer, { name: "attribute", text: [...tint.word][0]!.toUpperCase(), color: tint.color });
+      if (tint && !tint.isUsual)
+        add(peer, { name: "attribute", text: [...tint.word][0]!.toUpperCase(), color: tint.color });
     }
     for (const peer of differs?.peers ?? []) add(peer, { name: "differs", text: "≠", ...accent });
     return marks;
   });
 
-  const frame = $derived(ringGeometry(width, height, peers.length, scale, plain, split?.sides.length, characters));
-  /** In a small ring, the box of an operation would hide what the looks of a node show. */
-  const hasRoom = $derived(!plain || frame.radius > 11 * frame.em || selected !== null || isWrong || !hasLooks);
-  const nodes = $derived(layoutNodes(peers, frame, new Set([...notes.keys(), ...marks.keys(), ...attributes.keys()]), sideOf));
+  const frame = $derived(ringGeometry(width, height, peers.length, scale, plain, followed !== null, characters));
+  const nodes = $derived(
+    layoutNodes(
+      peers,
+      frame,
+      new Set([...notes.keys(), ...marks.keys(), ...attributes.keys()]),
+      (peer) => isRemote(peer) && !side!.listed.has(peer),
+    ),
+  );
   const labels = $derived(placeLabels(nodes, notes, frame, attributes));
-  const drawing = $derived(layoutFaults(faults, nodes, frame, split, (peer) => isUp(peers[peer - 1]!)));
+  const drawing = $derived(layoutFaults(faults, nodes, frame));
+  const unshifted = (angle: number) => angle;
+  const shifted = $derived(frame.isCrowded ? unshifted : shiftedLike(nodes));
+  /** A caption would hide what the looks of a node show in a small ring, and a calm one gives way to faulty links. */
+  const middle = $derived.by(() => {
+    if (!caption || (caption.tone === "plain" && !operation && drawing.chords.length)) return null;
+    return !hasLooks || frame.radius > 11 * frame.em || selected !== null || isStill || caption.tone === "wrong"
+      ? caption
+      : null;
+  });
   const differingKeys = $derived(
     keys
       .filter(({ key }) => differs?.keys.has(key))
-      .map(({ position }) => spoke(frame, position * TURN, frame.rim - frame.em, frame.rim - 1.7 * frame.em))
+      .map(({ position }) =>
+        spoke(frame, shifted(position * TURN), frame.rim - 0.5 * frame.em, frame.rim - 1.2 * frame.em),
+      )
       .join(""),
   );
-  const placeOf = (peer: number) => nodes[peer - 1] ?? null;
-  const place = $derived.by(() => {
-    const replicas = (home?.replicas ?? []).flatMap((peer) => placeOf(peer) ?? []);
-    if (!home || !replicas.length) return null;
-    const at = markAt(home.position, nodes, frame, 0.6 * frame.em);
-    const reach = Math.max(...replicas.map(({ shown }) => (shown - at.angle + TURN) % TURN));
-    return { at, reach: arc(frame, at.angle, at.angle + reach, frame.radius) };
+  const placeOf = (peer: number) => (isRemote(peer) ? null : (nodes[peer - 1] ?? null));
+  const place = $derived(
+    followed?.position != null && followed.replicas.length
+      ? markAt(followed.position, nodes, frame, 0.6 * frame.em)
+      : null,
+  );
+  /** From the key clockwise to its last replica. With virtual nodes a disc is not at the position that counts. */
+  const way = $derived.by(() => {
+    if (!place || places?.length !== 0) return "";
+    const reach = Math.max(...followed!.replicas.map((one) => (nodes[one - 1]!.shown - place.angle + TURN) % TURN));
+    return arc(frame, place.angle, place.angle + reach, frame.radius);
+  });
+  const lines = $derived(operation && middle ? replyLines(operation, nodes, frame) : []);
+  const obstacles = $derived.by((): Box[] => {
+    const discs = nodes.filter(({ isDisc }) => isDisc);
+    const signs = discs.flatMap((node) =>
+      (marks.get(node.peer) ?? []).map((_, i) => boxAround(markPlace(node, i, frame), 0.7 * frame.em)),
+    );
+    const words = { x: frame.cx, y: frame.cy, width: 10 * frame.em, height: 7 * frame.em };
+    const arrows = lines.flatMap(({ line }) => boxesAlong(line, frame));
+    // A peer that is not well has an arc around its disc.
+    const rims = discs.map((node) =>
+      boxAround(node, node.r + (appearances[node.peer - 1]!.status === "alive" ? 1 : 0.4 * frame.em)),
+    );
+    return [...rims, ...signs, ...labels.map(boxOfLabel), ...arrows, words];
   });
 
   /** Return what is under the pointer: an SVG element, else the nearest peer, key or message. */
@@ -208,12 +295,19 @@
     const fault = element.closest<SVGElement>("[data-fault-number]");
     if (fault) return { fault: faults[Number(fault.dataset["faultNumber"])]! };
     const { angle, distance } = fromMiddle(frame, pointer);
-    if (distance > frame.circles.at(-1)! - 1.4 * frame.em && distance < frame.radius + 1.4 * frame.em) {
-      const node = frame.isCrowded && nearest(nodes, (node) => node.angle, angle, 8 / frame.radius);
+    if (distance > frame.radius - 1.4 * frame.em && distance < frame.radius + 1.4 * frame.em) {
+      const node =
+        frame.isCrowded &&
+        nearest(
+          nodes.filter(({ isAbsent }) => !isAbsent),
+          (node) => node.angle,
+          angle,
+          8 / frame.radius,
+        );
       if (node) return { peer: node.peer };
     }
     if (!plain && Math.abs(distance - frame.rim) < 0.8 * frame.em) {
-      const key = nearest(keys, (key) => key.position * TURN, angle, 10 / frame.rim);
+      const key = nearest(keys, (key) => shifted(key.position * TURN), angle, 10 / frame.rim);
       if (key) return { key };
     }
     const flight = flights.length > 1500 ? null : flightAt(flights, pointer);
@@ -234,50 +328,83 @@
 <div class="stage" bind:clientWidth={width} bind:clientHeight={height}>
   {#if width && height}
     <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_static_element_interactions (the peers and keys in it handle the keyboard) -->
-    <div class="drawing" class:clickable onpointermove={(event) => (pointed = targetAt(event))} onpointerleave={() => (pointed = null)} onclick={click}>
-      {#if messages}<Flights {frame} {nodes} {messages} {node} {tick} {plain} bind:flights />{/if}
-      <svg {width} {height} viewBox="0 0 {width} {height}" font-size={frame.em} role="group" aria-label="Ring at tick {tick}">
-        {#if plain}
-          <circle class="plain" cx={frame.cx} cy={frame.cy} r={frame.radius} stroke-width={0.35 * frame.em} />
-          {#if place}
-            {@const half = 0.6 * frame.em}
-            <path class="home" d={place.reach} stroke-width={0.35 * frame.em} />
-            <path class="key" d="M0 {-half}L{half} 0L0 {half}L{-half} 0Z" transform="translate({place.at.x} {place.at.y})" />
-          {/if}
-        {:else}
-        <Keys
+    <div
+      class="drawing"
+      class:clickable
+      inert={isStill}
+      onpointermove={(event) => (pointed = targetAt(event))}
+      onpointerleave={() => (pointed = null)}
+      onclick={click}
+    >
+      {#if messages}<Flights
           {frame}
           {nodes}
-          {places}
-          {owners}
-          {keys}
-          {copies}
-          selected={key}
-          isFaded={operation !== null}
-          owner={pointed && "peer" in pointed ? pointed.peer : peer}
-          onselect={(key) => onselect({ type: "key", key })}
-        />
+          {messages}
+          {node}
+          {tick}
+          {plain}
+          hasGossip={!(isStill && followed)}
+          bind:flights
+        />{/if}
+      <svg
+        {width}
+        {height}
+        viewBox="0 0 {width} {height}"
+        font-size={frame.em}
+        role="group"
+        aria-label="Ring at tick {tick}"
+      >
+        {#if !frame.isCrowded}
+          <circle class="track" cx={frame.cx} cy={frame.cy} r={frame.radius} stroke-width={0.4 * frame.em} />
+        {/if}
+        <path class="way" d={way} stroke-width={0.5 * frame.em} />
+        {#if !plain && !isStill}
+          <Keys
+            {frame}
+            {nodes}
+            {places}
+            {owners}
+            {keys}
+            {copies}
+            selected={key}
+            {followed}
+            {shifted}
+            owner={pointed && "peer" in pointed ? pointed.peer : peer}
+            onselect={(key) => onselect({ type: "key", key })}
+          />
         {/if}
         <Arrows {frame} {nodes} {appearances} />
-        {#if operation && hasRoom}<Votes {operation} {isWrong} {nodes} {frame} shift={drawing.badges.length ? drawing.badges.length + 4 : 0} />{/if}
         <path class="differs" d={differingKeys} />
-        <Faults {drawing} {split} {faults} {nodes} {frame} pointed={pointed && "fault" in pointed ? pointed.fault.line : null} />
+        <Faults
+          {drawing}
+          {tears}
+          {faults}
+          {nodes}
+          {frame}
+          pointed={pointed && "fault" in pointed ? pointed.fault.line : null}
+        />
+        {#if middle}<Middle caption={middle} {operation} {lines} {frame} />{/if}
         <Peers
           {frame}
           {nodes}
           {labels}
-          appearances={appearances}
+          appearances={drawn}
+          {isRemote}
           {peers}
           {marks}
           {ranked}
           selected={peer}
           onselect={(peer) => onselect({ type: "peer", peer })}
         />
+        {#if followed}<Copies {followed} {place} {nodes} {frame} {obstacles} />{/if}
       </svg>
     </div>
-    <ul class="visually-hidden" aria-label="Active faults">
-      {#each faults as fault, i (i)}<li>{fault.says}</li>{/each}
-    </ul>
+    {#if middle}
+      <p class="visually-hidden">
+        {[middle.subject, middle.main, ...middle.details].join(", ")}.
+        {followed?.copies.map(describeCopy).join(" ")}
+      </p>
+    {/if}
     {@render over?.({ frame, placeOf })}
     {#if tip}<Tooltip x={pointer.x} y={pointer.y} {width} title={tip.title} text={tip.text} />{/if}
   {/if}
@@ -299,19 +426,13 @@
     inset: 0;
     display: block;
   }
-  .plain {
+  .track {
     fill: none;
-    stroke: var(--line);
+    stroke: var(--rim);
   }
-  .home {
+  .way {
     fill: none;
-    stroke: var(--accent);
-    stroke-opacity: 0.45;
-  }
-  .key {
-    fill: var(--accent);
-    stroke: var(--surface);
-    stroke-width: 2;
+    stroke: color-mix(in srgb, var(--accent) 40%, var(--surface));
   }
   .differs {
     stroke: var(--accent);

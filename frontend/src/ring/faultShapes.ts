@@ -1,4 +1,4 @@
-/** Layout of active faults: chords for links, one circle per side of a partition, badges for all others. */
+/** Layout of active faults: chords for links, tears for a split, badges for all others. */
 import type { FaultImpact, FaultView } from "../wire";
 import type { LinkGroup } from "../wire";
 import { along, bend, curve, type RingGeometry, type RingNode, type Point, polar } from "./ringLayout";
@@ -9,8 +9,6 @@ export const MAX_CHORDS = 40;
 const MAX_ICONS = 8;
 /** Maximum number of peers for which links are counted. */
 const MAX_COUNTED_PEERS = 1500;
-/** Maximum number of circles; a partition with more sides is drawn as a badge. */
-const MAX_SIDES = 5;
 
 export interface DirectedPoint extends Point {
   readonly degrees: number;
@@ -27,20 +25,13 @@ export interface Chord {
   readonly arrow: DirectedPoint | null;
 }
 
-/** A fault with a label in the center of the ring. */
+/** A fault with a label in a corner of the picture. */
 export interface Badge {
   readonly fault: FaultView;
   readonly text: string;
   /** Senders and receivers of the affected messages, to mark on the ring; both empty: all peers. */
   readonly sources: readonly number[];
   readonly targets: readonly number[];
-}
-
-/** A partition: sides that cannot reach each other. */
-export interface Split {
-  readonly fault: FaultView;
-  /** The peers of each side, the largest first. */
-  readonly sides: readonly (readonly number[])[];
 }
 
 export interface FaultDrawing {
@@ -53,15 +44,16 @@ const ON_LINKS: readonly FaultImpact[] = ["cuts", "loses", "holds", "alters"];
 /** Effects that the disc of a peer shows. */
 export const ON_DISCS: readonly FaultImpact[] = ["stops", "slows"];
 
-export function layoutFaults(faults: readonly FaultView[], nodes: readonly RingNode[], frame: RingGeometry, split: Split | null, isUp: (peer: number) => boolean = () => true): FaultDrawing {
+export function layoutFaults(
+  faults: readonly FaultView[],
+  nodes: readonly RingNode[],
+  frame: RingGeometry,
+): FaultDrawing {
   const chords: Chord[] = [];
   const badges: Badge[] = [];
+  const isDrawn = ({ from, to }: PeerPair) => !nodes[from - 1]!.isAbsent && !nodes[to - 1]!.isAbsent;
   const stars = new Map<number, number>();
   faults.forEach((fault, index) => {
-    if (fault === split?.fault) {
-      badges.push({ fault, text: split.sides.map((side) => side.filter(isUp).length).join(" | "), sources: [], targets: [] });
-      return;
-    }
     const links = ON_LINKS.includes(fault.does) ? fault.links : [];
     const everywhere = links.some(({ sources, targets }) => !sources.length && !targets.length);
     if (everywhere || (!links.length && !fault.peers.length)) {
@@ -70,6 +62,7 @@ export function layoutFaults(faults: readonly FaultView[], nodes: readonly RingN
     }
     const star = starOf(links, nodes.length);
     if (star && nodes[star.peer - 1]) {
+      if (nodes[star.peer - 1]!.isAbsent) return;
       const before = stars.get(star.peer) ?? 0;
       stars.set(star.peer, before + 1);
       chords.push(rayOf(star, before, fault, index, nodes, frame));
@@ -77,9 +70,24 @@ export function layoutFaults(faults: readonly FaultView[], nodes: readonly RingN
     }
     const { pairs, count } = pairsOf(links, nodes.length);
     if (count > MAX_CHORDS) badges.push({ fault, text: linkCount(fault, count), ...sidesOf(links) });
-    else chords.push(...pairs.map((pair, i) => chordOf(pair, i, count, fault, index, nodes, frame)));
+    else chords.push(...pairs.filter(isDrawn).map((pair, i) => chordOf(pair, i, count, fault, index, nodes, frame)));
   });
   return { chords, badges };
+}
+
+/** Pixels from one corner of a tear to the next, and from its middle line to a corner. */
+const [TOOTH, AMPLITUDE] = [22, 6];
+
+/** Return the path of a tear between two points. */
+export function zigzag(from: Point, to: Point): string {
+  const [dx, dy] = [to.x - from.x, to.y - from.y];
+  const length = Math.hypot(dx, dy) || 1;
+  const teeth = Math.max(2, Math.round(length / TOOTH));
+  const corners = Array.from({ length: teeth + 1 }, (_, i) => {
+    const aside = i % teeth ? (i % 2 ? AMPLITUDE : -AMPLITUDE) / length : 0;
+    return `${(from.x + (dx * i) / teeth - dy * aside).toFixed(1)} ${(from.y + (dy * i) / teeth + dx * aside).toFixed(1)}`;
+  });
+  return `M${corners.join("L")}`;
 }
 
 const linkCount = ({ label, does }: FaultView, count: number): string =>
@@ -90,28 +98,6 @@ function sidesOf(links: readonly LinkGroup[]): Pick<Badge, "sources" | "targets"
   const targets = new Set(links.flatMap((link) => link.targets));
   return { sources: [...sources], targets: [...targets].filter((peer) => !sources.has(peer)) };
 }
-
-// --- splits ---
-
-/** Return the first fault that partitions the network, with its sides; null: there is none. */
-export function splitOf(faults: readonly FaultView[], size: number): Split | null {
-  for (const fault of faults) {
-    const groups = fault.does === "cuts" && groupsOf(fault.links, size);
-    if (groups && groups.length <= MAX_SIDES) return { fault, sides: groups.toSorted((a, b) => b.length - a.length) };
-  }
-  return null;
-}
-
-/** Return the groups of peers if the cut links are exactly those between groups, else null. */
-export function groupsOf(links: readonly LinkGroup[], size: number): readonly (readonly number[])[] | null {
-  const groups = links.map(({ sources, targets }) => (sources.length ? sources : without(targets, size)));
-  const whole = links.every(({ targets }, i) => (targets.length || size - 1) === size - groups[i]!.length);
-  const members = groups.flat();
-  return whole && groups.length > 1 && members.length === size && new Set(members).size === size ? groups : null;
-}
-
-const without = (some: readonly number[], size: number): number[] =>
-  Array.from({ length: size }, (_, i) => i + 1).filter((peer) => !some.includes(peer));
 
 // --- one peer and all others ---
 
@@ -127,7 +113,11 @@ function starOf(links: readonly LinkGroup[], size: number): Star | null {
   const alone = (side: readonly number[]) => (side.length === 1 ? side[0]! : null);
   const rest = (side: readonly number[]) => side.length === 0 || side.length >= size - 1;
   const ways = links.map(({ sources, targets }) =>
-    rest(targets) ? { peer: alone(sources), sends: true } : rest(sources) ? { peer: alone(targets), sends: false } : null,
+    rest(targets)
+      ? { peer: alone(sources), sends: true }
+      : rest(sources)
+        ? { peer: alone(targets), sends: false }
+        : null,
   );
   const peer = ways[0]?.peer ?? null;
   if (peer === null || size < 3 || ways.some((way) => way?.peer !== peer)) return null;
@@ -135,7 +125,14 @@ function starOf(links: readonly LinkGroup[], size: number): Star | null {
 }
 
 /** One line from the peer towards the center represents all its links. `before`: number of its earlier lines. */
-function rayOf({ peer, sends, receives }: Star, before: number, fault: FaultView, index: number, nodes: readonly RingNode[], frame: RingGeometry): Chord {
+function rayOf(
+  { peer, sends, receives }: Star,
+  before: number,
+  fault: FaultView,
+  index: number,
+  nodes: readonly RingNode[],
+  frame: RingGeometry,
+): Chord {
   const node = nodes[peer - 1]!;
   const end = polar(frame, node.shown + before * 0.5, 0.42 * frame.radius);
   const [from, to] = sends ? [node, end] : [end, node];

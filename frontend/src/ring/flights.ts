@@ -33,9 +33,20 @@ export function createFlights(
   for (let i = 0; i < messages.kinds.length; i += every) {
     const [source, target, kind] = [messages.sources[i]!, messages.targets[i]!, messages.kinds[i]!];
     const [from, to] = [nodes[source - 1], nodes[target - 1]];
-    if (!from || !to || source === target) continue;
+    if (!from || !to || source === target || from.isAbsent || to.isAbsent) continue;
     const by = bend(frame, from, to);
-    flights.push({ role: roleOf(kind, node, i < messages.membership), kind, source, target, fate: messages.fates[i]!, from, by, to, start, duration });
+    flights.push({
+      role: roleOf(kind, node, i < messages.membership),
+      kind,
+      source,
+      target,
+      fate: messages.fates[i]!,
+      from,
+      by,
+      to,
+      start,
+      duration,
+    });
   }
   return flights;
 }
@@ -93,16 +104,29 @@ export function paint(
     if (!some.length) continue;
     const share = Math.max(0.25, Math.min(1, crowd / some.length));
     context.strokeStyle = context.fillStyle = colors[role];
-    stroke(context, some.filter(({ fate }) => !fate), line * unit, alpha * share, ({ from, by, to }) => {
-      context.moveTo(from.x, from.y);
-      context.quadraticCurveTo(by.x, by.y, to.x, to.y);
-    });
+    stroke(
+      context,
+      some.filter(({ fate }) => !fate),
+      line * unit,
+      alpha * share,
+      ({ from, by, to }) => {
+        context.moveTo(from.x, from.y);
+        context.quadraticCurveTo(by.x, by.y, to.x, to.y);
+      },
+    );
     if (dots) paintDots(context, some, now, dot * unit);
     // Held messages are hollow dots.
     const waiting = some.filter((flight) => flight.fate === HELD && (!dots || progress(flight, now) >= WAIT));
     stroke(context, waiting, 1.25 * unit, 1, (flight) => circle(context, along(flight, WAIT), 3 * unit));
   }
-  paintLost(context, flights.filter(({ fate }) => fate && fate !== HELD), now, colors.lost, dots, unit);
+  paintLost(
+    context,
+    flights.filter(({ fate }) => fate && fate !== HELD),
+    now,
+    colors.lost,
+    dots,
+    unit,
+  );
 }
 
 function stroke(

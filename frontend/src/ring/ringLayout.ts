@@ -28,7 +28,7 @@ export interface RingGeometry {
   readonly em: number;
   /** Radius of the circle of discs. */
   readonly radius: number;
-  /** Radius of the inner rim, with keys and ranges. */
+  /** Radius at which the keys are marked. */
   readonly rim: number;
   /** Radius of the largest disc. */
   readonly disc: number;
@@ -38,15 +38,21 @@ export interface RingGeometry {
   readonly hasLabels: boolean;
   /** There are too many peers for a disc each. */
   readonly isCrowded: boolean;
-  /** Radii of the circles of discs, from the outside in: one, or one per side of a partition. */
-  readonly circles: readonly number[];
 }
 
 /**
- * `scale`: factor of text and discs; `plain`: without an inner rim; `sides`: number of sides of a partition;
+ * `scale`: factor of text and discs; `plain`: without an inner rim; `hasTags`: values stand beside discs;
  * `characters`: of the longest attribute beside a peer.
  */
-export function ringGeometry(width: number, height: number, peers: number, scale = 1, plain = false, sides = 1, characters = 0): RingGeometry {
+export function ringGeometry(
+  width: number,
+  height: number,
+  peers: number,
+  scale = 1,
+  plain = false,
+  hasTags = false,
+  characters = 0,
+): RingGeometry {
   const usual = Math.max(13, Math.min(28, Math.min(width, height) / 46));
   const em = scale * usual;
   const isCrowded = peers > MAX_DISCS;
@@ -55,7 +61,7 @@ export function ringGeometry(width: number, height: number, peers: number, scale
   const discOn = (radius: number) => Math.max(3, Math.min(1.4 * em, (2.6 * radius) / Math.max(1, peers)));
   const tight = radiusWith(2.1, 2.1);
   const hasNumbers = discOn(tight) >= 1.15 * em;
-  const radiusFor = (label: number) => radiusWith(TO_LABEL + Math.max(MIN_LABEL, label), characters ? 4.2 : 3.4);
+  const radiusFor = (label: number) => radiusWith(TO_LABEL + Math.max(MIN_LABEL, label), characters ? 4.2 : 2.7);
   // Whether there are labels does not depend on the font; how much room they get does.
   const worded = radiusFor(CHARACTER * characters);
   const measured = radiusFor(Math.max(textWidth(plain ? "coordinator" : "suspected"), textWidth("n") * characters));
@@ -63,12 +69,28 @@ export function ringGeometry(width: number, height: number, peers: number, scale
   const fitsAttributes = characters > 0 && plain && worded >= Math.max(4.5, 0.6 * peers) * em;
   const hasLabels = fitsAttributes || (width >= 36 * usual && worded >= MIN_SHARE * tight);
   const numbered = radiusWith(Math.max(3.6, 1.8 + textWidth(String(peers), true)), 3);
-  const radius = hasLabels ? Math.max(0.85 * worded, Math.min(worded, measured)) : hasNumbers ? tight : numbered;
+  const radius = hasLabels
+    ? Math.max(0.85 * worded, Math.min(worded, measured))
+    : hasNumbers
+      ? hasTags
+        ? radiusWith(3.6, 2.4)
+        : tight
+      : numbered;
   const disc = isCrowded ? 0.65 * em : discOn(radius);
-  // No disc touches the circle of another side.
-  const circles = Array.from({ length: sides }, (_, side) => radius - side * (disc + (isCrowded ? 0.65 : 0.2) * em));
-  const rim = plain ? radius : circles.at(-1)! - (isCrowded ? 2 * em : disc + 1.6 * em);
-  return { width, height, cx: width / 2, cy: height / 2, em, radius, rim, disc, hasNumbers, hasLabels, isCrowded, circles };
+  const rim = plain ? radius : radius - (isCrowded ? 2 * em : disc + 0.7 * em);
+  return {
+    width,
+    height,
+    cx: width / 2,
+    cy: height / 2,
+    em,
+    radius,
+    rim,
+    disc,
+    hasNumbers,
+    hasLabels,
+    isCrowded,
+  };
 }
 
 export function polar(frame: Pick<RingGeometry, "cx" | "cy">, angle: number, radius: number): Point {
@@ -76,7 +98,10 @@ export function polar(frame: Pick<RingGeometry, "cx" | "cy">, angle: number, rad
 }
 
 /** Polar coordinates of a point. */
-export function fromMiddle({ cx, cy }: Pick<RingGeometry, "cx" | "cy">, { x, y }: Point): { angle: number; distance: number } {
+export function fromMiddle(
+  { cx, cy }: Pick<RingGeometry, "cx" | "cy">,
+  { x, y }: Point,
+): { angle: number; distance: number } {
   return { angle: (Math.atan2(x - cx, cy - y) + TURN) % TURN, distance: Math.hypot(x - cx, y - cy) };
 }
 
@@ -99,32 +124,42 @@ export interface RingNode extends Point {
   /** Angle of the position, and of the disc, which may be shifted to avoid others. */
   readonly angle: number;
   readonly shown: number;
-  /** Distance from the center. */
-  readonly out: number;
   readonly r: number;
   /** Drawn as a disc; false: as a stroke. */
   readonly isDisc: boolean;
+  /** Not drawn: it is on another side of a split. */
+  readonly isAbsent: boolean;
 }
 
-/** Place every peer on the circle of its side. The area of a disc grows with the peer's copies. */
+/** Place every peer on the circle. The area of a disc grows with the peer's copies. */
 export function layoutNodes(
   peers: readonly PeerView[],
   frame: RingGeometry,
   outstanding: ReadonlySet<number>,
-  sideOf: ReadonlyMap<number, number> = new Map(),
+  isAbsent: (peer: number) => boolean = () => false,
 ): RingNode[] {
   const most = peers.reduce((most, peer) => Math.max(most, peer.copies), 0);
   const smallest = Math.max(3, frame.disc * 0.76);
   const discs = peers.filter(({ peer }) => !frame.isCrowded || outstanding.has(peer));
-  const spaced = spread(discs.map((peer) => peer.position * TURN), (2 * frame.disc + 0.35 * frame.em) / frame.circles.at(-1)!);
+  const spaced = spread(
+    discs.map((peer) => peer.position * TURN),
+    (2 * frame.disc + 0.35 * frame.em) / frame.radius,
+  );
   const moved = new Map(discs.map(({ peer }, i) => [peer, spaced[i]!]));
   return peers.map(({ peer, position, copies }) => {
     const angle = position * TURN;
     const shown = moved.get(peer) ?? angle;
     const share = most ? copies / most : 1;
     const r = Math.sqrt(smallest ** 2 + share * (frame.disc ** 2 - smallest ** 2));
-    const out = frame.circles[sideOf.get(peer) ?? 0]!;
-    return { peer, angle, shown, out, r, isDisc: moved.has(peer), ...polar(frame, shown, out) };
+    return {
+      peer,
+      angle,
+      shown,
+      r,
+      isDisc: moved.has(peer) && !isAbsent(peer),
+      isAbsent: isAbsent(peer),
+      ...polar(frame, shown, frame.radius),
+    };
   });
 }
 
@@ -132,10 +167,17 @@ export function layoutNodes(
  * Place a mark for a position (0 to 1), `half` its width: on the ring between the discs, or outside if it does not
  * fit.
  */
-export function markAt(position: number, nodes: readonly RingNode[], frame: RingGeometry, half: number): Point & { readonly angle: number } {
+export function markAt(
+  position: number,
+  nodes: readonly RingNode[],
+  frame: RingGeometry,
+  half: number,
+): Point & { readonly angle: number } {
   const wanted = position * TURN;
   const clockwise = (from: number, to: number) => (to - from + TURN) % TURN;
-  const discs = nodes.filter(({ isDisc }) => isDisc).sort((a, b) => clockwise(wanted, a.angle) - clockwise(wanted, b.angle));
+  const discs = nodes
+    .filter(({ isDisc }) => isDisc)
+    .sort((a, b) => clockwise(wanted, a.angle) - clockwise(wanted, b.angle));
   const [after, before] = [discs[0], discs.at(-1)];
   if (!after || !before) return { angle: wanted, ...polar(frame, wanted, frame.radius) };
   const least = (before.r + half) / frame.radius;
@@ -144,6 +186,21 @@ export function markAt(position: number, nodes: readonly RingNode[], frame: Ring
   const off = clockwise(before.angle, wanted) + before.angle - before.shown;
   const angle = before.shown + (fits ? Math.max(least, Math.min(most, off)) : (least + most) / 2);
   return { angle, ...polar(frame, angle, frame.radius + (fits ? 0 : 1.35 * frame.em)) };
+}
+
+/** Return the place of a peer's small sign; they stand in a row towards the centre. */
+export const markPlace = ({ x, y, r, shown }: RingNode, number: number, { em }: RingGeometry): Point =>
+  polar({ cx: x, cy: y }, shown, -(r + (1 + number * 1.35) * em));
+
+/** Return where an angle is drawn, so that a key stays between the same two peers although their discs are shifted. */
+export function shiftedLike(nodes: readonly RingNode[]): (angle: number) => number {
+  const order = nodes.toSorted((a, b) => a.angle - b.angle);
+  return (angle) => {
+    const next = order.findIndex((node) => node.angle >= angle);
+    const [before, after] = [order.at(Math.max(0, next) - 1)!, order[Math.max(0, next)]!];
+    const share = ((angle - before.angle + TURN) % TURN) / ((after.angle - before.angle + TURN) % TURN || TURN);
+    return (angle + (before.shown - before.angle) * (1 - share) + (after.shown - after.angle) * share + TURN) % TURN;
+  };
 }
 
 /** One position of a peer on the ring; with virtual nodes it has several. */
@@ -155,12 +212,18 @@ export interface PeerPosition {
 /** Return all positions of these peers, clockwise. `places`: as in `Snapshot`; null: too many to draw. */
 export function positionsOf(nodes: readonly RingNode[], places: Snapshot["places"]): PeerPosition[] {
   if (!places) return [];
-  const all = nodes.flatMap(({ peer, angle }) => places[peer - 1]?.map((place) => ({ peer, angle: place * TURN })) ?? [{ peer, angle }]);
+  const all = nodes.flatMap(
+    ({ peer, angle }) => places[peer - 1]?.map((place) => ({ peer, angle: place * TURN })) ?? [{ peer, angle }],
+  );
   return all.sort((a, b) => a.angle - b.angle);
 }
 
 /** Return the position of each replica that is the first one clockwise from `angle`. */
-export function positionsAfter(angle: number, replicas: readonly number[], clockwise: readonly PeerPosition[]): PeerPosition[] {
+export function positionsAfter(
+  angle: number,
+  replicas: readonly number[],
+  clockwise: readonly PeerPosition[],
+): PeerPosition[] {
   const from = [...clockwise.filter((place) => place.angle >= angle), ...clockwise];
   return replicas.flatMap((replica) => from.find(({ peer }) => peer === replica) ?? []);
 }
@@ -257,14 +320,21 @@ export function placeLabels(
 ): PeerLabel[] {
   const every = nodes.length > MAX_NUMBERS ? Math.ceil(nodes.length / 24) : 1;
   const boxes = nodes.flatMap((node) => {
+    if (node.isAbsent) return [];
     const note = notes.get(node.peer);
     const wanted = note !== undefined || attributes.has(node.peer) || (!frame.isCrowded && node.peer % every === 0);
     const number = frame.hasNumbers || !wanted ? "" : String(node.peer);
     const lines = frame.hasLabels ? [...(attributes.get(node.peer) ?? []), ...(note ? splitLine(note) : [])] : [];
     return number || lines.length ? [boxFor(node, number, lines, attributes.has(node.peer), frame)] : [];
   });
-  const right = resolveOverlaps(boxes.filter((box) => box.anchor === "start"), frame);
-  const left = resolveOverlaps(boxes.filter((box) => box.anchor === "end"), frame);
+  const right = resolveOverlaps(
+    boxes.filter((box) => box.anchor === "start"),
+    frame,
+  );
+  const left = resolveOverlaps(
+    boxes.filter((box) => box.anchor === "end"),
+    frame,
+  );
   // Labels that a crowd has pushed over the top are left out.
   return [...left, ...right].filter(({ y, height }) => y >= height / 2).map((box) => labelOf(box, frame));
 }
@@ -312,7 +382,9 @@ function resolveOverlaps(boxes: Box[], frame: RingGeometry): Box[] {
   }
   for (const box of sorted) box.x = besideRing(box, frame);
   for (const box of sorted) box.x = besideDisc(box);
-  return sorted;
+  // A note that these shifts have pushed onto another label is left out; the shape of its disc says the same.
+  const isHidden = (box: Box, i: number) => sorted.slice(0, i).some((above) => overlap(above, box));
+  return sorted.filter((box, i) => box.number || box.isBold || !isHidden(box, i));
 }
 
 /** Keep a shifted box off the discs beside it. */
@@ -335,18 +407,21 @@ function besideDisc({ node, anchor, x, y, height }: Box): number {
 
 function overlap(a: Box, b: Box): boolean {
   const from = (box: Box) => (box.anchor === "end" ? box.x - box.width : box.x);
-  const apart = Math.abs(a.y - b.y) >= (a.height + b.height) / 2;
+  const apart = Math.abs(a.y - b.y) >= (a.height + b.height) / 2 - 0.01;
   return !apart && from(a) < from(b) + b.width && from(b) < from(a) + a.width;
 }
 
 function labelOf({ node, number, lines, isBold, x, y, height, anchor }: Box, frame: RingGeometry): PeerLabel {
   const home = polar(frame, node.shown, reachOf(node, frame));
-  const edge = polar(frame, node.shown, node.out + node.r + 2);
+  const edge = polar(frame, node.shown, frame.radius + node.r + 2);
   const leader = { x1: edge.x, y1: edge.y, x2: x + (anchor === "end" ? 3 : -3), y2: y };
-  const moved = node.out < frame.radius || Math.hypot(x - home.x, y - home.y) > 1.6 * frame.em;
+  const moved = Math.hypot(x - home.x, y - home.y) > 1.6 * frame.em;
   const first = y - height / 2 + (LINE * frame.em) / 2;
   const room = (anchor === "end" ? x : frame.width - x) - EDGE;
-  const size = Math.min(fitText(number, room, frame.em, true).size, ...lines.map((line) => fitText(line, room, frame.em, isBold).size));
+  const size = Math.min(
+    fitText(number, room, frame.em, true).size,
+    ...lines.map((line) => fitText(line, room, frame.em, isBold).size),
+  );
   const fitted = lines.map((line) => fitText(line, room, size, isBold).text);
   return { peer: node.peer, number, lines: fitted, size, x, y: first, anchor, leader: moved ? leader : null };
 }

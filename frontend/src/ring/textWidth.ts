@@ -16,7 +16,10 @@ export function textWidth(text: string, isBold = false): number {
   const key = `${+isBold}${shape}`;
   if (!widths.has(key)) {
     if (widths.size >= MAX_REMEMBERED) widths.clear();
-    ruler ??= { context: document.createElement("canvas").getContext("2d")!, family: getComputedStyle(document.body).fontFamily };
+    ruler ??= {
+      context: document.createElement("canvas").getContext("2d")!,
+      family: getComputedStyle(document.body).fontFamily,
+    };
     ruler.context.font = `${isBold ? 600 : 400} 16px ${ruler.family}`;
     widths.set(key, (ROUNDING * ruler.context.measureText(shape).width) / 16);
   }

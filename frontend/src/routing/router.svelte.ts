@@ -49,7 +49,10 @@ const pathOf = (route: Route): string => serverUrl(route).split(/[?#]/)[0]!;
 export const router = new Router();
 
 /** Attributes of an `a` that opens a route without reloading the page. */
-export const link = (to: Route) => ({ href: formatUrl(to), onclick: (event: MouseEvent) => follow(event, () => router.go(to)) });
+export const link = (to: Route) => ({
+  href: formatUrl(to),
+  onclick: (event: MouseEvent) => follow(event, () => router.go(to)),
+});
 
 /** Handle a click on a link, unless the user opens it in another tab or window. */
 export function follow(event: MouseEvent, open: () => void): void {

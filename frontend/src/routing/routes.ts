@@ -56,13 +56,21 @@ const FOCUS = {
   selection: {
     read(query: URLSearchParams): Selection | null {
       const [key, peer] = [query.get("key"), integer(query.get("peer"))];
-      return key !== null ? { type: "key", key, operation: integer(query.get("operation")) } : peer !== null ? { type: "peer", peer } : null;
+      return key !== null
+        ? { type: "key", key, operation: integer(query.get("operation")) }
+        : peer !== null
+          ? { type: "peer", peer }
+          : null;
     },
     write(query: URLSearchParams, one: Selection | null) {
       if (one) query.set(one.type, one.type === "peer" ? String(one.peer) : one.key);
       if (one?.type === "key" && one.operation) query.set("operation", String(one.operation));
     },
   },
+  /** The selected peer is to be looked into, not acted on. */
+  inspect: flag("inspect"),
+  /** The key that the ring follows while none is selected; null: the key in use. */
+  follow: field("follow", optionalText),
   /** The peer whose local view is shown; null: the actual state. */
   observer: field("view", integer),
   tab: field("tab", optionalText),
@@ -76,14 +84,16 @@ const FOCUS = {
   messages: field("messages", optionalText),
   /** The attributes of a node that are written on the ring; null: the telling ones. */
   attributes: {
-    read: (query: URLSearchParams): readonly string[] | null => (query.has("attribute") ? query.getAll("attribute").filter(Boolean) : null),
+    read: (query: URLSearchParams): readonly string[] | null =>
+      query.has("attribute") ? query.getAll("attribute").filter(Boolean) : null,
     write(query: URLSearchParams, names: readonly string[] | null) {
       if (names) for (const name of names.length ? names : [""]) query.append("attribute", name);
     },
   },
   /** Actions to try, one after the other. */
   suggestions: {
-    read: (query: URLSearchParams): readonly Suggestion[] => query.getAll("try").map((line, i) => ({ line, text: query.getAll("say")[i] || line })),
+    read: (query: URLSearchParams): readonly Suggestion[] =>
+      query.getAll("try").map((line, i) => ({ line, text: query.getAll("say")[i] || line })),
     write(query: URLSearchParams, all: readonly Suggestion[]) {
       for (const { line, text } of all) {
         query.append("try", line);
@@ -107,7 +117,8 @@ const TICK = {
       const tick = integer(query.get("tick"));
       return tick === null ? integer(query.get("after")) : snapshotAfter(tick);
     },
-    write: (query: URLSearchParams, snapshot: number | null) => snapshot !== null && query.set("tick", String(lastTickOf(snapshot))),
+    write: (query: URLSearchParams, snapshot: number | null) =>
+      snapshot !== null && query.set("tick", String(lastTickOf(snapshot))),
   },
 };
 const GRADE = {
@@ -170,8 +181,18 @@ export const DEFAULT_FOCUS: Focus = read(FOCUS, new URLSearchParams());
 export const START: Route = { name: "start" };
 export const COURSE: Route = { name: "course" };
 export const LESSONS: Route = { name: "learn", lesson: null };
-export const runRoute = (run: string, some: Partial<RunRoute> = {}): RunRoute => ({ tick: null, ...DEFAULT_FOCUS, ...some, name: "run", run });
-export const experimentRoute = (run = ""): ExperimentRoute => ({ ...read(EXPERIMENT, new URLSearchParams()), name: "experiment", run });
+export const runRoute = (run: string, some: Partial<RunRoute> = {}): RunRoute => ({
+  tick: null,
+  ...DEFAULT_FOCUS,
+  ...some,
+  name: "run",
+  run,
+});
+export const experimentRoute = (run = ""): ExperimentRoute => ({
+  ...read(EXPERIMENT, new URLSearchParams()),
+  name: "experiment",
+  run,
+});
 export const gradeRoute = (grading: string | null, some: Partial<GradeRoute> = {}): GradeRoute => ({
   ...read(GRADE, new URLSearchParams()),
   ...some,
@@ -185,13 +206,16 @@ export function parseUrl(path: string, search: string, hash = ""): Route | null 
   if (!names) return null;
   const [kind = "runs", one = null, other = null, ...more] = names;
   const query = new URLSearchParams(search);
-  if (kind === "compare") return one && other ? { name: "compare", a: one, b: other, more, ...read(TICK, query) } : null;
+  if (kind === "compare")
+    return one && other ? { name: "compare", a: one, b: other, more, ...read(TICK, query) } : null;
   if (other !== null) return null;
-  if (kind === "runs") return one === null ? START : { name: "run", run: one, ...read(TICK, query), ...read(FOCUS, query) };
+  if (kind === "runs")
+    return one === null ? START : { name: "run", run: one, ...read(TICK, query), ...read(FOCUS, query) };
   if (kind === "write" && IS_SITE) return { name: "write", node: one };
   if (kind === "grade") return { name: "grade", grading: one, ...read(GRADE, query) };
   if (kind === "experiment" && one === null) return { name: "experiment", ...read(EXPERIMENT, query) };
-  if (kind === "course" && one === null) return query.get("node") ? { name: "course", node: query.get("node")! } : COURSE;
+  if (kind === "course" && one === null)
+    return query.get("node") ? { name: "course", node: query.get("node")! } : COURSE;
   if (kind === "learn") return { name: "learn", lesson: one ?? (hash.length > 1 ? hash : null) };
   return kind === "play" && one === null ? { name: "play", packed: hash.replace(/^#/, "") } : null;
 }
@@ -199,7 +223,10 @@ export function parseUrl(path: string, search: string, hash = ""): Route | null 
 /** Return the decoded segments of a path, or null if one is malformed. */
 function segmentsOf(path: string): string[] | null {
   try {
-    return (`${path}/`.startsWith(`${ROOT}/`) ? path.slice(ROOT.length) : path).split("/").filter(Boolean).map(decodeURIComponent);
+    return (`${path}/`.startsWith(`${ROOT}/`) ? path.slice(ROOT.length) : path)
+      .split("/")
+      .filter(Boolean)
+      .map(decodeURIComponent);
   } catch {
     return null; // a stray %
   }

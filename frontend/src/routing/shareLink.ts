@@ -53,7 +53,8 @@ async function decode<T extends object>(text: string, ...fields: (keyof T & stri
     const letters = atob(text.replaceAll("-", "+").replaceAll("_", "/"));
     const bytes = Uint8Array.from(letters, (letter) => letter.charCodeAt(0));
     const found: unknown = JSON.parse(await decompress(bytes));
-    const texts = typeof found === "object" && found !== null && Object.values(found).every((value) => typeof value === "string");
+    const texts =
+      typeof found === "object" && found !== null && Object.values(found).every((value) => typeof value === "string");
     return texts && fields.every((name) => name in found) ? (found as T) : null;
   } catch {
     return null;

@@ -5,12 +5,16 @@
   const STORAGE_KEY = "token";
 
   /** The open dialog; all requests that need the token wait for the same one. */
-  let pending: { readonly answer: Promise<boolean>; readonly done: (entered: boolean) => void } | null = $state.raw(null);
+  let pending: { readonly answer: Promise<boolean>; readonly done: (entered: boolean) => void } | null =
+    $state.raw(null);
 
   export const token = (): string | null => sessionStorage.getItem(STORAGE_KEY);
 
   /** The headers that tell the server who asks. */
-  export const credentials = (): Record<string, string> => ({ ...guestHeader(), ...(token() ? { Authorization: `Bearer ${token()}` } : {}) });
+  export const credentials = (): Record<string, string> => ({
+    ...guestHeader(),
+    ...(token() ? { Authorization: `Bearer ${token()}` } : {}),
+  });
 
   /** Ask the user for the token; resolves to false if the dialog was closed without one. */
   export function askToken(): Promise<boolean> {
@@ -56,10 +60,20 @@
 
 {#if pending}
   <Modal title="This needs the server's token" button="" onclose={() => close(false)}>
-    <p>{token() ? "That token is wrong." : "Guests cannot do this here."} Whoever runs the server has the token that it was started with.</p>
+    <p>
+      {token() ? "That token is wrong." : "Guests cannot do this here."} Whoever runs the server has the token that it was
+      started with.
+    </p>
     <form class="row" onsubmit={submit}>
       <!-- svelte-ignore a11y_autofocus -->
-      <input type="password" aria-label="Token" autocomplete="current-password" required autofocus bind:value={entered} />
+      <input
+        type="password"
+        aria-label="Token"
+        autocomplete="current-password"
+        required
+        autofocus
+        bind:value={entered}
+      />
       <button class="primary">Continue</button>
       <button type="button" onclick={() => close(false)}>Cancel</button>
     </form>

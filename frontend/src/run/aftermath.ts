@@ -1,14 +1,15 @@
 /** What became of the faults that a person injected: when the group had recovered, and one sentence about it. */
-import type { Check, Mark, OperationView, PropertyChange } from "../wire";
+import type { ActionInfo, Check, Comparison, Mark, PropertyChange } from "../wire";
+import { groupBy } from "./attributes";
 import { propertiesAt } from "./history";
-import { isOperation } from "./peerActions";
-import { joinWords, plural } from "./phrasing";
+import { isUnanswered } from "./operations";
+import { joinWords, namePeers, plural } from "./phrasing";
 
-/** Faults that were injected so close together that they have one aftermath. `lines`: without `AT <tick>`. */
+/** Faults that were injected so close together that they have one aftermath. */
 export interface Intervention {
   readonly first: number;
   readonly last: number;
-  readonly lines: readonly string[];
+  readonly faults: readonly ActionInfo[];
 }
 
 /** Ticks that a fault gets to show its effect: a silent peer is removed after T_cleanup, and its keys are copied then. */
@@ -18,47 +19,47 @@ const MIN_TICKS = 10;
 /** A group that has not recovered after this many times that patience is not waited for. */
 const MAX_PATIENCES = 4;
 
-/** Return the last intervention that snapshot `tick` contains; null: there is none. `kinds`: of a node's operations. */
-export function interventionAt(actions: readonly string[], tick: number, patience: number, kinds?: readonly string[]): Intervention | null {
-  const faults = actions
-    .map((action) => /^AT (\d+) (.*)$/s.exec(action)!)
-    .map(([, at, line]) => ({ at: Number(at), line: line! }))
-    .filter(({ at, line }) => at < tick && !isOperation(line, kinds));
-  const close = faults.slice(faults.findLastIndex(({ at }, i) => !i || at - faults[i - 1]!.at > patience));
-  return close.length ? { first: close[0]!.at, last: close.at(-1)!.at, lines: close.map(({ line }) => line) } : null;
+/** Return the last intervention that snapshot `now` contains; null: there is none. */
+export function interventionAt(injected: readonly ActionInfo[], now: number, patience: number): Intervention | null {
+  const all = injected.filter(({ tick, is_fault }) => tick < now && is_fault);
+  const faults = all.slice(all.findLastIndex(({ tick }, i) => !i || tick - all[i - 1]!.tick > patience));
+  return faults.length ? { first: faults[0]!.tick, last: faults.at(-1)!.tick, faults } : null;
 }
 
 /** Return the first snapshot, up to `now`, in which the aftermath of a fault in tick `last` is over; null: it lasts. */
-export function settledAt(last: number, properties: readonly PropertyChange[], patience: number, now: number): number | null {
+export function settledAt(
+  last: number,
+  properties: readonly PropertyChange[],
+  patience: number,
+  now: number,
+): number | null {
   const [earliest, latest] = [last + MIN_TICKS, last + MAX_PATIENCES * patience];
-  const changes = properties.filter(({ tick }) => tick > last && tick < latest);
+  const changes = properties.filter(({ tick, kind }) => tick > last && tick < latest && kind !== "unchecked");
   // Once the member lists have been wrong, the fault has shown its effect, and needs no more patience.
   const struck = changes.find(({ name, standing }) => name === "completeness" && standing === "open")?.tick ?? Infinity;
   const since = Math.max(earliest, Math.min(struck, last + patience));
   const candidates = [since, ...new Set(changes.map(({ tick }) => tick).filter((tick) => tick > since))];
-  const calm = candidates.find((tick) => tick <= now && propertiesAt(properties, tick).every(({ standing, isUntested }) => standing !== "open" || isUntested));
+  const calm = candidates.find(
+    (tick) =>
+      tick <= now &&
+      propertiesAt(properties, tick).every(({ standing, isUntested }) => standing !== "open" || isUntested),
+  );
   return calm ?? (latest <= now ? latest : null);
 }
 
 export interface AftermathInput {
   readonly intervention: Intervention;
-  /** The snapshot up to which consequences count, and whether the aftermath is over by then. */
+  /** The snapshot up to which the recovery of the group counts, and whether it is over by then. */
   readonly until: number;
   readonly isOver: boolean;
   readonly marks: readonly Mark[];
   readonly properties: readonly PropertyChange[];
-  /** Without those that the course's test wants to fail. */
-  readonly operations: readonly OperationView[];
-  /** The checks that have failed since, and whether more may; null: the intervention cannot change a grade. */
+  /** The run (b) beside the same run without the intervention (a); null: not known. */
+  readonly comparison: Pick<Comparison, "operations" | "checks" | "marks_a" | "marks_b"> | null;
+  /** The checks that have failed, and whether more may; null: the intervention cannot change a grade. */
   readonly grade: { readonly failed: readonly Check[]; readonly isFinal: boolean } | null;
 }
 
-const VERBS: Readonly<Record<string, string>> = { FAIL: "crashed", RESTART: "restarted", PAUSE: "paused", RESUME: "resumed", LEAVE: "sent away", JOIN: "added" };
-const DEEDS: readonly (readonly [RegExp, string])[] = [
-  [/^PARTITION /, "split the network"],
-  [/^DROP /, "let messages get lost"],
-  [/^HEAL$/, "ended the faults"],
-];
 const VIOLATIONS: Readonly<Record<string, string>> = {
   durability: "at least one key was lost",
   consistency: "a client got a wrong answer",
@@ -67,56 +68,73 @@ const VIOLATIONS: Readonly<Record<string, string>> = {
 /** Deeds that a sentence names; it counts the others. */
 const MAX_DEEDS = 3;
 
-/** Return the peer of a line such as `FAIL 3`, with its verb; null for other lines. */
-function onPeer(line: string): readonly [verb: string, peer: number] | null {
-  const found = /^(\w+) (\d+)(?: KEEP)?$/.exec(line) ?? /^(CUT) BETWEEN (\d+) AND OTHERS$/.exec(line);
-  const verb = found && (found[1] === "CUT" ? "cut off" : VERBS[found[1]!]);
-  return verb ? [verb, Number(found[2])] : null;
+/** Such as "crashed peers 3 and 5 and split the network". */
+function describeDeeds(faults: readonly ActionInfo[]): string {
+  const alike = [...groupBy(faults, ({ deed, words }) => deed || words).values()];
+  if (alike.length > MAX_DEEDS) return `injected ${faults.length} faults`;
+  const describe = (some: readonly ActionInfo[]) =>
+    some[0]!.deed ? `${some[0]!.deed} ${namePeers(some.flatMap(({ peers }) => peers))}` : some[0]!.words;
+  return joinWords(alike.map(describe));
 }
 
-function describeDeeds(lines: readonly string[]): string {
-  const deeds = new Map<string, number[]>();
-  for (const line of lines) {
-    const [deed, ...peer] = onPeer(line) ?? [DEEDS.find(([form]) => form.test(line))?.[1] ?? `injected ${line}`];
-    deeds.set(deed, [...(deeds.get(deed) ?? []), ...peer]);
-  }
-  if (deeds.size > MAX_DEEDS) return `injected ${lines.length} faults`;
-  const names = (peers: number[]) => (peers.length > 5 ? ` ${peers.length} peers` : peers.length ? ` ${peers.length > 1 ? "peers" : "peer"} ${joinWords(peers)}` : "");
-  return joinWords([...deeds].map(([deed, peers]) => deed + names(peers)));
-}
+/** Return the failed checks that have more points without the intervention. */
+export const checksLost = ({ comparison, grade }: Pick<AftermathInput, "comparison" | "grade">): Check[] =>
+  grade?.failed.filter(({ id }) => comparison?.checks.some(({ check, a, b }) => check === id && a > b)) ?? [];
 
-/** Return the sentence. It tells what followed; whether the faults were the cause, only *Why?* finds out. */
-export function describeAftermath({ intervention, until, isOver, marks, properties, operations, grade }: AftermathInput): { text: string; isBad: boolean } {
-  const { first, last, lines } = intervention;
+/** What the group did about the faults. */
+function recovery({ intervention: { first, last }, until, marks, properties }: AftermathInput): string[] {
   const later = (tick: number) => `${plural(tick - last, "tick")} later`;
-  const changes = properties.filter(({ tick }) => tick > first && tick <= until);
+  const since = marks.filter(({ tick }) => tick >= first && tick < until);
   const facts: string[] = [];
 
-  const crashed = lines.map(onPeer).flatMap((one) => (one?.[0] === "crashed" ? one[1] : []));
-  const removals = marks.filter(({ tick, peer, why }) => tick >= first && tick < until && why.startsWith("removed=") && crashed.includes(peer!));
-  const them = crashed.length > 1 ? "them" : "it";
-  if (crashed.length && removals.length === crashed.length && removals.at(-1)!.tick > last) facts.push(`all had removed ${them} ${later(removals.at(-1)!.tick)}`);
+  const crashed = since.flatMap(({ kind, injected, peer }) => (kind === "crashed" && injected ? peer! : []));
+  const removals = since.filter(({ kind, peer }) => kind === "removed" && crashed.includes(peer!));
+  if (crashed.length && removals.length === crashed.length && removals.at(-1)!.tick > last)
+    facts.push(`all had removed ${crashed.length > 1 ? "them" : "it"} ${later(removals.at(-1)!.tick)}`);
 
+  // Missing copies count only if they went missing with the faults, and no crash of the scenario has added to them.
+  const changes = properties.filter(({ tick, kind }) => tick > first && tick <= until && kind !== "unchecked");
   const copies = changes.filter(({ name }) => name === "replicas");
-  if (copies.some(({ standing }) => standing !== "holds")) {
-    const { standing, tick } = copies.at(-1)!;
-    const isLost = changes.some(({ name, standing }) => name === "durability" && standing === "violated");
-    if (standing !== "holds") facts.push("some keys lack copies");
-    else if (!isLost && tick - 1 > last) facts.push(`every key had its copies again ${later(tick - 1)}`);
-  }
-  const violated = new Set(changes.flatMap(({ name, standing }) => (standing === "violated" ? name : [])));
-  const [told, others] = [[...violated].filter((name) => name in VIOLATIONS), [...violated].filter((name) => !(name in VIOLATIONS))];
-  facts.push(...(told.length ? told.map((name) => VIOLATIONS[name]!) : others.map((name) => `${name} was violated`)));
+  const isOwn = copies.some(({ tick, standing }) => tick <= last + 1 && standing !== "holds");
+  const isLost = changes.some(({ name, standing }) => name === "durability" && standing === "violated");
+  const repaired = copies.find(({ tick, standing }) => tick - 1 > last && standing === "holds")?.tick;
+  const isShared = since.some(
+    ({ kind, injected, tick }) => kind === "crashed" && !injected && tick < (repaired ?? until),
+  );
+  if (isOwn && !isShared && !isLost)
+    facts.push(repaired ? `every key had its copies again ${later(repaired - 1)}` : "some keys lack copies");
+  return facts;
+}
 
-  const unanswered = operations.filter(({ ended, outcome }) => ended !== null && ended >= first && ended < until && (outcome === "timeout" || outcome === "lost"));
-  if (unanswered.length) facts.push(`${plural(unanswered.length, "operation")} got no answer`);
-  if (!facts.length && isOver) facts.push("no guarantee was violated");
+/** What clients and guarantees have suffered, and would not have without the faults. */
+function harm({ operations, marks_a, marks_b }: NonNullable<AftermathInput["comparison"]>): string[] {
+  const violatedIn = (marks: readonly Mark[]) =>
+    marks.flatMap(({ kind, detail }) => (kind === "violated" ? detail : []));
+  const violated = [...new Set(violatedIn(marks_b))].filter((name) => !violatedIn(marks_a).includes(name));
+  const felt = violated.flatMap((name) => VIOLATIONS[name] ?? []);
+  const unanswered = operations.filter(({ a, b }) => b && isUnanswered(b) && !(a && isUnanswered(a)));
+  return [
+    ...(felt.length ? felt : violated.map((name) => `${name} was violated`)),
+    ...(unanswered.length ? [`${plural(unanswered.length, "operation")} got no answer`] : []),
+  ];
+}
 
-  const points = grade?.failed.reduce((sum, check) => sum + check.max - check.points, 0) ?? 0;
-  if (grade?.failed.length) facts.push(`${plural(grade.failed.length, "check has", "checks have")} failed since, for ${plural(points, "point")}`);
-  else if (grade) facts.push(grade.isFinal ? "no points were lost since" : "no check has failed so far");
+/** Return the sentence. It blames the faults only for what does not happen without them. */
+export function describeAftermath(input: AftermathInput): { text: string; isBad: boolean } {
+  const { intervention, comparison, grade, isOver } = input;
+  const { first, last, faults } = intervention;
+  const [harmed, lost] = [comparison ? harm(comparison) : [], checksLost(input)];
+  const isBad = lost.length + harmed.length > 0;
+  // How the group recovered would bury the harm.
+  const facts = isBad ? harmed : recovery(input);
+  const points = lost.reduce((sum, check) => sum + check.max - check.points, 0);
+  if (lost.length) facts.push(`${plural(lost.length, "check")} failed, for ${plural(points, "point")}`);
+  else if (comparison && grade?.isFinal) facts.push("that cost no points");
+  else if (comparison && grade)
+    facts.push(isBad ? "the checks have yet to judge that" : "that has cost no points so far");
+  else if (comparison && isOver && !isBad) facts.push("that cost no answer and no guarantee");
 
-  const deed = `You ${describeDeeds(lines)} ${first === last ? `at tick ${first}` : `in ticks ${first} to ${last}`}`;
+  const deed = `You ${describeDeeds(faults)} ${first === last ? `at tick ${first}` : `in ticks ${first} to ${last}`}`;
   const list = facts.length > 2 ? `${facts.slice(0, -1).join(", ")}, and ${facts.at(-1)}` : facts.join(", and ");
-  return { text: list ? `${deed}: ${list}.` : `${deed}.`, isBad: points > 0 || violated.size > 0 };
+  return { text: list ? `${deed}: ${list}.` : `${deed}.`, isBad };
 }

@@ -4,11 +4,13 @@ import type {
   CheckedConf,
   Comparison,
   ConfWord,
+  DebugCommand,
   Determinism,
   EditedLesson,
   Exercise,
   ExperimentProgress,
   FaultForm,
+  Frame,
   Hunt,
   Lecture,
   Lesson,
@@ -19,8 +21,11 @@ import type {
   NodeScenario,
   Problem,
   ProgramGrading,
+  StaffChoices,
+  Standing,
   RunExperimentBody,
   RecognizedFile,
+  Remarks,
   RunInfo,
   ScenarioInfo,
   ServedFileList,
@@ -29,6 +34,7 @@ import type {
   StartBody,
   StartHuntBody,
   StepResult,
+  Variables,
 } from "../wire";
 import { IS_SITE, ROOT } from "../routing/routes";
 import type { Answers, Topic } from "./source";
@@ -76,7 +82,9 @@ export const isNotYours = ({ type }: Problem): boolean => type.endsWith(":not-yo
 
 /** Replace the server's text about a missing token, which is written for programs. */
 export const userMessage = (answer: Problem): Problem =>
-  answer.status === UNAUTHORIZED ? { ...answer, title: "Not for guests", detail: "This needs the server's token, and none was entered." } : answer;
+  answer.status === UNAUTHORIZED
+    ? { ...answer, title: "Not for guests", detail: "This needs the server's token, and none was entered." }
+    : answer;
 
 export const problem = (status: number, title: string, detail: string): Problem => ({
   type: "about:blank",
@@ -89,9 +97,14 @@ const NO_ANSWER = problem(0, "No answer", "The server does not answer. Is it sti
 
 const post = <T>(path: string, body: unknown): Promise<T> => send("POST", path, body);
 
-const send = <T>(method: "POST" | "PATCH", path: string, body: unknown): Promise<T> => call<T>(path, withJson(method, body));
+const send = <T>(method: "POST" | "PATCH", path: string, body: unknown): Promise<T> =>
+  call<T>(path, withJson(method, body));
 
-const withJson = (method: string, body: unknown): RequestInit => ({ method, headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) });
+const withJson = (method: string, body: unknown): RequestInit => ({
+  method,
+  headers: { "Content-Type": "application/json" },
+  body: JSON.stringify(body),
+});
 
 /** Pass on each line of JSON in an answer as it arrives. */
 async function stream<T>(path: string, init: RequestInit, onLine: (value: T) => void): Promise<void> {
@@ -109,7 +122,12 @@ const INPUT = /^\s*\{.*"event": ?"(RunStarted|ActionApplied)"/;
 
 /** Return the text of a scenario unchanged; of a recording, which may be much larger, only the run's inputs. */
 export const inputsOf = (text: string): string =>
-  INPUT.test(text) ? text.split("\n").filter((line) => INPUT.test(line)).join("\n") : text;
+  INPUT.test(text)
+    ? text
+        .split("\n")
+        .filter((line) => INPUT.test(line))
+        .join("\n")
+    : text;
 
 /** Derive a valid name of a run from a file's name: letters, digits, - and _, at most 64, first a letter or digit. */
 export function runName(file: string): string {
@@ -148,7 +166,8 @@ export const readLesson = (name: string): Promise<Lesson> => call(`/lessons/${en
 /** Load a custom lesson from the text of its file. */
 export const playLesson = (name: string, text: string): Promise<Lesson> => post("/lessons", { name, text });
 /** Check a lesson's file, given as text or as values; null: the server's lesson of that name. */
-export const editLesson = (name: string, file: string | LessonSource | null): Promise<EditedLesson> => post("/lessons/edit", { name, file });
+export const editLesson = (name: string, file: string | LessonSource | null): Promise<EditedLesson> =>
+  post("/lessons/edit", { name, file });
 
 // --- runs ---
 
@@ -156,6 +175,9 @@ const runAt = (id: string, rest = ""): string => `/runs/${encodeURIComponent(id)
 
 export const readRuns = (): Promise<RunInfo[]> => call("/runs");
 export const startRun = (run: StartBody): Promise<RunInfo> => post("/runs", run);
+/** Fetch the state and the history of a scenario after `tick` ticks, without starting a run. */
+export const previewRun = (text: string, tick: number, signal: AbortSignal): Promise<Frame> =>
+  call("/preview", { ...withJson("POST", { text, tick }), signal });
 export const readRun = (id: string): Promise<RunInfo> => call(runAt(id));
 export const branchOff = (id: string, branch: BranchBody): Promise<RunInfo> => post(runAt(id, "branches"), branch);
 export const resumeRun = (id: string): Promise<RunInfo> => post(runAt(id, "resume"), {});
@@ -163,14 +185,22 @@ export const stepRun = (id: string, ticks: number): Promise<RunInfo> => post(run
 export const setSpeed = (id: string, speed: number): Promise<RunInfo> => post(runAt(id, "speed"), { speed });
 export const labelRun = (id: string, label: string): Promise<RunInfo> => send("PATCH", runAt(id), { label });
 export const deleteRun = (id: string): Promise<null> => call(runAt(id), { method: "DELETE" });
-export const compareRuns = (a: string, b: string): Promise<Comparison> => call(runAt(a, `compare/${encodeURIComponent(b)}`));
+export const compareRuns = (a: string, b: string): Promise<Comparison> =>
+  call(runAt(a, `compare/${encodeURIComponent(b)}`));
 /** Fetch one topic about a run. */
-export const fetchTopic = <T extends Topic>(id: string, topic: T, query = "", signal?: AbortSignal): Promise<Answers[T]> =>
+export const fetchTopic = <T extends Topic>(
+  id: string,
+  topic: T,
+  query = "",
+  signal?: AbortSignal,
+): Promise<Answers[T]> =>
   call(`${runAt(id, topic === "info" ? "" : topic)}${query && `?${query}`}`, signal ? { signal } : {});
 /** Fetch the story of a run. The server sends it several times, each time with more detail. */
-export const readStory = (id: string, onProgress: (story: Lesson) => void, signal: AbortSignal): Promise<void> => stream(runAt(id, "story"), { signal }, onProgress);
+export const readStory = (id: string, onProgress: (story: Lesson) => void, signal: AbortSignal): Promise<void> =>
+  stream(runAt(id, "story"), { signal }, onProgress);
 /** Fetch the story of a run as the text of a lesson's file. */
-export const readLessonText = (id: string): Promise<string> => fetchResponse(runAt(id, "lesson.toml")).then((answer) => answer.text());
+export const readLessonText = (id: string): Promise<string> =>
+  fetchResponse(runAt(id, "lesson.toml")).then((answer) => answer.text());
 /** URL of a file of a run. */
 export const fileOf = (id: string, name: string): string => `${ROOT}/api${runAt(id, name)}`;
 
@@ -180,10 +210,18 @@ export const readFiles = (): Promise<ServedFileList> => call("/files");
 /** Play a run anew with the served files as they are now. */
 export const renewRun = (id: string): Promise<RunInfo> => post(runAt(id, "renew"), {});
 export const readDeterminism = (id: string): Promise<Determinism> => call(runAt(id, "determinism"));
-export const readCourseOf = (node: string): Promise<NodeScenario[]> => call(`/nodes/${encodeURIComponent(node)}/course`);
+export const readReview = (id: string): Promise<Remarks> => call(runAt(id, "review"));
+export const readVariables = (id: string, query: string, signal: AbortSignal): Promise<Variables> =>
+  call(runAt(id, `variables?${query}`), { signal });
+export const prepareDebugger = (id: string): Promise<DebugCommand> => post(runAt(id, "debug"), {});
+export const readCourseOf = (node: string): Promise<NodeScenario[]> =>
+  call(`/nodes/${encodeURIComponent(node)}/course`);
+/** The points of a node in the course's scenarios, and what to mend next. */
+export const readStanding = (node: string): Promise<Standing> => call(`/nodes/${encodeURIComponent(node)}/standing`);
 export const readExercises = (): Promise<Exercise[]> => call("/exercises");
 /** Check the served node against a step, counted from 1. */
-export const checkStep = (exercise: string, step: number): Promise<StepResult> => post(`/exercises/${exercise}/check`, { step });
+export const checkStep = (exercise: string, step: number): Promise<StepResult> =>
+  post(`/exercises/${exercise}/check`, { step });
 
 // --- searches for failures ---
 
@@ -193,24 +231,34 @@ export const endHunt = (job: string): Promise<null> => call(`/hunts/${job}`, { m
 
 // --- experiments and the classroom ---
 
-export const runExperiment = (experiment: RunExperimentBody, onProgress: (progress: ExperimentProgress) => void, signal: AbortSignal): Promise<void> =>
-  stream("/experiments", { ...withJson("POST", experiment), signal }, onProgress);
+export const runExperiment = (
+  experiment: RunExperimentBody,
+  onProgress: (progress: ExperimentProgress) => void,
+  signal: AbortSignal,
+): Promise<void> => stream("/experiments", { ...withJson("POST", experiment), signal }, onProgress);
 export const openLecture = (title: string): Promise<Lecture> => post("/lectures", { title });
 export const readLecture = (code: string): Promise<Lecture> => call(`/lectures/${code}`);
-export const showQuestion = (code: string, wall: ShowQuestionBody): Promise<Lecture> => post(`/lectures/${code}/show`, wall);
+export const showQuestion = (code: string, wall: ShowQuestionBody): Promise<Lecture> =>
+  post(`/lectures/${code}/show`, wall);
 /** Store the file of a lesson under a short address. */
-export const shareLesson = (name: string, text: string): Promise<SharedLesson> => post("/shared-lessons", { name, text });
+export const shareLesson = (name: string, text: string): Promise<SharedLesson> =>
+  post("/shared-lessons", { name, text });
 
 // --- graded logs ---
 
 export const mayGradePrograms = (): Promise<boolean> => call("/grade-program");
-export const readProgramGrading = (job: string): Promise<ProgramGrading> => call(`/grade-program/${encodeURIComponent(job)}`);
+export const readProgramGrading = (job: string): Promise<ProgramGrading> =>
+  call(`/grade-program/${encodeURIComponent(job)}`);
 export const cancelProgramGrading = (job: string): Promise<null> => call(`/grade-program/${job}`, { method: "DELETE" });
 export const readReport = (of: "grade-log" | "grade-program", id: string, file: string): Promise<Blob> =>
   fetchResponse(`/${of}/${encodeURIComponent(id)}/${file}`).then((answer) => answer.blob());
 export const readGrading = (id: string): Promise<LogGrading> => call(`/grade-log/${encodeURIComponent(id)}`);
+/** Replace what staff have decided about a class. */
+export const chooseForClass = (id: string, choices: StaffChoices): Promise<LogGrading> =>
+  post(`/grade-log/${encodeURIComponent(id)}/choices`, choices);
 /** Fetch the whole log behind a replay. */
-export const readLog = (replay: string): Promise<Blob> => fetchResponse(runAt(replay, "dbg.log")).then((answer) => answer.blob());
+export const readLog = (replay: string): Promise<Blob> =>
+  fetchResponse(runAt(replay, "dbg.log")).then((answer) => answer.blob());
 /** Fetch lines `from` to `to` (from 1, inclusive) of the log behind a replay. */
 export const readLines = (replay: string, from: number, to: number): Promise<LogLines> =>
   call(`/logs/${encodeURIComponent(replay)}/lines?from=${from}&to=${to}`);

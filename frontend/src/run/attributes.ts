@@ -15,7 +15,8 @@ export interface Track {
 }
 
 /** A value as Python writes it. */
-export const valueText = (value: AttributeChange["value"]): string => (value === true ? "True" : value === false ? "False" : String(value ?? "None"));
+export const valueText = (value: AttributeChange["value"]): string =>
+  value === true ? "True" : value === false ? "False" : String(value ?? "None");
 
 export const clip = (text: string, most: number): string => (text.length > most ? `${text.slice(0, most - 1)}…` : text);
 
@@ -41,9 +42,13 @@ const hasMeaning = (track: Track): boolean => isRole(track) || TERM_ATTRIBUTES.i
 export function tracksOf(changes: readonly AttributeChange[], cutOff: Readonly<Record<string, number>>): Track[] {
   const tracks = [...groupBy(changes, ({ name }) => name)].flatMap(([name, some]): Track[] => {
     const values = [...new Set(some.map(({ value }) => value))].filter((value) => value !== null);
-    const words = new Map(values.every((value) => typeof value === "number") ? [] : values.map((value, i) => [valueText(value), i]));
+    const words = new Map(
+      values.every((value) => typeof value === "number") ? [] : values.map((value, i) => [valueText(value), i]),
+    );
     const until = entry(cutOff, name) ?? Infinity;
-    return values.length ? [{ name, changes: groupBy(some, ({ peer }) => peer), words, varies: values.length > 1, until }] : [];
+    return values.length
+      ? [{ name, changes: groupBy(some, ({ peer }) => peer), words, varies: values.length > 1, until }]
+      : [];
   });
   const known = [...ROLE_ATTRIBUTES, ...TERM_ATTRIBUTES];
   const rank = (track: Track) => (hasMeaning(track) ? known.indexOf(track.name) : known.length + Number(!track.varies));
@@ -52,21 +57,35 @@ export function tracksOf(changes: readonly AttributeChange[], cutOff: Readonly<R
 
 /** Names to write on the ring until the user chooses. */
 export const tellingNames = (tracks: readonly Track[]): string[] =>
-  tracks.filter((track) => hasMeaning(track) || (track.varies && !isSize(track))).slice(0, 2).map(({ name }) => name);
+  tracks
+    .filter((track) => hasMeaning(track) || (track.varies && !isSize(track)))
+    .slice(0, 2)
+    .map(({ name }) => name);
 
 /** Names of all attributes in a snapshot. */
 export const attributeNames = ({ attributes }: Snapshot): string[] => [...new Set(attributes.flatMap(Object.keys))];
 
 /** Return an attribute of a peer, if it has it. Sizes, such as `len(log)`, are only in `tracks`. */
-export function attributeAt(shown: Snapshot, peer: number, name: string, tracks: readonly Track[] = []): string | undefined {
+export function attributeAt(
+  shown: Snapshot,
+  peer: number,
+  name: string,
+  tracks: readonly Track[] = [],
+): string | undefined {
   const size = tracks.find((track) => track.name === name && isSize(track) && shown.tick <= track.until);
   if (!size) return entry(shown.attributes[peer - 1], name);
-  return size.changes.get(peer)?.findLast(({ tick }) => tick < shown.tick)?.value?.toString();
+  return size.changes
+    .get(peer)
+    ?.findLast(({ tick }) => tick < shown.tick)
+    ?.value?.toString();
 }
 
 /** Return the peers that have an attribute, by its value. */
 export function peersByValue(shown: Snapshot, name: string, tracks: readonly Track[] = []): [string, number[]][] {
-  const groups = groupBy(shown.peers.map(({ peer }) => peer), (peer) => attributeAt(shown, peer, name, tracks));
+  const groups = groupBy(
+    shown.peers.map(({ peer }) => peer),
+    (peer) => attributeAt(shown, peer, name, tracks),
+  );
   return [...groups].filter((group): group is [string, number[]] => group[0] !== undefined);
 }
 

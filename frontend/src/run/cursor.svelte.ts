@@ -57,6 +57,11 @@ export abstract class Cursor {
     this.goTo(this.end);
   }
 
+  /** Show the last snapshot of the whole run, also if it has to be computed first. */
+  skipToEnd(): void {
+    this.goToEnd();
+  }
+
   /** Pause and show the first snapshot that contains `tick`. */
   goToMark(tick: number): void {
     this.goTo(snapshotAfter(tick));

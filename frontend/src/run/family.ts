@@ -1,12 +1,11 @@
 /** A run among its branches. */
 import type { RunInfo } from "../wire";
 
-/** Return the name of a run among its branches: its label, or the action at which it branched. */
-export function branchName(run: Pick<RunInfo, "label" | "name" | "parent" | "forked_at" | "actions">): string {
+/** Return the name of a run among its branches: its label, or what was done where it branched. */
+export function branchName(run: Pick<RunInfo, "label" | "name" | "parent" | "forked_at" | "injected">): string {
   if (run.label) return run.label;
   if (run.parent === null || run.forked_at === null) return run.name;
-  const own = run.actions.map((line) => /^AT (\d+) (.*)$/s.exec(line)).find((found) => Number(found?.[1]) >= run.forked_at!);
-  return own ? own[2]! : `tick ${run.forked_at}`;
+  return run.injected.find(({ tick }) => tick >= run.forked_at!)?.words ?? `tick ${run.forked_at}`;
 }
 
 /** Return the oldest ancestor past whose end `run` goes on; null: there is none. Its grade counts. */

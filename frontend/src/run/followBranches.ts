@@ -12,7 +12,7 @@ export function followBranches(run: Run): void {
     if (focus.story != null) return router.replace(runRoute(branch.id, focus));
     router.go(runRoute(branch.id, { ...back, tick: null, story: null, ...focus }));
     // A branch with an action tells of itself: its aftermath is on the ring.
-    if (focus.suggestions || branch.actions.some((line) => line.startsWith(`AT ${branch.forked_at} `))) return;
+    if (focus.suggestions || branch.injected.some(({ tick }) => tick === branch.forked_at)) return;
     showToast(branchName(branch), `New branch at tick ${branch.forked_at}`, "good", {
       name: `Back to ${run.info ? branchName(run.info) : "the run"}`,
       run: () => router.go(back),

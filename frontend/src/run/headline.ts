@@ -1,12 +1,22 @@
 /** The state of a run in short sentences, the worst first, derived from its events and properties. */
-import type { Cure, FaultView, KeyView, Mark, NodeInfo, OperationView, PeerView, PropertyChange, Snapshot } from "../wire";
+import type {
+  Cure,
+  FaultView,
+  KeyView,
+  Mark,
+  NodeInfo,
+  OperationView,
+  PeerView,
+  PropertyChange,
+  Snapshot,
+} from "../wire";
 import { NOT_LISTED } from "../wire";
-import { requestOf } from "./operations";
+import { isUnanswered, endingOf, OUTCOME_WORDS, requestOf } from "./operations";
 import { leadersOf, peersByValue, termOf } from "./attributes";
 import { confirmedKeys, propertiesAt, type PropertyRow } from "./history";
 import { conceptsOf } from "./node";
 import { ageOf, blockOf, isUp, others } from "./peers";
-import { outcomeVerb, joinWords, plural } from "./phrasing";
+import { capitalize, joinWords, plural } from "./phrasing";
 
 /** What is known at one snapshot. */
 export interface HeadlineInput {
@@ -21,10 +31,14 @@ export interface HeadlineInput {
   readonly role: string | undefined;
   /** Transactions that the course's test wants to fail. */
   readonly expected?: ReadonlySet<number>;
+  /** The properties that the run has still to put to the test, as its grade names them. */
+  readonly lacking?: readonly string[] | undefined;
 }
 
 export interface Headline {
   readonly text: string;
+  /** A shorter form, for little room or a page that has the whole text elsewhere; empty: there is none. */
+  readonly brief?: string;
   /** Red is for what went wrong. A fault is injected on purpose, and a client that waits may still be answered. */
   readonly tone: "bad" | "doubtful" | "good" | "plain";
   /** The tick, the key and the peer that a click opens. */
@@ -54,45 +68,82 @@ export function headlines(input: HeadlineInput): Headline[] {
   const rows = new Map(propertiesAt(input.properties, input.shown.tick).map((row) => [row.name, row]));
   const wrong = (name: string) => (rows.get(name)?.standing === "violated" ? rows.get(name)! : null);
   const isExpected = ({ transaction }: OperationView) => input.expected?.has(transaction);
-  const expected = unanswered(input.operations.filter(isExpected)).map((one): Headline => ({ ...one, text: `${one.text} The course's test expects that.`, tone: "doubtful" }));
-  const clients = [...contradiction(wrong("consistency")), ...unanswered(input.operations.filter((one) => !isExpected(one)))];
+  const expected = unanswered(input.operations.filter(isExpected)).map((one): Headline => ({
+    ...one,
+    text: `${one.text} The course's test expects that.`,
+    tone: "doubtful",
+  }));
+  const clients = [
+    ...contradiction(wrong("consistency")),
+    ...unanswered(input.operations.filter((one) => !isExpected(one))),
+  ];
   const isNews = ({ tick }: Headline) => now - tick! <= RECENT_TICKS;
   const roles = rolesOf(input);
   // A store that waits is the cause of its timeouts and of keys that seem lost, so it comes first.
-  const wait = awaited(rows.get("progress"), [...rows.values()].some(({ standing }) => standing === "violated"));
+  const wait = awaited(
+    rows.get("progress"),
+    [...rows.values()].some(({ standing }) => standing === "violated"),
+  );
+  const falseRemovals = takenForDead(wrong("accuracy"));
   const found = [
     ...errors(input.marks, now),
     ...falseInvariant(wrong("invariant")),
     ...lostKeys(input, wrong("durability")),
     // A log may lack answers.
-    ...(input.shown.unknown.length ? [] : waiting(input.operations, now, input.node ? NODE_WAITING_TICKS : WAITING_TICKS)),
+    ...(input.shown.unknown.length
+      ? []
+      : waiting(input.operations, now, input.node ? NODE_WAITING_TICKS : WAITING_TICKS)),
     ...clients.filter(isNews),
     ...split(input.shown, rows.get("agreement")),
+    ...falseRemovals.filter(isNews),
     ...(roles?.tone === "doubtful" ? [roles] : []),
     ...expected.filter(isNews),
     ...down(input.shown.peers),
-    ...input.shown.faults.toSorted((a, b) => cutsLinks(b) - cutsLinks(a)).map(({ says, since }): Headline => ({ text: sentence(says), tone: "doubtful", tick: since })),
+    ...input.shown.faults
+      .toSorted((a, b) => cutsLinks(b) - cutsLinks(a))
+      .map(({ says, since }): Headline => ({ text: sentence(says), tone: "doubtful", tick: since })),
     ...missingCopies(input),
     ...joining(input.shown.peers),
   ];
   const calm = roles?.tone === "good" ? ` ${roles.text}` : "";
   // A wrong answer cannot be taken back, but an old timeout must not hide what has happened since.
   const old = clients.filter((one) => !isNews(one));
-  const timeouts = [...old.filter(({ why }) => why), ...expected.filter((one) => !isNews(one))].map((one): Headline => ({ ...one, tone: "doubtful" }));
-  const before = [...old.filter(({ why }) => !why), ...removed(input, calm), ...timeouts];
+  const timeouts = [...old.filter(({ why }) => why), ...expected.filter((one) => !isNews(one))].map(
+    (one): Headline => ({ ...one, tone: "doubtful" }),
+  );
+  const before = [
+    ...old.filter(({ why }) => !why),
+    ...falseRemovals.filter((one) => !isNews(one)),
+    ...removed(input, calm),
+    ...timeouts,
+  ];
   // Only a red headline can stand for a violation.
-  const isCovered = ({ name, standing }: PropertyRow) => [...wait, ...found, ...before].some(({ covers, tone }) => covers?.includes(name) && (tone === "bad" || standing === "open"));
+  const isCovered = ({ name, standing }: PropertyRow) =>
+    [...wait, ...found, ...before].some(
+      ({ covers, tone }) => covers?.includes(name) && (tone === "bad" || standing === "open"),
+    );
   const rest = [...rows.values()]
     .filter((row) => row.standing !== "holds" && !row.isUntested && !isCovered(row))
-    .map(({ name, text, standing, changedAt, key }): Headline => ({ text, tone: standing === "open" ? "doubtful" : "bad", tick: changedAt - 1, key, ...(input.node && standing === "violated" && { why: `violated=${name}` }) }));
+    .map(({ name, text, brief, standing, changedAt, key }): Headline => ({
+      text,
+      brief,
+      tone: standing === "open" ? "doubtful" : "bad",
+      tick: changedAt - 1,
+      key,
+      ...(standing === "violated" && { why: `violated=${name}` }),
+    }));
   // What was violated outranks what is merely under way.
-  const all = [...wait, ...[...found, ...rest].sort((a, b) => Number(b.tone === "bad") - Number(a.tone === "bad")), ...before];
-  return all.length ? all : [allWell(input, rows.size > 0, calm)];
+  const all = [
+    ...wait,
+    ...[...found, ...rest].sort((a, b) => Number(b.tone === "bad") - Number(a.tone === "bad")),
+    ...before,
+  ];
+  return all.length ? all : [allWell(input, [...rows.values()], calm)];
 }
 
 /** 1 for a fault that cuts links, which is worse than all others. */
 const cutsLinks = ({ does }: FaultView): number => Number(does === "cuts");
-const sentence = (text: string): string => `${text[0]!.toUpperCase()}${text.slice(1)}.`;
+const sentence = (text: string): string => `${capitalize(text)}.`;
 
 const named = (peers: readonly PeerView[]): string => {
   const numbers = peers.map(({ peer }) => peer);
@@ -100,11 +151,17 @@ const named = (peers: readonly PeerView[]): string => {
   return numbers.length > 5 ? `${numbers.length} peers are` : `Peers ${joinWords(numbers)} are`;
 };
 
-function allWell({ shown, node }: HeadlineInput, judged: boolean, roles: string): Headline {
+function allWell({ shown, node, lacking }: HeadlineInput, rows: readonly PropertyRow[], roles: string): Headline {
   const has = conceptsOf(node);
   const members = shown.peers.filter(({ state }) => state === "member").length;
-  const size = plural(members, has.lists ? "member" : "peer") + (has.ring || shown.key_count ? `, ${plural(shown.key_count, "key")}` : "");
-  return { text: judged ? `All well: ${size}.${roles}` : `${size}.`, tone: "good" };
+  const size =
+    plural(members, has.lists ? "member" : "peer") +
+    (has.ring || shown.key_count ? `, ${plural(shown.key_count, "key")}` : "");
+  if (!rows.length) return { text: `${size}.`, tone: "good" };
+  // An answer that nothing has checked may be wrong.
+  return rows.some(({ name, isUntested }) => isUntested && (lacking?.includes(name) ?? true))
+    ? { text: `Nothing wrong so far: ${size}.${roles}`, tone: "plain" }
+    : { text: `All well: ${size}.${roles}`, tone: "good" };
 }
 
 // --- users' nodes ---
@@ -114,16 +171,21 @@ const errors = (marks: readonly Mark[], now: number): Headline[] =>
   marks
     .filter(({ lane, tick }) => lane === "error" && tick <= now)
     .slice(0, MAX_LISTED)
-    .map(({ text, tick, peer }) => ({ text, tone: "bad", tick, peer, covers: ["code"] }));
+    .map(({ text, brief, tick, peer }) => ({ text, brief, tone: "bad", tick, peer, covers: ["code"] }));
 
-const falseInvariant = (row: PropertyRow | null): Headline[] => (row ? [{ text: row.text, tone: "bad", tick: row.changedAt - 1, covers: ["invariant"], why: "violated=invariant" }] : []);
+const falseInvariant = (row: PropertyRow | null): Headline[] =>
+  row
+    ? [{ text: row.text, tone: "bad", tick: row.changedAt - 1, covers: ["invariant"], why: "violated=invariant" }]
+    : [];
 
 /** Who leads, else how many peers have each role. */
 function rolesOf({ shown, role }: HeadlineInput): Headline | null {
   const leaders = leadersOf(shown, role);
   if (!leaders) {
     const counts = (role ? peersByValue(shown, role) : []).map(([word, peers]) => `${peers.length} ${word}`);
-    return counts.length && counts.length <= MAX_LISTED ? { text: sentence(`${role}: ${counts.join(", ")}`), tone: "good" } : null;
+    return counts.length && counts.length <= MAX_LISTED
+      ? { text: sentence(`${role}: ${counts.join(", ")}`), tone: "good" }
+      : null;
   }
   const each = leaders.map((peer) => [`peer ${peer} is leader`, termOf(shown, peer)].filter(Boolean).join(" in "));
   const text = each.length > MAX_LISTED ? `${each.length} peers are leaders` : joinWords(each) || "no peer is leader";
@@ -144,14 +206,29 @@ function lostKeys({ shown, keys, operations }: HeadlineInput, durability: Proper
 /** The peers that the store waits for. */
 function awaited(progress: PropertyRow | undefined, isBad: boolean): Headline[] {
   if (!progress?.cures.length) return [];
-  const { text, cures, standing } = progress;
-  return [{ text: text.slice(0, text.indexOf(". ") + 1), tone: isBad ? "bad" : "doubtful", cures, covers: standing === "open" ? ["progress"] : [] }];
+  const { text, brief, cures, standing } = progress;
+  return [
+    {
+      text: brief || text,
+      tone: isBad ? "bad" : "doubtful",
+      cures,
+      covers: standing === "open" ? ["progress"] : [],
+    },
+  ];
 }
 
 function contradiction(consistency: PropertyRow | null): Headline[] {
   if (!consistency) return [];
   const { changedAt, key } = consistency;
-  return [{ text: `Clients got answers about ${key} that contradict each other.`, tone: "bad", tick: changedAt - 1, key, covers: ["consistency"] }];
+  return [
+    {
+      text: `Clients got answers about ${key} that contradict each other.`,
+      tone: "bad",
+      tick: changedAt - 1,
+      key,
+      covers: ["consistency"],
+    },
+  ];
 }
 
 function waiting(operations: readonly OperationView[], now: number, usual: number): Headline[] {
@@ -163,14 +240,22 @@ function waiting(operations: readonly OperationView[], now: number, usual: numbe
   return [{ text: `${subject} ${now - started} ticks to ${requestOf(first)}.`, tone: "doubtful", tick: started, key }];
 }
 
-/** The last operation without an answer. `failure` is an answer. */
+/** The last operation without an answer. */
 function unanswered(operations: readonly OperationView[]): Headline[] {
-  const some = operations.filter(({ outcome }) => outcome === "timeout" || outcome === "lost");
+  const some = operations.filter(isUnanswered);
   const last = some.toSorted((a, b) => a.ended! - b.ended!).at(-1);
   if (!last) return [];
   const { kind, key, ended, transaction, request } = last;
   const more = some.length > 1 ? `, the last of ${some.length} without an answer` : "";
-  return [{ text: `The ${request ? `request “${request}”` : `${kind} of ${key}`} ${outcomeVerb(last)} at tick ${ended}${more}.`, tone: "bad", tick: ended!, key, why: `operation=${transaction}` }];
+  return [
+    {
+      text: `The ${request ? `request “${request}”` : `${kind} of ${key}`} ${OUTCOME_WORDS[endingOf(last)].past} at tick ${ended}${more}.`,
+      tone: "bad",
+      tick: ended!,
+      key,
+      why: `operation=${transaction}`,
+    },
+  ];
 }
 
 /** Keys that are missing on some of their replicas. */
@@ -186,7 +271,8 @@ function missingCopies({ shown, keys }: HeadlineInput): Headline[] {
 
 /** Live members that are split into groups, each of which lists only itself. */
 function split(shown: Snapshot, agreement: PropertyRow | undefined): Headline[] {
-  if (!agreement || agreement.standing === "holds" || shown.ages === null || blockOf(shown) > 1) return [];
+  if (!agreement || agreement.standing === "holds" || agreement.isUntested || shown.ages === null || blockOf(shown) > 1)
+    return [];
   const members = shown.peers.flatMap(({ peer, state }) => (state === "member" ? [peer] : []));
   const sides = new Map<string, number[]>();
   for (const one of members) {
@@ -206,6 +292,14 @@ function split(shown: Snapshot, agreement: PropertyRow | undefined): Headline[] 
   ];
 }
 
+/** A removal cannot be taken back, so its sentence must stay true when its cause is over. */
+function takenForDead(accuracy: PropertyRow | null): Headline[] {
+  if (accuracy?.kind !== "removed-alive") return [];
+  const [[by, peer], tick] = [accuracy.peers, accuracy.changedAt - 1];
+  const text = `Peer ${by} took peer ${peer} for dead at tick ${tick}, although it was alive.`;
+  return [{ text, tone: "bad", tick, why: `removed=${peer}&by=${by}&tick=${tick + 1}`, covers: ["accuracy"] }];
+}
+
 /** Crashed peers that live members still list. */
 function down(peers: readonly PeerView[]): Headline[] {
   const some = peers.filter(({ state, known_by }) => state === "failed" && known_by > 0);
@@ -213,7 +307,8 @@ function down(peers: readonly PeerView[]): Headline[] {
   const members = others(some[0]!, peers);
   const aware = some.map(({ known_by, suspected_by }) => members - known_by + suspected_by);
   const part = some.length > 1 ? "some have noticed" : `${aware[0]} of ${members} have noticed`;
-  const noticed = Math.max(...aware) <= 0 ? "no peer has noticed" : Math.min(...aware) >= members ? "all have noticed" : part;
+  const noticed =
+    Math.max(...aware) <= 0 ? "no peer has noticed" : Math.min(...aware) >= members ? "all have noticed" : part;
   const tick = Math.max(...some.map(({ since }) => since));
   return [{ text: `${named(some)} down; ${noticed}.`, tone: "doubtful", tick, covers: ["completeness", "agreement"] }];
 }
@@ -221,9 +316,16 @@ function down(peers: readonly PeerView[]): Headline[] {
 /** Crashed peers that no live member lists. */
 function removed({ shown: { peers }, node }: HeadlineInput, roles: string): Headline[] {
   const some = peers.filter(({ state, known_by }) => state === "failed" && !known_by);
-  const unlisted = conceptsOf(node).lists && peers.some(isUp) ? `; all others have removed ${some.length === 1 ? "it" : "them"}` : "";
+  const unlisted =
+    conceptsOf(node).lists && peers.some(isUp) ? `; all others have removed ${some.length === 1 ? "it" : "them"}` : "";
   return some.length && (node || unlisted)
-    ? [{ text: `${named(some)} down${unlisted}.${roles}`, tone: "plain", tick: Math.max(...some.map(({ since }) => since)) }]
+    ? [
+        {
+          text: `${named(some)} down${unlisted}.${roles}`,
+          tone: "plain",
+          tick: Math.max(...some.map(({ since }) => since)),
+        },
+      ]
     : [];
 }
 

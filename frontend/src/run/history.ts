@@ -1,7 +1,16 @@
 /** The history of a run as of a tick: marks, operations, properties. */
 import { snapshotAfter } from "../routing/routes";
-import { type Cure, type Lane, type Mark, NODE_LIVENESS, type OperationView, PROPERTIES, type PropertyChange, type RunGrade } from "../wire";
-import { meaningOf, requestOf } from "./operations";
+import {
+  type Cure,
+  type Lane,
+  type Mark,
+  NODE_LIVENESS,
+  type OperationView,
+  PROPERTIES,
+  type PropertyChange,
+  type RunGrade,
+} from "../wire";
+import { meaningOf, endingOf, OUTCOME_WORDS, requestOf } from "./operations";
 
 // --- marks ---
 
@@ -72,12 +81,7 @@ export interface LossBand {
 }
 
 /** Return the intervals in which messages were lost; gaps of up to `gap` ticks are bridged. */
-export function lossBands(
-  start: number,
-  sent: readonly number[],
-  lost: readonly number[],
-  gap = 12,
-): LossBand[] {
+export function lossBands(start: number, sent: readonly number[], lost: readonly number[], gap = 12): LossBand[] {
   const spans: { from: number; to: number }[] = [];
   lost.forEach((count, i) => {
     if (!count) return;
@@ -138,14 +142,31 @@ export function votes({ replicas, answers, ended }: OperationView): Vote[] {
 const VOTE_TEXTS: Readonly<Record<Vote, string>> = { yes: "yes", no: "no", waiting: "not known" };
 
 /** What a replica that votes yes did for an operation. */
-export const voteAction = (operation: OperationView): string => (meaningOf(operation).writes ? "stored it" : "had it");
+const voteAction = (operation: OperationView): string => (meaningOf(operation).writes ? "stored it" : "had it");
 
-/** Describe in a few words why there was no quorum. */
-export function quorumReason(operation: OperationView): string {
-  const cast = votes(operation);
-  const [heard, yes] = [cast.filter((vote) => vote !== "waiting").length, cast.filter((vote) => vote === "yes").length];
-  const some = (count: number) => (count ? `${count} of ${cast.length}` : "none");
-  return heard < operation.quorum ? `${some(heard)} answered` : `${some(yes)} ${voteAction(operation)}`;
+/** Say how far an operation that still waits has come with `yes` votes. The replies to a write's query round are no votes. */
+export const quorumSoFar = (operation: OperationView, yes: number): string =>
+  `${Math.min(yes, operation.quorum)} ${meaningOf(operation).writes ? "stored it" : "answered"}, ${operation.quorum} needed`;
+
+/** Say in a few words why an operation had no success. */
+export function failureReason(operation: OperationView): string {
+  const { outcome, quorum, replicas } = operation;
+  const heard = votes(operation).filter((vote) => vote !== "waiting").length;
+  if (outcome === "lost") return OUTCOME_WORDS.lost.because;
+  // The quorum of a user's node is not known.
+  if (!quorum) {
+    const yes = votes(operation).filter((vote) => vote === "yes").length;
+    if (outcome === "failure" && heard > yes) return `${heard - yes} of ${replicas.length} refused it`;
+    return heard
+      ? `${yes || "none"} of ${replicas.length} ${voteAction(operation)}`
+      : OUTCOME_WORDS[endingOf(operation)].because;
+  }
+  // The replies to a write's query round are no votes, so some replica may have answered.
+  if (!heard && meaningOf(operation).writes) return `too few answered, ${quorum} needed`;
+  if (heard < quorum) return `${heard || "none"} answered, ${quorum} needed`;
+  if (outcome === "timeout") return "too few replies arrived";
+  const { compares, needs_key } = meaningOf(operation);
+  return compares ? "its condition was not met" : needs_key ? "there is no such key" : "the key exists already";
 }
 
 /** Describe the vote of each replica. */
@@ -204,22 +225,35 @@ export interface PropertyRow {
   readonly rule: string;
   readonly standing: PropertyChange["standing"];
   readonly text: string;
+  /** A shorter form of `text`; empty: there is none. */
+  readonly brief: string;
   /** Snapshot in which it was first violated, else that of its last change. */
   readonly changedAt: number;
   /** The key concerned, if any. */
   readonly key: string | null;
-  /** If the store waits for peers: what ends that. The first sentence of `text` then names them. */
+  /** If the store waits for peers: what ends that. */
   readonly cures: readonly Cure[];
   /** It was violated earlier and no longer is. */
   readonly before: boolean;
-  /** It is open only because no client has put a user's node to the test; nothing is amiss. */
+  /** It is open only because the run has not put it to the test: nothing is amiss, and nothing is shown. */
   readonly isUntested: boolean;
+  readonly kind: PropertyChange["kind"];
+  readonly peers: readonly number[];
 }
 
-export const STATUS_TEXTS: Record<PropertyChange["standing"], string> = {
+const STATUS_TEXTS: Record<PropertyChange["standing"], string> = {
   holds: "holds",
   open: "not yet decided",
   violated: "violated",
+};
+
+export const statusOf = ({ standing, isUntested }: PropertyRow): string =>
+  isUntested ? "not checked" : STATUS_TEXTS[standing];
+
+const TITLES: Readonly<Record<string, string>> = {
+  code: "No exceptions",
+  invariant: "The node's own rules",
+  eventually: "The node's own goals",
 };
 
 /** Return the verdicts at snapshot `tick`; none for a log, and none before the first tick. */
@@ -232,9 +266,25 @@ export function propertiesAt(changes: readonly PropertyChange[], tick: number, w
     if (!last) return [];
     const first = past.find((change) => change.standing === "violated");
     const before = last.standing !== "violated" && first !== undefined;
-    const title = name[0]!.toUpperCase() + name.slice(1);
+    const title = TITLES[name] ?? name[0]!.toUpperCase() + name.slice(1);
     const { tick: changedAt, key } = first ?? last;
-    const isUntested = hasNodes && last.standing === "open" && last.key === null && NODE_LIVENESS.some(([one]) => one === name);
-    return [{ name, title, rule, standing: last.standing, text: last.text, changedAt, key, cures: last.cures, before, isUntested }];
+    const isUntested = last.kind === "unchecked";
+    return [
+      {
+        name,
+        title,
+        rule,
+        standing: last.standing,
+        text: last.text,
+        brief: last.brief,
+        changedAt,
+        key,
+        cures: last.cures,
+        before,
+        isUntested,
+        kind: last.kind,
+        peers: last.peers,
+      },
+    ];
   });
 }

@@ -16,6 +16,7 @@ const ROLES: Readonly<Record<string, MessageRole>> = {
   transfer: "repair",
   "hand-over-request": "repair",
   "hand-over": "repair",
+  term: "repair",
   relay: "repair",
   "leave-transfer": "repair",
   "leave-reply": "repair",
@@ -38,7 +39,8 @@ export function roleNames(node: NodeInfo | null): typeof ROLE_NAMES {
 }
 
 /** Whether there are membership messages besides those that the node is about. */
-export const hasTwoLayers = (node: NodeInfo): boolean => node.lists === "protocol" || (node.gossip.length > 0 && node.messages.length > 0);
+export const hasTwoLayers = (node: NodeInfo): boolean =>
+  node.lists === "protocol" || (node.gossip.length > 0 && node.messages.length > 0);
 
 /** Whether all its messages are membership messages, as in the course's first assignment. */
 export const onlyGossips = (node: NodeInfo): boolean => node.gossip.length > 0 && !node.messages.length;
@@ -46,7 +48,8 @@ export const onlyGossips = (node: NodeInfo): boolean => node.gossip.length > 0 &
 export const ownKinds = (node: NodeInfo): readonly string[] => (onlyGossips(node) ? node.gossip : node.messages);
 
 /** The kinds of messages in C++ whose own cannot be told; most solutions send none. */
-export const isUnnamed = (kind: string, node: NodeInfo | null): boolean => Boolean(node?.gossip.length) && /^MP[12]$/.test(kind);
+export const isUnnamed = (kind: string, node: NodeInfo | null): boolean =>
+  Boolean(node?.gossip.length) && /^MP[12]$/.test(kind);
 
 /** A node may use any word, so only the layer tells its messages from those of the membership protocol. */
 export function roleOf(kind: string, node: NodeInfo | null = null, isMembership = false): MessageRole {

@@ -21,11 +21,6 @@ export const conceptsOf = (node: NodeInfo | null): Concepts => ({
   gossip: !node || node.lists === "protocol",
 });
 
-export const isCpp = (node: NodeInfo | null): boolean => node?.language === "C++";
-
-/** What its author calls it: a file of Python, or a folder of C++. */
-export const nodeFile = (node: NodeInfo): string => node.name + (isCpp(node) ? "/" : ".py");
-
 /** Return a snapshot without what the run does not have. Without a ring, peers stand evenly and in order. */
 export function restrictTo(has: Concepts, snapshot: Snapshot): Snapshot {
   const shown = has.lists ? snapshot : { ...snapshot, ages: null };
@@ -41,7 +36,12 @@ export function restrictTo(has: Concepts, snapshot: Snapshot): Snapshot {
 const MAX_WORD = 12;
 
 /** Add the attributes `names` to the appearances of peers. The first that has words colours them. */
-export function withAttributes(looks: readonly PeerAppearance[], shown: Snapshot, tracks: readonly Track[], names: readonly string[]): readonly PeerAppearance[] {
+export function withAttributes(
+  looks: readonly PeerAppearance[],
+  shown: Snapshot,
+  tracks: readonly Track[],
+  names: readonly string[],
+): readonly PeerAppearance[] {
   if (!names.length) return looks;
   const tinting = tracks.find(({ name, words }) => words.size && names.includes(name));
   const role = tracks.find(isRole)?.name;
@@ -66,7 +66,14 @@ export function withLooks(appearances: readonly PeerAppearance[], { looks }: Sna
     if (!label) return { ...appearance, arc };
     const isUsual = looks.length > MAX_DETAILED ? color === usual : color === "gray";
     const tint = color && { tint: { word: label[0] ?? color, color: namedColor(color), isUsual } };
-    return { ...appearance, ...tint, hasLook: true, arc, arrows, attributes: [...label, ...(appearance.attributes ?? [])] };
+    return {
+      ...appearance,
+      ...tint,
+      hasLook: true,
+      arc,
+      arrows,
+      attributes: [...label, ...(appearance.attributes ?? [])],
+    };
   });
 }
 

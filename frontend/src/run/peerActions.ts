@@ -30,10 +30,6 @@ export function peerActions(view: PeerView, keepsDisk = false): PeerAction[] {
 
 export const OPERATION_KINDS = Object.keys(OPERATIONS) as readonly OperationKind[];
 
-/** Whether a line is a client's operation, not a fault. `kinds`: those of the run's node. */
-export const isOperation = (line: string, kinds: readonly string[] = []): boolean =>
-  [...OPERATION_KINDS, ...kinds].includes(line.split(" ", 1)[0]!.toLowerCase());
-
 /** Quote a word of a timeline line if necessary, so that it stands for exactly this text. */
 export function quote(text: string): string {
   if (normalize(text) !== text) return `"${text.replaceAll(/["\\]|[^ -~]/gu, "\\$&")}"`;
@@ -44,4 +40,5 @@ export function quote(text: string): string {
 const normalize = (text: string): string => text.replaceAll(/[\u200b\u2060\ufeff\xad]/g, "").normalize();
 
 /** Return the key or value that was typed into a form: as on a line, quotes around it are no part of it. */
-export const typedWord = (text: string): string => normalize(text).replace(/^(?:["“„«]([^"“”»]*)["”“»]|['‘`]([^'’`]*)['’`])$/, "$1$2");
+export const typedWord = (text: string): string =>
+  normalize(text).replace(/^(?:["“„«]([^"“”»]*)["”“»]|['‘`]([^'’`]*)['’`])$/, "$1$2");

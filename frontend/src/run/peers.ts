@@ -2,16 +2,7 @@
 import { NOT_LISTED, type PeerView, type RunInfo, type Snapshot, type TimerView } from "../wire";
 
 export type Status =
-  | "waiting"
-  | "joining"
-  | "alive"
-  | "suspected"
-  | "crashed"
-  | "removed"
-  | "leaving"
-  | "left"
-  | "self"
-  | "unlisted";
+  "waiting" | "joining" | "alive" | "suspected" | "crashed" | "removed" | "leaving" | "left" | "self" | "unlisted";
 
 export interface PeerAppearance {
   readonly status: Status;
@@ -52,7 +43,12 @@ const memberCount = (peers: readonly PeerView[]): number =>
 export const others = (peer: PeerView, peers: readonly PeerView[], members = memberCount(peers)): number =>
   members - (peer.state === "member" ? 1 : 0);
 
-export function actualAppearance(peer: PeerView, peers: readonly PeerView[], limits?: DetectorLimits, members = memberCount(peers)): PeerAppearance {
+export function actualAppearance(
+  peer: PeerView,
+  peers: readonly PeerView[],
+  limits?: DetectorLimits,
+  members = memberCount(peers),
+): PeerAppearance {
   const observers = Math.max(others(peer, peers, members), peer.suspected_by);
   const suspicion = observers ? peer.suspected_by / observers : 0;
   switch (peer.state) {
@@ -70,7 +66,12 @@ export function actualAppearance(peer: PeerView, peers: readonly PeerView[], lim
         : { status: "crashed", suspicion, note: suspicion ? suspectedBy(peer, observers) : `crashed at ${peer.since}` };
     case "member":
       return peer.suspected_by
-        ? { status: "suspected", suspicion, note: [describePace(peer), suspectedBy(peer, observers)].filter(Boolean).join(", "), pace: peer.pace }
+        ? {
+            status: "suspected",
+            suspicion,
+            note: [describePace(peer), suspectedBy(peer, observers)].filter(Boolean).join(", "),
+            pace: peer.pace,
+          }
         : { status: "alive", suspicion: 0, note: describePace(peer), pace: peer.pace };
   }
 }
@@ -86,14 +87,23 @@ const FRACTIONS: Readonly<Record<number, string>> = { 2: "½", 3: "⅓", 4: "¼"
 /** Format 1/`parts`. */
 const fraction = (parts: number): string => FRACTIONS[parts] ?? `1/${parts}`;
 
-const suspectedBy = (peer: PeerView, observers: number): string =>
-  `suspected by ${peer.suspected_by}/${observers}`;
+const suspectedBy = (peer: PeerView, observers: number): string => `suspected by ${peer.suspected_by}/${observers}`;
 
 /** Appearance of a member in the local view of an observer. `age`: ticks since its last heartbeat. */
-export function observedAppearance(observer: number, member: number, age: number, limits: DetectorLimits): PeerAppearance {
+export function observedAppearance(
+  observer: number,
+  member: number,
+  age: number,
+  limits: DetectorLimits,
+): PeerAppearance {
   if (observer === member) return { status: "self", suspicion: 0, note: "observer" };
   if (age === NOT_LISTED) return { status: "unlisted", suspicion: 0, note: "not listed" };
-  if (age > limits.t_fail) return { status: "suspected", suspicion: 1, note: limits.node?.lists === "node" ? "suspected" : `silent for ${age}` };
+  if (age > limits.t_fail)
+    return {
+      status: "suspected",
+      suspicion: 1,
+      note: limits.node?.lists === "node" ? "suspected" : `silent for ${age}`,
+    };
   return { status: "alive", suspicion: 0, note: "" };
 }
 
@@ -102,7 +112,9 @@ export function sideAppearances(snapshot: Snapshot, side: readonly number[], lim
   const here = new Set(side);
   const observers = snapshot.peers.filter((peer) => here.has(peer.peer) && isUp(peer));
   return snapshot.peers.map((peer) => {
-    const ages = observers.filter(({ peer: other }) => other !== peer.peer).map(({ peer: other }) => ageOf(snapshot, other, peer.peer));
+    const ages = observers
+      .filter(({ peer: other }) => other !== peer.peer)
+      .map(({ peer: other }) => ageOf(snapshot, other, peer.peer));
     const known_by = ages.filter((age) => age !== NOT_LISTED).length;
     const suspected_by = ages.filter((age) => age !== NOT_LISTED && age > limits.t_fail).length;
     if (here.has(peer.peer)) return actualAppearance({ ...peer, known_by, suspected_by }, observers, limits);

@@ -1,7 +1,16 @@
 /** Sentences about peers, keys, messages and operations. */
 import { lastTickOf } from "../routing/routes";
-import { type Check, type KeyView, type Mark, type NodeInfo, type OperationView, type Outcome, type PeerView, type Snapshot, type Unknown } from "../wire";
-import { meaningOf } from "./operations";
+import {
+  type Check,
+  type KeyView,
+  type Mark,
+  type NodeInfo,
+  type OperationView,
+  type PeerView,
+  type Snapshot,
+  type Unknown,
+} from "../wire";
+import { endingOf, meaningOf } from "./operations";
 import { NOT_LISTED } from "../wire";
 import { confirmedKeys } from "./history";
 import { conceptsOf } from "./node";
@@ -13,6 +22,28 @@ export const plural = (n: number, one: string, many = `${one}s`): string =>
 /** "1, 2 and 3". */
 export const joinWords = (items: readonly (string | number)[]): string =>
   items.length > 1 ? `${items.slice(0, -1).join(", ")} and ${items.at(-1)}` : items.join("");
+
+/** "peer 3", "peers 3 and 5", or "7 peers" if there are more than `most`. */
+export const namePeers = (peers: readonly number[], most = 5): string =>
+  peers.length > most ? plural(peers.length, "peer") : `${peers.length > 1 ? "peers" : "peer"} ${joinWords(peers)}`;
+
+/** "peers 1–5 and 8", or "7 peers" if they are scattered. */
+export function peerRanges(peers: readonly number[]): string {
+  const all = new Set(peers);
+  const ranges = peers
+    .filter((peer) => !all.has(peer - 1))
+    .sort((a, b) => a - b)
+    .map((first) => {
+      let last = first;
+      while (all.has(last + 1)) last++;
+      return last > first ? `${first}–${last}` : first;
+    });
+  return ranges.length > 4
+    ? plural(peers.length, "peer")
+    : `${peers.length > 1 ? "peers" : "peer"} ${joinWords(ranges)}`;
+}
+
+export const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** What the replay of a log cannot show. */
 export const UNKNOWN_TEXTS: Record<Unknown, string> = {
@@ -35,7 +66,9 @@ export function describePeer(
   const observers = Math.max(others(peer, peers), peer.suspected_by, peer.known_by);
   const suspects = unknown.has("ages") ? "" : `, ${peer.suspected_by} suspect it`;
   const listed = has.lists ? ` ${peer.known_by} of ${plural(observers, "live peer")} list it${suspects}.` : "";
-  const stores = has.clients ? `, stores ${has.ring ? plural(peer.copies, "copy", "copies") : plural(peer.copies, "key")}` : "";
+  const stores = has.clients
+    ? `, stores ${has.ring ? plural(peer.copies, "copy", "copies") : plural(peer.copies, "key")}`
+    : "";
   const since = `since tick ${peer.since}`;
   switch (peer.state) {
     case "waiting":
@@ -70,8 +103,10 @@ export function explainAge(
 ): string {
   if (observer === member) return `Peer ${observer} itself.`;
   if (age === NOT_LISTED) return `Peer ${observer} does not list peer ${member}.`;
-  if (unknown.has("ages")) return `Peer ${observer} lists peer ${member}; the log does not contain the age of its heartbeat.`;
-  if (limits.node?.lists === "node") return `Peer ${observer} ${age > limits.t_fail ? "suspects" : "trusts"} peer ${member}.`;
+  if (unknown.has("ages"))
+    return `Peer ${observer} lists peer ${member}; the log does not contain the age of its heartbeat.`;
+  if (limits.node?.lists === "node")
+    return `Peer ${observer} ${age > limits.t_fail ? "suspects" : "trusts"} peer ${member}.`;
   const seen = `Last heartbeat ${plural(age, "tick")} ago`;
   if (age > limits.t_cleanup)
     return `${seen}: over T_cleanup = ${limits.t_cleanup}, so peer ${observer} removes peer ${member}.`;
@@ -89,7 +124,8 @@ export function explainBlock(
 ): string {
   const pair = `P${range(observers).slice(1)} about ${range(members)}`;
   if (age === NOT_LISTED) return `${pair}: at least one of these observers does not list one of these members.`;
-  if (limits.node?.lists === "node") return `${pair}: ${age > limits.t_fail ? "at least one" : "no"} member is suspected.`;
+  if (limits.node?.lists === "node")
+    return `${pair}: ${age > limits.t_fail ? "at least one" : "no"} member is suspected.`;
   const worst = `${pair}: the oldest heartbeat is ${plural(age, "tick")} old`;
   if (age > limits.t_cleanup) return `${worst}, over T_cleanup = ${limits.t_cleanup}.`;
   if (age > limits.t_fail) return `${worst}, over T_fail = ${limits.t_fail}: at least one member is suspected.`;
@@ -102,9 +138,9 @@ const range = ([first, last]: readonly [number, number]): string =>
 export function describeKey(key: KeyView, unknown: ReadonlySet<Unknown> = ALL_KNOWN): string {
   const wanted = key.replicas.length;
   const held = key.replicas.filter((peer) => key.holders.includes(peer)).length;
-  if (unknown.has("keys"))
-    return `In the log, ${plural(key.holders.length, "peer")} confirmed the newest value.`;
-  if (!wanted) return `The newest value is on ${plural(key.holders.length, "peer")}${key.stale.length ? `, another on ${key.stale.length}` : ""}.`;
+  if (unknown.has("keys")) return `In the log, ${plural(key.holders.length, "peer")} confirmed the newest value.`;
+  if (!wanted)
+    return `The newest value is on ${plural(key.holders.length, "peer")}${key.stale.length ? `, another on ${key.stale.length}` : ""}.`;
   if (held === wanted) return `All ${wanted} replicas have the newest version.`;
   const lacking = key.replicas.filter((peer) => !key.holders.includes(peer));
   return `${held} of ${wanted} replicas have the newest version; missing on ${lacking
@@ -118,7 +154,8 @@ export function describeAbsence(name: string, shown: Snapshot, operations: reado
   const listed = shown.keys?.length ?? 0;
   if (listed < shown.key_count) return `Not shown ${at}: only ${listed} of ${plural(shown.key_count, "key")} are.`;
   if (shown.unknown.includes("keys")) return `No peer had confirmed it ${at}.`;
-  if (confirmedKeys(operations).has(name)) return `Lost: ${at} no running peer has a copy, although its storage was confirmed to a client.`;
+  if (confirmedKeys(operations).has(name))
+    return `Lost: ${at} no running peer has a copy, although its storage was confirmed to a client.`;
   const deleted = operations.some((one) => one.key === name && meaningOf(one).deletes && one.outcome === "success");
   return deleted ? `Deleted: ${at} no running peer has a copy.` : `Not stored ${at}.`;
 }
@@ -129,13 +166,9 @@ export function describeMessage(kind: string, source: number, target: number, fa
 }
 
 export function outcomeText(operation: OperationView): string {
-  return operation.outcome ?? "running";
+  if (!operation.outcome) return "running";
+  return endingOf(operation) === "gave-up" ? "failure" : operation.outcome;
 }
-
-const OUTCOME_VERBS: Record<Outcome, string> = { success: "done", failure: "failed", timeout: "timed out", lost: "was lost" };
-
-/** Outcome of an operation as a verb. */
-export const outcomeVerb = ({ outcome }: OperationView): string => (outcome ? OUTCOME_VERBS[outcome] : "running");
 
 export const verdict = (check: Check): "passed" | "failed" | "pending" =>
   check.passed === null ? "pending" : check.passed ? "passed" : "failed";
@@ -160,6 +193,3 @@ export function announce(marks: readonly Mark[]): string {
   ];
   return `Up to tick ${relevant.at(-1)!.tick}: ${parts.join(", ")}.`;
 }
-
-/** Shorten the sentences about an exception of a node to who crashed where; one place on the page has them whole. */
-export const mentionError = (text: string): string => text.replace(/\S+:\d+: .* (Peer \d+) crashed in (\S+) at tick (\d+)(?:, while it handled .*)?\.$/s, "$1 raised an exception in $2 at tick $3.");

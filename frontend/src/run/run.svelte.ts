@@ -3,6 +3,7 @@ import { untrack } from "svelte";
 import { type Focus, DEFAULT_FOCUS, type RunRoute, runRoute, type Selection, type Suggestion } from "../routing/routes";
 import { showToast } from "../ui/toasts.svelte";
 import type {
+  ActionInfo,
   BranchBody,
   FaultView,
   KeyView,
@@ -18,19 +19,35 @@ import type {
   Unknown,
 } from "../wire";
 import { patienceOf, settledAt } from "./aftermath";
-import { isOperation, readOnlyReason } from "./peerActions";
+import { readOnlyReason } from "./peerActions";
 import { fetchTopic, isNotYours, isProblem, problem, readGrading, resumeRun, setSpeed, ApiError } from "./api";
 import { isRole, tellingNames, type Track, tracksOf } from "./attributes";
+import { leaveBranchStart, modelOfBranch, takeBranchStart } from "./branchStart";
+import { type Challenge, challengeOf } from "./challenge";
 import { Cursor, NORMAL, SPEEDS } from "./cursor.svelte";
 import { continuedRun } from "./family";
+import { usualKey } from "./followedKey";
 import { type Headline, headlines } from "./headline";
 import { type MarkKind, operationIn, operationsAt, propertiesAt, ticksOf } from "./history";
 import { LatestQuery } from "./latestQuery.svelte";
 import { cellTable, type Concepts, conceptsOf, restrictTo, withAttributes, withLooks } from "./node";
+import { AFTERGLOW, hasFailed } from "./operations";
 import { blockOf, type PeerAppearance, peerAppearances } from "./peers";
-import { expectedFailures, failedChecks, scoreOf, verdictOf, withVerdict } from "./results";
+import {
+  actsInBranch,
+  type Command,
+  type Control,
+  isMoving,
+  type PlaybackEvent,
+  type Situation,
+  stopsAfterAction,
+  transition,
+  UNTOUCHED,
+} from "./playback";
+import { checksOf, expectedFailures, failedChecks, passedChecks, scoreOf, verdictOf, withVerdict } from "./results";
 import type { OpenSource, RunSource, Topic } from "./source";
 import { RunStory } from "./runStory.svelte";
+import { servedFiles } from "./servedFiles.svelte";
 import { gradeOfReplay, submissionOfReplay } from "./submissions";
 import { emptyModel, type ModelUpdate, reduce, type RunModel } from "./runModel";
 
@@ -43,22 +60,19 @@ const MORE_TICKS = 500;
 /** Topics that are not available for the replay of a log. */
 const SIMULATED_ONLY: readonly Topic[] = ["messages", "why", "consistency"];
 
-/** An operation stays on the ring for this many ticks after its end; of more at once than `FEW_OPERATIONS`, none is shown. */
-const AFTERGLOW = 6;
+/** Of more operations at once than these, the ring shows none. */
 const FEW_OPERATIONS = 2;
 /** A run that is not further than this when it is opened to be played is simply joined. */
 const JUST_BEGUN = 10;
 
-/** An action that set a still run in motion. */
-interface Nudge {
-  readonly tick: number;
-  readonly line: string;
-}
+/** A person who reaches for *Pause* needs so long to see that the page has paused by itself. */
+const REACTION_MS = 1200;
 
-/** What a run passes on to the branch that the page opens next: a first picture, so that the page never goes blank. */
-let legacy: { readonly model: RunModel; readonly nudge: Nudge | null } | null = null;
+const isInconsistent = ({ properties }: RunModel): boolean =>
+  properties.some(({ name, standing }) => name === "consistency" && standing === "violated");
 
-const isInconsistent = ({ properties }: RunModel): boolean => properties.some(({ name, standing }) => name === "consistency" && standing === "violated");
+const hasFailedSince = (grade: RunGrade | null, since: number): boolean =>
+  checksOf(grade).some(({ passed, tick }) => passed === false && tick !== null && tick >= since);
 
 export class Run extends Cursor {
   model: RunModel = $state.raw(emptyModel(""));
@@ -86,7 +100,9 @@ export class Run extends Cursor {
   readonly hasLook = $derived(this.shown?.looks.some(({ label }) => label) ?? false);
   /** Name of the one that is the role of a peer, and of those on the ring. */
   readonly role: string | undefined = $derived(this.tracks.find(isRole)?.name);
-  readonly ringAttributes: readonly string[] = $derived(this.focus.attributes ?? (this.hasLook ? [] : tellingNames(this.tracks)));
+  readonly ringAttributes: readonly string[] = $derived(
+    this.focus.attributes ?? (this.hasLook ? [] : tellingNames(this.tracks)),
+  );
   readonly cells = $derived(this.shown && cellTable(this.shown, this.tracks));
   /** The peers at the cursor: their actual state, or the local view of the observer. */
   readonly appearances: readonly PeerAppearance[] = $derived.by(() => {
@@ -105,7 +121,7 @@ export class Run extends Cursor {
   readonly cursor = $derived(this.model.pastTick ?? this.model.live?.tick ?? 0);
   readonly end = $derived(this.model.live?.tick ?? 0);
   /** The snapshot changes without the user's doing, so screen readers should not announce each change. */
-  readonly isMoving = $derived.by(() => this.playing || (!this.inPast && this.info?.state === "running"));
+  readonly isMoving = $derived.by(() => isMoving(this.situationIn(this.model)));
   /** As of the cursor. The quorum of a user's node is not known, whatever the scenario says. */
   readonly operations: OperationView[] = $derived(
     operationsAt(this.model.operations, this.shown?.tick ?? 0).map((one) => (this.node ? { ...one, quorum: 0 } : one)),
@@ -132,8 +148,10 @@ export class Run extends Cursor {
   readonly allOperations = $derived(this.model.operations);
   readonly lastGrade = $derived(this.keptGrade ?? this.model.grade);
   /** See `Judged`. */
-  readonly expected = $derived(expectedFailures(this.allOperations, this.marks, this.lastGrade));
-  readonly wrong: ReadonlySet<number> = $derived.by(() => new Set(this.histories.answer?.keys.flatMap(({ wrong }) => wrong)));
+  readonly expected = $derived(expectedFailures(this.allOperations, this.lastGrade));
+  readonly wrong: ReadonlySet<number> = $derived.by(
+    () => new Set(this.histories.answer?.keys.flatMap(({ wrong }) => wrong)),
+  );
   /** Some answers are wrong, and `wrong` does not know yet which. */
   readonly isChecking = $derived.by(() => this.histories.answer === null && isInconsistent(this.model));
   /** Why no action can be injected at the cursor; null: it can. In the past it creates a branch. */
@@ -143,9 +161,8 @@ export class Run extends Cursor {
   });
   /** Injected actions that a paused run has not executed yet. */
   readonly pendingActions: readonly string[] = $derived.by(() => {
-    const now = `AT ${this.end} `;
     if (this.inPast || this.info?.state !== "paused") return [];
-    return this.info.actions.filter((line) => line.startsWith(now)).map((line) => line.slice(now.length));
+    return this.info.injected.filter(({ tick }) => tick === this.end).map(({ text }) => text);
   });
   /** This run and all that share a branch with it, the first one first. */
   family: readonly RunInfo[] = $state.raw([]);
@@ -155,17 +172,43 @@ export class Run extends Cursor {
   /** The state at the cursor, the worst first. */
   readonly headlines: readonly Headline[] = $derived.by(() => {
     const { shown, keys, operations, properties, marks, node, role, expected } = this;
-    return shown ? headlines({ shown, keys, operations, properties, marks, node, role, expected }) : [];
+    const lacking = this.grade?.lacking_evidence;
+    return shown ? headlines({ shown, keys, operations, properties, marks, node, role, expected, lacking }) : [];
   });
-  /** The headlines with the verdict so far: at the end the final one, before it any check that has failed. */
+  /** The headlines with the verdict so far: at the end the final one, before it what the checks have decided. */
   readonly status: readonly Headline[] = $derived.by(() => {
-    if (this.hasEnded) return withVerdict(verdictOf(this.grade, this.operations, this, this.verdicts), this.headlines);
-    return withVerdict(this.grade === this.keptGrade ? null : failedChecks(this.grade), this.headlines);
+    // While a user's code is served, a verdict must not be taken for that of other code.
+    const isServing = !this.isReplay && servedFiles.all?.some(({ node }) => node !== null);
+    const whose = isServing ? (this.node?.source ?? "The built-in store") : "";
+    if (this.hasEnded)
+      return withVerdict(verdictOf(this.grade, this.operations, this, this.verdicts, whose), this.headlines);
+    if (this.grade === this.keptGrade) return this.headlines;
+    // In the past, the grade of a later tick stands in until that of the cursor has arrived.
+    const hasPassed =
+      this.grade && this.grade.tick <= this.cursor && this.headlines.every(({ tone }) => tone !== "bad");
+    return withVerdict(
+      failedChecks(this.grade) ?? (hasPassed ? passedChecks(this.grade, whose) : null),
+      this.headlines,
+    );
+  });
+  /** The verdict at the cursor is that the run has passed. */
+  readonly hasPassed = $derived(
+    this.status[0]?.tone === "good" && (this.hasEnded || (this.grade !== this.keptGrade && !!passedChecks(this.grade))),
+  );
+  /** Time has stopped because an action made a check fail. */
+  readonly isAtFailedCheck = $derived.by(() => {
+    const since = this.info?.injected.at(-1)?.tick ?? Infinity;
+    return this.isAtRest && !this.inPast && !this.keptGrade && hasFailedSince(this.grade, since);
   });
   /** The operation that is under way at the cursor, or has just ended. */
   readonly currentOperation: OperationView | null = $derived.by(() => {
+    // The course decides a check when it sends its next operation, whose success would belie the headline.
+    const failed =
+      this.isAtFailedCheck && this.operations.findLast((one) => hasFailed(one) && !this.expected.has(one.transaction));
+    if (failed) return failed;
     const recent = this.operations.filter(({ ended }) => ended === null || this.tick - ended <= AFTERGLOW);
-    return recent.length <= FEW_OPERATIONS ? (recent[0] ?? null) : null;
+    if (recent.length > FEW_OPERATIONS) return null;
+    return recent.findLast(({ key }) => key === this.followedKey) ?? recent[0] ?? null;
   });
   /** The selected operation, as of the cursor. */
   readonly operation: OperationView | null = $derived.by(() => {
@@ -173,8 +216,21 @@ export class Run extends Cursor {
     if (one?.type !== "key" || !one.operation) return null;
     return this.operations.find(({ transaction }) => transaction === one.operation) ?? null;
   });
-  /** Every action creates a branch, even at the end of the run. */
-  branchOnly = false;
+  /** The key that a person has selected or picked; null: none. */
+  readonly pickedKey: string | null = $derived.by(() => {
+    const one = this.selection?.type === "peer" ? this.keyBefore : this.selection;
+    return one?.type === "key" ? one.key : this.focus.follow;
+  });
+  /** The key that the ring follows. A node with a look of its own shows what matters, so none is followed unasked. */
+  readonly followedKey: string | null = $derived(
+    this.pickedKey ??
+      (this.hasLook && !this.has.ring ? null : usualKey(this.operations, this.info?.tested_key ?? null)),
+  );
+  /** What the picture of the cursor needs, once there is a snapshot. */
+  readonly moment = $derived.by(() => {
+    const { shown, info, operations, expected, wrong, tracks, ringAttributes } = this;
+    return { shown: shown!, info: info!, operations, expected, wrong, tracks, ringAttributes };
+  });
   /** Opens a new branch; `focus`: what is to differ there. */
   onBranch: (branch: RunInfo, focus?: Partial<Focus>) => void = () => {};
   /** Of a replay: number of its submission, if there are several. */
@@ -185,22 +241,23 @@ export class Run extends Cursor {
   readonly why = new LatestQuery((question, signal) => this.source.fetch("why", question, signal), { clears: true });
   /** Index of the step of that explanation that the user has opened. */
   step: number | null = $state(null);
-  /** The root cause has been shown, or the user has navigated since. */
-  causeShown = true;
+  /** The tick to which that has moved the cursor. */
+  private stepTick = 0;
+  /** The explanation has moved the cursor to its deciding moment, or a link has named the tick. */
+  isMomentShown: boolean;
 
-  /** What stands still while a person chooses an action: the run, the replay of its past, or only this view of it. */
-  private held: "run" | "replay" | "view" | null = $state(null);
-  readonly isHeld = $derived(this.held !== null);
-
-  private hasPlayedOut = $state(false);
+  /** A plain field, since a component that is being destroyed would read an old value of a state. */
+  private playback = UNTOUCHED;
+  private shownPlayback = $state.raw(UNTOUCHED);
+  /** Time stands still while a person chooses an action. */
+  readonly isHeld = $derived(this.shownPlayback.held !== null);
   /** The page has paused the run, because all that followed from an action is over. */
-  readonly isAtRest = $derived(this.hasPlayedOut && this.info?.state === "paused");
+  readonly isAtRest = $derived(this.shownPlayback.hasPlayedOut && this.info?.state === "paused");
+  readonly hasJustStopped = $derived(this.shownPlayback.hasJustStopped);
   /** The cursor when *Why?* was asked; null: at the newest snapshot; undefined: a link has asked. */
   private askedAt: number | null | undefined;
-  /** Time stops again when what followed from this is over. */
-  private nudge: Nudge | null = null;
   /** The key that was selected before the peer: whoever crashes its replicas one by one wants to see it again. */
-  private keyBefore: Selection | null = null;
+  private keyBefore: Selection | null = $state.raw(null);
   private isBranching = false;
   private pace = $state(NORMAL);
   /** Number of speed changes that the server has not answered yet. */
@@ -211,7 +268,10 @@ export class Run extends Cursor {
   private computing: Promise<void> | null = null;
   /** Ticks that are computed or requested. */
   private computed = 0;
-  private readonly grades = new LatestQuery((query) => this.source.fetch("grade", query), { interval: 120, cacheSize: 400 });
+  private readonly grades = new LatestQuery((query) => this.source.fetch("grade", query), {
+    interval: 120,
+    cacheSize: 400,
+  });
   private readonly histories = new LatestQuery((query) => this.source.fetch("consistency", query), { interval: 1000 });
   readonly source: RunSource;
 
@@ -222,20 +282,20 @@ export class Run extends Cursor {
     open: OpenSource,
   ) {
     super();
-    const inherited = legacy?.model.run === id ? legacy : null;
-    legacy = null;
-    this.next = inherited?.model ?? emptyModel(id);
-    this.nudge = inherited?.nudge ?? null;
+    const start = takeBranchStart(id);
+    this.next = start?.model ?? emptyModel(id);
+    this.playback = { ...UNTOUCHED, awaited: start?.awaited ?? null };
     if (tick !== null) this.next = reduce(this.next, { type: "seek", tick });
     this.model = this.next;
     this.source = open((message) => this.update(message));
     this.story = new RunStory(this.source);
+    this.isMomentShown = tick !== null;
     if (tick !== null) this.grades.request(`tick=${tick}`);
     void this.load();
   }
 
   close(): void {
-    this.held = null;
+    void this.handle({ type: "left" });
     cancelAnimationFrame(this.frameRequest);
     this.story.close();
     this.playing = false;
@@ -272,10 +332,17 @@ export class Run extends Cursor {
     const before = untrack(() => this.selection); // else an effect that selects would depend on itself
     if (before?.type !== "peer") this.keyBefore = before;
     this.focus.selection = selection;
+    this.focus.inspect = false;
   }
 
   selectPeer(peer: number | null): void {
     this.selection = peer === null ? null : { type: "peer", peer };
+  }
+
+  /** Select a peer to show what it holds, without offering its actions. */
+  inspectPeer(peer: number): void {
+    this.selectPeer(peer);
+    this.focus.inspect = true;
   }
 
   /** Select a key and an operation on it. */
@@ -294,10 +361,9 @@ export class Run extends Cursor {
     this.focus.observer = observer;
   }
 
-  /** Open a question of *Why?*, and select the operation that it is about. The answer then moves the cursor to the root cause. */
+  /** Open a question of *Why?*, and select the operation that it is about. The answer then moves the cursor to the deciding moment. */
   askWhy(question: string | null): void {
-    // At its root cause a failed check would be undecided again, beside the explanation of its failure.
-    this.causeShown = question?.startsWith("check=") ?? false;
+    this.isMomentShown = false;
     if (this.focus.why === null) this.askedAt = this.next.pastTick;
     this.focus.why = question;
     const about = operationIn(question);
@@ -305,23 +371,23 @@ export class Run extends Cursor {
     if (key !== undefined) this.selectKey(key, about);
   }
 
-  /** Close the explanation. If it has moved the cursor, that goes back to where the question was asked. */
+  /** Close the explanation. If it has moved the cursor, that goes back to where the question was asked. Time goes on. */
   closeWhy(): void {
-    const isAtStep = this.step !== null && this.why.answer?.steps[this.step]?.tick === this.tick;
+    const isAtStep = this.step !== null && this.stepTick === this.tick;
     this.focus.why = null;
     if (isAtStep && this.askedAt === null) this.goToEnd();
     else if (isAtStep && this.askedAt) this.goTo(this.askedAt);
+    this.release();
   }
 
-  /** Open a step of the explanation; the cursor moves to its tick. */
-  openStep(step: number): void {
+  /** Open a step of the explanation; the cursor moves to `tick`, by default that of the step. */
+  openStep(step: number, tick?: number): void {
     const found = this.why.answer?.steps[step];
     if (!found) return;
-    this.causeShown = true;
+    this.isMomentShown = true;
     this.step = step;
-    const [peer, ...others] = found.peers;
-    if (this.selection?.type !== "key" && peer !== undefined && !others.length) this.selectPeer(peer);
-    this.goToMark(found.tick);
+    this.stepTick = tick ?? found.tick;
+    this.goToMark(this.stepTick);
   }
 
   // --- time ---
@@ -375,13 +441,17 @@ export class Run extends Cursor {
   }
 
   override goTo(tick: number): void {
-    if (this.held !== "run") this.held = null;
+    void this.handle({ type: "moved" });
     super.goTo(tick);
   }
 
   override goToEnd(): void {
     this.playing = false;
     this.update({ type: "live" });
+  }
+
+  override skipToEnd(): void {
+    void this.handle({ type: "skip" });
   }
 
   /** At the end of a paused run, a step forward computes more ticks. */
@@ -393,35 +463,63 @@ export class Run extends Cursor {
 
   /** In the past, replay; at the end, pause or resume the run, or go on past its end. */
   override togglePlay(): void {
-    const state = this.info?.state;
-    this.held = this.nudge = null;
-    if (this.playing) this.playing = false;
-    else if (this.isOver) void this.goOn();
-    else if (!this.inPast && state === "running") void this.control("pause");
-    else if (!this.inPast && state === "paused") void this.control("resume");
-    else if (this.inPast || state === "finished") {
-      if (!this.inPast) this.seek(0);
-      this.play(this.speed || NORMAL);
-    }
+    void this.handle({ type: "toggle" });
   }
 
   /** Stop time while a person chooses an action, so that it takes effect in the tick that they see. */
   hold(): void {
-    if (this.held || !this.isMoving) return;
-    this.held = this.playing ? "replay" : this.branchOnly ? "view" : "run";
-    this.playing = false;
-    if (this.held === "view") this.seek(this.position - 1);
-    if (this.held === "run") void this.control("pause");
+    void this.handle({ type: "hold" });
   }
 
-  /** Let time go on, if `hold` has stopped it. */
+  /** Let time go on, if `hold` has stopped it and no explanation is open. */
   release(): void {
-    const { held } = this;
-    this.held = null;
-    if (held === "run" && this.next.info?.state !== "finished") void this.control("resume");
-    if (held === "replay") this.play(this.speed || NORMAL);
-    if (held === "view") this.goToEnd();
+    // Later, since the caller may be a component that is being destroyed, and would see an old focus.
+    queueMicrotask(() => this.focus.why === null && void this.handle({ type: "release" }));
   }
+
+  /** Leave the run as it is from now on: every action creates a branch. */
+  beGuest(): void {
+    this.playback = { ...this.playback, isGuest: true };
+  }
+
+  private situationIn({ info, pastTick }: RunModel): Situation {
+    return {
+      state: info?.state,
+      inPast: pastTick !== null,
+      isReplaying: this.playing,
+      isSimulated: this.isSimulated,
+      isPastGrade: this.keptGrade !== null,
+      isFastest: !info?.speed,
+    };
+  }
+
+  /** Carry out what `transition` makes of an event. A command waits only for a request before it. */
+  private async handle(event: PlaybackEvent): Promise<void> {
+    const [playback, ...commands] = untrack(() => transition(this.playback, event, this.situationIn(this.next)));
+    this.playback = this.shownPlayback = playback;
+    if (event.type === "playedOut" && playback.hasJustStopped)
+      setTimeout(() => void this.handle({ type: "noticed" }), REACTION_MS);
+    for (const command of commands) {
+      const request = this.commands[command]();
+      if (request) await request;
+    }
+  }
+
+  private readonly commands: Readonly<Record<Command, () => Promise<unknown> | void>> = {
+    pause: () => this.control("pause"),
+    resume: () => this.control("resume"),
+    slowDown: () => this.control("speed", NORMAL),
+    finish: () => this.control("step", this.info!.ticks),
+    replay: () => this.play(this.speed || NORMAL),
+    stopReplay: () => void (this.playing = false),
+    rewind: () => this.seek(0),
+    freezeView: () => this.seek(this.position - 1),
+    followLive: () => this.goToEnd(),
+    // The run that has ended stays as it is, with its grade, id and log.
+    goOnPastEnd: () => this.openBranch({ tick: this.position, ticks: this.position + MORE_TICKS }, {}, "plays"),
+    branch: () => this.openBranch({ tick: this.position }, { story: this.focus.story }),
+    branchAndPlay: () => this.openBranch({ tick: this.position }, { story: this.focus.story }, "plays"),
+  };
 
   /** Pause at a snapshot, which may have to be computed first. */
   async pauseAt(tick: number): Promise<void> {
@@ -464,78 +562,87 @@ export class Run extends Cursor {
 
   // --- actions ---
 
-  async control(command: "pause" | "resume" | "step" | "speed", value: number | null = null): Promise<void> {
-    if (command === "resume" || command === "step") this.hasPlayedOut = false;
-    const answer = await this.source.control(command, value);
+  async control(control: Control, value: number | null = null): Promise<void> {
+    void this.handle({ type: "sent", control });
+    const answer = await this.source.control(control, value);
     if (!isProblem(answer)) return this.update({ type: "info", info: answer });
     if (!isNotYours(answer)) return this.showRejection(answer);
-    // A guest leaves the run of another as it is: they pause only their view, and play on in a branch.
-    this.branchOnly = true;
-    this.held &&= "view";
-    if (command === "pause") this.seek(this.position - 1);
-    else await this.openBranch({ tick: this.position }, { story: this.focus.story }, command !== "step");
+    await this.handle({ type: "refused", control });
   }
 
   /**
    * Inject an action at the cursor, and let time run, so that it shows at once. Returns whether it was accepted.
    *
    * `line`: a timeline line without `AT <tick>`. A run that stood still stops again when the consequences are over.
+   * `onRejected` tells of a line that the server does not accept; by default a toast does.
    */
-  async act(line: string): Promise<boolean> {
+  async act(line: string, onRejected = (problem: Problem) => this.showRejection(problem)): Promise<boolean> {
     this.rejection = null;
     if (this.disabledReason) {
       this.showRejection(problem(409, "Not done", this.disabledReason));
       return false;
     }
     const { position: tick, focus, selection } = this;
-    const stoodStill = !(this.isMoving || this.held) || this.nudge !== null || this.keptGrade !== null;
-    const nudge = stoodStill ? { tick, line } : null;
+    const situation = this.situationIn(this.next);
+    const stops = stopsAfterAction(this.playback, situation);
     // What served to choose the action makes room for the parts that show its effect.
-    const watching = { why: null, panel: focus.panel === "faults" ? null : focus.panel, selection: selection?.type === "peer" ? this.keyBefore : selection };
-    const inBranch = async () => (await this.openBranch({ tick, line, ticks: this.lengthOfBranch(tick) }, watching, true, nudge)) !== null;
-    if (this.next.pastTick !== null || this.branchOnly || this.next.info?.state === "finished") return inBranch();
+    const watching = {
+      why: null,
+      panel: focus.panel === "faults" ? null : focus.panel,
+      selection: selection?.type === "peer" ? this.keyBefore : selection,
+    };
+    const inBranch = async () =>
+      (await this.openBranch(
+        { tick, line, ticks: this.lengthOfBranch(tick) },
+        watching,
+        stops ? "playsOut" : "plays",
+        onRejected,
+      )) !== null;
+    if (actsInBranch(this.playback, situation)) return inBranch();
     const answer = await this.source.act(line);
     if (isProblem(answer)) {
       if (isNotYours(answer)) return inBranch();
-      this.showRejection(answer);
+      onRejected(answer);
       return false;
     }
     this.update({ type: "info", info: answer });
-    [this.held, this.nudge] = [null, nudge];
     Object.assign(focus, watching);
-    if (answer.state !== "paused") return true;
-    // At full speed the consequences would be over before they are seen.
-    if (nudge && !answer.speed) await this.control("speed", NORMAL);
-    await this.control("resume");
+    await this.handle({ type: "acted", awaited: stops ? answer.injected.at(-1)! : null });
     return true;
   }
 
   /** Play a branch in which `line` takes effect at an earlier `tick`. */
   actAt(tick: number, line: string): Promise<RunInfo | null> {
-    return this.openBranch({ tick, line, ticks: this.lengthOfBranch(tick) }, { why: null }, true, { tick, line });
+    return this.openBranch({ tick, line, ticks: this.lengthOfBranch(tick) }, { why: null }, "playsOut");
   }
 
-  /** Whether all that followed from an action has been seen: the answer to an operation; after a fault recovery, and the grade. */
-  private isPlayedOut({ tick, line }: Nudge): boolean {
+  /**
+   * Whether what followed from an action has been seen: the answer to an operation; after a fault a failed check, or
+   * else recovery and the whole grade.
+   */
+  private isPlayedOut({ tick, is_fault }: ActionInfo): boolean {
     const { live, info, operations, properties, grade } = this.next;
     if (!live || !info) return false;
-    if (isOperation(line, this.node?.operations)) return live.tick > tick + 1 && operations.every(({ started, ended }) => started < tick || ended !== null);
+    if (!is_fault)
+      return live.tick > tick + 1 && operations.every(({ started, ended }) => started < tick || ended !== null);
+    if (!this.keptGrade && grade && grade.tick <= live.tick && hasFailedSince(grade, tick)) return true;
     const awaitsChecks = !this.keptGrade && (scoreOf(grade)?.open ?? 0) > 0;
     return !awaitsChecks && settledAt(tick, properties, patienceOf(info), live.tick) !== null;
   }
 
   /** Undo the last injected action: remove it if it is pending, else create a branch without it. */
   async undo(): Promise<void> {
-    const last = /^AT (\d+) /.exec(this.info?.actions.at(-1) ?? "");
+    const last = this.info?.injected.at(-1);
     if (!last || !this.isSimulated) return;
     if (this.pendingActions.length) {
+      const line = this.info!.actions.at(-1)!;
       const answer = await this.source.undo();
       if (isProblem(answer)) return this.showRejection(answer);
       this.update({ type: "info", info: answer });
-      return showToast(last.input, "Undone");
+      return showToast(line, "Undone");
     }
-    const undone = this.info!.actions.filter((line) => line.startsWith(last[0])).map((line) => line.slice(last[0].length));
-    await this.branch(Number(last[1]), `without ${undone.join(", ")}`.slice(0, MAX_LABEL_LENGTH));
+    const undone = this.info!.injected.filter(({ tick }) => tick === last.tick).map(({ text }) => text);
+    await this.branch(last.tick, `without ${undone.join(", ")}`.slice(0, MAX_LABEL_LENGTH));
   }
 
   /** Create a paused branch at snapshot `tick`, and open it; null if it was rejected. */
@@ -545,13 +652,28 @@ export class Run extends Cursor {
 
   /** 0: as long as this run. Near its end, a branch gets the ticks that a fault needs to show its effect. */
   private lengthOfBranch(tick: number): number {
-    return tick < this.info!.ticks && (this.isGraded || tick + 2 * patienceOf(this.info!) < this.info!.ticks) ? 0 : tick + MORE_TICKS;
+    return tick < this.info!.ticks && (this.isGraded || tick + 2 * patienceOf(this.info!) < this.info!.ticks)
+      ? 0
+      : tick + MORE_TICKS;
   }
 
   /** Open a paused branch at snapshot `tick`, in which the workbench suggests actions. */
   async tryAt(tick: number, suggestions: readonly Suggestion[]): Promise<RunInfo | null> {
     if (tick > this.end) await this.pauseAt(tick);
     return this.openBranch({ tick, ticks: tick + MORE_TICKS }, { suggestions, why: null, tab: null });
+  }
+
+  /** How the run can be made to fail; null: it has not passed, or no way is known. */
+  readonly challenge = $derived.by(() => {
+    const isDecided = this.grade !== null && !scoreOf(this.grade)?.open;
+    const isWell = this.hasPassed || (this.isOver && isDecided && !this.status.some(({ tone }) => tone === "bad"));
+    return isWell && this.isSimulated && !this.keptGrade ? challengeOf(this.info!, this.operations, this.grade!) : null;
+  });
+
+  /** Go back to where the run can be made to fail, and suggest how. */
+  takeChallenge({ tick, key, suggestion }: Challenge): void {
+    Object.assign(this.focus, { suggestions: [suggestion], follow: key, selection: null, tab: null });
+    this.goTo(tick);
   }
 
   /** Inject the next suggestion, and play. */
@@ -561,31 +683,31 @@ export class Run extends Cursor {
     if (!(await this.act(all[0]!.line))) this.focus.suggestions = all;
   }
 
-  /** Play on past the end. The run that has ended stays as it is, with its grade, id and log. */
-  private goOn(): Promise<RunInfo | null> {
-    const tick = this.position;
-    return this.openBranch({ tick, ticks: tick + MORE_TICKS }, {}, true);
-  }
-
-  private async openBranch(wanted: BranchBody, focus: Partial<Focus> = {}, plays = false, nudge: Nudge | null = null): Promise<RunInfo | null> {
+  /** `then`: the branch waits, plays, or plays until the consequences of its action are over. */
+  private async openBranch(
+    wanted: BranchBody,
+    focus: Partial<Focus> = {},
+    then: "waits" | "plays" | "playsOut" = "waits",
+    onRejected = (problem: Problem) => this.showRejection(problem),
+  ): Promise<RunInfo | null> {
     if (this.isBranching) return null; // a double click
     this.isBranching = true;
     try {
       const branch = await this.source.branch(wanted);
       // At full speed the new ticks would be over before they are seen.
       if ((wanted.ticks || wanted.line) && !branch.speed) await setSpeed(branch.id, NORMAL);
-      if (plays) {
-        const { model, grade } = this;
-        const past = <T extends { tick: number }>(all: readonly T[]) => all.filter(({ tick }) => tick < wanted.tick);
-        const history = { marks: past(model.marks), properties: past(model.properties), operations: operationsAt(model.operations, wanted.tick), attributes: past(model.attributes), output: past(model.output) };
-        legacy = { nudge, model: { ...emptyModel(branch.id), ...history, grade, live: this.snapshot, info: await resumeRun(branch.id) } };
+      if (then !== "waits") {
+        const { model, snapshot, grade } = this;
+        const info = await resumeRun(branch.id);
+        const awaited = then === "playsOut" ? info.injected.at(-1)! : null;
+        leaveBranchStart({ model: modelOfBranch(model, info, snapshot, grade), awaited });
       }
-      this.held = null;
+      void this.handle({ type: "left" });
       this.onBranch(branch, focus);
       return branch;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      this.showRejection(error.problem);
+      onRejected(error.problem);
       return null;
     } finally {
       this.isBranching = false;
@@ -602,11 +724,11 @@ export class Run extends Cursor {
   private update(message: ModelUpdate): void {
     const { operations } = this.next;
     this.next = reduce(this.next, message);
-    if (operations !== this.next.operations && isInconsistent(this.next)) this.histories.request(`tick=${this.next.live!.tick}`);
-    if (this.nudge && (message.type === "frame" || message.type === "grade") && this.next.info?.state === "running" && this.isPlayedOut(this.nudge)) {
-      [this.nudge, this.hasPlayedOut] = [null, true];
-      void this.control("pause");
-    }
+    if (operations !== this.next.operations && isInconsistent(this.next))
+      this.histories.request(`tick=${this.next.live!.tick}`);
+    const { awaited } = this.playback;
+    if (awaited && (message.type === "frame" || message.type === "grade") && this.isPlayedOut(awaited))
+      void this.handle({ type: "playedOut" });
     if (this.next.missed) void this.source.watch();
     if (message.type === "linked" && message.link === "live") void this.load();
     if (message.type === "frame" && this.next.pastTick !== null && !this.next.past) void this.fetchPast();
@@ -626,7 +748,10 @@ export class Run extends Cursor {
         const ended = continuedRun(info, this.family);
         this.keptGrade = ended && (await fetchTopic(ended.id, "grade").catch(() => null));
       });
-      this.update({ type: "grade", grade: await this.source.fetch("grade") });
+      // The socket may overtake this answer, and sends no grade a second time.
+      const known = this.next.grade;
+      const grade = await this.source.fetch("grade");
+      if (this.next.grade === known) this.update({ type: "grade", grade });
     } catch (error) {
       if (error instanceof ApiError && error.problem.status === 404)
         this.update({ type: "problem", problem: error.problem });

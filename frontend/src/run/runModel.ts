@@ -118,7 +118,9 @@ function applyFrame(model: RunModel, frame: Frame): RunModel {
   if (!frame.complete && (model.missed || frame.number !== model.number + 1)) {
     return frame.number <= model.number ? model : { ...model, missed: true };
   }
-  const base = frame.complete ? { ...model, operations: [], marks: [], series: NO_SERIES, properties: [], attributes: [], output: [] } : model;
+  const base = frame.complete
+    ? { ...model, operations: [], marks: [], series: NO_SERIES, properties: [], attributes: [], output: [] }
+    : model;
   return {
     ...base,
     number: frame.number,
@@ -133,8 +135,7 @@ function applyFrame(model: RunModel, frame: Frame): RunModel {
 /** Fill in what a frame omits because it is unchanged (keys) or large (ages). */
 function fillOmitted(snapshot: Snapshot, before: Snapshot | null): Snapshot {
   if (!before || (snapshot.keys && snapshot.ages)) return snapshot;
-  const sameSize =
-    before.peers.length === snapshot.peers.length && before.ages_side === snapshot.ages_side;
+  const sameSize = before.peers.length === snapshot.peers.length && before.ages_side === snapshot.ages_side;
   return {
     ...snapshot,
     keys: snapshot.keys ?? before.keys,
@@ -155,10 +156,7 @@ function applyHistory(model: RunModel, history: History): Partial<RunModel> {
 }
 
 /** Both lists are sorted by transaction; newer versions of an operation replace older ones. */
-function mergeOperations(
-  known: readonly OperationView[],
-  update: readonly OperationView[],
-): readonly OperationView[] {
+function mergeOperations(known: readonly OperationView[], update: readonly OperationView[]): readonly OperationView[] {
   if (!update.length) return known;
   if (!known.length) return update;
   const changed = new Map(update.map((operation) => [operation.transaction, operation]));

@@ -29,9 +29,12 @@ export interface SavedRun {
   readonly messages: MessageWindow | null;
   /** Explanations by question. */
   readonly why: Readonly<Record<string, Explanation>>;
+  /** By their `other_run`; each has only the snapshots of their steps. */
+  readonly other_runs: Readonly<Record<string, Pick<SavedRun, "history" | "pictures">>>;
 }
 
-type ElementChanges<T> = { readonly all: readonly T[] | null } | { readonly at: readonly number[]; readonly to: readonly T[] };
+type ElementChanges<T> =
+  { readonly all: readonly T[] | null } | { readonly at: readonly number[]; readonly to: readonly T[] };
 
 /** What differs from the snapshot before. */
 export type SavedDifference = Partial<Omit<Snapshot, "peers" | "keys">> & {
@@ -155,6 +158,14 @@ export class SavedSource implements RunSource {
     const answer = this.canAnswer(topic, query) && this.answers[topic];
     if (!answer) throw new ApiError(problem(404, "Not saved", "The file of this run does not contain this."));
     return answer(new URLSearchParams(query)) as Answers[T];
+  }
+
+  async preview(otherRun: string, tick: number): Promise<Pick<Frame, "snapshot" | "history">> {
+    const { history, pictures } = this.saved.other_runs[otherRun]!;
+    const snapshot = restoreSnapshots(pictures).find((one) => one.tick === tick);
+    if (!snapshot)
+      throw new ApiError(problem(404, "Not saved", "The file has this run only at the ticks of the steps."));
+    return { snapshot, history };
   }
 
   async story(onStory: (story: Lesson) => void): Promise<void> {

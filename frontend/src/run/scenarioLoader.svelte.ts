@@ -1,5 +1,5 @@
 /** Starts runs: from stored scenarios, files, or edited text. */
-import { namesNode, withSetting } from "./confLines";
+import { namesNode, withSetting } from "./confSettings";
 import { runRoute } from "../routing/routes";
 import { router } from "../routing/router.svelte";
 import type { Problem, RunInfo, ScenarioInfo, StartBody } from "../wire";
@@ -24,24 +24,26 @@ class Loader {
   faulty: { readonly file: string; readonly name: string; readonly text: string } | null = $state.raw(null);
   busy = $state(false);
 
-  /** Start a file's scenario, or else open the editor with its mistakes. The user's own node stays, if its run is open. */
+  /** Start a file's scenario, or else open the editor with its mistakes. The user's own node plays it, unless a run without that is open. */
   async file(file: File, seed?: number): Promise<void> {
     let editable: Loader["faulty"] = null;
     const read = async () => {
       const info = nodeOnPage.run?.info;
       const { kind, name, text: given } = await readFile(file, "scenario", "recording");
-      const keepsNode = kind !== "recording" && servedFiles.isOwn(info) && !namesNode(given);
-      const text = keepsNode ? withSetting(given, "NODE", info!.node!.reference) : given;
+      await servedFiles.followIfAny();
+      const node = info ? servedFiles.isOwn(info) && info.node!.reference : servedFiles.own?.node;
+      const text = node && kind !== "recording" && !namesNode(given) ? withSetting(given, "NODE", node) : given;
       if (kind !== "recording") editable = { file: file.name, name, text };
       return { name, text, seed };
     };
     await this.attempt(file.name, read, openPlaying);
-    if (editable && this.rejected?.problem.type.endsWith(":invalid-scenario")) [this.faulty, this.rejected] = [editable, null];
+    if (editable && this.rejected?.problem.type.endsWith(":invalid-scenario"))
+      [this.faulty, this.rejected] = [editable, null];
   }
 
-  /** Start a stored scenario. */
-  scenario(name: string, seed?: number): Promise<void> {
-    return this.attempt(name, () => ({ scenario: name, seed }), openPlaying);
+  /** Start a stored scenario. `node`: the reference of the node that plays it, instead of its own peers. */
+  scenario(name: string, seed?: number, node?: string | null): Promise<void> {
+    return this.attempt(name, () => ({ scenario: name, seed, ...(node ? { node } : {}) }), openPlaying);
   }
 
   /** Start a stored scenario in which all peers run the node with this reference. */

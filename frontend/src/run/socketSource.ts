@@ -1,6 +1,16 @@
 /** A live run as a source: a socket that watches it and reconnects. */
 import type { BranchBody, Control, Frame, Lesson, Problem, RunInfo } from "../wire";
-import { fetchTopic, branchOff, userMessage, isNotYours, isProblem, problem, readStory, UNAUTHORIZED } from "./api";
+import {
+  fetchTopic,
+  branchOff,
+  userMessage,
+  isNotYours,
+  isProblem,
+  previewRun,
+  problem,
+  readStory,
+  UNAUTHORIZED,
+} from "./api";
 import type { Answers, RunSource, Topic } from "./source";
 import { Run } from "./run.svelte";
 import { guestKey } from "./guestKey";
@@ -10,6 +20,8 @@ import { type CommandSocket, transport } from "./transport";
 
 /** In milliseconds. */
 const TIMEOUT = 10_000;
+/** A student's C++ is played from its first tick for each snapshot of the past. */
+const SEEK_TIMEOUT = 60_000;
 const RETRY_DELAY = 1_000;
 const NO_ANSWER = 504;
 const TOO_MANY = 429;
@@ -62,20 +74,16 @@ export class SocketSource implements RunSource {
 
   seek(tick: number): Promise<Frame | Problem> {
     return this.sendUntilFree([TOO_MANY], (done) =>
-      this.socket.timeout(TIMEOUT).emit("seek", { run: this.run, tick }, done),
+      this.socket.timeout(SEEK_TIMEOUT).emit("seek", { run: this.run, tick }, done),
     );
   }
 
   control(command: Control["command"], value: number | null = null): Promise<RunInfo | Problem> {
-    return this.send((done) =>
-      this.socket.timeout(TIMEOUT).emit("control", { run: this.run, command, value }, done),
-    );
+    return this.send((done) => this.socket.timeout(TIMEOUT).emit("control", { run: this.run, command, value }, done));
   }
 
   act(line: string): Promise<RunInfo | Problem> {
-    return this.send((done) =>
-      this.socket.timeout(TIMEOUT).emit("act", { run: this.run, line }, done),
-    );
+    return this.send((done) => this.socket.timeout(TIMEOUT).emit("act", { run: this.run, line }, done));
   }
 
   undo(): Promise<RunInfo | Problem> {
@@ -89,6 +97,8 @@ export class SocketSource implements RunSource {
   canAnswer(): boolean {
     return true;
   }
+
+  readonly preview = previewRun;
 
   fetch<T extends Topic>(topic: T, query?: string, signal?: AbortSignal): Promise<Answers[T]> {
     return fetchTopic(this.run, topic, query, signal);
@@ -114,13 +124,17 @@ export class SocketSource implements RunSource {
 
   private async send<T>(send: Send<T>): Promise<T | Problem> {
     const timeout = problem(NO_ANSWER, "No answer", "The server did not answer in time; try again.");
-    const answer = await new Promise<T | Problem>((resolve) => send((error, value) => resolve(error ? timeout : value)));
+    const answer = await new Promise<T | Problem>((resolve) =>
+      send((error, value) => resolve(error ? timeout : value)),
+    );
     if (!isProblem(answer) || (isNotYours(answer) && token() === null)) return answer;
-    if (answer.status !== UNAUTHORIZED || (token() === this.sentToken && !(await askToken()))) return userMessage(answer);
+    if (answer.status !== UNAUTHORIZED || (token() === this.sentToken && !(await askToken())))
+      return userMessage(answer);
     this.socket.disconnect().connect(); // reconnect with the token
     return this.send(send);
   }
 }
 
 /** Open a run of the server. `tick`: number of the snapshot to show; null: follow the run. */
-export const openRun = (id: string, tick: number | null): Run => new Run(id, tick, (tell) => new SocketSource(id, tell));
+export const openRun = (id: string, tick: number | null): Run =>
+  new Run(id, tick, (tell) => new SocketSource(id, tell));

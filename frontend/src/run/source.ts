@@ -1,5 +1,17 @@
 /** Sources of a run: the server, or a saved run inside the page. */
-import type { BranchBody, Control, Frame, KeyHistories, Lesson, MessageWindow, Problem, RunGrade, RunInfo, Explanation } from "../wire";
+import type {
+  BranchBody,
+  Comparison,
+  Control,
+  Frame,
+  KeyHistories,
+  Lesson,
+  MessageWindow,
+  Problem,
+  RunGrade,
+  RunInfo,
+  Explanation,
+} from "../wire";
 import type { ModelUpdate } from "./runModel";
 
 /** Topics about a run, with the type of their answer. */
@@ -12,6 +24,8 @@ export interface Answers {
   readonly messages: MessageWindow;
   readonly why: Explanation;
   readonly consistency: KeyHistories;
+  /** The run (b) beside itself without the actions that were injected from the query's `since` on (a). */
+  readonly without: Comparison;
 }
 export type Topic = keyof Answers;
 
@@ -25,6 +39,8 @@ export interface RunSource {
   /** Send a complete frame, then all that follow. */
   watch(): Promise<void>;
   seek(tick: number): Promise<Frame | Problem>;
+  /** Fetch a snapshot, and the history, of the `other_run` of an explanation. */
+  preview(otherRun: string, tick: number, signal: AbortSignal): Promise<Pick<Frame, "snapshot" | "history">>;
   /** Load the story. `onStory` receives it several times, each time with more detail. */
   story(onStory: (story: Lesson) => void, signal: AbortSignal): Promise<void>;
   control(command: Control["command"], value?: number | null): Promise<RunInfo | Problem>;

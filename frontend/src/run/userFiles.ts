@@ -16,7 +16,10 @@ const unreadable = () => new ApiError(problem(0, "Not read", "The file could not
 /** Return what the beginning of a file says; raises `ApiError`. */
 export async function recognize(file: File): Promise<RecognizedFile> {
   if (!heads.has(file)) {
-    const head = await file.slice(0, HEAD).arrayBuffer().catch(() => Promise.reject(unreadable()));
+    const head = await file
+      .slice(0, HEAD)
+      .arrayBuffer()
+      .catch(() => Promise.reject(unreadable()));
     heads.set(file, await recognizeFile(new File([head], file.name)));
   }
   return heads.get(file)!;

@@ -20,7 +20,9 @@
   </p>
 {:else if engine.state !== "ready"}
   <label class="loading small">
-    {engine.state === "loading" ? `Loading the engine, ${megabytes(engine.loaded)} of ${megabytes(engine.size)} MB` : "Starting the engine"}
+    {engine.state === "loading"
+      ? `Loading the engine, ${megabytes(engine.loaded)} of ${megabytes(engine.size)} MB`
+      : "Starting the engine"}
     <progress value={(0.8 * engine.loaded) / engine.size}></progress>
   </label>
 {/if}

@@ -16,7 +16,7 @@
   }
 </script>
 
-{#await Promise.all([decodeRun(packed).then(codeOf), import("../app/SharedRunPage.svelte")]) then [code, { default: SharedRunPage }]}
+{#await Promise.all( [decodeRun(packed).then(codeOf), import("../app/SharedRunPage.svelte")] ) then [code, { default: SharedRunPage }]}
   {#if !code}
     <SharedRunPage encoded={packed} />
   {:else if packed === ACCEPTED_LINK}
@@ -27,7 +27,10 @@
       <SharedRunPage encoded={packed} />
     {:catch error}
       <Header />
-      <main class="message"><h1>{code.node}.py does not load</h1><p class="notice bad wrap" role="alert">{error.message}</p></main>
+      <main class="message">
+        <h1>{code.node}.py does not load</h1>
+        <p class="notice bad wrap" role="alert">{error.message}</p>
+      </main>
     {/await}
   {:else}
     <Header />
@@ -35,13 +38,20 @@
       <h1>This link contains code</h1>
       <p class="wrap">
         {#if code.author}
-          It says that <strong><bdi>{code.author}</bdi></strong> wrote <code>{code.node}.py</code>. Nobody has checked that.
+          It says that <strong><bdi>{code.author}</bdi></strong> wrote <code>{code.node}.py</code>. Nobody has checked
+          that.
         {:else}
           <code>{code.node}.py</code> comes from whoever made the link, who gave no name.
         {/if}
       </p>
-      <p>It would run in this tab, in a sandbox without network. It can neither read nor change your nodes and runs. It can influence all that this tab shows, grades too.</p>
-      <p class="row"><button class="primary" onclick={() => acceptLink(packed)}>Run this code</button> <a {...link(START)}>No, thanks</a></p>
+      <p>
+        It would run in this tab, in a sandbox without network. It can neither read nor change your nodes and runs. It
+        can influence all that this tab shows, grades too.
+      </p>
+      <p class="row">
+        <button class="primary" onclick={() => acceptLink(packed)}>Run this code</button>
+        <a {...link(START)}>No, thanks</a>
+      </p>
       <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
       <pre class="small" tabindex="0" aria-label="{code.node}.py">{code.source}</pre>
     </main>

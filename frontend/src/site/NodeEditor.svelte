@@ -2,7 +2,9 @@
   /** Editor of a draft. To the pages beside it, a save is what saving a served file is on a server. */
   import { onMount, untrack } from "svelte";
   import type { CodeEditor } from "../editor/codeEditor";
+  import { failureSearch } from "../hunt/failureSearch.svelte";
   import FindFailure from "../hunt/FindFailure.svelte";
+  import { codeCounts, gapNote } from "../hunt/gapWords";
   import { link, router } from "../routing/router.svelte";
   import { ROOT, runRoute } from "../routing/routes";
   import { ApiError, readScenarios, startRun } from "../run/api";
@@ -14,7 +16,11 @@
   import { AUTHOR_KEY, drafts, saveNode, writeDraft } from "./drafts.svelte";
   import { engine } from "./engine.svelte";
 
-  let { name, onhide, onplay }: {
+  let {
+    name,
+    onhide,
+    onplay,
+  }: {
     name: string;
     onhide: () => void;
     /** The page beside it is about to show what the user has asked for. */
@@ -28,21 +34,39 @@
   let saves = $state(0);
   /** The node's own scenario, around which a search begins. */
   let searched: ScenarioInfo | undefined = $state.raw();
+  /** The last text that was saved, and the version of the node that it is. */
+  let saved: { source: string; node: string | null } | undefined = $state.raw();
   const source = $derived(drafts.get(name) ?? "");
   const served = $derived(servedFiles.ofNode(name)?.node);
   const { run } = $derived(nodeOnPage);
-  const raised = $derived(run?.node?.reference === served ? run?.model.marks.find(({ lane }) => lane === "error")?.text : null);
+  const raised = $derived(
+    run?.node?.reference === served ? run?.model.marks.find(({ lane }) => lane === "error")?.text : null,
+  );
   const error = $derived(refusal ?? raised);
   const line = $derived(Number.parseInt(error?.split(`${name}.py:`)[1] ?? "") || null);
+  /** What the last search has reached, if it was in exactly this text. */
+  const reached = $derived.by(() => {
+    const hunt = failureSearch.latest;
+    return hunt?.code.lines && saved?.source === source && saved.node === hunt.node ? hunt.code : null;
+  });
+  const notes = $derived(
+    (reached?.gaps ?? []).map((gap) => ({
+      line: gap.line,
+      text: gapNote(gap),
+      shadedTo: gap.kind === "never-reached" ? gap.last_line : null,
+    })),
+  );
 
   onMount(() => {
     const opening = import("../editor/pythonEditor").then(
-      ({ pythonEditor }) => box && (editor = pythonEditor(box, source, `${name}.py`, (text) => writeDraft(name, text), play)),
+      ({ pythonEditor }) =>
+        box && (editor = pythonEditor(box, source, `${name}.py`, (text) => writeDraft(name, text), play)),
     );
     return () => void opening.then((opened) => opened?.close());
   });
   $effect(() => editor?.show(source, []));
   $effect(() => editor?.showProblems(error && line ? [{ line, message: error }] : []));
+  $effect(() => editor?.showNotes(notes));
   const isAwaited = $derived(nodeOnPage.exercise !== null && servedFiles.all !== null && !servedFiles.ofNode(name));
   $effect(() => void (isAwaited && untrack(() => save())));
 
@@ -51,8 +75,10 @@
     if (engine.isSilent || engine.state === "failed") void engine.start();
     saves++;
     try {
-      const file = await saveNode(name, source);
+      const text = source;
+      const file = await saveNode(name, text);
       refusal = file.error;
+      if (!refusal) saved = { source: text, node: file.node };
       if (!refusal) await next(file);
     } catch (problem) {
       if (!(problem instanceof ApiError)) throw problem;
@@ -74,7 +100,8 @@
   }
 
   const grade = () => save(({ node }) => (onplay(), router.go({ name: "course", node: node! })));
-  const prepareSearch = () => save(async (file) => (searched = (await readScenarios()).find((one) => one.name === file.name)));
+  const prepareSearch = () =>
+    save(async (file) => (searched = (await readScenarios()).find((one) => one.name === file.name)));
 </script>
 
 <aside aria-label="Your node">
@@ -93,13 +120,25 @@
         {error}
         {#if line}<button class="link" onclick={() => editor?.goTo(line)}>Go to line {line}</button>{/if}
       </p>
+    {:else if reached}
+      {@const [first] = reached.gaps}
+      <p class="quiet">
+        {codeCounts(reached)}
+        {#if first}<button class="link" onclick={() => editor?.goTo(first.line)}>Go to the first gap</button>{/if}
+      </p>
     {/if}
     <div class="row quiet foot">
       <a href="{ROOT}/manual/docs/reference/nodes.html" target="_blank">Manual</a>
       <a {...link({ name: "write", node: null })}>Your nodes</a>
       <span class="one-line">Esc, then Tab leaves the text.</span>
       <Menu label="More on {name}.py" upwards>
-        <label>Your name, for links <input maxlength="60" value={localStorage.getItem(AUTHOR_KEY)} oninput={({ currentTarget }) => localStorage.setItem(AUTHOR_KEY, currentTarget.value)} /></label>
+        <label>
+          Your name, for links <input
+            maxlength="60"
+            value={localStorage.getItem(AUTHOR_KEY)}
+            oninput={({ currentTarget }) => localStorage.setItem(AUTHOR_KEY, currentTarget.value)}
+          />
+        </label>
         <button class="bare" onclick={() => download(`${name}.py`, new Blob([source]))}>Download</button>
         <button class="bare" onclick={onhide}>Hide the editor</button>
       </Menu>

@@ -79,21 +79,46 @@
 <section aria-label="Engine" data-engine={engine.state} bind:clientHeight={above}>
   {#if ACCEPTED_LINK !== null}
     <p class="banner small">
-      <span><strong>This tab runs the code of a link</strong>, in a sandbox without network. Nothing here outlasts the tab.</span>
+      <span>
+        <strong>This tab runs the code of a link</strong>, in a sandbox without network. Nothing here outlasts the tab.
+      </span>
       <button class="link" onclick={leaveLink}>Back to your own work</button>
     </p>
   {/if}
   <EngineStatus />
-  {#if draft && draft === hidden}<p class="banner small"><button class="link" onclick={() => (hidden = null)}>Edit {draft}.py</button></p>{/if}
+  {#if draft && draft === hidden}<p class="banner small">
+      <button class="link" onclick={() => (hidden = null)}>Edit {draft}.py</button>
+    </p>{/if}
   {#if hasTabs}
-    <div class="tabs"><Tabs label="Code or page" panel="site" tabs={[["code", `${draft}.py`], ["page", pageTitle]]} chosen={tab} onchoose={(name) => (tab = name)} /></div>
+    <div class="tabs">
+      <Tabs
+        label="Code or page"
+        panel="site"
+        tabs={[
+          ["code", `${draft}.py`],
+          ["page", pageTitle],
+        ]}
+        chosen={tab}
+        onchoose={(name) => (tab = name)}
+      />
+    </div>
   {/if}
 </section>
-<div id="site" class:split={hasEditor} role={hasTabs ? "tabpanel" : null} aria-labelledby={hasTabs ? `site-${tab}` : null} style:--screen="calc(100dvh - {above}px)">
+<div
+  id="site"
+  class:split={hasEditor}
+  role={hasTabs ? "tabpanel" : null}
+  aria-labelledby={hasTabs ? `site-${tab}` : null}
+  style:--screen="calc(100dvh - {above}px)"
+>
   {#if draft && hasEditor}
-    <div class="editor" hidden={hasTabs && tab !== "code"}>{#key draft}<NodeEditor name={draft} onhide={() => (hidden = draft)} onplay={() => (tab = "page")} />{/key}</div>
+    <div class="editor" hidden={hasTabs && tab !== "code"}>
+      {#key draft}<NodeEditor name={draft} onhide={() => (hidden = draft)} onplay={() => (tab = "page")} />{/key}
+    </div>
   {/if}
-  <div class="pages" hidden={hasTabs && tab !== "page"}><App page={route?.name === "write" || route?.name === "play" ? page : undefined} /></div>
+  <div class="pages" hidden={hasTabs && tab !== "page"}>
+    <App page={route?.name === "write" || route?.name === "play" ? page : undefined} />
+  </div>
 </div>
 
 <style>

@@ -13,7 +13,9 @@
   <h2>{title}</h2>
   <div class="row" role="group" aria-label={title}>
     {#each Object.entries(sources) as [name, source] (name)}
-      <button title={/"""(.*?)("""|\n)/.exec(source)?.[1]} onclick={() => beginDraft(`my-${name}`, source)}>{name}</button>
+      <button title={/"""(.*?)("""|\n)/.exec(source)?.[1]} onclick={() => beginDraft(`my-${name}`, source)}>
+        {name}
+      </button>
     {/each}
   </div>
 {/snippet}
@@ -22,10 +24,16 @@
 <main class="message">
   <h1>Write your own node</h1>
   {#if node && drafts.has(node)}
-    <p>Press <strong>Save and play</strong>, and every peer runs <code>{node}.py</code> here. Each later save shows the same tick with the new code.</p>
+    <p>
+      Press <strong>Save and play</strong>, and every peer runs <code>{node}.py</code> here. Each later save shows the same
+      tick with the new code.
+    </p>
   {:else}
     {#if node}<p class="notice bad">This browser has no {node}.py. To send a node, play it and use Share.</p>{/if}
-    <p>A node is a Python class that every peer runs. It stays in this browser. <a {...link(LESSONS)}>Three lessons</a> lead you through one, step by step.</p>
+    <p>
+      A node is a Python class that every peer runs. It stays in this browser. <a {...link(LESSONS)}>Three lessons</a> lead
+      you through one, step by step.
+    </p>
     {#each drafts.keys() as name (name)}
       <p class="row">
         <a class="mono" {...link({ name: "write", node: name })}>{name}.py</a>

@@ -31,7 +31,12 @@ export function writeDraft(name: string, source: string): void {
   try {
     localStorage.setItem(PREFIX + name, source);
   } catch {
-    if (!hasWarned) showToast("The browser's storage is full. Download the file to keep it.", "Your changes last only until you reload", "bad");
+    if (!hasWarned)
+      showToast(
+        "The browser's storage is full. Download the file to keep it.",
+        "Your changes last only until you reload",
+        "bad",
+      );
     hasWarned = true;
   }
 }
@@ -40,7 +45,10 @@ export function deleteDraft(name: string): void {
   const source = drafts.get(name)!;
   drafts.delete(name);
   localStorage.removeItem(PREFIX + name);
-  showToast(`${name}.py`, "Deleted", "good", { name: "Undo", run: () => writeDraft(freeName(name, new Set(drafts.keys())), source) });
+  showToast(`${name}.py`, "Deleted", "good", {
+    name: "Undo",
+    run: () => writeDraft(freeName(name, new Set(drafts.keys())), source),
+  });
 }
 
 /** Open a new draft; no other one is written over. */
@@ -52,12 +60,16 @@ export function beginDraft(wanted: string, source: string): void {
 
 export async function editFile(file: File): Promise<void> {
   // Only to be decoded: a .py is refused by its name.
-  const read = await recognizeFile(new File([file], "node")).catch(({ message }: Error) => ({ text: "", error: message }));
+  const read = await recognizeFile(new File([file], "node")).catch(({ message }: Error) => ({
+    text: "",
+    error: message,
+  }));
   if (read.text) beginDraft(file.name.replace(/\.py$/i, ""), read.text.replace(/\r\n?/g, "\n"));
   else showToast(read.error || "It contains no Python.", `${file.name} was not read`, "bad");
 }
 
-export const saveNode = (name: string, source: string): Promise<ServedFile> => siteCommand("save_node", { name, source });
+export const saveNode = (name: string, source: string): Promise<ServedFile> =>
+  siteCommand("save_node", { name, source });
 
 /** Return the version of the node that `conf` names, unless every Ringscope has it. */
 export async function codeFor(conf: string): Promise<SharedCode | null> {

@@ -9,7 +9,8 @@ import workerUrl from "./worker?worker&url";
 /** Seconds of silence after which the engine may hang. */
 const MAX_SILENCE = 5;
 const STOPPED = "The engine was stopped.";
-const UNSUPPORTED = "This browser can play the shipped scenarios, but cannot run the engine. That needs Chrome or Edge 137, Firefox 153 or Safari 27.";
+const UNSUPPORTED =
+  "This browser can play the shipped scenarios, but cannot run the engine. That needs Chrome or Edge 137, Firefox 153 or Safari 27.";
 
 class Engine {
   state: "loading" | "starting" | "ready" | "failed" = $state("loading");
@@ -35,7 +36,10 @@ class Engine {
 
   constructor() {
     setInterval(() => (this.silence += PULSE / 1000), PULSE);
-    addEventListener("message", ({ source, data }) => source && source === this.frame?.contentWindow && this.crash(String(data)));
+    addEventListener(
+      "message",
+      ({ source, data }) => source && source === this.frame?.contentWindow && this.crash(String(data)),
+    );
   }
 
   /** Start the engine, in place of one that runs. */
@@ -45,7 +49,10 @@ class Engine {
     [this.state, this.loaded, this.suspectsJournal] = ["loading", 0, false];
     try {
       const script = await (await fetch(workerUrl)).text();
-      const files = Object.entries(MANIFEST.engine).map(async ([name, file]) => [name, await (await fetchFile(file, (count) => (this.loaded += count))).arrayBuffer()]);
+      const files = Object.entries(MANIFEST.engine).map(async ([name, file]) => [
+        name,
+        await (await fetchFile(file, (count) => (this.loaded += count))).arrayBuffer(),
+      ]);
       const loaded = Object.fromEntries(await Promise.all(files));
       const [copy = new Uint8Array(), ...later] = (await this.keep(() => journal.read())) ?? [];
       this.suspectsJournal = copy.length > 0;
@@ -64,8 +71,13 @@ class Engine {
 
   private openSandbox(script: string, start: EngineStart): void {
     const { port1, port2 } = new MessageChannel();
-    const frame = Object.assign(document.createElement("iframe"), { hidden: true, sandbox: "allow-scripts", srcdoc: SANDBOX_PAGE });
-    frame.onload = () => frame.contentWindow!.postMessage({ script, start }, "*", [port2, ...Object.values(start.files)]);
+    const frame = Object.assign(document.createElement("iframe"), {
+      hidden: true,
+      sandbox: "allow-scripts",
+      srcdoc: SANDBOX_PAGE,
+    });
+    frame.onload = () =>
+      frame.contentWindow!.postMessage({ script, start }, "*", [port2, ...Object.values(start.files)]);
     port1.onmessage = ({ data }) => this.receive(data);
     [this.frame, this.port, this.state] = [frame, port1, "starting"];
     document.body.append(frame);
@@ -89,7 +101,12 @@ class Engine {
     try {
       return this.isKept ? await use() : null;
     } catch {
-      if (this.isKept) showToast("The browser's storage is full or blocked. Use Share to keep a run.", "New runs last only until you reload", "bad");
+      if (this.isKept)
+        showToast(
+          "The browser's storage is full or blocked. Use Share to keep a run.",
+          "New runs last only until you reload",
+          "bad",
+        );
       this.isKept = false;
       return null;
     }

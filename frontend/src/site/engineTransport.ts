@@ -5,8 +5,10 @@ import { command, newId, parseBody, request } from "./calls";
 import { engine } from "./engine.svelte";
 import { openDemos, preparedAnswer, preparedFrame } from "./prepared";
 
-const NOT_HERE = "This browser does not have this run. Runs stay in the browser that made them; Share there makes a link that works everywhere.";
-const explained = (answer: unknown): unknown => (isProblem(answer) && answer.type.endsWith(":unknown-run") ? { ...answer, detail: NOT_HERE } : answer);
+const NOT_HERE =
+  "This browser does not have this run. Runs stay in the browser that made them; Share there makes a link that works everywhere.";
+const explained = (answer: unknown): unknown =>
+  isProblem(answer) && answer.type.endsWith(":unknown-run") ? { ...answer, detail: NOT_HERE } : answer;
 
 /** What the page uses of a socket of Socket.IO. It connects again whenever an engine has started. */
 class EngineSocket {
@@ -37,7 +39,10 @@ class EngineSocket {
 
   /** No answer is lost here, and the page says when the engine hangs. */
   timeout() {
-    return { emit: (event: string, payload: object, done: (error: null, answer: unknown) => void) => this.emit(event, payload, (answer) => done(null, answer)) };
+    return {
+      emit: (event: string, payload: object, done: (error: null, answer: unknown) => void) =>
+        this.emit(event, payload, (answer) => done(null, answer)),
+    };
   }
 
   close(): void {

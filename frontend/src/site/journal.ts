@@ -17,7 +17,8 @@ const STORE = "journal";
 
 /** Shared by all tabs. */
 function lastingJournal(): Journal {
-  const open = async () => openDB(`ringscope ${ROOT}`, 1, { upgrade: (made) => void made.createObjectStore(STORE, { autoIncrement: true }) });
+  const open = async () =>
+    openDB(`ringscope ${ROOT}`, 1, { upgrade: (made) => void made.createObjectStore(STORE, { autoIncrement: true }) });
   const database = open();
   let lastRead = 0;
   return {

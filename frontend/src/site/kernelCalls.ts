@@ -5,12 +5,26 @@ import { NdArray } from "./kernelRuntime";
 export type KernelModule = (rt: typeof runtime) => Record<string, (...values: unknown[]) => unknown>;
 
 /** By numpy's character for a type, where a long has 32 bits. */
-const DTYPES = { "?": runtime.bool_, b: runtime.int8, h: runtime.int16, i: runtime.int32, l: runtime.int32, q: runtime.int64, Q: runtime.uint64 };
+const DTYPES = {
+  "?": runtime.bool_,
+  b: runtime.int8,
+  h: runtime.int16,
+  i: runtime.int32,
+  l: runtime.int32,
+  q: runtime.int64,
+  Q: runtime.uint64,
+};
 
 /** View the `PyArrayObject` at `address`, whose layout is part of numpy's ABI. A proxy would take longer than most kernels. */
 function arrayAt(heap: Int32Array<ArrayBuffer>, address: number): NdArray {
   const word = (pointer: number, index: number) => heap[(pointer >>> 2) + index]!;
-  const [data, axes, lengths, steps, type] = [word(address, 2), word(address, 3), word(address, 4), word(address, 5), word(address, 7)];
+  const [data, axes, lengths, steps, type] = [
+    word(address, 2),
+    word(address, 3),
+    word(address, 4),
+    word(address, 5),
+    word(address, 7),
+  ];
   const character = String.fromCharCode((word(type, 3) >> 8) & 0xff);
   const dtype = DTYPES[character as keyof typeof DTYPES] ?? runtime.missing(`arrays of type ${character}`);
   const bytes = dtype.Memory.BYTES_PER_ELEMENT;
@@ -29,7 +43,9 @@ export function kernelCalls(module: KernelModule, heap: () => Int32Array<ArrayBu
   let results: NdArray[] = [];
 
   function call(name: string, json: string): string {
-    const values = (JSON.parse(json) as { address?: number }[]).map((one) => (one.address ? arrayAt(heap(), one.address) : one));
+    const values = (JSON.parse(json) as { address?: number }[]).map((one) =>
+      one.address ? arrayAt(heap(), one.address) : one,
+    );
     results = [];
     return JSON.stringify(kernels[name]!(...values) ?? null, (_, value: unknown) => {
       if (!(value instanceof NdArray)) return value;

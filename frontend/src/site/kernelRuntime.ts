@@ -28,12 +28,16 @@ export const modulo = (a: number, b: number): number => (b ? ((a % b) + b) % b :
 export const divide = (a: number, b: number): number => (a - modulo(a, b)) / b;
 export const divmod = (a: number, b: number): number[] => [divide(a, b), modulo(a, b)];
 export const shiftLeft = (a: number, bits: number): Integer => multiply(a, POWERS[bits]!);
-export const shiftRight = (a: Integer, bits: number): Integer => (isPlain(a) ? Math.floor(a / POWERS[bits]!) : narrow(a >> BigInt(bits)));
+export const shiftRight = (a: Integer, bits: number): Integer =>
+  isPlain(a) ? Math.floor(a / POWERS[bits]!) : narrow(a >> BigInt(bits));
 
 type Bits = Integer | NdArray;
-export const and = (a: Bits, b: Bits): Bits => (isPlain(a) && isPlain(b) ? (high(a) & high(b)) * WORD + ((a & b) >>> 0) : slowly(a, b, (x, y) => x & y));
-export const or = (a: Bits, b: Bits): Bits => (isPlain(a) && isPlain(b) ? (high(a) | high(b)) * WORD + ((a | b) >>> 0) : slowly(a, b, (x, y) => x | y));
-export const xor = (a: Bits, b: Bits): Bits => (isPlain(a) && isPlain(b) ? (high(a) ^ high(b)) * WORD + ((a ^ b) >>> 0) : slowly(a, b, (x, y) => x ^ y));
+export const and = (a: Bits, b: Bits): Bits =>
+  isPlain(a) && isPlain(b) ? (high(a) & high(b)) * WORD + ((a & b) >>> 0) : slowly(a, b, (x, y) => x & y);
+export const or = (a: Bits, b: Bits): Bits =>
+  isPlain(a) && isPlain(b) ? (high(a) | high(b)) * WORD + ((a | b) >>> 0) : slowly(a, b, (x, y) => x | y);
+export const xor = (a: Bits, b: Bits): Bits =>
+  isPlain(a) && isPlain(b) ? (high(a) ^ high(b)) * WORD + ((a ^ b) >>> 0) : slowly(a, b, (x, y) => x ^ y);
 
 function slowly(a: Bits, b: Bits, combine: (a: bigint, b: bigint) => bigint): Bits {
   const of = (x: Bits, y: Bits) => narrow(combine(BigInt(x as Integer), BigInt(y as Integer)));
@@ -44,7 +48,10 @@ function slowly(a: Bits, b: Bits, combine: (a: bigint, b: bigint) => bigint): Bi
 // --- arrays ---
 
 /** `code`: numpy's. An element of 64 bits takes two cells: BigInt64Array is many times slower. */
-function dtype(code: string, Memory: { new (buffer: ArrayBuffer): Cells; new (length: number): Cells; BYTES_PER_ELEMENT: number }) {
+function dtype(
+  code: string,
+  Memory: { new (buffer: ArrayBuffer): Cells; new (length: number): Cells; BYTES_PER_ELEMENT: number },
+) {
   const one = new Memory(1);
   const width = code.endsWith("8") ? 2 : 1;
   return { code, Memory, width, type: (value: number): number => (width === 2 ? value : ((one[0] = value), one[0])) };
@@ -69,7 +76,8 @@ function inside(index: number, length: number): number {
   if (index < 0 && index >= -length) return index + length;
   throw new RangeError(`index ${index} is out of bounds for ${length} elements`);
 }
-const clamp = (bound: number, length: number): number => (bound < 0 ? Math.max(0, bound + length) : Math.min(bound, length));
+const clamp = (bound: number, length: number): number =>
+  bound < 0 ? Math.max(0, bound + length) : Math.min(bound, length);
 
 /** A view of `cells`, as in numpy. Offset and strides count cells. */
 export class NdArray {
@@ -112,7 +120,11 @@ export class NdArray {
   /** Copy `value`, which must not overlap this array. */
   assign(value: CellValue): this {
     const isOne = typeof value !== "object";
-    if (!isOne && (value.length !== this.length || (value instanceof NdArray ? value.shape.length : 1) !== this.shape.length)) missing("broadcasting");
+    if (
+      !isOne &&
+      (value.length !== this.length || (value instanceof NdArray ? value.shape.length : 1) !== this.shape.length)
+    )
+      missing("broadcasting");
     for (let i = 0; i < this.length; i++) this.set(i, isOne ? value : value.at(i)!);
     return this;
   }
@@ -151,7 +163,10 @@ export class NdArray {
     for (let axis = 0; axis < this.shape.length; axis++) {
       const index = indexes[axis];
       const length = this.shape[axis]!;
-      if (index instanceof NdArray) return axis === this.shape.length - 1 ? this.select(indexes.slice(0, axis)).take(index) : missing("choice of rows");
+      if (index instanceof NdArray)
+        return axis === this.shape.length - 1
+          ? this.select(indexes.slice(0, axis)).take(index)
+          : missing("choice of rows");
       if (isPlain(index)) {
         offset += inside(index, length) * this.strides[axis]!;
         continue;
@@ -212,7 +227,13 @@ class MemberRow extends NdArray {
 export function zeros(size: number | readonly number[], type: Dtype): NdArray {
   const shape = typeof size === "number" ? [size] : size;
   const cellsFrom = (axis: number) => shape.slice(axis).reduce((cells, length) => cells * length, type.width);
-  return new NdArray(type, new type.Memory(cellsFrom(0)), 0, shape, shape.map((_, axis) => cellsFrom(axis + 1)));
+  return new NdArray(
+    type,
+    new type.Memory(cellsFrom(0)),
+    0,
+    shape,
+    shape.map((_, axis) => cellsFrom(axis + 1)),
+  );
 }
 export const empty = zeros;
 

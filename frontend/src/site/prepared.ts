@@ -22,13 +22,24 @@ const loaded = new Map<string, Promise<PreparedDemo | null>>();
 export async function preparedDemo(text: string): Promise<PreparedDemo | null> {
   const [name] = demosIn(text);
   if (!name || engine.state === "ready") return null;
-  if (!loaded.has(name)) loaded.set(name, load(name).catch(() => null));
+  if (!loaded.has(name))
+    loaded.set(
+      name,
+      load(name).catch(() => null),
+    );
   return loaded.get(name)!;
 }
 
 async function load(name: string): Promise<PreparedDemo> {
-  const file: Pick<PreparedDemo, "answers" | "grades"> & Pick<SavedRun, "pictures"> & { frame: string } = await (await fetchFile(MANIFEST.demos[name]!)).json();
-  return { answers: file.answers, grades: file.grades, frame: JSON.parse(file.frame), snapshots: restoreSnapshots(file.pictures) };
+  const file: Pick<PreparedDemo, "answers" | "grades"> & Pick<SavedRun, "pictures"> & { frame: string } = await (
+    await fetchFile(MANIFEST.demos[name]!)
+  ).json();
+  return {
+    answers: file.answers,
+    grades: file.grades,
+    frame: JSON.parse(file.frame),
+    snapshots: restoreSnapshots(file.pictures),
+  };
 }
 
 const opened = new Map<string, Promise<unknown>>();
@@ -36,7 +47,11 @@ const opened = new Map<string, Promise<unknown>>();
 export async function openDemos(text: string): Promise<void> {
   for (const name of demosIn(text)) {
     noteChange("/api/runs");
-    if (!opened.has(name)) opened.set(name, siteCommand("open_demo", { name }).catch(() => opened.delete(name)));
+    if (!opened.has(name))
+      opened.set(
+        name,
+        siteCommand("open_demo", { name }).catch(() => opened.delete(name)),
+      );
     await opened.get(name);
   }
 }
@@ -45,7 +60,8 @@ const changeKey = (path: string) => `changed ${ROOT}${path}`;
 
 /** The visitor adds to the list at `path`, so from now on only the engine knows it. */
 function noteChange(path: string): void {
-  if (engine.isSupported) void startData.then(({ answers }) => path in answers && localStorage.setItem(changeKey(path), "yes"));
+  if (engine.isSupported)
+    void startData.then(({ answers }) => path in answers && localStorage.setItem(changeKey(path), "yes"));
 }
 
 /** Return the answer to a request, if it needs no engine. */
@@ -63,7 +79,10 @@ export async function preparedAnswer(path: string, { method = "GET", body }: Req
 }
 
 /** Return the answer to an event of a socket, if it needs no engine. */
-export async function preparedFrame(event: string, { run = "", tick = 0 }: { run?: string; tick?: number }): Promise<Frame | undefined> {
+export async function preparedFrame(
+  event: string,
+  { run = "", tick = 0 }: { run?: string; tick?: number },
+): Promise<Frame | undefined> {
   const demo = await preparedDemo(run);
   if (event === "watch") return demo?.frame;
   const snapshot = event === "seek" ? demo?.snapshots[tick] : undefined;

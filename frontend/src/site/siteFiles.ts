@@ -28,4 +28,6 @@ export async function fetchFile({ path }: SiteFile, onBytes?: (count: number) =>
 }
 
 /** Answers of an unused server by path, and sources of nodes by name. */
-export const startData: Promise<{ answers: Texts; skeletons: Texts; examples: Texts }> = fetchFile(MANIFEST.start).then((file) => file.json());
+export const startData: Promise<{ answers: Texts; skeletons: Texts; examples: Texts }> = fetchFile(MANIFEST.start).then(
+  (file) => file.json(),
+);

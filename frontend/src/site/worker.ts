@@ -8,17 +8,22 @@ const turns = new MessageChannel();
 const sleepers: (() => void)[] = [];
 turns.port1.onmessage = () => sleepers.shift()!();
 const sleep = (seconds: number) =>
-  new Promise<void>((wake) => (seconds ? setTimeout(wake, seconds * 1000) : turns.port2.postMessage(sleepers.push(wake))));
+  new Promise<void>((wake) =>
+    seconds ? setTimeout(wake, seconds * 1000) : turns.port2.postMessage(sleepers.push(wake)),
+  );
 
 onmessage = async ({ data: { files, copy, journal }, ports: [port] }: MessageEvent<EngineStart>) => {
-  const post = (kind: EngineMessage["kind"], to = "", text = "", body = new Uint8Array()) => port!.postMessage({ kind, to, text, body }, [body.buffer]);
+  const post = (kind: EngineMessage["kind"], to = "", text = "", body = new Uint8Array()) =>
+    port!.postMessage({ kind, to, text, body }, [body.buffer]);
   const fail = (error: unknown) => {
     console.error(error);
     post("failed", "", String(error).trim().split("\n").at(-1));
   };
-  const load = (name: string) => import(/* @vite-ignore */ URL.createObjectURL(new Blob([files[name]!], { type: "text/javascript" })));
+  const load = (name: string) =>
+    import(/* @vite-ignore */ URL.createObjectURL(new Blob([files[name]!], { type: "text/javascript" })));
   // Pyodide fetches its own parts.
-  globalThis.fetch = async (url) => new Response(files[String(url).split("/").at(-1)!], { headers: { "Content-Type": "application/wasm" } });
+  globalThis.fetch = async (url) =>
+    new Response(files[String(url).split("/").at(-1)!], { headers: { "Content-Type": "application/wasm" } });
   onunhandledrejection = ({ reason }) => fail(reason);
   setInterval(() => post("alive"), PULSE);
 
@@ -33,14 +38,21 @@ onmessage = async ({ data: { files, copy, journal }, ports: [port] }: MessageEve
     python.registerJsModule("bridge", {
       post,
       sleep,
-      spawn: (thread: PyCallable) => void sleep(0).then(() => thread.callPromising()).then(() => thread.destroy(), fail),
+      spawn: (thread: PyCallable) =>
+        void sleep(0)
+          .then(() => thread.callPromising())
+          .then(() => thread.destroy(), fail),
       ...kernelCalls((await load("kernels.js")).default, () => memory.HEAP32),
     });
     python.unpackArchive(files["packages.zip"]!, "zip", { extractDir: "/engine/packages" });
     python.runPython("import sys; sys.path[0] = '/engine/packages'");
-    const engine: PyProxy = await python.pyimport("ringscope.site.browser.start").load_engine().callPromising(copy, journal);
+    const engine: PyProxy = await python
+      .pyimport("ringscope.site.browser.start")
+      .load_engine()
+      .callPromising(copy, journal);
     const methods: Record<string, PyCallable> = {};
-    port!.onmessage = ({ data: [name, ...values] }: MessageEvent<EngineCall>) => (methods[name] ??= engine[name]).callPromising(...values).catch(fail);
+    port!.onmessage = ({ data: [name, ...values] }: MessageEvent<EngineCall>) =>
+      (methods[name] ??= engine[name]).callPromising(...values).catch(fail);
   } catch (error) {
     fail(error);
   }

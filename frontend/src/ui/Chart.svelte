@@ -1,13 +1,31 @@
 <script lang="ts" generics="P extends ChartPoint">
   /** Curves in the page's colours: counts over time with a cursor, or measured points with intervals. */
   import { roundNumbers, shortNumber } from "./axis";
-  import { bandPath, type ChartCurve, type ChartPoint, curveStyle, extentOf, linePath, pointsWithin, stairsPath } from "./chartShapes";
+  import {
+    bandPath,
+    type ChartCurve,
+    type ChartPoint,
+    curveStyle,
+    extentOf,
+    linePath,
+    pointsWithin,
+    stairsPath,
+  } from "./chartShapes";
   import { arrowStep } from "./keyboard";
   import { scale } from "./theme.svelte";
   import Tooltip from "./Tooltip.svelte";
   import { Zoom, ZOOM_HINT, zoomable } from "./zoom.svelte";
 
-  let { title, curves, xTitle = "", legendTitle = "", categories, format = shortNumber, time, onpick }: {
+  let {
+    title,
+    curves,
+    xTitle = "",
+    legendTitle = "",
+    categories,
+    format = shortNumber,
+    time,
+    onpick,
+  }: {
     title: string;
     curves: readonly ChartCurve<P>[];
     xTitle?: string;
@@ -39,9 +57,15 @@
 
   /** What can be pointed at: all points, then all dots. */
   const targets = $derived(
-    time ? [] : (["points", "dots"] as const).flatMap((kind) => curves.flatMap((one, curve) => (one[kind] ?? []).map((point) => ({ curve, point, kind })))),
+    time
+      ? []
+      : (["points", "dots"] as const).flatMap((kind) =>
+          curves.flatMap((one, curve) => (one[kind] ?? []).map((point) => ({ curve, point, kind }))),
+        ),
   );
-  const xs = $derived(categories ? [...categories.keys()] : [...new Set(targets.map(({ point }) => point.x))].sort((a, b) => a - b));
+  const xs = $derived(
+    categories ? [...categories.keys()] : [...new Set(targets.map(({ point }) => point.x))].sort((a, b) => a - b),
+  );
   const ownZoom = new Zoom(() => {
     const [least = 0, most = 0] = [xs[0], xs.at(-1)];
     const margin = categories || least === most ? 0.5 : (most - least) / 12;
@@ -50,7 +74,9 @@
   const zoom = $derived(time?.zoom ?? ownZoom);
   const visible = $derived(curves.map(({ points }) => pointsWithin(points, zoom.from, zoom.to)));
   const [least, most] = $derived.by(() => {
-    const measured = targets.flatMap(({ point: { x, y, low, high } }) => (zoom.shows(x) ? [y, low ?? y, high ?? y] : []));
+    const measured = targets.flatMap(({ point: { x, y, low, high } }) =>
+      zoom.shows(x) ? [y, low ?? y, high ?? y] : [],
+    );
     const [least, most] = extentOf([0, ...(time ? visible.flat().map(({ y }) => y) : measured)]);
     return [least, most > least ? most + (most - least) / 20 : 1];
   });
@@ -64,17 +90,26 @@
   const xLabels = $derived.by(() => {
     if (time) return roundNumbers(zoom.from, zoom.to, (zoom.span * 70) / inner);
     const fits = (a: number, b: number) => x(b) - x(a) > ((xText(a) + xText(b)).length / 2 + 1) * CHARACTER;
-    return xs.filter((one) => zoom.shows(one)).reduce<number[]>((kept, one) => (!kept.length || fits(kept.at(-1)!, one) ? [...kept, one] : kept), []);
+    return xs
+      .filter((one) => zoom.shows(one))
+      .reduce<number[]>((kept, one) => (!kept.length || fits(kept.at(-1)!, one) ? [...kept, one] : kept), []);
   });
 
   const tick = $derived(pointedTick ?? time?.tick ?? 0);
-  const countOf = ({ points }: ChartCurve) => (tick <= (points.at(-1)?.x ?? -1) && points.findLast(({ x }) => x <= tick)?.y.toLocaleString("en")) || "–";
+  const countOf = ({ points }: ChartCurve) =>
+    (tick <= (points.at(-1)?.x ?? -1) && points.findLast(({ x }) => x <= tick)?.y.toLocaleString("en")) || "–";
   const target = $derived(targets[pointed]);
   const tip = $derived.by(() => {
     if (!target) return null;
     const { x: at, y: value, low, high, label } = target.point;
     const interval = low == null || high == null ? "" : ` (${format(low)} to ${format(high)})`;
-    const text = [`${xTitle} ${xText(at)}`, curves.length > 1 && `${legendTitle} ${curves[target.curve]!.name}`.trim(), label].filter(Boolean).join(", ");
+    const text = [
+      `${xTitle} ${xText(at)}`,
+      curves.length > 1 && `${legendTitle} ${curves[target.curve]!.name}`.trim(),
+      label,
+    ]
+      .filter(Boolean)
+      .join(", ");
     return { title: format(value) + interval, text, x: xIn(target.curve)(at), y: y(value) };
   });
 
@@ -83,7 +118,11 @@
     const [left, top] = [event.clientX - box.left, event.clientY - box.top];
     if (time) pointedTick = Math.round(Math.max(zoom.from, Math.min(zoom.to, valueAt(left))));
     // Within its disc, a point wins against the dots below it.
-    const distances = targets.map(({ curve, point, kind }) => Math.hypot(xIn(curve)(point.x) - left / scale.value, y(point.y) - top / scale.value) - (kind === "points" ? 4 : 0));
+    const distances = targets.map(
+      ({ curve, point, kind }) =>
+        Math.hypot(xIn(curve)(point.x) - left / scale.value, y(point.y) - top / scale.value) -
+        (kind === "points" ? 4 : 0),
+    );
     pointed = distances.indexOf(Math.min(REACH, extentOf(distances)[0]));
   }
 
@@ -113,7 +152,10 @@
       {#each time || curves.length > 1 ? curves : [] as curve, i (i)}
         <li>
           <svg viewBox="0 0 20 10" aria-hidden="true" style={curveStyle(curve, i)}>
-            {#if curve.dots && !curve.points.length}<circle cx="14" cy="5" r="4.5" />{:else}<path class="line" d="M0 5H20" />{/if}
+            {#if curve.dots && !curve.points.length}<circle cx="14" cy="5" r="4.5" />{:else}<path
+                class="line"
+                d="M0 5H20"
+              />{/if}
           </svg>
           <span class="wrap" data-picture-text>{curve.name}</span>
           {#if time}<b>{countOf(curve)}</b>{/if}
@@ -128,7 +170,9 @@
     class:clickable={time || (target && onpick)}
     role="application"
     tabindex="0"
-    aria-label="{title}. Arrow keys move {time ? 'the cursor' : 'from point to point'}{onpick ? ', Enter opens one' : ''}. {ZOOM_HINT}"
+    aria-label="{title}. Arrow keys move {time ? 'the cursor' : 'from point to point'}{onpick
+      ? ', Enter opens one'
+      : ''}. {ZOOM_HINT}"
     bind:clientWidth={outerWidth}
     bind:clientHeight={outerHeight}
     onpointermove={point}
@@ -145,7 +189,9 @@
           <path class="grid" class:zero={!value} d="M{LEFT} {y(value)}h{inner}" />
           <text x={LEFT - 6} y={y(value)} dy="0.35em" text-anchor="end">{format(value)}</text>
         {/each}
-        {#each xLabels as value (value)}<text class="x" x={x(value)} y={bottom + 18} text-anchor="middle">{xText(value)}</text>{/each}
+        {#each xLabels as value (value)}<text class="x" x={x(value)} y={bottom + 18} text-anchor="middle">
+            {xText(value)}
+          </text>{/each}
         <text x={LEFT + inner / 2} y={height - 4} text-anchor="middle">{xTitle}</text>
         <g clip-path="url(#{id})">
           {#each curves as curve, i (i)}
@@ -154,7 +200,10 @@
               {#if time}
                 <path class="line" d={stairsPath(points, x, y)} />
               {:else}
-                {#if !categories}<path class="band" d={bandPath(points, at, y)} /><path class="line" d={linePath(points, at, y)} />{/if}
+                {#if !categories}<path class="band" d={bandPath(points, at, y)} /><path
+                    class="line"
+                    d={linePath(points, at, y)}
+                  />{/if}
                 <path class="dots" d={curve.dots?.map((dot) => `M${at(dot.x)} ${y(dot.y)}h0`).join("")} />
                 {#each points as one, j (j)}
                   <path class="interval" d="M{at(one.x) - 3} {y(one.low ?? one.y)}h6h-3V{y(one.high ?? one.y)}h-3h6" />
@@ -169,7 +218,9 @@
         {#if tip}<circle class="cursor" cx={tip.x} cy={tip.y} r="8" />{/if}
       </svg>
     {/if}
-    <div aria-live="polite">{#if tip}<Tooltip {...tip} x={tip.x * scale.value} y={tip.y * scale.value} width={outerWidth} />{/if}</div>
+    <div aria-live="polite">
+      {#if tip}<Tooltip {...tip} x={tip.x * scale.value} y={tip.y * scale.value} width={outerWidth} />{/if}
+    </div>
   </div>
 </figure>
 

@@ -2,7 +2,16 @@
   /** Button that opens the browser's dialog for files or a folder. */
   import Icon from "./Icon.svelte";
 
-  let { text, label = text, accept = "", many = false, folder = false, primary = false, bare = false, onchoose }: {
+  let {
+    text,
+    label = text,
+    accept = "",
+    many = false,
+    folder = false,
+    primary = false,
+    bare = false,
+    onchoose,
+  }: {
     text: string;
     /** For screen readers. */
     label?: string;
@@ -22,7 +31,10 @@
   }
 </script>
 
-<button type="button" class:primary class:bare onclick={() => input.click()}>{#if !folder}<Icon name="file" />{/if} {text}</button>
+<button type="button" class:primary class:bare onclick={() => input.click()}>
+  {#if !folder}<Icon name="file" />{/if}
+  {text}
+</button>
 <input
   class="visually-hidden"
   type="file"

@@ -4,7 +4,11 @@
   import { link } from "../routing/router.svelte";
   import type { Problem } from "../wire";
 
-  let { problem, again, home = true }: {
+  let {
+    problem,
+    again,
+    home = true,
+  }: {
     problem: Problem;
     /** Retries; undefined: no such button. */
     again?: () => void;

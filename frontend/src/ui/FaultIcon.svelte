@@ -5,7 +5,13 @@
   let { does, size = 1, plain = false }: { does: string; size?: number; plain?: boolean } = $props();
 </script>
 
-<svg viewBox="-8 -8 16 16" aria-hidden="true" style:width="{size}rem" style:height="{size}rem" style:color={plain ? null : iconColor(does)}>
+<svg
+  viewBox="-8 -8 16 16"
+  aria-hidden="true"
+  style:width="{size}rem"
+  style:height="{size}rem"
+  style:color={plain ? null : iconColor(does)}
+>
   <path d={iconPath(does)} />
 </svg>
 

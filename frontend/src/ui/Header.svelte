@@ -7,7 +7,12 @@
   import Icon from "./Icon.svelte";
   import { colours } from "./theme.svelte";
 
-  let { home = true, keys, children, tools }: {
+  let {
+    home = true,
+    keys,
+    children,
+    tools,
+  }: {
     /** Link to the start page. */
     home?: boolean;
     /** Keyboard shortcuts for the help; undefined: those of a run. */
@@ -29,11 +34,18 @@
 {/snippet}
 
 <header>
-  {#if home}<a class="brand" {...link(START)}>{@render brand()}</a>{:else}<span class="brand">{@render brand()}</span>{/if}
+  {#if home}<a class="brand" {...link(START)}>{@render brand()}</a>{:else}<span class="brand">
+      {@render brand()}
+    </span>{/if}
   {@render children?.()}
   <div class="tools">
     {@render tools?.()}
-    <button class="bare" aria-label="Theme: {colours.theme}. Change it" title="Theme: {colours.theme}" onclick={() => colours.next()}>
+    <button
+      class="bare"
+      aria-label="Theme: {colours.theme}. Change it"
+      title="Theme: {colours.theme}"
+      onclick={() => colours.next()}
+    >
       <Icon name={ICONS[colours.theme]} />
     </button>
     <Help {keys} />

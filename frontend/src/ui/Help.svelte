@@ -12,6 +12,7 @@
     ["+  −", "faster, slower"],
     ["z  Shift Z  0", "zoom timeline and charts in, out, to the whole run; also by wheel or pinch"],
     ["Home  End", "start, live"],
+    ["Shift End", "skip to the end of the run"],
     ["Shift B", "create a branch at the cursor"],
     ["f", "crash the selected peer"],
     ["Enter on a peer", "its actions"],
@@ -23,25 +24,49 @@
   const GLOSSARY: readonly (readonly [string, string])[] = [
     ["Tick", "The unit of time. The page shows the state at the end of a tick."],
     ["Peer", "A process of the store, with an address such as 3.0.0.0:0."],
-    ["Node", "Your own Python class, which all peers run instead of the store. Its attributes are shown; len(log) is the size of log."],
+    [
+      "Node",
+      "Your own Python class, which all peers run instead of the store. Its attributes are shown; len(log) is the size of log.",
+    ],
     ["Introducer", "Peer 1, which every other peer asks to join."],
     ["Member list", "The peers that one peer knows, with their heartbeats."],
     ["Heartbeat", "A counter that each member increases; the others learn it by gossip."],
     ["T_fail", "A member without a newer heartbeat for more ticks than this is suspected."],
     ["T_cleanup", "A member without a newer heartbeat for more ticks than this is removed from the list."],
-    ["Ring", "The circle of consistent hashing: peers and keys are hashed to positions, and a key belongs to the next peers clockwise."],
+    [
+      "Ring",
+      "The circle of consistent hashing: peers and keys are hashed to positions, and a key belongs to the next peers clockwise.",
+    ],
     ["Replica set", "The first three peers clockwise from a key: primary, secondary, tertiary."],
     ["Coordinator", "The peer that receives a client operation, queries the replicas and answers the client."],
-    ["Quorum", "How many replicas must respond with the newest copy before an operation can end: 2 of 3."],
-    ["Round", "A message to all replicas, and their replies: first a query round, then a write round that sends the new copy."],
-    ["Stabilisation", "After crashes, joins and leaves, peers move copies until each replica set has the newest ones (anti-entropy)."],
+    ["Quorum", "How many replicas must answer before an operation can end: by default, two of three."],
+    [
+      "Round",
+      "A message to all replicas, and their replies: first a query round, then a write round that sends the new copy.",
+    ],
+    [
+      "Stabilisation",
+      "After crashes, joins and leaves, peers move copies until each replica set has the newest ones (anti-entropy).",
+    ],
     ["Stale copy", "A copy with an older version than the newest one on a live peer."],
     ["Check", "One test of the course's grader. It passes or fails at the tick that decides it, and earns points."],
-    ["Guarantee", "A property that every run is checked against after each tick, such as consistency. It earns no points."],
+    [
+      "Guarantee",
+      "A property that every run is checked against after each tick, such as consistency. It earns no points.",
+    ],
     ["Fault", "An injected cause of trouble for peers or the network: a crash, a pause, loss, a partition."],
-    ["Space-time diagram", "One lane per peer, time to the right. A message is a line from its sender at one tick to its receiver at a later one."],
-    ["Why?", "The steps that led to a failed operation or a suspicion, from the root cause on. The server replays the run to find them."],
-    ["Actual state and local view", "The ring shows the actual state. Choose an observer to see the local view of that peer: its member list."],
+    [
+      "Space-time diagram",
+      "One lane per peer, time to the right. A message is a line from its sender at one tick to its receiver at a later one.",
+    ],
+    [
+      "Why?",
+      "The steps that led to a failed operation or a suspicion, from the root cause on. The server replays the run to find them.",
+    ],
+    [
+      "Actual state and local view",
+      "The ring shows the actual state. Choose an observer to see the local view of that peer: its member list.",
+    ],
     ["Timeout", "Too few replicas responded in time. A write may or may not take effect."],
   ];
 </script>
@@ -52,7 +77,9 @@
   import { isTyping } from "./keyboard";
   import Modal from "./Modal.svelte";
 
-  let { keys = KEYS }: {
+  let {
+    keys = KEYS,
+  }: {
     /** Default: the shortcuts of a run. */
     keys?: KeyHelp | undefined;
   } = $props();
@@ -66,7 +93,14 @@
 </script>
 
 <svelte:window onkeydown={openOnKey} />
-<button class="bare" aria-label="Help: keyboard and glossary" title="Keyboard and glossary (?)" onclick={() => (open = true)}>?</button>
+<button
+  class="bare"
+  aria-label="Help: keyboard and glossary"
+  title="Keyboard and glossary (?)"
+  onclick={() => (open = true)}
+>
+  ?
+</button>
 {#if open}
   <Modal title="Keyboard and glossary" width="52rem" onclose={() => (open = false)}>
     <dl class="keys">
@@ -84,7 +118,8 @@
       {/each}
     </dl>
     <p class="quiet small">
-      {#if IS_SITE}The <a href="{ROOT}/manual/docs/reference/dashboard.html" target="_blank">manual</a> describes every part of the dashboard.
+      {#if IS_SITE}The <a href="{ROOT}/manual/docs/reference/dashboard.html" target="_blank">manual</a> describes every part
+        of the dashboard.
       {:else}The manual describes every part of the dashboard, in <code>docs/reference/dashboard.md</code>.{/if}
     </p>
   </Modal>

@@ -22,7 +22,11 @@
     {/if}
     {#if explanation.causes.length}
       <dt>{explanation.specific ? "Why" : "Where to look"}</dt>
-      <dd class="stack">{#each explanation.causes as cause (cause)}<p class={explanation.specific ? "notice doubtful" : ""}>{cause}</p>{/each}</dd>
+      <dd class="stack">
+        {#each explanation.causes as cause (cause)}<p class={explanation.specific ? "notice doubtful" : ""}>
+            {cause}
+          </p>{/each}
+      </dd>
     {/if}
   </dl>
 </div>

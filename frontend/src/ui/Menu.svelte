@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Button that opens rarely needed controls. A click on a button among them closes it. */
+  /** Button that opens rarely needed controls. A click on a button among them closes it, and so does a sent form. */
   import type { Snippet } from "svelte";
   import Icon from "./Icon.svelte";
 
@@ -19,10 +19,19 @@
 <svelte:window onpointerdown={closeOutside} onfocusin={closeOutside} />
 <!-- svelte-ignore a11y_no_static_element_interactions -->
 <div class="menu" bind:this={root} onkeydown={(event) => open && event.key === "Escape" && close(event)}>
-  <button class="bare" aria-label={label} title={label} aria-expanded={open} onclick={() => (open = !open)}><Icon name="dots" /></button>
+  <button class="bare" aria-label={label} title={label} aria-expanded={open} onclick={() => (open = !open)}>
+    <Icon name="dots" />
+  </button>
   {#if open}
     <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
-    <div class="raised" class:upwards role="group" aria-label={label} onclick={(event) => (event.target as Element).closest("button") && close(event)}>
+    <div
+      class="raised"
+      class:upwards
+      role="group"
+      aria-label={label}
+      onsubmit={close}
+      onclick={(event) => (event.target as Element).closest("button") && close(event)}
+    >
       {@render children()}
     </div>
   {/if}

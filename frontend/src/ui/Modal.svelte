@@ -2,7 +2,14 @@
   /** Modal dialog, open while it is mounted. Its button, Escape and a click outside close it. */
   import { onDestroy, type Snippet, tick } from "svelte";
 
-  let { title, width = "34rem", tall = false, button = "Close", onclose, children }: {
+  let {
+    title,
+    width = "34rem",
+    tall = false,
+    button = "Close",
+    onclose,
+    children,
+  }: {
     title: string;
     width?: string;
     /** Fill the height of the window. */

@@ -22,7 +22,10 @@
 </script>
 
 <script lang="ts">
-  let { text, plain = false }: {
+  let {
+    text,
+    plain = false,
+  }: {
     text: string;
     /** Render one paragraph without a `p`. */
     plain?: boolean;
@@ -30,7 +33,9 @@
 </script>
 
 {#snippet words(pieces: readonly Piece[])}
-  {#each pieces as piece, i (i)}{#if piece.kind === "text"}{piece.text}{:else}<svelte:element this={piece.kind}>{piece.text}</svelte:element>{/if}{/each}
+  {#each pieces as piece, i (i)}{#if piece.kind === "text"}{piece.text}{:else}<svelte:element this={piece.kind}>
+        {piece.text}
+      </svelte:element>{/if}{/each}
 {/snippet}
 
 {#if plain}

@@ -23,7 +23,9 @@
 <section class="stack" aria-label={title} tabindex="-1" onkeydown={closeOnEscape} {@attach (panel) => panel.focus()}>
   <div class="apart">
     <h2>{title}</h2>
-    <button class="bare small" aria-label="Close: {title}" title="Close (Esc)" onclick={onclose}><Icon name="cross" /></button>
+    <button class="bare small" aria-label="Close: {title}" title="Close (Esc)" onclick={onclose}>
+      <Icon name="cross" />
+    </button>
   </div>
   {@render children()}
 </section>

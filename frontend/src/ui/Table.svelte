@@ -57,7 +57,14 @@
     {#snippet content(column: Column<Row>, row: Row)}
       {#if column.draw}{@render column.draw(row)}
       {:else if column.open}
-        <button class="link" class:mono={column.kind === "mono"} aria-label={column.label?.(row)} onclick={() => column.open!(row)}>{column.text?.(row)}</button>
+        <button
+          class="link"
+          class:mono={column.kind === "mono"}
+          aria-label={column.label?.(row)}
+          onclick={() => column.open!(row)}
+        >
+          {column.text?.(row)}
+        </button>
       {:else}{column.text?.(row)}{/if}
     {/snippet}
     {#each rows.slice(0, most) as row, i (i)}
@@ -73,5 +80,7 @@
   </tbody>
 </table>
 {#if hidden > 0}
-  <p class="quiet small">and {hidden.toLocaleString("en")} more {hidden === 1 ? "row" : "rows"}{more && `; ${more}`}.</p>
+  <p class="quiet small">
+    and {hidden.toLocaleString("en")} more {hidden === 1 ? "row" : "rows"}{more && `; ${more}`}.
+  </p>
 {/if}

@@ -2,7 +2,14 @@
   /** Tab list with arrow keys. The caller renders the tab panel, with the id `panel`. */
   import { type Snippet, tick } from "svelte";
 
-  let { label, tabs, chosen, panel, cards, onchoose }: {
+  let {
+    label,
+    tabs,
+    chosen,
+    panel,
+    cards,
+    onchoose,
+  }: {
     label: string;
     /** Name and title of each. */
     tabs: readonly (readonly [name: Name, title: string])[];
@@ -27,7 +34,14 @@
   }
 </script>
 
-<div class={cards ? "cards" : "tabs"} role="tablist" tabindex="-1" aria-label={label} bind:this={list} onkeydown={moveByKey}>
+<div
+  class={cards ? "cards" : "tabs"}
+  role="tablist"
+  tabindex="-1"
+  aria-label={label}
+  bind:this={list}
+  onkeydown={moveByKey}
+>
   {#each tabs as [name, title] (name)}
     <button
       class="bare"
@@ -36,8 +50,10 @@
       aria-selected={chosen === name}
       aria-controls={panel}
       tabindex={chosen === name ? 0 : -1}
-      onclick={() => onchoose(name)}>{#if cards}{@render cards(name)}{:else}{title}{/if}</button
+      onclick={() => onchoose(name)}
     >
+      {#if cards}{@render cards(name)}{:else}{title}{/if}
+    </button>
   {/each}
 </div>
 

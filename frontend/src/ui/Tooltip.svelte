@@ -1,6 +1,5 @@
 <script lang="ts">
-  let { x, y, width, title, text }: { x: number; y: number; width: number; title: string; text: string } =
-    $props();
+  let { x, y, width, title, text }: { x: number; y: number; width: number; title: string; text: string } = $props();
   const right = $derived(x > width / 2);
 </script>
 

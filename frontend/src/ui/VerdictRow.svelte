@@ -4,7 +4,19 @@
   import type { HTMLButtonAttributes } from "svelte/elements";
   import Verdict, { type VerdictState } from "./Verdict.svelte";
 
-  let { state, word = state, name, side, text = "", lines = state === "failed" ? 3 : 1, heading = false, compact = false, row = {}, children, ...rest }: {
+  let {
+    state,
+    word = state,
+    name,
+    side,
+    text = "",
+    lines = state === "failed" ? 3 : 1,
+    heading = false,
+    compact = false,
+    row = {},
+    children,
+    ...rest
+  }: {
     state: VerdictState;
     /** The result, for screen readers. */
     word?: string;
@@ -28,10 +40,12 @@
 <li class={state} class:compact {...row}>
   <svelte:element this={heading ? "h4" : "div"}>
     <button class="bare" {...rest}>
-      <Verdict state={state} {word} />
+      <Verdict {state} {word} />
       <span class="name">{name}</span>
       {@render side()}
-      {#if text}<span class="text quiet small" style:-webkit-line-clamp={rest["aria-expanded"] ? "none" : lines}>{text}</span>{/if}
+      {#if text}<span class="text quiet small" style:-webkit-line-clamp={rest["aria-expanded"] ? "none" : lines}>
+          {text}
+        </span>{/if}
     </button>
   </svelte:element>
   {@render children?.()}

@@ -38,7 +38,13 @@ export function countPoints(start: number, counts: readonly number[]): ChartPoin
 /** Return the points from `from` to `to`, and one more on each side, to which the line leads. */
 export function pointsWithin<P extends ChartPoint>(points: readonly P[], from: number, to: number): readonly P[] {
   const end = points.findIndex(({ x }) => x > to);
-  return points.slice(Math.max(0, points.findLastIndex(({ x }) => x <= from)), end < 0 ? undefined : end + 1);
+  return points.slice(
+    Math.max(
+      0,
+      points.findLastIndex(({ x }) => x <= from),
+    ),
+    end < 0 ? undefined : end + 1,
+  );
 }
 
 export const extentOf = (values: readonly number[]): [least: number, most: number] =>
@@ -56,7 +62,7 @@ export function bandPath(points: readonly ChartPoint[], x: ToPixel, y: ToPixel):
 /** Return a line that keeps each value until the next. Points in one column of pixels become one stroke, with their peaks. */
 export function stairsPath(points: readonly ChartPoint[], x: ToPixel, y: ToPixel): string {
   let path = linePath(points.slice(0, 1), x, y);
-  for (let i = 0; i < points.length; ) {
+  for (let i = 0; i < points.length;) {
     const [column, values] = [Math.round(x(points[i]!.x)), [] as number[]];
     do values.push(points[i++]!.y);
     while (i < points.length && Math.round(x(points[i]!.x)) === column);

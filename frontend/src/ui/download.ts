@@ -15,4 +15,7 @@ function csvCell(cell: CsvValue): string {
 }
 
 export const csvFile = (rows: readonly (readonly CsvValue[])[]): Blob =>
-  new Blob(rows.map((row) => `${row.map(csvCell).join(",")}\n`), { type: "text/csv" });
+  new Blob(
+    rows.map((row) => `${row.map(csvCell).join(",")}\n`),
+    { type: "text/csv" },
+  );

@@ -20,7 +20,12 @@ const DURATION_WITH_ACTION = 12_000;
 export const toasts: { list: Toast[] } = $state({ list: [] });
 let count = 0;
 
-export function showToast(text: string, title: string, mood: Toast["mood"] = "good", action: ToastAction | null = null): void {
+export function showToast(
+  text: string,
+  title: string,
+  mood: Toast["mood"] = "good",
+  action: ToastAction | null = null,
+): void {
   const id = ++count;
   toasts.list = [...toasts.list.slice(-2), { id, title, text, mood, action }];
   setTimeout(() => dismiss(id), action ? DURATION_WITH_ACTION : DURATION[mood]);

@@ -79,7 +79,8 @@ export class Zoom {
 /** Pixels of the wheel that double the size; a touchpad reports a pinch as a few with the control key. */
 const [WHEEL, PINCH] = [200, 70];
 
-const isScrolled = (element: Element | null): boolean => element !== null && (element.scrollTop > 0 || isScrolled(element.parentElement));
+const isScrolled = (element: Element | null): boolean =>
+  element !== null && (element.scrollTop > 0 || isScrolled(element.parentElement));
 
 /** Zoom by wheel, two fingers and keys. `valueAt`: of pixels from the element's left edge; `focus`: the value that keys zoom to. */
 export function zoomable(zoom: Zoom, valueAt: (x: number) => number, focus: () => number): Attachment<HTMLElement> {
@@ -99,7 +100,13 @@ export function zoomable(zoom: Zoom, valueAt: (x: number) => number, focus: () =
 
     function touch(event: TouchEvent) {
       const [a, b, before] = [event.touches[0], event.touches[1], fingers];
-      fingers = a && b ? { middle: (a.clientX + b.clientX) / 2, apart: Math.hypot(a.clientX - b.clientX, a.clientY - b.clientY) || 1 } : null;
+      fingers =
+        a && b
+          ? {
+              middle: (a.clientX + b.clientX) / 2,
+              apart: Math.hypot(a.clientX - b.clientX, a.clientY - b.clientY) || 1,
+            }
+          : null;
       if (!fingers || !before || event.type === "touchstart") return;
       event.preventDefault();
       zoom.by(fingers.apart / before.apart, under(before.middle));

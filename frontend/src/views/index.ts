@@ -1,6 +1,5 @@
 /** The views of a run: one folder and one line here each. */
 import type { Component } from "svelte";
-import { isCpp } from "../run/node";
 import { blockOf } from "../run/peers";
 import type { Run } from "../run/run.svelte";
 import type { Topic } from "../run/source";
@@ -44,20 +43,43 @@ const HAS_TEST = /^\s*(CRUD_TEST|SINGLE_FAILURE)/m;
 
 export const VIEWS: readonly View[] = [
   { name: "ring", title: "Ring", key: "r", View: RingView },
-  { name: "attributes", title: "Attributes", key: "a", View: Attributes, fits: (run) => run.node !== null && !isCpp(run.node) },
+  {
+    name: "attributes",
+    title: "Attributes",
+    key: "a",
+    View: Attributes,
+    fits: (run) => run.node?.shows_variables ?? false,
+  },
   { name: "messages", title: "Messages", key: "m", View: Messages, topic: "messages", canSort: () => true },
   { name: "history", title: "History", key: "h", View: HistoryView, topic: "consistency" },
   { name: "counts", title: "Counts", key: "c", View: Counts },
-  { name: "members", title: "Membership", key: "l", View: Members, isPart: true, fits: (run) => run.has.lists, canSort: (run) => blockOf(run.shown!) === 1, caption: MATRIX },
+  {
+    name: "members",
+    title: "Membership",
+    key: "l",
+    View: Members,
+    isPart: true,
+    fits: (run) => run.has.lists,
+    canSort: (run) => blockOf(run.shown!) === 1,
+    caption: MATRIX,
+  },
   { name: "events", title: "Events", key: "e", View: Events, ...LIST },
-  { name: "grade", title: "Grade", key: "g", View: Grade, ...LIST, fits: (run) => run.isReplay || run.isGraded || HAS_TEST.test(run.info!.scenario) },
+  {
+    name: "grade",
+    title: "Grade",
+    key: "g",
+    View: Grade,
+    ...LIST,
+    fits: (run) => run.isReplay || run.isGraded || HAS_TEST.test(run.info!.scenario),
+  },
   { name: "operations", title: "Operations", key: "o", View: Operations, ...LIST, fits: (run) => run.has.clients },
   { name: "output", title: "Output", key: "t", View: Output, ...LIST, fits: (run) => run.output.length > 0 },
   { name: "guarantees", title: "Guarantees", key: "u", View: Properties, ...LIST, fits: (run) => !run.isReplay },
 ];
 
 /** The views that a run offers. */
-export const viewsOf = (run: Run): readonly View[] => VIEWS.filter(({ topic, fits }) => (!topic || run.canAnswer(topic)) && (!fits || fits(run)));
+export const viewsOf = (run: Run): readonly View[] =>
+  VIEWS.filter(({ topic, fits }) => (!topic || run.canAnswer(topic)) && (!fits || fits(run)));
 
 /** The open view; default: the ring. */
 export const viewIn = (run: Run): View => viewsOf(run).find(({ name }) => name === run.focus.tab) ?? VIEWS[0]!;

@@ -5,15 +5,15 @@
 
   let { run, explanation }: { run: Run; explanation: Explanation } = $props();
 
-  /** By the verb of a line. */
-  const LABELS: Readonly<Record<string, string>> = { DROP: "Lose it", DELAY: "Delay it", DUPLICATE: "Duplicate it" };
+  /** In the order of `Explanation.faults`. */
+  const LABELS = ["Lose it", "Delay it", "Duplicate it"];
   const tick = $derived(explanation.steps[0]?.tick ?? 0);
 </script>
 
 {#if explanation.faults?.length && !run.disabledReason}
   <div class="row small" role="group" aria-label="Play again with another fate for this message">
-    {#each explanation.faults as line (line)}
-      <button title="AT {tick} {line}" onclick={() => run.actAt(tick, line)}>{LABELS[line.split(" ")[0]!]}</button>
+    {#each explanation.faults as line, i (line)}
+      <button title="AT {tick} {line}" onclick={() => run.actAt(tick, line)}>{LABELS[i]}</button>
     {/each}
   </div>
 {/if}

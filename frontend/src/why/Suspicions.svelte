@@ -16,12 +16,24 @@
   const isKnown = $derived(run.canAnswer("why") && shown.ages !== null && blockOf(shown) === 1);
   const listable = $derived(["failed", "left", "member", "leaving"].includes(shown.peers[peer - 1]?.state ?? ""));
   const observers = $derived(
-    isKnown && listable ? shown.peers.filter((other) => other.peer !== peer && other.state === "member").map((other) => other.peer) : [],
+    isKnown && listable
+      ? shown.peers.filter((other) => other.peer !== peer && other.state === "member").map((other) => other.peer)
+      : [],
   );
   const ages = $derived(observers.map((by) => ({ by, age: ageOf(shown, by, peer) })));
   const rows = $derived([
-    { words: "Suspected by", verb: "suspect", ask: whySuspected, some: ages.filter(({ age }) => age !== NOT_LISTED && age > run.info!.t_fail) },
-    { words: "Removed by", verb: "no longer list", ask: whyRemoved, some: ages.filter(({ age }) => age === NOT_LISTED) },
+    {
+      words: "Suspected by",
+      verb: "suspect",
+      ask: whySuspected,
+      some: ages.filter(({ age }) => age !== NOT_LISTED && age > run.info!.t_fail),
+    },
+    {
+      words: "Removed by",
+      verb: "no longer list",
+      ask: whyRemoved,
+      some: ages.filter(({ age }) => age === NOT_LISTED),
+    },
   ]);
 </script>
 
@@ -30,7 +42,12 @@
     <div class="row small">
       <span>{words} {some.length} of {observers.length}. <strong>Why?</strong> Peer</span>
       {#each some.slice(0, MAX_SHOWN) as { by } (by)}
-        <WhyButton {run} question={ask(peer, by, shown.tick)} text={String(by)} label="Why does peer {by} {verb} peer {peer}?" />
+        <WhyButton
+          {run}
+          question={ask(peer, by, shown.tick)}
+          text={String(by)}
+          label="Why does peer {by} {verb} peer {peer}?"
+        />
       {/each}
       {#if some.length > MAX_SHOWN}<span class="quiet">and {plural(some.length - MAX_SHOWN, "other")}</span>{/if}
     </div>

@@ -2,7 +2,14 @@
   /** Button that opens an explanation; absent if there is none. */
   import type { Run } from "../run/run.svelte";
 
-  let { run, question, text = "Why?", about, label, quiet = false }: {
+  let {
+    run,
+    question,
+    text = "Why?",
+    about,
+    label,
+    quiet = false,
+  }: {
     run: Run;
     question: string;
     text?: string;
@@ -15,7 +22,14 @@
 </script>
 
 {#if run.canAnswer("why", question)}
-  <button class="small" class:quiet title={label} aria-label={label} aria-pressed={run.focus.why === question} onclick={() => run.askWhy(question)}>
+  <button
+    class="small"
+    class:quiet
+    title={label}
+    aria-label={label}
+    aria-pressed={run.focus.why === question}
+    onclick={() => run.askWhy(question)}
+  >
     {text}{#if about}<span class="visually-hidden"> {about}</span>{/if}
   </button>
 {/if}

@@ -1,18 +1,37 @@
 <script lang="ts">
-  /** The explanation: a sentence, then the steps from the root cause to the effect. */
+  /** The explanation: a sentence, and the steps from the root cause to the effect; on the stage, with their pictures. */
   import { onDestroy, tick, untrack } from "svelte";
+  import DebugHere from "../cpp/DebugHere.svelte";
+  import { atTurn } from "../cpp/looks";
   import { sentIn } from "../run/messages";
   import type { Run } from "../run/run.svelte";
+  import { takeFocus } from "../ui/focus";
   import Icon from "../ui/Icon.svelte";
+  import Sentence from "../ui/Sentence.svelte";
   import type { MessageRef } from "../wire";
   import MessageFaults from "./MessageFaults.svelte";
   import { whyMessage } from "./questions";
+  import { decidingMoment } from "./subjects";
+  import WhyPictures from "./WhyPictures.svelte";
 
-  let { run, onclose }: { run: Run; onclose: () => void } = $props();
+  /** `isStage`: it has the whole page; otherwise it is a column beside a diagram. */
+  let { run, isStage = false, onclose }: { run: Run; isStage?: boolean; onclose: () => void } = $props();
+
+  /** A longer answer is set in smaller letters. In characters. */
+  const LONG = 150;
+
+  /** How much of the steps that are not open is shown: the first of these with which the whole chain is in sight. */
+  const FOLDS = ["whole", "tight", "two-lines", "one-line"];
+
+  /** On a phone, pixels that stay visible of the step before the open one. */
+  const PEEK = 24;
 
   const PART_LABELS = { root: "root cause", cause: "", missing: "", effect: "the effect" };
   let panel: HTMLElement | undefined = $state();
+  let [roomWidth, roomHeight] = $state([0, 0]);
   const { why } = $derived(run);
+  /** The id of the message that the question is about; it goes into a command, so only if it is one. */
+  const message = $derived(/^message=(\d+[ms]\d+(\+\d+)?)$/.exec(run.focus.why ?? "")?.[1]);
   const steps = $derived(why.answer?.steps ?? []);
 
   $effect(() => {
@@ -24,10 +43,23 @@
   });
   onDestroy(() => run.why.request(null));
 
-  // After a question, show the root cause; after opening a link, keep the tick of the link.
+  // After a question, show the deciding moment; after opening a link with a tick, keep that tick.
   $effect(() => {
     if (!steps.length) return;
-    untrack(() => run.causeShown || run.openStep(Math.max(0, steps.findIndex(({ part }) => part === "root"))));
+    untrack(() => {
+      const moment = decidingMoment(why.answer!, message ? [] : run.allOperations);
+      if (!run.isMomentShown) run.openStep(moment.step, moment.tick);
+    });
+  });
+  // The open step stays in sight, also when the picture arrives and takes its room.
+  $effect(() => {
+    void [roomWidth, roomHeight, steps, run.shown?.tick];
+    const list = panel?.querySelector("ol");
+    if (!list) return;
+    FOLDS.find((fold) => ((list.dataset["fold"] = fold), list.scrollHeight <= list.clientHeight));
+    const chosen = run.step === null ? null : list.children[run.step];
+    if (list.scrollHeight > list.clientHeight) chosen?.scrollIntoView({ block: "nearest" });
+    else if (chosen) list.scrollLeft += chosen.getBoundingClientRect().x - list.getBoundingClientRect().x - PEEK;
   });
 
   // Keyboard users get to each new explanation, and back to the button afterwards.
@@ -36,7 +68,12 @@
     void run.focus.why;
     panel?.focus();
   });
-  onDestroy(() => opener instanceof HTMLElement && opener.isConnected && opener.focus());
+  // The stage hides the button, which takes no focus before it is shown again. A step into the past may have removed it.
+  onDestroy(async () => {
+    await tick();
+    if (opener instanceof HTMLElement && opener.isConnected) opener.focus();
+    await takeFocus();
+  });
 
   // Replaying a large run takes a while.
   let seconds = $state(0);
@@ -64,58 +101,114 @@
   {@const question = whyMessage(message.id)}
   {@const ends = `${message.source} → ${message.target}`}
   {#if run.canAnswer("why", question)}
-    <button class="link small follow" onclick={() => run.askWhy(question)}>{text} <span class="quiet">{ends}</span></button>
+    <button class="link small follow" onclick={() => run.askWhy(question)}>
+      {text} <span class="quiet">{ends}</span>
+    </button>
   {:else}
     <p class="small quiet">Message {message.id}, {ends}</p>
   {/if}
 {/snippet}
 
 <!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
-<div class="panel stack" role="dialog" aria-modal="false" aria-labelledby="why-title" tabindex="-1" bind:this={panel} onkeydown={onKey}>
+<div
+  class="panel"
+  class:stage={isStage}
+  role="dialog"
+  aria-modal="false"
+  aria-labelledby="why-title"
+  tabindex="-1"
+  bind:this={panel}
+  onkeydown={onKey}
+>
   <div class="top">
-    <h2 id="why-title">{why.answer?.question ?? "Why?"}</h2>
-    <button class="bare" aria-label="Close the explanation" title="Close (Esc)" onclick={onclose}><Icon name="cross" /></button>
+    <h2 id="why-title"><Sentence text={why.answer?.question ?? "Why?"} /></h2>
+    <button class:bare={!isStage} aria-label={isStage ? null : "Close the explanation"} title="Esc" onclick={onclose}>
+      {#if isStage}Back<span class="visually-hidden">: close the explanation</span>
+        <kbd aria-hidden="true">Esc</kbd>{:else}<Icon name="cross" />{/if}
+    </button>
+    {#if why.problem}
+      <div class="answer stack">
+        <p class="notice">{why.problem.title}</p>
+        <p class="quiet">{why.problem.detail}</p>
+        <div><button onclick={() => (panel?.focus(), why.retry())}>Try again</button></div>
+      </div>
+    {:else if !why.answer}
+      <p class="answer quiet">
+        <span role="status">Replaying the run to find the cause…</span>
+        {#if seconds > 1}<span aria-hidden="true">{seconds} s</span>{/if}
+      </p>
+    {:else}
+      <p class="answer sentence" class:notice={!isStage} class:long={why.answer.answer.length > LONG} role="status">
+        <Sentence text={why.answer.answer} />
+      </p>
+    {/if}
   </div>
-  {#if why.problem}
-    <p class="notice">{why.problem.title}</p>
-    <p class="quiet">{why.problem.detail}</p>
-    <div><button onclick={() => (panel?.focus(), why.retry())}>Try again</button></div>
-  {:else if !why.answer}
-    <p class="small quiet">
-      <span role="status">Replaying the run to find the cause…</span>
-      {#if seconds > 1}<span aria-hidden="true">{seconds} s</span>{/if}
-    </p>
-    {#each ["2.5rem", "1rem", "1rem"] as height, i (i)}<div class="skeleton" style:height></div>{/each}
-  {:else}
-    <p class="notice" role="status">{why.answer.answer}</p>
-    <MessageFaults {run} explanation={why.answer} />
-    <ol>
-      {#each steps as step, i (i)}
-        <li class={step.part} class:chosen={run.step === i}>
-          <span class="number" aria-hidden="true">{i + 1}</span>
-          <div>
-            <button class="bare step" aria-current={run.step === i ? "step" : undefined} onclick={() => run.openStep(i)}>
-              <span class="small quiet">tick {step.tick} {#if PART_LABELS[step.part]}<strong class="pill">{PART_LABELS[step.part]}</strong>{/if}</span><br />
-              {step.text}
-            </button>
-            {#if step.messages.length === 1}
-              {@render follow(step.messages[0]!, "Follow this message")}
-            {:else if step.messages.length}
-              <details class="small">
-                <summary>{step.messages.length} messages to follow</summary>
-                {#each step.messages as message (message.id)}{@render follow(message, `tick ${sentIn(message.id)}`)}{/each}
-              </details>
-            {/if}
-          </div>
-        </li>
-      {/each}
-    </ol>
-  {/if}
+  <div class="steps stack" bind:clientWidth={roomWidth} bind:clientHeight={roomHeight}>
+    {#if !why.answer}
+      {#each why.problem ? [] : ["2.5rem", "1rem", "1rem"] as height, i (i)}<div
+          class="skeleton"
+          style:height
+        ></div>{/each}
+    {:else}
+      <MessageFaults {run} explanation={why.answer} />
+      {#if message}<DebugHere {run} options="--message {message}" label="Debug this message" />{/if}
+      <ol aria-label="Steps. The arrow keys up and down walk through them.">
+        {#each steps as step, i (i)}
+          <li class={step.part} class:chosen={run.step === i} class:suspect={step.suspect}>
+            <span class="number" aria-hidden="true">{i + 1}</span>
+            <div>
+              <button
+                class="bare step"
+                aria-current={run.step === i ? "step" : undefined}
+                onclick={() => run.openStep(i)}
+              >
+                <span class="small quiet">
+                  tick {step.tick}
+                  {#if PART_LABELS[step.part]}<strong class="pill">{PART_LABELS[step.part]}</strong>{/if}
+                  {#if step.suspect}<strong class="pill unusual" title="Look here first; the fault may be elsewhere">
+                      unusual
+                    </strong>{/if}
+                </span><br />
+                <span class="text"><Sentence text={step.text} /></span>
+                {#if step.suspect}<code class="place small">{step.suspect}</code>{/if}
+              </button>
+              {#if run.step === i && step.peers[0]}
+                <DebugHere {run} options={atTurn(step.tick, step.peers[0])} label="Debug peer {step.peers[0]} here" />
+              {/if}
+              {#if isStage && run.step !== i}
+                <!-- Only the open step offers its messages. -->
+              {:else if step.messages.length === 1}
+                {@render follow(step.messages[0]!, "Follow this message")}
+              {:else if step.messages.length}
+                <details class="small">
+                  <summary>{step.messages.length} messages to follow</summary>
+                  {#each step.messages as message (message.id)}{@render follow(
+                      message,
+                      `tick ${sentIn(message.id)}`,
+                    )}{/each}
+                </details>
+              {/if}
+            </div>
+          </li>
+        {/each}
+      </ol>
+      {#if why.answer.notes?.length}
+        <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
+        <div class="notes notice small" role="note" tabindex="0">
+          {#each why.answer.notes as note, i (i)}<p class="wrap"><Sentence text={note} /></p>{/each}
+        </div>
+      {/if}
+    {/if}
+  </div>
+  {#if isStage}<div class="pictures"><WhyPictures {run} explanation={why.answer} /></div>{/if}
 </div>
 
 <style>
   .panel {
-    --gap: 0.75rem;
+    display: grid;
+    grid-template-columns: minmax(0, 1fr);
+    gap: 0.75rem;
+    align-content: start;
     height: 100%;
     padding: 0.25rem 1rem 1rem;
     overflow: auto;
@@ -130,7 +223,14 @@
     gap: 0.5rem;
     align-items: start;
   }
-  .top button {
+  .answer {
+    grid-column: 1 / -1;
+  }
+  .steps {
+    --gap: 0.5rem;
+    align-content: start;
+  }
+  .top > .bare {
     min-height: 1.5rem;
     padding: 0.25rem;
   }
@@ -144,7 +244,7 @@
   li {
     position: relative;
     display: grid;
-    grid-template-columns: 1.25rem 1fr;
+    grid-template-columns: 1.5rem minmax(0, 1fr);
     gap: 0.625rem;
     padding-bottom: 0.75rem;
     line-height: 1.4;
@@ -152,9 +252,9 @@
   /* Line from the cause to the effect. */
   li:not(:last-child)::before {
     position: absolute;
-    top: 1.25rem;
+    top: 1.5rem;
     bottom: 0;
-    left: 0.5625rem;
+    left: 0.6875rem;
     border-left: 2px solid var(--line-strong);
     content: "";
   }
@@ -175,7 +275,7 @@
   .number {
     display: grid;
     place-items: center;
-    height: 1.25rem;
+    height: 1.5rem;
     border: 2px solid var(--text);
     border-radius: 1rem;
     background: var(--surface);
@@ -198,10 +298,143 @@
   details .follow {
     margin-right: 0.75rem;
   }
+  .unusual {
+    border-color: var(--suspect);
+    background: var(--suspect-soft);
+    color: var(--suspect-text);
+  }
+  .place {
+    display: block;
+    color: var(--suspect-text);
+  }
+
+  .stage {
+    grid-template: "top top" auto "steps pictures" minmax(0, 1fr) / clamp(16rem, 30%, 34rem) minmax(0, 1fr);
+    padding: 0.625rem 1rem 0.75rem;
+    overflow: hidden;
+    background: var(--ground);
+  }
+  .stage:focus-visible {
+    outline: none;
+  }
+  .stage .top {
+    grid-area: top;
+    gap: 0.125rem 1.5rem;
+  }
+  .stage .top > button {
+    grid-area: 1 / 2 / 3;
+  }
+  .stage h2 {
+    padding: 0;
+    color: var(--quiet);
+    font-weight: 500;
+  }
+  .stage .answer {
+    grid-column: 1;
+    max-width: 75em;
+  }
+  .stage .sentence {
+    font-size: clamp(1.125rem, 1.7cqw, 1.75rem);
+    font-weight: 650;
+    line-height: 1.25;
+  }
+  .stage .long {
+    font-size: clamp(1rem, 1.35cqw, 1.375rem);
+  }
+  /* The steps scroll, so that the notes on what to do stay in sight. */
+  .stage .steps {
+    display: flex;
+    flex-direction: column;
+    grid-area: steps;
+    min-height: 0;
+  }
+  .stage ol,
+  .stage .notes {
+    overflow: hidden auto;
+    scrollbar-width: thin;
+  }
+  .stage ol {
+    padding: 0.25rem;
+  }
+  .notes {
+    display: grid;
+    gap: 0.375rem;
+  }
+  .stage .notes {
+    flex: none;
+    max-height: 40%;
+  }
+  .stage li {
+    padding-bottom: 0.375rem;
+  }
+  /* A long chain is folded as far as it has to be; a step unfolds when it is opened. */
+  .stage ol:global(:not([data-fold="whole"])) li br {
+    display: none;
+  }
+  .stage ol:global(:not([data-fold="whole"])) li {
+    padding-bottom: 0.125rem;
+    line-height: 1.3;
+  }
+  .stage ol:global(:is([data-fold="two-lines"], [data-fold="one-line"])) li:not(.chosen, .root, .suspect) .step {
+    display: -webkit-box;
+    min-height: 1.5rem;
+    margin-top: 0;
+    padding-block: 0;
+    overflow: hidden;
+    -webkit-box-orient: vertical;
+    -webkit-line-clamp: var(--lines, 2);
+    line-clamp: var(--lines, 2);
+  }
+  .stage :global([data-fold="one-line"]) {
+    --lines: 1;
+  }
+  /* One ring leaves room for whole sentences. */
+  @media (min-width: 761px) {
+    .stage:not(:has(:global([data-other-run], [data-side]))) {
+      grid-template-columns: clamp(16rem, 44%, 50rem) minmax(0, 1fr);
+    }
+  }
+  .pictures {
+    grid-area: pictures;
+    min-height: 0;
+  }
   @media (max-width: 760px) {
-    .panel {
+    .panel:not(.stage) {
       max-height: 15rem;
       border-bottom: 1px solid var(--line-strong);
+    }
+    .stage {
+      grid-template: "top" "steps" "pictures" / minmax(0, 1fr);
+      padding-inline: 0.5rem;
+    }
+    .stage .answer {
+      grid-column: 1 / -1;
+    }
+    .stage .top > button {
+      grid-area: 1 / 2;
+    }
+    /* The steps lie side by side, each of them whole, so that the picture stays in sight below. */
+    .stage ol {
+      display: flex;
+      gap: 0.5rem;
+      overflow: auto hidden;
+    }
+    .stage li {
+      flex: 0 0 84%;
+      gap: 0.5rem;
+      padding: 0.5rem 0 0.25rem 0.5rem;
+      border: 1px solid var(--line);
+      border-radius: var(--radius);
+      background: var(--surface);
+    }
+    .stage li::before {
+      display: none;
+    }
+    .stage .notes {
+      max-height: none;
+    }
+    kbd {
+      display: none;
     }
   }
 </style>

@@ -16,7 +16,12 @@
 <div class="row cures" data-cures>
   {#if risky}<span role="alert">{risky.risk}</span>{/if}
   {#each risky ? [risky] : cures as cure (cure.line)}
-    <button class="small" class:primary={!cure.risk} title="AT {run.cursor} {cure.line}" onclick={(event) => event.detail < 2 && choose(cure)}>
+    <button
+      class="small"
+      class:primary={!cure.risk}
+      title="AT {run.cursor} {cure.line}"
+      onclick={(event) => event.detail < 2 && choose(cure)}
+    >
       {risky ? "Go on anyway" : cure.title}
     </button>
   {/each}

@@ -8,12 +8,18 @@
   import type { Headline } from "../run/headline";
   import { openRun } from "../run/socketSource";
   import type { Run } from "../run/run.svelte";
-  import { handleRunKey } from "./shortcuts";
+  import { handleRunKey, noteClick } from "./shortcuts";
   import Layout from "./Layout.svelte";
   import ReplayPanel from "./source/ReplayPanel.svelte";
   import ScenarioPanel from "./source/ScenarioPanel.svelte";
 
-  let { route, card, verdict = null, banner, story }: {
+  let {
+    route,
+    card,
+    verdict = null,
+    banner,
+    story,
+  }: {
     route: RunRoute;
     /** Card of an exercise that uses this run. */
     card?: Snippet<[Run]>;
@@ -27,7 +33,7 @@
 
   const run = untrack(() => openRun(route.run, route.tick));
   untrack(() => show(route));
-  run.branchOnly = untrack(() => card !== undefined);
+  untrack(() => card && run.beGuest());
   followBranches(run);
   onDestroy(() => run.close());
 
@@ -51,7 +57,9 @@
   $effect(() => {
     const here = run.routeAt(run.playing ? null : run.model.pastTick);
     // Story and workbench are two pages: the back button leads from one to the other.
-    untrack(() => ((here.story === null) === (applied.story === null) ? router.syncUrl(here) : router.go((applied = here))));
+    untrack(() =>
+      (here.story === null) === (applied.story === null) ? router.syncUrl(here) : router.go((applied = here)),
+    );
   });
   // The back button may lead to another tick of the same run.
   $effect(() => {
@@ -69,26 +77,31 @@
   });
 </script>
 
-<svelte:window onkeydown={(event) => run.focus.story === null && ready && handleRunKey(run, event)} />
+<svelte:window
+  onpointerdown={noteClick}
+  onkeydown={(event) => run.focus.story === null && ready && handleRunKey(run, event)}
+/>
 {#if story && run.focus.story !== null}
   {@render story(run)}
 {:else}
-<Layout {run} {card} {verdict}>
-  {#snippet top()}
-    {@render banner?.(run)}
-    {#if run.isReplay && run.info}
-      <p class="banner small" data-banner="replay">
-        <span><strong>Replay of a log: {run.info.name}</strong> It shows only what the log contains, and is read-only.</span>
-        {#if run.info.grading}
-          <a {...link({ ...gradeRoute(run.info.grading), submission: run.submission })}>Back to its grade</a>
-        {/if}
-      </p>
-    {/if}
-  {/snippet}
-  {#snippet source()}
-    {#if run.isReplay}<ReplayPanel {run} />{:else if draft}<ScenarioPanel {run} {draft} />{/if}
-  {/snippet}
-</Layout>
+  <Layout {run} {card} {verdict}>
+    {#snippet top()}
+      {@render banner?.(run)}
+      {#if run.isReplay && run.info}
+        <p class="banner small" data-banner="replay">
+          <span>
+            <strong>Replay of a log: {run.info.name}</strong> It shows only what the log contains, and is read-only.
+          </span>
+          {#if run.info.grading}
+            <a {...link({ ...gradeRoute(run.info.grading), submission: run.submission })}>Back to its grade</a>
+          {/if}
+        </p>
+      {/if}
+    {/snippet}
+    {#snippet source()}
+      {#if run.isReplay}<ReplayPanel {run} />{:else if draft}<ScenarioPanel {run} {draft} />{/if}
+    {/snippet}
+  </Layout>
 {/if}
 
 <style>

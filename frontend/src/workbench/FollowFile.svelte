@@ -9,11 +9,13 @@
   import { router } from "../routing/router.svelte";
   import { IS_LOCALHOST, IS_SITE, runRoute } from "../routing/routes";
   import { ApiError, renewRun } from "../run/api";
+  import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import { plural } from "../run/phrasing";
   import type { Run } from "../run/run.svelte";
   import { servedFiles } from "../run/servedFiles.svelte";
   import { token } from "../run/TokenDialog.svelte";
   import { showToast } from "../ui/toasts.svelte";
+  import NextStep from "./NextStep.svelte";
   import NodeWarnings from "./NodeWarnings.svelte";
 
   let { run }: { run: Run } = $props();
@@ -21,6 +23,10 @@
   const files = $derived(run.info && !run.isReplay ? servedFiles.ofRun(run.info) : []);
   const versions = $derived(files.map(({ version }) => version).join());
   const newer = $derived(files.find(({ node }) => node && node !== run.info?.node?.reference));
+  /** On the site, the check of an exercise would have to wait for the grading. */
+  const graded = $derived(
+    IS_SITE && nodeOnPage.exercise ? null : files.find(({ node, error }) => node && !error)?.node,
+  );
   let seen = untrack(() => (renewed?.run === run.id ? renewed.versions : ""));
   let isBusy = $state(false);
   let refusal: string | null = $state(null);
@@ -44,7 +50,8 @@
       const { id, actions } = await renewRun(run.id);
       if (request !== requests || id === run.id) return;
       const dropped = run.info!.actions.length - actions.length;
-      if (dropped > 0) showToast(`The new scenario has no place for ${plural(dropped, "injected action")}.`, "Played anew", "bad");
+      if (dropped > 0)
+        showToast(`The new scenario has no place for ${plural(dropped, "injected action")}.`, "Played anew", "bad");
       else showToast(files.map(({ file }) => file).join(", "), "Played anew");
       renewed = { run: id, versions: asked };
       router.go(runRoute(id, run.routeAt(run.model.pastTick)));
@@ -58,6 +65,7 @@
 </script>
 
 <NodeWarnings {run} />
+{#if graded}<NextStep node={graded} />{/if}
 {#if refusal}
   <p class="banner" role="alert"><strong>This run cannot be played anew.</strong> {refusal}</p>
 {:else if newer && !isBusy}

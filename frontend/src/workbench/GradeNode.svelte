@@ -1,10 +1,15 @@
 <script lang="ts">
-  /** Button that grades the node of a run by the course's scenarios. */
+  /** Button that grades the node of a run by the course's scenarios, if any apply to it. */
   import { router } from "../routing/router.svelte";
-  import { nodeFile } from "../run/node";
   import type { Run } from "../run/run.svelte";
 
   let { run }: { run: Run } = $props();
 </script>
 
-<button type="button" title="Play the course's scenarios with {nodeFile(run.node!)}, and grade them" onclick={() => router.go({ name: "course", node: run.node!.reference })}>Grade my node</button>
+{#if run.node?.can_be_graded}<button
+    type="button"
+    title="Play the course's scenarios with {run.node!.source}, and grade them"
+    onclick={() => router.go({ name: "course", node: run.node!.reference })}
+  >
+    Grade my node
+  </button>{/if}

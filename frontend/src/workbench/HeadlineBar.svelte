@@ -1,12 +1,14 @@
 <script lang="ts">
   /** The most serious headline of the run, and pending injected actions. */
+  import { tick } from "svelte";
   import type { Headline } from "../run/headline";
   import type { Run } from "../run/run.svelte";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
-  import { mentionError, plural } from "../run/phrasing";
+  import { plural } from "../run/phrasing";
   import { withVerdict } from "../run/results";
   import { servedFiles } from "../run/servedFiles.svelte";
   import Icon from "../ui/Icon.svelte";
+  import Sentence from "../ui/Sentence.svelte";
   import Verdict from "../ui/Verdict.svelte";
   import Cures from "./Cures.svelte";
 
@@ -18,12 +20,24 @@
   const isToldElsewhere = $derived(nodeOnPage.editing !== null || nodeOnPage.exercise !== null);
   /** What an earlier version did must not look like the answer to the last save. */
   const outdated = $derived(isToldElsewhere ? servedFiles.ofRun(run.info!).filter(({ error }) => error) : []);
-  const lines = $derived([...outdated.map(({ file }): Headline => ({ text: `${file} does not load; this run has an earlier version.`, tone: "doubtful" })), ...withVerdict(verdict, run.status)]);
-  const isPassed = $derived(lines[0]!.tone === "good" && (verdict !== null || run.hasEnded));
+  const lines = $derived([
+    ...outdated.map(({ file }): Headline => ({
+      text: `${file} does not load; this run has an earlier version.`,
+      tone: "doubtful",
+    })),
+    ...withVerdict(verdict, run.status),
+  ]);
+  const isPassed = $derived(lines[0]!.tone === "good" && (verdict !== null || run.hasPassed));
   const suggestion = $derived(run.focus.suggestions[0]);
   const cures = $derived(lines.find((one) => one.cures)?.cures);
   const VERDICTS = { good: "passed", doubtful: "pending", plain: "pending", bad: "failed" } as const;
   const WORDS = { good: "well", doubtful: "attention", plain: "note", bad: "problem" };
+
+  async function takeChallenge() {
+    run.takeChallenge(run.challenge!);
+    await tick();
+    document.querySelector<HTMLElement>("[data-suggestion]")?.focus();
+  }
 
   /** Whether there is an explanation; other headlines only lead to their tick. */
   const explains = ({ why }: Headline): boolean => why !== undefined && run.canAnswer("why", why);
@@ -33,7 +47,7 @@
     const { why, tick, key, peer, covers } = one;
     open = false;
     if (explains(one)) return run.askWhy(why!);
-    if (peer) run.selectPeer(peer);
+    if (peer) run.inspectPeer(peer);
     if (key) run.selectKey(key);
     if (covers?.includes("consistency") && run.canAnswer("consistency")) run.focus.tab = "history";
     if (tick !== undefined) run.goToMark(tick);
@@ -42,7 +56,9 @@
 
 {#snippet line(one: Headline)}
   <Verdict state={VERDICTS[one.tone]} word={WORDS[one.tone]} />
-  <span class="text" class:error={one.covers?.includes("code")} title={one.text}>{isToldElsewhere ? mentionError(one.text) : one.text}</span>
+  <span class="text" class:error={one.covers?.includes("code")} title={one.text}>
+    <Sentence text={(isToldElsewhere && one.brief) || one.text} />
+  </span>
   {#if explains(one) || one.tick !== undefined || one.key}
     {@const word = explains(one) ? "Why?" : "Show"}
     <button class="why small" aria-label="{word} {one.text}" onclick={() => show(one)}>{word}</button>
@@ -53,12 +69,17 @@
   <div class="line first">
     {@render line(lines[0]!)}
     {#if lines.length > 1}
-      <button class="link more" aria-expanded={open} onclick={() => (open = !open)}>{isPassed ? plural(lines.length - 1, "note") : `and ${lines.length - 1} more`}</button>
+      <button class="link more" aria-expanded={open} onclick={() => (open = !open)}>
+        {isPassed ? plural(lines.length - 1, "note") : `and ${lines.length - 1} more`}
+      </button>
     {/if}
   </div>
   {#if run.pendingActions.length}
     <div class="line planned">
-      <span class="text">{plural(run.pendingActions.length, "action")} planned for tick {run.end}: <strong>{run.pendingActions.join(", ")}</strong></span>
+      <span class="text">
+        {plural(run.pendingActions.length, "action")} planned for tick {run.end}:
+        <strong>{run.pendingActions.join(", ")}</strong>
+      </span>
       <button class="small" title="Undo the last one (Ctrl Z)" onclick={() => run.undo()}>Undo</button>
       <button class="small" onclick={() => run.togglePlay()}>Resume</button>
     </div>
@@ -67,9 +88,20 @@
   {:else if suggestion && !run.disabledReason}
     <div class="line">
       <span class="quiet">Try it:</span>
-      <button class="primary" data-suggestion title="AT {run.cursor} {suggestion.line}" onclick={(event) => event.detail < 2 && run.followSuggestion()}>{suggestion.text}</button>
-      <button class="bare small" aria-label="No more suggestions" onclick={() => (run.focus.suggestions = [])}><Icon name="cross" size={0.75} /></button>
+      <button
+        class="primary"
+        data-suggestion
+        title="AT {run.cursor} {suggestion.line}"
+        onclick={(event) => event.detail < 2 && run.followSuggestion()}
+      >
+        {suggestion.text}
+      </button>
+      <button class="bare small" aria-label="No more suggestions" onclick={() => (run.focus.suggestions = [])}>
+        <Icon name="cross" size={0.75} />
+      </button>
     </div>
+  {:else if run.challenge && !verdict}
+    <button class="primary" onclick={takeChallenge}>Now make it fail</button>
   {/if}
   {#if open && lines.length > 1}
     <ul class="raised">

@@ -1,6 +1,6 @@
 <script lang="ts">
   /** Layout of the workbench: the view in the middle, the parts on both sides, the timeline below. */
-  import type { Snippet } from "svelte";
+  import { type Snippet, untrack } from "svelte";
   import ActiveFaults from "../faults/ActiveFaults.svelte";
   import Aftermath from "../faults/Aftermath.svelte";
   import FaultBar from "../faults/FaultBar.svelte";
@@ -26,7 +26,13 @@
   import Timeline from "./timeline/Timeline.svelte";
   import ViewTabs from "./ViewTabs.svelte";
 
-  let { run, top, card, verdict = null, source }: {
+  let {
+    run,
+    top,
+    card,
+    verdict = null,
+    source,
+  }: {
     run: Run;
     /** Banners above everything. */
     top: Snippet;
@@ -45,6 +51,13 @@
     if (run.focus.why !== null && run.canAnswer("why", run.focus.why)) return "why";
     return run.focus.panel === "scenario" || (run.focus.panel === "faults" && run.isSimulated) ? run.focus.panel : null;
   });
+  /** An explanation takes the whole page, unless a diagram is open that shows its steps in another way. */
+  const isStage = $derived(
+    panel === "why" && (viewIn(run).name === "ring" || !!viewIn(run).isPart) && !run.focus.table,
+  );
+  $effect(() => {
+    if (panel === "why") untrack(() => run.hold());
+  });
   const closePanel = () => (run.focus.panel = null);
   let below = $state(0);
   // Toasts are placed above the timeline, whose height varies.
@@ -53,24 +66,26 @@
 
 {#snippet guarantees()}<Properties {run} compact />{/snippet}
 
-<div class="page">
+<div class="page" translate="no">
   <div>
     <RunHeader {run} />
     {#if !run.model.problem}
-      <aside aria-label="Notes">{@render top()}</aside>
-      {#if ready}<HeadlineBar {run} {verdict} />{:else}<div class="status"></div>{/if}
+      <aside aria-label="Notes" hidden={isStage}>{@render top()}</aside>
+      {#if ready}<div hidden={isStage}><HeadlineBar {run} {verdict} /></div>{:else}<div class="status"></div>{/if}
     {/if}
   </div>
   {#if run.model.problem}
     <main class="message"><ErrorPanel problem={run.model.problem} home={!run.source.offline} /></main>
   {:else}
-    <main class="desk" class:guided={card} class:asking={panel}>
+    <main class="desk" class:guided={card} class:asking={panel} class:staged={isStage}>
       <h1 class="visually-hidden">{run.info?.name ?? "Run"}</h1>
-      {#if card}<div class="card">{#if ready}{@render card(run)}{/if}</div>{/if}
+      {#if card}<div class="card">
+          {#if ready}{@render card(run)}{/if}
+        </div>{/if}
       {#if panel}
         <div class="panel">
           {#if panel === "why"}
-            <WhyPanel {run} onclose={() => run.closeWhy()} />
+            <WhyPanel {run} {isStage} onclose={() => run.closeWhy()} />
           {:else if panel === "faults"}
             <SidePanel title="Faults" onclose={closePanel}><FaultPalette {run} /></SidePanel>
           {:else}
@@ -80,7 +95,9 @@
       {/if}
       <div class="centre">
         {#if ready}
-          <ViewTabs {run}>{#if run.isSimulated}<FaultBar {run} />{/if}</ViewTabs>
+          <ViewTabs {run}>
+            {#if run.isSimulated}<FaultBar {run} />{/if}
+          </ViewTabs>
           <div class="aftermath"><Aftermath {run} /></div>
         {:else}
           <div class="blank" aria-hidden="true"></div>
@@ -89,26 +106,60 @@
       <div class="sides" aria-busy={!ready}>
         <div class="side right">
           {#if ready}
-            <Part {run} name="grade" summary={{ text: run.inPast && !run.isReplay ? `as of tick ${run.tick}` : "the course's checks", tone: "plain" }}><Grade {run} compact /></Part>
-            <Part {run} name="guarantees" summary={propertiesResult(run.verdicts)} children={run.isGraded ? undefined : guarantees} />
-            <Part {run} name="operations" summary={operationsResult(run.operations, run)}><Operations {run} compact /></Part>
-            <Part {run} name="output" summary={{ text: run.selection?.type === "peer" ? `what peer ${run.selection.peer} prints` : "what the peers print", tone: "plain" }}><Output {run} compact /></Part>
+            <Part
+              {run}
+              name="grade"
+              summary={{
+                text: run.inPast && !run.isReplay ? `as of tick ${run.tick}` : "the course's checks",
+                tone: "plain",
+              }}
+            >
+              <Grade {run} compact />
+            </Part>
+            <Part
+              {run}
+              name="guarantees"
+              summary={propertiesResult(run.verdicts)}
+              children={run.isGraded && run.has.clients ? undefined : guarantees}
+            />
+            <Part {run} name="operations" summary={operationsResult(run.operations, run)}>
+              <Operations {run} compact />
+            </Part>
+            <Part
+              {run}
+              name="output"
+              summary={{
+                text:
+                  run.selection?.type === "peer" ? `what peer ${run.selection.peer} prints` : "what the peers print",
+                tone: "plain",
+              }}
+            >
+              <Output {run} compact />
+            </Part>
           {/if}
         </div>
         <div class="side left">
           {#if ready}
             {#if run.selection}
-              <div class="selected"><SelectionPanel {run} hasActions={viewIn(run).name !== "ring" || run.focus.table} /></div>
+              <div class="selected" class:inspected={run.focus.inspect}>
+                <SelectionPanel {run} hasActions={viewIn(run).name !== "ring" || run.focus.table} />
+              </div>
             {/if}
             {#if run.isSimulated}<ActiveFaults {run} />{/if}
             <Part {run} name="events"><Events {run} compact /></Part>
-            <Part {run} name="members" summary={{ text: "who hears whom", tone: "plain" }}><Members {run} compact /></Part>
+            <Part {run} name="members" summary={{ text: "who hears whom", tone: "plain" }}>
+              <Members {run} compact />
+            </Part>
           {/if}
         </div>
       </div>
     </main>
-    <datalist id="keys">{#each run.keys.slice(0, 200) as { key } (key)}<option value={key}></option>{/each}</datalist>
-    <div class="bottom" bind:clientHeight={below}>{#if ready}<Timeline {run} />{/if}</div>
+    <datalist id="keys">
+      {#each run.keys.slice(0, 200) as { key } (key)}<option value={key}></option>{/each}
+    </datalist>
+    <div class="bottom" bind:clientHeight={below}>
+      {#if ready}<Timeline {run} />{/if}
+    </div>
     <LiveAnnouncer {run} />
   {/if}
 </div>
@@ -226,7 +277,11 @@
   @container page (min-width: 68rem) {
     .desk,
     .desk.guided {
-      grid-template: "left centre right" minmax(0, 1fr) / clamp(16.5rem, 20cqw, 28rem) minmax(0, 1fr) clamp(20rem, 24cqw, 30rem);
+      grid-template: "left centre right" minmax(0, 1fr) / clamp(16.5rem, 20cqw, 28rem) minmax(0, 1fr) clamp(
+          20rem,
+          24cqw,
+          30rem
+        );
     }
     .desk:is(.guided, .asking) {
       grid-template-columns: clamp(22rem, 24cqw, 30rem) minmax(0, 1fr) clamp(20rem, 24cqw, 30rem);
@@ -274,9 +329,25 @@
       min-height: 6rem;
       overflow: auto;
     }
+    /* What was to be shown is in sight; the other parts follow below. */
+    .desk:not(.guided) .selected.inspected {
+      flex: none;
+      order: -3;
+    }
     .desk:not(.guided) .left:has(.selected) > :global([data-part="events"].open) {
       min-height: 4rem;
     }
+  }
+
+  .page > .desk.staged {
+    grid-template: "stage" minmax(0, 1fr) / minmax(0, 1fr);
+  }
+  .page > .desk.staged > :not(.panel, h1) {
+    display: none;
+  }
+  .page > .desk.staged > .panel {
+    grid-area: stage;
+    border: 0;
   }
 
   /* A phone: one column, and the page scrolls. */
@@ -301,10 +372,8 @@
       display: flex;
     }
     .aftermath {
-      position: sticky;
-      inset: auto auto var(--below);
-      z-index: 4;
-      margin-inline: 0.5rem;
+      position: static;
+      margin: 0 0.5rem 0.25rem;
     }
     /* A list that scrolls by itself would swallow the swipe that is meant for the page. */
     .side :global(.body) {

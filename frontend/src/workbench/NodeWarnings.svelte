@@ -1,5 +1,7 @@
 <script lang="ts">
   /** Banners on a served file that does not load, and on a node that is not deterministic. */
+  import { canLookInto } from "../cpp/looks";
+  import Review from "../cpp/Review.svelte";
   import { ApiError, readDeterminism } from "../run/api";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import type { Run } from "../run/run.svelte";
@@ -19,17 +21,26 @@
     if (!hasNode) return;
     readDeterminism(run.id).then(
       (answer) => (difference = answer.difference),
-      (error: ApiError) => (difference = error.problem.status ? `The node could not be played twice. ${error.message}` : null),
+      (error: ApiError) =>
+        (difference = error.problem.status ? `The node could not be played twice. ${error.message}` : null),
     );
   });
 </script>
 
 {#each nodeOnPage.exercise || nodeOnPage.editing ? [] : broken as { name, error } (name)}
-  <p class="banner" role="alert"><strong>{error}</strong> <span>This run stays until the file loads again.</span></p>
+  <p class="banner" role="alert">
+    <strong class="lines">{error}</strong> <span>This run stays until the file loads again.</span>
+  </p>
 {/each}
+{#if canLookInto(run)}<Review {run} />{/if}
 {#if difference}<p class="banner" role="alert">{difference}</p>{/if}
 
 <style>
+  .lines {
+    max-height: 30vh;
+    overflow: auto;
+    white-space: pre-line;
+  }
   .banner {
     background: var(--failed-soft);
   }

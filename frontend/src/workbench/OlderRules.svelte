@@ -1,6 +1,6 @@
 <script lang="ts">
   /** Shown for a run that is played by older rules than today's, with a comparison of both. */
-  import { withSetting } from "../run/confLines";
+  import { withSetting } from "../run/confSettings";
   import { router } from "../routing/router.svelte";
   import { scenarioLoader } from "../run/scenarioLoader.svelte";
   import type { RunInfo } from "../wire";
@@ -16,7 +16,12 @@
 </script>
 
 {#if info.origin === "run" && info.rules < info.newest_rules}
-  <button class="bare small older-rules" title="Compare with the same run by today's rules" disabled={scenarioLoader.busy} onclick={compare}>
+  <button
+    class="bare small older-rules"
+    title="Compare with the same run by today's rules"
+    disabled={scenarioLoader.busy}
+    onclick={compare}
+  >
     rules {info.rules}<span>· compare with today's</span>
   </button>
 {/if}

@@ -6,11 +6,16 @@
   import Icon from "../ui/Icon.svelte";
   import { viewIn, viewsOf } from "../views";
 
-  let { run, name, summary = null, children }: {
+  let {
+    run,
+    name,
+    summary = null,
+    children,
+  }: {
     run: Run;
     /** Of its view. */
     name: string;
-    summary?: Pick<Headline, "text" | "tone"> | null;
+    summary?: Pick<Headline, "text" | "brief" | "tone"> | null;
     /** undefined: only the title has room. */
     children?: Snippet | undefined;
   } = $props();
@@ -28,8 +33,15 @@
   <section class:open={children && !isLarge} aria-label={view.title} data-part={name}>
     <div class="head">
       <h2>{view.title}</h2>
-      <span class="small one-line {summary?.tone === 'bad' ? 'bad' : 'quiet'}" title={summary?.text}>{summary?.text.split(", ")[0]}</span>
-      <button class="bare small" aria-label="{isLarge ? 'Shrink' : 'Enlarge'} {view.title}" title="{isLarge ? 'Back to the ring (r)' : `Enlarge (${view.key})`}" onclick={toggle}>
+      <span class="small one-line {summary?.tone === 'bad' ? 'bad' : 'quiet'}" title={summary?.text}>
+        {summary?.brief ?? summary?.text}
+      </span>
+      <button
+        class="bare small"
+        aria-label="{isLarge ? 'Shrink' : 'Enlarge'} {view.title}"
+        title={isLarge ? "Back to the ring (r)" : `Enlarge (${view.key})`}
+        onclick={toggle}
+      >
         <Icon name={isLarge ? "shrink" : "enlarge"} size={0.875} />
       </button>
     </div>

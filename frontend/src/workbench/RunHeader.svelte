@@ -1,7 +1,6 @@
 <script lang="ts">
   /** Header of a run: its scenario, whose code the peers run, its state and points. */
   import FindFailure from "../hunt/FindFailure.svelte";
-  import { isCpp, nodeFile } from "../run/node";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import type { Run } from "../run/run.svelte";
   import { scoreOf } from "../run/results";
@@ -18,11 +17,13 @@
   let { run }: { run: Run } = $props();
   const info = $derived(run.info);
   const score = $derived(scoreOf(run.lastGrade));
+  /** The score is that of a later tick than the page shows. */
+  const isAhead = $derived(run.inPast && !run.isReplay && Boolean(scoreOf(run.grade)?.open));
   const saved = $derived(run.source.offline);
   const isOwn = $derived(servedFiles.isOwn(info));
   const code = $derived.by(() => {
     if (run.isReplay) return "the program that wrote this log";
-    if (run.node) return `${isOwn ? "your " : ""}${isCpp(run.node) ? "C++ in" : "node"} ${nodeFile(run.node)}`;
+    if (run.node) return `${isOwn ? "your " : ""}${run.node.title}`;
     return info?.store === "SOUND" ? "built-in store" : `built-in store with bug ${info?.store}`;
   });
   const isOpen = $derived(run.focus.panel === "scenario");
@@ -39,35 +40,64 @@
   }
 </script>
 
+{#snippet ownTools(room: "wide" | "narrow")}
+  <!-- The editor and the panel of the scenario have them, too. -->
+  {#if info && isOwn && !isOpen && !nodeOnPage.editing}<div class="own {room}">
+      <GradeNode {run} /><FindFailure name={info.name} text={info.scenario} />
+    </div>{/if}
+{/snippet}
+
 <Header home={!saved}>
   <div class="facts-of-run">
     {#if info}
       <div class="what">
-        <button class="bare name" aria-expanded={isOpen} aria-label="{run.isReplay ? 'Log' : 'Scenario'}: {info.name}" title={run.isReplay ? "About this log" : "Read and edit the scenario, or start another"} onclick={() => Object.assign(run.focus, { panel: isOpen ? null : "scenario", why: null })}>
+        <button
+          class="bare name"
+          aria-expanded={isOpen}
+          aria-label="{run.isReplay ? 'Log' : 'Scenario'}: {info.name}"
+          title={run.isReplay ? "About this log" : "Read and edit the scenario, or start another"}
+          onclick={() => Object.assign(run.focus, { panel: isOpen ? null : "scenario", why: null })}
+        >
           <strong class="one-line">{info.name}</strong><Icon name="down" size={0.75} />
         </button>
-        <span class="quiet small one-line" data-code title="The code that the peers run">{code}{#if !run.isReplay && !nodeOnPage.editing}<span class="seed">, seed {info.seed}</span>{/if}</span>
+        <span class="quiet small one-line" data-code title="The code that the peers run">
+          {code}{#if !run.isReplay && !nodeOnPage.editing}<span class="seed">, seed {info.seed}</span>{/if}
+        </span>
       </div>
-      <span class="pill small {state}">{word}</span>
+      {#if !(state === "finished" && run.inPast && !run.isReplay)}<span class="pill small {state}">{word}</span>{/if}
       {#if score && !score.open}
-        <button class="score" class:full={!score.lost && run.properties.every(({ standing }) => standing !== "violated")} class:lost={score.lost} data-score title="The final grade" onclick={() => (run.goToEnd(), (run.focus.tab = "grade"))}>
+        <button
+          class="score"
+          class:full={!isAhead && !score.lost && run.properties.every(({ standing }) => standing !== "violated")}
+          class:lost={!isAhead && score.lost}
+          data-score
+          title="The final grade"
+          onclick={() => (run.goToEnd(), (run.focus.tab = "grade"))}
+        >
+          {#if isAhead}<span class="small ahead">at the end</span>{/if}
           <b>{score.won}/{score.max}</b> <span class="small">points</span>
         </button>
       {/if}
       {#if !saved}<OlderRules {info} />{/if}
-      {#if info.label && !info.label.startsWith("Lesson: ")}<span class="quiet one-line label" title={info.label}>{info.label}</span>{/if}
+      {#if info.label && !info.label.startsWith("Lesson: ")}<span class="quiet one-line label" title={info.label}>
+          {info.label}
+        </span>{/if}
     {:else}
       <span class="quiet">{word}…</span>
     {/if}
   </div>
   {#snippet tools()}
-    <!-- The editor and the panel of the scenario have them, too. -->
-    {#if info && isOwn && !isOpen && !nodeOnPage.editing}<div class="own"><GradeNode {run} /><FindFailure name={info.name} text={info.scenario} /></div>{/if}
-    {#if !saved && !nodeOnPage.editing}<div class="load"><ChooseFiles text="Load a .conf" label="Choose a file" many bare onchoose={fileOpener.open} /></div>{/if}
-    {#if info}<button class="bare story" title="Show the run as a story, from this tick on" onclick={openStory}>Story</button>{/if}
+    {@render ownTools("wide")}
+    {#if !saved && !nodeOnPage.editing}<div class="load">
+        <ChooseFiles text="Load a .conf" label="Choose a file" many bare onchoose={fileOpener.open} />
+      </div>{/if}
+    {#if info}<button class="bare story" title="Show the run as a story, from this tick on" onclick={openStory}>
+        Story
+      </button>{/if}
     {#if info && !saved}<Share {run} />{/if}
   {/snippet}
 </Header>
+<aside class="below" aria-label="Tools for your node">{@render ownTools("narrow")}</aside>
 
 <style>
   .facts-of-run {
@@ -99,9 +129,18 @@
   .own > :global(button) {
     padding: 0.25rem 0.5rem;
   }
+  .below {
+    display: none;
+  }
   @container page (max-width: 68rem) {
-    .own {
+    .wide {
       display: none;
+    }
+    .below:has(.own) {
+      display: block;
+      padding: 0.25rem 0.5rem;
+      border-bottom: 1px solid var(--line);
+      background: var(--surface);
     }
   }
   .label {
@@ -155,7 +194,8 @@
     /* The playback controls show these states, too. */
     .pill:not(.lost, .broken),
     .label,
-    .score span {
+    .score span,
+    .score:has(.ahead) {
       display: none;
     }
   }

@@ -3,7 +3,6 @@
   import { MAX_LINK_LENGTH, encodeLink } from "../routing/shareLink";
   import { IS_LOCALHOST, IS_SITE, lastTickOf, type RunRoute, formatUrl, serverUrl } from "../routing/routes";
   import { fileOf } from "../run/api";
-  import { nodeFile } from "../run/node";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import type { Run } from "../run/run.svelte";
   import CopyField from "../ui/CopyField.svelte";
@@ -33,12 +32,16 @@
   async function linkTo({ name, conf, run_id }: RunInfo, here: RunRoute): Promise<string | null> {
     if (!conf) return null;
     const [view, code] = [serverUrl(here).split("?")[1] ?? "", run.node && (await nodeOnPage.codeFor(conf))];
-    return location.origin + formatUrl({ name: "play", packed: await encodeLink({ name, conf, view, run_id, ...code }) });
+    return (
+      location.origin + formatUrl({ name: "play", packed: await encodeLink({ name, conf, view, run_id, ...code }) })
+    );
   }
 
   function addressOf(file: string, { tick }: RunRoute): string {
     const until = Math.max(1, tick ?? 0);
-    return fileOf(run.id, file) + (file === "shiviz.log" ? `?from=${Math.max(0, until - SHIVIZ_TICKS)}&to=${until}` : "");
+    return (
+      fileOf(run.id, file) + (file === "shiviz.log" ? `?from=${Math.max(0, until - SHIVIZ_TICKS)}&to=${until}` : "")
+    );
   }
 
   const kilobytes = (size: number) => `${(size / 1000).toFixed(1)} kB`;
@@ -64,16 +67,26 @@
           label="Link that contains the run, for any Ringscope ({kilobytes(packed.length)})"
           what="link that contains the run"
           text={packed}
-          hint="{IS_SITE && run.node ? 'It carries the code of your node. ' : ''}It works on every Ringscope server{run.node ? ` that has this version of ${nodeFile(run.node)}` : ''}: put that server's address in front of /play."
+          hint="{IS_SITE && run.node
+            ? 'It carries the code of your node. '
+            : ''}It works on every Ringscope server{run.node
+            ? ` that has this version of ${run.node.source}`
+            : ''}: put that server's address in front of /play."
         />
       {:else if packed}
         <p class="quiet small">
-          The run is too long for a link that contains it: {kilobytes(packed.length)} of at most {kilobytes(MAX_LINK_LENGTH)}. Share its run.conf{run.node ? ` and ${nodeFile(run.node)}` : ""} instead.
+          The run is too long for a link that contains it: {kilobytes(packed.length)} of at most {kilobytes(
+            MAX_LINK_LENGTH,
+          )}. Share its run.conf{run.node ? ` and ${run.node.source}` : ""} instead.
         </p>
       {/if}
     {/await}
     {#if run.info.run_id}
-      <CopyField label="Run id: identical runs have the same one on every machine" what="run id" text={run.info.run_id} />
+      <CopyField
+        label="Run id: identical runs have the same one on every machine"
+        what="run id"
+        text={run.info.run_id}
+      />
       <CopyField label="Seed" what="seed" text={String(run.info.seed)} />
     {/if}
     <h3>Files of the whole run</h3>

@@ -1,9 +1,11 @@
 <script lang="ts">
-  /** The menu of a view: its table, the order of its peers, and images of it. */
+  /** The menu of a view: a search and local views for the ring, its table, the order of its peers, and images of it. */
   import type { Run } from "../run/run.svelte";
   import Menu from "../ui/Menu.svelte";
   import { showToast } from "../ui/toasts.svelte";
   import { viewIn } from "../views";
+  import Finder from "../views/ring/Finder.svelte";
+  import ObserverPicker from "../views/ring/ObserverPicker.svelte";
   import { imageName, saveImage } from "./imageExport";
 
   let { run }: { run: Run } = $props();
@@ -12,7 +14,9 @@
   const pictures: readonly ("view" | "timeline")[] = $derived(view.isList ? ["timeline"] : ["view", "timeline"]);
 
   async function save(what: "view" | "timeline", form: "svg" | "png") {
-    const element = document.querySelector(what === "timeline" ? "[data-picture=timeline]" : `#view [data-picture=${view.name}]`);
+    const element = document.querySelector(
+      what === "timeline" ? "[data-picture=timeline]" : `#view [data-picture=${view.name}]`,
+    );
     const { name, seed } = run.info!;
     const { tick } = run;
     const file = imageName({ run: name, seed, tick, view: what === "timeline" ? what : view.name });
@@ -22,20 +26,32 @@
       await saveImage(element, form, file, caption);
       showToast(`${file}.${form}`, "Saved");
     } catch (error) {
-      showToast(error instanceof Error && error.message ? error.message : "The image could not be created.", "Not saved", "bad");
+      showToast(
+        error instanceof Error && error.message ? error.message : "The image could not be created.",
+        "Not saved",
+        "bad",
+      );
     }
   }
 </script>
 
 <Menu label="View options">
-  {#if !view.isList}<button class="bare" onclick={() => (run.focus.table = !run.focus.table)}>Show as {run.focus.table ? "picture" : "table"}</button>{/if}
+  {#if view.name === "ring"}<Finder {run} /><ObserverPicker {run} />
+    <hr />{/if}
+  {#if !view.isList}<button class="bare" onclick={() => (run.focus.table = !run.focus.table)}>
+      Show as {run.focus.table ? "picture" : "table"}
+    </button>{/if}
   {#if run.has.ring && view.canSort?.(run)}
-    <button class="bare" aria-pressed={run.focus.byRing} onclick={() => (run.focus.byRing = !run.focus.byRing)}>Ring order</button>
+    <button class="bare" aria-pressed={run.focus.byRing} onclick={() => (run.focus.byRing = !run.focus.byRing)}>
+      Ring order
+    </button>
   {/if}
   {#if !view.isList}<hr />{/if}
   {#each pictures as what (what)}
     {#each ["svg", "png"] as const as form (form)}
-      <button class="bare" onclick={() => save(what, form)}>Save {what === "view" ? "this view" : what} as {form.toUpperCase()}</button>
+      <button class="bare" onclick={() => save(what, form)}>
+        Save {what === "view" ? "this view" : what} as {form.toUpperCase()}
+      </button>
     {/each}
   {/each}
 </Menu>

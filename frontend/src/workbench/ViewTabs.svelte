@@ -10,7 +10,11 @@
   /** `children`: controls before the tabs. */
   let { run, children }: { run: Run; children?: Snippet } = $props();
   const view = $derived(viewIn(run));
-  const tabs = $derived(viewsOf(run).filter((one) => !one.isPart || one === view).map(({ name, title }) => [name, title] as const));
+  const tabs = $derived(
+    viewsOf(run)
+      .filter((one) => !one.isPart || one === view)
+      .map(({ name, title }) => [name, title] as const),
+  );
 
   /** Milliseconds after which a snapshot counts as late. A user's node is played from the start for each. */
   const PATIENCE = 500;
@@ -28,19 +32,29 @@
   <div class="apart bar">
     {@render children?.()}
     <div class="row options small">
-      <Tabs label="Views" panel="view" {tabs} chosen={view.name} onchoose={(name) => (run.focus.tab = name === VIEWS[0]!.name ? null : name)} />
+      <Tabs
+        label="Views"
+        panel="view"
+        {tabs}
+        chosen={view.name}
+        onchoose={(name) => (run.focus.tab = name === VIEWS[0]!.name ? null : name)}
+      />
       <ViewMenu {run} />
     </div>
   </div>
   <div class="views" id="view" role="tabpanel" aria-labelledby="view-{view.name}">
     <div class="banners">
       {#if run.model.link === "lost"}
-        <p class="notice bad small" role="alert">The connection is lost; this is the last snapshot received. Reconnecting…</p>
+        <p class="notice bad small" role="alert">
+          The connection is lost; this is the last snapshot received. Reconnecting…
+        </p>
       {:else if isLate}
         <p class="notice small">Computing tick {run.tick}; this is still tick {lastTickOf(run.shown!.tick)}.</p>
       {/if}
       {#if run.info?.error && !run.info.error.includes(run.headlines[0]!.text)}
-        <p class="notice bad small" role="alert">{run.info.state === "broken" ? "The run stopped: " : ""}{run.info.error}</p>
+        <p class="notice bad small" role="alert">
+          {run.info.state === "broken" ? "The run stopped: " : ""}{run.info.error}
+        </p>
       {/if}
     </div>
     {#key view}<div class="view" class:list={view.isList}><view.View {run} /></div>{/key}
@@ -97,7 +111,10 @@
       height: 31rem;
     }
     .views:has(:global([data-picture="ring"])) {
-      height: min(33rem, 100vw + 4.5rem);
+      height: min(33rem, 100vw + 2.5rem);
+    }
+    .views:has(:global([data-picture="ring"])):has(:global([data-side])) {
+      height: 40rem;
     }
     .views:has(:global([data-picture="ring"])):has(:global([data-cells])) {
       height: calc(min(24rem, 100vw - 8rem) + 21rem);

@@ -5,9 +5,30 @@ const SVG = "http://www.w3.org/2000/svg";
 
 /** Style properties that are copied from the style sheets into the image. */
 const STYLES = [
-  "fill", "fill-opacity", "fill-rule", "stroke", "stroke-width", "stroke-opacity", "stroke-dasharray", "stroke-linecap",
-  "stroke-linejoin", "opacity", "color", "display", "visibility", "paint-order", "font-family", "font-size", "font-weight",
-  "font-style", "text-anchor", "dominant-baseline", "text-decoration-line", "letter-spacing", "transform", "transform-origin",
+  "fill",
+  "fill-opacity",
+  "fill-rule",
+  "stroke",
+  "stroke-width",
+  "stroke-opacity",
+  "stroke-dasharray",
+  "stroke-linecap",
+  "stroke-linejoin",
+  "opacity",
+  "color",
+  "display",
+  "visibility",
+  "paint-order",
+  "font-family",
+  "font-size",
+  "font-weight",
+  "font-style",
+  "text-anchor",
+  "dominant-baseline",
+  "text-decoration-line",
+  "letter-spacing",
+  "transform",
+  "transform-origin",
 ] as const;
 
 export interface ImageDetails {
@@ -68,7 +89,14 @@ function svgTextOf(element: Element, frame: DOMRect): SVGTextElement {
   text.setAttribute("y", String((box.top + box.bottom) / 2 - frame.top));
   text.setAttribute("text-anchor", right ? "end" : "start");
   text.setAttribute("dominant-baseline", "central");
-  text.setAttribute("style", ["font-family", "font-size", "font-weight"].map((name) => `${name}:${style.getPropertyValue(name)}`).concat(`fill:${style.color}`).join(";").replaceAll('"', "'"));
+  text.setAttribute(
+    "style",
+    ["font-family", "font-size", "font-weight"]
+      .map((name) => `${name}:${style.getPropertyValue(name)}`)
+      .concat(`fill:${style.color}`)
+      .join(";")
+      .replaceAll('"', "'"),
+  );
   text.textContent = element.textContent;
   return text;
 }

@@ -10,8 +10,17 @@ const NO_REPEAT = ["f", " ", ".", "b", "B"];
 
 type Shortcuts = Record<string, () => void>;
 
+/** The button that has the focus only because it was clicked. Space is not meant to press it again. */
+let clicked: Element | null = null;
+
+export function noteClick({ target }: PointerEvent): void {
+  clicked = target instanceof Element ? target.closest("button") : null;
+}
+
 /** Handle the shortcuts of the workbench. */
 export function handleRunKey(run: Run, event: KeyboardEvent): void {
+  if (event.key === "Tab") clicked = null;
+  if (event.key === " " && event.target === clicked && !clicked?.closest("dialog")) (clicked as HTMLElement).blur();
   if (event.key === "z" && (event.ctrlKey || event.metaKey) && !inField(event)) {
     event.preventDefault();
     if (!event.repeat) void run.undo();
@@ -19,7 +28,9 @@ export function handleRunKey(run: Run, event: KeyboardEvent): void {
   }
   const digit = /^Digit([1-9])$/.exec(event.code)?.[1];
   const kind = digit && MARK_KINDS[Number(digit)]?.[0];
-  const views = viewsOf(run).map(({ key, name }) => [key, () => (run.focus.tab = name === "ring" ? null : name)] as const);
+  const views = viewsOf(run).map(
+    ({ key, name }) => [key, () => (run.focus.tab = name === "ring" ? null : name)] as const,
+  );
   runShortcut(event, {
     ...timeKeys(run, event),
     ...Object.fromEntries(views),
@@ -27,22 +38,23 @@ export function handleRunKey(run: Run, event: KeyboardEvent): void {
     "+": () => run.changeSpeed(1),
     "-": () => run.changeSpeed(-1),
     f: () => run.selection?.type === "peer" && void run.act(`FAIL ${run.selection.peer}`),
-    Escape: () => run.selectPeer(null),
+    Escape: () => (run.focus.why === null ? run.selectPeer(null) : run.closeWhy()),
     ...(kind ? { [event.key]: () => run.toMark(event.shiftKey ? -1 : 1, kind) } : {}),
   });
 }
 
 /** Handle the shortcuts that move a cursor. */
-export const handleTimeKey = (cursor: Cursor, event: KeyboardEvent): void => runShortcut(event, timeKeys(cursor, event));
+export const handleTimeKey = (cursor: Cursor, event: KeyboardEvent): void =>
+  runShortcut(event, timeKeys(cursor, event));
 
 function timeKeys(cursor: Cursor, event: KeyboardEvent): Shortcuts {
-  const onControl = event.target instanceof HTMLButtonElement || event.target instanceof HTMLAnchorElement;
+  const onControl = document.activeElement?.matches("button, a");
   return {
     ArrowLeft: () => cursor.move(event.shiftKey ? -10 : -1),
     ArrowRight: () => cursor.move(event.shiftKey ? 10 : 1),
     ...cursor.zoom.keys(cursor.tick),
     Home: () => cursor.goTo(0),
-    End: () => cursor.goToEnd(),
+    End: () => (event.shiftKey ? cursor.skipToEnd() : cursor.goToEnd()),
     n: () => cursor.toMark(1),
     p: () => cursor.toMark(-1),
     PageDown: () => cursor.toMark(1),

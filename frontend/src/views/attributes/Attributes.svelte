@@ -8,7 +8,10 @@
   import { MAX_ATTRIBUTES, type PeerView } from "../../wire";
   import TrackPlot from "./TrackPlot.svelte";
 
-  let { run, time = run }: {
+  let {
+    run,
+    time = run,
+  }: {
     run: Run;
     /** The cursor that a click moves. */
     time?: Cursor;
@@ -17,15 +20,30 @@
   const shown = $derived(run.shown!);
   const names = $derived(attributeNames(shown));
   const columns = $derived<Column<PeerView>[]>([
-    { title: "Peer", kind: "head", text: (one) => (isUp(one) ? one.peer : `${one.peer}, ${stateLabel(one.state)}`), open: ({ peer }) => run.selectPeer(peer) },
-    ...names.map((name): Column<PeerView> => ({ title: name, kind: "mono", text: ({ peer }) => attributeAt(shown, peer, name) ?? "" })),
+    {
+      title: "Peer",
+      kind: "head",
+      text: (one) => (isUp(one) ? one.peer : `${one.peer}, ${stateLabel(one.state)}`),
+      open: ({ peer }) => run.selectPeer(peer),
+    },
+    ...names.map((name): Column<PeerView> => ({
+      title: name,
+      kind: "mono",
+      text: ({ peer }) => attributeAt(shown, peer, name) ?? "",
+    })),
   ]);
 </script>
 
 {#if run.focus.table}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
   <div class="tables" role="region" aria-label="Attributes as a table" tabindex="0">
-    <Table caption="Attributes at tick {run.tick}" {columns} rows={shown.peers} most={200} more="select a peer to see its attributes" />
+    <Table
+      caption="Attributes at tick {run.tick}"
+      {columns}
+      rows={shown.peers}
+      most={200}
+      more="select a peer to see its attributes"
+    />
   </div>
 {:else}
   <div class="scroller">
@@ -33,11 +51,17 @@
       {#each run.tracks as track (track.name)}
         <TrackPlot {run} {track} {time} />
       {:else}
-        <p class="empty">No attributes so far. What a handler assigns, as in <code>self.role = "leader"</code>, appears here.</p>
+        <p class="empty">
+          No attributes so far. What a handler assigns, as in <code>self.role = "leader"</code>, appears here.
+        </p>
       {/each}
     </div>
-    {#if run.tracks.length}<p class="quiet small">Each peer has a lane or a line; that of the selected one stands out. In a gap it is down, or the value is None.</p>{/if}
-    {#if names.length > MAX_ATTRIBUTES}<p class="quiet small">Only the first {MAX_ATTRIBUTES} attributes are drawn. The table has all.</p>{/if}
+    {#if run.tracks.length}<p class="quiet small">
+        Each peer has a lane or a line; that of the selected one stands out. In a gap it is down, or the value is None.
+      </p>{/if}
+    {#if names.length > MAX_ATTRIBUTES}<p class="quiet small">
+        Only the first {MAX_ATTRIBUTES} attributes are drawn. The table has all.
+      </p>{/if}
   </div>
 {/if}
 

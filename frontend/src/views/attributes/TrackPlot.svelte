@@ -26,7 +26,14 @@
   const lane = $derived(Math.min(LANE, LANES / peers));
   const height = $derived(track.words.size ? peers * lane : PLOT);
 
-  const rows = $derived([...track.changes].map(([peer, changes]) => ({ peer, spans: valueSpans(changes, Math.min(run.end, track.until)).filter(({ from, to }) => to > zoom.from && from < zoom.to) })));
+  const rows = $derived(
+    [...track.changes].map(([peer, changes]) => ({
+      peer,
+      spans: valueSpans(changes, Math.min(run.end, track.until)).filter(
+        ({ from, to }) => to > zoom.from && from < zoom.to,
+      ),
+    })),
+  );
   const spans = $derived(rows.flatMap(({ peer, spans }) => spans.map((span) => ({ ...span, top: (peer - 1) * lane }))));
   const least = $derived(spans.reduce((least, { value }) => Math.min(least, Number(value)), 0));
   const most = $derived(spans.reduce((most, { value }) => Math.max(most, Number(value)), 0) || 1);
@@ -37,7 +44,8 @@
   /** The values at the cursor, the rarest first. */
   const now = $derived.by(() => {
     const groups = peersByValue(run.shown!, track.name, run.tracks).sort(([, a], [, b]) => a.length - b.length);
-    const who = (some: number[]) => (some.length > MAX_NAMED ? `${some.length} peers` : `${some.length > 1 ? "peers" : "peer"} ${joinWords(some)}`);
+    const who = (some: number[]) =>
+      some.length > MAX_NAMED ? `${some.length} peers` : `${some.length > 1 ? "peers" : "peer"} ${joinWords(some)}`;
     const named = groups.slice(0, MAX_NAMED).map(([value, some]) => `${clip(value, 24)} at ${who(some)}`);
     return [...named, ...(groups.length > MAX_NAMED ? ["…"] : [])].join("; ");
   });
@@ -48,7 +56,9 @@
 </script>
 
 <figure data-attribute={track.name}>
-  <figcaption class="one-line" title={now}><strong data-picture-text>{track.name}</strong> <span class="quiet small">{now}</span></figcaption>
+  <figcaption class="one-line" title={now}>
+    <strong data-picture-text>{track.name}</strong> <span class="quiet small">{now}</span>
+  </figcaption>
   <!-- svelte-ignore a11y_click_events_have_key_events (the page's arrow keys move the cursor) -->
   <div
     role="slider"
@@ -72,13 +82,20 @@
         {/each}
         {#if track.words.size}
           {#each roundNumbers(1, peers, LANE / lane) as peer (peer)}
-            <text class:selected={peer === selected} x={LEFT - 8} y={(peer - 0.5) * lane} dy="0.3em" text-anchor="end">{peer}</text>
+            <text class:selected={peer === selected} x={LEFT - 8} y={(peer - 0.5) * lane} dy="0.3em" text-anchor="end">
+              {peer}
+            </text>
           {/each}
           {#each groupBy(spans, ({ value }) => hueColor(track.words.get(valueText(value))!)) as [color, some] (color)}
-            <path style:fill={color} d={some.map(({ from, to, top }) => `M${x(from)} ${top}H${x(to)}v${0.9 * lane}H${x(from)}z`).join("")} />
+            <path
+              style:fill={color}
+              d={some.map(({ from, to, top }) => `M${x(from)} ${top}H${x(to)}v${0.9 * lane}H${x(from)}z`).join("")}
+            />
           {/each}
           {#each lane < LANE ? [] : spans.filter(({ from, to }) => x(to) - x(from) > 5 * CHARACTER) as { from, to, top, value }, i (i)}
-            <text class="word" x={x(from) + 4} y={top + 12.5}>{clip(valueText(value), Math.floor((x(to) - x(from) - 6) / CHARACTER))}</text>
+            <text class="word" x={x(from) + 4} y={top + 12.5}>
+              {clip(valueText(value), Math.floor((x(to) - x(from) - 6) / CHARACTER))}
+            </text>
           {/each}
         {:else}
           {#each [least, most] as value (value)}
@@ -86,7 +103,9 @@
             <text x={LEFT - 8} y={y(value)} dy="0.35em" text-anchor="end">{shortNumber(value)}</text>
           {/each}
           {#each rows.toSorted((a, b) => Number(a.peer === selected) - Number(b.peer === selected)) as { peer, spans } (peer)}
-            <path class="steps" class:selected={peer === selected} d={stepPath(spans, x, y)}><title>Peer {peer}</title></path>
+            <path class="steps" class:selected={peer === selected} d={stepPath(spans, x, y)}>
+              <title>Peer {peer}</title>
+            </path>
           {/each}
         {/if}
         {#if zoom.shows(time.tick)}<path class="cursor" d="M{x(time.tick + 0.5)} {-TOP}V{height + 4}" />{/if}
@@ -95,10 +114,14 @@
   </div>
   {#if track.words.size && track.words.size <= HUES.length}
     <ul class="legend" aria-label="Values of {track.name}">
-      {#each track.words as [word, index] (word)}<li><i style:background={hueColor(index)}></i>{clip(word, 24)}</li>{/each}
+      {#each track.words as [word, index] (word)}<li>
+          <i style:background={hueColor(index)}></i>{clip(word, 24)}
+        </li>{/each}
     </ul>
   {/if}
-  {#if track.until < run.end}<p class="quiet small">It changes too often to be drawn from tick {track.until} on. The table has every tick.</p>{/if}
+  {#if track.until < run.end}<p class="quiet small">
+      It changes too often to be drawn from tick {track.until} on. The table has every tick.
+    </p>{/if}
 </figure>
 
 <style>

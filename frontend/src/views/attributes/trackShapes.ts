@@ -16,5 +16,11 @@ export const valueSpans = (changes: readonly AttributeChange[], end: number): Va
   });
 
 /** Return the path of numbers, with gaps where there is none. */
-export const stepPath = (spans: readonly ValueSpan[], x: (tick: number) => number, y: (value: number) => number): string =>
-  spans.map(({ from, to, value }, i) => `${spans[i - 1]?.to === from ? "V" : `M${x(from)} `}${y(Number(value))}H${x(to)}`).join("");
+export const stepPath = (
+  spans: readonly ValueSpan[],
+  x: (tick: number) => number,
+  y: (value: number) => number,
+): string =>
+  spans
+    .map(({ from, to, value }, i) => `${spans[i - 1]?.to === from ? "V" : `M${x(from)} `}${y(Number(value))}H${x(to)}`)
+    .join("");

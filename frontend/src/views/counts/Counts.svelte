@@ -30,25 +30,42 @@
   const lacksMessages = $derived(run.unknown.has("messages"));
   const series = $derived(run.model.series);
   const curvesOf = (wanted: string) =>
-    COUNTS.filter(([, , plot]) => plot === wanted).map(([title, name, , color]) => ({ name: title.toLowerCase(), color, points: countPoints(series.start, series[name]) }));
-  const ticks = $derived(Array.from({ length: Math.min(MAX_ROWS, run.cursor - series.start) }, (_, i) => run.cursor - 1 - i));
+    COUNTS.filter(([, , plot]) => plot === wanted).map(([title, name, , color]) => ({
+      name: title.toLowerCase(),
+      color,
+      points: countPoints(series.start, series[name]),
+    }));
+  const ticks = $derived(
+    Array.from({ length: Math.min(MAX_ROWS, run.cursor - series.start) }, (_, i) => run.cursor - 1 - i),
+  );
   const columns = $derived<Column<number>[]>([
     { title: "Tick", kind: "head", text: (tick) => tick, open: (tick) => run.goToMark(tick) },
-    ...COUNTS.filter(([, , plot]) => fits[plot]).map(
-      ([title, name]): Column<number> => ({ title, kind: "number", text: (tick) => series[name][tick - series.start] ?? "" }),
-    ),
+    ...COUNTS.filter(([, , plot]) => fits[plot]).map(([title, name]): Column<number> => ({
+      title,
+      kind: "number",
+      text: (tick) => series[name][tick - series.start] ?? "",
+    })),
   ]);
 </script>
 
 {#if run.focus.table}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <div class="tables" role="region" aria-label="Counts as a table" tabindex="0">
-    <Table caption="Counts of each tick, the last {MAX_ROWS} up to the cursor" {columns} rows={ticks} empty="No ticks yet." />
+    <Table
+      caption="Counts of each tick, the last {MAX_ROWS} up to the cursor"
+      {columns}
+      rows={ticks}
+      empty="No ticks yet."
+    />
   </div>
 {:else}
   <div class="plots" data-picture="counts" role="region" aria-label="Plots">
     {#if lacksMessages}<p class="quiet">A log does not contain messages, so there is no plot of them.</p>{/if}
-    {#each PLOTS.filter(([name]) => fits[name]) as [name, title] (name)}<Chart {title} curves={curvesOf(name)} time={run} />{/each}
+    {#each PLOTS.filter(([name]) => fits[name]) as [name, title] (name)}<Chart
+        {title}
+        curves={curvesOf(name)}
+        time={run}
+      />{/each}
   </div>
 {/if}
 

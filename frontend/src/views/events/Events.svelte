@@ -1,30 +1,35 @@
 <script lang="ts">
   /** The feed of events up to the cursor. Each line leads to its tick, and to its explanation. */
   import type { Run } from "../../run/run.svelte";
+  import Sentence from "../../ui/Sentence.svelte";
   import WhyButton from "../../why/WhyButton.svelte";
   import { feedEvents, feedLines } from "./feed";
 
   let { run, compact = false }: { run: Run; compact?: boolean } = $props();
 
+  /** Beside its button, a longer text would become a narrow tower. In characters. */
+  const LONG = 45;
+
   const most = $derived(compact ? 30 : 500);
-  const actions = $derived(run.info!.actions);
-  const events = $derived(feedEvents(run.marks, run.allOperations, run.properties, run, actions));
+  const events = $derived(feedEvents(run.marks, run.allOperations, run.properties, run));
   const count = $derived(events.findLastIndex(({ tick }) => tick < run.shown!.tick) + 1);
   const lines = $derived(feedLines(events, count, most));
 </script>
 
 <ol class:compact aria-label="Events, the newest first">
   {#each lines as { tick, text, tone, why }, i (i)}
-    <li class="small" data-tone={tone}>
+    <li class="small" class:long={text.length > LONG} data-tone={tone}>
       <button class="link" title="{text}. Go to tick {tick}." onclick={() => run.goToMark(tick)}>
-        <span class="tick">{tick}</span><i aria-hidden="true"></i><span class="wrap text">{text}</span>
+        <span class="tick">{tick}</span><i aria-hidden="true"></i><span class="wrap text"><Sentence {text} /></span>
       </button>
       {#if why}<WhyButton {run} question={why} about={text} quiet={tone !== "bad"} />{/if}
     </li>
   {:else}
     <li class="quiet small">Nothing has happened yet.</li>
   {/each}
-  {#if lines.length === most}<li class="quiet small">{compact ? "Enlarge this part" : "Go back in time"} for earlier events.</li>{/if}
+  {#if lines.length === most}<li class="quiet small">
+      {compact ? "Enlarge this part" : "Go back in time"} for earlier events.
+    </li>{/if}
 </ol>
 
 <style>
@@ -32,6 +37,14 @@
     display: flex;
     gap: 0.25rem;
     align-items: start;
+  }
+  .compact .long[data-tone="bad"] {
+    display: grid;
+    gap: 0;
+    padding-bottom: 0.25rem;
+  }
+  .compact .long[data-tone="bad"] > :global(:not(.link)) {
+    justify-self: end;
   }
   ol:not(.compact) li {
     padding-block: 0.25rem;
@@ -49,11 +62,25 @@
     color: var(--text);
     line-height: 1.125rem;
   }
+  /* A line about nothing that went wrong offers its explanation only to whoever points at it, and keeps the room. */
+  @media (hover: hover) {
+    li {
+      position: relative;
+    }
+    .compact li > :global(.quiet) {
+      position: absolute;
+      inset: 0 0 auto auto;
+      box-shadow: -0.375rem 0 0.25rem var(--surface);
+    }
+    li:not(:hover, :focus-within) > :global(.quiet) {
+      opacity: 0;
+    }
+  }
   .tick {
     color: var(--accent);
     text-align: right;
   }
-  .compact .text {
+  .compact li:not([data-tone="bad"]) .text {
     display: -webkit-box;
     overflow: hidden;
     -webkit-box-orient: vertical;

@@ -1,8 +1,9 @@
 /** The events of a run in plain words, the newest first. Many of one kind are one line. */
-import { joinWords, mentionError } from "../../run/phrasing";
+import { endingOf, OUTCOME_WORDS } from "../../run/operations";
+import { capitalize, namePeers } from "../../run/phrasing";
 import type { Judged } from "../../run/results";
-import { whyOperation, whyRemoved, whyViolated } from "../../why/questions";
-import type { Lane, Mark, OperationView, PropertyChange } from "../../wire";
+import { whyOperation } from "../../why/questions";
+import type { Lane, Mark, MarkKind, OperationView, PropertyChange } from "../../wire";
 
 export interface FeedLine {
   readonly tick: number;
@@ -42,84 +43,97 @@ const TONES: Record<Lane, FeedLine["tone"]> = {
   said: "plain",
 };
 
-/** Sentences of marks that come in crowds, with their short form for one peer or several. */
-const CROWDS: readonly (readonly [RegExp, (peers: string, isOne: boolean) => string])[] = [
-  [/^Peer \d+ crashes\.$/, (peers, isOne) => `${peers} ${isOne ? "crashes" : "crash"}`],
-  [/^You crash peer \d+\.$/, (peers) => `you crash ${peers}`],
-  [/suspect peer \d+\.$/, (peers, isOne) => `${peers} ${isOne ? "is" : "are"} suspected`],
-  [/suspect peer \d+, wrongly\.$/, (peers, isOne) => `${peers} ${isOne ? "is" : "are"} wrongly suspected`],
-  [/removed peer \d+ from their lists\.$/, (peers) => `all have removed ${peers}`],
-];
+type Wording = (peers: string, isOne: boolean, isInjected: boolean) => string;
 
-const capitalize = (text: string): string => text[0]!.toUpperCase() + text.slice(1);
-const withoutStop = (text: string): string => text.replace(/\.$/, "");
+/** Kinds of marks that come in crowds, with their short form for one peer or several. */
+const CROWDS: Partial<Record<MarkKind, Wording>> = {
+  crashed: (peers, isOne, isInjected) =>
+    isInjected ? `you crash ${peers}` : `${peers} ${isOne ? "crashes" : "crash"}`,
+  suspected: (peers, isOne) => `${peers} ${isOne ? "is" : "are"} suspected`,
+  "wrongly-suspected": (peers, isOne) => `${peers} ${isOne ? "is" : "are"} wrongly suspected`,
+  removed: (peers) => `all have removed ${peers}`,
+};
 
-function namePeers(events: readonly Pick<FeedEvent, "subject">[]): string {
-  const peers = [...new Set(events.map(({ subject }) => Number(subject)))].sort((a, b) => a - b);
-  return peers.length > MAX_NAMED ? `${peers.length} peers` : `${peers.length > 1 ? "peers" : "peer"} ${joinWords(peers)}`;
-}
+const withoutStop = (text: string): string => (text.endsWith(".") ? text.slice(0, -1) : text);
 
-function ofMark({ tick, lane, peer, text, why }: Mark): FeedEvent {
-  const common = { tick, why, subject: peer, tone: TONES[lane], kind: text.replaceAll(/\d+/g, "#") };
-  const crowd = lane === "said" ? undefined : CROWDS.find(([form]) => form.test(text))?.[1];
-  if (!crowd) return { ...common, text: withoutStop(text), least: lane === "said" ? 6 : 3, many: (all) => `${all[0]!.text}, and ${all.length - 1} more like it` };
-  const many = (all: readonly Pick<FeedEvent, "subject">[]) => capitalize(crowd(namePeers(all), all.every(({ subject }) => subject === peer)));
+function ofMark({ tick, lane, kind, detail, injected, count, peer, text, brief, why }: Mark): FeedEvent {
+  // What a node says is the user's text, in which numbers are all that tells one sentence of a crowd from another.
+  const variant = lane === "said" ? detail.replaceAll(/\d+/g, "#") : detail;
+  const common = { tick, why, subject: peer, tone: TONES[lane], kind: [kind, variant, injected, count > 1].join() };
+  const crowd = count > 1 ? undefined : CROWDS[kind];
+  if (!crowd)
+    return {
+      ...common,
+      text: withoutStop((kind !== "wait" && brief) || text),
+      least: lane === "said" ? 6 : 3,
+      many: (all) => `${all[0]!.text}, and ${all.length - 1} more like it`,
+    };
+  const many = (all: readonly Pick<FeedEvent, "subject">[]) => {
+    const peers = [...new Set(all.map(({ subject }) => Number(subject)))].sort((a, b) => a - b);
+    return capitalize(crowd(namePeers(peers, MAX_NAMED), peers.length === 1, injected));
+  };
   return { ...common, text: many([common]), least: 2, many };
 }
 
-/** By outcome: the verb for one operation, and for several. */
-const ENDS = {
-  success: ["succeeds", "succeed"],
-  failure: ["is refused", "are refused"],
-  timeout: ["times out", "time out"],
-  lost: ["is lost with its coordinator", "are lost with their coordinators"],
-  wrong: ["gets a wrong answer", "get wrong answers"],
-} as const;
-
-function ofOperation({ transaction, kind, key, request, ended, outcome }: OperationView, { expected, wrong }: Judged): FeedEvent {
-  const end = wrong.has(transaction) ? "wrong" : outcome!;
+function ofOperation(operation: OperationView, { expected, wrong }: Judged): FeedEvent {
+  const { transaction, kind, key, request, ended } = operation;
+  const end = wrong.has(transaction) ? "wrong" : endingOf(operation);
   const aside = end !== "wrong" && expected.has(transaction) ? ", as expected" : "";
   const tone = end === "success" ? "good" : aside || end === "failure" ? "plain" : "bad";
-  const many = (all: readonly FeedEvent[]) => `${all.length.toLocaleString("en")} ${all.every(({ subject }) => subject === kind) ? kind : "operation"}s ${ENDS[end][1]}`;
-  return { tick: ended!, text: `${request ? `“${request}”` : `${capitalize(kind)} of ${key}`} ${ENDS[end][0]}${aside}`, tone, why: whyOperation(transaction), kind: end + aside, subject: kind, least: 3, many };
+  const many = (all: readonly FeedEvent[]) =>
+    `${all.length.toLocaleString("en")} ${all.every(({ subject }) => subject === kind) ? kind : "operation"}s ${OUTCOME_WORDS[end].many}`;
+  return {
+    tick: ended!,
+    text: `${request ? `“${request}”` : `${capitalize(kind)} of ${key}`} ${OUTCOME_WORDS[end].one}${aside}`,
+    tone,
+    why: whyOperation(transaction),
+    kind: end + aside,
+    subject: kind,
+    least: 3,
+    many,
+  };
 }
 
 /** The group has formed, and each repair is complete. */
 function* ofRecoveries(properties: readonly PropertyChange[]): Iterable<FeedEvent> {
-  const event = (tick: number, text: string): FeedEvent => ({ tick: tick - 1, text, tone: "good", why: "", kind: text, subject: null, least: 2, many: () => text });
+  const event = (tick: number, text: string): FeedEvent => ({
+    tick: tick - 1,
+    text,
+    tone: "good",
+    why: "",
+    kind: text,
+    subject: null,
+    least: 2,
+    many: () => text,
+  });
   const formed = properties.find(({ name, standing }) => name === "completeness" && standing === "holds");
   if (formed) yield event(formed.tick, "All peers have joined");
-  const lostAt = properties.find(({ name, standing }) => name === "durability" && standing === "violated")?.tick ?? Infinity;
+  const lostAt =
+    properties.find(({ name, standing }) => name === "durability" && standing === "violated")?.tick ?? Infinity;
   let since: number | null = null;
-  for (const { name, tick, standing } of properties) {
+  for (const { name, tick, standing, kind } of properties) {
     if (name !== "replicas") continue;
-    if (standing === "holds" && since !== null && tick - since >= MIN_REPAIR) yield event(tick, tick < lostAt ? "The copies are repaired" : "The keys that were not lost are repaired");
-    since = standing === "holds" ? null : (since ?? tick);
+    if (standing === "holds" && since !== null && tick - since >= MIN_REPAIR)
+      yield event(tick, tick < lostAt ? "The copies are repaired" : "The keys that were not lost are repaired");
+    since = standing === "holds" || kind === "unchecked" ? null : (since ?? tick);
   }
 }
 
-/** Return the question about what a violation's sentence tells: a removal, the operation that has just ended, or the values of nodes. */
-function whyOfViolation({ tick, text }: Mark, operations: readonly OperationView[], { wrong }: Judged): string {
-  const [, by, member] = /[Pp]eer (\d+) (?:removed|does not list) peer (\d+)/.exec(text) ?? [];
-  if (by) return whyRemoved(Number(member), Number(by), tick + 1);
-  const isCulprit = ({ transaction, outcome }: OperationView) => (text.startsWith("Progress") ? outcome === "timeout" : text.startsWith("Consistency") && wrong.has(transaction));
-  const culprit = operations.find((one) => one.ended === tick && isCulprit(one));
-  if (culprit) return whyOperation(culprit.transaction);
-  const [, property] = /^(Invariant|Eventually|Convergence) is violated/.exec(text) ?? [];
-  return property ? whyViolated(property.toLowerCase()) : "";
-}
-
-/** Return all events of a run, in order of time. `actions`: the injected ones. */
-export function feedEvents(marks: readonly Mark[], operations: readonly OperationView[], properties: readonly PropertyChange[], judged: Judged, actions: readonly string[] = []): FeedEvent[] {
-  const injected = new Set(actions);
-  const complete = (mark: Mark): Mark => {
-    if (mark.lane === "error") return { ...mark, text: mentionError(mark.text).replace(/ at tick \d+\.$/, ".") };
-    if (mark.lane === "property") return { ...mark, text: mentionError(mark.text), why: whyOfViolation(mark, operations, judged) };
-    return mark.lane === "failure" && injected.has(`AT ${mark.tick} FAIL ${mark.peer}`) ? { ...mark, text: `You crash peer ${mark.peer}.` } : mark;
-  };
+/** Return all events of a run, in order of time. */
+export function feedEvents(
+  marks: readonly Mark[],
+  operations: readonly OperationView[],
+  properties: readonly PropertyChange[],
+  judged: Judged,
+): FeedEvent[] {
   // What a peer says about its new role is better than what we can say.
   const speakers = new Set(marks.flatMap(({ lane, tick, peer }) => (lane === "said" ? `${tick} ${peer}` : [])));
-  const ofMarks = marks.filter(({ lane, tick, peer }) => lane !== "operation" && lane !== "unserved" && !(lane === "role" && speakers.has(`${tick} ${peer}`))).map(complete).map(ofMark);
+  const ofMarks = marks
+    .filter(
+      ({ lane, tick, peer }) =>
+        lane !== "operation" && lane !== "unserved" && !(lane === "role" && speakers.has(`${tick} ${peer}`)),
+    )
+    .map(ofMark);
   const ends = operations.filter(({ ended }) => ended !== null).map((one) => ofOperation(one, judged));
   // Within a tick, equal ends stand together, so that they can share a line.
   ends.sort((a, b) => a.tick - b.tick || a.kind.localeCompare(b.kind));
@@ -141,7 +155,11 @@ export function feedLines(events: readonly FeedEvent[], count: number, most: num
     else continue;
     oldest = event.tick;
   }
-  const lineOf = (crowd: FeedEvent[]): FeedLine => ({ ...crowd.at(-1)!, tick: crowd[0]!.tick, text: crowd.at(-1)!.many(crowd.toReversed()) });
+  const lineOf = (crowd: FeedEvent[]): FeedLine => ({
+    ...crowd.at(-1)!,
+    tick: crowd[0]!.tick,
+    text: crowd.at(-1)!.many(crowd.toReversed()),
+  });
   const lines = crowds.flatMap((crowd) => (crowd.length >= crowd[0]!.least ? [lineOf(crowd)] : crowd));
   return lines.sort((a, b) => b.tick - a.tick).slice(0, most);
 }

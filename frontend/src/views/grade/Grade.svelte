@@ -4,6 +4,7 @@
   import { checksOf, scoreOf, whyCheck } from "../../run/results";
   import type { Run } from "../../run/run.svelte";
   import LostPointsPanel from "../../ui/LostPointsPanel.svelte";
+  import Prose from "../../ui/Prose.svelte";
   import VerdictRow from "../../ui/VerdictRow.svelte";
   import { verdict } from "../../run/phrasing";
   import WhyButton from "../../why/WhyButton.svelte";
@@ -15,7 +16,9 @@
   let opened: Readonly<Record<string, Check>> = $state.raw({});
 
   const grade = $derived(run.grade);
-  const sections = $derived(grade ? ASSIGNMENT_IDS.map((kind) => ({ kind, ...grade[kind] })).filter(({ checks }) => checks.length) : []);
+  const sections = $derived(
+    grade ? ASSIGNMENT_IDS.map((kind) => ({ kind, ...grade[kind] })).filter(({ checks }) => checks.length) : [],
+  );
   const score = $derived(scoreOf(grade));
   const asOf = $derived.by(() => {
     if (run.isReplay) return "Whole log";
@@ -38,13 +41,16 @@
     <div class="skeleton" aria-hidden="true"></div>
     <p class="visually-hidden">Loading the grade…</p>
   {:else if !score}
-    <p class="quiet small">{grade.note || "The official rubrics have no checks for this scenario."}</p>
+    <p class="quiet small">
+      <Prose plain text={grade.note || "The official rubrics have no checks for this scenario."} />
+    </p>
   {:else}
     <p class="total" data-total>
       {#if isUndecided}
         <b class="quiet">{score.max}</b> points to be won
       {:else if score.open}
-        <b>{score.won}</b> points so far, {#if score.lost}<span class="bad">{score.lost} lost</span>,{/if} {score.open} to come
+        <b>{score.won}</b> points so far, {#if score.lost}<span class="bad">{score.lost} lost</span>,{/if}
+        {score.open} to come
       {:else}
         <b class={score.lost ? "bad" : "good"}>{score.won}</b> of {score.max} points
       {/if}
@@ -54,9 +60,11 @@
         {#if score[name]}<i class={name} style:flex-grow={score[name]}></i>{/if}
       {/each}
     </div>
-    {#if !compact}<p class="quiet small">Official rubric. {asOf}. {grade.note}</p>{/if}
+    {#if !compact}<p class="quiet small">Official rubric. {asOf}. <Prose plain text={grade.note} /></p>{/if}
     {#each sections as { kind, checks, total, max } (kind)}
-      {#if sections.length > 1}<h3 class="small">{ASSIGNMENTS[kind]} <span class="quiet">{total} / {max}</span></h3>{/if}
+      {#if sections.length > 1}<h3 class="small">
+          {ASSIGNMENTS[kind]} <span class="quiet">{total} / {max}</span>
+        </h3>{/if}
       <ul>
         {#each checks as atCursor (atCursor.id)}
           {@const shown = opened[atCursor.id]}
@@ -80,7 +88,9 @@
               {/if}
             {/snippet}
             {#if check.passed === false || shown}
-              <div class="ask"><WhyButton {run} question={whyCheck(check, run.keptGrade?.tick)} about={check.title} /></div>
+              <div class="ask">
+                <WhyButton {run} question={whyCheck(check, run.keptGrade?.tick)} about={check.title} />
+              </div>
             {/if}
             {#if shown}{@render story(check)}{/if}
           </VerdictRow>
@@ -92,7 +102,9 @@
 
 {#snippet story({ tick, passed, explanation, evidence }: Check)}
   <div class="stack story small">
-    {#if tick !== null && passed !== null}<button class="link small" onclick={() => run.goToMark(tick)}>Go to tick {tick}</button>{/if}
+    {#if tick !== null && passed !== null}<button class="link small" onclick={() => run.goToMark(tick)}>
+        Go to tick {tick}
+      </button>{/if}
     {#if explanation}<LostPointsPanel {explanation} />{/if}
     {#each evidence as { line, tick, text } (line)}
       <button class="link line small" title="Go to tick {tick}" onclick={() => run.goToMark(tick)}>

@@ -1,7 +1,6 @@
 <script lang="ts">
   /** The properties, with their verdicts at the cursor. */
-  import { type PropertyRow, STATUS_TEXTS } from "../../run/history";
-  import { mentionError } from "../../run/phrasing";
+  import { type PropertyRow, statusOf } from "../../run/history";
   import type { Run } from "../../run/run.svelte";
   import VerdictRow from "../../ui/VerdictRow.svelte";
   import { whyViolated } from "../../why/questions";
@@ -29,20 +28,22 @@
   <ul>
     {#each run.verdicts as row (row.name)}
       {@const [ruling, tone] = STYLES[row.before ? "violated" : row.standing]}
-      {@const status = row.before ? "was violated" : STATUS_TEXTS[row.standing]}
+      {@const status = row.before ? "was violated" : statusOf(row)}
       <VerdictRow
         state={ruling}
         word={status}
         name={row.title}
-        text={compact && row.standing !== "violated" && !row.cures.length ? "" : `${compact ? mentionError(row.text) : row.text}${row.before ? ` It was violated before, first at tick ${row.changedAt}.` : ""}`}
-        lines={compact ? 2 : 9}
+        text={compact && row.standing !== "violated" && !row.cures.length
+          ? ""
+          : `${(compact && row.brief) || row.text}${row.before ? ` It was violated before, first at tick ${row.changedAt}.` : ""}`}
+        lines={compact ? 4 : 9}
         title="{row.rule} {compact ? `${row.text} ` : ''}{where(row)}."
         {compact}
         row={{ "data-property": row.name }}
         onclick={() => show(row)}
       >
         {#snippet side()}<span class="small {tone}" aria-hidden="true">{status}</span>{/snippet}
-        {#if run.node && row.standing === "violated" && row.name !== "code"}
+        {#if row.standing === "violated" && row.name !== "code"}
           <div class="ask"><WhyButton {run} question={whyViolated(row.name)} about={row.title} /></div>
         {/if}
       </VerdictRow>

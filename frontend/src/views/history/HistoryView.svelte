@@ -21,7 +21,10 @@
   /** Maximum number of rows in the table. */
   const MAX_ROWS = 400;
 
-  const consistency = untrack(() => new LatestQuery((query, signal) => run.source.fetch("consistency", query, signal), { interval: QUERY_INTERVAL }));
+  const consistency = untrack(
+    () =>
+      new LatestQuery((query, signal) => run.source.fetch("consistency", query, signal), { interval: QUERY_INTERVAL }),
+  );
   onDestroy(() => consistency.close());
 
   let zoom = $state(1);
@@ -41,8 +44,15 @@
   const rows = $derived(operationsAt(operations, run.cursor));
   const isViolated = $derived(verdict !== null && verdict.standing === "violated" && verdict.since! < run.cursor);
   /** The operation that contradicts the others. */
-  const contradicting = $derived(operations.find(({ transaction }) => transaction === verdict?.misplaced.at(-1)) ?? null);
-  const drawn = $derived(operationsAround(operations, isViolated && !run.inPast && contradicting ? operations.indexOf(contradicting) : rows.length));
+  const contradicting = $derived(
+    operations.find(({ transaction }) => transaction === verdict?.misplaced.at(-1)) ?? null,
+  );
+  const drawn = $derived(
+    operationsAround(
+      operations,
+      isViolated && !run.inPast && contradicting ? operations.indexOf(contradicting) : rows.length,
+    ),
+  );
 
   function pick(operation: OperationView) {
     run.selectKey(operation.key, operation.transaction);
@@ -58,13 +68,24 @@
     return at < 0 ? "" : at + 1;
   };
   const columns: Column<OperationView>[] = [
-    { title: "Started", kind: "number", text: ({ started }) => started, open: pick, label: ({ kind, started }) => `${kind} at tick ${started}` },
+    {
+      title: "Started",
+      kind: "number",
+      text: ({ started }) => started,
+      open: pick,
+      label: ({ kind, started }) => `${kind} at tick ${started}`,
+    },
     { title: "Ended", kind: "number", text: ({ ended }) => ended ?? "" },
     { title: "Via peer", kind: "number", text: ({ coordinator }) => coordinator },
     { title: "Kind", text: ({ kind, operands = [] }) => [kind, ...operands].join(" ") },
     { title: "Value", kind: "mono", text: (one) => (meaningOf(one).stores ? one.value : answerOf(one)) ?? "" },
     { title: "Outcome", text: outcomeText },
-    { title: "Order", kind: "number", text: place, tone: (operation) => (place(operation) === "contradicted" ? "bad" : "") },
+    {
+      title: "Order",
+      kind: "number",
+      text: place,
+      tone: (operation) => (place(operation) === "contradicted" ? "bad" : ""),
+    },
   ];
 </script>
 
@@ -79,7 +100,9 @@
     <div class="message">
       <p><strong>No operations yet.</strong></p>
       <p class="quiet">
-        {run.isSimulated ? "Wait for the scenario's operations, or inject one under Operations." : "There are no operations in this run."}
+        {run.isSimulated
+          ? "Wait for the scenario's operations, or inject one under Operations."
+          : "There are no operations in this run."}
       </p>
     </div>
   {:else if consistency.answer}
@@ -87,20 +110,35 @@
       <select aria-label="Key" value={key} onchange={(event) => run.selectKey(event.currentTarget.value)}>
         {#if !verdict}<option value={key}>{key}</option>{/if}
         {#each keys as one (one.key)}<option value={one.key}>{choice(one)}</option>{/each}
-        {#if consistency.answer.more_keys}<option disabled>and {plural(consistency.answer.more_keys, "other key")}: enter one in the sidebar</option>{/if}
+        {#if consistency.answer.more_keys}<option disabled>
+            and {plural(consistency.answer.more_keys, "other key")}: enter one in the sidebar
+          </option>{/if}
       </select>
       {#if !run.focus.table}
-        <button aria-label="Zoom out" title="Narrower bars" disabled={zoom < 0.1} onclick={() => (zoom /= 1.6)}>−</button>
+        <button aria-label="Zoom out" title="Narrower bars" disabled={zoom < 0.1} onclick={() => (zoom /= 1.6)}>
+          −
+        </button>
         <button aria-label="Zoom in" title="Wider bars" disabled={zoom > 4} onclick={() => (zoom *= 1.6)}>+</button>
       {/if}
     </div>
     {#if verdict}
-      <div class="notice row {isViolated ? 'bad' : { holds: 'good', open: 'doubtful', violated: '' }[verdict.standing]}" aria-live={run.isMoving ? "off" : "polite"}>
+      <div
+        class="notice row {isViolated
+          ? 'bad'
+          : { holds: 'good', open: verdict.checked === 0 ? '' : 'doubtful', violated: '' }[verdict.standing]}"
+        aria-live={run.isMoving ? "off" : "polite"}
+      >
         {#if isViolated}
           <strong>{verdict.text}</strong>
-          {#if contradicting}<WhyButton {run} question={whyOperation(contradicting.transaction)} about="this {contradicting.kind}" />{/if}
+          {#if contradicting}<WhyButton
+              {run}
+              question={whyOperation(contradicting.transaction)}
+              about="this {contradicting.kind}"
+            />{/if}
         {:else if verdict.since !== null && verdict.standing === "violated"}
-          <span>{run.node?.workload ? "Right" : "Linearizable"} up to here; the answer at tick {verdict.since} contradicts it.</span>
+          <span>
+            {run.node?.workload ? "Right" : "Linearizable"} up to here; the answer at tick {verdict.since} contradicts it.
+          </span>
           <button class="small" onclick={() => run.goToMark(verdict.since!)}>Go to tick {verdict.since}</button>
         {:else}
           <span>{verdict.text}</span>
@@ -110,14 +148,36 @@
     {#if run.focus.table}
       <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
       <div class="tables" role="region" aria-label="Operations on {key} as a table" tabindex="0">
-        <Table caption="Operations on {key} up to tick {run.tick}" {columns} {rows} most={MAX_ROWS} empty="No operations yet." />
+        <Table
+          caption="Operations on {key} up to tick {run.tick}"
+          {columns}
+          {rows}
+          most={MAX_ROWS}
+          empty="No operations yet."
+        />
       </div>
     {:else if operations.length}
-      <OperationDiagram {run} operations={drawn} {verdict} broken={isViolated} known={consistency.answer.tick} disturbances={consistency.answer.disturbances} {zoom} onpick={pick} />
+      <OperationDiagram
+        {run}
+        operations={drawn}
+        {verdict}
+        broken={isViolated}
+        known={consistency.answer.tick}
+        disturbances={consistency.answer.disturbances}
+        {zoom}
+        onpick={pick}
+      />
       {#if drawn.length < operations.length}
-        <p class="small thinned">{plural(drawn.length, "operation")} of {operations.length.toLocaleString("en")} are drawn, from tick {drawn[0]!.started} to {drawn.at(-1)!.started}. Move the cursor to see others.</p>
+        <p class="small thinned">
+          {plural(drawn.length, "operation")} of {operations.length.toLocaleString("en")} are drawn, from tick {drawn[0]!
+            .started} to {drawn.at(-1)!.started}. Move the cursor to see others.
+        </p>
       {/if}
-      <OperationLegend operations={drawn} broken={isViolated} hasOrder={!run.node?.workload || !!verdict?.order.length} />
+      <OperationLegend
+        operations={drawn}
+        broken={isViolated}
+        hasOrder={!run.node?.workload || !!verdict?.order.length}
+      />
     {:else}
       <div class="message">
         <p><strong>No operations on key {key} yet.</strong></p>

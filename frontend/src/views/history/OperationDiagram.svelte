@@ -10,9 +10,32 @@
   import Tooltip from "../../ui/Tooltip.svelte";
   import { meaningOf } from "../../run/operations";
   import { type Disturbance, type KeyVerdict, type OperationView } from "../../wire";
-  import { type OperationBar, truncate, edgeAt, copyValues, labelsOf, layoutBands, layoutOperations, axisLength, LETTER, placeOf, describeOrder, describeTicks, operationLabel } from "./operationLayout";
+  import {
+    type OperationBar,
+    truncate,
+    edgeAt,
+    copyValues,
+    labelsOf,
+    layoutBands,
+    layoutOperations,
+    axisLength,
+    LETTER,
+    placeOf,
+    describeOrder,
+    describeTicks,
+    operationLabel,
+  } from "./operationLayout";
 
-  let { run, operations, verdict, broken, known, disturbances, zoom, onpick }: {
+  let {
+    run,
+    operations,
+    verdict,
+    broken,
+    known,
+    disturbances,
+    zoom,
+    onpick,
+  }: {
     run: Run;
     operations: readonly OperationView[];
     verdict: KeyVerdict | null;
@@ -42,7 +65,17 @@
 
   const em = $derived(scale.value);
   const room = $derived(Math.max(100, width - names));
-  const scene = $derived(layoutOperations(operations, verdict?.order ?? [], run.end, room - 2 * PAD * em, zoom, em, verdict?.misplaced.toReversed()));
+  const scene = $derived(
+    layoutOperations(
+      operations,
+      verdict?.order ?? [],
+      run.end,
+      room - 2 * PAD * em,
+      zoom,
+      em,
+      verdict?.misplaced.toReversed(),
+    ),
+  );
   const bands = $derived(layoutBands(disturbances, scene.axis, run.end, em));
   const rows = $derived(scene.lanes.reduce((sum, lane) => sum + lane.rows, 0));
   const fullWidth = $derived(Math.max(room, axisLength(scene.axis) + 2 * PAD * em));
@@ -57,16 +90,29 @@
   // Only draw bars in or near the visible part.
   const isVisible = $derived((from: number, to = from) => to > left - room && from < left + 2 * room);
   const tabStop = $derived(Math.min(focused, scene.bars.length - 1));
-  const bars = $derived(scene.bars.map((bar, i) => ({ bar, i })).filter(({ bar, i }) => i === tabStop || isVisible(bar.from, Math.max(bar.to, bar.point))));
-  const labels = $derived(labelsOf(bars.map(({ bar }) => bar), em));
+  const bars = $derived(
+    scene.bars
+      .map((bar, i) => ({ bar, i }))
+      .filter(({ bar, i }) => i === tabStop || isVisible(bar.from, Math.max(bar.to, bar.point))),
+  );
+  const labels = $derived(
+    labelsOf(
+      bars.map(({ bar }) => bar),
+      em,
+    ),
+  );
   const order = $derived(scene.order.filter(({ point }) => isVisible(point)));
   const thread = $derived(order.map((bar, i) => `${i ? "L" : "M"}${x(bar.point)} ${yOf(bar) + BAR * em}`).join(""));
 
   const chosen = $derived(run.selection?.type === "key" ? run.selection.operation : null);
   const isWrong = $derived((bar: OperationBar) => broken && verdict!.misplaced.includes(bar.operation.transaction));
   /** The operation that contradicts the others. */
-  const contradicting = $derived(broken ? (scene.bars.find(({ operation }) => operation.transaction === verdict!.misplaced.at(-1)) ?? null) : null);
-  const copyValuesShown = $derived(copyValues(scene.order, contradicting ? contradicting.to : placeOf(scene.axis, known)));
+  const contradicting = $derived(
+    broken ? (scene.bars.find(({ operation }) => operation.transaction === verdict!.misplaced.at(-1)) ?? null) : null,
+  );
+  const copyValuesShown = $derived(
+    copyValues(scene.order, contradicting ? contradicting.to : placeOf(scene.axis, known)),
+  );
 
   // Keep the cursor visible; at the end of the run, prefer the contradiction.
   $effect(() => {
@@ -137,11 +183,23 @@
     <svg class="lanes" width={fullWidth} {height} onclick={seek}>
       {#each bands.shown as { disturbance, from, to }, i (i)}
         {@const shade = shadeOf(disturbance.peer)}
-        {#if shade}<rect class="shade" style:fill={iconColor(disturbance.does)} x={x(from)} width={to - from} {...shade} />{/if}
+        {#if shade}<rect
+            class="shade"
+            style:fill={iconColor(disturbance.does)}
+            x={x(from)}
+            width={to - from}
+            {...shade}
+          />{/if}
       {/each}
       {#each labels as { place }, i (i)}<path class="line" d="M{x(place)} 0V{height}" />{/each}
-      {#each scene.lanes as { peer, row: first } (peer)}<path class="line" d="M0 {first * row + 0.5}H{fullWidth}" />{/each}
-      {#if contradicting}<path class="clash" d="M{x((contradicting.from + contradicting.to) / 2)} {yOf(contradicting)}V0" />{/if}
+      {#each scene.lanes as { peer, row: first } (peer)}<path
+          class="line"
+          d="M0 {first * row + 0.5}H{fullWidth}"
+        />{/each}
+      {#if contradicting}<path
+          class="clash"
+          d="M{x((contradicting.from + contradicting.to) / 2)} {yOf(contradicting)}V0"
+        />{/if}
       <path class="thread" d={thread} />
       <g role="group" aria-label="Operations in the order of their start. The arrow keys move between them.">
         {#each bars as { bar, i } (bar.operation.transaction)}
@@ -164,7 +222,10 @@
             onpointerleave={() => (tooltip = null)}
             onclick={(event) => (event.stopPropagation(), onpick(operation))}
           >
-            {#if bar.open}<path class="tail" d="M{x(to)} {y + (BAR / 2) * em}H{x(Math.max(to + 14 * em, bar.point))}" />{/if}
+            {#if bar.open}<path
+                class="tail"
+                d="M{x(to)} {y + (BAR / 2) * em}H{x(Math.max(to + 14 * em, bar.point))}"
+              />{/if}
             <path class="box" d={boxOf(bar)} />
             <text x={x(from) + 7 * em} y={y + 13.5 * em}>{fitting(text, to - from)}</text>
           </g>
@@ -173,20 +234,30 @@
       {#each order as bar (bar.operation.transaction)}
         {@const half = (4 + 3 * String(bar.number).length) * em}
         <g class="point" transform="translate({x(bar.point)} {yOf(bar) + (BAR + 2) * em})">
-          <rect x={-half} y={-6.5 * em} width={2 * half} height={13 * em} rx={6.5 * em} /><text y={3.5 * em}>{bar.number}</text>
+          <rect x={-half} y={-6.5 * em} width={2 * half} height={13 * em} rx={6.5 * em} /><text y={3.5 * em}>
+            {bar.number}
+          </text>
         </g>
       {/each}
       {@render now(height)}
     </svg>
     <div class="corner small" style:height="{top}px">
-      {#if !run.node?.workload}<span data-picture-text style:top="{copy + 6 * em}px" title="The value of one copy, in the order of the numbers">one copy</span>{/if}
+      {#if !run.node?.workload}<span
+          data-picture-text
+          style:top="{copy + 6 * em}px"
+          title="The value of one copy, in the order of the numbers"
+        >
+          one copy
+        </span>{/if}
     </div>
     <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_static_element_interactions -->
     <svg class="head" width={fullWidth} height={top} onclick={seek}>
       <rect class="ground" width={fullWidth} height={top} />
       {#each labels as { tick, place, anchor }, i (i)}
         <path class="line" d="M{x(place)} {4 * em}V{top}" />
-        <text class="tick" x={x(place) + (anchor === "start" ? 3 : -3) * em} y={14 * em} text-anchor={anchor}>{tick}</text>
+        <text class="tick" x={x(place) + (anchor === "start" ? 3 : -3) * em} y={14 * em} text-anchor={anchor}>
+          {tick}
+        </text>
       {/each}
       {#each bands.shown as { disturbance, text, row, from, to }, i (i)}
         {@const start = Math.max(x(from), Math.min(left, x(to) - 20 * em))}
@@ -210,17 +281,28 @@
       {#if contradicting}
         {@const middle = x((contradicting.from + contradicting.to) / 2)}
         <path class="clash" d="M{middle} {copy + BAR * em}V{top}" />
-        <g class="unequal" transform="translate({middle} {copy + (BAR + 4) * em})"><circle r={8 * em} /><text y={4.5 * em}>≠</text></g>
+        <g class="unequal" transform="translate({middle} {copy + (BAR + 4) * em})">
+          <circle r={8 * em} /><text y={4.5 * em}>≠</text>
+        </g>
       {/if}
       {@render now(top)}
     </svg>
   </div>
   {#if bands.more}
-    <p class="small quiet">{plural(bands.more, "more disturbance")} at the same time {bands.more === 1 ? "is" : "are"} hidden here; the timeline shows all.</p>
+    <p class="small quiet">
+      {plural(bands.more, "more disturbance")} at the same time {bands.more === 1 ? "is" : "are"} hidden here; the timeline
+      shows all.
+    </p>
   {/if}
   {#if tooltip}
     {@const { operation } = tooltip.bar}
-    <Tooltip x={tooltip.x} y={tooltip.y} width={frame!.clientWidth} title={operationLabel(operation)} text="{describeTicks(operation)}; {describeVotes(operation)}; {describeOrder(tooltip.bar, isWrong(tooltip.bar))}." />
+    <Tooltip
+      x={tooltip.x}
+      y={tooltip.y}
+      width={frame!.clientWidth}
+      title={operationLabel(operation)}
+      text="{describeTicks(operation)}; {describeVotes(operation)}; {describeOrder(tooltip.bar, isWrong(tooltip.bar))}."
+    />
   {/if}
 </div>
 

@@ -3,7 +3,8 @@
   import { meaningOf } from "../../run/operations";
   import { type OperationView } from "../../wire";
 
-  let { operations, broken, hasOrder }: { operations: readonly OperationView[]; broken: boolean; hasOrder: boolean } = $props();
+  let { operations, broken, hasOrder }: { operations: readonly OperationView[]; broken: boolean; hasOrder: boolean } =
+    $props();
 
   const writes = $derived(operations.filter((one) => meaningOf(one).writes));
   const open = $derived(operations.some(({ outcome }) => outcome === "timeout" || outcome === "lost"));
@@ -12,7 +13,9 @@
 <ul class="legend" aria-label="Legend">
   {#if writes.length}<li><i class="write" aria-hidden="true"></i>write</li>{/if}
   {#if writes.length < operations.length}<li><i class="read" aria-hidden="true"></i>read → answer</li>{/if}
-  {#if writes.some(({ outcome }) => outcome === "failure")}<li><i class="failure" aria-hidden="true"></i>failed, nothing written</li>{/if}
+  {#if writes.some(({ outcome }) => outcome === "failure")}<li>
+      <i class="failure" aria-hidden="true"></i>failed, nothing written
+    </li>{/if}
   {#if open}<li><i class="open" aria-hidden="true"></i>no answer: may take effect later, or never</li>{/if}
   {#if hasOrder}<li><b aria-hidden="true">1</b>order that explains all answers</li>{/if}
   {#if !operations[0]?.request}<li><i class="copy" aria-hidden="true"></i>value of one copy in that order</li>{/if}

@@ -4,7 +4,7 @@
  * Time is not to scale: only the order matters. Ticks get the width that the labels of the bars need, and long gaps
  * are compressed.
  */
-import { answerOf, meaningOf } from "../../run/operations";
+import { answerOf, meaningOf, endingOf, OUTCOME_WORDS } from "../../run/operations";
 import { type Disturbance, type OperationView } from "../../wire";
 
 // --- time axis: edge n is the boundary before tick n, and the position of snapshot n ---
@@ -53,7 +53,8 @@ export function layoutAxis(constraints: readonly AxisConstraint[], width: number
 export const axisLength = ({ places }: EdgeAxis): number => places.at(-1) ?? 0;
 /** Return the position of any edge, interpolated if necessary. */
 export const placeOf = ({ edges, places }: EdgeAxis, edge: number): number => interpolate(edges, places, edge);
-export const edgeAt = ({ edges, places }: EdgeAxis, place: number): number => Math.round(interpolate(places, edges, place));
+export const edgeAt = ({ edges, places }: EdgeAxis, place: number): number =>
+  Math.round(interpolate(places, edges, place));
 
 /** Piecewise linear interpolation. */
 function interpolate(from: readonly number[], to: readonly number[], value: number): number {
@@ -171,7 +172,12 @@ export function layoutOperations(
     row += ends.length;
   }
   bars.sort((a, b) => a.operation.started - b.operation.started || a.operation.transaction - b.operation.transaction);
-  return { axis, lanes, bars, order: bars.filter(({ number }) => number !== null).sort((a, b) => a.number! - b.number!) };
+  return {
+    axis,
+    lanes,
+    bars,
+    order: bars.filter(({ number }) => number !== null).sort((a, b) => a.number! - b.number!),
+  };
 }
 
 /**
@@ -196,7 +202,9 @@ function pointsOf(order: readonly Pick<OperationBar, "from" | "to" | "open">[], 
 
 /** Return the values of a single copy between the writes, up to `end`; only a workload's model would know its own. */
 export function copyValues(order: readonly OperationBar[], end: number): CopyValue[] {
-  const writes = order.filter(({ operation }) => !operation.request && meaningOf(operation).writes && operation.outcome !== "failure");
+  const writes = order.filter(
+    ({ operation }) => !operation.request && meaningOf(operation).writes && operation.outcome !== "failure",
+  );
   return writes.map(({ operation, point }, i) => ({
     value: meaningOf(operation).deletes ? null : operation.value,
     from: point,
@@ -210,16 +218,15 @@ export function copyValues(order: readonly OperationBar[], end: number): CopyVal
 export const truncate = (text: string, letters: number): string =>
   text.length <= letters ? text : letters < 3 ? "" : `${text.slice(0, letters - 1)}…`;
 
-const OUTCOME_TEXTS: Readonly<Record<string, string>> = { timeout: "no answer", lost: "coordinator crashed" };
-
 /** Label of an operation: kind, value, and outcome if it is not a success. */
 export function operationLabel(operation: OperationView): string {
   const { kind, operands = [], value, outcome } = operation;
   const { stores, needs_key, compares } = meaningOf(operation);
   const request = [kind, ...operands, ...(stores ? [value ?? ""] : [])].join(" ");
   if (outcome === "success") return answerOf(operation) === null ? request : `${request} → ${value}`;
-  if (outcome === "failure") return `${request}: ${compares ? "refused" : needs_key ? "no such key" : "exists"}`;
-  return outcome === null ? `${request} …` : `${request}: ${OUTCOME_TEXTS[outcome]}`;
+  if (outcome === "failure")
+    return `${request}: ${compares ? OUTCOME_WORDS.failure.label : needs_key ? "no such key" : "exists"}`;
+  return outcome === null ? `${request} …` : `${request}: ${OUTCOME_WORDS[endingOf(operation)].label}`;
 }
 
 /** Describe the place of an operation in the linearization. `wrong`: it is part of a contradiction. */

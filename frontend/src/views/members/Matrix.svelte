@@ -8,7 +8,14 @@
   import { NOT_LISTED } from "../../wire";
   import { parseColor, type MatrixColors, matrixPixels, mix, zoneOf } from "./matrixImage";
 
-  let { run, order: peers, block, cleanup, compact, onchoose }: {
+  let {
+    run,
+    order: peers,
+    block,
+    cleanup,
+    compact,
+    onchoose,
+  }: {
     run: Run;
     order: readonly number[];
     /** Each cell represents `block` × `block` peers. */
@@ -32,7 +39,9 @@
   const order = $derived(block > 1 ? Array.from({ length: n }, (_, row) => row * block + 1) : peers);
   const margin = $derived((run.size > 99 ? 38 : compact ? 22 : 28) * scale.value);
   const top = $derived(22 * scale.value);
-  const side = $derived(Math.max(40, Math.min(width - margin - (run.size > 999 ? 30 : run.size > 99 ? 22 : 8), height - top - 4)));
+  const side = $derived(
+    Math.max(40, Math.min(width - margin - (run.size > 999 ? 30 : run.size > 99 ? 22 : 8), height - top - 4)),
+  );
   const size = $derived(side / n);
   const left = $derived(Math.max(margin, (width - side + margin) / 2));
   const every = $derived.by(() => {
@@ -61,7 +70,8 @@
   $effect(() => {
     const context = canvas?.getContext("2d");
     if (!canvas || !context || !ages || ages.length !== n * n) return;
-    const pixels = Math.min(n, Math.max(1, Math.floor(side * (devicePixelRatio || 1))));
+    // A stripe of one pixel is overlooked, so in a large group each square of four shows the worst of its cells.
+    const pixels = size >= 2 ? n : Math.floor(side / 4);
     canvas.width = canvas.height = pixels;
     const rows = block > 1 ? order.map((_, row) => row + 1) : order;
     const image = matrixPixels(ages, rows, tFail, cleanup, colors, pixels, block === 1);
@@ -75,14 +85,10 @@
     const member = order[column]!;
     return observer === member ? "" : ageText(ageOf(shown, observer, member));
   };
-  const ageText = (age: number) => (listedOnly ? (age === NOT_LISTED ? "" : "•") : age === NOT_LISTED ? "·" : age === 254 ? "254+" : String(age));
+  const ageText = (age: number) =>
+    listedOnly ? (age === NOT_LISTED ? "" : "•") : age === NOT_LISTED ? "·" : age === 254 ? "254+" : String(age);
   const zone = (row: number, column: number) =>
-    zoneOf(
-      ageOf(shown, order[row]!, order[column]!),
-      row === column,
-      run.info!.t_fail,
-      cleanup,
-    );
+    zoneOf(ageOf(shown, order[row]!, order[column]!), row === column, run.info!.t_fail, cleanup);
 
   function move(event: PointerEvent) {
     isPointed = true;
@@ -123,14 +129,24 @@
 
 <div class="plot" data-picture={compact ? undefined : "members"} bind:clientWidth={width} bind:clientHeight={height}>
   {#if shown.ages === null}
-    <p class="empty">The matrix of {shown.peers.length} × {shown.peers.length} is too large to send at this rate; pause the run to see it.</p>
+    <p class="empty">
+      The matrix of {shown.peers.length} × {shown.peers.length} is too large to send at this rate; pause the run to see it.
+    </p>
   {:else if shown.peers.length === 1}
     <p class="empty">Peer 1 is the only peer.</p>
   {:else if width}
     <svg {width} {height} aria-hidden="true">
       {#each order as peer, i (peer)}
         {#if i === 0 || (i + 1) % every === 0}
-          <text class="observer" class:down={shown.peers[peer - 1]!.state !== "member"} x={left - 6} y={top + (i + 0.5) * size} dy="0.35em">{label(i)}</text>
+          <text
+            class="observer"
+            class:down={shown.peers[peer - 1]!.state !== "member"}
+            x={left - 6}
+            y={top + (i + 0.5) * size}
+            dy="0.35em"
+          >
+            {label(i)}
+          </text>
           <text class="column" x={left + (i + 0.5) * size} y={top - 6}>{label(i)}</text>
         {/if}
       {/each}
@@ -140,7 +156,8 @@
       class="cells"
       role="application"
       tabindex="0"
-      aria-label="Membership matrix, {shown.peers.length} observers by {shown.peers.length} members. The arrow keys move, Enter explains a cell."
+      aria-label="Membership matrix, {shown.peers.length} observers by {shown.peers
+        .length} members. The arrow keys move, Enter explains a cell."
       aria-describedby="cell-told"
       style:left="{left}px"
       style:top="{top}px"
@@ -157,23 +174,41 @@
         <svg width={side} height={side} aria-hidden="true">
           {#each order as observer, row (observer)}
             {#each order as member, column (member)}
-              <text class={zone(row, column)} class:listed={listedOnly} x={(column + 0.5) * size} y={(row + 0.5) * size} dy="0.36em">{text(row, column)}</text>
+              <text
+                class={zone(row, column)}
+                class:listed={listedOnly}
+                x={(column + 0.5) * size}
+                y={(row + 0.5) * size}
+                dy="0.36em"
+              >
+                {text(row, column)}
+              </text>
             {/each}
           {/each}
         </svg>
       {/if}
       {#if cell}
         <div class="cross" style:top="{cell.row * size}px" style:height="{size}px" style:left="0" style:right="0"></div>
-        <div class="cross" style:left="{cell.column * size}px" style:width="{size}px" style:top="0" style:bottom="0"></div>
+        <div
+          class="cross"
+          style:left="{cell.column * size}px"
+          style:width="{size}px"
+          style:top="0"
+          style:bottom="0"
+        ></div>
       {/if}
     </div>
-    <p class="visually-hidden" id="cell-told" aria-live={run.isMoving ? "off" : "polite"}>{cell && !isPointed ? explanation : ""}</p>
+    <p class="visually-hidden" id="cell-told" aria-live={run.isMoving ? "off" : "polite"}>
+      {cell && !isPointed ? explanation : ""}
+    </p>
     {#if cell}
       <Tooltip
         x={left + (cell.column + 0.5) * size}
         y={Math.min(top + (cell.row + 0.5) * size, height - 90)}
         {width}
-        title={block > 1 ? `Oldest of ${block} × ${block} heartbeats` : `Peer ${order[cell.row]} on peer ${order[cell.column]}`}
+        title={block > 1
+          ? `Oldest of ${block} × ${block} heartbeats`
+          : `Peer ${order[cell.row]} on peer ${order[cell.column]}`}
         text={explanation}
       />
     {/if}
@@ -209,7 +244,9 @@
   .grid {
     position: absolute;
     inset: 0;
-    background: linear-gradient(var(--surface) 1.5px, transparent 0) 0 0 / 100% var(--size), linear-gradient(90deg, var(--surface) 1.5px, transparent 0) 0 0 / var(--size) 100%;
+    background:
+      linear-gradient(var(--surface) 1.5px, transparent 0) 0 0 / 100% var(--size),
+      linear-gradient(90deg, var(--surface) 1.5px, transparent 0) 0 0 / var(--size) 100%;
   }
   canvas {
     position: absolute;

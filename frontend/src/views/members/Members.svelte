@@ -1,6 +1,5 @@
 <script lang="ts">
   /** The member lists of all peers, as a matrix or a table. */
-  import { isCpp } from "../../run/node";
   import { ageOf, blockOf } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";
   import Table, { type Column } from "../../ui/Table.svelte";
@@ -26,7 +25,9 @@
   const cleanup = $derived(run.has.gossip ? limits.t_cleanup : NOT_LISTED);
   const listedOnly = $derived(run.unknown.has("ages"));
   const order = $derived(
-    run.focus.byRing && block === 1 ? shown.peers.toSorted((a, b) => a.position - b.position).map(({ peer }) => peer) : Array.from({ length: run.size }, (_, i) => i + 1),
+    run.focus.byRing && block === 1
+      ? shown.peers.toSorted((a, b) => a.position - b.position).map(({ peer }) => peer)
+      : Array.from({ length: run.size }, (_, i) => i + 1),
   );
   const question = $derived.by(() => {
     if (!chosen || chosen[0] === chosen[1]) return null;
@@ -38,7 +39,11 @@
 
   const columns = $derived<Column<number>[]>([
     { title: "Observer", kind: "head", text: (observer) => observer },
-    ...order.slice(0, MAX_PEERS).map((member): Column<number> => ({ title: String(member), kind: "number", text: (observer) => words(observer, member) })),
+    ...order.slice(0, MAX_PEERS).map((member): Column<number> => ({
+      title: String(member),
+      kind: "number",
+      text: (observer) => words(observer, member),
+    })),
   ]);
 
   /** The small matrix has no room for a sentence, so it asks *Why?* at once. */
@@ -71,10 +76,15 @@
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <div class="tables" role="region" aria-label="Membership as a table" tabindex="0">
     {#if block > 1}
-      <p>With {shown.peers.length} peers, only the matrix of blocks is available. The table of the ring shows how many list and suspect each peer.</p>
+      <p>
+        With {shown.peers.length} peers, only the matrix of blocks is available. The table of the ring shows how many list
+        and suspect each peer.
+      </p>
     {:else}
       <Table
-        caption="{listedOnly ? 'Member lists (without ages, which a log does not contain)' : 'Ticks since the last heartbeat'}, at tick {run.tick}"
+        caption="{listedOnly
+          ? 'Member lists (without ages, which a log does not contain)'
+          : 'Ticks since the last heartbeat'}, at tick {run.tick}"
         {columns}
         rows={order}
         most={MAX_PEERS}
@@ -94,7 +104,7 @@
       {#if listedOnly}
         <span>Row observes column; a log does not contain the ages of heartbeats:</span>
         <span><i class="listed"></i>listed</span>
-      {:else if isCpp(run.node)}
+      {:else if run.node?.writes_log}
         <span>Row observes column, by <code>logNodeAdd</code> and <code>logNodeRemove</code>:</span>
         <span><i class="ramp"></i>listed</span>
       {:else if !run.has.gossip}

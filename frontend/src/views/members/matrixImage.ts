@@ -55,9 +55,7 @@ export function matrixPixels(
 ): Uint8ClampedArray<ArrayBuffer> {
   const ranks = Uint16Array.from({ length: 256 }, (_, age) => rank(age, tFail, tCleanup) * 256 + age);
   const worst = worstCells(ages, order, ranks, side, selves);
-  const table = Uint32Array.from({ length: 256 }, (_, age) =>
-    pixel(cellColor(age, false, tFail, tCleanup, colors)),
-  );
+  const table = Uint32Array.from({ length: 256 }, (_, age) => pixel(cellColor(age, false, tFail, tCleanup, colors)));
   const self = pixel(colors.self);
   const pixels = new Uint32Array(side * side);
   for (let i = 0; i < pixels.length; i++) pixels[i] = worst[i]! < 0 ? self : table[worst[i]! & 255]!;

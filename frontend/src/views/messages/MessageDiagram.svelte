@@ -7,10 +7,30 @@
   import type { MessageWindow } from "../../wire";
   import { type Axis, layoutLanes, rangeLength, peersAt, rowAt, type TickRange, tickAt } from "./messageLayout";
   import { drawMessages, canvasColors } from "./messageCanvas";
-  import { barsOf, cellsOf, type Hit, hitAt, hitLine, linesOf, nextMessageLine, type MessageScene, explainedMessages, type ArrowDirection } from "./messageScene";
+  import {
+    barsOf,
+    cellsOf,
+    type Hit,
+    hitAt,
+    hitLine,
+    linesOf,
+    nextMessageLine,
+    type MessageScene,
+    explainedMessages,
+    type ArrowDirection,
+  } from "./messageScene";
   import type { PeerInterval } from "./messageTexts";
 
-  let { run, messages, intervals, span, narrow, bands = $bindable(false), onpan, onzoom }: {
+  let {
+    run,
+    messages,
+    intervals,
+    span,
+    narrow,
+    bands = $bindable(false),
+    onpan,
+    onzoom,
+  }: {
     run: Run;
     messages: MessageWindow | null;
     /** Times in which peers were down, paused or slow. */
@@ -148,8 +168,10 @@
     const [across, along] = [event.deltaX * lines, event.deltaY * lines];
     // On a scrollable page, the wheel without Ctrl scrolls the page.
     const free = document.documentElement.scrollHeight <= innerHeight;
-    if (event.shiftKey || Math.abs(across) > Math.abs(along)) onpan(((across || along) / axis.width) * rangeLength(span));
-    else if (event.ctrlKey || free) onzoom(Math.exp(Math.max(-50, Math.min(50, along)) / 100), tickUnder(place(event).x));
+    if (event.shiftKey || Math.abs(across) > Math.abs(along))
+      onpan(((across || along) / axis.width) * rangeLength(span));
+    else if (event.ctrlKey || free)
+      onzoom(Math.exp(Math.max(-50, Math.min(50, along)) / 100), tickUnder(place(event).x));
     else return;
     event.preventDefault();
   }
@@ -157,7 +179,8 @@
   function onKey(event: KeyboardEvent) {
     const direction = DIRECTIONS[event.key];
     if (event.ctrlKey || event.metaKey || event.altKey) return;
-    if (direction && event.shiftKey) onpan({ before: -1, after: 1, above: 0, below: 0 }[direction] * Math.ceil(rangeLength(span) / 4));
+    if (direction && event.shiftKey)
+      onpan({ before: -1, after: 1, above: 0, below: 0 }[direction] * Math.ceil(rangeLength(span) / 4));
     else if (direction) focused = nextMessageLine(lines, hit?.line ?? null, direction)?.id ?? focused;
     else if (event.key === "+" || event.key === "=") onzoom(0.7);
     else if (event.key === "-") onzoom(1.4);
@@ -199,7 +222,9 @@
 >
   <canvas bind:this={canvas} style:width="{width}px" style:height="{height}px"></canvas>
 </div>
-<p class="visually-hidden" id="message-description" aria-live="polite">{hit && !pointed ? `${hit.tooltip.title}. ${hit.tooltip.text}` : ""}</p>
+<p class="visually-hidden" id="message-description" aria-live="polite">
+  {hit && !pointed ? `${hit.tooltip.title}. ${hit.tooltip.text}` : ""}
+</p>
 {#if hit && tipAt}
   <Tooltip x={tipAt.x} y={Math.min(tipAt.y, height - 90)} {width} title={hit.tooltip.title} text={hit.tooltip.text} />
 {/if}

@@ -1,7 +1,7 @@
 <script lang="ts">
   /** Legend of the visible symbols. */
   import { fateOf, isCopy, isGossip, roleNames, roleOf } from "../../run/messages";
-  import { conceptsOf, isCpp } from "../../run/node";
+  import { conceptsOf } from "../../run/node";
   import type { MessageWindow, NodeInfo } from "../../wire";
   import { STYLES } from "./messageCanvas";
 
@@ -17,18 +17,30 @@
   const fates = $derived(new Set(messages?.fates.map((fate, i) => fateOf(fate, messages.arrivals[i]!))));
   const late = $derived(messages?.fates.includes(3) ?? false);
   const copies = $derived(messages?.ids.some(isCopy) ?? false);
-  const isUsual = (role: string) => !isCpp(node) && (role === "gossip" ? show !== "store" : show === "all" || show === "store");
+  /** Only code that can be inspected is known to send all the kinds that it declares. */
+  const sendsAll = $derived(node?.shows_variables ?? true);
+  const isUsual = (role: string) =>
+    sendsAll && (role === "gossip" ? show !== "store" : show === "all" || show === "store");
   // Hues repeat, and an enum of C++ may have kinds that are never sent.
-  const isSent = (role: string, kind: string) => !isCpp(node) || role === "gossip" || messages?.kinds.includes(kind);
-  const roles = $derived(roleNames(node).filter(([role, kind]) => isUsual(role) || (seen.has(role) && isSent(role, kind))));
-  const HEADS = { filled: "M25 6l-6-3v6z", open: "M19 3l6 3l-6 3", square: "M19 3.5h5v5h-5z", dot: "M22 6a2 2 0 1 0 4 0a2 2 0 1 0-4 0" };
+  const isSent = (role: string, kind: string) => sendsAll || role === "gossip" || messages?.kinds.includes(kind);
+  const roles = $derived(
+    roleNames(node).filter(([role, kind]) => isUsual(role) || (seen.has(role) && isSent(role, kind))),
+  );
+  const HEADS = {
+    filled: "M25 6l-6-3v6z",
+    open: "M19 3l6 3l-6 3",
+    square: "M19 3.5h5v5h-5z",
+    dot: "M22 6a2 2 0 1 0 4 0a2 2 0 1 0-4 0",
+  };
 </script>
 
 <ul class="legend" aria-label="Legend">
   {#if bands}
     {#each ["gossip", "store"] as layer (layer)}
       {#if show === "all" || show === (layer === "gossip" ? "membership" : "store")}
-        <li><i class="ramp {layer}" aria-hidden="true"></i>few to many {layer === "store" && node ? node.name : layer} messages</li>
+        <li>
+          <i class="ramp {layer}" aria-hidden="true"></i>few to many {layer === "store" && node ? node.name : layer} messages
+        </li>
       {/if}
     {/each}
     <li><i class="gone" aria-hidden="true"></i>lost</li>
@@ -42,15 +54,33 @@
       </svg>{name}
     </li>
   {/each}
-  {#if !bands && fates.has("lost")}<li class="bad"><svg viewBox="0 0 20 12" aria-hidden="true"><path d="M1 6H10M6.500 2.500l7 7m0-7l-7 7" /></svg>lost</li>{/if}
-  {#if !bands && fates.has("cut")}<li class="bad"><svg viewBox="0 0 20 12" aria-hidden="true"><path d="M1 6H10M11 1v10" /></svg>cut</li>{/if}
-  {#if !bands && late}<li><svg viewBox="0 0 28 12" aria-hidden="true"><path d="M1 6H26" stroke-dasharray="2 3" /></svg>held or late</li>{/if}
-  {#if !bands && copies}<li><svg viewBox="0 0 28 12" aria-hidden="true"><path d="M1 6H26" stroke-width="0.75" /></svg>copy</li>{/if}
-  {#if bands}<li class="bad"><svg viewBox="0 0 12 12" aria-hidden="true"><path d="M2 2l8 8m0-8l-8 8" /></svg>crashes or leaves</li>{/if}
-  {#if !bands}<li class="bad"><svg viewBox="0 0 28 12" aria-hidden="true"><path class="hatch" d="M2 11l8-10M8 11l8-10M14 11l8-10M20 11l8-10" /></svg>not running</li>{/if}
+  {#if !bands && fates.has("lost")}<li class="bad">
+      <svg viewBox="0 0 20 12" aria-hidden="true"><path d="M1 6H10M6.500 2.500l7 7m0-7l-7 7" /></svg>lost
+    </li>{/if}
+  {#if !bands && fates.has("cut")}<li class="bad">
+      <svg viewBox="0 0 20 12" aria-hidden="true"><path d="M1 6H10M11 1v10" /></svg>cut
+    </li>{/if}
+  {#if !bands && late}<li>
+      <svg viewBox="0 0 28 12" aria-hidden="true"><path d="M1 6H26" stroke-dasharray="2 3" /></svg>held or late
+    </li>{/if}
+  {#if !bands && copies}<li>
+      <svg viewBox="0 0 28 12" aria-hidden="true"><path d="M1 6H26" stroke-width="0.75" /></svg>copy
+    </li>{/if}
+  {#if bands}<li class="bad">
+      <svg viewBox="0 0 12 12" aria-hidden="true"><path d="M2 2l8 8m0-8l-8 8" /></svg>crashes or leaves
+    </li>{/if}
+  {#if !bands}<li class="bad">
+      <svg viewBox="0 0 28 12" aria-hidden="true">
+        <path class="hatch" d="M2 11l8-10M8 11l8-10M14 11l8-10M20 11l8-10" />
+      </svg>not running
+    </li>{/if}
   {#if conceptsOf(node).lists}
-    {#if !isCpp(node)}<li class="suspect"><svg viewBox="0 0 14 12" aria-hidden="true"><path d="M7 2l4 4l-4 4l-4-4z" /></svg>suspects</li>{/if}
-    <li class="bad"><svg viewBox="0 0 14 12" aria-hidden="true"><path class="full" d="M7 2l4 4l-4 4l-4-4z" /></svg>removes</li>
+    {#if !node?.writes_log}<li class="suspect">
+        <svg viewBox="0 0 14 12" aria-hidden="true"><path d="M7 2l4 4l-4 4l-4-4z" /></svg>suspects
+      </li>{/if}
+    <li class="bad">
+      <svg viewBox="0 0 14 12" aria-hidden="true"><path class="full" d="M7 2l4 4l-4 4l-4-4z" /></svg>removes
+    </li>
   {/if}
   {#if isExplained}<li><b aria-hidden="true">1</b>step of the explanation</li>{/if}
 </ul>

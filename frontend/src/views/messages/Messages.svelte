@@ -9,8 +9,26 @@
   import { plural } from "../../run/phrasing";
   import { whyMessage } from "../../why/questions";
   import MessageDiagram from "./MessageDiagram.svelte";
-  import { ALL, type Filter, isNarrow, positive, queryOf, readFilter, showOf, showOptions, writeFilter } from "./filter";
-  import { rangeAround, rangeContaining, rangeLength, moved, type TickRange, rangeShowing, zoomed } from "./messageLayout";
+  import {
+    ALL,
+    type Filter,
+    isNarrow,
+    positive,
+    queryOf,
+    readFilter,
+    showOf,
+    showOptions,
+    writeFilter,
+  } from "./filter";
+  import {
+    rangeAround,
+    rangeContaining,
+    rangeLength,
+    moved,
+    type TickRange,
+    rangeShowing,
+    zoomed,
+  } from "./messageLayout";
   import MessageLegend from "./MessageLegend.svelte";
   import { describeAmount, downIntervals, describeFate, paceIntervals, ticksIn } from "./messageTexts";
 
@@ -24,7 +42,9 @@
   /** Milliseconds between queries while the run is running. */
   const QUERY_INTERVAL = 500;
 
-  const query = untrack(() => new LatestQuery((query, signal) => run.source.fetch("messages", query, signal), { interval: QUERY_INTERVAL }));
+  const query = untrack(
+    () => new LatestQuery((query, signal) => run.source.fetch("messages", query, signal), { interval: QUERY_INTERVAL }),
+  );
   onDestroy(() => query.close());
 
   let width = $state(0);
@@ -59,7 +79,8 @@
   const pan = (by: number) => changeSpan((s) => moved(s, by, ticks));
   const panHalf = (way: 1 | -1) => span && pan(way * Math.max(1, Math.round(rangeLength(span) / 2)));
   /** Fixed point of a zoom: the cursor if it is visible, else the middle. */
-  const middle = (s: TickRange) => (run.cursor > s.first && run.cursor < s.until ? run.cursor : (s.first + s.until) / 2);
+  const middle = (s: TickRange) =>
+    run.cursor > s.first && run.cursor < s.until ? run.cursor : (s.first + s.until) / 2;
 
   const hasGossip = $derived(!run.node || hasTwoLayers(run.node));
   const messages = $derived(query.answer);
@@ -130,7 +151,11 @@
     {#if isNarrow(filter)}<button class="bare" onclick={() => choose({ ...ALL, show: filter.show })}>Clear</button>{/if}
     <span class="window">
       <button aria-label="Earlier" title="Earlier (Shift ←)" onclick={() => panHalf(-1)}>←</button>
-      <button class="ticks" title="Go to the cursor" onclick={() => (span = rangeAround(run.cursor, defaultTicks, ticks))}>
+      <button
+        class="ticks"
+        title="Go to the cursor"
+        onclick={() => (span = rangeAround(run.cursor, defaultTicks, ticks))}
+      >
         <span class="visually-hidden">Ticks shown, go to the cursor:</span>
         {span ? `${Math.floor(span.first)} – ${Math.ceil(span.until) - 1}` : "…"}
       </button>
@@ -151,15 +176,35 @@
       <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
       <div class="tables" role="region" aria-label="Messages as a table" tabindex="0">
         {#if messages}
-          <Table caption="Messages sent in ticks {inView?.join(' to ') ?? '…'}" {columns} {rows} most={MAX_ROWS} empty="No message matches." more="zoom in or filter to see them" />
+          <Table
+            caption="Messages sent in ticks {inView?.join(' to ') ?? '…'}"
+            {columns}
+            {rows}
+            most={MAX_ROWS}
+            empty="No message matches."
+            more="zoom in or filter to see them"
+          />
         {/if}
       </div>
     {:else if span}
-      <MessageDiagram {run} {messages} {intervals} {span} narrow={isNarrow(filter)} bind:bands onpan={pan} onzoom={zoom} />
+      <MessageDiagram
+        {run}
+        {messages}
+        {intervals}
+        {span}
+        narrow={isNarrow(filter)}
+        bind:bands
+        onpan={pan}
+        onzoom={zoom}
+      />
       {#if messages && !messages.total && !query.loading && !run.why.answer}
         <div class="nothing raised row">
           <p>
-            {isNarrow(filter) ? "No message matches the filter" : show === "store" ? `The ${run.node ? "node" : "store"} sends no messages` : "There are no such messages"}
+            {isNarrow(filter)
+              ? "No message matches the filter"
+              : show === "store"
+                ? `The ${run.node ? "node" : "store"} sends no messages`
+                : "There are no such messages"}
             in these ticks.
           </p>
           {#if nearest !== null}
@@ -174,8 +219,13 @@
       {/if}
     {/if}
   </div>
-  <p class="amount small quiet" class:thinned={messages && messages.every > 1} aria-live={run.isMoving ? "off" : "polite"}>
-    {(messages && span && describeAmount(messages, span)) || (query.loading ? "Loading messages…" : "These ticks have not been computed yet.")}
+  <p
+    class="amount small quiet"
+    class:thinned={messages && messages.every > 1}
+    aria-live={run.isMoving ? "off" : "polite"}
+  >
+    {(messages && span && describeAmount(messages, span)) ||
+      (query.loading ? "Loading messages…" : "These ticks have not been computed yet.")}
     {#if show === "store" && hasGossip && run.size > 5 && messages && messages.every === 1}· gossip is hidden{/if}
     <span class="visually-hidden">{plural(run.size, "peer")}.</span>
   </p>

@@ -37,7 +37,13 @@ export function showOptions(node: NodeInfo | null): typeof SHOW_OPTIONS {
   const gossip = node.gossip.map((kind) => [GOSSIP + kind, `Only ${kind}`] as const);
   if (onlyGossips(node)) return [["all", "All messages"], ...gossip];
   if (!hasTwoLayers(node)) return [["store", "All messages"], ...kinds];
-  return [["store", gossip.length ? "Store messages" : `Messages of ${node.name}`], ["membership", "Membership"], ["all", "All messages"], ...kinds, ...gossip];
+  return [
+    ["store", gossip.length ? "Store messages" : `Messages of ${node.name}`],
+    ["membership", "Membership"],
+    ["all", "All messages"],
+    ...kinds,
+    ...gossip,
+  ];
 }
 
 /** Maximum number of peers for which gossip is shown by default. */

@@ -2,17 +2,54 @@
 import { requestOf } from "../../run/operations";
 import type { MessageFate, MessageRole } from "../../run/messages";
 import { type Hue, HUES } from "../../ui/hues";
-import { hasFailed } from "../../why/questions";
+import { hasFailed } from "../../run/operations";
 import type { MessageWindow, MembershipChange, ExplanationStep } from "../../wire";
-import { type Axis, columnOf, edgeOf, labelledTicks, type LaneLayout, middleOf, peersAt, rowsOf, yOf } from "./messageLayout";
-import { type OperationSpan, type Cell, countBars, type MessageLine, linesOfSlice, type MessageScene, type ExplainedMessages } from "./messageScene";
+import {
+  type Axis,
+  columnOf,
+  edgeOf,
+  labelledTicks,
+  placeBarLabels,
+  type LaneLayout,
+  middleOf,
+  peersAt,
+  rowsOf,
+  yOf,
+} from "./messageLayout";
+import {
+  type OperationSpan,
+  type Cell,
+  countBars,
+  type MessageLine,
+  linesOfSlice,
+  type MessageScene,
+  type ExplainedMessages,
+} from "./messageScene";
 import type { PeerInterval } from "./messageTexts";
 
 // --- styles ---
 
 const TOKENS = [
-  "surface", "sunk", "line", "line-strong", "text", "quiet", "faint", "accent", "accent-soft", "on-accent", "alive",
-  "suspect", "failed", "failed-soft", "gossip", "query", "write", "reply", "repair", ...HUES,
+  "surface",
+  "sunk",
+  "line",
+  "line-strong",
+  "text",
+  "quiet",
+  "faint",
+  "accent",
+  "accent-soft",
+  "on-accent",
+  "alive",
+  "suspect",
+  "failed",
+  "failed-soft",
+  "gossip",
+  "query",
+  "write",
+  "reply",
+  "repair",
+  ...HUES,
 ] as const;
 type CanvasColors = Readonly<Record<(typeof TOKENS)[number], string>>;
 
@@ -29,7 +66,12 @@ interface Style {
 }
 
 const HEADS: readonly ArrowHead[] = ["filled", "open", "square", "dot"];
-const hueStyle = (i: number): Style => ({ width: 1.25, alpha: 0.9, head: HEADS[i % HEADS.length]!, dash: i < HEADS.length ? [] : [7, 2] });
+const hueStyle = (i: number): Style => ({
+  width: 1.25,
+  alpha: 0.9,
+  head: HEADS[i % HEADS.length]!,
+  dash: i < HEADS.length ? [] : [7, 2],
+});
 
 /** Roles differ in width, dashes and head, not only in colour. */
 export const STYLES: Readonly<Record<MessageRole, Style>> = {
@@ -61,7 +103,12 @@ interface Highlights {
   readonly selected: number | null;
 }
 
-export function drawMessages(pen: Pen, context: DrawingContext, scene: MessageScene, { slice, focus, explained, step, selected }: Highlights): void {
+export function drawMessages(
+  pen: Pen,
+  context: DrawingContext,
+  scene: MessageScene,
+  { slice, focus, explained, step, selected }: Highlights,
+): void {
   const { messages, lines, intervals } = scene;
   const faded = slice !== null;
   pen.fillStyle = context.colors.surface;
@@ -108,7 +155,8 @@ const clipped = (pen: Pen, { axis }: DrawingContext, draw: () => void): void => 
   pen.restore();
 };
 
-const font = (context: DrawingContext, size = 13, weight = 400): string => `${weight} ${size * context.scale}px system-ui, sans-serif`;
+const font = (context: DrawingContext, size = 13, weight = 400): string =>
+  `${weight} ${size * context.scale}px system-ui, sans-serif`;
 
 function cross(pen: Pen, x: number, y: number, size: number, color: string, width: number): void {
   pen.strokeStyle = color;
@@ -198,10 +246,16 @@ function paintCounts(pen: Pen, context: DrawingContext, messages: MessageWindow)
   pen.font = font(context);
   pen.textAlign = "right";
   pen.textBaseline = "middle";
-  if (bars.some((bar) => bar.count)) pen.fillText(`≤ ${most.toLocaleString("en")}`, axis.left - 6 * scale, foot - strip / 2);
+  if (bars.some((bar) => bar.count))
+    pen.fillText(`≤ ${most.toLocaleString("en")}`, axis.left - 6 * scale, foot - strip / 2);
 }
 
-function paintLanes(pen: Pen, context: DrawingContext, intervals: readonly PeerInterval[], selected: number | null): void {
+function paintLanes(
+  pen: Pen,
+  context: DrawingContext,
+  intervals: readonly PeerInterval[],
+  selected: number | null,
+): void {
   const { axis, lanes, colors, scale } = context;
   const rows = rowsOf(lanes);
   const every = Math.ceil((13 * scale) / lanes.pitch);
@@ -221,7 +275,8 @@ function paintLanes(pen: Pen, context: DrawingContext, intervals: readonly PeerI
     pen.font = font(context, 13, first === selected ? 700 : 400);
     pen.fillText(lanes.block > 1 ? `${first}–${last}` : String(first), axis.left - 6 * scale, y);
   }
-  if (lanes.block === 1) clipped(pen, context, () => intervals.forEach((interval) => paintInterval(pen, context, interval)));
+  if (lanes.block === 1)
+    clipped(pen, context, () => intervals.forEach((interval) => paintInterval(pen, context, interval)));
 }
 
 /** Interval on a lane. Down: hatched; paused: a double line; slow: dashed. */
@@ -238,7 +293,8 @@ function paintInterval(pen: Pen, context: DrawingContext, { peer, how, from, to 
   pen.lineWidth = scale;
   if (how === "down") {
     hatch(pen, x1, x2, y, half, colors, scale);
-    if (middleOf(axis, from) >= axis.left) cross(pen, middleOf(axis, from), y, Math.min(5 * scale, half + 1), colors.failed, 2.25 * scale);
+    if (middleOf(axis, from) >= axis.left)
+      cross(pen, middleOf(axis, from), y, Math.min(5 * scale, half + 1), colors.failed, 2.25 * scale);
     return;
   }
   pen.strokeStyle = colors.quiet;
@@ -281,7 +337,12 @@ function paintCells(pen: Pen, context: DrawingContext, cells: readonly Cell[]): 
   const fill = (cell: Cell, color: string, alpha: number, deep = lanes.pitch - 2) => {
     pen.globalAlpha = alpha;
     pen.fillStyle = color;
-    pen.fillRect(edgeOf(axis, cell.tick), lanes.top + (cell.row + 1) * lanes.pitch - 1 - deep, columnOf(axis) + 0.5, deep);
+    pen.fillRect(
+      edgeOf(axis, cell.tick),
+      lanes.top + (cell.row + 1) * lanes.pitch - 1 - deep,
+      columnOf(axis) + 0.5,
+      deep,
+    );
   };
   clipped(pen, context, () => {
     for (const cell of cells) {
@@ -308,14 +369,23 @@ function paintDepartures(pen: Pen, context: DrawingContext, intervals: readonly 
 }
 
 /** Bars from start to end of operations, with their outcome. `faded`: all except `asked`. */
-function paintOperations(pen: Pen, context: DrawingContext, bars: readonly OperationSpan[], faded: boolean, explained: number | null): void {
+function paintOperations(
+  pen: Pen,
+  context: DrawingContext,
+  bars: readonly OperationSpan[],
+  faded: boolean,
+  explained: number | null,
+): void {
   const { lanes, colors, scale } = context;
   const tall = Math.max(3 * scale, Math.min(6 * scale, lanes.pitch / 4));
   clipped(pen, context, () => {
+    pen.font = font(context, 13, 600);
+    const labels = [];
     for (const { operation, judgement, count, x1, x2, y } of bars) {
       pen.globalAlpha = faded && operation.transaction !== explained ? 0.3 : 1;
       const bad = hasFailed(operation) || judgement === "wrong";
-      const color = operation.outcome === null || judgement === "expected" ? colors.quiet : bad ? colors.failed : colors.alive;
+      const color =
+        operation.outcome === null || judgement === "expected" ? colors.quiet : bad ? colors.failed : colors.alive;
       pen.fillStyle = color;
       pen.beginPath();
       pen.roundRect(x1 - tall / 2, y - tall / 2, Math.max(tall, x2 - x1 + tall), tall, tall / 2);
@@ -329,12 +399,20 @@ function paintOperations(pen: Pen, context: DrawingContext, bars: readonly Opera
       }
       if (bad && x2 - x1 > 8) cross(pen, x2, y, 4.5 * scale, color, 2.25 * scale);
       if (lanes.pitch < 26 * scale) continue;
-      pen.font = font(context, 13, 600);
-      pen.textAlign = "left";
-      pen.textBaseline = "bottom";
       const words = count > 1 ? `${count} ${operation.kind}s` : requestOf(operation);
-      const outcome = judgement === "wrong" ? "wrong answer" : `${operation.outcome}${judgement ? ", as expected" : ""}`;
-      label(pen, bad ? `${words} · ${outcome}` : words, Math.max(x1, context.axis.left) + 4 * scale, y - tall / 2 - scale, color, colors.surface);
+      const outcome =
+        judgement === "wrong" ? "wrong answer" : `${operation.outcome}${judgement ? ", as expected" : ""}`;
+      const text = bad ? `${words} · ${outcome}` : words;
+      const [x, width] = [Math.max(x1, context.axis.left) + 4 * scale, pen.measureText(text).width + 6 * scale];
+      const weight = operation.transaction === explained ? 2 : Number(bad);
+      labels.push({ text, x, y, width, color, weight, alpha: pen.globalAlpha });
+    }
+    pen.textAlign = "left";
+    labels.sort((a, b) => b.weight - a.weight);
+    for (const { text, x, y, color, alpha, isBelow } of placeBarLabels(labels, lanes.pitch >= 40 * scale)) {
+      pen.globalAlpha = alpha;
+      pen.textBaseline = isBelow ? "top" : "bottom";
+      label(pen, text, x, y + (isBelow ? 3 * scale + tall / 2 : -scale - tall / 2), color, colors.surface);
     }
     pen.globalAlpha = 1;
   });
@@ -343,14 +421,22 @@ function paintOperations(pen: Pen, context: DrawingContext, bars: readonly Opera
 // --- messages, suspicions and steps of an explanation ---
 
 /** Draw all lines of one style in a single stroke, which is fast for thousands. */
-function paintLines(pen: Pen, context: DrawingContext, lines: readonly MessageLine[], faded: boolean, bold = false): void {
+function paintLines(
+  pen: Pen,
+  context: DrawingContext,
+  lines: readonly MessageLine[],
+  faded: boolean,
+  bold = false,
+): void {
   const crowd = Math.max(0.3, Math.min(1, 500 / Math.max(1, lines.length)));
   clipped(pen, context, () => {
     for (const role of ROLES)
       for (const fate of FATES)
         for (const late of [false, true])
           for (const copy of [false, true]) {
-            const some = lines.filter((l) => l.role === role && l.fate === fate && l.isLate === late && l.isDuplicate === copy);
+            const some = lines.filter(
+              (l) => l.role === role && l.fate === fate && l.isLate === late && l.isDuplicate === copy,
+            );
             if (!some.length) continue;
             pen.globalAlpha = faded ? 0.14 : bold ? 1 : STYLES[role].alpha * (role === "gossip" ? crowd : 1);
             stroke(pen, context, some, role, late, (copy ? 0.5 : 1) * (bold ? (role === "gossip" ? 3 : 1.6) : 1));
@@ -360,7 +446,14 @@ function paintLines(pen: Pen, context: DrawingContext, lines: readonly MessageLi
   });
 }
 
-function stroke(pen: Pen, { colors, scale }: DrawingContext, lines: readonly MessageLine[], role: MessageRole, late: boolean, weight: number): void {
+function stroke(
+  pen: Pen,
+  { colors, scale }: DrawingContext,
+  lines: readonly MessageLine[],
+  role: MessageRole,
+  late: boolean,
+  weight: number,
+): void {
   pen.strokeStyle = colors[role];
   pen.lineWidth = STYLES[role].width * weight * scale;
   pen.setLineDash((late ? LATE : STYLES[role].dash).map((n) => n * scale));
@@ -377,7 +470,13 @@ function trace(pen: Pen, { x1, y1, x2, y2 }: MessageLine): void {
   else pen.lineTo(x2, y2);
 }
 
-function finish(pen: Pen, { colors, scale }: DrawingContext, lines: readonly MessageLine[], role: MessageRole, fate: MessageFate): void {
+function finish(
+  pen: Pen,
+  { colors, scale }: DrawingContext,
+  lines: readonly MessageLine[],
+  role: MessageRole,
+  fate: MessageFate,
+): void {
   if (fate === "arrives") {
     pen.fillStyle = pen.strokeStyle = colors[role];
     pen.lineWidth = 1.25 * scale;
@@ -493,13 +592,25 @@ function paintSteps(pen: Pen, context: DrawingContext, steps: readonly Explanati
       const [tick, peer] = name.split("/").map(Number);
       const y = yOf(context.lanes, peer!);
       if (y === undefined) continue;
-      const part = numbers.some((i) => steps[i]!.part === "root") ? "root" : numbers.some((i) => steps[i]!.part === "effect") ? "effect" : "cause";
+      const part = numbers.some((i) => steps[i]!.part === "root")
+        ? "root"
+        : numbers.some((i) => steps[i]!.part === "effect")
+          ? "effect"
+          : "cause";
       badge(pen, context, middleOf(context.axis, tick!), y, numbers, part, chosen !== null && numbers.includes(chosen));
     }
   });
 }
 
-function badge(pen: Pen, context: DrawingContext, x: number, y: number, numbers: readonly number[], part: string, chosen: boolean): void {
+function badge(
+  pen: Pen,
+  context: DrawingContext,
+  x: number,
+  y: number,
+  numbers: readonly number[],
+  part: string,
+  chosen: boolean,
+): void {
   const { colors, scale } = context;
   const some = numbers.slice(0, numbers.length > 3 ? 2 : 3).map((i) => i + 1);
   const text = some.join(" ") + (numbers.length > some.length ? " …" : "");

@@ -61,11 +61,9 @@ export interface Axis {
 
 export const columnOf = (axis: Axis): number => axis.width / rangeLength(axis.span);
 /** Left edge of a tick's column. */
-export const edgeOf = (axis: Axis, tick: number): number =>
-  axis.left + (tick - axis.span.first) * columnOf(axis);
+export const edgeOf = (axis: Axis, tick: number): number => axis.left + (tick - axis.span.first) * columnOf(axis);
 export const middleOf = (axis: Axis, tick: number): number => edgeOf(axis, tick + 0.5);
-export const tickAt = (axis: Axis, x: number): number =>
-  Math.floor(axis.span.first + (x - axis.left) / columnOf(axis));
+export const tickAt = (axis: Axis, x: number): number => Math.floor(axis.span.first + (x - axis.left) / columnOf(axis));
 
 /** Return the ticks with a label, at least `room` pixels apart. */
 export const labelledTicks = (axis: Axis, room: number): number[] =>
@@ -106,7 +104,8 @@ export function layoutLanes(
 ): LaneLayout {
   const most = Math.max(1, Math.floor(room / ((few ? MIN_FILTERED_PITCH : MIN_PITCH) * scale)));
   const some = order.length > most && concerned.size > 0 ? order.filter((peer) => concerned.has(peer)) : order;
-  const block = some.length <= most ? 1 : Math.ceil(order.length / Math.max(1, Math.floor(room / (BAND_PITCH * scale))));
+  const block =
+    some.length <= most ? 1 : Math.ceil(order.length / Math.max(1, Math.floor(room / (BAND_PITCH * scale))));
   const peers = block > 1 ? order : some;
   const rows = Math.ceil(peers.length / block);
   const pitch = Math.min(MAX_PITCH * scale, room / Math.max(1, rows));
@@ -132,4 +131,27 @@ export function rowAt(lanes: LaneLayout, y: number): number | null {
 export function peersAt(lanes: LaneLayout, row: number): readonly [number, number] {
   const some = lanes.peers.slice(row * lanes.block, (row + 1) * lanes.block);
   return [some[0]!, some.at(-1)!];
+}
+
+/** The words of a bar on the lane at `y`, from `x` on. */
+export interface BarLabel {
+  readonly x: number;
+  readonly y: number;
+  readonly width: number;
+}
+
+/** Put each label above its bar, else below it, else nowhere, so that none hides another. The first get the best places. */
+export function placeBarLabels<T extends BarLabel>(
+  labels: readonly T[],
+  hasRoomBelow: boolean,
+): (T & { isBelow: boolean })[] {
+  const placed: (T & { isBelow: boolean })[] = [];
+  for (const one of labels) {
+    const near = placed.filter(({ x, y, width }) => y === one.y && x < one.x + one.width && one.x < x + width);
+    const isBelow = (hasRoomBelow ? [false, true] : [false]).find((side) =>
+      near.every((other) => other.isBelow !== side),
+    );
+    if (isBelow !== undefined) placed.push({ ...one, isBelow });
+  }
+  return placed;
 }

@@ -3,8 +3,27 @@ import { requestOf } from "../../run/operations";
 import type { Judged } from "../../run/results";
 import { type MessageFate, fateOf, HELD, isCopy, isGossip, sentIn, type MessageRole, roleOf } from "../../run/messages";
 import { whyMessage, whyOperation, whyRemoved, whySuspected } from "../../why/questions";
-import type { MessageWindow, MembershipChange, NodeInfo, OperationView, MessageRef, ExplanationStep, Explanation } from "../../wire";
-import { type Axis, edgeOf, type LaneLayout, middleOf, peersAt, rowAt, rowsOf, type TickRange, tickAt, yOf } from "./messageLayout";
+import type {
+  MessageWindow,
+  MembershipChange,
+  NodeInfo,
+  OperationView,
+  MessageRef,
+  ExplanationStep,
+  Explanation,
+} from "../../wire";
+import {
+  type Axis,
+  edgeOf,
+  type LaneLayout,
+  middleOf,
+  peersAt,
+  rowAt,
+  rowsOf,
+  type TickRange,
+  tickAt,
+  yOf,
+} from "./messageLayout";
 import { describeRow, type PeerInterval, type TooltipText } from "./messageTexts";
 
 // --- messages as slanted lines ---
@@ -25,7 +44,12 @@ export interface MessageLine {
 }
 
 /** Return one line per message between two lanes; lost ones end halfway. */
-export function linesOf(messages: MessageWindow, lanes: LaneLayout, axis: Axis, node: NodeInfo | null = null): MessageLine[] {
+export function linesOf(
+  messages: MessageWindow,
+  lanes: LaneLayout,
+  axis: Axis,
+  node: NodeInfo | null = null,
+): MessageLine[] {
   const lines: MessageLine[] = [];
   for (let row = 0; row < messages.ids.length; row++) {
     const y1 = yOf(lanes, messages.sources[row]!);
@@ -79,7 +103,11 @@ export type ArrowDirection = "before" | "after" | "above" | "below";
  *
  * Messages are sorted by the tick in which they were sent, then from top to bottom.
  */
-export function nextMessageLine(lines: readonly MessageLine[], from: MessageLine | null, direction: ArrowDirection): MessageLine | null {
+export function nextMessageLine(
+  lines: readonly MessageLine[],
+  from: MessageLine | null,
+  direction: ArrowDirection,
+): MessageLine | null {
   const order = [...lines].sort((a, b) => a.x1 - b.x1 || a.y1 - b.y1 || a.row - b.row);
   if (!from) return (direction === "before" || direction === "above" ? order.at(-1) : order[0]) ?? null;
   const at = order.findIndex((line) => line.id === from.id);
@@ -108,12 +136,20 @@ export function explainedMessages({ steps }: Explanation): ExplainedMessages {
   return {
     steps,
     ids: new Set(messages.map(({ id }) => id)),
-    peers: new Set([...steps.flatMap(({ peers }) => peers), ...messages.flatMap(({ source, target }) => [source, target])]),
+    peers: new Set([
+      ...steps.flatMap(({ peers }) => peers),
+      ...messages.flatMap(({ source, target }) => [source, target]),
+    ]),
   };
 }
 
 /** Return the explanation's messages as lines. Those that the filter hides are derived from the steps. */
-export function linesOfSlice(slice: ExplainedMessages, lines: readonly MessageLine[], lanes: LaneLayout, axis: Axis): MessageLine[] {
+export function linesOfSlice(
+  slice: ExplainedMessages,
+  lines: readonly MessageLine[],
+  lanes: LaneLayout,
+  axis: Axis,
+): MessageLine[] {
   const shown = lines.filter((line) => slice.ids.has(line.id));
   const known = new Set(shown.map((line) => line.id));
   for (const { part, messages } of slice.steps) {
@@ -159,7 +195,13 @@ export interface OperationSpan {
 }
 
 /** Return the operations that overlap the shown ticks. `live`: number of ticks computed. */
-export function barsOf(operations: readonly OperationView[], lanes: LaneLayout, axis: Axis, live: number, judged?: Judged): OperationSpan[] {
+export function barsOf(
+  operations: readonly OperationView[],
+  lanes: LaneLayout,
+  axis: Axis,
+  live: number,
+  judged?: Judged,
+): OperationSpan[] {
   const alike = new Map<string, OperationSpan>();
   for (const operation of operations) {
     const { coordinator, kind, started, ended, outcome } = operation;
@@ -258,7 +300,12 @@ export const hitLine = ({ messages, intervals }: MessageScene, line: MessageLine
   line,
 });
 
-function momentAt({ messages, lanes, axis }: MessageScene, x: number, y: number, reach: number): MembershipChange | null {
+function momentAt(
+  { messages, lanes, axis }: MessageScene,
+  x: number,
+  y: number,
+  reach: number,
+): MembershipChange | null {
   const isNear = (moment: MembershipChange) =>
     moment.how !== "trusts" &&
     Math.abs(middleOf(axis, moment.tick) - x) <= reach &&
@@ -268,8 +315,13 @@ function momentAt({ messages, lanes, axis }: MessageScene, x: number, y: number,
 
 function hitMoment({ tick, observer, member, how }: MembershipChange): Hit {
   const ask = how === "removes" ? whyRemoved : whySuspected;
-  const title = how === "removes" ? `Peer ${observer} removes peer ${member}` : `Peer ${observer} suspects peer ${member}`;
-  return { tooltip: { title, text: `In tick ${tick}. Click for the explanation.` }, question: ask(member, observer, tick + 1), line: null };
+  const title =
+    how === "removes" ? `Peer ${observer} removes peer ${member}` : `Peer ${observer} suspects peer ${member}`;
+  return {
+    tooltip: { title, text: `In tick ${tick}. Click for the explanation.` },
+    question: ask(member, observer, tick + 1),
+    line: null,
+  };
 }
 
 function hitOperation({ operation, count }: OperationSpan): Hit {
@@ -277,7 +329,10 @@ function hitOperation({ operation, count }: OperationSpan): Hit {
   const what = count > 1 ? `${count} operations: ${kind}` : requestOf(operation);
   const when = ended === null ? `Since tick ${started}, running` : `Tick ${started} to ${ended}: ${outcome}`;
   return {
-    tooltip: { title: `${what} through peer ${coordinator}`, text: `${when}.${count > 1 ? "" : " Click for the explanation."}` },
+    tooltip: {
+      title: `${what} through peer ${coordinator}`,
+      text: `${when}.${count > 1 ? "" : " Click for the explanation."}`,
+    },
     question: count > 1 ? null : whyOperation(transaction),
     line: null,
   };

@@ -33,10 +33,10 @@ export function downIntervals(marks: readonly Mark[]): PeerInterval[] {
 export const isDown = (intervals: readonly PeerInterval[], peer: number, tick: number): boolean =>
   intervals.some((one) => one.how === "down" && one.peer === peer && one.from <= tick && tick < (one.to ?? Infinity));
 
-const LINE = /^\s*AT\s+(\d+)\s+(PAUSE|SLOW|RESUME|FAIL|HEAL)\b\s*(\d+)?(?:.*\bUNTIL\s+(\d+))?/i;
+const CHANGE_PACE = ["PAUSE", "SLOW", "RESUME", "FAIL"];
 
 /** Return when peers were paused or slow, according to the timeline. */
-export function paceIntervals(info: Pick<RunInfo, "scenario" | "actions">): PeerInterval[] {
+export function paceIntervals({ faults, injected }: Pick<RunInfo, "faults" | "injected">): PeerInterval[] {
   const open = new Map<number, PeerInterval>();
   const done: PeerInterval[] = [];
   const fate = (peer: number, tick: number) => {
@@ -44,31 +44,24 @@ export function paceIntervals(info: Pick<RunInfo, "scenario" | "actions">): Peer
     if (interval) done.push({ ...interval, to: Math.min(tick, interval.to ?? tick) });
     open.delete(peer);
   };
-  for (const { tick, verb, peer, until } of timelineOf(info)) {
+  for (const { tick, verb, peers, until } of [...faults, ...injected].sort((a, b) => a.tick - b.tick)) {
+    const peer = peers[0]!;
     if (verb === "HEAL") [...open.keys()].forEach((one) => fate(one, tick));
-    else fate(peer, tick);
+    else if (CHANGE_PACE.includes(verb)) fate(peer, tick);
     if (verb === "PAUSE" || verb === "SLOW")
       open.set(peer, { peer, how: verb === "PAUSE" ? "paused" : "slow", from: tick, to: until });
   }
   return [...done, ...open.values()];
 }
 
-function timelineOf(info: Pick<RunInfo, "scenario" | "actions">) {
-  const found = [...info.scenario.split("\n"), ...info.actions].map((line) => LINE.exec(line)).filter((line) => line !== null);
-  return found
-    .map(([, tick, verb, peer, until]) => ({
-      tick: Number(tick),
-      verb: verb!.toUpperCase(),
-      peer: Number(peer),
-      until: until ? Number(until) : null,
-    }))
-    .sort((a, b) => a.tick - b.tick);
-}
-
 // --- texts ---
 
 /** Describe the fate of a message. `row`: its index in `messages`. */
-export function describeFate({ ids, targets, fates, arrivals }: MessageWindow, row: number, intervals: readonly PeerInterval[]): string {
+export function describeFate(
+  { ids, targets, fates, arrivals }: MessageWindow,
+  row: number,
+  intervals: readonly PeerInterval[],
+): string {
   const [arrival, sent] = [arrivals[row]!, sentIn(ids[row]!)];
   const fate = fateOf(fates[row]!, arrival);
   if (fate === "lost") return "lost";
@@ -98,7 +91,12 @@ export function keysOf({ keys, more_keys }: MessageWindow, row: number): string 
 }
 
 /** Return the tooltip of a message. `row`: its index in `messages`. */
-export function describeRow(messages: MessageWindow, row: number, intervals: readonly PeerInterval[], role: MessageRole): TooltipText {
+export function describeRow(
+  messages: MessageWindow,
+  row: number,
+  intervals: readonly PeerInterval[],
+  role: MessageRole,
+): TooltipText {
   const id = messages.ids[row]!;
   const [keys, transaction] = [keysOf(messages, row), messages.transactions[row]!];
   const about = [keys && `key ${keys}`, transaction && `transaction ${transaction}`].filter(Boolean).join(", ");

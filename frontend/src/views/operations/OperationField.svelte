@@ -22,7 +22,7 @@
     const line = text.trim() || example;
     const isKnown = kinds.some((kind) => kind === line.split(/\s/)[0]!.toLowerCase());
     mistake = isKnown ? "" : `Begin with ${joinWords(kinds).replace(" and ", " or ")}, as in “${example}”.`;
-    if (isKnown && (await run.act(line))) text = "";
+    if (isKnown && (await run.act(line, (problem) => (mistake = problem.detail || problem.title)))) text = "";
   }
 </script>
 

@@ -6,7 +6,9 @@
 
   const most = $derived(compact ? 60 : 1000);
   const chosen = $derived(run.selection?.type === "peer" ? run.selection.peer : null);
-  const all = $derived(chosen === null ? run.output : run.output.filter(({ peer }) => peer === chosen || peer === null));
+  const all = $derived(
+    chosen === null ? run.output : run.output.filter(({ peer }) => peer === chosen || peer === null),
+  );
   const count = $derived(all.findLastIndex(({ tick }) => tick < run.shown!.tick) + 1);
   const lines = $derived(all.slice(Math.max(0, count - most), count));
 </script>
@@ -14,19 +16,31 @@
 <!-- Its only child is laid out from the bottom, so the newest line stays in sight. -->
 <div class="terminal" class:compact>
   <table class="small" aria-label="Printed lines, the newest last">
-    {#if count > most}<caption class="quiet">{compact ? "Enlarge this part" : "Go back in time, or select a peer,"} for earlier lines.</caption>{/if}
+    {#if count > most}<caption class="quiet">
+        {compact ? "Enlarge this part" : "Go back in time, or select a peer,"} for earlier lines.
+      </caption>{/if}
     <thead class="visually-hidden"><tr><th>Tick</th><th>Peer</th><th>Text</th></tr></thead>
     <tbody>
       {#each lines as { tick, peer, text }, i (i)}
         <tr>
           <td><button class="link" title="Go to tick {tick}" onclick={() => run.goToMark(tick)}>{tick}</button></td>
           <td>
-            {#if peer !== null}<button class="link quiet" title={chosen === null ? "Only its lines" : "The lines of all peers"} onclick={() => run.selectPeer(chosen === null ? peer : null)}>peer {peer}</button>{/if}
+            {#if peer !== null}<button
+                class="link quiet"
+                title={chosen === null ? "Only its lines" : "The lines of all peers"}
+                onclick={() => run.selectPeer(chosen === null ? peer : null)}
+              >
+                peer {peer}
+              </button>{/if}
           </td>
           <td class={peer === null ? "quiet" : "mono"}>{text}</td>
         </tr>
       {:else}
-        <tr><td colspan="3" class="quiet">{chosen === null ? "Nothing has been printed yet." : `Peer ${chosen} has printed nothing yet.`}</td></tr>
+        <tr>
+          <td colspan="3" class="quiet">
+            {chosen === null ? "Nothing has been printed yet." : `Peer ${chosen} has printed nothing yet.`}
+          </td>
+        </tr>
       {/each}
     </tbody>
   </table>

@@ -16,16 +16,34 @@
     const spots = [
       ...[node.y + gap, node.y - gap - height].flatMap((top) => lefts.map((left) => ({ left, top }))),
       ...[node.x + gap, node.x - gap - width].map((left) => ({ left, top: node.y - height / 2 })),
-    ].map(({ left, top }) => ({ left: Math.max(0, Math.min(frame.width - width, left)), top: Math.max(0, Math.min(frame.height - height, top)) }));
+    ].map(({ left, top }) => ({
+      left: Math.max(0, Math.min(frame.width - width, left)),
+      top: Math.max(0, Math.min(frame.height - height, top)),
+    }));
     const discs = run.shown!.peers.flatMap((one) => places.placeOf(one.peer) ?? []).filter(({ isDisc }) => isDisc);
     const hidden = ({ left, top }: (typeof spots)[number]) =>
-      discs.reduce((sum, { x, y, r, peer: one }) => sum + (x + r > left && x - r < left + width && y + r > top && y - r < top + height ? (one === peer ? discs.length : 1) : 0), 0);
+      discs.reduce(
+        (sum, { x, y, r, peer: one }) =>
+          sum +
+          (x + r > left && x - r < left + width && y + r > top && y - r < top + height
+            ? one === peer
+              ? discs.length
+              : 1
+            : 0),
+        0,
+      );
     return spots.reduce((best, spot) => (hidden(spot) < hidden(best) ? spot : best));
   });
 </script>
 
 {#if view && corner}
-  <div class="raised" style:left="{corner.left}px" style:top="{corner.top}px" bind:offsetWidth={width} bind:offsetHeight={height}>
+  <div
+    class="raised"
+    style:left="{corner.left}px"
+    style:top="{corner.top}px"
+    bind:offsetWidth={width}
+    bind:offsetHeight={height}
+  >
     <PeerActions {run} {view} />
   </div>
 {/if}

@@ -9,20 +9,33 @@
   const chosen = $derived(run.ringAttributes);
 
   function toggle(name: string) {
-    run.focus.attributes = chosen.includes(name) ? chosen.filter((one) => one !== name) : [...chosen, name].slice(-MAX_CHOSEN);
+    run.focus.attributes = chosen.includes(name)
+      ? chosen.filter((one) => one !== name)
+      : [...chosen, name].slice(-MAX_CHOSEN);
   }
 </script>
 
 {#if run.hasLook}
   <!-- The node has chosen what matters, and the ring gets the room. -->
-  <select aria-label="Attribute on the ring" value={chosen[0] ?? ""} onchange={({ currentTarget: { value } }) => (run.focus.attributes = value ? [value] : null)}>
+  <select
+    aria-label="Attribute on the ring"
+    value={chosen[0] ?? ""}
+    onchange={({ currentTarget: { value } }) => (run.focus.attributes = value ? [value] : null)}
+  >
     <option value="">No attribute</option>
     {#each run.tracks as { name } (name)}<option>{name}</option>{/each}
   </select>
 {:else}
   <div role="group" aria-label="Attributes on the ring">
     {#each run.tracks as { name } (name)}
-      <button class="small" title="Write it beside each peer" aria-pressed={chosen.includes(name)} onclick={() => toggle(name)}>{name}</button>
+      <button
+        class="small"
+        title="Write it beside each peer"
+        aria-pressed={chosen.includes(name)}
+        onclick={() => toggle(name)}
+      >
+        {name}
+      </button>
     {/each}
   </div>
 {/if}

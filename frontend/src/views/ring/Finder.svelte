@@ -16,14 +16,19 @@
 </script>
 
 <form onsubmit={find}>
-  <input class="small" list="keys" placeholder="Find peer{run.has.clients ? ' or key' : ''}" aria-label="Select a peer{run.has.clients ? ' or a key' : ''}" autocomplete="off" bind:value={entered} />
+  <input
+    class="small"
+    list="keys"
+    placeholder="Find peer{run.has.clients ? ' or key' : ''}"
+    aria-label="Select a peer{run.has.clients ? ' or a key' : ''}"
+    autocomplete="off"
+    bind:value={entered}
+  />
 </form>
 
 <style>
   input {
-    width: 9.25rem;
-    min-height: 1.75rem;
-    padding: 0 0 0 0.5rem;
+    width: 100%;
     border-color: var(--line);
   }
 </style>

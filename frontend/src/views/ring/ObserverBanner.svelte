@@ -11,10 +11,16 @@
 {#if run.observer !== null}
   <p class="notice row small" data-banner="belief">
     <span>
-      <strong>Local view of peer {run.observer}{run.isReplay ? ", from its log lines" : ", not the actual state"}:</strong>
-      {count("alive")} {run.unknown.has("ages") ? "listed" : "trusted"}{#if count("suspected")}, {count("suspected")} suspected{/if}{#if count("unlisted")}, {count("unlisted")} not listed{/if}.
+      <strong>
+        Local view of peer {run.observer}{run.isReplay ? ", from its log lines" : ", not the actual state"}:
+      </strong>
+      {count("alive")}
+      {run.unknown.has("ages") ? "listed" : "trusted"}{#if count("suspected")}, {count("suspected")} suspected{/if}{#if count("unlisted")},
+        {count("unlisted")} not listed{/if}.
     </span>
-    <button class="link" onclick={() => (run.observer = null)}>{run.isReplay ? "Show the whole log" : "Show the actual state"}</button>
+    <button class="link" onclick={() => (run.observer = null)}>
+      {run.isReplay ? "Show the whole log" : "Show the actual state"}
+    </button>
   </p>
 {/if}
 

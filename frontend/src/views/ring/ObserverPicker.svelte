@@ -8,10 +8,10 @@
 
 {#if run.has.lists && blockOf(run.shown!) === 1}
   <label>
-    <span class="visually-hidden">Seen by</span>
+    Seen by
     <select value={run.observer ?? 0} onchange={(event) => (run.observer = Number(event.currentTarget.value) || null)}>
-      <option value={0}>{run.isReplay ? "Whole log" : "Actual state"}</option>
-      {#each { length: run.size } as _, i (i)}<option value={i + 1}>Seen by {i + 1}</option>{/each}
+      <option value={0}>{run.isReplay ? "nobody: whole log" : "nobody: actual state"}</option>
+      {#each { length: run.size } as _, i (i)}<option value={i + 1}>peer {i + 1}</option>{/each}
     </select>
   </label>
 {/if}

@@ -20,10 +20,18 @@
     { title: "Peer", text: ({ peer }) => peer, open: ({ peer }) => run.selectPeer(peer) },
     { title: "Address", kind: "mono", text: ({ peer }) => address(peer) },
     { title: "State", text: state },
-    { title: "Position", kind: "number", text: ({ position }) => (run.unknown.has("positions") ? "unknown" : position.toFixed(4)) },
+    {
+      title: "Position",
+      kind: "number",
+      text: ({ position }) => (run.unknown.has("positions") ? "unknown" : position.toFixed(4)),
+    },
     { title: "Copies", kind: "number", text: ({ copies }) => copies },
     { title: "Listed by", kind: "number", text: ({ known_by }) => known_by },
-    { title: "Suspected by", kind: "number", text: ({ suspected_by }) => (run.unknown.has("ages") ? "unknown" : suspected_by) },
+    {
+      title: "Suspected by",
+      kind: "number",
+      text: ({ suspected_by }) => (run.unknown.has("ages") ? "unknown" : suspected_by),
+    },
   ];
   const FAULTS: Column<FaultView>[] = [
     { title: "Fault", text: ({ says }) => says },
@@ -44,16 +52,35 @@
     ...(run.has.lists ? [] : ["Listed by", "Suspected by"]),
   ]);
   const exists = ({ title }: { title: string }) => !absent.includes(title);
-  const LABEL: Column<PeerView> = { title: "Label", text: ({ peer }) => shown.looks[peer - 1]?.label?.join(", ") ?? "" };
+  const LABEL: Column<PeerView> = {
+    title: "Label",
+    text: ({ peer }) => shown.looks[peer - 1]?.label?.join(", ") ?? "",
+  };
   const label = $derived(shown.looks.some(({ label }) => label) ? [LABEL] : []);
-  const attributes = $derived(run.ringAttributes.map((name): Column<PeerView> => ({ title: name, text: ({ peer }) => attributeAt(shown, peer, name, run.tracks) ?? "" })));
+  const attributes = $derived(
+    run.ringAttributes.map((name): Column<PeerView> => ({
+      title: name,
+      text: ({ peer }) => attributeAt(shown, peer, name, run.tracks) ?? "",
+    })),
+  );
 </script>
 
 <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
 <div class="tables" role="region" aria-label="Ring as tables" tabindex="0">
-  <Table caption="Peers at tick {run.tick}" columns={[...PEERS.filter(exists), ...label, ...attributes]} rows={shown.peers} most={1000} />
+  <Table
+    caption="Peers at tick {run.tick}"
+    columns={[...PEERS.filter(exists), ...label, ...attributes]}
+    rows={shown.peers}
+    most={1000}
+  />
   <Table caption="Active faults at tick {run.tick}" columns={FAULTS} rows={run.faults} />
   {#if run.has.clients || run.keys.length}
-    <Table caption="Keys at tick {run.tick}" columns={KEYS.filter(exists)} rows={run.keys} most={300} empty="No keys are stored yet." />
+    <Table
+      caption="Keys at tick {run.tick}"
+      columns={KEYS.filter(exists)}
+      rows={run.keys}
+      most={300}
+      empty="No keys are stored yet."
+    />
   {/if}
 </div>

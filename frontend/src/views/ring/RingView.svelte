@@ -6,9 +6,8 @@
   import { takeFocus } from "../../ui/focus";
   import AtPeer from "./AtPeer.svelte";
   import AttributePicker from "./AttributePicker.svelte";
-  import Finder from "./Finder.svelte";
+  import KeyPicker from "./KeyPicker.svelte";
   import ObserverBanner from "./ObserverBanner.svelte";
-  import ObserverPicker from "./ObserverPicker.svelte";
   import RingLegend from "./RingLegend.svelte";
   import RingTable from "./RingTable.svelte";
   import RunRing from "./RunRing.svelte";
@@ -17,7 +16,7 @@
   const hasAttributes = $derived(run.tracks.length > 0 && run.observer === null);
   const cells = $derived(run.observer === null ? run.cells : null);
   const lookError = $derived(run.shown!.looks.find(({ error }) => error)?.error);
-  const hasActions = $derived(run.selection?.type === "peer");
+  const hasActions = $derived(run.selection?.type === "peer" && !run.focus.inspect);
 
   let ring: HTMLElement | undefined = $state();
   /** The peer from which the keyboard went to the actions, and to which it returns when they close. */
@@ -51,23 +50,35 @@
   <div class="room">
     <div class="parts" class:with-cells={cells}>
       <div class="above">
-        {#if lookError}<p class="notice bad small wrap" role="alert">A peer is drawn without its look. {lookError}</p>{/if}
+        {#if lookError}<p class="notice bad small wrap" role="alert">
+            A peer is drawn without its look. {lookError}
+          </p>{/if}
         {#if hasAttributes && !run.hasLook}<AttributePicker {run} />{/if}
         <ObserverBanner {run} />
       </div>
       <div class="tools">
-        <Finder {run} />
-        <div class="pickers">{#if hasAttributes && run.hasLook}<AttributePicker {run} />{/if}<ObserverPicker {run} /></div>
+        {#if run.observer === null && run.followedKey !== null}<KeyPicker {run} />{/if}
+        {#if hasAttributes && run.hasLook}<AttributePicker {run} />{/if}
       </div>
       <!-- svelte-ignore a11y_no_static_element_interactions -->
       <div class="ring" data-picture="ring" bind:this={ring} onkeydown={enterActions}>
         <RunRing {run}>
           {#snippet over(places)}
-            {#if run.isSimulated && run.selection?.type === "peer"}<AtPeer {run} peer={run.selection.peer} {places} />{/if}
+            {#if run.isSimulated && hasActions && run.selection?.type === "peer"}<AtPeer
+                {run}
+                peer={run.selection.peer}
+                {places}
+              />{/if}
           {/snippet}
         </RunRing>
       </div>
-      {#if cells}<div class="cells"><Cells table={cells} appearances={run.appearances} selected={run.selection?.type === "peer" ? run.selection.peer : null} /></div>{/if}
+      {#if cells}<div class="cells">
+          <Cells
+            table={cells}
+            appearances={run.appearances}
+            selected={run.selection?.type === "peer" ? run.selection.peer : null}
+          />
+        </div>{/if}
       <div class="below"><RingLegend {run} /></div>
     </div>
   </div>
@@ -81,34 +92,30 @@
   }
   .parts {
     display: grid;
-    grid-template: "above" auto "tools" auto "ring" minmax(0, 1fr) "cells" auto "legend" minmax(2.875rem, auto) / minmax(0, 1fr);
+    grid-template: "above" auto "ring" minmax(0, 1fr) "cells" auto "legend" minmax(2.25rem, auto) / minmax(0, 1fr);
     height: 100%;
   }
   .above {
     grid-area: above;
   }
+  /* A circle leaves its corners free. */
   .tools {
+    z-index: 1;
     display: flex;
-    grid-area: tools;
-    gap: 0.25rem;
-    align-items: start;
-    justify-content: space-between;
-    padding: 0.375rem 0.75rem 0;
+    grid-area: ring / 1 / ring / -1;
+    align-self: start;
+    padding: 0.125rem 0.75rem 0;
+    pointer-events: none;
   }
-  .tools > :global(:first-child),
-  .tools :global(input) {
-    min-width: 0;
-    max-width: 100%;
+  .tools > :global(*) {
+    pointer-events: auto;
   }
-  .pickers {
-    display: flex;
-    flex: none;
-    gap: 0.25rem;
+  .tools > :global(select) {
+    margin-left: auto;
   }
   .tools :global(select) {
     min-height: 1.75rem;
     padding-block: 0;
-    border-color: var(--line);
     font-size: var(--small);
   }
   .ring {
@@ -133,7 +140,9 @@
   }
   @container (min-width: 32rem) and (min-aspect-ratio: 9 / 8) {
     .with-cells {
-      grid-template: "above above" auto "tools tools" auto "ring cells" minmax(0, 1fr) "legend legend" minmax(2.875rem, auto) / minmax(21rem, 1fr) fit-content(40%);
+      grid-template:
+        "above above" auto "ring cells" minmax(0, 1fr) "legend legend" minmax(2.25rem, auto) / minmax(21rem, 1fr)
+        fit-content(40%);
     }
     .cells {
       --caption: 10em;
@@ -142,19 +151,9 @@
       font-size: clamp(var(--small), 1.75cqw, 1.125rem);
     }
   }
-  /* A circle leaves its corners free. */
-  @container (min-width: 40rem) and (min-aspect-ratio: 5 / 4) {
-    .tools {
-      z-index: 1;
-      grid-area: ring / 1 / ring / -1;
-      align-self: start;
-      pointer-events: none;
-    }
-    .pickers {
-      flex-direction: column-reverse;
-    }
-    .tools > :global(*) {
-      pointer-events: auto;
+  @container (max-width: 30rem) {
+    .ring {
+      margin-top: 1.5rem;
     }
   }
 </style>

@@ -7,11 +7,20 @@
 
   const RANKS = ["primary", "secondary", "tertiary"];
   const key = $derived(run.keys.find((one) => one.key === name) ?? null);
-  const recent = $derived(run.operations.filter((operation) => operation.key === name).slice(-6).reverse());
+  const recent = $derived(
+    run.operations
+      .filter((operation) => operation.key === name)
+      .slice(-6)
+      .reverse(),
+  );
   const isKnown = $derived(!run.unknown.has("keys"));
-  const otherHolders = $derived(key ? [...key.holders, ...key.stale].filter((peer) => !key.replicas.includes(peer)) : []);
+  const otherHolders = $derived(
+    key ? [...key.holders, ...key.stale].filter((peer) => !key.replicas.includes(peer)) : [],
+  );
   /** The selected operation, if its coordinator took other peers for the replicas. */
-  const misled = $derived(key && isKnown && run.operation?.replicas.some((peer) => !key.replicas.includes(peer)) ? run.operation : null);
+  const misled = $derived(
+    key && isKnown && run.operation?.replicas.some((peer) => !key.replicas.includes(peer)) ? run.operation : null,
+  );
 
   function stateOn(peer: number): [words: string, tone: string] {
     if (key!.holders.includes(peer)) return ["has a copy", "good"];
@@ -31,7 +40,9 @@
       <li>
         <span class="rank" aria-hidden="true">{run.has.ring ? rank + 1 : "•"}</span>
         <button class="link" onclick={() => run.selectPeer(peer)}>Peer {peer}</button>
-        <span class="quiet small">{!run.has.ring ? "" : isKnown ? (RANKS[rank] ?? `replica ${rank + 1}`) : "answered"}</span>
+        <span class="quiet small">
+          {!run.has.ring ? "" : isKnown ? (RANKS[rank] ?? `replica ${rank + 1}`) : "answered"}
+        </span>
         <span class="small {tone}">{words}</span>
       </li>
     {/each}
@@ -39,11 +50,16 @@
   {#if misled}
     <p class="notice small">
       <strong>Peer {misled.coordinator} believed in another set.</strong>
-      By its member list at tick {misled.started} the replicas were {joinWords(misled.replicas)}, so the {misled.kind} went there.
+      By its member list at tick {misled.started} the replicas were {joinWords(misled.replicas)}, so the {misled.kind} went
+      there.
     </p>
   {/if}
   {#if run.has.ring && otherHolders.length}
-    <p class="quiet small">Copies also on {otherHolders.map((peer) => `peer ${peer}`).join(", ")}{isKnown && !run.node ? ", until the replica set has them" : ""}.</p>
+    <p class="quiet small">
+      Copies also on {otherHolders.map((peer) => `peer ${peer}`).join(", ")}{isKnown && !run.node
+        ? ", until the replica set has them"
+        : ""}.
+    </p>
   {/if}
 {:else if run.node && run.keys.length === run.shown!.key_count}
   <p class="quiet small">No running peer has it in its <code>store</code> at tick {run.tick}.</p>
@@ -62,7 +78,13 @@
       <li class="operation">
         <button class="link" onclick={() => run.goToMark(operation.started)}>{operation.started}</button>
         {[operation.kind, ...(operation.operands ?? [])].join(" ")} via {operation.coordinator}
-        {#if operation.outcome && run.wrong.has(operation.transaction)}<span class="bad">wrong</span>{:else}<span class="quiet">{outcomeText(operation)}{operation.outcome && run.expected.has(operation.transaction) ? ", as expected" : ""}</span>{/if}
+        {#if operation.outcome && run.wrong.has(operation.transaction)}<span class="bad">wrong</span>{:else}<span
+            class="quiet"
+          >
+            {outcomeText(operation)}{operation.outcome && run.expected.has(operation.transaction)
+              ? ", as expected"
+              : ""}
+          </span>{/if}
       </li>
     {/each}
   </ul>

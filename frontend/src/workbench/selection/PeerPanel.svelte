@@ -1,8 +1,10 @@
 <script lang="ts">
   /** The selected peer: actual state, actions, and its local view. */
+  import DebugHere from "../../cpp/DebugHere.svelte";
+  import { atTurn, canLookInto } from "../../cpp/looks";
+  import Variables from "../../cpp/Variables.svelte";
   import PeerActions from "../../faults/PeerActions.svelte";
   import Cell from "../../ring/Cell.svelte";
-  import { isCpp } from "../../run/node";
   import { address, ageOf, blockOf, isUp, peerAppearances, actualAppearance } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";
   import { describePeer, explainAge, plural } from "../../run/phrasing";
@@ -31,9 +33,13 @@
   const attributes = $derived(Object.entries(shown.attributes[peer - 1] ?? {}));
   const { timers = [], lists = [] } = $derived(shown.looks[peer - 1] ?? {});
   /** The exception that it is down for. */
-  const error = $derived(view?.state === "failed" && run.marks.find((mark) => mark.lane === "error" && mark.peer === peer && mark.tick === view.since));
+  const error = $derived(
+    view?.state === "failed" &&
+      run.marks.find((mark) => mark.lane === "error" && mark.peer === peer && mark.tick === view.since),
+  );
   const listedOnly = $derived(run.unknown.has("ages") || !run.has.gossip);
-  const share = (age: number) => `${age === NOT_LISTED ? 0 : Math.min(100, (100 * age) / Math.max(1, limits.t_cleanup))}%`;
+  const share = (age: number) =>
+    `${age === NOT_LISTED ? 0 : Math.min(100, (100 * age) / Math.max(1, limits.t_cleanup))}%`;
 
   function words(status: string, age: number): string {
     if (status === "unlisted") return "not listed";
@@ -52,16 +58,22 @@
   {#if error}
     <p class="notice bad small wrap">
       {error.text}
-      {#if error.tick}<button class="link" onclick={() => run.goToMark(error.tick - 1)}>See it a tick before</button>{/if}
+      {#if error.tick}<button class="link" onclick={() => run.goToMark(error.tick - 1)}>
+          See it a tick before
+        </button>{/if}
     </p>
+    <DebugHere {run} options={atTurn(error.tick, peer)} label="Debug this crash" />
   {/if}
+  {#if canLookInto(run) && isUp(view)}<Variables {run} {peer} />{/if}
   {#if attributes.length}
     <dl class="facts small wrap" data-panel="attributes">
       {#each attributes as [name, value] (name)}
         {@const cells = lists.find(({ title }) => title === name)?.cells}
         <dt>{name}</dt>
         {#if cells?.length}
-          <dd class="cells" title={value}>{#if cells[0]!.column}…{/if}{#each cells as cell (cell.column)}<Cell {cell} />{/each}</dd>
+          <dd class="cells" title={value}>
+            {#if cells[0]!.column}…{/if}{#each cells as cell (cell.column)}<Cell {cell} />{/each}
+          </dd>
         {:else}<dd class="mono">{value}</dd>{/if}
       {/each}
     </dl>
@@ -70,7 +82,14 @@
     <ul class="small" aria-label="Timers">
       {#each timers as { call, ticks, left }, i (i)}
         <li class="timer">
-          <svg viewBox="-8 -8 16 16" aria-hidden="true"><circle class="track" r="6" /><circle r="6" pathLength={ticks} stroke-dasharray="{left} {ticks}" transform="rotate(-90)" /></svg>
+          <svg viewBox="-8 -8 16 16" aria-hidden="true">
+            <circle class="track" r="6" /><circle
+              r="6"
+              pathLength={ticks}
+              stroke-dasharray="{left} {ticks}"
+              transform="rotate(-90)"
+            />
+          </svg>
           <span class="mono one-line" title={call}>{call}</span>
           <span class="quiet">{left ? `in ${plural(left, "tick")}` : "overdue"}</span>
         </li>
@@ -79,7 +98,15 @@
   {/if}
   <Suspicions {run} {peer} />
   {#if hasLocalView}
-    <div><button class="small" aria-pressed={run.observer === peer} onclick={() => (run.observer = run.observer === peer ? null : peer)}>Local view</button></div>
+    <div>
+      <button
+        class="small"
+        aria-pressed={run.observer === peer}
+        onclick={() => (run.observer = run.observer === peer ? null : peer)}
+      >
+        Local view
+      </button>
+    </div>
     <details>
       <summary class="more">What it believes: its member list</summary>
       {#if members.length}
@@ -98,7 +125,11 @@
           {/each}
         </ul>
         <p class="quiet small">
-          {#if isCpp(run.node)}The list follows <code>logNodeAdd</code> and <code>logNodeRemove</code>.{:else if !run.has.gossip}The node keeps this list in <code>members</code>.{:else if listedOnly}A log contains the listed members, not the ages of heartbeats.{:else}Ticks since each heartbeat; the line is T_fail = {limits.t_fail}, the end T_cleanup = {limits.t_cleanup}.{/if}
+          {#if run.node?.writes_log}The list follows <code>logNodeAdd</code> and
+            <code>logNodeRemove</code>.{:else if !run.has.gossip}The node keeps this list in <code>
+              members
+            </code>.{:else if listedOnly}A log contains the listed members, not the ages of heartbeats.{:else}Ticks
+            since each heartbeat; the line is T_fail = {limits.t_fail}, the end T_cleanup = {limits.t_cleanup}.{/if}
         </p>
       {:else}
         <p class="quiet small">It trusts every member.</p>

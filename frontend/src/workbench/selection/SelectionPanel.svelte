@@ -18,7 +18,14 @@
     <p class="quiet small">Nothing is selected.</p>
   {/if}
   {#if run.selection}
-    <button class="bare small" aria-label="Clear the selection" title="Close (Esc)" onclick={() => run.selectPeer(null)}><Icon name="cross" size={0.875} /></button>
+    <button
+      class="bare small"
+      aria-label="Clear the selection"
+      title="Close (Esc)"
+      onclick={() => run.selectPeer(null)}
+    >
+      <Icon name="cross" size={0.875} />
+    </button>
   {/if}
 </section>
 

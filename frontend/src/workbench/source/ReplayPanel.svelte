@@ -19,8 +19,10 @@
   </div>
 {/if}
 <dl class="facts small">
-  <dt>Peers</dt><dd>{run.info!.peers}</dd>
-  <dt>Last tick</dt><dd>{lastTickOf(run.end)}</dd>
+  <dt>Peers</dt>
+  <dd>{run.info!.peers}</dd>
+  <dt>Last tick</dt>
+  <dd>{lastTickOf(run.end)}</dd>
 </dl>
 
 <style>

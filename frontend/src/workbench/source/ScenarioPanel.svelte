@@ -6,8 +6,7 @@
   import { link } from "../../routing/router.svelte";
   import { experimentRoute } from "../../routing/routes";
   import { fileOf, readScenarios, ApiError } from "../../run/api";
-  import { namesNode } from "../../run/confLines";
-  import { nodeFile } from "../../run/node";
+  import { namesNode } from "../../run/confSettings";
   import { scenarioLoader } from "../../run/scenarioLoader.svelte";
   import { nodeOnPage } from "../../run/nodeOnPage.svelte";
   import type { Run } from "../../run/run.svelte";
@@ -47,21 +46,28 @@
   function start(event: SubmitEvent) {
     event.preventDefault();
     if (hasChoice && keepsNode) return void scenarioLoader.withNode(current!, run.node!.reference, seed ?? undefined);
-    void (chosen === THIS_RUN ? scenarioLoader.again(info, seed ?? undefined) : scenarioLoader.scenario(chosen, seed ?? undefined));
+    void (chosen === THIS_RUN
+      ? scenarioLoader.again(info, seed ?? undefined)
+      : scenarioLoader.scenario(chosen, seed ?? undefined));
   }
 </script>
 
 <ScenarioEditor {run} {draft} title="{draft.name} as text" button="Edit in a wide window" />
 <dl class="facts small">
-  <dt>Peers</dt><dd>{info.peers}</dd>
-  {#if run.node}<dt>Node</dt><dd class="wrap">{run.node.reference}</dd>{/if}
+  <dt>Peers</dt>
+  <dd>{info.peers}</dd>
+  {#if run.node}<dt>Node</dt>
+    <dd class="wrap">{run.node.reference}</dd>{/if}
   {#if run.has.gossip}
-    <dt>Gossip to</dt><dd>{info.fanout} per tick</dd>
-    <dt>T_fail, T_cleanup</dt><dd>{info.t_fail}, {info.t_cleanup}</dd>
+    <dt>Gossip to</dt>
+    <dd>{info.fanout} per tick</dd>
+    <dt>T_fail, T_cleanup</dt>
+    <dd>{info.t_fail}, {info.t_cleanup}</dd>
   {/if}
-  {#if !run.node}<dt>Quorum read, write</dt><dd>{info.read_quorum}, {info.write_quorum} of {info.replicas}</dd>{/if}
+  {#if !run.node}<dt>Quorum read, write</dt>
+    <dd>{info.read_quorum}, {info.write_quorum} of {info.replicas}</dd>{/if}
 </dl>
-{#if servedFiles.isOwn(info) && !nodeOnPage.editing}<p><GradeNode {run} /></p>{/if}
+{#if servedFiles.isOwn(info) && info.node?.can_be_graded && !nodeOnPage.editing}<p><GradeNode {run} /></p>{/if}
 <p><a {...link(experimentRoute(info.id))}>Experiment</a>: vary settings over many seeds.</p>
 <form class="stack" onsubmit={start}>
   <h3>Another run</h3>
@@ -76,14 +82,23 @@
     <label>
       The peers run
       <select bind:value={keepsNode}>
-        <option value={true}>{nodeFile(run.node!)}</option>
+        <option value={true}>{run.node!.source}</option>
         <option value={false}>the built-in store</option>
       </select>
     </label>
   {/if}
   {#if current}<p class="quiet small summary">{current.summary}</p>{/if}
   <div class="start">
-    <label>Seed<input type="number" min="0" max={Number.MAX_SAFE_INTEGER} step="1" placeholder="from the scenario" bind:value={seed} /></label>
+    <label>
+      Seed<input
+        type="number"
+        min="0"
+        max={Number.MAX_SAFE_INTEGER}
+        step="1"
+        placeholder="from the scenario"
+        bind:value={seed}
+      />
+    </label>
     <button class="primary" type="submit" disabled={scenarioLoader.busy}>Start</button>
   </div>
   <ChooseFiles text="Load a .conf" label="Choose a file for another run" many onchoose={fileOpener.open} />

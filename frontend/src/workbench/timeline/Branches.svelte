@@ -8,21 +8,26 @@
   import Icon from "../../ui/Icon.svelte";
   import { showToast } from "../../ui/toasts.svelte";
   import { branchName } from "../../run/family";
+  import type { TimeAxis } from "./axis";
   import { describeBranch, layoutTree, emptyUntil, type BranchRow } from "./branches";
 
-  let { run }: { run: Run } = $props();
+  let { run, axis }: { run: Run; axis: TimeAxis } = $props();
 
   /** Milliseconds between updates while another branch is running. */
   const POLL_INTERVAL = 4_000;
   let renaming: string | null = $state(null);
-  let shown = $state((localStorage.getItem("fold.branches") ?? (innerWidth > 760 && innerHeight >= 1100 ? "open" : "shut")) === "open");
+  let shown = $state(
+    (localStorage.getItem("fold.branches") ?? (innerWidth > 760 && innerHeight >= 1100 ? "open" : "shut")) === "open",
+  );
   let list: HTMLElement | undefined = $state();
 
-  const family = $derived(run.family.map((one) => (one.id === run.id ? { ...one, tick: run.end, state: run.info!.state } : one)));
+  const family = $derived(
+    run.family.map((one) => (one.id === run.id ? { ...one, tick: run.end, state: run.info!.state } : one)),
+  );
   const rows = $derived(layoutTree(family));
   const own = $derived(rows.find((row) => row.run.id === run.id));
   const partner = $derived(own && (own.parent === null ? rows.find((row) => row !== own) : rows[own.parent]));
-  const share = (tick: number) => Math.max(0, Math.min(1, run.zoom.shareOf(tick)));
+  const share = (tick: number) => Math.max(0, Math.min(1, axis.shareOf(tick)));
   const isOtherRunning = $derived(family.some((one) => one.id !== run.id && one.state === "running"));
 
   $effect(() => {
@@ -96,7 +101,8 @@
           router.go(runRoute(again.id, back));
         }),
     });
-    if (row === own || row.run.id === run.id) router.go(row.run.parent === null ? START : runRoute(row.run.parent, back));
+    if (row === own || row.run.id === run.id)
+      router.go(row.run.parent === null ? START : runRoute(row.run.parent, back));
     else await run.loadFamily();
   }
 </script>
@@ -105,12 +111,17 @@
   <section class="branches" aria-label="Branches">
     <div class="row bar">
       <button class="bare small" aria-expanded={shown} onclick={toggle}>
-        <span class="arrow" class:shown><Icon name="chevron" size={0.625} /></span>Branches <span class="quiet">{rows.length}</span>
+        <span class="arrow" class:shown><Icon name="chevron" size={0.625} /></span>Branches
+        <span class="quiet">{rows.length}</span>
       </button>
       {#if shown && own}
-        <button class="bare small quiet" onclick={() => (renaming = run.id)}><Icon name="pencil" size={0.75} />Rename</button>
+        <button class="bare small quiet" onclick={() => (renaming = run.id)}>
+          <Icon name="pencil" size={0.75} />Rename
+        </button>
         {#if own.parent !== null}
-          <button class="bare small quiet" onclick={() => void remove(own)}><Icon name="cross" size={0.75} />Delete</button>
+          <button class="bare small quiet" onclick={() => void remove(own)}>
+            <Icon name="cross" size={0.75} />Delete
+          </button>
         {/if}
         {#if partner}
           {@const both = { name: "compare", a: partner.run.id, b: run.id, tick: run.cursor } as const}
@@ -152,9 +163,11 @@
             {/if}
             <span class="track" aria-hidden="true">
               {#if row.parent !== null}
-                <span class="stem" style:left="{share(row.from) * 100}%" style:height="{(i - row.parent) * 100}%"></span>
+                <span class="stem" style:left="{share(row.from) * 100}%" style:height="{(i - row.parent) * 100}%"
+                ></span>
               {/if}
-              <span class="line" style:left="{share(row.from) * 100}%" style:right="{(1 - share(row.to)) * 100}%"></span>
+              <span class="line" style:left="{share(row.from) * 100}%" style:right="{(1 - share(row.to)) * 100}%"
+              ></span>
               <span class="head {row.run.state}" style:left="{share(row.to) * 100}%"></span>
               {#if current}<span class="cursor" style:left="{share(run.tick) * 100}%"></span>{/if}
             </span>

@@ -6,13 +6,20 @@
   import { roundNumbers } from "../../ui/axis";
   import { scale } from "../../ui/theme.svelte";
   import { ZOOM_HINT, zoomable } from "../../ui/zoom.svelte";
+  import type { TimeAxis } from "./axis";
   import { lanePaths, type LaneView, marksNear } from "./lanes";
 
-  let { lanes, time, since = null }: {
+  let {
+    lanes,
+    time,
+    since = null,
+    axis,
+  }: {
     lanes: readonly LaneView[];
     time: Cursor;
     /** First tick of a highlighted range, which lasts to the end; null: none. */
     since?: number | null;
+    axis: TimeAxis;
   } = $props();
 
   let outerWidth = $state(0);
@@ -28,10 +35,23 @@
   const inner = $derived(Math.max(1, width - 16));
   const height = $derived(lanes.length * LANE + 20);
   const bottom = $derived(lanes.length * LANE);
-  const xOf = $derived((tick: number) => 8 + zoom.shareOf(tick) * inner);
-  const hovered = $derived(hover === null ? [] : marksNear(lanes, hover, Math.max(1, (5 * zoom.span) / inner)));
+  const xOf = $derived((tick: number) => 8 + axis.shareOf(tick) * inner);
+  const valueAt = (pixels: number) => axis.tickAt((pixels / scale.value - 8) / inner);
+  const hovered = $derived(
+    hover === null ? [] : marksNear(lanes, hover, Math.max(1, axis.tickAt(axis.shareOf(hover) + 5 / inner) - hover)),
+  );
+  /** Round ticks, as many as there is room for. */
+  const numbers = $derived.by(() => {
+    const apart = 70;
+    const quiet = axis.quiet.reduce((sum, [from, to]) => sum + to - from, 0);
+    const finest = (Math.max(zoom.span - quiet, zoom.span / 10) * apart) / inner;
+    const kept: number[] = [];
+    for (const step of [10, 2, 1])
+      for (const tick of roundNumbers(zoom.from, zoom.to, step * finest))
+        if (kept.every((other) => Math.abs(xOf(other) - xOf(tick)) >= 0.6 * apart)) kept.push(tick);
+    return kept;
+  });
 
-  const valueAt = (pixels: number) => zoom.valueAt((pixels / scale.value - 8) / inner);
   const tickAt = (event: PointerEvent): number => {
     const tick = Math.round(valueAt(event.clientX - (event.currentTarget as Element).getBoundingClientRect().left));
     return Math.min(live, Math.floor(zoom.to), Math.max(Math.ceil(zoom.from), tick));
@@ -109,11 +129,23 @@
               fill-opacity={0.25 + 0.6 * Math.min(1, band.share * 2)}
             />
           {/each}
-          {#each lanePaths(lane.marks.filter(({ tick }) => zoom.shows(tick)), (i + 0.5) * LANE, xOf) as [sign, path] (sign)}<path class="marks {sign}" d={path} />{/each}
+          {#each lanePaths( lane.marks.filter( ({ tick }) => zoom.shows(tick) ), (i + 0.5) * LANE, xOf ) as [sign, path] (sign)}<path
+              class="marks {sign}"
+              d={path}
+            />{/each}
         {/each}
-        {#each roundNumbers(zoom.from, zoom.to, (zoom.span * (narrow ? 50 : 80)) / inner) as tick (tick)}
+        {#each axis.quiet as [from, to] (from)}
+          <path class="shortened" d="M{xOf(from)} {bottom}H{xOf(to)}" />
+        {/each}
+        {#each numbers as tick (tick)}
           <path class="base" d="M{xOf(tick)} {bottom}v4" />
-          <text x={xOf(tick)} y={bottom + 17} text-anchor={xOf(tick) < 16 ? "start" : xOf(tick) > width - 20 ? "end" : "middle"}>{tick}</text>
+          <text
+            x={xOf(tick)}
+            y={bottom + 17}
+            text-anchor={xOf(tick) < 16 ? "start" : xOf(tick) > width - 20 ? "end" : "middle"}
+          >
+            {tick}
+          </text>
         {/each}
         <path class="live" d="M{xOf(live)} 0V{bottom}" />
         {#if hover !== null}<path class="hover" d="M{xOf(hover)} 0V{bottom}" />{/if}
@@ -128,7 +160,9 @@
       </div>
     {/if}
   </div>
-  {#if zoom.isZoomed}<button class="small" title="Show all ticks (0)" onclick={() => zoom.reset()}>Show all</button>{/if}
+  {#if zoom.isZoomed}<button class="small" title="Show all ticks (0)" onclick={() => zoom.reset()}>
+      Show all
+    </button>{/if}
 </div>
 
 <style>
@@ -172,6 +206,12 @@
   }
   .base {
     stroke: var(--line);
+  }
+  .shortened {
+    stroke: var(--faint);
+    stroke-width: 3;
+    stroke-dasharray: 0.1 6;
+    stroke-linecap: round;
   }
   .band {
     fill: url(#lossy);

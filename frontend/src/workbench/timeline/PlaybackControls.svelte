@@ -4,13 +4,25 @@
   import type { Cursor } from "../../run/cursor.svelte";
   import Icon, { type IconName } from "../../ui/Icon.svelte";
 
-  let { time, playing = time.playing, play = "Play", mark = "mark", children }: {
+  let {
+    time,
+    playing = time.playing,
+    play = "Play",
+    mark,
+    tickMs = null,
+    isLocked = false,
+    children,
+  }: {
     time: Cursor;
     playing?: boolean;
     /** Label of the play button. */
     play?: string;
-    /** Name of the marks that the outer buttons jump to. */
+    /** Name of the marks that the outer buttons jump to; without it they lead to the start and the end. */
     mark?: string;
+    /** Milliseconds of a tick on the clocks of an ordinary program, whose time is then shown in seconds. */
+    tickMs?: number | null;
+    /** The play button does nothing for a moment. */
+    isLocked?: boolean;
     children?: Snippet;
   } = $props();
 </script>
@@ -21,16 +33,35 @@
 
 <div class="transport">
   <div class="buttons">
-    {@render button("previous", `Previous ${mark}`, "p", () => time.toMark(-1), true)}
+    {#if mark}
+      {@render button("previous", `Previous ${mark}`, "p", () => time.toMark(-1), true)}
+    {:else}
+      {@render button("start", "To the start", "Home", () => time.goTo(0), true)}
+    {/if}
     {@render button("back", "One tick back", "←", () => time.move(-1))}
-    <button class="play" aria-label={playing ? "Pause" : play} title="{playing ? 'Pause' : 'Play'} (space)" onclick={() => time.togglePlay()}>
+    <button
+      class="play"
+      aria-disabled={isLocked || undefined}
+      aria-label={playing ? "Pause" : play}
+      title="{playing ? 'Pause' : 'Play'} (space)"
+      onclick={() => time.togglePlay()}
+    >
       <Icon name={playing ? "pause" : "play"} size={1.125} />
     </button>
     {@render button("forward", "One tick forward", "→", () => time.move(1))}
-    {@render button("next", `Next ${mark}`, "n", () => time.toMark(1), true)}
+    {#if mark}
+      {@render button("next", `Next ${mark}`, "n", () => time.toMark(1), true)}
+    {:else}
+      {@render button("end", "Skip to the end", "Shift End", () => time.skipToEnd())}
+    {/if}
   </div>
   <p class="tick" data-tick={time.tick}>
-    <span class="quiet">tick</span> <strong>{time.tick}</strong> <span class="quiet rare">/ {time.ticks - 1}</span>
+    <span class="quiet">tick</span> <strong>{time.tick}</strong>
+    {#if tickMs}<span class="seconds">{((time.tick * tickMs) / 1000).toFixed(tickMs % 100 ? 2 : 1)} s</span>{:else}<span
+        class="quiet rare"
+      >
+        / {time.ticks - 1}
+      </span>{/if}
   </p>
   {@render children?.()}
 </div>
@@ -65,6 +96,10 @@
   .tick {
     min-width: 7.5rem;
     white-space: nowrap;
+  }
+  .seconds {
+    margin-left: 0.25rem;
+    font-variant-numeric: tabular-nums;
   }
   strong {
     font-size: 1.125rem;

@@ -1,15 +1,17 @@
 <script lang="ts">
   /** The timeline of a run: playback controls, branches and lanes. */
   import { type LossBand, lossBands, lostPoints, MARK_KINDS, type MarkKind } from "../../run/history";
+  import { hasFailed } from "../../run/operations";
+  import { checksOf } from "../../run/results";
   import { scenarioLoader } from "../../run/scenarioLoader.svelte";
   import type { Run } from "../../run/run.svelte";
+  import Icon from "../../ui/Icon.svelte";
   import Menu from "../../ui/Menu.svelte";
   import { ZOOM_HINT } from "../../ui/zoom.svelte";
-  import { hasFailed } from "../../why/questions";
   import type { Lane, Mark } from "../../wire";
   import Branches from "./Branches.svelte";
   import Lanes from "./Lanes.svelte";
-  import type { LaneMark, LaneView } from "./lanes";
+  import { axisOf, type LaneMark, type LaneView } from "./lanes";
   import PlaybackControls from "./PlaybackControls.svelte";
 
   let { run }: { run: Run } = $props();
@@ -22,7 +24,9 @@
     return ticks;
   });
   const judge = (mark: Mark): LaneMark =>
-    mark.lane === "unserved" && expectedTicks.has(mark.tick) ? { ...mark, lane: "expected", text: `Expected: ${mark.text}` } : mark;
+    mark.lane === "unserved" && expectedTicks.has(mark.tick)
+      ? { ...mark, lane: "expected", text: `Expected: ${mark.text}` }
+      : mark;
   const lane = (name: string, kinds: Lane[], bands: readonly LossBand[] = []): LaneView => ({
     name,
     marks: run.marks.filter((mark) => kinds.includes(mark.lane)).map(judge),
@@ -34,16 +38,35 @@
     lane("Operations", ["operation", "unserved"]),
   ]);
   // Separate, because losses change with every tick and marks do not.
-  const network = $derived(lane("Network", ["network"], lossBands(run.model.series.start, run.model.series.sent, run.model.series.lost)));
+  const network = $derived(
+    lane("Network", ["network"], lossBands(run.model.series.start, run.model.series.sent, run.model.series.lost)),
+  );
   const violations: LaneView = $derived({
     name: "Violations",
-    marks: [...run.marks.filter((mark) => mark.lane === "property" || mark.lane === "error"), ...lostPoints(run.lastGrade)],
+    marks: [
+      ...run.marks.filter((mark) => mark.lane === "property" || mark.lane === "error"),
+      ...lostPoints(run.lastGrade),
+    ],
     bands: [],
   });
-  const lanes = $derived([...markLanes, network, violations].filter(({ marks, bands }, i) => i === 0 || marks.length + bands.length));
+  const lanes = $derived(
+    [...markLanes, network, violations].filter(({ marks, bands }, i) => i === 0 || marks.length + bands.length),
+  );
+  /** Without a known schedule, all that is to come may be eventful. */
+  const due = $derived.by(() => {
+    const known = checksOf(run.lastGrade).flatMap(({ tick }) => (tick !== null && tick < run.ticks - 1 ? tick : []));
+    return known.length ? Math.max(...known, ...run.info!.faults.map(({ tick }) => tick)) : run.ticks - 1;
+  });
+  const axis = $derived(axisOf(lanes, run, due));
   const kinds = $derived.by(() => {
     const { lists, clients } = run.has;
-    const exists: Partial<Record<MarkKind, boolean>> = { detection: lists, operation: clients, unserved: clients, lost: !run.node || run.isGraded, role: !!run.role || run.marks.some(({ lane }) => lane === "said") };
+    const exists: Partial<Record<MarkKind, boolean>> = {
+      detection: lists,
+      operation: clients,
+      unserved: clients,
+      lost: !run.node || run.isGraded,
+      role: !!run.role || run.marks.some(({ lane }) => lane === "said"),
+    };
     return MARK_KINDS.filter(([kind]) => exists[kind] ?? true);
   });
 
@@ -55,37 +78,68 @@
 
 <section class="timeline" aria-label="Timeline">
   <div class="controls">
-    <PlaybackControls time={run} playing={run.isMoving} play={run.isOver ? "Go on" : run.inPast ? "Play from here" : "Play"}>
-      <select class="speed small" aria-label="Speed" title="Speed: slower around events, faster between them (+ and −)" value={run.speed} onchange={(event) => (run.speed = Number(event.currentTarget.value))}>
+    <PlaybackControls
+      time={run}
+      playing={run.isMoving}
+      tickMs={run.node?.tick_ms}
+      isLocked={run.hasJustStopped}
+      play={run.isOver ? "Go on" : run.inPast ? "Play from here" : "Play"}
+    >
+      <select
+        class="speed small"
+        aria-label="Speed"
+        title="Speed: slower around events, faster between them (+ and −)"
+        value={run.speed}
+        onchange={(event) => (run.speed = Number(event.currentTarget.value))}
+      >
         {#if customSpeed !== null}<option value={customSpeed}>{customSpeed} ticks/s</option>{/if}
         {#each run.speeds as [speed, name] (speed)}<option value={speed}>{name}</option>{/each}
       </select>
       <Menu label="Time options" upwards>
         <label>
           Jump to
-          <select title="What the outer buttons jump to. Keys: 1 to 7, with Shift backwards." bind:value={run.jumpTo as MarkKind}>
+          <select title="Keys: 1 to 7, with Shift backwards." bind:value={run.jumpTo as MarkKind}>
             {#each kinds as [kind, name] (kind)}<option value={kind}>{name}</option>{/each}
           </select>
         </label>
+        <button class="bare" title="p" onclick={() => run.toMark(-1)}><Icon name="previous" />Previous mark</button>
+        <button class="bare" title="n" onclick={() => run.toMark(1)}><Icon name="next" />Next mark</button>
+        <hr />
         <button class="bare" title={ZOOM_HINT} onclick={() => run.zoom.by(4, run.tick)}>Zoom to the cursor</button>
         <button class="bare" title="Back to the first tick (Home)" onclick={() => run.goTo(0)}>Rewind</button>
         {#if run.isSimulated}
           <hr />
-          <button class="bare" disabled={run.disabledReason !== null} title="Create a branch at tick {run.cursor} (Shift B)" onclick={() => void run.branch()}>Branch from here</button>
-          <button class="bare" title="The same scenario and seed, without injected actions" disabled={scenarioLoader.busy} onclick={() => scenarioLoader.again(run.info!, run.info!.seed)}>Run again</button>
+          <button
+            class="bare"
+            disabled={run.disabledReason !== null}
+            title="Create a branch at tick {run.cursor} (Shift B)"
+            onclick={() => void run.branch()}
+          >
+            Branch from here
+          </button>
+          <button
+            class="bare"
+            title="The same scenario and seed, without injected actions"
+            disabled={scenarioLoader.busy}
+            onclick={() => scenarioLoader.again(run.info!, run.info!.seed)}
+          >
+            Run again
+          </button>
         {/if}
       </Menu>
     </PlaybackControls>
     <p class="note row small quiet">
-      {#if run.isHeld}
+      {#if run.focus.why !== null}
+        Each step moves the cursor. Esc leads back.
+      {:else if run.isHeld}
         Time stands still while you choose.
       {:else if run.inPast}
         {#if !run.disabledReason && !run.playing}<span data-banner="past">The past: acting starts a branch.</span>{/if}
-        <button class="link" title="End" onclick={() => run.goToEnd()}>{isUnfinished ? "Back to live" : "To the end"}</button>
+        {#if isUnfinished}<button class="link" title="End" onclick={() => run.goToEnd()}>Back to live</button>{/if}
       {:else if run.isOver}
         <span data-finished>The scenario ends here. Play or act to go on.</span>
       {:else if run.isAtRest}
-        Your action has played out. Press play to go on.
+        {run.isAtFailedCheck ? "Time stopped at the failed check." : "Your action has played out."} Press play to go on.
       {:else if run.keptGrade && run.isGraded}
         The graded part ended at tick {run.keptGrade.tick - 1}.
       {:else if run.isSimulated && !run.disabledReason && !run.info!.actions.length}
@@ -94,8 +148,8 @@
     </p>
   </div>
   <div>
-    <Branches {run} />
-    <Lanes {lanes} time={run} />
+    <Branches {run} {axis} />
+    <Lanes {lanes} time={run} {axis} />
   </div>
 </section>
 

@@ -1,4 +1,7 @@
 /** Lanes of the timeline. Marks of one shape form one path per lane, so that thousands are cheap to draw. */
+import { lastTickOf } from "../../routing/routes";
+import type { Cursor } from "../../run/cursor.svelte";
+import { type TimeAxis, timeAxis } from "./axis";
 import type { LossBand } from "../../run/history";
 import type { Lane } from "../../wire";
 
@@ -46,7 +49,11 @@ const SHAPE_PATHS: Record<MarkShape, (x: number, y: number) => string> = {
 const APART = 7;
 
 /** Return one path per shape. Equal marks on one pixel are drawn once, different ones of one tick side by side. */
-export function lanePaths(marks: readonly LaneMark[], y: number, xOf: (tick: number) => number): Map<MarkShape, string> {
+export function lanePaths(
+  marks: readonly LaneMark[],
+  y: number,
+  xOf: (tick: number) => number,
+): Map<MarkShape, string> {
   const drawn = new Set<string>();
   const paths = new Map<MarkShape, string>();
   const byTick = new Map<number, Set<MarkShape>>();
@@ -67,4 +74,11 @@ export function marksNear(lanes: readonly LaneView[], tick: number, reach: numbe
     .filter((mark) => Math.abs(mark.tick - tick) <= reach)
     .sort((a, b) => Math.abs(a.tick - tick) - Math.abs(b.tick - tick))
     .slice(0, most);
+}
+
+/** Return the axis of these lanes. `due`: the last tick at which an event is known to be due. */
+export function axisOf(lanes: readonly LaneView[], { zoom, end }: Cursor, due = 0): TimeAxis {
+  const marked = lanes.flatMap(({ marks }) => marks.map(({ tick }) => tick));
+  const live = lastTickOf(end);
+  return timeAxis([zoom.from, zoom.to], marked, live < due ? [live, due] : null);
 }

@@ -49,7 +49,7 @@ function commonLines(old: readonly string[], now: readonly string[]): Set<number
           ? longest[(i + 1) * width + j + 1]! + 1
           : Math.max(longest[(i + 1) * width + j]!, longest[i * width + j + 1]!);
   const common = new Set<number>();
-  for (let i = 0, j = 0; i < old.length && j < now.length; ) {
+  for (let i = 0, j = 0; i < old.length && j < now.length;) {
     if (old[i] === now[j]) {
       common.add(j);
       [i, j] = [i + 1, j + 1];
@@ -91,12 +91,3 @@ function changedActions(before: string, after: string): string[] {
 }
 
 const actionOf = (line: string): string => line.trim().replace(/^AT\s+\d+\s*/i, "");
-
-export const namesNode = (text: string): boolean => /^[ \t]*NODE[ \t]*:/im.test(text);
-
-/** Return the text with a setting changed or added. */
-export function withSetting(text: string, setting: string, value: string): string {
-  const line = `${setting}: ${value}`;
-  const found = new RegExp(`^[ \\t]*${setting}[ \\t]*:.*$`, "im");
-  return found.test(text) ? text.replace(found, () => line) : `${line}\n${text}`;
-}

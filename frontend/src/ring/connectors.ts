@@ -1,5 +1,7 @@
 /** Lines between peers that leave the center of the ring free. */
-import { along, type RingGeometry, fromMiddle, type Point, polar, TURN } from "../ring/ringLayout";
+import { type Vote, votes } from "../run/history";
+import type { OperationView } from "../wire";
+import { along, type RingGeometry, type RingNode, fromMiddle, type Point, polar, TURN } from "./ringLayout";
 
 interface Connector {
   readonly path: string;
@@ -10,7 +12,12 @@ interface Connector {
 }
 
 /** Return a line from `a`, which has a halo, to `b`, both of radius `r`, at least `clear` away from the center. */
-export function connectorPath(frame: RingGeometry, a: Point & { r: number }, b: Point & { r: number }, clear: number): Connector {
+export function connectorPath(
+  frame: RingGeometry,
+  a: Point & { r: number },
+  b: Point & { r: number },
+  clear: number,
+): Connector {
   const [one, other] = [fromMiddle(frame, a).angle, fromMiddle(frame, b).angle];
   const turn = ((other - one + 1.5 * TURN) % TURN) - TURN / 2;
   const straight = frame.radius * Math.cos(turn / 2);
@@ -31,8 +38,27 @@ export function connectorPath(frame: RingGeometry, a: Point & { r: number }, b: 
     head(size) {
       const [tip, after] = [line.from, along(line, 0.08)];
       const angle = Math.atan2(after.y - tip.y, after.x - tip.x);
-      const corner = (by: number) => ({ x: tip.x + size * Math.cos(angle + by), y: tip.y + size * Math.sin(angle + by) });
+      const corner = (by: number) => ({
+        x: tip.x + size * Math.cos(angle + by),
+        y: tip.y + size * Math.sin(angle + by),
+      });
       return `M${text(tip)}L${text(corner(0.5))}L${text(corner(-0.5))}Z`;
     },
   };
+}
+
+export interface ReplyLine {
+  readonly peer: number;
+  readonly vote: Vote;
+  readonly line: Connector;
+}
+
+/** Return the lines between the coordinator of an operation and its other replicas. */
+export function replyLines(operation: OperationView, nodes: readonly RingNode[], frame: RingGeometry): ReplyLine[] {
+  const [from, cast] = [nodes[operation.coordinator - 1], votes(operation)];
+  return operation.replicas.flatMap((peer, i) => {
+    const to = nodes[peer - 1];
+    if (!from || !to || to === from || to.isAbsent) return [];
+    return { peer, vote: cast[i]!, line: connectorPath(frame, from, to, (0.6 + 0.06 * (i % 3)) * frame.radius) };
+  });
 }

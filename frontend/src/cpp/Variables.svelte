@@ -1,0 +1,64 @@
+<script lang="ts">
+  /** The `memberList` and the hash table of a peer that runs C++, at the cursor. */
+  import { onDestroy, untrack } from "svelte";
+  import { readVariables } from "../run/api";
+  import { LatestQuery } from "../run/latestQuery.svelte";
+  import type { Run } from "../run/run.svelte";
+  import Table, { type Column } from "../ui/Table.svelte";
+  import type { ListEntry, Variables } from "../wire";
+  import DebugHere from "./DebugHere.svelte";
+  import { atTurn } from "./looks";
+
+  let { run, peer }: { run: Run; peer: number } = $props();
+
+  const MOST_ROWS = 20;
+  const hasCrashed = ({ id }: ListEntry) => run.shown!.peers[id - 1]?.state === "failed";
+  const MEMBERS: readonly Column<ListEntry>[] = (["id", "heartbeat", "timestamp"] as const).map((title) => ({
+    title,
+    text: (entry) => (title === "id" && hasCrashed(entry) ? `crashed ${entry.id}` : entry[title]),
+    tone: (entry) => (hasCrashed(entry) ? "bad" : ""),
+    kind: "number",
+  }));
+  const KEYS: readonly Column<readonly [string, string]>[] = [
+    { title: "key", text: ([key]) => key, kind: "mono" },
+    { title: "value", text: ([, value]) => value, kind: "mono" },
+  ];
+
+  const look = new LatestQuery<Variables>((query, signal) => readVariables(run.id, query, signal), { interval: 400 });
+  const answer = $derived(look.answer?.peer === peer ? look.answer : null);
+
+  $effect(() => {
+    const query = `peer=${peer}&after=${run.shown!.tick}`;
+    untrack(() => look.request(query));
+  });
+  onDestroy(() => look.close());
+</script>
+
+<div class="stack small wrap" data-panel="variables">
+  {#if look.problem}
+    <p class="quiet">Its variables cannot be read. {look.problem.detail}</p>
+  {:else if !answer}
+    <p class="quiet" role="status">Reading its variables…</p>
+  {:else if answer.variables}
+    {@const { in_group, heartbeat, members, member_count, table, key_count } = answer.variables}
+    <p class="quiet">
+      After tick {answer.after - 1}: <code>inGroup</code> is {in_group}{#if heartbeat >= 0}, <code>heartbeat</code> is
+        {heartbeat}{/if}.
+    </p>
+    <Table caption="memberList ({member_count})" columns={MEMBERS} rows={members} empty="It is empty." />
+    {#if run.has.clients}
+      <details open={key_count <= MOST_ROWS}>
+        <summary class="more">hashTable ({key_count})</summary>
+        <Table caption="hashTable" quiet columns={KEYS} rows={table} empty="It is empty." />
+      </details>
+    {/if}
+    <DebugHere {run} options={atTurn(answer.after - 1, peer)} label="Debug its turn at tick {answer.after - 1}" />
+  {/if}
+</div>
+
+<style>
+  /* Ten members fit beside the ring. */
+  div :global(:is(th, td)) {
+    padding: 0.0625rem 0.25rem;
+  }
+</style>

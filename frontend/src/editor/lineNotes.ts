@@ -1,0 +1,50 @@
+/** Notes at the ends of an editor's lines. An edit removes them, since they were about the old text. */
+import { type Range, StateEffect, StateField } from "@codemirror/state";
+import { Decoration, type DecorationSet, EditorView } from "@codemirror/view";
+
+/** `text` stands at the end of `line`; the lines from there to `shadedTo` are shaded, if it is not null. */
+export interface LineNote {
+  readonly line: number;
+  readonly text: string;
+  readonly shadedTo: number | null;
+}
+
+export const setNotes = StateEffect.define<readonly LineNote[]>();
+
+const SHADED = Decoration.line({ class: "cm-shaded" });
+
+const notes = StateField.define<DecorationSet>({
+  create: () => Decoration.none,
+  update(shown, { effects, docChanged, newDoc: doc }) {
+    const given = effects.find((one) => one.is(setNotes))?.value;
+    if (!given) return docChanged ? Decoration.none : shown;
+    const marks: Range<Decoration>[] = [];
+    const texts = new Map<number, string[]>();
+    for (const { line, text, shadedTo } of given.filter((one) => (one.shadedTo ?? one.line) <= doc.lines)) {
+      texts.set(line, [...(texts.get(line) ?? []), text]);
+      for (let n = line; n <= (shadedTo ?? 0); n++) marks.push(SHADED.range(doc.line(n).from));
+    }
+    for (const [line, some] of texts)
+      marks.push(Decoration.line({ attributes: { "data-note": some.join("; ") } }).range(doc.line(line).from));
+    return Decoration.set(marks, true);
+  },
+  provide: (field) => EditorView.decorations.from(field),
+});
+
+const theme = EditorView.theme({
+  ".cm-shaded": { backgroundColor: "var(--suspect-soft)" },
+  ".cm-shaded, .cm-line[data-note]": { boxShadow: "inset 3px 0 var(--suspect)" },
+  ".cm-line[data-note]::after": {
+    content: "attr(data-note)",
+    display: "inline-block",
+    marginLeft: "1ch",
+    padding: "0 0.375rem",
+    borderRadius: "0.25rem",
+    background: "var(--suspect-soft)",
+    color: "var(--suspect-text)",
+    font: "600 var(--small)/1.4 var(--sans)",
+    textIndent: "0",
+  },
+});
+
+export const lineNotes = [notes, theme];

@@ -1,0 +1,124 @@
+<script lang="ts">
+  /** The grades that staff have corrected, and a form for one more. */
+  import { csvFile, download } from "../ui/download";
+  import type { Correction, MarkSheet, StaffChoices } from "../wire";
+
+  interface Props {
+    sheet: MarkSheet;
+    /** Resolves to whether the server has taken them. */
+    choose: (choices: Partial<StaffChoices>) => Promise<boolean>;
+  }
+  let { sheet, choose }: Props = $props();
+
+  const corrections = $derived(sheet.choices.corrections);
+  const kinds = $derived((["mp1", "mp2"] as const).filter((kind) => kind in sheet.maxima));
+  const people = $derived([
+    ...new Set(
+      [...sheet.marks, ...(sheet.roster?.students ?? [])].map(({ name, id }) =>
+        id && id !== name ? `${name} (${id})` : name,
+      ),
+    ),
+  ]);
+  let student = $state("");
+  let assignment = $state<Correction["assignment"]>(null);
+  let decision = $state<"points" | "excused" | "dropped">("points");
+  let points = $state<number | null>(null);
+  let reason = $state("");
+
+  async function add(event: SubmitEvent) {
+    event.preventDefault();
+    // With its assignment, a correction cannot slip into the next one's grading.
+    const own = decision === "dropped" ? null : (assignment ?? kinds[0] ?? null);
+    const added = { student, assignment: own, points: decision === "points" ? points! : decision, reason };
+    const others = corrections.filter((one) => one.student !== student || one.assignment !== own);
+    if (await choose({ corrections: [...others, added] })) [student, points, reason] = ["", null, ""];
+  }
+
+  function save() {
+    const rows = corrections.map((one) => [one.student, one.assignment, one.points, one.reason]);
+    download("corrections.csv", csvFile([["student", "assignment", "points", "reason"], ...rows]));
+  }
+</script>
+
+<details open={corrections.length > 0}>
+  <summary>Correct a grade{corrections.length ? ` (${corrections.length})` : ""}</summary>
+  <div class="stack">
+    {#if corrections.length}
+      <ul aria-label="Corrections">
+        {#each corrections as one, place (place)}
+          <li class="apart">
+            <span class="wrap">
+              {one.student}{one.assignment ? `, ${one.assignment.toUpperCase()}` : ""}: <b>{one.points}</b>. {one.reason}
+            </span>
+            <button
+              aria-label="Undo the correction for {one.student}"
+              onclick={() => choose({ corrections: corrections.filter((other) => other !== one) })}
+            >
+              Undo
+            </button>
+          </li>
+        {/each}
+      </ul>
+    {/if}
+    <form class="row" onsubmit={add}>
+      <label>
+        Student
+        <select bind:value={student} required>
+          {#each people as who (who)}<option>{who}</option>{/each}
+        </select>
+      </label>
+      {#if kinds.length > 1}
+        <label>
+          Of assignment
+          <select bind:value={assignment} required={decision !== "dropped"}>
+            {#each kinds as kind (kind)}<option value={kind}>{kind.toUpperCase()}</option>{/each}
+          </select>
+        </label>
+      {/if}
+      <label>
+        Decision
+        <select bind:value={decision}>
+          <option value="points">Other points</option>
+          <option value="excused">Excused</option>
+          <option value="dropped">Has dropped</option>
+        </select>
+      </label>
+      {#if decision === "points"}
+        <label>Points <input class="points" type="number" min="0" max="9999" bind:value={points} required /></label>
+      {/if}
+      <label class="reason">
+        Reason, which the student sees <input bind:value={reason} maxlength="1000" required />
+      </label>
+      <button>Correct</button>
+    </form>
+    {#if corrections.length}
+      <p class="quiet small">
+        <button onclick={save}>Download corrections.csv</button> Drop it with the next upload of this class, and they hold
+        there too.
+      </p>
+    {/if}
+  </div>
+</details>
+
+<style>
+  .stack {
+    --gap: 0.75rem;
+    margin-top: 0.75rem;
+  }
+  form {
+    align-items: end;
+  }
+  label,
+  select {
+    max-width: 100%;
+  }
+  li + li {
+    margin-top: 0.25rem;
+  }
+  .points {
+    width: 5rem;
+  }
+  .reason {
+    flex: 1 1 16rem;
+  }
+</style>

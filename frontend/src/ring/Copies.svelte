@@ -1,0 +1,173 @@
+<script lang="ts">
+  /** The followed key: its place, the value of each copy beside its peer, and a repair on its way. */
+  import { clip } from "../run/attributes";
+  import type { Copy, FollowedKey } from "../run/followedKey";
+  import { connectorPath } from "./connectors";
+  import { fromMiddle, MAX_HIGHLIGHTED, type Point, type RingGeometry, type RingNode } from "./ringLayout";
+  import { type Box, boxAround, boxesAlong, placeTags } from "./tags";
+  import { textWidth } from "./textWidth";
+
+  let {
+    followed,
+    place,
+    nodes,
+    frame,
+    obstacles,
+  }: {
+    followed: FollowedKey;
+    /** Of the key on the ring; null: it has none. */
+    place: (Point & { readonly angle: number }) | null;
+    nodes: readonly RingNode[];
+    frame: RingGeometry;
+    /** What the tags should not hide. */
+    obstacles: readonly Box[];
+  } = $props();
+
+  const em = $derived(frame.em);
+  const letters = $derived(frame.hasLabels ? 14 : 9);
+  const sized = (text: string, margin = 0.45) => ({
+    text,
+    width: (textWidth(text, true) + 2 * margin) * em,
+    height: (1.1 + margin) * em,
+  });
+  function textOf({ state, value }: Copy): string {
+    if (state === "missing") return "no copy";
+    return state === "stale"
+      ? `old${value === null ? "" : `: ${clip(value, letters - 2)}`}`
+      : clip(value ?? "", letters);
+  }
+
+  /** One for each replica that is being repaired. Its arrow head is at the start of the line. */
+  const repairs = $derived(
+    [...new Map(followed.repairs.map(({ source, target }) => [target, source]))].map(([target, source]) => ({
+      target,
+      line: connectorPath(frame, nodes[target - 1]!, nodes[source - 1]!, 0.62 * frame.radius),
+    })),
+  );
+
+  const tags = $derived.by(() => {
+    const copies = followed.copies.length > MAX_HIGHLIGHTED ? [] : followed.copies;
+    const values = copies.map((copy) => {
+      const { x, y, r, shown } = nodes[copy.peer - 1]!;
+      return {
+        x,
+        y,
+        r: r + (copy.state === "gone" ? 0.4 * em : 2),
+        angle: shown,
+        kind: copy.state,
+        peer: copy.peer,
+        ...sized(textOf(copy)),
+      };
+    });
+    // The middle of the ring names the key, too.
+    const name = place
+      ? [{ ...place, r: 0.7 * em, kind: "name", peer: 0, isOptional: true, ...sized(clip(followed.key, letters), 0.1) }]
+      : [];
+    const carried = repairs.map(({ target, line }) => {
+      const at = line.at(0.5);
+      const inwards = fromMiddle(frame, at).angle + Math.PI;
+      return {
+        ...at,
+        r: 2,
+        angle: inwards,
+        kind: "carried",
+        peer: target,
+        ...sized(clip(followed.value ?? "", letters)),
+      };
+    });
+    const own = [
+      ...(place ? [boxAround(place, 0.6 * em)] : []),
+      ...repairs.flatMap(({ line }) => boxesAlong(line, frame)),
+    ];
+    return placeTags([...values, ...carried, ...name], [...obstacles, ...own], frame);
+  });
+</script>
+
+{#snippet plate({ x, y, width, height, text }: Box & { text: string })}
+  <rect x={x - width / 2} y={y - height / 2} {width} {height} rx={0.4 * em} />
+  <text {x} {y} dy="0.35em">{text}</text>
+{/snippet}
+
+<g aria-hidden="true" data-followed={followed.key}>
+  {#if place}
+    {@const half = 0.6 * em}
+    <path class="place" d="M0 {-half}L{half} 0L0 {half}L{-half} 0Z" transform="translate({place.x} {place.y})" />
+  {/if}
+  {#each repairs as { target, line } (target)}
+    <g class="newest" data-repair={target}>
+      <path class="repair" d={line.path} stroke-width={0.2 * em} />
+      <path class="head" d={line.head(0.9 * em)} />
+      {@render plate(tags.find(({ kind, peer }) => kind === "carried" && peer === target)!)}
+    </g>
+  {/each}
+  {#each tags.filter(({ kind }) => kind !== "carried") as tag (`${tag.peer} ${tag.kind}`)}
+    <g class={tag.kind} data-copy={tag.peer || null} data-state={tag.kind}>{@render plate(tag)}</g>
+  {/each}
+</g>
+
+<style>
+  g {
+    pointer-events: none;
+  }
+  .place,
+  .head {
+    fill: var(--accent);
+    stroke: var(--surface);
+    stroke-width: 1.5;
+  }
+  .repair {
+    fill: none;
+    stroke: var(--accent);
+    stroke-linecap: round;
+  }
+  rect {
+    fill: var(--fill, var(--surface));
+    stroke: var(--edge, none);
+    stroke-width: 1.5;
+  }
+  text {
+    fill: var(--ink);
+    font-weight: 600;
+    text-anchor: middle;
+  }
+  [data-copy] {
+    animation: appear 0.4s;
+  }
+  @keyframes appear {
+    from {
+      opacity: 0;
+    }
+  }
+  .name {
+    --fill: none;
+    --ink: var(--accent);
+  }
+  .name text {
+    paint-order: stroke;
+    stroke: var(--surface);
+    stroke-linejoin: round;
+    stroke-width: 0.3em;
+  }
+  .newest {
+    --fill: var(--accent);
+    --ink: var(--on-accent);
+  }
+  .stale {
+    --fill: var(--suspect-soft);
+    --edge: var(--suspect);
+    --ink: var(--suspect-text);
+  }
+  .missing {
+    --edge: var(--suspect);
+    --ink: var(--suspect-text);
+    stroke-dasharray: 3 3;
+  }
+  .gone {
+    --edge: var(--line-strong);
+    --ink: var(--quiet);
+  }
+  .gone text {
+    font-weight: 400;
+    text-decoration: line-through;
+  }
+</style>

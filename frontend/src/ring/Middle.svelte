@@ -1,0 +1,131 @@
+<script lang="ts">
+  /** The middle of the ring: a caption, and the lines from the coordinator of an operation to its replicas. */
+  import type { OperationView } from "../wire";
+  import type { Caption } from "./caption";
+  import type { ReplyLine } from "./connectors";
+  import type { RingGeometry } from "./ringLayout";
+  import { fitText } from "./textWidth";
+
+  let {
+    caption: whole,
+    operation,
+    lines,
+    frame,
+  }: {
+    caption: Caption;
+    operation: OperationView | null;
+    lines: readonly ReplyLine[];
+    frame: RingGeometry;
+  } = $props();
+
+  const em = $derived(frame.em);
+  /** Between the discs of a very small ring, there is room for the main words only. */
+  const inside = $derived(2 * (frame.radius - frame.disc));
+  const isTight = $derived(inside < 9.5 * em);
+  const caption = $derived(isTight ? { ...whole, subject: "", details: [] } : whole);
+  const room = $derived(isTight ? Math.max(6.5 * em, inside) : Math.max(10.5 * em, 1.7 * frame.rim));
+  const large = $derived(Math.max(1.25 * em, Math.min(2 * em, frame.radius / 7)));
+  /** Heights of the rows, and where the first begins. */
+  const seatRow = $derived(caption.seats.length && frame.radius > 6.75 * em ? 2.2 * em : 0);
+  const top = $derived(-((isTight ? 2.6 : 1.3) * em + 1.3 * large + seatRow + 1.25 * em * caption.details.length) / 2);
+  const belowMain = $derived(top + 1.3 * em + 1.3 * large);
+</script>
+
+{#snippet row(words: string, y: number, kind: string, most = em)}
+  {@const { text, size } = fitText(words, room, most, kind !== "detail")}
+  <text class={kind} {y} dy="0.35em" font-size={size}>{text}</text>
+{/snippet}
+
+<g class={caption.tone} aria-hidden="true" data-caption={caption.tone} data-operation={operation?.transaction}>
+  {#each lines as { peer, vote, line } (peer)}
+    <path class="line {vote}" d={line.path} />
+    {#if vote !== "waiting"}<path class="head {vote}" d={line.head(0.7 * em)} />{/if}
+  {/each}
+  <g transform="translate({frame.cx} {frame.cy})">
+    {@render row(caption.subject, top + 0.65 * em, "subject", 1.1 * em)}
+    {@render row(caption.main, belowMain - 0.65 * large, "main", large)}
+    {#each seatRow ? caption.seats : [] as peer, i (i)}
+      <g transform="translate({(i - (caption.seats.length - 1) / 2) * 2.1 * em} {belowMain + 1.05 * em})">
+        <circle class:taken={peer} r={0.85 * em} />
+        {#if peer}<text class="voter" dy="0.35em">{peer < 100 ? peer : "✓"}</text>{/if}
+      </g>
+    {/each}
+    {#each caption.details as detail, i (i)}
+      {@render row(detail, belowMain + seatRow + (i + 0.5) * 1.25 * em, "detail")}
+    {/each}
+  </g>
+</g>
+
+<style>
+  g {
+    pointer-events: none;
+  }
+  .line {
+    fill: none;
+    stroke: var(--ink);
+    stroke-width: 2;
+    stroke-linecap: round;
+  }
+  .head {
+    fill: var(--ink);
+  }
+  .yes {
+    --ink: var(--alive);
+  }
+  .no {
+    --ink: var(--failed);
+  }
+  .waiting {
+    --ink: var(--quiet);
+    stroke-dasharray: 0.1 6;
+  }
+  text {
+    fill: var(--text);
+    font-weight: 600;
+    text-anchor: middle;
+    /* Messages pass behind the words. */
+    paint-order: stroke;
+    stroke: var(--surface);
+    stroke-linejoin: round;
+    stroke-width: 0.4em;
+  }
+  .subject {
+    fill: var(--accent);
+  }
+  .main {
+    fill: var(--tone, var(--text));
+    font-weight: 700;
+  }
+  .detail {
+    fill: var(--quiet);
+    font-weight: 400;
+  }
+  .good {
+    --tone: var(--alive);
+  }
+  .doubtful {
+    --tone: var(--suspect-text);
+  }
+  /* The answers that made a wrong result are not green either. */
+  .wrong {
+    --alive: var(--failed);
+  }
+  .bad,
+  .wrong {
+    --tone: var(--failed);
+  }
+  circle {
+    fill: var(--surface);
+    stroke: var(--tone, var(--accent));
+    stroke-width: 1.5;
+    stroke-dasharray: 3 3;
+  }
+  .taken {
+    fill: var(--alive);
+    stroke: none;
+  }
+  .voter {
+    fill: var(--surface);
+    stroke: none;
+  }
+</style>

@@ -1,0 +1,186 @@
+<script lang="ts" module>
+  import type { Track } from "../run/attributes";
+  import type { Judged } from "../run/results";
+  import type { OperationView, RunInfo, Snapshot } from "../wire";
+
+  /** A run at one snapshot: all that its picture needs. */
+  export interface Moment extends Judged {
+    readonly shown: Snapshot;
+    readonly info: RunInfo;
+    readonly operations: readonly OperationView[];
+    readonly tracks: readonly Track[];
+    readonly ringAttributes: readonly string[];
+  }
+</script>
+
+<script lang="ts">
+  /** The picture of a moment: one ring, or during a split one for each side, with a tear between them. */
+  import type { ComponentProps } from "svelte";
+  import { lastTickOf } from "../routing/routes";
+  import { followKey, keyOfOperation, keyOnSide } from "../run/followedKey";
+  import { conceptsOf, withAttributes, withLooks } from "../run/node";
+  import { peerAppearances, sideAppearances } from "../run/peers";
+  import { capitalize, peerRanges } from "../run/phrasing";
+  import { regroup, type Side, sidesOf, splitOf } from "../run/split";
+  import { keyCaption, operationCaption } from "./caption";
+  import { zigzag } from "./faultShapes";
+  import Ring from "./Ring.svelte";
+  import { LARGE } from "./ringLayout";
+
+  let {
+    moment,
+    key = null,
+    operation = null,
+    observer = null,
+    ...rest
+  }: {
+    moment: Moment;
+    /** The key to follow. */
+    key?: string | null;
+    operation?: OperationView | null;
+    /** The peer whose local view is shown; null: the actual state. */
+    observer?: number | null;
+  } & Pick<
+    ComponentProps<typeof Ring>,
+    "selected" | "highlighted" | "differs" | "scale" | "isStill" | "onselect" | "tooltip" | "over"
+  > = $props();
+
+  let [width, height] = $state([0, 0]);
+  const { shown, info, operations } = $derived(moment);
+  const has = $derived(conceptsOf(info.node));
+  /** Faults, copies and messages belong to the actual state, which no observer knows. */
+  const isActual = $derived(observer === null);
+  const faults = $derived(isActual ? shown.faults : []);
+  const split = $derived(splitOf(faults, shown.peers.length));
+  const followed = $derived(isActual && key !== null ? followKey(key, shown, operations) : null);
+
+  /** Where positions have no meaning, the sides move apart on one circle. */
+  const regrouped = $derived(split && !has.ring ? regroup(shown.peers, split) : null);
+  const sides = $derived(split && has.ring ? sidesOf(split, shown, shown.peers.length <= LARGE) : [null]);
+  const columns = $derived.by(() => {
+    const size = (count: number) => Math.min(width / count, height / Math.ceil(sides.length / count));
+    return sides.reduce((best, _, i) => (size(i + 1) >= size(best) ? i + 1 : best), 1);
+  });
+  const rows = $derived(Math.ceil(sides.length / columns));
+
+  function appearancesOn(side: Side | null) {
+    const isLocal = side && has.lists && shown.ages !== null && shown.peers.length <= LARGE;
+    const states = isLocal ? sideAppearances(shown, [...side.peers], info) : peerAppearances(shown, observer, info);
+    if (!isActual) return states;
+    const all = withLooks(withAttributes(states, shown, moment.tracks, moment.ringAttributes), shown);
+    return side ? all.map((one, i) => (side.peers.has(i + 1) ? one : states[i]!)) : all;
+  }
+
+  /** Each side keeps showing the last operation that it has served, since the two may contradict each other. */
+  function operationOn(side: Side | null): OperationView | null {
+    if (!isActual) return null;
+    if (!side || (operation && side.peers.has(operation.coordinator))) return operation;
+    const isServed = (one: OperationView) =>
+      one.key === key && one.started >= split!.fault.since && side.peers.has(one.coordinator);
+    return (operation && operations.findLast(isServed)) ?? null;
+  }
+
+  function describe({ peers, listed }: Side): string {
+    const isOwnRing = has.lists && !listed.size && shown.peers.length <= LARGE;
+    return `${capitalize(peerRanges([...peers]))}${isOwnRing ? ": a ring of their own" : ": cut off"}`;
+  }
+</script>
+
+<div class="picture" data-sides={split?.sides.length} bind:clientWidth={width} bind:clientHeight={height}>
+  {#each sides as side, i (i)}
+    {@const [column, row] = [i % columns, Math.floor(i / columns)]}
+    {@const here = followed && side ? keyOnSide(followed, side, shown, info.replicas) : followed}
+    {@const served = operationOn(side)}
+    <div
+      class="side"
+      class:parting={i > 0}
+      data-side={side ? i : null}
+      style:left="{(100 * column) / columns}%"
+      style:top="{(100 * row) / rows}%"
+      style:width="{100 / columns}%"
+      style:height="{100 / rows}%"
+    >
+      <Ring
+        tick={lastTickOf(shown.tick)}
+        peers={regrouped?.peers ?? shown.peers}
+        appearances={appearancesOn(side)}
+        node={info.node}
+        plain={!has.ring}
+        places={shown.places}
+        keys={shown.keys ?? []}
+        copies={isActual && !side && !shown.unknown.includes("keys")}
+        faults={split ? faults.filter((fault) => fault !== split.fault) : faults}
+        messages={isActual ? shown.messages : null}
+        followed={here && served ? keyOfOperation(here, served) : here}
+        operation={served}
+        caption={served ? operationCaption(served, moment, followed, lastTickOf(shown.tick)) : here && keyCaption(here)}
+        tears={regrouped?.tears ?? []}
+        {side}
+        {...rest}
+      />
+      {#if side}<p class="small">{describe(side)}</p>{/if}
+    </div>
+  {/each}
+  {#if sides.length > 1}
+    <svg class="tears" data-does="cuts" {width} {height} viewBox="0 0 {width} {height}" aria-hidden="true">
+      {#each { length: columns - 1 } as _, i (i)}
+        {@const x = ((i + 1) * width) / columns}
+        <path d={zigzag({ x, y: 12 }, { x, y: height - 12 })} />
+      {/each}
+      {#each { length: rows - 1 } as _, i (i)}
+        {@const y = ((i + 1) * height) / rows + 4}
+        <path d={zigzag({ x: 12, y }, { x: width - 12, y })} />
+      {/each}
+    </svg>
+  {/if}
+  <ul class="visually-hidden" aria-label="Active faults">
+    {#each faults as fault, i (i)}<li>{fault.says}</li>{/each}
+  </ul>
+</div>
+
+<style>
+  .picture {
+    position: relative;
+    height: 100%;
+    min-height: 0;
+  }
+  .side {
+    position: absolute;
+    display: grid;
+    grid-template: minmax(0, 1fr) / minmax(0, 1fr);
+    transition:
+      width 0.5s,
+      height 0.5s;
+  }
+  /* The tear needs room. */
+  .side[data-side] {
+    padding: 0.25rem 0.4375rem;
+  }
+  .parting {
+    animation: part 0.5s;
+  }
+  @keyframes part {
+    from {
+      top: 0;
+      left: 0;
+      width: 100%;
+      height: 100%;
+      opacity: 0;
+    }
+  }
+  p {
+    padding: 0 0.75rem 0.5rem;
+    color: var(--suspect-text);
+    font-weight: 600;
+    text-align: center;
+  }
+  .tears {
+    position: absolute;
+    inset: 0;
+    fill: none;
+    stroke: var(--suspect);
+    stroke-width: 2.5;
+    stroke-linejoin: round;
+    pointer-events: none;
+  }
+</style>

@@ -1,0 +1,81 @@
+/** The words in the middle of the ring: how an operation stands, else how the followed key does. */
+import type { FollowedKey } from "../run/followedKey";
+import { failureReason, quorumSoFar, votes } from "../run/history";
+import { AFTERGLOW, answerOf, meaningOf, endingOf, OUTCOME_WORDS, requestOf } from "../run/operations";
+import { namePeers, plural } from "../run/phrasing";
+import type { Judged } from "../run/results";
+import type { OperationView } from "../wire";
+
+export interface Caption {
+  readonly subject: string;
+  readonly main: string;
+  readonly details: readonly string[];
+  readonly tone: "plain" | "good" | "doubtful" | "bad" | "wrong";
+  /** One for each answer, and for each that a quorum still needs: the peer that has given it, or null. */
+  readonly seats: readonly (number | null)[];
+}
+
+/** `now`: the tick of the picture. An operation that has ended long before says when. */
+export function operationCaption(
+  operation: OperationView,
+  judged: Judged,
+  followed: FollowedKey | null,
+  now: number,
+): Caption {
+  const { transaction, outcome, quorum, replicas, value, ended } = operation;
+  const cast = votes(operation);
+  const yes = replicas.filter((_, i) => cast[i] === "yes");
+  const seats =
+    outcome === "failure"
+      ? []
+      : Array.from({ length: quorum && Math.max(quorum, yes.length) }, (_, i) => yes[i] ?? null);
+  const when = ended !== null && now - ended > AFTERGLOW ? [`at tick ${ended}`] : [];
+  const common = { subject: requestOf(operation), seats };
+  if (!outcome) {
+    const details = quorum ? [quorumSoFar(operation, yes.length)] : [];
+    return { ...common, main: "waiting", details, tone: "plain" };
+  }
+  const { stores, deletes } = meaningOf(operation);
+  const { label } = OUTCOME_WORDS[endingOf(operation)];
+  const result = answerOf(operation) ?? (outcome !== "success" ? label : stores ? value : deletes ? "deleted" : label);
+  if (judged.wrong.has(transaction)) {
+    const newest = followed?.key === operation.key && !operation.request ? followed.value : null;
+    const other = newest !== null && newest !== value && !stores ? [`the newest is ${newest}`] : [];
+    return { ...common, main: `✕ ${result}`, details: [OUTCOME_WORDS.wrong.label, ...other, ...when], tone: "wrong" };
+  }
+  const where = when.length ? when : [`through peer ${operation.coordinator}`];
+  if (outcome === "success") return { ...common, main: `✓ ${result}`, details: where, tone: "good" };
+  // A workload's refusal, such as that of a lock which is taken, is an answer like any other.
+  if (outcome === "failure" && operation.request)
+    return { ...common, main: result ?? label, details: where, tone: "plain" };
+  const isExpected = judged.expected.has(transaction);
+  const isSilent = outcome === "timeout" && !quorum && cast.every((vote) => vote === "waiting");
+  const reason = isSilent ? `within ${plural(ended! - operation.started, "tick")}` : failureReason(operation);
+  const details = [reason, ...(isExpected ? ["as the test expects"] : []), ...when];
+  return { ...common, main: `✕ ${result}`, details, tone: isExpected || outcome === "failure" ? "doubtful" : "bad" };
+}
+
+export function keyCaption({ key, fate, value, replicas, copies, repairs }: FollowedKey): Caption {
+  const caption = (tone: Caption["tone"], main: string, ...details: string[]): Caption => ({
+    subject: key,
+    main,
+    details,
+    tone,
+    seats: [],
+  });
+  if (fate === "lost") return caption("bad", "lost", "no running peer", "has a copy");
+  if (fate === "deleted") return caption("plain", "deleted");
+  const held = copies.filter(({ state }) => state === "newest" || state === "stale");
+  if (repairs.length) {
+    const targets = [...new Set(repairs.map(({ target }) => target))];
+    return caption("doubtful", "repair", `${value} is copied`, `to ${namePeers(targets, 2)}`);
+  }
+  if (!held.length) return caption("doubtful", "no copy", "on this side");
+  const values = new Set(held.map((copy) => copy.value));
+  if (values.size > 1) return caption("doubtful", plural(values.size, "value"), `the newest is ${value}`);
+  const [shown] = values;
+  if (shown !== value) return caption("doubtful", shown ?? "deleted", `the newest is ${value}`);
+  const isShort = held.length < replicas.length;
+  const count = isShort ? `only ${held.length} of ${replicas.length} copies` : plural(held.length, "copy", "copies");
+  return caption(isShort ? "doubtful" : "plain", value!, count);
+}

@@ -1,0 +1,69 @@
+/** Tags are small plates beside discs, such as the value of a copy. Each takes the place where it hides the least. */
+import { LINE, type PeerLabel, type Point, polar, type RingGeometry, TURN } from "./ringLayout";
+import { textWidth } from "./textWidth";
+
+/** A rectangle by its centre. */
+export interface Box extends Point {
+  readonly width: number;
+  readonly height: number;
+}
+
+/** A plate that belongs beside a circle of radius `r`, best in the direction `angle`. */
+export interface Tag extends Box {
+  readonly r: number;
+  readonly angle: number;
+  /** It is left out rather than hide anything. */
+  readonly isOptional?: boolean;
+}
+
+/** The directions that are tried, as turns away from the best one. */
+const TURNS = [0, 1, -1, 2, -2, 3, -3, 4, -4, 5, -5, 6, -6, 7, -7, 8].map((step) => step / 16);
+/** The further distances from its circle that a tag may take, in em. */
+const SHIFTS = [0, 0.5, 1];
+/** Pixels between a tag and its circle, or the edge of the picture. */
+const GAP = 3;
+
+export const boxAround = ({ x, y }: Point, r: number): Box => ({ x, y, width: 2 * r, height: 2 * r });
+
+/** Return small boxes that cover a line. */
+export const boxesAlong = (line: { at(share: number): Point }, { em }: RingGeometry): Box[] =>
+  Array.from({ length: 11 }, (_, i) => boxAround(line.at(i / 10), 0.3 * em));
+
+export function boxOfLabel({ x, y, number, lines, size, anchor }: PeerLabel): Box {
+  const all = number ? [number, ...lines] : lines;
+  const [width, line] = [Math.max(...all.map((text) => textWidth(text))) * size, LINE * size];
+  const height = all.length * line;
+  return { x: x + (anchor === "end" ? -width : width) / 2, y: y + (height - line) / 2, width, height };
+}
+
+export const sharedArea = (a: Box, b: Box): number =>
+  Math.max(0, Math.min(a.width, b.width, (a.width + b.width) / 2 - Math.abs(a.x - b.x))) *
+  Math.max(0, Math.min(a.height, b.height, (a.height + b.height) / 2 - Math.abs(a.y - b.y)));
+
+/** Return the tags at their places inside the picture. The first tags get the best ones. */
+export function placeTags<T extends Tag>(tags: readonly T[], obstacles: readonly Box[], frame: RingGeometry): T[] {
+  const taken = [...obstacles];
+  return tags.flatMap((tag) => {
+    const places = (tag.isOptional ? [0] : SHIFTS).flatMap((shift) =>
+      TURNS.map((turn) => {
+        const box = beside({ ...tag, r: tag.r + shift * frame.em }, tag.angle + turn * TURN, frame);
+        const padded = { ...box, width: box.width + GAP, height: box.height + GAP };
+        const hidden = taken.reduce((sum, other) => sum + sharedArea(padded, other), 0);
+        return { box, hidden, cost: 4 * hidden + (Math.abs(turn) + shift / 2) * frame.em ** 2 };
+      }),
+    );
+    const { box, hidden } = places.reduce((best, one) => (one.cost < best.cost ? one : best));
+    if (tag.isOptional && hidden > frame.em) return [];
+    taken.push(box);
+    return { ...tag, ...box };
+  });
+}
+
+function beside({ x, y, r, width, height }: Tag, angle: number, frame: RingGeometry): Box {
+  const [across, up] = [Math.abs(Math.sin(angle)), Math.abs(Math.cos(angle))];
+  const reach = Math.min((width / 2 + r + GAP) / across, (height / 2 + r + GAP) / up);
+  const at = polar({ cx: x, cy: y }, angle, reach);
+  const within = (value: number, size: number, room: number) =>
+    Math.max(size / 2 + GAP, Math.min(room - size / 2 - GAP, value));
+  return { x: within(at.x, width, frame.width), y: within(at.y, height, frame.height), width, height };
+}

@@ -1,0 +1,35 @@
+/** How a run that has passed can be made to fail. */
+import type { Suggestion } from "../routing/routes";
+import type { OperationView, RunGrade, RunInfo } from "../wire";
+import { meaningOf } from "./operations";
+import { conceptsOf } from "./node";
+import { quote } from "./peerActions";
+
+export interface Challenge {
+  /** The snapshot to go back to. */
+  readonly tick: number;
+  readonly key: string | null;
+  readonly suggestion: Suggestion;
+}
+
+/** Ticks before the operation: too few for the others to notice the crashes and to repair the key. */
+const HEAD_START = 5;
+
+/** Return a way to take the quorum from the tested key; in a graded run that tests no key, to keep peers from joining. */
+export function challengeOf(info: RunInfo, operations: readonly OperationView[], grade: RunGrade): Challenge | null {
+  const { tested_key: key, replicas, read_quorum, write_quorum, peers } = info;
+  const cut = { text: "Cut off peer 1, through which the others join", line: "CUT BETWEEN 1 AND OTHERS" };
+  const cutOff = peers > 1 ? { tick: 1, key: null, suggestion: cut } : null;
+  if (grade.mp1.checks.length) return cutOff;
+  const own = conceptsOf(info.node).ring
+    ? operations.filter((one) => one.key === key && one.outcome === "success")
+    : [];
+  const target = own.find((one) => meaningOf(one).needs_key) ?? own[0];
+  if (key === null || !target) return grade.mp2.checks.length ? cutOff : null;
+  const count = replicas - (meaningOf(target).writes ? write_quorum : read_quorum) + 1;
+  if (count >= peers) return null;
+  const text = `Crash ${count} of the ${replicas} ${target === own[0] ? "peers that are to store" : "replicas of"} ${key}`;
+  const suggestion = { text, line: `FAIL REPLICAS ${count} ${quote(key)}` };
+  const created = target === own[0] ? 0 : own[0]!.ended! + 1;
+  return { tick: Math.min(target.started, Math.max(1, created, target.started - HEAD_START)), key, suggestion };
+}

@@ -1,0 +1,110 @@
+<script lang="ts">
+  /** The same tick of the run without the cause. */
+  import { onDestroy } from "svelte";
+  import Cells from "../ring/Cells.svelte";
+  import Picture, { type Moment } from "../ring/Picture.svelte";
+  import { lastTickOf } from "../routing/routes";
+  import { tracksOf } from "../run/attributes";
+  import { operationsAt } from "../run/history";
+  import { LatestQuery } from "../run/latestQuery.svelte";
+  import { cellTable, restrictTo, withLooks } from "../run/node";
+  import { peerAppearances } from "../run/peers";
+  import type { Run } from "../run/run.svelte";
+  import { scenarioLoader } from "../run/scenarioLoader.svelte";
+  import type { Explanation, OperationView } from "../wire";
+
+  let {
+    run,
+    explanation,
+    key,
+    operation,
+  }: {
+    run: Run;
+    explanation: Explanation;
+    /** The key and the operation that the picture of the run itself shows. */
+    key: string | null;
+    operation: OperationView | null;
+  } = $props();
+
+  /** A line is named if there are at most so many. */
+  const MAX_LINES = 3;
+
+  const text = $derived(explanation.other_run!);
+  const lines = $derived(explanation.without ?? []);
+  /** A person knows an action of their own by their click, and may never have seen its line. */
+  const own = $derived(run.info!.injected.filter(({ tick, text }) => lines.includes(`AT ${tick} ${text}`)));
+  const preview = new LatestQuery((tick, signal) => run.source.preview(text, Number(tick), signal), { cacheSize: 20 });
+  $effect(() => preview.request(String(run.cursor)));
+  onDestroy(() => preview.close());
+
+  const moment = $derived.by((): Moment | null => {
+    if (!preview.answer?.history) return null;
+    const { snapshot, history } = preview.answer;
+    const operations = operationsAt(history.operations, snapshot.tick);
+    return {
+      shown: restrictTo(run.has, snapshot),
+      info: run.info!,
+      operations: run.node ? operations.map((one) => ({ ...one, quorum: 0 })) : operations,
+      expected: new Set(),
+      wrong: new Set(
+        history.properties.flatMap(({ kind, transaction }) => (kind === "wrong-answer" && transaction) || []),
+      ),
+      tracks: tracksOf(history.attributes, history.cut_off),
+      ringAttributes: run.ringAttributes,
+    };
+  });
+  /** Its number may differ, if the cause is another operation. */
+  const twin = $derived(
+    moment?.operations.find(
+      ({ started, kind, key }) => started === operation?.started && kind === operation.kind && key === operation.key,
+    ) ?? null,
+  );
+  const cells = $derived(moment && cellTable(moment.shown, moment.tracks));
+
+  function open() {
+    const { name } = run.info!;
+    void scenarioLoader.text(name, text, { tick: run.cursor, paused: true, label: "without the cause" });
+  }
+</script>
+
+<figure data-other-run>
+  <figcaption>
+    <h3>Without the cause <span class="quiet">· tick {moment ? lastTickOf(moment.shown.tick) : run.tick}</span></h3>
+    <p class="small quiet">
+      The same run, played without
+      {#if lines.length && own.length === lines.length}
+        your {own.length > 1
+          ? `${own.length} actions`
+          : `action at tick ${own[0]!.tick}`}{:else if lines.length && lines.length <= MAX_LINES}
+        {#each lines as line, i (i)}{i ? ", " : ""}<code>{line}</code>{/each}{:else}the root causes{/if}.
+      {#if !run.source.offline}<button class="link" disabled={scenarioLoader.busy} onclick={open}>
+          Open this run
+        </button>{/if}
+    </p>
+  </figcaption>
+  <div class="drawing">
+    {#if preview.problem}
+      <p class="quiet small">{preview.problem.detail || preview.problem.title}</p>
+    {:else if moment}
+      <Picture {moment} {key} operation={twin} isStill />
+    {:else}
+      <p class="quiet small" role="status">Playing it…</p>
+    {/if}
+  </div>
+  {#if cells && moment}
+    <div class="cells">
+      <Cells table={cells} appearances={withLooks(peerAppearances(moment.shown, null, moment.info), moment.shown)} />
+    </div>
+  {/if}
+</figure>
+
+<style>
+  .drawing > p {
+    padding: 2rem 1rem;
+    text-align: center;
+  }
+  .link {
+    min-height: 1.5rem;
+    font-weight: 600;
+  }
+</style>

@@ -1,0 +1,33 @@
+import { expect, it } from "vitest";
+import { challengeOf } from "../src/run/challenge";
+import type { RunGrade } from "../src/wire";
+import { info, operation } from "./fixtures";
+
+const STORE = info({ tested_key: "a", peers: 10, replicas: 3, read_quorum: 2, write_quorum: 3 });
+const graded = (mp1: number, mp2: number) =>
+  ({ mp1: { checks: Array(mp1) }, mp2: { checks: Array(mp2) } }) as unknown as RunGrade;
+const done = (kind: string, started: number) =>
+  operation(started, { kind, started, ended: started + 4, outcome: "success" });
+
+it.each([
+  [[done("create", 100), done("read", 150)], 145, "FAIL REPLICAS 2 a"],
+  [[done("create", 100), done("update", 107)], 105, "FAIL REPLICAS 1 a"],
+  [[done("create", 100)], 95, "FAIL REPLICAS 1 a"],
+  [[], 1, "CUT BETWEEN 1 AND OTHERS"],
+])("a run is made to fail just before its key is first needed: case %#", (operations, tick, line) => {
+  expect(challengeOf(STORE, operations, graded(0, 1))).toMatchObject({ tick, suggestion: { line } });
+});
+
+it("a test of the member lists is made to fail by its members, even if it has keys", () => {
+  expect(challengeOf(STORE, [done("create", 100)], graded(3, 0))).toMatchObject({ tick: 1, key: null });
+});
+
+it("a key that does not exist yet is not said to have replicas", () => {
+  const { text } = challengeOf(STORE, [done("create", 100)], graded(0, 1))!.suggestion;
+  expect(text).toBe("Crash 1 of the 3 peers that are to store a");
+});
+
+it("nothing is promised without a grade or a key, or if no peer would be left", () => {
+  expect(challengeOf(STORE, [], graded(0, 0))).toBeNull();
+  expect(challengeOf({ ...STORE, peers: 2 }, [done("read", 9)], graded(0, 1))).toBeNull();
+});

@@ -1,0 +1,114 @@
+import { describe, expect, it } from "vitest";
+import { keyCaption, operationCaption } from "../src/ring/caption";
+import { type FollowedKey, followKey, keyOfOperation, keyOnSide, usualKey } from "../src/run/followedKey";
+import { regroup, sidesOf } from "../src/run/split";
+import type { OperationView } from "../src/wire";
+import { fault, key, operation, peer, snapshot } from "./fixtures";
+
+const answers = (...peers: number[]) => peers.map((peer) => ({ peer, tick: 1, ok: true }));
+const done = (transaction: number, kind: string, over: Partial<OperationView> = {}) =>
+  operation(transaction, {
+    kind,
+    key: "a",
+    value: "v",
+    started: transaction,
+    ended: 20,
+    outcome: "success",
+    replicas: [1, 2, 3],
+    quorum: 2,
+    answers: answers(1, 2, 3),
+    ...over,
+  });
+const CREATE = done(1, "create");
+const states = ({ copies }: FollowedKey) => copies.map(({ peer, state, value }) => `${peer} ${state} ${value}`);
+const words = ({ main, details, tone }: ReturnType<typeof keyCaption>) => [tone, main, ...details];
+
+it("the ring follows the key that was used last, but neither a batch nor a key that never existed", () => {
+  const batch = Array.from({ length: 9 }, (_, n) => done(n + 1, "create", { key: `k${n}`, started: 1 }));
+  const read = (key: string) => done(30, "read", { key });
+  expect([usualKey([], "k0"), usualKey(batch, "k0")]).toEqual(["k0", "k0"]);
+  expect([usualKey([...batch, read("k3")], "k0"), usualKey([...batch, read("typo")], "k0")]).toEqual(["k3", "k0"]);
+});
+
+describe("the followed key", () => {
+  it("tells newest, stale and missing copies apart", () => {
+    const keys = [key("a", { holders: [1], stale: [2], stale_values: ["u"] })];
+    const followed = followKey("a", snapshot(9, { keys }), [])!;
+    expect(states(followed)).toEqual(["1 newest v", "2 stale u", "3 missing null"]);
+    expect(words(keyCaption(followed))).toEqual(["doubtful", "2 values", "the newest is v"]);
+    expect(states(keyOfOperation(followed, done(2, "read", { replicas: [1, 2, 4] })))).toHaveLength(2);
+  });
+
+  it("misses no copy that a log cannot show", () => {
+    const shown = snapshot(9, { keys: [key("a", { holders: [1] })], unknown: ["keys"] });
+    expect(states(followKey("a", shown, [])!)).toEqual(["1 newest v"]);
+  });
+
+  it("is lost only if it was confirmed, its holders have crashed, and all keys are listed", () => {
+    const peers = [1, 2, 3].map((one) => peer(one, { state: "failed" }));
+    const empty = snapshot(30, { peers, keys: [], key_count: 0 });
+    expect(states(followKey("a", empty, [CREATE])!)).toEqual(["1 gone v", "2 gone v", "3 gone v"]);
+    expect(followKey("a", empty, [CREATE])!.fate).toBe("lost");
+    expect(followKey("a", empty, [CREATE, done(2, "delete")])!.fate).toBe("deleted");
+    expect(followKey("a", empty, [done(1, "create", { outcome: "timeout" })])).toBeNull();
+    expect(followKey("a", { ...empty, key_count: 900 }, [CREATE])).toBeNull();
+    expect(followKey("a", snapshot(30, { keys: [], key_count: 0 }), [CREATE])).toBeNull();
+  });
+
+  it("shows its own repairs only", () => {
+    const repairs = ["a", "b"].map((key, i) => ({ key, source: 1, target: 3 - i }));
+    const followed = followKey("a", snapshot(9, { keys: [key("a", { holders: [1, 2] })], repairs }), [])!;
+    expect(words(keyCaption(followed))).toEqual(["doubtful", "repair", "v is copied", "to peer 3"]);
+  });
+});
+
+describe("the caption of an operation", () => {
+  const followed = followKey("a", snapshot(9), []);
+  const caption = (one: OperationView, wrong: number[] = [], now = one.ended!) =>
+    operationCaption(one, { expected: new Set(), wrong: new Set(wrong) }, followed, now);
+
+  it("has an empty seat for each answer that the quorum lacks", () => {
+    const timedOut = caption(done(2, "read", { outcome: "timeout", answers: answers(3) }));
+    expect([timedOut.seats, ...words(timedOut)]).toEqual([[3, null], "bad", "✕ no answer", "1 answered, 2 needed"]);
+  });
+
+  it("seats all who have answered, and says when an operation of the past ended", () => {
+    const read = done(2, "read", { answers: answers(1, 2, 3), replicas: [1, 2, 3] });
+    expect(caption(read).seats).toEqual([1, 2, 3]);
+    expect(caption(read, [], read.ended! + 6).details).toEqual([`through peer ${read.coordinator}`]);
+    expect(caption(read, [], read.ended! + 7).details).toEqual([`at tick ${read.ended}`]);
+  });
+
+  it("sets a stale answer against the newest value", () => {
+    const read = done(2, "read", { value: "u" });
+    expect(words(caption(read, [2]))).toEqual(["wrong", "✕ u", "wrong answer", "the newest is v"]);
+    expect(caption(read).tone).toBe("good");
+  });
+
+  it("says why a create was refused", () => {
+    expect(caption(done(2, "create", { outcome: "failure" })).details).toEqual(["the key exists already"]);
+  });
+});
+
+describe("a split", () => {
+  const split = { fault: fault("cuts"), sides: [[1, 2], [3]] };
+
+  it("gives each side the replicas that its own lists imply", () => {
+    // Peers 1 and 2 still list peer 3, which has removed them.
+    const ages = btoa("\x00\x01\x09\x01\x00\x09\xff\xff\x00");
+    const shown = snapshot(9, { ages, keys: [key("a", { position: 0.05, replicas: [2, 3], holders: [2] })] });
+    const [left, right] = sidesOf(split, shown, true).map((side) =>
+      keyOnSide(followKey("a", shown, [])!, side, shown, 2),
+    );
+    expect([left!.replicas, states(left!)]).toEqual([[2, 3], ["2 newest v"]]);
+    expect([right!.replicas, states(right!)]).toEqual([[3], ["3 missing null"]]);
+  });
+
+  it("of peers without a ring puts a tear between the sides", () => {
+    const { peers, tears } = regroup(snapshot(9).peers, split);
+    expect([peers.map(({ position }) => position), tears]).toEqual([
+      [0.6, 0.8, 0.2],
+      [0, 0.4],
+    ]);
+  });
+});

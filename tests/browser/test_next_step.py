@@ -1,0 +1,37 @@
+"""Each save of served code renews its points and the advice, which one click shows happening."""
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import expect
+from tests.grader.test_standing import DETECTOR, SENDS
+
+from ringscope.benchmarks.browser import ask, serving
+
+from .test_access import serious
+
+
+@pytest.mark.usefixtures("patience")
+def test_the_advice_follows_each_save_and_opens_its_moment(open_page, tmp_path: Path) -> None:
+    (file := tmp_path / "mine.py").write_text(DETECTOR, encoding="utf-8")
+    page = open_page(viewport={"width": 1280, "height": 720})
+    with serving(tmp_path / "instance", str(file)) as address:
+        body = {"scenario": "mine", "paused": True, "tick": 20}
+        page.goto(f"{address}/runs/{json.loads(ask(f'{address}/api/runs', body))['id']}")
+        advice = page.get_by_role("region", name="Where you are")
+        expect(advice).to_contain_text(re.compile(r"0 of 90 points\s+First step"))
+        assert serious(page) == []
+
+        file.write_text(SENDS, encoding="utf-8")
+        expect(advice).to_contain_text(re.compile(r"Mend next.*mine\.py:\d+.*on_alive", re.DOTALL))
+        advice.get_by_role("button", name="Show it in singlefailure").click()
+        expect(page.get_by_role("button", name="Scenario: singlefailure")).to_be_visible()
+        expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "1")
+        expect(page).to_have_url(re.compile(r"peer=2"))
+        expect(advice).to_be_visible()
+        expect(page.get_by_role("region", name="Selected")).to_contain_text("Peer 2")
+        expect(page.get_by_role("group", name="Actions for peer 2")).to_have_count(0)
+        page.set_viewport_size({"width": 360, "height": 720})
+        expect(page.get_by_role("button", name="Find a failure")).to_be_in_viewport(ratio=0.99)

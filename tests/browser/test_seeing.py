@@ -1,0 +1,164 @@
+"""The ring follows a key, a split looks like one, and *Why?* shows the deciding moment."""
+
+import re
+
+import pytest
+from playwright.sync_api import Page, expect
+from tests.browser.test_main_job import findings
+from tests.browser.workbench import expect_state, expect_text, expect_tick, injected, status, visit
+
+COFFEE = "MAX_NNB: 10\nTICKS: 300\nAT 60 CREATE coffee black\n"
+SPLIT = f"""{COFFEE}AT 100 PARTITION 1-5 | 6-10 UNTIL 180
+AT 140 UPDATE coffee white VIA 9
+AT 150 READ coffee VIA 1
+"""
+#: What a browser's translation does to the texts that allow it.
+TRANSLATE = """() => {
+    const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), texts = [];
+    while (walker.nextNode()) texts.push(walker.currentNode);
+    for (const text of texts.filter(one => one.data.trim() && one.parentElement.translate))
+        text.replaceWith(Object.assign(document.createElement("font"), { textContent: text.data }));
+}"""
+
+
+@pytest.fixture(scope="module")
+def split(run_at) -> str:
+    return run_at(260, SPLIT, "split")
+
+
+def copies(page: Page, state: str):
+    return page.locator(f"[data-copy][data-state={state}]")
+
+
+@pytest.mark.parametrize("node", ["", "NODE: store\n"])
+def test_a_key_is_seen_to_lack_a_copy_to_be_repaired_and_to_be_lost(page, run_at, node):
+    run = run_at(160, f"{node}{COFFEE}AT 100 FAIL 6\nAT 150 FAIL REPLICAS 3 coffee\n", "coffee")
+    visit(page, f"{run}?tick=115")
+    caption = page.locator("[data-caption]")
+    expect(caption).to_contain_text("only 2 of 3 copies")
+    expect(copies(page, "newest")).to_have_text(["black"] * 2)
+    expect(copies(page, "missing")).to_have_attribute("data-copy", "4")
+    for tick in range(116, 130):
+        page.keyboard.press("ArrowRight")
+        expect(page.get_by_role("group", name=f"Ring at tick {tick}")).to_be_visible()
+        if page.locator("[data-repair]").count():
+            break
+    expect(page.locator('[data-repair="4"]')).to_have_text("black")
+    page.keyboard.press("End")
+    expect(caption).to_contain_text("lost")
+    expect(copies(page, "newest")).to_have_count(0)
+
+
+def test_each_side_of_a_split_has_its_own_ring_and_healing_joins_them(page, split):
+    visit(page, f"{split}?tick=110")
+    left, right = page.locator('[data-side="0"]'), page.locator('[data-side="1"]')
+    expect(left.locator("[data-remote]")).to_have_count(5)
+    visit(page, f"{split}?tick=153")
+    expect(left).to_contain_text("Peers 1–5: a ring of their own")
+    expect(left.locator("[data-caption=wrong]")).to_contain_text("✕ black")
+    expect(left.locator("[data-state=stale]")).to_have_text(["old: black"] * 3)
+    expect(right.locator("[data-state=newest]")).to_have_text(["white"] * 3)
+    expect(page.locator("[data-peer]")).to_have_count(10)
+    assert findings(page) == []
+    page.keyboard.press("End")
+    expect(left).to_have_count(0)
+    expect(page.locator("[data-copy]")).to_have_text(["white"] * 3)
+    expect(status(page)).to_contain_text("answers about coffee that contradict each other")
+
+
+def test_why_takes_the_stage_beside_the_run_without_the_cause(page, split):
+    visit(page, f"{split}?tick=200")
+    opener = page.locator("tr.why button")
+    opener.press("Enter")
+    happened, other = page.locator("[data-what-happened]"), page.locator("[data-other-run]")
+    expect(happened.locator("[data-caption=wrong]")).to_contain_text("✕ black")
+    expect(other.locator("[data-caption=good]")).to_contain_text("✓ white")
+    expect_tick(page, 152)
+    assert findings(page) == []
+    page.keyboard.press("Escape")
+    expect_tick(page, 200)
+    expect(opener).to_be_focused()
+    opener.press("Enter")
+    page.locator("li.root").first.get_by_role("button").first.click()
+    expect(other).to_contain_text("tick 100")
+    page.keyboard.press("Escape")
+    expect_tick(page, 200)
+    expect(page.get_by_role("main")).to_be_focused()  # at tick 100 the opener did not exist
+    opener.press("Enter")
+    other.get_by_role("button", name="Open this run").click()
+    expect(page).not_to_have_url(re.compile(split))
+    expect(page.locator("[data-copy]")).to_have_text(["white"] * 3)
+
+
+@pytest.mark.parametrize("size", [(1280, 720), (390, 844)])
+def test_each_step_of_a_short_explanation_is_shown_whole(open_page, split, size):
+    viewport = dict(zip(("width", "height"), size, strict=True))
+    page = open_page(f"{split}?why=violated%3Dconsistency", viewport=viewport)
+    expect(page.locator("[data-other-run] [data-caption]")).to_be_attached()
+    steps = page.get_by_role("list", name="Steps")
+    expect(steps).to_have_attribute("data-fold", re.compile("whole|tight"))
+    expect(steps.locator("[aria-current=step]")).to_be_in_viewport(ratio=1)
+
+
+def test_time_stands_still_for_as_long_as_why_is_open(page, post):
+    text = COFFEE.replace("300", "10000")
+    run = post("/runs", {"text": text, "tick": 70, "speed": 1})["id"]
+    visit(page, f"/runs/{run}")
+    page.get_by_role("button", name=re.compile("^success")).click()
+    expect_state(page, "paused")
+    page.keyboard.press("Escape")
+    expect_state(page, "running")
+    post(f"/runs/{run}/pause", {})
+
+
+def test_a_run_that_has_passed_is_made_to_fail_by_two_clicks_and_stops_there(page, post):
+    run = post("/runs", {"scenario": "read", "tick": 320, "speed": 80, "paused": True})["id"]
+    visit(page, f"/runs/{run}")
+    expect(status(page)).to_contain_text("All checks have passed: 40 of 40 points.")
+    page.get_by_role("button", name="Now make it fail").click()
+    expect_tick(page, 144)
+    expect(copies(page, "newest")).to_have_count(3)
+    expect(page.locator("[data-score]")).to_contain_text("at the end")
+    page.get_by_label("Speed").select_option("normal")
+    page.get_by_role("button", name="Crash 2 of the 3 replicas of banut").click()
+    expect_text(page, "Time stopped at the failed check.")
+    expect(status(page)).to_contain_text("“Read a key”")
+    expect(page.locator("[data-caption=bad]")).to_contain_text("at tick 160")
+    told = r"You crashed 2 of the replicas of banut at tick 145: .* 1 check failed, for 3 points"
+    expect(page.locator("[data-aftermath]")).to_contain_text(re.compile(told))
+
+
+def test_the_last_button_of_the_player_leads_to_the_verdict(page, post):
+    visit(page, f"/runs/{post('/runs', {'scenario': 'read', 'tick': 110, 'speed': 0.1})['id']}")
+    page.get_by_role("button", name="Skip to the end").click()
+    expect(status(page)).to_contain_text("Passed: 40 of 40 points.")
+    expect_tick(page, 699)
+
+
+def test_a_click_is_not_blamed_for_what_the_scenario_does(page, run_at, post):
+    run = run_at(100, f"{COFFEE}AT 110 FAIL 1\nAT 110 FAIL 6\nAT 112 READ coffee VIA 3\n", "by")
+    post(f"{run}/actions", {"line": "FAIL 5"})
+    post(f"{run}/step", {"ticks": 80})
+    visit(page, run)
+    told = r"at tick 100: all had removed it \d+ ticks later, and that cost no answer and no guar"
+    expect(page.locator("[data-aftermath=over]")).to_contain_text(re.compile(told))
+
+
+def test_space_after_a_click_pauses_and_presses_nothing(page, run_at):
+    visit(page, run_at(70, COFFEE.replace("300", "10000"), "long"))
+    page.get_by_label("Speed").select_option("slow")
+    page.get_by_role("button", name="Crash a peer").click()
+    expect_state(page, "running")
+    page.keyboard.press("Space")
+    expect_state(page, "paused")
+    assert injected(page) == ["AT 70 FAIL 9"]
+
+
+def test_a_translated_page_stays_true(open_page, split):
+    page = open_page(f"{split}?tick=2")
+    expect(status(page)).to_contain_text("joining")
+    page.evaluate(TRANSLATE)
+    expect(status(page).locator("font")).to_contain_text("joining")
+    page.keyboard.press("End")
+    expect(status(page)).to_contain_text("contradict each other")
+    expect(page.locator("[data-tick] strong")).to_have_text("259")

@@ -1,0 +1,92 @@
+"""While code is served, the start page and the course's grade are about that code."""
+
+import re
+from contextlib import closing
+
+import pytest
+from playwright.sync_api import expect
+from tests.browser.conftest import Tabs
+from tests.browser.workbench import expect_text, visit
+
+from ringscope.benchmarks.browser import serving
+
+#: Lists all peers for ever, so it earns the points for joining only.
+NODE = """
+import ringscope as rs
+
+class Trusting(rs.Node):
+    def start(self):
+        self.members = {self.id, *self.peers}
+"""
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(scope="module")
+def served(browser, tmp_path_factory):
+    folder = tmp_path_factory.mktemp("served")
+    (folder / "mine.py").write_text(NODE)
+    with (
+        serving(folder / "instance", str(folder / "mine.py")) as address,
+        closing(Tabs(browser, address)) as tabs,
+    ):
+        yield tabs.open()
+        assert tabs.take_errors() == []
+
+
+@pytest.fixture
+def start(served):
+    visit(served, "/")
+    served.get_by_role("radio", name="mine.py").check()
+    expect(served.get_by_role("heading", level=1)).to_have_text("Watch mine.py run")
+    return served
+
+
+def test_a_tile_plays_the_served_code(start):
+    expect(start.get_by_role("region", name=re.compile("Assignment"))).to_have_count(1)
+    start.get_by_role("button", name="multifailure").first.click()
+    expect(start.locator("[data-code]")).to_contain_text("mine.py")
+
+
+def test_so_does_a_loaded_file(start):
+    file = {"name": "own.conf", "mimeType": "text/plain", "buffer": b"MAX_NNB: 3\nTICKS: 20\n"}
+    start.get_by_label("Choose a file", exact=True).set_input_files(file)
+    expect(start.locator("[data-code]")).to_contain_text("mine.py")
+
+
+def test_the_grade_is_that_of_the_served_code_and_a_lost_check_leads_to_why(start):
+    start.get_by_role("link", name="Grade mine.py").click()
+    expect(start.get_by_role("heading", level=1)).to_have_text("mine.py earns 35 of 90 points")
+    lost = start.locator("[data-check='single.completeness']")
+    expect(lost).to_have_attribute("href", re.compile(r"\?why=check%3Dsingle.completeness$"))
+
+
+def test_the_built_in_store_can_be_chosen_and_is_named(start):
+    start.get_by_role("radio", name="the built-in store").check()
+    start.get_by_role("link", name="Grade all seven").click()
+    expect(start.get_by_role("heading", level=1)).to_contain_text("The built-in store has passed")
+
+
+def test_a_demo_says_that_it_is_not_about_the_served_code(start):
+    start.get_by_role("radio", name="the built-in store").check()
+    start.get_by_role("button", name=re.compile(r"^read\b")).first.click()
+    start.get_by_role("button", name="More faults").click()
+    start.locator("[data-fault]").first.click()
+    expect(start.get_by_role("button", name="the demo with the built-in store")).to_be_visible()
+
+
+def test_an_upload_in_place_of_a_scenario_of_the_course_is_named(start):
+    def with_upload(route):
+        route.fulfill(
+            json=[one | {"shipped": one["name"] != "read"} for one in route.fetch().json()]
+        )
+
+    start.route("**/api/scenarios", with_upload)
+    start.get_by_role("radio", name="the built-in store").check()
+    start.get_by_role("link", name="Grade all seven").click()
+    expect(start.get_by_text("This is not the course's grade")).to_contain_text("read.conf")
+    start.unroute_all(behavior="wait")
+
+
+def test_without_served_code_the_start_page_says_how_to_bring_it(page):
+    visit(page, "/")
+    expect_text(page, "ringscope serve my-mp2/")
