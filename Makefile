@@ -16,9 +16,9 @@ export PATH := $(CURDIR)/$(BIN):$(PATH)
 # Many containers set this. Each of the hundreds of processes of the tests would compile all modules.
 unexport PYTHONDONTWRITEBYTECODE
 # In each of them, numpy would start threads that spin for a tenth of a second and get no work.
-quick test release: export OPENBLAS_NUM_THREADS := 1
+quick test test-all release coverage: export OPENBLAS_NUM_THREADS := 1
 
-.PHONY: run setup quick test release test-types test-page coverage types manual pictures \
+.PHONY: run setup quick test test-all release test-types test-page coverage types manual pictures \
 	notebooks docs site site-page lock clean
 
 run: setup
@@ -56,21 +56,23 @@ $(PAGE): $(PAGE_SOURCES) | .venv/installed
 	@$(BIN)/python $(INSTALL) --require-hashes -r tests/requirements.txt
 	@touch $@
 
-# The tests that start no process and do not take long; tests/conftest.py selects them.
-quick: setup .venv/test-installed
-	@$(BIN)/pytest -n 2 --dist worksteal --quick $(PYTEST)
-
 # Three workers on two cores, since some wait for a browser or a server. Whoever is done takes tests of
-# the others: those in a browser come last, and one worker alone would have them all.
+# the others: those in a browser stand together, and one worker alone would have them all.
 IN_PARALLEL = RINGSCOPE_CHROMIUM="$$($(BIN)/python tests/browser/chromium.py)" && export RINGSCOPE_CHROMIUM \
 	&& $(BIN)/pytest -n 3 --dist worksteal
-test:
+
+# Linters, types, all tests that are not slow, and the main job in a browser.
+test quick:
 	@$(MAKE) --no-print-directory --jobs 2 .venv/compiled test-types test-page
-	@$(IN_PARALLEL) --brief $(PYTEST)
+	@$(IN_PARALLEL) -m "not slow and not release" $(PYTEST)
+
+# The same, and then the slow tests: browsers, compilers, servers and other processes.
+test-all: test
+	@$(IN_PARALLEL) -m "slow and not release" $(PYTEST)
 
 # What takes long and seldom breaks: installations, notebooks, Dask, benchmarks, more seeds, fuzzing.
 release: setup .venv/test-installed
-	@$(IN_PARALLEL) -m "release or (slow and hypothesis)" $(PYTEST)
+	@$(IN_PARALLEL) -m release $(PYTEST)
 
 test-types: .venv/test-installed
 	@$(BIN)/ruff check . && $(BIN)/ruff format --check . && $(BIN)/mypy
@@ -78,9 +80,9 @@ test-types: .venv/test-installed
 test-page: $(PAGE)
 	@cd frontend && npm run --silent check && npm test --silent
 
-# The same with a count of what the tests reach; compiled kernels count as not reached.
-coverage:
-	@$(MAKE) --no-print-directory test PYTEST="--cov=ringscope --cov-report=term:skip-covered"
+# What the tests of `test-all` reach; compiled kernels count as not reached.
+coverage: setup .venv/test-installed
+	@$(IN_PARALLEL) -m "not release" --cov=ringscope --cov-report=term:skip-covered
 
 # The TypeScript form of the types that travel between server and page.
 types: .venv/installed

@@ -6,6 +6,7 @@ services:
     environment:
       RINGSCOPE_TOKEN: ${RINGSCOPE_TOKEN:?choose a token that changes will ask for}
       RINGSCOPE_GUESTS: ${RINGSCOPE_GUESTS:-yes}
+      RINGSCOPE_TRUSTED_PROXY: ${RINGSCOPE_TRUSTED_PROXY:-}
     ports: ["5000:5000"]
     volumes: ["data:/data"]
     restart: unless-stopped

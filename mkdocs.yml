@@ -35,15 +35,18 @@ nav:
   - README.md
   - Tutorials:
       - docs/tutorials/first-ten-minutes.md
+      - docs/tutorials/from-the-template.md
       - docs/tutorials/your-own-mp2.md
       - docs/tutorials/break-a-guarantee.md
       - docs/tutorials/failure-detector.md
       - docs/tutorials/store.md
       - docs/tutorials/lock.md
+      - docs/tutorials/program.md
       - docs/tutorials/measure.md
       - docs/notebooks/tour.md
   - How-to guides:
       - docs/how-to/lost-points.md
+      - docs/how-to/debug-cpp.md
       - docs/how-to/grade-a-class.md
       - docs/how-to/autograder.md
       - docs/how-to/teach.md
@@ -67,11 +70,14 @@ nav:
       - docs/reference/scenarios.md
       - docs/reference/faults.md
       - docs/reference/properties.md
+      - docs/reference/outages.md
       - docs/reference/search.md
       - docs/reference/dashboard.md
       - docs/reference/cli.md
       - docs/reference/nodes.md
+      - docs/reference/assumptions.md
       - docs/reference/workloads.md
+      - docs/reference/programs.md
       - docs/reference/cpp.md
       - docs/reference/python.md
       - docs/reference/library.md

@@ -7,6 +7,7 @@ import sys
 from collections.abc import Iterator
 from functools import cache
 from graphlib import CycleError, TopologicalSorter
+from importlib import import_module
 from pathlib import Path
 
 import pytest
@@ -19,8 +20,8 @@ PACKAGE = Path(ringscope.__file__).parent
 
 #: From the ground up: each may import itself and those before it.
 LAYERS = (
-    "compat", "testcases", "kernel", "output", "randomness", "phrasing", "intake", "parallel",
-    "actions", "events",
+    "compat", "lazy", "testcases", "kernel", "output", "randomness", "phrasing", "intake",
+    "parallel", "actions", "events",
     "emulnet", "protocol", "workloads", "nodes", "faults", "scenario", "simulation",
     "history", "exports", "course", "why", "teaching", "runs", "hunting", "precompile",
     "grader", "server", "notebook",
@@ -32,8 +33,14 @@ SERVER_LAYERS = ("storage", "jobs", "runs", "lectures", "services", "commands", 
 PURE = {*LAYERS[: LAYERS.index("hunting") + 1]} - {"parallel"}
 #: It ends after some time; what it tries and finds is as pure as the rest.
 TIMED = "ringscope.hunting.search"
+#: They are the clock, sockets and chance of a user's program, and the pipe to its process.
+VIRTUAL = ("ringscope.nodes.programs.guest", "ringscope.nodes.programs.machine")
 #: They give each node of a user a generator with a seed from the run.
-SEEDED = ("ringscope.nodes.habits", "ringscope.nodes.node", "ringscope.nodes.runner")
+SEEDED = (
+    "ringscope.nodes.inspection.feature_use",
+    "ringscope.nodes.node",
+    "ringscope.nodes.runner",
+)
 SEEDED += tuple(f"ringscope.workloads.{name}" for name in ("workload", "shipped", "draws"))
 IMPURE = {"time", "random", "secrets", "socket", "threading", "asyncio", "datetime", "uuid"}
 
@@ -117,7 +124,7 @@ def test_no_files_import_each_other_in_a_circle() -> None:
 
 
 @pytest.mark.parametrize(
-    ("package", "users"), [("benchmarks", {"cli"}), ("grader", {"cli", "server"})]
+    ("package", "users"), [("benchmarks", {"cli"}), ("grader", {"cli", "server", "notebook"})]
 )
 def test_only_the_edge_knows(package: str, users: set[str]) -> None:
     found = {layer(module) for module in MODULES if package in map(layer, imported(module))}
@@ -132,6 +139,16 @@ def test_the_grader_is_entered_by_its_door() -> None:
             assert not inside, f"{module} reaches into {inside}"
 
 
+@pytest.mark.parametrize("door", ["ringscope.grader", "ringscope.intake"])
+def test_a_lazy_door_gives_the_names_that_the_type_checker_sees(door: str) -> None:
+    package = import_module(door)
+    imports = [node for node in nodes(door) if isinstance(node, ast.ImportFrom)]
+    homes = {alias.name: node.module for node in imports for alias in node.names}
+    for name in package.__all__:  # not by `getattr`: the old module `logged_run` may hide its name
+        assert package.__getattr__(name) is getattr(import_module(homes[name]), name), name
+    assert not hasattr(package, "no_such_name")
+
+
 def impurities(module: str) -> Iterator[str]:
     impure = IMPURE - {"random"} if module in SEEDED else IMPURE
     yield from impure & {other.split(".")[0] for other in imported(module)}
@@ -144,7 +161,14 @@ def impurities(module: str) -> Iterator[str]:
 
 def test_a_run_knows_no_clock_no_socket_and_no_other_chance() -> None:
     pure = (module for module in MODULES if layer(module) in PURE and module != TIMED)
+    pure = (module for module in pure if not module.startswith(VIRTUAL))
     assert [(module, found) for module in pure for found in impurities(module)] == []
+
+
+def test_what_runs_inside_a_program_imports_nothing_of_ringscope() -> None:
+    guest = [module for module in MODULES if module.startswith(VIRTUAL[0])]
+    assert guest
+    assert [one for module in guest for one in imported(module) if layer(one)] == []
 
 
 def test_no_pattern_repeats_a_group_possessively() -> None:
@@ -171,7 +195,7 @@ def test_the_command_line_starts_without_anything_heavy() -> None:
 
 def test_a_short_run_imports_only_what_it_needs(tmp_path: Path) -> None:
     unneeded = {"rich", "loky", "multiprocessing", "flask", "plotly", "jinja2"}
-    unneeded.add("ringscope.history.properties")
+    unneeded |= {"ringscope.history.properties", "ringscope.simulation.hosts.node_host", "tarfile"}
     if not not_built(usual_calls()):
         unneeded.add("numba")
     program = (

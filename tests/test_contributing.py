@@ -38,7 +38,12 @@ run(swaps.scenario, observers=[tracker := OperationTracker()])
 ends = [(one.outcome, one.value) for one in tracker.operations.values()]
 assert ends[1:] == [("success", "iced"), ("failure", "warm"), ("success", "iced")], ends
 assert {one.name: one.standing for one in rs.judge_run(swaps.scenario)}["consistency"] == "holds"
-assert "The key had the value 'iced'" in swaps.why(3).answer
+lines = ["20 APPEND tea a", "30 APPEND tea b VIA 1", "30 APPEND tea b VIA 2", "50 READ tea"]
+appends = rs.run("MAX_NNB: 5\\nTICKS: 60\\n" + "".join(f"AT {line}\\n" for line in lines))
+run(appends.scenario, observers=[tracker := OperationTracker()])
+assert tracker.operations[4].value == "abb"
+assert {one.name: one.standing for one in rs.judge_run(appends.scenario)}["consistency"] == "holds"
+assert any("The key had the value 'iced'" in step.text for step in swaps.why(3).steps)
 """,
     "a membership protocol": """
 from ringscope.site.javascript import all_kernels, translate
@@ -165,8 +170,8 @@ def test_what_they_add_works(copy: Path, monkeypatch: pytest.MonkeyPatch) -> Non
     python(copy, "-c", "import ringscope as rs\n" + "".join(USES.values()))
 
 
-#: The quick tests in these places go through all faults, operations, protocols, properties, views
-#: or commands.  All of `make quick` would take minutes.
+#: The fast tests in these places go through all faults, operations, protocols, properties, views
+#: or commands.  All of `make test` would take minutes.
 ENUMERATING = [
     "tests/actions", "tests/cli/test_group.py", "tests/cli/test_run.py", "tests/faults",
     "tests/history/test_properties.py", "tests/scenario/test_words.py", "tests/site",
@@ -191,7 +196,7 @@ def test_they_end_with_the_tests_green(copy: Path) -> None:
     execute(copy, "npm", "--prefix", "frontend", "run", "--silent", "check")
     python(copy, "-c", RENEW_TABLES)
     python(copy, "-m", "ruff", "check", "backend")
-    python(copy, "-m", "pytest", "--quick", *ENUMERATING)
+    python(copy, "-m", "pytest", "-m", "not slow and not release", *ENUMERATING)
     of_demo = (
         "tests/test_course.py",
         "tests/test_shown_faults.py",

@@ -83,6 +83,7 @@ def scenario() -> Scenario:
     return parse_scenario(EVENTFUL, "eventful")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "environment",
     [{"PYTHONHASHSEED": "1"}, {"PYTHONHASHSEED": "2"}, {"NUMBA_DISABLE_JIT": "1"}],

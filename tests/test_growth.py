@@ -119,3 +119,17 @@ def test_a_saved_run_without_operations_is_computed_once():
     with patch.object(Cluster, "advance", autospec=True, side_effect=Cluster.advance) as advance:
         save("MAX_NNB: 3\nTICKS: 40\nAT 20 FAIL 2")
     assert advance.call_count < 2 * 40
+
+
+@pytest.mark.slow
+def test_faults_that_wait_for_their_message():
+    seeds = iter(range(3))  # a text that was parsed before would come from the cache
+
+    def play(count: int) -> None:
+        lines = (
+            f"AT {20 + n % 20} DROP MESSAGE {('read', 'gossip')[n % 2]} NUMBER {1 + n // 20}\n"
+            for n in range(count)
+        )
+        rs.judge_run(rs.load(f"MAX_NNB: 5\nTICKS: 60\nSEED: {next(seeds)}\n" + "".join(lines)))
+
+    assert_linear(play, 100)

@@ -87,6 +87,7 @@ def result(copy: Path, monkeypatch: pytest.MonkeyPatch) -> Result:
     return result
 
 
+@pytest.mark.slow
 def test_an_edited_kernel_or_constant_replaces_the_compiled_one_in_its_callers(
     copy: Path, result: Result
 ) -> None:
@@ -96,6 +97,7 @@ def test_an_edited_kernel_or_constant_replaces_the_compiled_one_in_its_callers(
     assert len(list((copy / "__pycache__" / "kernels").iterdir())) == 1, "old code is deleted"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "trouble",
     [
@@ -108,6 +110,7 @@ def test_what_cannot_be_kept_is_compiled_all_the_same(result: Result, trouble: s
     assert result(trouble, step=1, times=2) == "21"
 
 
+@pytest.mark.slow
 def test_who_waits_for_the_first_run_is_told_why_and_at_a_terminal_how_far(result: Result) -> None:
     notice = "Compiling kernels, for the first run only. This may take a minute."
     assert result(TOLD, step=2, times=2).splitlines() == [notice, "22"]
@@ -116,11 +119,13 @@ def test_who_waits_for_the_first_run_is_told_why_and_at_a_terminal_how_far(resul
     assert result(AT_A_TERMINAL, step=1, times=2) == "21"
 
 
+@pytest.mark.slow
 def test_a_read_only_package_without_a_home_uses_what_was_compiled(result: Result) -> None:
     result(step=1, times=2)
     assert result(AT_A_TERMINAL + READ_ONLY + NO_HOME, step=1, times=2) == "21"
 
 
+@pytest.mark.slow
 def test_numbas_setting_chooses_the_folder(
     result: Result, copy: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -133,6 +138,7 @@ def test_numbas_setting_chooses_the_folder(
 # --- Ahead of time --------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(extension.installed() is None, reason="no extension can be built here")
 def test_the_extension_needs_no_numba_is_built_once_and_is_never_stale(
     result: Result, copy: Path, monkeypatch: pytest.MonkeyPatch
@@ -148,6 +154,7 @@ def test_the_extension_needs_no_numba_is_built_once_and_is_never_stale(
     assert result(step=1, times=3) == "31"
 
 
+@pytest.mark.slow
 def test_without_a_c_compiler_numbas_cache_is_filled_instead(
     result: Result, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -184,6 +191,7 @@ from ringscope.hunting import hunt
 """
 
 
+@pytest.mark.slow
 def test_set_up_compiles_all_that_any_fault_needs() -> None:
     done = subprocess.run([sys.executable, "-c", EVERY_FAULT], capture_output=True, text=True)
     assert done.returncode == 0, f"add this call to precompile.py: {done.stderr}"

@@ -15,6 +15,7 @@ from tests.test_architecture import LAYERS
 import ringscope as rs
 from ringscope.cli.group import COMMANDS, MANUAL_PAGES
 from ringscope.scenario import COURSE_SCENARIOS, shipped
+from ringscope.scenario.rules import NEWEST_RULES, OLDEST_RULES, RULES
 
 ROOT = Path(__file__).parent.parent
 DOCS = ROOT / "docs"
@@ -29,6 +30,7 @@ def test_generated_parts_are_up_to_date() -> None:
     assert [str(page) for page, text in TEXTS.items() if renewed(text) != text] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "page",
     [
@@ -42,6 +44,14 @@ def test_examples_print_what_is_shown(page: Path) -> None:
     if "tests/cpp/solution -->" in TEXTS[page] and not any(map(shutil.which, ("g++", "clang++"))):
         pytest.skip("needs a C++ compiler")
     assert EXAMPLES["with_outputs"](TEXTS[page]) == TEXTS[page], f"make manual PAGES={page}"
+
+
+def test_the_manual_gives_the_range_and_the_default_of_the_rules() -> None:
+    row = f"of the run, {OLDEST_RULES} to {NEWEST_RULES} | {NEWEST_RULES} |"
+    assert row in (DOCS / "reference/scenarios.md").read_text("utf-8")
+    table = (DOCS / "reference/compatibility.md").read_text("utf-8")
+    listed = re.findall(r"^\| (\d+) \|", table, re.MULTILINE)
+    assert listed == [str(number) for number in RULES]
 
 
 def test_a_stale_output_is_renewed_and_a_failing_example_is_noticed() -> None:

@@ -31,6 +31,7 @@ os.environ["EVENTLET_HUB"] = "poll"
 """
 
 
+@pytest.mark.slow
 def test_a_server_grades_though_its_limits_are_refused(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -53,6 +54,7 @@ app.serve(token=sys.argv[2] or None)
 """
 
 
+@pytest.mark.slow
 def test_only_a_server_for_one_person_leaves_the_usual_port_to_airplay(tmp_path: Path) -> None:
     with socket.create_server(("127.0.0.1", 0)) as airplay:
         port = airplay.getsockname()[1]

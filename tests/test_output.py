@@ -104,6 +104,7 @@ def test_results_of_others_for_gradescope_are_kept(shell: Shell) -> None:
     assert results.read_text() == '{"score": 7}'
 
 
+@pytest.mark.slow
 def test_the_grade_of_a_program_is_replaced(shell: Shell) -> None:
     Path("ann").mkdir()
     Path("ann/Makefile").write_text("all:\n\tfalse\n")

@@ -16,6 +16,7 @@ LAYERS = (
     "run",  # state of a run, from socket and REST
     "faults",  # fault palette and active faults
     "ring",  # the drawing of the ring
+    "cpp",  # a student's C++: its variables, its review and the debugger
     "why",  # explanations
     "views",  # views of a run, one folder each
     "hunt",  # failure search

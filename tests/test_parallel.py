@@ -1,16 +1,18 @@
 """One map and one pool of spawned processes, which never outlive their use."""
 
 import os
+import re
 import signal
 import subprocess
 import sys
-from concurrent.futures import Executor, Future
-from contextlib import suppress
+from concurrent.futures import BrokenExecutor, Executor, Future
 from itertools import count, islice
 from multiprocessing import get_context
+from pathlib import Path
 
 import pytest
 
+import ringscope
 from ringscope.parallel import pool as pools
 from ringscope.parallel.map import map_parallel
 from ringscope.parallel.pool import ProcessPool, reused_pool
@@ -38,6 +40,7 @@ def test_the_map_stays_a_bounded_number_of_batches_ahead():
     assert ([*islice(results, 50)][-1], executor.tasks) == ("50", 50 + 8)
 
 
+@pytest.mark.slow
 def test_a_pool_ends_no_process_but_its_own() -> None:
     """A Dask cluster would start its workers anew, and wait for them when it is closed."""
     context = get_context("spawn")
@@ -60,10 +63,9 @@ def test_a_pool_is_reused_until_it_is_idle_or_broken():
     first = process()
     assert process() == first
     [(pool, _)] = pools._idle.values()
-    [worker] = pool._context.workers
+    [worker] = pool._workers
     worker.kill()
-    with suppress(ChildProcessError):  # the pool's own thread may have been first
-        os.waitpid(worker.pid, 0)
+    worker.wait()
     assert process() != first
     [(pool, timer)] = pools._idle.values()
     timer.function(*timer.args)
@@ -118,7 +120,7 @@ try: sweep(100)
 except KeyboardInterrupt: print("stopped")
 """
     script = start(tmp_path, lines)
-    assert [script.stdout.readline() for _ in range(2)] == ["once\n", "busy\n"]
+    assert (script.stdout.readline(), script.stderr.readline()[:4]) == ("once\n", "busy")
     if how == "kill":
         script.kill()
     else:
@@ -126,3 +128,36 @@ except KeyboardInterrupt: print("stopped")
     printed, errors = script.communicate(timeout=120)  # waits for all that hold the pipes
     assert printed == last
     assert "Traceback" not in errors
+
+
+#: Ends a pool while tasks and results that are far larger than a pipe are on their way.
+LARGE = """
+from ringscope.parallel.map import map_parallel
+from ringscope.parallel.pool import ProcessPool
+for wanted in (0, 1, 5):
+    with ProcessPool(2) as pool:
+        futures = [pool.submit(bytes, bytes(3_000_000)) for _ in range(40)]
+        assert all(len(one.result()) == 3_000_000 for one in futures[:wanted])
+    assert all(one.done() for one in futures)
+print("ended")
+"""
+
+
+@pytest.mark.slow
+def test_a_pool_ends_at_once_whatever_the_size_of_its_tasks(tmp_path):
+    assert start(tmp_path, LARGE).communicate(timeout=120) == ("once\nended\n", "")
+
+
+@pytest.mark.slow
+def test_a_process_that_dies_fails_the_tasks_and_says_how():
+    with ProcessPool(1) as pool:
+        futures = [pool.submit(signal.raise_signal, signal.SIGKILL), pool.submit(int)]
+        for future in futures:
+            with pytest.raises(BrokenExecutor, match="signal 9"):
+                future.result()
+
+
+def test_every_python_is_started_without_the_working_folder_on_its_path():
+    starts = r'sys\.executable, "-[mc]"|(import|from) multiprocessing|ProcessPoolExecutor'
+    sources = Path(ringscope.__file__).parent.rglob("*.py")
+    assert [one.name for one in sources if re.search(starts, one.read_text("utf-8"))] == []

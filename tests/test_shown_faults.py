@@ -130,7 +130,8 @@ def test_it_breaks_just_the_property_that_its_remark_names(name: str) -> None:
     broken = [
         f"{one.name} at tick {one.violated_at}" for one in found if one.violated_at is not None
     ]
-    assert all(one.standing == "holds" for one in found if one.violated_at is None)
+    unsettled = [one.name for one in found if one.violated_at is None and one.standing != "holds"]
+    assert unsettled == (["replicas"] if name == "amnesia" else [])  # its only key is gone
     promised = re.search(r"^# Breaks: (.*)", scenario.text, re.MULTILINE)
     assert promised
     assert broken == re.findall(r"[a-z]+ at tick \d+", promised[1])

@@ -72,7 +72,7 @@ def _as_shell(block: re.Match[str]) -> str:
         return f"printf %s {shlex.quote(block['code'])} {into} {block['words']}\n"
     if block["note"] == "folder":
         name, path = block["words"].split()
-        return f"cp -R {shlex.quote(str(Path(__file__).parents[2] / path))} {name}\n"
+        return f"cp -RL {shlex.quote(str(Path(__file__).parents[2] / path))}/. {name}\n"
     if block["language"] != "console":
         return ""
     # `echo $?` is an example, too, so the mark hands the exit code on.
@@ -147,7 +147,7 @@ def _shown(output: str, slices: list[str]) -> str:
 def _wrapped(line: str) -> str:
     if len(line) <= WIDTH or line[0] in "┏┃┡│├└":
         return line
-    head = re.match(r"[*x> ] tick +\d+  | *", line)  # a step of `why` hangs behind its tick
+    head = re.match(r"[*x> ?] tick +\d+  | *", line)  # a step of `why` hangs behind its tick
     indent = " " * len(head[0]) if head else ""
     return fill(
         line, WIDTH, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False

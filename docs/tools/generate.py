@@ -245,7 +245,8 @@ These limits hold on the command line, too.
 | gossip | {gossip:,} entries per tick (peers² × `FANOUT`) |
 | injected actions | {actions:,} |
 | one step | {step:,} ticks |
-| a run that is graded while it plays | {graded} peers |
+| grading a run of MP1 | while it plays up to {graded} peers, else at its end; with \
+lines of the log up to {grade_peers:,} |
 
 ## What a server keeps
 

@@ -10,13 +10,14 @@ import re
 import shutil
 import subprocess
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from contextlib import ExitStack
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
 from PIL import Image, ImageDraw, ImageFont
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Locator, Page, expect
 
 from ringscope.benchmarks.browser import ask, browsing, serving
 
@@ -24,111 +25,300 @@ ROOT = Path(__file__).parents[2]
 IMAGES = ROOT / "docs/images"
 SCREEN = {"width": 1280, "height": 720}
 CAPTION_HEIGHT = 52
-PATIENCE_MS = 180_000
+#: More would make the animation larger than the 600 KB that a picture may have.
+FILM_COLOURS = 48
+PATIENCE_MS = 90_000
+#: Ticks per second: the speed that the page calls normal, and one at which a run hardly moves.
+NORMAL, CRAWL = 20, 0.1
 
 
 class Studio:
-    """A browser, its server, and a folder for files."""
+    """A browser's page, a folder for files, and a server once `serve` has started it."""
 
-    def __init__(self, page: Page, address: str, folder: Path) -> None:
-        self.page, self.address, self.folder = page, address, folder
+    def __init__(self, page: Page, folder: Path, stack: ExitStack) -> None:
+        self.page, self.folder, self.address, self._stack = page, folder, "", stack
+
+    def serve(self, *files: Path) -> None:
+        """Start the server of this scene."""
+        server = serving(self.folder / "instance", *map(str, files))
+        self.address = self._stack.enter_context(server)
+
+    def command(self, *arguments: str) -> None:
+        """Run `ringscope` in the folder; the exit code 1 of a failed check is welcome."""
+        command = [sys.executable, "-m", "ringscope.cli", *arguments]
+        done = subprocess.run(command, cwd=self.folder, capture_output=True, check=False)
+        if done.returncode > 1:
+            raise RuntimeError(done.stderr.decode())
+
+    def file_of(self, tutorial: str, name: str) -> Path:
+        """Save a file as the reader of a tutorial first does, with all that is appended to it."""
+        text = (ROOT / f"docs/tutorials/{tutorial}.md").read_text("utf-8")
+        block = rf" {re.escape(name)} -->\n```\w*\n(.*?)^```$"
+        saved, appended = (
+            re.findall(f"<!-- {note}{block}", text, re.DOTALL | re.MULTILINE)
+            for note in ("file", "append")
+        )
+        (self.folder / name).write_text("".join([saved[0], *appended]), "utf-8")
+        return self.folder / name
 
     def post(self, path: str, **body: Any) -> Any:
         """Return the server's answer to a request."""
         return json.loads(ask(f"{self.address}/api{path}", body))
 
-    def open_run(self, view: str = "", **run: Any) -> str:
-        """Start a paused run, show it, and return its id."""
-        started: str = self.post("/runs", paused=True, speed=0.1, **run)["id"]
+    def button(self, name: str | re.Pattern[str]) -> Locator:
+        """Return the first button with this name."""
+        return self.page.get_by_role("button", name=name, exact=True).first
+
+    @property
+    def run(self) -> str:
+        """The id of the run that the page shows."""
+        return re.findall(r"/runs/([\w-]+)", self.page.url)[0]
+
+    def open_run(self, view: str = "", **run: Any) -> None:
+        """Start a paused run, and show it."""
+        started = self.post("/runs", paused=True, speed=NORMAL, **run)["id"]
         self.page.goto(f"{self.address}/runs/{started}?{view}")
         expect(self.page.locator("[data-tick]")).to_be_visible()
-        return started
 
-    def look(self) -> Image.Image:
-        """Return the screen once it is still."""
+    def play_to(self, tick: int) -> None:
+        """Play the paused run until the page shows `tick`."""
+        now = json.loads(ask(f"{self.address}/api/runs/{self.run}"))["tick"]
+        if tick >= now:
+            self.post(f"/runs/{self.run}/step", ticks=tick + 1 - now)
+        expect(self.page.locator("[data-tick]")).to_have_attribute("data-tick", str(tick))
+
+    def crash(self, button: Locator, peer: int) -> None:
+        """Press a button that crashes `peer`, and pause the run, which would play on."""
+        self.post(f"/runs/{self.run}/speed", speed=CRAWL)
+        expect(self.page.get_by_label("Speed")).to_have_value(str(CRAWL))
+        button.click()
+        expect(self.page.locator(f'[data-peer="{peer}"]')).to_have_attribute(
+            "data-status", "crashed"
+        )
+        self.post(f"/runs/{self.run}/pause")
+        self.post(f"/runs/{self.run}/speed", speed=NORMAL)
+        expect(self.page.get_by_label("Speed")).to_have_value(str(NORMAL))
+
+    def await_why(self) -> None:
+        """Wait until an explanation has its steps and its pictures."""
+        expect(self.page.get_by_role("list", name="Steps").locator("li").first).to_be_visible()
+        expect(self.page.get_by_text("Playing it…")).to_have_count(0)
+
+    def look(self, still_ms: int = 1000) -> Image.Image:
+        """Return the screen once it has not changed for `still_ms`."""
         self.page.mouse.move(0, 0)
-        self.page.wait_for_timeout(900)
-        return Image.open(io.BytesIO(self.page.screenshot())).convert("RGB")
+        expect(self.page.locator("[aria-busy=true]")).to_have_count(0)
+        before, screen = None, self.page.screenshot()
+        while screen != before:
+            self.page.wait_for_timeout(still_ms)
+            before, screen = screen, self.page.screenshot()
+        return Image.open(io.BytesIO(screen)).convert("RGB")
 
-    def save(self, name: str) -> Image.Image:
-        """Save the screen as a small PNG, and return it."""
+    def save(self, name: str, part: Locator | None = None) -> None:
+        """Save the screen, or a part of it, as a small PNG."""
         screen = self.look()
-        _few_colours(screen).save(IMAGES / f"{name}.png", optimize=True)
-        return screen
+        shown = self.page.inner_text("body")
+        if any(str(path) in shown for path in (self.folder, ROOT)):
+            raise RuntimeError(f"{name}.png would show a path of this machine")
+        if part:
+            screen = screen.crop(_around(part, 8))
+        _few_colours(screen, 255).save(IMAGES / f"{name}.png", optimize=True)
 
 
-def _few_colours(image: Image.Image, colours: int = 255) -> Image.Image:
+class Film:
+    """Screens with captions, which become an animation."""
+
+    def __init__(self, studio: Studio) -> None:
+        self.studio = studio
+        self.frames: list[Image.Image] = []
+        self.milliseconds: list[int] = []
+
+    def hold(self, caption: str, seconds: float, pressed: Locator | None = None) -> None:
+        """Add the screen, with a ring around the button that is `pressed` next."""
+        screen = self.studio.look(250 if seconds < 1 else 1000)
+        frame = Image.new("RGB", (screen.width, screen.height + CAPTION_HEIGHT), "#17211f")
+        frame.paste(screen)
+        pen = ImageDraw.Draw(frame)
+        middle = (screen.width / 2, screen.height + CAPTION_HEIGHT / 2)
+        pen.text(middle, caption, "white", ImageFont.load_default(26), "mm")
+        if pressed:
+            pen.rounded_rectangle(_around(pressed, 7), 14, outline="#d98200", width=4)
+        self.frames.append(frame)
+        self.milliseconds.append(round(seconds * 1000))
+
+    def play(self, caption: str, ticks: Iterable[int], seconds: float = 0.3) -> None:
+        """Add a frame for each of these ticks."""
+        for tick in ticks:
+            self.studio.play_to(tick)
+            self.hold(caption, seconds)
+
+    def save(self, name: str) -> None:
+        """Write the GIF. All frames share one palette, so that each stores only what changes."""
+        width, height = self.frames[0].size
+        tops = range(0, height * len(self.frames), height)
+        strip = Image.new("RGB", (width, tops.stop))
+        for top, frame in zip(tops, self.frames, strict=True):
+            strip.paste(frame, (0, top))
+        strip = _few_colours(strip, FILM_COLOURS)
+        first, *others = (strip.crop((0, top, width, top + height)) for top in tops)
+        path = IMAGES / f"{name}.gif"
+        first.save(path, save_all=True, append_images=others, duration=self.milliseconds, loop=0)
+
+
+def _few_colours(image: Image.Image, colours: int) -> Image.Image:
     return image.quantize(colours, Image.Quantize.FASTOCTREE, dither=Image.Dither.NONE)
 
 
-def _captioned(screen: Image.Image, caption: str) -> Image.Image:
-    frame = Image.new("RGB", (screen.width, screen.height + CAPTION_HEIGHT), "#17211f")
-    frame.paste(screen, (0, 0))
-    middle = (screen.width / 2, screen.height + CAPTION_HEIGHT / 2)
-    ImageDraw.Draw(frame).text(middle, caption, "white", ImageFont.load_default(26), "mm")
-    return _few_colours(frame, 96)
+def _around(part: Locator, margin: int) -> tuple[int, int, int, int]:
+    box = part.bounding_box()
+    assert box is not None
+    left, top, width, height = (round(box[side]) for side in ("x", "y", "width", "height"))
+    return left - margin, top - margin, left + width + margin, top + height + margin
 
 
-def main_job(studio: Studio) -> None:
-    """Load, crash, Why?, grade: the animation, and the pictures of the first tutorial."""
-    page, frames = studio.page, []
+def tour(studio: Studio) -> None:
+    """The README's animation: a run passes, is made to fail, and says why."""
+    film = Film(studio)
+    studio.serve()
+    studio.open_run(scenario="read", tick=147)
+    film.play("1. Ten peers keep three copies of every key", range(148, 152))
+    film.play("1. Ten peers keep three copies of every key", [152], 0.9)
+    repair = [175, 177, 186, 196, 198, 200]
+    film.play("2. A replica crashes, and the others replace its copy", repair, 0.45)
+    studio.play_to(699)
+    film.hold("3. The run passes the course's test", 2, studio.button("Now make it fail"))
+    studio.button("Now make it fail").click()
+    crash = studio.button("Crash 2 of the 3 replicas of banut")
+    film.hold("4. Go back, and crash two replicas", 2, crash)
+    studio.crash(crash, 10)
+    film.play("5. The read needs two answers, and gets one", range(148, 160))
+    studio.play_to(160)
+    why = studio.page.get_by_role("region", name="Status").get_by_role("button", name="Why?")
+    film.hold("5. The read needs two answers, and gets one", 2, why.first)
+    why.first.click()
+    studio.await_why()
+    film.hold("6. Ask why, and see the same tick without the cause", 6)
+    film.save("tour")
 
-    def film(screen: Image.Image, caption: str, seconds: float) -> None:
-        frames.append((_captioned(screen, caption), int(seconds * 1000)))
 
-    def play_to(tick: int) -> None:
-        now = json.loads(ask(f"{studio.address}/api/runs/{run}"))["tick"]
-        studio.post(f"/runs/{run}/step", ticks=tick + 1 - now)
-        expect(page.locator("[data-tick]")).to_have_attribute("data-tick", str(tick))
-
-    page.goto(studio.address)
-    page.get_by_role("button", name="Load a .conf").focus()
-    film(studio.look(), "1. Load a scenario", 1.6)
-    run = studio.open_run(scenario="read", tick=140)
-    film(studio.save("workbench"), "1. Ten peers keep three copies of every key", 2)
+def first_ten_minutes(studio: Studio) -> None:
+    """The workbench, a peer's actions, and the explanation of a lost check."""
+    page = studio.page
+    studio.serve()
+    studio.open_run(scenario="read", tick=140)
+    studio.save("workbench")
+    studio.play_to(699)
+    studio.button("Now make it fail").click()
+    expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "144")
     for replica in 8, 10:
-        peer = page.locator(f'[data-peer="{replica}"]')
-        peer.click()
-        screen = studio.save("crash") if replica == 8 else studio.look()
-        film(screen, "2. Crash two peers that hold the same key", 1.4)
-        page.get_by_role("button", name="Crash", exact=True).click()
-        expect(peer).to_have_attribute("data-status", "crashed")
-        studio.post(f"/runs/{run}/pause")
+        page.locator(f'[data-peer="{replica}"]').click()
+        if replica == 8:
+            studio.save("crash")
+        studio.crash(studio.button("Crash"), replica)
     page.keyboard.press("Escape")
-    studio.post(f"/runs/{run}/speed", speed=0)
-    for tick in 151, 156, 160:
-        play_to(tick)
-        film(studio.look(), "2. A read needs two answers, and gets one", 1.1)
-    play_to(176)
+    studio.play_to(176)
     failed = page.locator("[data-verdict=failed]", has_text="Read a key").first
     failed.get_by_role("button", name="Why?").click()
-    expect(page.locator("li.root").first).to_be_visible()
-    film(studio.save("why"), "3. Ask why: the root causes are your two crashes", 4)
-    page.get_by_role("button", name="Close the explanation").click()
-    studio.post(f"/runs/{run}/resume")
-    page.goto(f"{studio.address}/runs/{run}")
-    expect(page.get_by_role("region", name="Status")).to_contain_text("of 40 points")
-    film(studio.look(), "4. See the grade, by the course's official rules", 3)
-    (first, *others), durations = zip(*frames, strict=True)
-    first.save(IMAGES / "tour.gif", save_all=True, append_images=others, duration=durations, loop=0)
+    studio.await_why()
+    studio.save("why")
+
+
+def template(studio: Studio) -> None:
+    """The advice for an unfinished MP1, at the moment that it names."""
+    studio.serve(shutil.copytree(ROOT / "tests/cpp/unfinished", studio.folder / "my-mp1"))
+    studio.page.set_viewport_size({"width": 1280, "height": 860})
+    studio.open_run(scenario="singlefailure", node="my-mp1", tick=1)
+    first = studio.page.url
+    studio.button(re.compile("^Show it")).click()
+    expect(studio.page).not_to_have_url(first)
+    expect(studio.page.get_by_text("memberList").first).to_be_visible()
+    studio.save("advice")
+
+
+def own_mp2(studio: Studio) -> None:
+    """A student's C++ serves a read although a replica has crashed."""
+    studio.serve(shutil.copytree(ROOT / "tests/cpp/solution", studio.folder / "my-mp2"))
+    studio.open_run(scenario="read", node="my-mp2", tick=178)
+    expect(studio.page.get_by_role("region", name="Where you are")).to_be_visible()
+    studio.save("own-mp2")
+
+
+def split(studio: Studio) -> None:
+    """Each side of a partition has its own value."""
+    studio.serve()
+    text = studio.file_of("break-a-guarantee", "split.conf").read_text("utf-8")
+    studio.open_run(name="split", text=text, tick=154)
+    studio.save("split")
+
+
+def detector(studio: Studio) -> None:
+    """The first failure detector removes a live peer."""
+    studio.serve(studio.file_of("failure-detector", "detector.py"))
+    text = studio.file_of("failure-detector", "cut.conf").read_text("utf-8")
+    studio.open_run(name="cut", text=text, node="detector", tick=63)
+    studio.save("detector")
+
+
+def _open_finding(studio: Studio, node: Path, view: str, *options: str) -> None:
+    studio.command("hunt", node.name, *options)
+    (finding,) = studio.folder.glob("findings/*.conf")
+    studio.serve(node)
+    text = finding.read_text("utf-8")
+    ticks = int(re.findall(r"^TICKS: (\d+)", text, re.MULTILINE)[0])
+    studio.open_run(view, name=finding.stem, text=text, tick=ticks)
+
+
+def store(studio: Studio) -> None:
+    """A deleted key comes back."""
+    node = studio.file_of("store", "store.py")
+    _open_finding(studio, node, "why=violated%3Dconsistency", "--first=14")
+    studio.await_why()
+    studio.save("deleted-key")
+
+
+def lock(studio: Studio) -> None:
+    """The holder of the lock cannot release it."""
+    studio.file_of("lock", "mutex.py")
+    node = studio.file_of("lock", "lock.py")
+    _open_finding(studio, node, "tab=history&tick=13")
+    studio.page.wait_for_timeout(3000)
+    studio.save("lock")
+
+
+def program(studio: Studio) -> None:
+    """The others never take back a peer that has restarted."""
+    studio.command("new", "program", "--example")
+    studio.command("new", "program", "heartbeat")
+    node = studio.folder / "heartbeat.py"
+    _open_finding(studio, node, "why=violated%3Dcompleteness", "--allow=restarts")
+    studio.await_why()
+    studio.save("program")
+
+
+def experiment(studio: Studio) -> None:
+    """The second sweep of "Measure in a notebook", as the dashboard draws it."""
+    studio.serve()
+    text = "MAX_NNB: 20\nTICKS: 200\nAT 50 DROP 0.3\n"
+    run = studio.post("/runs", name="loss", text=text, paused=True)["id"]
+    sweep = "x=T_FAIL&x-values=3,5,10&seeds=20"
+    studio.page.set_viewport_size({"width": 1280, "height": 1200})
+    studio.page.goto(f"{studio.address}/experiment?run={run}&{sweep}")
+    expect(studio.page.get_by_role("heading", name="60 runs of loss", exact=True)).to_be_visible()
+    studio.save("false-alarms", studio.page.locator("[data-chart='False suspicions']"))
 
 
 def views(studio: Studio) -> None:
-    """The messages of a read, and two runs side by side."""
-    run = studio.open_run("tick=233&operation=103&tab=messages", scenario="read", tick=700)
+    """The messages of a read, two runs side by side, and a scene of a story."""
+    studio.serve()
+    studio.open_run("tick=233&operation=103&tab=messages", scenario="read", tick=700)
+    run = studio.run
     studio.page.wait_for_timeout(3000)
     studio.save("messages")
     branch = studio.post(f"/runs/{run}/branches", tick=140, line="FAIL 8")["id"]
-    studio.post(f"/runs/{branch}/speed", speed=0)
     studio.post(f"/runs/{branch}/step", ticks=200)
     studio.page.goto(f"{studio.address}/compare/{run}/{branch}?tick=160")
     studio.page.wait_for_timeout(5000)
     studio.save("compare")
-
-
-def lesson(studio: Studio) -> None:
-    """A scene of a story."""
-    run = studio.post("/runs", scenario="read", tick=700)["id"]
     studio.page.goto(f"{studio.address}/runs/{run}?story=7")
     studio.page.wait_for_timeout(6000)
     studio.save("story")
@@ -141,27 +331,24 @@ def grade_book(studio: Studio) -> None:
         (studio.folder / "class" / name).mkdir(parents=True)
         (studio.folder / "class" / name / "store.py").write_text(code, "utf-8")
     shutil.make_archive(str(studio.folder / "class"), "zip", studio.folder / "class")
-    command = [sys.executable, "-m", "ringscope.cli", "grade-program", "class.zip", "--runs=1"]
-    subprocess.run(command, cwd=studio.folder, capture_output=True, check=False)
+    studio.command("grade-program", "class.zip", "--runs=1")
     studio.page.goto((studio.folder / "class-grades/index.html").as_uri())
     studio.page.set_viewport_size({"width": 1100, "height": 900})
     studio.save("grade-book")
 
 
+TUTORIALS = first_ten_minutes, template, own_mp2, split, detector, store, lock, program, experiment
 SCENES: dict[str, Callable[[Studio], None]] = {
-    scene.__name__: scene for scene in (main_job, views, lesson, grade_book)
+    scene.__name__: scene for scene in (tour, *TUTORIALS, views, grade_book)
 }
 
 if __name__ == "__main__":
     expect.set_options(timeout=PATIENCE_MS)
-    with (
-        TemporaryDirectory() as folder,
-        serving(Path(folder, "instance")) as address,
-        browsing() as browser,
-    ):
+    with browsing() as browser:
         for name in sys.argv[1:] or SCENES:
-            page = browser.new_page(viewport=SCREEN, reduced_motion="reduce")
-            page.set_default_timeout(PATIENCE_MS)
-            SCENES[name](Studio(page, address, Path(folder)))
-            page.close()
+            with TemporaryDirectory() as folder, ExitStack() as stack:
+                page = browser.new_page(viewport=SCREEN, reduced_motion="reduce")
+                page.set_default_timeout(PATIENCE_MS)
+                SCENES[name](Studio(page, Path(folder), stack))
+                page.close()
             print(f"took {name}")
