@@ -3,8 +3,10 @@
 A test runs it as a real process and as a peer.  It talks only to sockets that it has opened itself.
 """
 
+import _thread
 import asyncio
 import concurrent.futures
+import datetime
 import errno
 import http.client
 import http.server
@@ -225,6 +227,31 @@ def a_web_server():
         threading.Thread(target=server.handle_request).start()
         (client := http.client.HTTPConnection(*server.server_address)).request("GET", "/path")
         return len(client.getresponse().read())
+
+
+@case
+def a_shared_port_stays_with_the_socket_that_is_left():
+    a, b = (socket.socket(type=socket.SOCK_DGRAM) for _ in "ab")
+    for one in (a, b):
+        one.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)
+        one.bind((HERE, a.getsockname()[1]))
+    b.close()
+    udp().sendto(b"x", a.getsockname())
+    return a.recv(a.getsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF))
+
+
+@case
+def a_thread_may_have_a_task_and_a_primitive_lock():
+    (lock := _thread.allocate_lock()).acquire()
+    thread = threading.Thread(target=lock.release)
+    thread._task = "mine"
+    thread.start()
+    return lock.acquire(), thread._task
+
+
+@case
+def a_date_and_the_terminal_have_their_names():
+    return datetime.datetime(2020, 1, 2), sys.stdout.name
 
 
 @case

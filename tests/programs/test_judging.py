@@ -80,6 +80,26 @@ def test_only_joining_and_leaving_may_empty_a_list(example, line, timeline, accu
     assert verdicts(rs.load(file, timeline))["accuracy"] == accuracy
 
 
+@pytest.mark.parametrize("name", ["members", "remote_members"])
+def test_a_list_that_a_message_has_brought_is_not_taken_for_the_member_list(example, name):
+    received = "message = json.loads(self.socket.recv(4096))"
+    forgetful = f"{name} = HOSTS[: 1 + int(time.time()) % 3]; {received}"
+    scenario = rs.load(example((received, forgetful)))
+    assert (scenario.code.pace.member_list, verdicts(scenario)) == ("members", ALL_HOLD)
+
+
+def test_a_variable_of_a_function_may_be_the_member_list(example):
+    made = "member = Member()"
+    edits = (".members", ".known"), (made, f"{made}; members = member.known"), ("Member", "Node")
+    scenario = rs.load(example(*edits))
+    assert (scenario.code.pace.member_list, verdicts(scenario)) == ("members (local)", ALL_HOLD)
+
+
+def test_a_list_with_a_vague_name_that_only_grows_is_pointed_out(example):
+    edits = (".members", ".peers"), ("Member", "Node"), ('one["status"] = "failed"', "pass")
+    assert "peers kept a crashed peer" in rs.load(example(*edits)).notes[0]
+
+
 def test_a_fault_that_it_has_not_declared_blames_nobody(example):
     file, lines = example(), "AT 80 RESTART 3"
     assert verdicts(rs.load(file, lines, ticks=400))["completeness"] == "open"

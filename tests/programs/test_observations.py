@@ -74,6 +74,27 @@ def test_a_dead_thread_is_an_error_and_no_crash(write, play):
     assert not any(type(one) is rs.events.PeerFailed for one in played.events)
 
 
+def test_it_names_exceptions_that_tasks_pools_and_servers_keep_to_themselves(write, play):
+    program = f"""
+        import concurrent.futures, socketserver
+        async def call(function): function()
+        async def main():
+            kept = asyncio.create_task(call(lambda: 1 / 0))
+            asyncio.create_task(call(lambda: 1 / 0))
+            await asyncio.gather(asyncio.to_thread(lambda: 1 / 0), return_exceptions=True)
+            await asyncio.Event().wait()
+        (pool := concurrent.futures.ThreadPoolExecutor()).submit(lambda: 1 / 0)
+        pool.submit(lambda: 1 / 0).exception()
+        server = socketserver.UDPServer(("", 7), lambda *_: 1 / 0)
+        {UDP}.sendto(b"x", ("vm1", 7))
+        server.handle_request()
+        asyncio.run(main())
+    """
+    played = play(write(program))
+    assert {*played.observed} == {("dead-thread", f"main.py:{line}") for line in (5, 9, 11)}
+    assert [one.line for one in played.errors] == [6]
+
+
 def test_the_class_is_not_blamed_for_clients_that_a_dead_thread_leaves_unanswered(write):
     program = "threading.Thread(target=lambda: 1 / 0).start(); input()"
     file = write(program, "workload = 'g-set'\ndef read(self): return self.main.elements")
@@ -107,6 +128,17 @@ def test_a_storm_stops_its_peer_and_a_file_does_not(write, play, data, lines):
         ("open('../outside', 'w')", "", "main.py:2: a peer cannot change ../outside outside"),
         ("socket.socket(socket.AF_INET6)", "", "main.py:2: a peer has only UDP and TCP over IPv4"),
         ("select.epoll()", "", "main.py:2: a peer has no epoll, which is a limit of Ringscope"),
+        ("__import__('selectors').EpollSelector", "", "main.py:2: a peer has no EpollSelector"),
+        ("import fcntl; fcntl.fcntl(socket.socket(), 1)", "", "main.py:2: a peer cannot call fcn"),
+        ("import _thread; _thread.interrupt_main()", "", "main.py:2: a peer cannot get signals"),
+        ("[socket.create_server((x, 7)) for x in ('vm1', 'localhost')]", "", "one port at two"),
+        ("socket.gethostbyname('pc1')", "", "main.py:2: the program needs the host pc1"),
+        ("socket.create_server(('vm2', 7))", "", "main.py:2: peer 1 binds to 10.0.0.2, which"),
+        ("os.environ['ID']", "", "main.py:2: the program needs the variable ID"),
+        ("open('.env')", "", "main.py:2: the program needs .env, and hidden files"),
+        ("", "def types(self): return ['join']", "mine.py: TypeError: types must return a text"),
+        ("", "command = 'main.py \"'", "mine.py: ValueError: No closing quotation; that is in"),
+        ("", "libraries = None", "libraries has no valid value"),
         ("sys.exit('Usage: main.py PORT')", "", "ends before it has sent .* Usage: main.py PORT"),
         ("", "def prepare(self): self.typo", "mine.py:5: AttributeError.* in the class, not in"),
         ("input()", "def view(self): return self.main.typo", "mine.py:5: .* view has never worked"),
@@ -125,6 +157,20 @@ def test_a_storm_stops_its_peer_and_a_file_does_not(write, play, data, lines):
 def test_what_is_no_fault_of_the_program_gets_no_verdict(write, program, settings, said):
     with pytest.raises(rs.ScenarioError, match=said):
         rs.load(write(program, settings))
+
+
+def test_a_typo_in_an_invariant_gets_no_verdict_and_a_failed_assertion_does(write, play):
+    claim = "@staticmethod\ndef invariant(nodes): assert nodes[0].{} == 7"
+    with pytest.raises(rs.ScenarioError, match=r"mine.py:6: AttributeError.* in the class, not"):
+        play(write("input()", claim.format("typo")))
+    assert rs.events.InvariantViolated in map(
+        type, play(write("input()", claim.format("id"))).events
+    )
+
+
+def test_a_library_that_is_too_large_is_to_be_installed(write):
+    with pytest.raises(rs.ScenarioError, match="install large libraries with pip"):
+        rs.load(write("", large="#" * 1_000_000))
 
 
 def test_a_loop_without_end_is_named(write, monkeypatch):

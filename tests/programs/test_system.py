@@ -183,3 +183,12 @@ def test_a_loop_that_polls_lets_time_pass_and_keeps_up(write, play):
     """
     played = play(write(program))
     assert (played.printed, [*played.observed]) == (["5000"], [("polling", "main.py:4")])
+
+
+def test_the_keyboard_is_read_in_any_way_and_atexit_waits_for_all_threads(write, play):
+    program = """
+        __import__("atexit").register(print, "bye")
+        socket.socket(type=socket.SOCK_DGRAM).sendto(b"hello", ("vm2", 7))
+        threading.Thread(target=lambda: print(sys.stdin.read(2), os.read(0, 1), input())).start()
+    """
+    assert play(write(program, "types = 'abcde'")).printed == ["ab b'c' de", "bye"]

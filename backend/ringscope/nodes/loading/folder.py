@@ -63,9 +63,12 @@ class NodeFolder:
         )
         if not sources.is_one_file and len(sources.text.encode()) > self._most:
             sizes = {path: len(one) for path, one in {**sources.modules, **sources.data}.items()}
+            cure = "make that smaller"
+            if self._folders:
+                cure = "name smaller folders, and install large libraries with pip instead"
             raise ScenarioError(
                 f"{self._path}: takes more than {self._most:,} bytes with its other files, of "
-                f"which {max(sizes, key=sizes.__getitem__)} is the largest; make that smaller"
+                f"which {max(sizes, key=sizes.__getitem__)} is the largest; {cure}"
             )
         return sources
 

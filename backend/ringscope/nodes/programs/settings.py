@@ -54,6 +54,7 @@ def _settings(members: Mapping[str, Any]) -> Settings:
         if not isfunction(text):
             _filled(name, text, "server.py {ip}", n=1, host="", ip="", port=1)
     libraries = members.get("libraries", ())
+    _expect(_is_path(libraries) or isinstance(libraries, list | tuple), "libraries", '["lib"]')
     folders = [members.get("folder", "."), *([libraries] if _is_path(libraries) else libraries)]
     _expect(all(map(_is_path, folders)), "folder" if len(folders) == 1 else "libraries", '"mp2"')
     tick_ms, name = members.get("tick_ms"), members.get("member_list", "")

@@ -3,15 +3,17 @@
 The trial also chooses the member list, and shows mistakes in the user's class before any run.
 """
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from contextlib import closing
+from itertools import filterfalse
 from math import ceil
 from typing import Any, TypeAlias
 
 import msgspec
 
 from ringscope.actions.line_parser import ScenarioError
+from ringscope.nodes.programs.guest.journal import LOCAL
 from ringscope.nodes.programs.life import Birth, Life, RawPacket, Version, starts_at
 from ringscope.nodes.programs.machine import Machine
 from ringscope.nodes.programs.packet import kind_of
@@ -89,6 +91,8 @@ class _Trial:
         self._lists: dict[str, dict[int, set[int]]] = defaultdict(dict)  # by name and peer
         self._complete: dict[str, int] = {}  # by name, the tick since which all have listed all
         self._unsteady: set[str] = set()
+        self._losses = Counter[str]()  # of live members, also while peers join
+        self._growing: set[str] = set()  # so they are no constants
         self._grown = 0  # the tick in which an incomplete list last got a member
         self._clients: list[tuple[int, int, str]] = []  # tick, peer and operation
         self._waited: dict[int, int] = {}  # by client that was answered
@@ -110,11 +114,12 @@ class _Trial:
             self._step([*self._requests()])
         self._check_start()
         settled, answered = self._service()
-        names = sorted(self._lists, key=self._rank)
+        names = sorted(filterfalse(self._is_copy, self._lists), key=self._rank)
         if gives_up and not self._has_clients and not {*self._complete} - self._unsteady:
             return Pace(self._tick_ms)
         detected = self._crash([one for one in names if one in self._complete])
         likely = [one for one in names if one in detected or self._is_named(one)]
+        likely += (one for one in names if one in self._growing and one in self._complete)
         name = next((one for one in likely if one in detected), likely[0] if likely else "")
         if name and not self._has_clients:
             settled = self._complete.get(name)
@@ -146,9 +151,15 @@ class _Trial:
             name == "view" or "member" in name.lower() or bool(self._version.settings.member_list)
         )
 
-    def _rank(self, name: str) -> tuple[bool, ...]:
-        is_complete = name in self._complete
-        return name != "view", not is_complete, not self._is_named(name), name in self._unsteady
+    def _is_copy(self, name: str) -> bool:
+        """Return whether a variable of a function may well have what a message has brought."""
+        has_better = any(self._is_named(one) and not one.endswith(LOCAL) for one in self._complete)
+        is_doubtful = name in self._losses and not self._version.settings.member_list
+        return name.endswith(LOCAL) and (has_better or is_doubtful)
+
+    def _rank(self, name: str) -> tuple[int, ...]:
+        doubts = name.endswith(LOCAL), not self._is_named(name), name in self._unsteady
+        return name != "view", name not in self._complete, *doubts, self._losses[name]
 
     def _crash(self, names: list[str]) -> dict[str, int]:
         """Crash a peer, and return by list how long it took until all had dropped that peer."""
@@ -255,8 +266,11 @@ class _Trial:
         lists = self._lists[name]
         before, lists[peer] = lists.get(peer, set()), members
         has_begun = self._now > self._ticks(starts_at(self._version, len(self._peers)) + 1)
-        if before - members and has_begun:
-            self._unsteady.add(name)
+        if before - members:
+            self._losses[name] += 1
+            self._unsteady.update([name] * has_begun)
+        if before and members - before:
+            self._growing.add(name)
         if members - before and name not in self._complete and name not in self._unsteady:
             self._grown = self._now
         if all(len(lists.get(one, ())) == len(self._peers) for one in self._peers):

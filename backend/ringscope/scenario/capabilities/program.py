@@ -20,7 +20,7 @@ def program_capabilities(code: NodeCode, membership: str, rules: int) -> Capabil
     implied = [one for one in offered.properties or () if one not in unjudged]
     words = offered.words._replace(
         no_answer="The method for it has not returned",
-        no_error="No thread has ended with an exception.",
+        no_error="No exception or storm counts against it.",
         returns_with_disk="starts again, with its files",
         returns_without_disk="starts again, without the files that it has written",
         keeps_members="keeps its member list",

@@ -1,12 +1,32 @@
 """The host of ordinary Python programs, each of whose peers is a process."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import cast
 
+from ringscope.actions.line_parser import ScenarioError
+from ringscope.nodes.claims import Claim
+from ringscope.nodes.node import Node
 from ringscope.nodes.programs.runner import ProgramRunner
 from ringscope.scenario import Scenario
 from ringscope.simulation.hosts.host import Inbox, LocalHost, Ports
+from ringscope.simulation.hosts.node_claims import ClaimChecker
 from ringscope.simulation.hosts.node_host import NodeHost
+
+
+class _ViewClaims(ClaimChecker):
+    """An invariant that uses an unknown name is a mistake of the class, and gets no verdict."""
+
+    def _refute(
+        self, claim: Claim, nodes: list[Node], paused: Collection[int], is_invariant: bool
+    ) -> str | None:
+        if (error := super()._refute(claim, nodes, paused, is_invariant)) and is_invariant:
+            try:
+                claim.function([*nodes], **({"paused": {*paused}} if claim.sees_pauses else {}))
+            except (AttributeError, NameError):
+                raise ScenarioError(f"{error}; that is in the class, not in the program") from None
+            except (Exception, SystemExit):
+                return error
+        return error
 
 
 class ProgramHost(NodeHost):
@@ -14,7 +34,7 @@ class ProgramHost(NodeHost):
 
     def __init__(self, scenario: Scenario, seed: int, ports: Ports) -> None:
         super().__init__(scenario, seed, ports)
-        self.make_runner = ProgramRunner
+        self.make_runner, self.claims = ProgramRunner, _ViewClaims(self.code)
         self._last_tick = scenario.ticks - 1
 
     def stop(self, now: int, peer: int) -> None:

@@ -71,7 +71,9 @@ class Program:
     def _text(self, setting: Any) -> str:
         """Return a setting with the values of this peer."""
         if callable(setting):
-            return str(setting())
+            if not isinstance(given := setting() or "", str):
+                raise TypeError(f"{setting.__name__} must return a text, not {given!r}")
+            return given
         text: str = setting.format(n=self.id, host=self.host, ip=self.ip, port=self.port)
         return text
 

@@ -8,7 +8,7 @@ import sys
 from collections.abc import Collection
 from typing import Any
 
-from .journal import unsupported
+from .journal import FIRST_FD, unsupported
 
 #: Libraries whose C code has sockets, clocks or threads of its own.
 REFUSED_LIBRARIES = (
@@ -34,7 +34,9 @@ _CHANGING = {
     "os.rename": (0, 1),
     **dict.fromkeys(("os.link", "os.symlink"), (1,)),
 }
-_WATCHED = frozenset({*_REFUSED, *_CHANGING})
+#: Audit events that would hand the number of a virtual socket to the real system.
+_CONTROLLING = ("fcntl.fcntl", "fcntl.ioctl")
+_WATCHED = frozenset({*_REFUSED, *_CHANGING, *_CONTROLLING})
 
 
 class RefusedLibraryError(ImportError):
@@ -76,6 +78,10 @@ class Guard:
     def _check(self, event: str, arguments: tuple[Any, ...]) -> None:
         if what := _REFUSED.get(event):
             unsupported(what)
+        if event in _CONTROLLING:
+            if arguments[0] >= FIRST_FD:
+                unsupported(f"call {event} on a socket")
+            return
         writes = event != "open" or arguments[2] & (os.O_WRONLY | os.O_RDWR)
         for named in (arguments[at] for at in _CHANGING[event] if writes or self.left_out):
             path = os.devnull if isinstance(named, int) else os.path.abspath(os.fsdecode(named))

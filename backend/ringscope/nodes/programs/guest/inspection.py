@@ -9,7 +9,7 @@ from enum import Enum
 from functools import lru_cache
 from typing import Any
 
-from .journal import FORMAT, OWN_FILES, frames
+from .journal import FORMAT, LOCAL, OWN_FILES, frames
 from .loops import is_own, locals_of
 from .network import NETWORK
 from .threads import SCHEDULER
@@ -174,7 +174,8 @@ class MemberLists:
                 label = f"{owner}.{name}" if is_vague else name
                 fits = self._name in (name, f"{owner}.{name}")
                 fits = fits or (self._name == "*" and bool(_LIST_NAME.search(label)))
-                if fits and label not in labels and self._read(value):
+                label += LOCAL * (holder is None)
+                if (fits or label == self._name) and label not in labels and self._read(value):
                     labels.add(label)
                     # Other variables of a function must not outlive it.
                     yield label, (names if holder is not None else {name: value}, name)

@@ -15,6 +15,10 @@ from typing import Any, NoReturn
 
 #: The newest format in which equal values have equal bytes.
 FORMAT = 2
+#: Numbers of virtual files begin here, and leave the smaller ones to real files.
+FIRST_FD = 1000
+#: Follows the name of a member list that is a variable of a function.
+LOCAL = " (local)"
 #: The records of the current step.
 RECORDS: list[tuple[Any, ...]] = []
 #: The names under which the user's files were compiled.

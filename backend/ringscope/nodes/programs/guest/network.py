@@ -6,12 +6,14 @@ A packet is `(kind, from port, to port, data, header)`, and may be lost, late or
 import _socket
 import errno
 import os
+import re
 from collections import deque
 from itertools import count
 from math import inf
 from typing import Any
 
-from .journal import RECORDS, observe, place, unsupported
+from .errors import excused
+from .journal import FIRST_FD, RECORDS, observe, place, unsupported
 from .threads import LONG, SCHEDULER
 
 Address = tuple[str, int]
@@ -21,12 +23,13 @@ UDP, TCP = _socket.SOCK_DGRAM, _socket.SOCK_STREAM
 #: As for `poll`.
 READ, WRITE, ERROR = 1, 4, 8
 ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
-#: Numbers of virtual files begin here, and leave the smaller ones to real files.
-FIRST_FD = 1000
 #: As on Linux: the bytes of a receive buffer, and what a datagram takes there besides its own.
 _BUFFER, _OVERHEAD = 212_992, 768
 #: Among peers on one host, a port that the system chooses leaves the peer's number as remainder.
 _SHARES = 64
+#: Options with the size of a buffer, and those with which sockets may share a port.
+_SIZES = [(_socket.SOL_SOCKET, one) for one in (_socket.SO_RCVBUF, _socket.SO_SNDBUF)]
+_REUSE = [(_socket.SOL_SOCKET, one) for one in (_socket.SO_REUSEPORT, _socket.SO_REUSEADDR)]
 
 
 def failure(number: int) -> OSError:
@@ -49,8 +52,9 @@ class End:
         self.chosen_at: str | None = None
         self.remote: Address | None = None
         self.queue: deque[Any] = deque()
-        self.options: dict[tuple[int, int], Any] = {}
+        self.options: dict[tuple[int, int], Any] = dict.fromkeys(_SIZES, _BUFFER)
         self.error, self.at_end = 0, False
+        self._earlier: list[End] = []  # that share its port; the last one that is open has it
 
     def events(self) -> int:
         """Return what would not block."""
@@ -61,9 +65,12 @@ class End:
         if not port:
             port, self.chosen_at = NETWORK.free_port(self.type), place()
         if other := NETWORK.bound.get((self.type, port)):
-            reuse = _socket.SOL_SOCKET, _socket.SO_REUSEADDR
-            if not (self.type == UDP and self.options.get(reuse) and other.options.get(reuse)):
+            if host != other.host and ANY not in (host, other.host):
+                unsupported("open one port at two of its addresses")
+            reuse = _REUSE if self.type == UDP else _REUSE[:1]
+            if not any(self.options.get(one) and other.options.get(one) for one in reuse):
                 raise failure(errno.EADDRINUSE)
+            self._earlier = [one for one in (*other._earlier, other) if one.fd in NETWORK.open]
         self.host, self.port, NETWORK.bound[self.type, port] = host, port, self
 
     def close(self) -> None:
@@ -71,7 +78,9 @@ class End:
         NETWORK.open.pop(self.fd, None)
         if NETWORK.bound.get((self.type, self.port)) is self:
             del NETWORK.bound[self.type, self.port]
-            if self.chosen_at is not None and self.type == UDP:
+            if heirs := [one for one in self._earlier if one.fd in NETWORK.open]:
+                NETWORK.bound[self.type, self.port] = heirs[-1]
+            elif self.chosen_at is not None and self.type == UDP:
                 NETWORK.closed_at[self.port] = self.chosen_at
 
 
@@ -116,7 +125,10 @@ class Network:
             return self.ips[peer]
         if ":" not in name or name.count(":") == 1:  # else a library tries IPv6
             observe("unknown-host", f"No peer is called {name!r}; name the peers in hosts.")
-        raise _socket.gaierror(_socket.EAI_NONAME, "Name or service not known")
+        error = _socket.gaierror(_socket.EAI_NONAME, "Name or service not known")
+        if re.fullmatch(r"[\w.-]+", name):  # no real host has any other name either
+            raise excused(error, f"the program needs the host {name}; name it in hosts")
+        raise error
 
     def peer_at(self, ip: str) -> int:
         """Return the peer with an address; 0 if there is none."""

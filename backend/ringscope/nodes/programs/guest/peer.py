@@ -1,14 +1,13 @@
 """One life of a peer: it starts the program, and takes a turn for each request."""
 
+import atexit
 import gc
 import os
 import random
-import select
 import shlex
 import shutil
 import sys
 import threading
-import traceback
 from collections.abc import Callable, Iterator
 from functools import partial
 from importlib.util import find_spec
@@ -20,13 +19,13 @@ from greenlet import getcurrent
 
 from . import tcp
 from .adapter import Program, RefusedError, hide_ringscope
-from .guard import GUARD, RefusedLibraryError
+from .errors import check_unread, describe, give_up_on, place_of
+from .guard import GUARD
 from .inspection import MemberLists, event_loop, plain
-from .journal import OWN_FILES, PIPE, RECORDS, UnsupportedError, give_up, observe, place
+from .journal import OWN_FILES, PIPE, RECORDS, give_up, observe, place
 from .loops import COMPILER
 from .network import NETWORK, Packet
-from .sockets import Socket
-from .system import CHANCE, Terminal
+from .system import CHANCE
 from .threads import SCHEDULER, wait
 
 #: Seconds between two packets of one tick at most.
@@ -58,7 +57,7 @@ class Peer:
         self._make_home()
         vars(os)["_exit"] = self._exit
         main: Any = threading.main_thread()
-        main._task = SCHEDULER.spawn(self._start, main, "main")
+        main._task_ = SCHEDULER.spawn(self._start, main, "main")
 
     # --- files ----------------------------------------------------------------------------------
 
@@ -100,12 +99,13 @@ class Peer:
             settings = (adapter.environment or {}).items()
             os.environ.update({name: adapter._text(str(one)) for name, one in settings})
             wait(None, max(0, setup["starts_at"] - SCHEDULER.now))
-            *helpers, command = adapter._text(adapter.command).split(" & ")
+            *helpers, command = map(shlex.split, adapter._text(adapter.command).split(" & "))
             typed = adapter._text(adapter.types)
             adapter.prepare()
         except Exception as error:
-            self._give_up_on(error)
-            give_up(f"{_describe(error)}; that is in the class, not in the program", _place(error))
+            give_up_on(error)
+            where = place_of(error) or setup["file"]
+            give_up(f"{describe(error)}; that is in the class, not in the program", where)
         for one in helpers:
             _spawn(partial(self._run, one, ModuleType("__main__")), "main")
             wait(None, _STARTUP)
@@ -127,8 +127,8 @@ class Peer:
             wait(None, _STARTUP)
         self._has_joined = True
 
-    def _run(self, command: str, module: ModuleType) -> None:
-        words = shlex.split(command)
+    def _run(self, words: list[str], module: ModuleType) -> None:
+        command = shlex.join(words)
         while words and (words[0] == "-u" or os.path.basename(words[0]).startswith("python")):
             if words[0].endswith(".py"):
                 break
@@ -157,8 +157,8 @@ class Peer:
 
     def _on_error(self, error: BaseException, thread: str) -> None:
         """Report an exception that nothing has caught; the other threads go on."""
-        self._give_up_on(error)
-        where, text = _place(error), _describe(error)
+        give_up_on(error)
+        where, text = place_of(error), describe(error)
         if where.rpartition(":")[0] == self._setup["file"]:
             give_up(f"{text}; that is in the class, not in the program", where)
         # The call of a thread's function or of a callback may fail before any of its lines runs.
@@ -170,18 +170,6 @@ class Peer:
             observe("dead-thread", f"The thread {thread} has ended with {text}.", where)
         else:
             RECORDS.append(("error", where, thread, text, True))
-
-    def _give_up_on(self, error: BaseException) -> None:
-        """End the run if an exception comes from the virtual system, and not from the program."""
-        where, owner = _place(error), getattr(error, "obj", None)
-        if isinstance(error, UnsupportedError | RefusedLibraryError):
-            give_up(str(error.args[-1]), where)
-        if isinstance(error, ModuleNotFoundError):
-            cure = "install it, name its folder in libraries, or give it a stand-in in prepare"
-            give_up(f"the program needs the module {error.name}; {cure}", where)
-        is_ours = owner is select or isinstance(owner, Socket | Terminal)
-        if isinstance(error, AttributeError) and is_ours and error.name in _LEFT_OUT:
-            give_up(f"a peer has no {error.name}, which is a limit of Ringscope", where)
 
     def _serve(self, client: int, name: str, arguments: list[Any]) -> None:
         """Carry out a client's operation, in a thread that may wait."""
@@ -197,8 +185,8 @@ class Peer:
         except RefusedError:
             RECORDS.append(("answer", client, False, None))
         except Exception as error:  # the outcome is unknown
-            self._give_up_on(error)
-            RECORDS.append(("unknown", client, _place(error), _describe(error)))
+            give_up_on(error)
+            RECORDS.append(("unknown", client, place_of(error), describe(error)))
 
     def _leave(self) -> None:
         self._is_leaving = wait(lambda: hasattr(self, "_adapter"))
@@ -233,7 +221,7 @@ class Peer:
         for number in range(_APART + 1):
             if wake < until:
                 wake = self._step("time", 0, until, once=number < _APART)
-        wake = min(wake, tcp.flush(), NETWORK.check_silence())
+        wake = min(wake, tcp.flush(), NETWORK.check_silence(), check_unread())
         if all(task.thread.daemon for task in scheduler.tasks) and not self._has_ended:
             self._has_ended = True
             scheduler.tasks.clear()
@@ -272,10 +260,10 @@ class Peer:
             self._report("view", plain(view))
             self._has_view = True
         except Exception as error:  # while a program starts or leaves, there is little to see
-            self._report("no view", f"{_place(error) or self._setup['file']}: {_describe(error)}")
+            self._report("no view", f"{place_of(error) or self._setup['file']}: {describe(error)}")
             if self._has_view and not self._is_leaving:
-                sentence = f"The method view of your class has raised {_describe(error)}."
-                observe("view", f"{sentence} The page shows its last result.", _place(error))
+                sentence = f"The method view of your class has raised {describe(error)}."
+                observe("view", f"{sentence} The page shows its last result.", place_of(error))
             lists = lists or self._seen.get("lists", {})  # type: ignore[assignment]
         if self._has_joined and not self._is_leaving:  # those commands may well empty a list
             self._report("lists", lists)
@@ -286,20 +274,18 @@ class Peer:
             RECORDS.append((tag, value))
 
 
-#: What real sockets, `select` and terminals have, and the virtual ones lack.
-_LEFT_OUT = ("epoll", "kqueue", "sendmsg", "recvmsg", "recvmsg_into", "ioctl", "buffer")
-
-
 def _spawn(function: Callable[[], object], title: str, daemon: bool = True) -> None:
     thread: Any = threading.Thread(target=function, daemon=daemon)
     thread.start()
-    thread._task.title = title
+    thread._task_.title = title
 
 
 def _shut_down() -> None:
-    """Do what Python does when the main thread has ended: stop the pools of threads."""
+    """Do what Python does when the main thread has ended: stop pools, wait, and run `atexit`."""
     for function in reversed(vars(threading)["_threading_atexits"]):
         function()
+    wait(lambda: sum(not task.thread.daemon for task in SCHEDULER.tasks) == 1)
+    atexit._run_exitfuncs()
 
 
 def _contents(folder: str) -> Iterator[tuple[str, bytes]]:
@@ -311,16 +297,3 @@ def _contents(folder: str) -> Iterator[tuple[str, bytes]]:
             if os.path.isfile(path := os.path.join(inner, name)):
                 with open(path, "rb") as file:
                     yield prefix + name, file.read()
-
-
-def _place(error: BaseException) -> str:
-    """Return the line of the user's code that has raised an exception."""
-    if isinstance(error, SyntaxError) and error.filename in OWN_FILES:
-        return f"{error.filename}:{error.lineno}"
-    lines = [(one.f_code.co_filename, line) for one, line in traceback.walk_tb(error.__traceback__)]
-    return next((f"{file}:{line}" for file, line in reversed(lines) if file in OWN_FILES), "")
-
-
-def _describe(error: BaseException) -> str:
-    text = " ".join(str(error.msg if isinstance(error, SyntaxError) else error).split())
-    return f"{type(error).__name__}: {plain(ValueError(text))}"[:300].removesuffix(": ")

@@ -9,11 +9,11 @@ from typing import Any
 
 from greenlet import getcurrent
 
-from .journal import RECORDS, UnsupportedError, observe, place, unsupported
+from .errors import excused
+from .journal import FIRST_FD, RECORDS, UnsupportedError, observe, place, unsupported
 from .network import (
     ANY,
     ERROR,
-    FIRST_FD,
     LOOPBACK,
     NETWORK,
     READ,
@@ -104,7 +104,8 @@ class Socket:
         ip, port = _address(address)
         if NETWORK.peer_at(ip) != NETWORK.me:
             observe("unknown-host", f"{ip} is not this peer's address; name the peers in ips.")
-            raise failure(errno.EADDRNOTAVAIL)
+            sentence = f"peer {NETWORK.me} binds to {ip}, which is not its address"
+            raise excused(failure(errno.EADDRNOTAVAIL), f"{sentence}; check ips, hosts and command")
         if self._open.port:
             raise failure(errno.EINVAL)
         self._open.bind(ip, port)

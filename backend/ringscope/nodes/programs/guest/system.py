@@ -17,7 +17,8 @@ from typing import Any
 from greenlet import getcurrent
 
 from . import sockets
-from .journal import RECORDS, unsupported
+from .errors import describe, give_up_on, note_read, place_of, watch_futures
+from .journal import RECORDS, observe, unsupported
 from .loops import COMPILER, numbered
 from .network import NETWORK, READ, End
 from .threads import SCHEDULER, Lock, note_progress, wait
@@ -74,6 +75,7 @@ def _install_time() -> None:
         time,
         sleep=staticmethod(sleep),
         clock_gettime=lambda which: monotonic() if which else wall(),
+        clock_gettime_ns=lambda which: int(time.clock_gettime(which) * 1e9),
         strftime=lambda form, at=None: strftime(form, at or time.localtime()),
         asctime=lambda at=None: asctime(at or time.localtime()),
     )
@@ -81,35 +83,43 @@ def _install_time() -> None:
 
     now = classmethod(lambda cls, tz=None: cls.fromtimestamp(wall(), tz))  # the zone is UTC
     methods = {"__module__": "datetime", "__slots__": (), "now": now, "utcnow": now, "today": now}
-    _set(datetime, datetime=type("datetime", (datetime.datetime,), methods))
+    real = datetime.datetime
+
+    def text(self: Any) -> str:  # which programs send, and read with `eval`
+        return "datetime." * (type(self) is datetime.datetime) + real.__repr__(self)
+
+    _set(datetime, datetime=type("datetime", (real,), {**methods, "__repr__": text}))
 
 
 def _install_threads() -> None:
     import threading
 
     def start(self: Any) -> None:
-        if hasattr(self, "_task"):
+        if hasattr(self, "_task_"):
             raise RuntimeError("threads can only be started once")
         target = getattr(self, "function", None) or self._target  # the first is that of a timer
         title = getattr(target, "__name__", type(self).__name__)
-        self._task = SCHEDULER.spawn(self.run, self, title)
+        self._task_ = SCHEDULER.spawn(self.run, self, title)
         self._ident = self._native_id = hash(self)
         self._started._flag = True
 
     def join(self: Any, timeout: float | None = None) -> None:
-        if self is threading.current_thread() or not hasattr(self, "_task"):
+        if self is threading.current_thread() or not hasattr(self, "_task_"):
             what = "current thread" if self.is_alive() else "thread before it is started"
             raise RuntimeError(f"cannot join {what}")
-        wait(lambda: self._task.dead, timeout)
+        wait(lambda: self._task_.dead, timeout)
 
     def start_new_thread(function: Any, args: Any, kwargs: Any = None) -> int | None:
         thread = threading.Thread(target=function, args=args, kwargs=kwargs, daemon=True)
         thread.start()
         return thread.ident
 
+    def allocate_lock(real: Callable[[], object] = _thread.allocate_lock) -> object:
+        return Lock() if "_is_own_" in sys._getframe(1).f_globals else real()  # as for `import`
+
     main: Any = threading.main_thread()
     _set(numbered(threading.Thread), start=start, join=join)
-    _set(threading.Thread, is_alive=lambda self: hasattr(self, "_task") and not self._task.dead)
+    _set(threading.Thread, is_alive=lambda self: hasattr(self, "_task_") and not self._task_.dead)
     _set(main, _ident=hash(main), _native_id=hash(main))
     _set(vars(threading)["_after_fork"], __code__=(lambda: None).__code__)
     _set(
@@ -125,6 +135,7 @@ def _install_threads() -> None:
         active_count=lambda: len(SCHEDULER.tasks),
     )
     _set(_thread, start_new_thread=start_new_thread, start_new=start_new_thread)
+    _set(_thread, allocate_lock=allocate_lock, interrupt_main=lambda *_: unsupported("get signals"))
     import _threading_local
 
     _set(threading, local=_threading_local.local)
@@ -150,7 +161,7 @@ def _install_network() -> None:
 
 
 def _install_process() -> None:
-    seed, listdir, uname = random.Random.seed, os.listdir, os.uname()
+    seed, listdir, read, uname = random.Random.seed, os.listdir, os.read, os.uname()
 
     def seeded(self: random.Random, a: Any = None, version: int = 2) -> None:
         seed(self, CHANCE.random() if a is None else a, version)
@@ -165,6 +176,7 @@ def _install_process() -> None:
         cpu_count=lambda: 2,
         uname=lambda: type(uname)((uname[0], NETWORK.hosts[NETWORK.me], *uname[2:])),
         listdir=lambda path=".": sorted(listdir(path)),
+        read=lambda fd, size: read(fd, size) if fd else TERMINAL.readline(size).encode(),
         set_inheritable=lambda *_: None,
         fsync=lambda fd: None,  # no crash loses what was written
     )
@@ -174,6 +186,7 @@ def _install_process() -> None:
         set_wakeup_fd=lambda *_, **__: -1,
         alarm=lambda _: unsupported("get signals"),
         setitimer=lambda *_: unsupported("get signals"),
+        raise_signal=lambda _: unsupported("get signals"),
         pause=wait,
     )
     sys.modules.pop("signal", None)
@@ -183,7 +196,15 @@ def _install_process() -> None:
 def _report_lost_error(loop: Any, context: dict[str, Any]) -> None:
     """Stands for the handler of asyncio, which would only log what a callback or task raises."""
     if isinstance(error := context.get("exception"), Exception):
+        note_read(context.get("future"))
         SCHEDULER.on_error(error, "asyncio")
+
+
+def _report_failed_request(*_: object) -> None:
+    """Stands for the handler of `socketserver`, which would only print the exception."""
+    if error := sys.exception():
+        give_up_on(error)
+        observe("dead-thread", f"A request has ended with {describe(error)}.", place_of(error))
 
 
 #: By module, what is done to it once it has been imported.
@@ -191,11 +212,12 @@ _AFTER_IMPORT: dict[str, Callable[[Any], object]] = {
     "asyncio.base_events": lambda module: _set(
         module.BaseEventLoop, default_exception_handler=_report_lost_error
     ),
-    "asyncio.futures": lambda module: numbered(module.Future),
-    "concurrent.futures._base": lambda module: numbered(module.Future),
+    "asyncio.futures": lambda module: watch_futures(numbered(module.Future)),
+    "concurrent.futures._base": lambda module: watch_futures(numbered(module.Future)),
     "socket": lambda module: _set(
         numbered(module.socket), sendfile=module.socket._sendfile_use_send
     ),
+    "socketserver": lambda module: _set(module.BaseServer, handle_error=_report_failed_request),
     "ssl": lambda module: _set(
         module.SSLContext, wrap_socket=lambda *_, **__: unsupported("use TLS", "switch it off")
     ),
@@ -228,6 +250,7 @@ class Terminal(io.TextIOBase):
 
     def __init__(self, fd: int) -> None:
         self._fd, self._typed = fd, NETWORK.open.setdefault(0, _Keyboard())
+        self.name = ("<stdin>", "<stdout>", "<stderr>")[fd]
 
     def type(self, text: str) -> None:
         """Type these lines."""
@@ -239,7 +262,17 @@ class Terminal(io.TextIOBase):
         wait(self._typed.events)
         note_progress()
         line: str = self._typed.queue.popleft()
+        if 0 <= size < len(line):
+            self._typed.queue.appendleft(line[size:])
+            return line[:size]
         return line
+
+    def read(self, size: int | None = -1) -> str:
+        """Wait for so many characters, or for ever."""
+        text = ""
+        while len(text) != size:
+            text += self.readline(1)
+        return text
 
     def write(self, text: str) -> int:
         """Report what is printed."""

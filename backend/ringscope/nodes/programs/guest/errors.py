@@ -1,0 +1,113 @@
+"""Exceptions that the program has not handled: where they come from, and whose fault they are."""
+
+import os
+import re
+import sys
+import traceback
+from math import inf
+from typing import Any
+
+from .guard import RefusedLibraryError
+from .journal import OWN_FILES, UnsupportedError, give_up, observe
+from .threads import LONG, SCHEDULER
+
+#: By module or class, what the real one has and the virtual one lacks.
+_LEFT_OUT = {
+    "select": ("epoll", "kqueue"),
+    "selectors": ("EpollSelector", "KqueueSelector"),
+    "socket": ("sendmsg", "recvmsg", "recvmsg_into", "ioctl"),
+    "Terminal": dir(sys.__stdin__),
+}
+#: By number of a future whose exception nobody has asked for: when to say so, its place and text.
+_UNREAD: dict[int, tuple[float, str, str]] = {}
+
+
+def place_of(error: BaseException) -> str:
+    """Return the line of the user's code that has raised an exception."""
+    if isinstance(error, SyntaxError) and error.filename in OWN_FILES:
+        return f"{error.filename}:{error.lineno}"
+    lines = [(one.f_code.co_filename, line) for one, line in traceback.walk_tb(error.__traceback__)]
+    return next((f"{file}:{line}" for file, line in reversed(lines) if file in OWN_FILES), "")
+
+
+def describe(error: BaseException) -> str:
+    """Return its class and its text, in one line that is the same in each run."""
+    text = " ".join(str(error.msg if isinstance(error, SyntaxError) else error).split())
+    return f"{type(error).__name__}: {re.sub(' at 0x[0-9a-f]+', '', text)}"[:300].removesuffix(": ")
+
+
+def excused(error: OSError, sentence: str) -> OSError:
+    """Return an exception that ends the run with `sentence`, unless the program handles it."""
+    vars(error)["_excuse_"] = sentence
+    return error
+
+
+def give_up_on(error: BaseException) -> None:
+    """End the run if an exception comes from what a peer lacks, and not from the program."""
+    if sentence := _lack(error):
+        give_up(sentence, place_of(error))
+
+
+def _lack(error: BaseException) -> str:
+    functions = [one.f_code.co_qualname for one, _ in traceback.walk_tb(error.__traceback__)]
+    match error:
+        case UnsupportedError() | RefusedLibraryError():
+            return str(error.args[-1])
+        case ModuleNotFoundError(name=name):
+            cure = "install it, name its folder in libraries, or give it a stand-in in prepare"
+            return f"the program needs the module {name}; {cure}"
+        case AttributeError(obj=owner, name=name):
+            kinds = [owner] if isinstance(owner, type(sys)) else type(owner).__mro__
+            if any(name in _LEFT_OUT.get(one.__name__, ()) for one in kinds):
+                return f"a peer has no {name}, which is a limit of Ringscope"
+        case KeyError() if functions[-1:] == ["_Environ.__getitem__"]:
+            return f"the program needs the variable {error.args[0]}; set it in environment"
+        case FileNotFoundError(filename=str(name)) if os.path.basename(name).startswith("."):
+            return f"the program needs {name}, and hidden files are not copied; write it in prepare"
+        case OSError():  # which libraries raise anew with more words
+            cause: BaseException = error
+            while "_excuse_" not in vars(cause) and cause.__context__:
+                cause = cause.__context__
+            return str(vars(cause).get("_excuse_", ""))
+    return ""
+
+
+def watch_futures(cls: Any) -> None:
+    """Note the exceptions of tasks and pools, of which Python says nothing until somebody asks."""
+    store = cls.set_exception
+
+    def set_exception(self: Any, error: Any) -> None:
+        if isinstance(error, Exception) and (where := place_of(error)):
+            _UNREAD[hash(self)] = SCHEDULER.now + LONG, where, describe(error)
+        store(self, error)
+
+    def noting(read: Any) -> Any:
+        def method(self: Any, *arguments: Any, **options: Any) -> Any:
+            try:
+                return read(self, *arguments, **options)
+            finally:
+                note_read(self)
+                del self  # or its exception would keep it alive
+
+        return method
+
+    cls.set_exception = set_exception
+    for name in {"result", "exception", "_get_snapshot"} & {*vars(cls)}:
+        setattr(cls, name, noting(vars(cls)[name]))
+
+
+def note_read(future: object) -> None:
+    """Learn that the exception of a future is known, if it has one."""
+    if _UNREAD:
+        _UNREAD.pop(hash(future), None)
+
+
+def check_unread() -> float:
+    """Remark on exceptions that have long been unread; return when to look again."""
+    for number, (due, where, text) in [*_UNREAD.items()]:
+        if SCHEDULER.until <= due:
+            return due
+        sentence = f"A task has ended with {text}, and in {LONG} s nobody has asked for its result."
+        observe("dead-thread", sentence, where)
+        del _UNREAD[number]
+    return inf
