@@ -55,6 +55,14 @@ describe("the followed key", () => {
     expect(followKey("a", snapshot(30, { keys: [], key_count: 0 }), [CREATE])).toBeNull();
   });
 
+  it("says which peer a repair has put in place of which, until the next write", () => {
+    const moved = { replicas: [1, 2, 4], answers: answers(1, 2, 4) };
+    const shown = snapshot(30, { keys: [key("a", { holders: moved.replicas, replicas: moved.replicas })] });
+    const details = (...operations: OperationView[]) => keyCaption(followKey("a", shown, operations)!).details;
+    expect(details(CREATE)).toEqual(["3 copies", "copied to peer 4", "in place of peer 3"]);
+    expect([details(), details(CREATE, done(2, "update", moved))]).toEqual([["3 copies"], ["3 copies"]]);
+  });
+
   it("shows its own repairs only", () => {
     const repairs = ["a", "b"].map((key, i) => ({ key, source: 1, target: 3 - i }));
     const followed = followKey("a", snapshot(9, { keys: [key("a", { holders: [1, 2] })], repairs }), [])!;
@@ -70,6 +78,10 @@ describe("the caption of an operation", () => {
   it("has an empty seat for each answer that the quorum lacks", () => {
     const timedOut = caption(done(2, "read", { outcome: "timeout", answers: answers(3) }));
     expect([timedOut.seats, ...words(timedOut)]).toEqual([[3, null], "bad", "✕ no answer", "1 answered, 2 needed"]);
+  });
+
+  it("has no seats for a write of which it is not known who replied", () => {
+    expect(caption(done(2, "update", { outcome: "timeout", answers: [] })).seats).toEqual([]);
   });
 
   it("seats all who have answered, and says when an operation of the past ended", () => {

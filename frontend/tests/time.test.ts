@@ -31,7 +31,8 @@ describe("operations at a tick", () => {
     const no = (peer: number) => ({ ...done.answers[0]!, peer, ok: false });
     const timedOut = { ...done, outcome: "timeout" as const };
     expect(failureReason({ ...timedOut, kind: "read", answers: [] })).toBe("none answered, 2 needed");
-    expect(failureReason({ ...timedOut, kind: "update", answers: [] })).toBe("too few answered, 2 needed");
+    expect(failureReason({ ...timedOut, kind: "update", answers: [] })).toBe("no quorum of 2");
+    expect(failureReason({ ...timedOut, quorum: 0, answers: [1, 2].map(no) })).toBe("2 of 3 refused it");
     expect(failureReason({ ...timedOut, replicas: [no(1).peer], answers: [no(1)] })).toBe("1 answered, 2 needed");
     expect(failureReason({ ...done, kind: "read", outcome: "failure", answers: [1, 2, 3].map(no) })).toBe(
       "there is no such key",

@@ -4,6 +4,7 @@
   import { encodeLink } from "../routing/shareLink";
   import { type RunRoute, runRoute, formatUrl } from "../routing/routes";
   import { router } from "../routing/router.svelte";
+  import { namesNode } from "../run/confSettings";
   import { capitalize, plural } from "../run/phrasing";
   import Modal from "../ui/Modal.svelte";
   import type { Finding } from "../wire";
@@ -30,7 +31,7 @@
   } = $props();
   let open = $state(false);
   /** A node has its own properties, and the server knows the faults that fit it. */
-  const isNode = $derived(/^[ \t]*NODE[ \t]*:/im.test(text));
+  const isNode = $derived(namesNode(text));
   /** Search for violated guarantees only, not for every inconsistent answer. */
   let strict = $state(untrack(() => onfound !== undefined));
 

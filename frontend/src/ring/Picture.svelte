@@ -81,7 +81,8 @@
   }
 
   function describe({ peers, listed }: Side): string {
-    const isOwnRing = has.lists && !listed.size && shown.peers.length <= LARGE;
+    const haveJoined = [...peers].every((peer) => shown.peers[peer - 1]!.state !== "joining");
+    const isOwnRing = has.lists && !listed.size && haveJoined && shown.peers.length <= LARGE;
     return `${capitalize(peerRanges([...peers]))}${isOwnRing ? ": a ring of their own" : ": cut off"}`;
   }
 </script>

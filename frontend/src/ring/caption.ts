@@ -25,8 +25,10 @@ export function operationCaption(
   const { transaction, outcome, quorum, replicas, value, ended } = operation;
   const cast = votes(operation);
   const yes = replicas.filter((_, i) => cast[i] === "yes");
+  // The replies to a write's query round are no votes, so empty seats would deny them.
+  const isUncounted = outcome === "timeout" && meaningOf(operation).writes && !yes.length;
   const seats =
-    outcome === "failure"
+    outcome === "failure" || isUncounted
       ? []
       : Array.from({ length: quorum && Math.max(quorum, yes.length) }, (_, i) => yes[i] ?? null);
   const when = ended !== null && now - ended > AFTERGLOW ? [`at tick ${ended}`] : [];
@@ -55,7 +57,18 @@ export function operationCaption(
   return { ...common, main: `✕ ${result}`, details, tone: isExpected || outcome === "failure" ? "doubtful" : "bad" };
 }
 
-export function keyCaption({ key, fate, value, replicas, copies, repairs }: FollowedKey): Caption {
+/** A repair is on its way for a tick or two only, so the caption goes on saying what it has changed. */
+function repairedWords({ copies, writtenTo }: FollowedKey): string[] {
+  const holders = copies.filter(({ state }) => state === "newest").map(({ peer }) => peer);
+  const added = holders.filter((peer) => !writtenTo.includes(peer));
+  const replaced = writtenTo.filter((peer) => !holders.includes(peer));
+  return added.length && added.length === replaced.length
+    ? [`copied to ${namePeers(added, 3)}`, `in place of ${namePeers(replaced, 3)}`]
+    : [];
+}
+
+export function keyCaption(followed: FollowedKey): Caption {
+  const { key, fate, value, replicas, copies, repairs } = followed;
   const caption = (tone: Caption["tone"], main: string, ...details: string[]): Caption => ({
     subject: key,
     main,
@@ -77,5 +90,5 @@ export function keyCaption({ key, fate, value, replicas, copies, repairs }: Foll
   if (shown !== value) return caption("doubtful", shown ?? "deleted", `the newest is ${value}`);
   const isShort = held.length < replicas.length;
   const count = isShort ? `only ${held.length} of ${replicas.length} copies` : plural(held.length, "copy", "copies");
-  return caption(isShort ? "doubtful" : "plain", value!, count);
+  return caption(isShort ? "doubtful" : "plain", value!, count, ...repairedWords(followed));
 }

@@ -24,6 +24,8 @@ export interface FollowedKey {
   readonly replicas: readonly number[];
   readonly copies: readonly Copy[];
   readonly repairs: readonly Repair[];
+  /** The peers to which a client wrote the newest value; empty: not known. */
+  readonly writtenTo: readonly number[];
 }
 
 /**
@@ -48,10 +50,12 @@ export function followKey(name: string, shown: Snapshot, operations: readonly Op
     const recent = crashed.filter(({ peer }) => shown.peers[peer - 1]!.known_by > 0);
     const { key, value, position, replicas } = view;
     const repairs = shown.repairs.filter((repair) => repair.key === name);
-    return { key, fate: "stored", value, position, replicas, copies: [...copiesOf(view, isKnown), ...recent], repairs };
+    const copies = [...copiesOf(view, isKnown), ...recent];
+    const writtenTo = isKnown ? recipientsOf(value, own) : [];
+    return { key, fate: "stored", value, position, replicas, copies, repairs, writtenTo };
   }
   if (!write || !isKnown || (shown.keys?.length ?? 0) < shown.key_count) return null;
-  const absent = { key: name, value: null, position: null, replicas: [], repairs: [] };
+  const absent = { key: name, value: null, position: null, replicas: [], repairs: [], writtenTo: [] };
   if (meaningOf(write).deletes) return { ...absent, fate: "deleted", copies: [] };
   // Without a crashed holder, a node may just keep its values where Ringscope does not look.
   const isLost = confirmedKeys(own).has(name) && crashed.length > 0;
@@ -65,6 +69,11 @@ function copiesOf({ value, replicas, holders, stale, stale_values }: KeyView, is
     ...stale.map((peer, i): Copy => ({ peer, state: "stale", value: stale_values[i] ?? null })),
     ...lacking.map((peer): Copy => ({ peer, state: "missing", value: null })),
   ];
+}
+
+function recipientsOf(value: string, own: readonly OperationView[]): number[] {
+  const write = own.findLast((one) => meaningOf(one).stores && one.value === value && one.outcome !== "failure");
+  return write?.replicas.length ? [...new Set([...write.replicas, ...write.answers.map(({ peer }) => peer)])] : [];
 }
 
 /** Return the crashed peers that have confirmed the last write, or have served the key since. */

@@ -156,13 +156,11 @@ export function failureReason(operation: OperationView): string {
   // The quorum of a user's node is not known.
   if (!quorum) {
     const yes = votes(operation).filter((vote) => vote === "yes").length;
-    if (outcome === "failure" && heard > yes) return `${heard - yes} of ${replicas.length} refused it`;
-    return heard
-      ? `${yes || "none"} of ${replicas.length} ${voteAction(operation)}`
-      : OUTCOME_WORDS[endingOf(operation)].because;
+    if (heard > yes && (outcome === "failure" || !yes)) return `${heard - yes} of ${replicas.length} refused it`;
+    return heard ? `${yes} of ${replicas.length} ${voteAction(operation)}` : OUTCOME_WORDS[endingOf(operation)].because;
   }
   // The replies to a write's query round are no votes, so some replica may have answered.
-  if (!heard && meaningOf(operation).writes) return `too few answered, ${quorum} needed`;
+  if (!heard && meaningOf(operation).writes) return `no quorum of ${quorum}`;
   if (heard < quorum) return `${heard || "none"} answered, ${quorum} needed`;
   if (outcome === "timeout") return "too few replies arrived";
   const { compares, needs_key } = meaningOf(operation);
