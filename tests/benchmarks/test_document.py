@@ -1,6 +1,5 @@
 """Results in a document: tables between marks, plots beside it."""
 
-from itertools import chain
 from pathlib import Path
 
 import msgspec
@@ -80,7 +79,15 @@ def test_rewriting_again_changes_nothing() -> None:
 def test_a_quick_run_is_called_one() -> None:
     text = rewritten(TEXT, NOTHING)
     assert "a quick run, little to rely on." in text
-    assert text.count("not measured") == sum(map(bool, chain(*HEADLINES.values())))
+    own = [name for row in HEADLINES.values() for name in (row.warm, row.command) if name]
+    assert text.count("not measured") == len(own)
+
+
+def test_ratios_to_cpp_are_renewed_only_by_a_run_that_has_measured_them() -> None:
+    once = rewritten("<!-- versus -->\nold\n<!-- end -->\n", RESULTS)
+    assert "Ringscope 0.1.0" in once
+    assert "| run of 100 peers | 20 |" in once
+    assert rewritten(once, NOTHING) == once
 
 
 def test_growth_shows_both_fanouts_and_what_a_square_would_be() -> None:

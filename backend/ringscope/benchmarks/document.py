@@ -21,7 +21,7 @@ from ringscope.output import check_output
 
 # --- Tables ---------------------------------------------------------------------------------------
 
-_BLOCK = re.compile(r"(<!-- (figures|machine) -->\n).*?<!-- end -->", re.DOTALL)
+_BLOCK = re.compile(r"(<!-- (figures|machine|versus) -->\n).*?<!-- end -->", re.DOTALL)
 #: The benchmarks that the table and the plots need.
 NEEDED = (
     "scenario", "store", "campaign", "membership", "operations", "grading", "search", "nodes",
@@ -86,17 +86,41 @@ def has_marks(text: str) -> bool:
 
 def rewritten(text: str, results: BenchmarkResults) -> str:
     """Return the document `text` with the tables of these results."""
-    return _BLOCK.sub(lambda found: f"{found[1]}{_WRITERS[found[2]](results)}\n<!-- end -->", text)
+
+    def renew(block: re.Match[str]) -> str:
+        new = _WRITERS[block[2]](results)
+        return f"{block[1]}{new}\n<!-- end -->" if new else block[0]
+
+    return _BLOCK.sub(renew, text)
 
 
 def _figures(results: BenchmarkResults) -> str:
     """The headlines, and every other figure that misses its target: no weak spot is left out."""
-    measured = {one.name: one for one in results.figures}
     shown = {name for row in HEADLINES.values() for name in row}
     missed = [one.name for one in results.figures if one.met is False and one.name not in shown]
-    rows = [f"| {' | '.join(_COLUMNS)} |", "|---" * len(_COLUMNS) + "|"]
-    for words, row in (HEADLINES | {f"`{name}`": Headline(name) for name in missed}).items():
-        cells = (name and _cell(measured.get(name)) for name in row)
+    headlines = HEADLINES | {f"`{name}`": Headline(name) for name in missed}
+    return _table(results, headlines, _COLUMNS if _has_ratios(results) else _COLUMNS[:3])
+
+
+def _versus(results: BenchmarkResults) -> str:
+    """The ratios to C++ with their origin; empty without a reference, so that the old ones stay."""
+    if not _has_ratios(results):
+        return ""
+    headlines = {words: Headline(row.ratio) for words, row in HEADLINES.items() if row.ratio}
+    return f"{_machine(results)}\n\n{_table(results, headlines, (_COLUMNS[0], _COLUMNS[-1]))}"
+
+
+def _has_ratios(results: BenchmarkResults) -> bool:
+    return any(one.name == row.ratio for one in results.figures for row in HEADLINES.values())
+
+
+def _table(
+    results: BenchmarkResults, headlines: dict[str, Headline], columns: tuple[str, ...]
+) -> str:
+    measured = {one.name: one for one in results.figures}
+    rows = [f"| {' | '.join(columns)} |", "|---" * len(columns) + "|"]
+    for words, row in headlines.items():
+        cells = (name and _cell(measured.get(name)) for name in row[: len(columns) - 1])
         rows.append(f"| {' | '.join((words, *cells))} |")
     return "\n".join(rows)
 
@@ -121,7 +145,7 @@ def _machine(results: BenchmarkResults) -> str:
     )
 
 
-_WRITERS = {"figures": _figures, "machine": _machine}
+_WRITERS = {"figures": _figures, "machine": _machine, "versus": _versus}
 
 # --- Plots ----------------------------------------------------------------------------------------
 
