@@ -35,6 +35,10 @@ WORDS = {
         "network", None, "From here on the network is split: 1-3 | 4,5.",
         "The network is whole again.",
     ),
+    "PARTITION 3": (
+        "network", None, "From here on the network is split: 3 | the others.",
+        "The network is whole again.",
+    ),
     "PARTITION BRIDGE": (
         "network", None, "From here on the network is split into two halves, and one peer reaches "
         "both.", "The network is whole again.",

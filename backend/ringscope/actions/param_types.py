@@ -439,6 +439,9 @@ class GroupsType(ParamType):
     def format(self, value: Sequence[Sequence[int]]) -> str:
         return " | ".join(map(peer_ranges, value))
 
+    def describe(self, value: Sequence[Sequence[int]]) -> str:
+        return self.format(value) if len(value) > 1 else f"{self.format(value)} | the others"
+
     def peers_in(self, value: Sequence[Sequence[int]]) -> Iterable[int]:
         return (peer for group in value for peer in group)
 

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.loading.files import load_node
+from ringscope.phrasing import pluralize
 from ringscope.scenario.conf_syntax import yield_hook
 from ringscope.scenario.rules import NEWEST_RULES, RULES
 from ringscope.scenario.run_id import run_id
@@ -251,7 +252,7 @@ def _summary(name: str, text: str) -> str:
 
 
 def _describe(scenario: Scenario, actions: int) -> str:
-    parts = [f"{scenario.peers} peers" if scenario.peers != 1 else "1 peer"]
+    parts = [pluralize(scenario.peers, "peer")]
     if scenario.single_failure is not None:
         parts.append("one of them fails" if scenario.single_failure else "half of them fail")
     if scenario.crud_test:
@@ -259,5 +260,5 @@ def _describe(scenario: Scenario, actions: int) -> str:
     if scenario.drop_messages and scenario.drop_probability:
         parts.append(f"{100 * scenario.drop_probability:g} % of messages are lost")
     if actions:
-        parts.append(f"{actions} actions on the timeline")
+        parts.append(f"{pluralize(actions, 'action')} on the timeline")
     return ", ".join(parts) + "."
