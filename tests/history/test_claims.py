@@ -82,6 +82,14 @@ def test_an_eventuality_may_assert_or_return(tmp_path, body, standing):
     assert judged(tmp_path, more, "eventually").standing == standing
 
 
+@pytest.mark.parametrize(("name", "standing"), [("invariant", "violated"), ("eventually", "holds")])
+def test_only_an_eventuality_may_return_a_node(tmp_path, name, standing):
+    body = "return next((one for one in nodes if one.count > 5), None)"
+    found = judged(tmp_path, f"    @staticmethod\n    def {name}(nodes): {body}", name)
+    assert found.standing == standing
+    assert found.kept or "the node of peer 1; return True or False" in found.text
+
+
 def test_a_variable_that_the_node_uses_is_no_claim(tmp_path):
     assert judged(tmp_path, "        self.invariant_checks += 1\n    invariant_checks = 0") is None
 

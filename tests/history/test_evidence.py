@@ -217,6 +217,64 @@ def test_a_deleted_key_was_checked_but_a_lost_or_homeless_one_is_not(end, expect
     assert status("replicas", f"20 CREATE k v; {end}", ticks=60) == expected
 
 
+def test_a_refused_read_that_is_not_due_is_no_evidence():
+    node = node_that(lambda self, client: self.reply(client), "g-counter")
+    assert all(one.is_unchecked for one in verdicts("20 ADD 1; 30 READ", node, ticks=40).values())
+
+
+@pytest.mark.parametrize(("ticks", "expected"), [(20, "not checked"), (21, "holds")])
+def test_lists_that_were_only_set_at_the_start_show_nothing(ticks, expected):
+    class Late(rs.Node):
+        def start(self):
+            self.members = set(self.peers)
+
+        def tick(self):
+            if self.now == 20:
+                self.send(self.peers, "ping")
+
+        def on_ping(self, sender):
+            pass
+
+    assert [one.status for one in verdicts("", Late, ticks=ticks).values()] == [expected] * 4
+
+
+@pytest.mark.parametrize(
+    ("then", "expected"),
+    [
+        ("21 UPDATE k w", "not checked"),
+        ("21 UPDATE other v", "not checked"),
+        ("21 UPDATE k v", "holds"),
+        ("20 UPDATE k w VIA 2", "holds"),
+        ("21 UPDATE k w; 25 FAIL 1", "violated"),
+    ],
+)
+def test_durability_does_not_overlook_a_write_that_was_never_stored(then, expected):
+    class Careless(rs.Node):
+        properties = ("durability",)
+
+        def create(self, client, key, value):
+            self.store[key] = value
+            self.reply(client)
+
+        def update(self, client, key, value):
+            self.reply(client)
+
+    assert status("durability", f"20 CREATE k v VIA 1; {then}", Careless, ticks=30) == expected
+
+
+@pytest.mark.parametrize(("at_replicas", "expected"), [(False, "not checked"), (True, "holds")])
+def test_convergence_counts_only_copies_that_it_has_compared(at_replicas, expected):
+    class Placing(rs.Node):
+        def create(self, client, key, value):
+            to = [one for one in self.peers if (one in self.replicas(key)) == at_replicas]
+            self.send(to, "put", key=key)
+
+        def on_put(self, sender, key):
+            self.store[key] = "v" if at_replicas else self.id
+
+    assert status("convergence", "30 CREATE k v", Placing, peers=6, ticks=40) == expected
+
+
 def test_one_peer_shows_nothing_about_member_lists():
     found = verdicts("", peers=1, ticks=30)
     assert all(one.is_unchecked for one in found.values())

@@ -229,6 +229,14 @@ def test_another_attribute_of_that_name_stays_the_authors():
     assert "rs.Assumptions(" in note
 
 
+@pytest.mark.parametrize("before", ["", "    def start(self): self."])
+def test_a_declaration_in_the_wrong_place_gets_its_cure(tmp_path, before):
+    node = "import ringscope as rs\nclass Peer(rs.Node):\n    def tick(self): pass\n"
+    (path := tmp_path / "peer.py").write_text(f"{node}{before}assumes = rs.Assumptions(crashes=0)")
+    [note] = rs.load(path).notes
+    assert "in the class, outside its methods" in note
+
+
 def test_the_default_scenario_is_within_the_assumptions():
     class Trio(rs.Node):
         assumes = rs.Assumptions(peers=3, crashes=0)

@@ -1,6 +1,6 @@
 """`Assumptions`: the system model that the author of a node has written it for."""
 
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, fields, replace
 from typing import Any, Literal
 
@@ -127,17 +127,29 @@ def _expected(name: str, value: Any) -> str:
 
 
 def assumptions_of(
-    name: str, members: Mapping[str, Any], is_own: bool, notes: list[str]
+    name: str,
+    members: Mapping[str, Any],
+    beside: Mapping[str, Any],
+    is_used: Callable[[str], bool],
+    notes: list[str],
 ) -> Assumptions:
     """Return what the class `name` with these `members` declares.
 
     Only an `Assumptions` declares anything, so any other `assumes` stays the author's.
-    is_own: its code uses that name; otherwise `notes` gets a sentence about such a value.
+    beside: the globals of its file.  is_used: whether its code uses a name.
+    notes: gets a sentence about what only looks like a declaration.
     """
     found = [one for one in (members.get("assumes"), *members.values()) if type(one) is Assumptions]
-    if not found and "assumes" in members and not is_own:
+    if found:
+        return found[0]
+    if is_used("Assumptions") or any(type(one) is Assumptions for one in beside.values()):
+        notes.append(
+            f"{name}: its Assumptions declare nothing there; write assumes = rs.Assumptions(...) "
+            "in the class, outside its methods"
+        )
+    elif "assumes" in members and not is_used("assumes"):
         notes.append(
             f"{name}: assumes declares nothing; write for example "
             "assumes = rs.Assumptions(loss=False, crashes=0)"
         )
-    return found[0] if found else Assumptions()
+    return Assumptions()

@@ -60,6 +60,7 @@ class Converges(Checker):
         is_calm = since is not None and since <= horizon
         self._running.pop(operation, None)
         if operation.outcome == "failure":
+            self.has_missed_write |= self._is_read(operation) and bool(self._writes)
             calm = f"No fault has been in its way since tick {since}."
             return Mistake(calm) if is_calm else None
         if not self._is_read(operation):

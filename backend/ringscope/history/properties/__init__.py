@@ -194,6 +194,7 @@ class PropertyMonitor:
         if self._activity and self._activity.shows_activity(event):
             assert self._context is not None
             self._context.have_acted, self._activity = True, None
+            self._due.update(self._properties)
         if kind is TickEnded:
             self._now = event.tick
             if self._assumed and (outside := self._assumed.new_verdict()):

@@ -98,7 +98,8 @@ class Convergence(CalmProperty):
         if not self._values:
             return unchecked("No peer has had a key in its store yet.")
         if not (keys := len(self._equal)):
-            return unchecked("No key has two copies that could differ.")
+            where = " at its replicas" if self.context.scenario.capabilities.uses_ring else ""
+            return unchecked(f"No key has two copies{where} that could differ.")
         return holds(keys, f"All copies of each key are equal. {were_checked(keys, 'key')}")
 
     def cases(self, now: int) -> int:
@@ -109,13 +110,13 @@ class Convergence(CalmProperty):
         self._changed[key] = None
 
     def _compare(self, now: int, key: str) -> None:
-        values = [value for value, _ in self._copies(key)]
-        if len(values) > 1:
+        copies = self._copies(key)
+        if len(copies) > 1:
             self._differing.setdefault(key, self._stored.get(key, now))
         else:
             self._differing.pop(key, None)
         held = len(self._values.get(key, ()))
-        if held > 1 and len(values) == 1:
+        if len(copies) == 1 and copies[0][0] is not None and len(copies[0][1]) > 1:
             self._equal.add(key)
         else:
             self._equal.discard(key)

@@ -12,6 +12,7 @@ from ringscope.faults.fault import NetworkFault
 from ringscope.history.membership_matrix import RingViews
 from ringscope.history.properties.property import (
     DISTURBANCES,
+    IDLE,
     LivenessProperty,
     Property,
     PropertyContext,
@@ -50,6 +51,8 @@ class Completeness(_ListProperty):
 
     def judge_sound(self) -> Verdict:
         count = len(self.context.membership.rings().members)
+        if self.context.lists_are_idle:
+            return unchecked(IDLE)
         if count > 1:
             lists = f"lists the other {count - 1} and no other peer"
             return holds(count, f"Each of the {count} live members {lists}.")
@@ -98,6 +101,8 @@ class Agreement(_ListProperty):
         count = len(self.context.membership.rings().members)
         if count < 2:
             return unchecked(f"There are no two live members whose {self._noun}s could differ.")
+        if self.context.lists_are_idle:
+            return unchecked(IDLE)
         return holds(count, f"All {count} live members have the same {self._noun}.")
 
     @property
@@ -136,6 +141,7 @@ class Accuracy(Property):
         super().__init__(context)
         self._violation: Verdict | None = None
         self._has_entries = False  # a peer has listed another one
+        self._has_removals = False
         self._lists = 0  # the most that there were at once
         self._started: dict[int, float] = {}  # last restart of each peer
 
@@ -146,6 +152,7 @@ class Accuracy(Property):
             case MembersJoined() if not self._has_entries:
                 self._has_entries = not np.array_equal(event.observers, event.members)
             case MembersRemoved() if self._violation is None:
+                self._has_removals = True
                 self._check(event)
 
     def judge(self, now: int) -> Verdict:
@@ -154,6 +161,8 @@ class Accuracy(Property):
         self._lists = max(self._lists, len(self.context.membership.rings().members))
         if not self._has_entries or self._lists < 2:
             return unchecked("No live member has listed another one, so none could be removed.")
+        if self.context.lists_are_idle and not self._has_removals:
+            return unchecked(IDLE)
         return holds(self._lists, f"No live member was ever removed from the {self._lists} lists.")
 
     def cases(self, now: int) -> int:

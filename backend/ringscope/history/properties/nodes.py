@@ -14,6 +14,7 @@ from ringscope.history.properties.calm import CalmProperty
 from ringscope.history.properties.property import (
     DISTURBANCES,
     EMPTY_ANSWERS,
+    IDLE,
     Property,
     PropertyContext,
     Verdict,
@@ -21,8 +22,6 @@ from ringscope.history.properties.property import (
     unchecked,
 )
 from ringscope.phrasing import were_checked
-
-_IDLE = "No peer has sent a message, answered a client or changed a variable since its start."
 
 
 class _EachTick(Property):
@@ -38,7 +37,7 @@ class _EachTick(Property):
         self.looks_again, self.open_until = now < last, last - 1
         if not self.context.have_acted:
             self.open_until = now
-            return unchecked(_IDLE)
+            return unchecked(IDLE)
         if self.needs_sense and self.context.answers_are_empty:
             return unchecked(f"{text.removesuffix('.')}, but {EMPTY_ANSWERS}.")
         counted = were_checked(now + 1, "tick") if now >= last else "Each tick so far was checked."
@@ -143,7 +142,7 @@ class Eventually(CalmProperty):
             return unchecked(cure)
         if self._true_since is None and not self.context.have_acted:
             self.looks_again, self.open_until = True, now
-            return unchecked(_IDLE)
+            return unchecked(IDLE)
         since = "from the start" if self._true_since is None else f"since tick {self._true_since}"
         return holds(len(self._claims), f"{_sentences(self._claims)} That has been true {since}.")
 

@@ -112,6 +112,8 @@ def unchecked(text: str) -> Verdict:
     return Verdict("open", text, kind="unchecked", checked=0)
 
 
+#: Why a property of users' code is not checked until they `have_acted`.
+IDLE = "No peer has sent a message, answered a client or changed a variable since its start."
 #: Why a property that `needs_sense` is not checked.
 EMPTY_ANSWERS = "no right answer has shown anything that a client wrote"
 
@@ -238,6 +240,11 @@ class PropertyContext(Disturbances):
         right value is enough, so a store that gives up consistency still shows its progress.
         """
         return self.has_missed_write and not self.has_shown_write
+
+    @property
+    def lists_are_idle(self) -> bool:
+        """Whether users' code keeps the member lists, and has not acted; see `have_acted`."""
+        return self.scenario.membership == "NODE" and not self.have_acted
 
     def deadline(self, start: int, ticks: int) -> int:
         """Return the last tick of a recovery from `start` that has `ticks` on a sound network.

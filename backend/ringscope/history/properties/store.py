@@ -26,6 +26,7 @@ from ringscope.history.properties.property import (
     unchecked,
 )
 from ringscope.history.properties.single_copy import Call
+from ringscope.history.properties.unstored import UnstoredWrites
 from ringscope.protocol.store.messages import Version
 from ringscope.scenario import Scenario
 
@@ -136,7 +137,7 @@ class Durability(Property):
     back: a key without any copy is deleted.
     """
 
-    events = (OperationEnded, *_MOVES)
+    events = (OperationStarted, OperationEnded, *_MOVES)
     unit = "write"
 
     def __init__(self, context: PropertyContext) -> None:
@@ -146,8 +147,12 @@ class Durability(Property):
         self._fresh: dict[str, None] = {}  # keys of writes acknowledged in this tick
         self._losses: dict[str, _Loss] = {}
         self._count = 0  # of acknowledged writes
+        self._unstored = UnstoredWrites()
+        self._infers_copies = not context.scenario.capabilities.has_versions
 
     def on_event(self, event: AnyEvent) -> None:
+        if self._infers_copies:
+            self._unstored.on_event(event)
         if isinstance(event, CopyStored):
             if event.cause == "write":
                 self._writes[event.version[1]] = (event.version, event.value is not None)
@@ -163,6 +168,9 @@ class Durability(Property):
             if key in self._acknowledged:
                 self._check(now, key, *self._acknowledged[key])
         self._fresh = {}
+        if (early := self._unstored.first) and not self._losses:
+            write = f"A write to key {early.key} was acknowledged at tick {early.tick}"
+            return unchecked(f"{write}, when no peer had it in its store, so it may be lost.")
         if not self._count:
             return unchecked("No write has been stored and acknowledged.")
         if not self._losses:

@@ -92,12 +92,13 @@ class NodeCode:
             self.model_classes = self.workload.cls.__mro__
         # In a notebook or a script, a function beside the class may belong to another class.
         module = sys.modules.get(cls.__module__) if sources else None
-        claims = claims_of(cls, self.members, self._mentions, vars(module) if module else {})
+        beside = vars(module) if module else {}
+        claims = claims_of(cls, self.members, self._mentions, beside)
         self.invariants, self.eventualities, self.flawed_claims = claims
         notes = [f"{self.name}: t{cure[1:-1]}" for cure in claims.flawed.values()]
         self.recovery, self.notes = recovery_of(self.name, self.members, notes), notes
-        is_own = self._mentions.has_name("assumes")
-        self.assumptions = assumptions_of(self.name, self.members, is_own, notes)
+        is_used = self._mentions.has_name
+        self.assumptions = assumptions_of(self.name, self.members, beside, is_used, notes)
         self._check_handlers()
         LOADED[reference] = self
 

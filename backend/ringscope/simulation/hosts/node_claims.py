@@ -12,7 +12,7 @@ from ringscope.nodes.node import Node
 from ringscope.nodes.runner import NodeRunner
 from ringscope.nodes.values import describe, shorten
 
-_TRUTH_VALUES = bool, np.bool_, Node  # a node is a witness
+_TRUTH_VALUES = bool, np.bool_
 
 
 class ClaimChecker:
@@ -101,11 +101,18 @@ def refute(
             return None if is_invariant or claim.only_asserts else ""
         if isinstance(result, _TRUTH_VALUES):
             return None if result else ""
+        if isinstance(result, Node) and not is_invariant:  # an invariant's may be the culprit
+            return None
         if not (result or is_invariant):  # as of `leaders and ...`, while there is none
             return ""
         # "two leaders" is true to Python, and a list may be one of leaders or one of mistakes.
-        shown = "a generator" if isgenerator(result) else shorten(describe(result))
-        raise TypeError(f"it returned {shown}; return True or False")
+        raise TypeError(f"it returned {_name(result)}; return True or False")
     except (Exception, SystemExit) as error:
         file, line = code.locate(error, claim.function)
         return f"{file}:{line}: {describe_error(error)}"
+
+
+def _name(result: object) -> str:
+    if isinstance(result, Node):
+        return f"the node of peer {result.id}"
+    return "a generator" if isgenerator(result) else shorten(describe(result))
