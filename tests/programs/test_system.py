@@ -58,6 +58,11 @@ def test_a_program_that_does_not_repeat_is_told_the_line(write):
         rs.load(write(program, peers=2))
 
 
+def test_output_does_not_depend_on_which_peer_has_compiled_a_file(write, play):
+    file = write("print(sys.argv is 1); input()", "command = '-m main'", peers=2)
+    assert play(file).printed == ["False", "False"]
+
+
 def test_a_run_that_was_played_starts_no_process_again(write, play, monkeypatch):
     file = write(CHANCES)
     first = play(file).events

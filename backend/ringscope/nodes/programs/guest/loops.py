@@ -9,6 +9,7 @@ import builtins
 import marshal
 import os
 import sys
+import warnings
 import weakref
 from collections import deque
 from functools import cache
@@ -163,11 +164,12 @@ class Compiler:
             source = file.read()
         if (name, source) not in self._known:
             kept = os.path.join(self.cache, sha256(name.encode() + b"\0" + source).hexdigest())
-            if not os.path.exists(kept):
-                tree = _Hooks(name).visit(ast.parse(source, name))
-                with open(draft := f"{kept}.{_getpid()}", "wb") as file:
-                    marshal.dump(compile(tree, name, "exec", dont_inherit=True), file)
-                os.replace(draft, kept)
+            with warnings.catch_warnings(action="ignore"):  # only the first peer would print them
+                if not os.path.exists(kept):
+                    tree = _Hooks(name).visit(ast.parse(source, name))
+                    with open(draft := f"{kept}.{_getpid()}", "wb") as file:
+                        marshal.dump(compile(tree, name, "exec", dont_inherit=True), file)
+                    os.replace(draft, kept)
             with open(kept, "rb") as file:
                 self._known[name, source] = marshal.loads(file.read())
         return self._known[name, source]

@@ -16,7 +16,7 @@ from typing import Any, NoReturn
 
 from . import system
 from .guard import GUARD
-from .journal import PIPE, give_up, place, real_exit
+from .journal import PIPE, RECORDS, give_up, place, real_exit
 from .loops import COMPILER
 
 #: Modules that do something when they are imported, or that stand for something else in a peer.
@@ -45,6 +45,7 @@ def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: l
         with suppress(Exception):  # the program will meet that itself
             COMPILER.code_of(file)
     sys.path[:0] = COMPILER.roots = roots[1:]  # a peer has a copy of the first
+    RECORDS.clear()  # no peer has printed this
     gc.disable()
     gc.freeze()
     for number in range(sys.maxsize):
