@@ -45,6 +45,8 @@ FindViolation = Callable[[Scenario, int], Violation | None]
 ENOUGH_RUNS, MOST_RUNS = 400, 1500
 #: By how many lines a finding may grow if they name single messages in place of chances.
 MORE_LINES = 4
+#: With fewer peers even sound code may never answer, and that would take the place of the bug.
+WORKING_GROUP = 3
 #: Seeds that are tried for a user's node, in place of the one that showed a violation.
 OTHER_SEEDS = range(1, 31)
 #: What keys are called in the end: the first that is as good as the key that was drawn.
@@ -105,6 +107,9 @@ class ShrinkState:
         if (scenario.text, seed) == (self.scenario.text, self.seed):
             return False
         if not profile_of(self.scenario).may_shrink_to(scenario):
+            return False
+        is_tiny = scenario.peers < min(WORKING_GROUP, self.scenario.peers)
+        if is_tiny and self.broken.kind == "never-answered":
             return False
         if (variant := (scenario.text, seed)) not in self._judged:
             self.runs += 1
