@@ -42,6 +42,9 @@ def test_replicas_that_lack_the_key_are_named_with_what_to_mend(tmp_path):
     assert (len(behind.detail.agreed), len(behind.detail.lacking)) == (1, 2)
     assert defect.title in run.defects
     assert any(isinstance(step.fact, NoCopySent) for step in told.steps)
+    later = checked(explain_check(run.inputs, "read.4", 300, advise=causes_of_check), run)
+    handled = {run.messages[one.id].transaction for step in later.steps for one in step.messages}
+    assert told.transaction not in handled  # an earlier read is no attempt at a repair
     told = checked(WhyOperation(told.transaction).answer(run.inputs.rerun()), run)
     assert told.facts[0].lacking
     assert (told.question.endswith("not succeed?"), told.steps[-1].fact.logged) == (True, "fail")

@@ -765,7 +765,7 @@ def contains(value, text):
 def made(change, before, after):
     old, new = (value_at(one, change.name + change.entry) for one in (before, after))
     if change.how == "set":
-        return is_shown(new, change.new)
+        return is_shown(new, change.new) and not (change.name.startswith("disk[") and old == new)
     if change.how == "deleted":
         return is_shown(old, change.old) and new is ABSENT
     if change.how == "changed":
@@ -833,7 +833,8 @@ def is_unusual(reason, fact, run, call):
         earlier = [c for some in run.calls.values() for c in some if since <= c.tick < call.tick]
         return (call.name, call.lines) not in [(one.name, one.lines) for one in earlier]
     if reason == "lowers":
-        return value_at(call.after, fact.unusual.place) < value_at(call.before, fact.unusual.place)
+        old, new = (value_at(one, fact.unusual.place) for one in (call.before, call.after))
+        return ABSENT not in (old, new) and new < old
     lost = [one for one in fact.changes if one.how not in ("set", "added", "appended", "stored")]
     return {
         "restart": trigger.is_restart,

@@ -19,6 +19,7 @@ from tests.why.fact_checks import check
 from tests.why.played import Played
 
 from ringscope import events as e
+from ringscope.benchmarks.planted import BUGS, planted_source
 from ringscope.grader import causes_of_check
 from ringscope.nodes.loading.code import from_source
 from ringscope.scenario import ScenarioError, parse_scenario
@@ -33,6 +34,7 @@ from ringscope.why.facts import AnyFact
 from ringscope.why.operation import explain_each
 
 SOLUTION = Path(__file__).parents[1] / "cpp" / "solution"
+SHOWN = Path(__file__).parents[1] / "hunting" / "shown"
 #: Nodes with their edits, most of them bugs, so that much goes wrong.
 NODES = (
     (
@@ -114,6 +116,17 @@ def python_run(seed):
     )
 
 
+def planted_run(seed):
+    """The scenario that shows a planted bug, and a further fault; most violate a property."""
+    random, name = Random(seed), [*BUGS][seed % len(BUGS)]
+    text = (SHOWN / f"{name}.conf").read_text("utf-8")
+    code = from_source("node", planted_source(name))
+    scenario = parse_with_node(text, "test", "test", code)
+    tick, peer = random.randrange(scenario.ticks - 5), random.randint(1, scenario.peers)
+    text += f"AT {tick} CLOG FROM {peer} TO ALL UNTIL {tick + random.randint(1, 5)}\n"
+    return RunInputs.of(parse_with_node(text, "test", "test", code))
+
+
 def cpp_run(seed):
     code, head = node_code(SOLUTION), f"MAX_NNB: 5\nTICKS: 125\nSEED: {seed}\n"
     return with_faults(
@@ -151,7 +164,7 @@ def graded_run(seed):
 
 RUNS = {
     "store": store_run, "odd": odd_store_run, "Python": python_run, "C++": cpp_run,
-    "course": course_run, "graded": graded_run,
+    "course": course_run, "graded": graded_run, "planted": planted_run,
 }  # fmt: skip
 
 
@@ -179,9 +192,9 @@ def explanations(run, random):
             queries.WhyDetection(verb, int(one.observers[0]), int(one.members[0]), one.tick + 1)
         )
     ticks = range(1, run.scenario.ticks + 1)
-    asked.append(
-        queries.WhyListed(*random.sample(range(1, run.scenario.peers + 1), 2), random.choice(ticks))
-    )
+    if run.scenario.peers > 1:
+        pair = random.sample(range(1, run.scenario.peers + 1), 2)
+        asked.append(queries.WhyListed(*pair, random.choice(ticks)))
     asked += [
         queries.WhyKey(one.key, random.choice(ticks)) for one in some(run.of(e.CopyStored), 1)
     ]
@@ -222,7 +235,7 @@ def judge_facts(kind, seed, kinds):
 
 if __name__ == "__main__":
     wanted, first = (*map(int, sys.argv[1:]), 0)[:2]
-    rota = [*4 * ["store"], *3 * ["odd"], *6 * ["Python"], "course", "graded"]
+    rota = [*4 * ["store"], *3 * ["odd"], *6 * ["Python"], *3 * ["planted"], "course", "graded"]
     rota += ["C++"] if which("g++") else []
     facts, judged, wrong = Counter(), Counter(), 0
     for seed in count(first):

@@ -31,7 +31,13 @@ def test_every_kind_of_fact_is_on_the_wire_and_has_a_check():
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "seed"),
-    [("course", 0), *(("store", n) for n in range(4)), *(("Python", n) for n in range(len(NODES)))],
+    [
+        ("course", 0),
+        ("planted", 1),
+        ("planted", 20),
+        *(("store", n) for n in range(4)),
+        *(("Python", n) for n in range(len(NODES))),
+    ],
 )
 def test_no_answer_about_a_random_run_has_a_false_fact(kind, seed):
     assert false_facts(kind, seed) == []

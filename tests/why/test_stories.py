@@ -8,6 +8,7 @@ from tests.why.played import Played
 from tests.why.random_questions import false_facts
 
 import ringscope as rs
+from ringscope.hunting import RandomSchedules, hunt
 from ringscope.nodes.loading.code import from_source
 from ringscope.scenario.with_node import parse_with_node
 from ringscope.simulation.inputs import RunInputs
@@ -194,6 +195,93 @@ def test_a_lost_message_of_no_operation_is_a_step_if_a_root_cause_lost_it(query)
     run = inputs_of(Mirror, "10 CREATE k v VIA 1", "11 CUT FROM 1 TO 2 UNTIL 12", "20 READ k VIA 2")
     steps = query.answer(run.rerun()).steps
     assert [one.fact.names for one in steps if isinstance(one.fact, MessagesMissed)] == [("copy",)]
+
+
+class Saver(rs.Node):
+    """Its disk shares containers with its attributes and its store, but only at times."""
+
+    def start(self):
+        self.disk.update(history=["a"], data={})
+        self.log = self.disk["log"] = []
+
+    def tick(self):
+        if self.now == 5:
+            self.draft = self.disk["history"] = ["b"]
+            self.disk["data"] = self.store
+            self.log.append(1)
+        if self.now == 6:
+            self.draft, self.log = ["c"], [1, 2]
+
+    @staticmethod
+    def invariant(nodes):
+        """Logs are short."""
+        return all(len(node.log) < 2 for node in nodes)
+
+
+def test_an_entry_of_the_disk_does_not_come_and_go_with_an_attribute_that_shares_it():
+    run = inputs_of(Saver)
+    told = WhyProperty("invariant").answer(run.rerun())
+    assert {step.tick: {c.name: c.how for c in step.fact.changes} for step in calls(told)} == {
+        0: {"disk['history']": "set", "disk['data']": "set", "log": "set"},
+        5: {"disk['history']": "replaced", "draft": "set", "log": "appended"},
+        6: {"draft": "replaced", "log": "appended"},
+    }
+    assert not [*false_facts(told, Played(run), Counter())]
+
+
+class Acceptor(rs.Node):
+    """Takes a vote of any epoch, while a timer idles."""
+
+    def start(self):
+        self.epoch, self.role, self.leader, self.votes = 2, "backup", 1, {0: (2, "new")}
+        self.idle()
+
+    def idle(self):
+        self.after(2, self.idle)
+
+    def tick(self):
+        if (self.id, self.now) == (1, 30):
+            self.send(2, "vote", epoch=1)
+
+    def on_vote(self, sender, epoch):
+        if self.role != "leader":
+            self.votes[0] = epoch, "old"
+
+    @staticmethod
+    def invariant(nodes):
+        """The vote stays."""
+        return all(node.votes[0][1] == "new" for node in nodes)
+
+
+def test_an_old_vote_that_replaces_a_newer_one_is_shown_with_the_epoch_that_was_not_tested():
+    run = inputs_of(Acceptor)
+    told = WhyProperty("invariant").answer(run.rerun())
+    vote = calls(told)[-1].fact
+    assert vote.kept == (("epoch", "2"), ("role", "'backup'"))
+    assert (vote.unusual.reasons, vote.unusual.place) == (("stale", "lowers"), "votes[0]")
+    assert [step.fact.trigger.handler for step in calls(told)].count("idle") == 1
+    assert not [*false_facts(told, Played(run), Counter())]
+
+
+class Deaf(rs.Node):
+    """Ignores the replies that it waits for; alone it would not even get one."""
+
+    def create(self, client, key, value):
+        self.send([one for one in self.peers if one != self.id], "ask")
+
+    def on_ask(self, sender):
+        self.send(sender, "yes")
+
+    def on_yes(self, sender):
+        pass
+
+
+@pytest.mark.slow
+def test_a_finding_without_any_answer_keeps_the_peers_that_show_why():
+    found = next(hunt(RandomSchedules(inputs_of(Deaf).scenario)))
+    assert found.broken.kind == "never-answered"
+    assert "MAX_NNB: 3\n" in found.conf
+    assert "on_yes" in found.conf
 
 
 LOG = "[(1, 'tea'), (2, 'milk')]"

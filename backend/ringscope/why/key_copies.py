@@ -121,7 +121,9 @@ class KeyCopies:
             yield new_step(NoCopySent(self._last, self.now.lacking, self._key, since), "missing")
         missed = (one for one in sent if one.id not in received)
         yield from [*MissingMessages(missed, self._incidents, self._last).steps()][-_MISSING:]
-        arrived = [one for one in sent if one.id in received][-_CALLS:]
+        reads = {number for number, one in self._rerun.cache.operations.items() if not one.writes}
+        arrived = [one for one in sent if one.id in received and one.transaction not in reads]
+        arrived = arrived[-_CALLS:]
         if arrived and has_handlers(self._rerun.scenario):
             ticks = range(arrived[0].tick, self._last + 1)
             handlers, ids = HandlerTracker(ticks, self.now.lacking), {one.id for one in arrived}

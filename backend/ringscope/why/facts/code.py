@@ -192,7 +192,7 @@ class HandlerRan(Fact, frozen=True):
 
     changes: after a restart, against the state before the crash.
     timers, cancelled: the handlers for which it set a timer, and those whose timer it cancelled.
-    kept: own values that it compared with its message, as they were before.
+    kept: own values that it tested, or that differ from its message, as they were before.
     error: how it crashed; goes_on: that has only ended a thread of a program.
     is_complete: its variables were watched, so no change is missing.
     unusual: why it is a suspect, if it is one.

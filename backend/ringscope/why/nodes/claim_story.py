@@ -35,7 +35,7 @@ def claim_steps(
     written = {one.new for call in symptoms for one in call.changes if "'" in one.new}
     story = Story(rerun.cache.operations, calls, symptoms, written, is_stuck)
     story.show({call.peer: call for call in reversed(symptoms)}.values(), _SYMPTOMS - 1)
-    story.show(symptoms, 1)
+    story.show((one for one in symptoms if one.name != "start" or one.is_restart), 1)
     story.show(behind(symptoms[0] if symptoms else None, 1))
     story.show_causes(roots, incidents, found.tick)
     steps = story.steps()

@@ -27,14 +27,18 @@ class CodeLine(NamedTuple):
 
 
 class LineMentions(NamedTuple):
-    """The attributes and texts that a line names, and whether it `writes` or `tests` something."""
+    """The attributes and texts that a line names, and whether it `writes` or `tests` something.
+
+    names: those `words` that are no texts; `role == "leader"` does not read the attribute `leader`.
+    """
 
     words: frozenset[str]
+    names: frozenset[str]
     writes: bool
     tests: bool
 
 
-_NOTHING = LineMentions(frozenset(), False, False)
+_NOTHING = LineMentions(frozenset(), frozenset(), False, False)
 
 
 @lru_cache(maxsize=1024)
@@ -47,6 +51,7 @@ def _mentions(code: CodeType) -> dict[int, LineMentions]:
     found = {}
     for number, some in by_line.items():
         named = [one.argval for one in some if one.opcode in dis.hasname]
+        names = frozenset(named)
         for constant in (
             code.co_consts[one.arg or 0] for one in some if one.opcode in dis.hasconst
         ):
@@ -55,5 +60,5 @@ def _mentions(code: CodeType) -> dict[int, LineMentions]:
         words = frozenset(one for one in named if isinstance(one, str))
         writes = bool(words & _MUTATORS) or any(one.opname in _WRITES for one in some)
         tests = any("JUMP" in one.opname and "_IF_" in one.opname for one in some)
-        found[number] = LineMentions(words, writes, tests)
+        found[number] = LineMentions(words, names, writes, tests)
     return found

@@ -1,7 +1,7 @@
 """The state of a node at one moment, and what differs between two such moments."""
 
 from collections import deque
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
 from dataclasses import dataclass
 from enum import Enum
 from typing import Any, TypeAlias
@@ -41,23 +41,45 @@ class _Record:
         return f"{self.name}({fields})"
 
 
+class _Variables(dict[str, Any]):
+    """A `NodeState`; doubles: the entries of the disk that are its store, or the very container of
+    the attribute with their name.
+    """
+
+    doubles: Container[str] = ()
+
+
 def state_of(node: Node, has_members: bool, is_whole: bool) -> NodeState:
     """Return the attributes, the disk and the store of `node`; of containers only the sizes, unless
-    `is_whole`.  An entry of the disk that an attribute stands for counts once.
+    `is_whole`.
     """
     values = {name: one for name, one in vars(node).items() if not callable(one)}
-    known = {id(one) for one in (*values.values(), node.store) if isinstance(one, _BOXES)}
-    values |= {f"disk[{describe(k)}]": one for k, one in node.disk.items() if id(one) not in known}
+    doubles = {}  # by entry, the name that stands for it
+    for key, one in node.disk.items():
+        values[entry := f"disk[{describe(key)}]"] = one
+        if one is node.store:
+            doubles[entry] = "store"
+        elif isinstance(one, _BOXES) and one is values.get(key):
+            doubles[entry] = key
     if has_members:
         values["members"] = node.members
     if is_whole:
         # `WatchedStore` counts a lookup as a part in an operation, but not `items`.
         values["store"] = dict(dict.items(node.store))
-        return {name: copy_value(one) for name, one in values.items()}
-    sizes = {f"len({name})": len(one) for name, one in values.items() if isinstance(one, _BOXES)}
-    return sizes | {
-        n: copy_value(one, 2) for n, one in values.items() if not isinstance(one, _BOXES)
-    }
+        state = _Variables({n: copy_value(one) for n, one in values.items() if n not in doubles})
+        state.update({entry: state[name] for entry, name in doubles.items()})
+        state.doubles = doubles
+        return state
+    boxes = {name: one for name, one in values.items() if isinstance(one, _BOXES)}
+    state = _Variables({f"len({name})": len(one) for name, one in boxes.items()})
+    state.update({name: copy_value(one, 2) for name, one in values.items() if name not in boxes})
+    state.doubles = {f"len({entry})" for entry in doubles}
+    return state
+
+
+def is_double(state: NodeState, name: str) -> bool:
+    """Return whether another value of `state` says all about the one with this name."""
+    return isinstance(state, _Variables) and name in state.doubles
 
 
 def copy_value(value: Any, depth: int = _DEPTH) -> Any:
@@ -91,7 +113,8 @@ def is_word(value: object) -> bool:
 def differences(old: NodeState, new: NodeState) -> Iterator[StateChange]:
     """Yield what has changed, without what two containers have in common."""
     for name in {**old, **new}:
-        yield from _entry(name, "", old, new, name)
+        if not (is_double(new, name) and (is_double(old, name) or name not in old)):
+            yield from _entry(name, "", old, new, name)
 
 
 def _entry(

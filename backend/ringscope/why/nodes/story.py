@@ -22,7 +22,7 @@ from ringscope.why.missing_messages import MissingMessages
 from ringscope.why.nodes.code_lines import CodeLine
 from ringscope.why.nodes.handler_calls import HandlerCall, HandlerTracker, SentMessage
 from ringscope.why.nodes.handler_steps import call_fact, group_step
-from ringscope.why.nodes.state import show
+from ringscope.why.nodes.state import is_double, show
 from ringscope.why.nodes.suspects import Ranking, compaction, losses, stem
 
 #: The steps about calls in a story, and those of them that are marked as suspects.
@@ -32,7 +32,7 @@ _PEER_TICKS, _MIN_TICKS = 4_000, 40
 #: In a larger group only the variables of the peers that show the violation are compared.
 _ALL_DETAILED = 30
 #: Own values that a call is shown with, and the characters that one may have.
-_KEPT, _KEPT_LENGTH = 3, 40
+_KEPT, _KEPT_LENGTH = 4, 40
 
 
 def story_ticks(rerun: Rerun, last: int) -> range:
@@ -223,14 +223,25 @@ def _deciding_line(call: HandlerCall, name: str) -> CodeLine | None:
 
 
 def _kept(call: HandlerCall) -> tuple[tuple[str, str], ...]:
-    """Return the plain own values that its tests read, and that its changes do not show."""
+    """Return the plain own values that tell most about a call, and that its changes do not show.
+
+    First come those that differ from the field of their name, since a missing test of these is a
+    common bug; then those that it tested.
+    """
     if call.is_restart:
         return ()
-    tested = [word for one in call.lines if one.mentions.tests for word in one.mentions.words]
-    changed = {one.name for one in call.changes if one.how == "changed" and not one.entry}
-    values = {
-        name: show(value)
-        for name, value in call.before.items()
-        if stem(name) in tested and name not in changed
-    }
-    return tuple(one for one in values.items() if len(one[1]) <= _KEPT_LENGTH)[:_KEPT]
+    fields = call.handled[2].fields() if call.handled and call.lines else {}
+    tests = {one.mentions for one in call.lines if one.mentions.tests}
+    changed = {one.name for one in call.changes}
+    replaced = {one.name for one in call.changes if one.how == "changed" and not one.entry}
+    ranked: dict[tuple[str, str], tuple[int, str]] = {}  # a copy on the disk counts once
+    for name, value in call.before.items():
+        word, shown = stem(name), show(value)
+        if name in replaced or len(shown) > _KEPT_LENGTH or is_double(call.before, name):
+            continue
+        if word in fields and show(fields[word]) != shown:
+            ranked.setdefault((word, shown), (0, name))
+        elif any(word in (one.names if word == name else one.words) for one in tests):
+            ranked.setdefault((word, shown), (2 if name in changed or word in fields else 1, name))
+    best = sorted(ranked.items(), key=lambda one: one[1][0])[:_KEPT]
+    return tuple((name, shown) for (_, shown), (_, name) in best)

@@ -5,11 +5,12 @@ from collections import Counter, defaultdict
 from collections.abc import Collection, Container, Iterable, Iterator, Sequence
 from functools import lru_cache
 from math import exp, log
+from typing import Any
 
 from ringscope.why.facts.code import Oddity, StateChange, Unusual
 from ringscope.why.nodes.handler_calls import HandlerCall
 from ringscope.why.nodes.handler_steps import store_changes
-from ringscope.why.nodes.state import is_word
+from ringscope.why.nodes.state import is_word, show
 
 #: What each trait of a call adds to its score; set by hand.
 WEIGHTS = {
@@ -32,6 +33,8 @@ WEIGHTS = {
 }
 #: Reasons that are given for one suspect.
 _REASONS = 2
+#: A loss counts less if more calls than these take its way through the code: it is housekeeping.
+_ROUTINE = 4
 
 
 @lru_cache(maxsize=4096)
@@ -44,7 +47,7 @@ def stem(name: str) -> str:
 def losses(call: HandlerCall) -> list[StateChange]:
     """Return the changes by which a call forgot something, or took a number back."""
     given = [f"[{one!r}]" for one in _given(call).values() if isinstance(one, int | str)]
-    compacted = compaction(call)
+    compacted, lowered = compaction(call), {*_lowered(call)}
     return [
         one
         for one in (*call.changes, *store_changes(call))
@@ -52,7 +55,7 @@ def losses(call: HandlerCall) -> list[StateChange]:
         # An entry that a handler was called for is done with, and not lost.
         if (one.how == "deleted" and not one.entry.endswith(tuple(given)))
         or one.how in ("cut", "replaced", "removed", "dropped")
-        or (one.how == "changed" and not one.entry and _is_lower(call, one.name))
+        or (one.how == "changed" and one.name + one.entry in lowered)
     ]
 
 
@@ -71,12 +74,31 @@ def compaction(call: HandlerCall) -> list[StateChange]:
     return []
 
 
-def _is_lower(call: HandlerCall, name: str) -> bool:
-    old, new = call.before[name], call.after[name]
+def _lowered(call: HandlerCall) -> Iterator[str]:
+    """Yield the places whose value became less.
+
+    Of the entries of a dict only tuples count, as with a version; numbers are often counters.
+    """
+    for name in {one.name for one in call.changes if one.how == "changed"}:
+        old, new = call.before[name], call.after[name]
+        if isinstance(old, dict) and isinstance(new, dict):
+            keys = (
+                k for k, one in old.items() if type(one) is tuple and _is_lower(one, new.get(k))
+            )
+            yield from (f"{name}[{show(key)}]" for key in keys)
+        elif _is_lower(old, new):
+            yield name
+
+
+def _is_lower(old: Any, new: Any) -> bool:
     try:
         return not is_word(old) and bool(new < old)
     except TypeError:
         return False
+
+
+def _acts(call: HandlerCall) -> bool:
+    return bool(call.changes or call.sent or call.events)
 
 
 def _given(call: HandlerCall) -> dict[str, object]:
@@ -146,6 +168,7 @@ class Ranking:
             return Unusual(("near",)) if traits["near"] else None
         field = _stale_field(call) if "stale" in reasons else ""
         place = lost.name if lost and {"loses", "lowers"} & {*reasons} else ""
+        place += lost.entry if lost and "lowers" in reasons else ""
         return Unusual(tuple(reasons), field, place, self._since if "first" in reasons else 0)
 
     def count_as_told(self, call: HandlerCall) -> None:
@@ -160,8 +183,12 @@ class Ranking:
             yield best
 
     def untold(self) -> Iterator[HandlerCall]:
-        """Yield `best_of` all calls."""
-        return self.best_of(self._scores)
+        """Yield `best_of` all calls, until a timer does nothing in a way that has been told."""
+        for call in self.best_of(self._scores):
+            told = (self._paths.get(one) for one in self._told)
+            if not (call.handled or _acts(call)) and self._paths[call] in told:
+                return
+            yield call
 
     def writer_of_loss(self, call: HandlerCall) -> HandlerCall | None:
         """Return the call that had last changed what `call` lost."""
@@ -210,14 +237,14 @@ class Ranking:
 
     def _traits(self, call: HandlerCall) -> dict[str, float]:
         lost, distance = losses(call), self._distances.get(call)
-        acts = bool(call.changes or call.sent or call.events)
+        acts = _acts(call)
         sent = call.cause.traced.tick if call.cause else call.tick
         is_odd = call.is_repeated or call.tick > sent + 1
         return {
             "near": 0 if distance is None else 0.5 + 1 / (2 + distance),
             "recent": exp((call.tick - self._end) / 30),
             "rare": self._counts[self._paths[call]] ** -0.5,
-            "loses": bool(lost),
+            "loses": bool(lost) * min(1, _ROUTINE / self._counts[self._paths[call]]),
             "loses-write": any(text in one.old for one in lost for text in self._written),
             "odd": is_odd and acts,
             "stale": acts and bool(_stale_field(call)),
