@@ -43,7 +43,7 @@ CHANCES = """
 def test_the_seed_decides_all_chance(write, play, python, monkeypatch):
     file = write(CHANCES, f"python = {python!r}")
     first = play(file, seed=1).printed
-    monkeypatch.setattr(life, "_TAPE", life._Tape())
+    monkeypatch.setattr(life, "_TAPE", life.Tape())
     monkeypatch.setattr(machine, "_MACHINES", {})
     assert play(file, seed=1).printed == first != play(file, seed=2).printed
     assert len(first) == 5
@@ -68,6 +68,21 @@ def test_a_run_that_was_played_starts_no_process_again(write, play, monkeypatch)
     first = play(file).events
     monkeypatch.setattr(life, "machine_of", None)
     assert play(file).events == first
+
+
+def test_another_worker_looks_back_without_a_process(write, play, monkeypatch):
+    file = write(f"{CHANCES}    # of two workers")
+    first = play(file, seed=3).events
+    with monkeypatch.context() as other:
+        other.setattr(os, "getpid", lambda: 0)
+        [folder] = machine.folders_of_siblings(rs.load(file).node)
+    with open(folder / "tape", "ab") as tape:
+        tape.write(bytes(16) + bytes([9, 0, 0, 0, 1]))  # one byte of a reply of nine
+    monkeypatch.setattr(life, "folders_of_siblings", lambda _: [folder / "gone", folder])
+    monkeypatch.setattr(life, "_TAPE", life.Tape())
+    monkeypatch.setattr(life, "machine_of", None)
+    assert play(file, seed=3).events == first
+    assert bytes(16) not in life._TAPE.replies
 
 
 def test_only_waiting_takes_time_and_skew_moves_only_the_wall_clock(write, play):

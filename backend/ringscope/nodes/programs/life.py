@@ -1,19 +1,21 @@
-"""One life of a peer as a series of requests and replies, and the tape that remembers replies.
-
-A peer's reply depends only on the requests of its life so far.  So all runs share one tape, and a
-process starts only where a run goes beyond it: looking at an earlier tick needs none.
-"""
+"""One life of a peer as a series of requests and replies."""
 
 import marshal
-from collections import OrderedDict
 from collections.abc import Mapping, Sequence
 from hashlib import blake2b
 from typing import Any, NamedTuple, Protocol, TypeAlias
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.loading.sources import NodeSources
-from ringscope.nodes.programs.machine import Machine, Process, encode, machine_of
+from ringscope.nodes.programs.machine import (
+    Machine,
+    Process,
+    encode,
+    folders_of_siblings,
+    machine_of,
+)
 from ringscope.nodes.programs.settings import Settings
+from ringscope.nodes.programs.tape import Tape
 
 #: By path, the files that differ from those of the program; None: it is removed.
 Disk: TypeAlias = Mapping[str, bytes | None]
@@ -26,8 +28,6 @@ REPEAT_ADVICE = (
     "let it not depend on id(), on paths or times of files, on the order of a set of a library's "
     "objects, or on a library in C with a clock or chance of its own"
 )
-#: Bytes of replies that are remembered, and that each one costs besides its own.
-_ROOM, _OVERHEAD = 100_000_000, 200
 #: Seconds after which the second peer starts, if they start one by one, and each further one.
 _HEAD_START, _STAGGER = 1.0, 0.2
 
@@ -63,21 +63,7 @@ class Birth(NamedTuple):
     disk: Disk
 
 
-class _Tape:
-    """Replies by the digest of all requests up to theirs; the oldest ones are forgotten."""
-
-    def __init__(self) -> None:
-        self.replies: OrderedDict[bytes, bytes] = OrderedDict()
-        self._size = 0
-
-    def add(self, key: bytes, reply: bytes) -> None:
-        self.replies[key] = reply
-        self._size += len(reply) + _OVERHEAD
-        while self._size > _ROOM:
-            self._size -= len(self.replies.popitem(last=False)[1]) + _OVERHEAD
-
-
-_TAPE = _Tape()
+_TAPE = Tape()
 
 
 def starts_at(version: Version, peer: int) -> float:
@@ -147,12 +133,15 @@ class Life:
     def _ask(self, value: object) -> Any:
         request = encode(value)
         self.digest = blake2b(self.digest + request, digest_size=16).digest()
+        if self._process is None and self.digest not in _TAPE.replies:
+            _TAPE.read(folders_of_siblings(self._version.reference))
         if (reply := _TAPE.replies.get(self.digest)) is None:
-            reply = self._catch_up().ask(request)
+            reply = (process := self._catch_up()).ask(request)
             self._done += 1
             if type(answer := marshal.loads(reply)) is str:
                 raise ScenarioError(answer)
             _TAPE.add(self.digest, reply)
+            process.machine.tape.add(self.digest, reply)
         else:
             answer = marshal.loads(reply)
         self._history.append((request, reply))

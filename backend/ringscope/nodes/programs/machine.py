@@ -8,14 +8,16 @@ import subprocess
 import sys
 import weakref
 from contextlib import suppress
+from hashlib import sha256
 from pathlib import Path
 from posixpath import dirname, join
-from tempfile import mkdtemp
+from tempfile import gettempdir, mkdtemp
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.nodes.programs.guest.journal import FORMAT
 from ringscope.nodes.programs.settings import Settings
+from ringscope.nodes.programs.tape import TapeFile
 
 GUEST = Path(__file__).with_name("guest")
 #: Real seconds that one turn may take.
@@ -49,11 +51,26 @@ def check_system(file: str) -> None:
         )
 
 
+def _family(reference: str) -> str:
+    """Return how the folders of a version begin in all processes with the same parent."""
+    same = reference, os.getppid(), sys.executable
+    return f"ringscope-program-{sha256(repr(same).encode()).hexdigest()[:12]}"
+
+
+def folders_of_siblings(reference: str) -> list[Path]:
+    """Return those of a version's machines in the other workers of this server or search."""
+    family, top = _family(reference), gettempdir()
+    with suppress(OSError):
+        names = [one for one in os.listdir(top) if one.startswith(family)]
+        return [Path(top, one) for one in names if not one.startswith(f"{family}-{os.getpid()}-")]
+    return []
+
+
 class Machine:
     """Has the files in a folder of its own, which ends with it, as all of its processes do."""
 
-    def __init__(self, sources: NodeSources, settings: Settings) -> None:
-        self._root = Path(mkdtemp(prefix="ringscope-program-")).resolve()
+    def __init__(self, reference: str, sources: NodeSources, settings: Settings) -> None:
+        self._root = Path(mkdtemp(prefix=f"{_family(reference)}-{os.getpid()}-")).resolve()
         self._settings, self._file = settings, sources.main
         self._templates: dict[int, tuple[socket.socket, subprocess.Popen[bytes]]] = {}
         self.close = weakref.finalize(self, _end, self._templates, self._root, os.getpid())
@@ -61,7 +78,7 @@ class Machine:
         (self._root / "compiled").mkdir()
         places = [*(sources.folders[one] for one in settings.folders), dirname(sources.main)]
         self._roots = [os.path.normpath(self._root / "files" / one) for one in places]
-        self.folder = self._roots[0]
+        self.folder, self.tape = self._roots[0], TapeFile(self._root)
 
     def start(self, peer: int) -> "Process":
         """Return a new process for a peer."""
@@ -113,7 +130,7 @@ _MACHINES: dict[tuple[str, int], Machine] = {}
 def machine_of(reference: str, sources: NodeSources, settings: Settings) -> Machine:
     """Return the machine of a version."""
     key = reference, os.getpid()
-    machine = _MACHINES.pop(key) if key in _MACHINES else Machine(sources, settings)
+    machine = _MACHINES.pop(key) if key in _MACHINES else Machine(reference, sources, settings)
     _MACHINES[key] = machine
     for old in [*_MACHINES][:-2]:
         del _MACHINES[old]
@@ -126,7 +143,7 @@ class Process:
     def __init__(
         self, pipe: socket.socket, machine: Machine, template: "subprocess.Popen[bytes]"
     ) -> None:
-        self._pipe, self._machine, self._template = pipe, machine, template
+        self._pipe, self.machine, self._template = pipe, machine, template
         self.close = weakref.finalize(self, _hang_up, pipe, os.getpid())
         pipe.settimeout(2 * PATIENCE)
 
@@ -140,7 +157,7 @@ class Process:
                     raise ConnectionError
                 data += part
         except OSError:
-            raise ScenarioError(self._machine.describe_loss(self._template)) from None
+            raise ScenarioError(self.machine.describe_loss(self._template)) from None
         return bytes(data[4:])
 
 

@@ -130,7 +130,8 @@ class _Trial:
 
     def repeat(self) -> None:
         """Raise `ScenarioError` unless two peers live the same life again."""
-        with closing(Machine(self._version.files, self._version.settings)) as machine:
+        version = self._version
+        with closing(Machine(version.reference, version.files, version.settings)) as machine:
             for peer in self._peers[:5:4]:
                 self._lives[peer].repeat(machine)
 
