@@ -63,7 +63,9 @@ def test_a_grade_fails_if_make_does_although_the_runs_earn_all_points(
 
 
 def test_an_include_that_was_added_to_the_framework_is_not_handed_in(tmp_path: Path) -> None:
-    folder = edited(tmp_path / "mine", old=READ, new=RANDOM)
+    """It is told once.  One that only replaces a header of the course is not missed."""
+    folder = edited(tmp_path / "mine", old=READ, new=f"{RANDOM}\nmt19937 another;")
+    edited(folder, "Framework.h", "<string.h>", "<cstring>")
     (folder / "Framework.h").rename(folder / "stdincludes.h")
     edited(folder, "stdincludes.h", "#include <map>", "#include <map>\n#include <random>")
     for header in "MP1Node.h", "MP2Node.h":
@@ -105,3 +107,18 @@ def test_a_change_in_the_sources_of_the_course_is_named(file, text, lost, monkey
     monkeypatch.setattr(hand_in, "_CHECKSUMS", {f"{zlib.crc32(b'intNode::size(){return1;}'):08x}"})
     sources = NodeSources("MP1Node.cpp", COURSE | {file: text})
     assert [one.line for one in lost_changes(sources)] == lost
+
+
+def test_a_store_with_the_makefile_of_mp1_is_not_taken_for_mp1(tmp_path: Path) -> None:
+    folder = edited(tmp_path / "mine", "Makefile", " MP2Node.o", "")
+    (folder / "Application.h").write_text("MP1Node **mp1;  // no MP2Node yet")
+    assert not node_code(folder).operations
+    (folder / "Application.h").write_text("MP2Node **mp2;")
+    assert node_code(folder).operations
+    assert [one.file for one in node_code(folder).review.errors] == ["Makefile"]
+
+
+def test_what_only_a_new_library_misses_is_told_and_fails_no_grade(tmp_path: Path) -> None:
+    folder = edited(tmp_path / "mine", old="#include", new="uint32_t early;\n#include")
+    review = node_code(folder).review
+    assert (review.errors, [one[:2] for one in review.hand_in]) == ([], [("MP2Node.cpp", 1)])

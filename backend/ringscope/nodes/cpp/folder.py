@@ -50,6 +50,10 @@ def read_solution(path: Path, looked_at: set[Path]) -> NodeSources:
     for part in _MAKE_INCLUDE.findall("".join(map(read, recipes))):
         recipes += filter(files.__contains__, [normpath(join(dirname(recipes[0]), part))])
     recipe = without_remarks("".join(map(read, recipes)))
+    if join(home, CPP_STORE) in files and is_for_mp1(recipe):
+        driver = (join(home, f"Application{ending}") for ending in (".h", ".cpp"))
+        if any("MP2Node" in without_comments(read(one)) for one in driver if one in files):
+            recipe = ""  # MP2 was copied over MP1, and would else be graded as MP1
     units = [
         name
         for name in files
@@ -127,6 +131,14 @@ def _is_built(name: str, recipe: str) -> bool:
         return False
     names_files = "MP1Node" in recipe
     return not names_files or bool(re.search(rf"(?<![\w-]){re.escape(stem)}\.[oc]", recipe))
+
+
+def is_for_mp1(recipe: str) -> bool:
+    """Return whether a Makefile names all of its files itself, and not that of the store."""
+    text = without_remarks(recipe)
+    return "MP1Node" in text and not (
+        re.search(r"MP2Node|\*\.c", text) or _MAKE_INCLUDE.search(text)
+    )
 
 
 def without_remarks(recipe: str) -> str:

@@ -110,7 +110,7 @@ def lost_changes(sources: NodeSources) -> Iterator[Diagnostic]:
 
 
 def with_course_includes(sources: NodeSources) -> NodeSources:
-    """Return the sources without the standard headers that were added to the course's files."""
+    """Return the sources with the course's standard headers, if others were added to its files."""
 
     def original(text: str) -> str:
         return _STANDARD_INCLUDE.sub(lambda found: found[0] if found[1] in _HEADERS else "", text)
@@ -118,6 +118,13 @@ def with_course_includes(sources: NodeSources) -> NodeSources:
     if not _has_framework(texts := sources.modules):
         return sources
     changed = {path: original(texts[path]) for path in texts if _is_of_course(path)}
+    if changed.items() <= texts.items():
+        return sources
+    # An added header may stand in place of one of the course's, as <cstring> for <string.h>.
+    usual = "".join(f"#include <{one}>\n" for one in sorted(_HEADERS))
+    for path in changed:
+        if basename(path) == _LIST_OF_HEADERS:
+            changed[path] = f"{usual}#line 1\n{changed[path]}"
     return NodeSources(sources.main, {**texts, **changed})
 
 

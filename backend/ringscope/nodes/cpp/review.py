@@ -4,7 +4,7 @@ The live peers are built with a prelude of standard headers, which hides a missi
 the student's files are compiled once more without it.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from posixpath import basename
 from typing import NamedTuple
@@ -13,20 +13,21 @@ from ringscope.nodes.cpp import cache
 from ringscope.nodes.cpp.build import Built, include_flags
 from ringscope.nodes.cpp.compiler import find_compiler
 from ringscope.nodes.cpp.compiler_errors import Diagnostic, errors_in
-from ringscope.nodes.cpp.folder import included
+from ringscope.nodes.cpp.folder import BUILD_FILES, included, is_for_mp1, units_of
 from ringscope.nodes.cpp.hand_in import lost_changes, lost_parts, with_course_includes
 from ringscope.nodes.cpp.jobs import CompilerError, Job, run_jobs
 from ringscope.nodes.cpp.makefile import forces_headers
 from ringscope.nodes.cpp.text import FRAMEWORK
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.nodes.scratch import ScratchFolder
+from ringscope.testcases import CPP_STORE
 
 
 class Review(NamedTuple):
     """What stands between a solution that plays here and its points in the course.
 
     errors: those with which `make` fails.
-    hand_in: why it fails with the course's own framework, although `make` does not.
+    hand_in: why it may fail with the course's own framework or library.
     warnings: the few that matter.
     changes: in the course's sources; it may build without them, and then do something else.
     """
@@ -49,20 +50,39 @@ class Review(NamedTuple):
 def review(sources: NodeSources, built: Built) -> Review:
     """Return the review of a solution; it compiles only the files that have changed."""
     errors, hand_in = _errors(sources, built), [*lost_parts(sources)]
-    if not errors and (handed_in := with_course_includes(sources)) != sources:
+    if errors and not _errors(sources, built, has_stdint=True):
+        # The verdict must not depend on the library of this machine.
+        advice = "`make` fails here, since only older libraries include <stdint.h> unasked."
+        errors, hand_in = [], [*hand_in, *_as_hand_in(errors, advice)]
+    elif not errors and (handed_in := with_course_includes(sources)) != sources:
         advice = "It needs an #include that you have added to the course's files; add it to yours."
-        lacking = _errors(handed_in, built)
-        hand_in += (one._replace(kind="hand-in", text=f"{one.text} {advice}") for one in lacking)
+        hand_in += _as_hand_in(_errors(handed_in, built), advice)
+    errors += _unbuilt_store(sources)
     return Review(errors, hand_in, built.warnings, [*lost_changes(sources)])
 
 
-def _errors(sources: NodeSources, built: Built) -> list[Diagnostic]:
+def _as_hand_in(errors: Sequence[Diagnostic], advice: str) -> list[Diagnostic]:
+    """Return the first error for a missing header; the others repeat it, or follow from it."""
+    return [one._replace(kind="hand-in", text=f"{one.text} {advice}") for one in errors[:1]]
+
+
+def _unbuilt_store(sources: NodeSources) -> Iterator[Diagnostic]:
+    """Yield an error if a store still has the Makefile of MP1."""
+    has_store = CPP_STORE in map(basename, units_of(sources))
+    for path, text in sources.modules.items():
+        if has_store and basename(path) in BUILD_FILES and is_for_mp1(text):
+            advice = f"This file does not build {CPP_STORE}; take that of the MP2 template."
+            yield Diagnostic(path, 1, "error", advice)
+
+
+def _errors(sources: NodeSources, built: Built, has_stdint: bool = False) -> list[Diagnostic]:
     """Return the errors in the student's own units; none if that cannot be told here."""
     if forces_headers(sources):
         return []
     compiler, texts = find_compiler(), sources.modules
-    # That header is a tolerance, too, and the student's `make` has none.
-    tolerance = " ".join(compiler.flags).replace("-include stdint.h", "").split()
+    tolerance = compiler.flags
+    if not has_stdint:  # that header is a tolerance, too, and the student's `make` has none
+        tolerance = " ".join(tolerance).replace("-include stdint.h", "").split()
 
     def check(unit: str) -> Job:
         words = [*built.flags[unit], *include_flags(sources), *tolerance, "-fsyntax-only", unit]
