@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from tests.cli.conftest import Invoke
 from tests.cli.conftest import invoke as invoke
-from tests.cpp.conftest import SOLUTION, edited, events_of, line_of, scenario_of
+from tests.cpp.conftest import READ, SOLUTION, edited, events_of, line_of, scenario_of
 from tests.server.conftest import application
 
 from ringscope.events import NodeFailed
@@ -43,6 +43,27 @@ def test_a_crash_has_its_callers(tmp_path: Path) -> None:
         ],
     )
     assert "send was called from ask (MP2Node.cpp:" in crash.text
+
+
+def test_a_crash_is_not_placed_in_a_method_that_the_compiler_wrote(tmp_path: Path) -> None:
+    copy = "  Transaction copy = *(Transaction *)8;\n  string head"
+    folder = edited(tmp_path / "mine", old="  string head", new=copy)
+    [crash] = events_of(scenario_of(folder, "AT 55 READ a", 60), NodeFailed)
+    assert (crash.handler, crash.line) == ("send", line_of(folder, "Transaction copy"))
+
+
+def test_a_crash_names_a_method_that_fails_to_return_an_object(tmp_path: Path) -> None:
+    mistakes = """struct Table { bool has(); char *find(); };
+    bool Table::has() {}
+    char *Table::find() {}
+    void MP2Node::clientRead(string key) { Table().has(); Table().find(); abort(); }"""
+    folder = edited(tmp_path / "mine", old=READ, new=mistakes)
+    edited(folder, old="  string head", new="  abort();\n  string head")
+    timeline = "AT 55 READ a VIA 1\nAT 56 DELETE a VIA 2"
+    related, other = events_of(scenario_of(folder, timeline, 60), NodeFailed)
+    end = line_of(folder, "Table::find")
+    assert f"find can end without `return` (MP2Node.cpp:{end})" in related.text
+    assert "`return`" not in other.text
 
 
 def test_a_logged_removal_has_its_line() -> None:

@@ -94,6 +94,8 @@ def debug(
     home = _home_of(sources, find_conf(given_node() or conf), out)
     write_replay(recording.replay(stop), build(code.name, sources, home).program, out)
     click.echo(_describe(stop))
+    if at:
+        click.echo(f"If that turn does not reach {at}, the run goes on to its end.")
     if earlier := [one for one in recording.crashes if one.tick < stop.tick]:
         click.echo(f"It stops first at the crash of tick {earlier[0].tick}; `continue` goes on.")
     if debugger == "none":

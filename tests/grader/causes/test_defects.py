@@ -218,6 +218,14 @@ def test_a_missing_key_is_not_blamed_for_a_wrong_fail(
     assert "counted as negative" in causes(explain("read", lines)["read.2"])
 
 
+def test_a_result_with_the_kind_and_the_empty_key_of_a_reply(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
+    change = replace(r"coordinator: create(.*key=).*", r"coordinator: read\1, value=")
+    lost = explain("create", change(perfect["create"]))["create.1"]
+    assert "logReadSuccess is called instead of logCreateSuccess" in causes(lost)
+
+
 def test_a_member_that_comes_back_shows_that_heartbeats_arrive(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:

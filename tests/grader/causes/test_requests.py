@@ -233,7 +233,7 @@ def test_a_fail_although_a_quorum_had_succeeded(
     checks = explain("read", lines)
     for name in "read.1", "strict.read.coordinator":
         assert "logged a fail for step 1" in causes(checks[name])
-        assert "they are sent or counted as negative" in causes(checks[name])
+        assert "or are sent or counted as negative" in causes(checks[name])
 
 
 def test_another_peer_logs_as_coordinator(perfect: dict[str, Lines], explain: Explain) -> None:

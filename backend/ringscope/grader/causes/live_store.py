@@ -153,8 +153,8 @@ def _gap_at_replicas(
             wording.QUORUM_IGNORED,
             f"Peer {first.coordinator} gets {len(replies)} replies to the {kind} of {first.key} at "
             f"tick {replies[0].tick + 1}, and no coordinator reports any {kind} as a success.",
-            f"{function.name} does not count the replies for their operation, and report success "
-            "at a quorum",
+            f"{function.name} must count the replies for their operation, and report success at a "
+            "quorum; keep the operation's kind and key, since a reply need not have them",
             peers=[first.coordinator],
             place=function.place,
             tick=replies[0].tick + 1,

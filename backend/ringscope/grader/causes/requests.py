@@ -720,7 +720,7 @@ def _why_fail(lost: LostCheck, request: LoggedRequest, fail: ResultRecord) -> li
         reasons = _NEEDS_ALL
     elif fail.tick == reached + 1:
         reasons = [
-            "they are sent or counted as negative",
+            "their replies are not counted, or are sent or counted as negative",
             "the coordinator decides before it has read them",
             wording.BAD_COUNTER,
         ]

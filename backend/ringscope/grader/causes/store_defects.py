@@ -124,8 +124,17 @@ def other_kind(lost: LostCheck) -> Iterator[LossCause]:
     }
     results = log.records.of(ResultRecord)
     used = {(one.role, one.ok) for one in results if one.kind == log.test}
+    # A coordinator that takes the kind from a reply takes its empty key, too.
+    unanswered = {
+        (one.coordinator, one.replies[0].tick + 1, one.replies[0].transaction)
+        for one, _ in lost.requests
+        if one.replies and not one.results
+    }
     wrong = [
-        r for r in results if (r.key, r.role, r.tick) in lacking and (r.role, r.ok) not in used
+        r
+        for r in results
+        if (r.role, r.ok) not in used
+        if (r.key, r.role, r.tick) in lacking or (r.peer, r.tick, r.transaction) in unanswered
     ]
     if wrong:
         outcome = "Success" if wrong[0].ok else "Fail"

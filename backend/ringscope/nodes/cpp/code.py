@@ -11,7 +11,8 @@ from typing import Any
 
 from ringscope.nodes.cpp.build import Built, build
 from ringscope.nodes.cpp.layouts import Layout, message_layouts
-from ringscope.nodes.cpp.lines import Lines
+from ringscope.nodes.cpp.lines import Lines, Place
+from ringscope.nodes.cpp.missing_returns import missing_returns
 from ringscope.nodes.cpp.positions import AskedPositions
 from ringscope.nodes.cpp.review import Review, review
 from ringscope.nodes.cpp.text import enums, without_comments
@@ -116,6 +117,10 @@ class CppCode(NodeCode):
             found = (message_layouts(self._sources, one, flags[one], kinds) for one in units)
             self._layouts[channel] = next(found, [])
         return self._layouts[channel]
+
+    def missing_return(self, stack: Sequence[Place]) -> Place | None:
+        """Return the end of a method whose missing `return` may cause a crash with this stack."""
+        return next(missing_returns(self._sources.modules, self.built().warnings, stack), None)
 
     def describe_build(self) -> str:
         """Return a sentence with the compiler, and the flags from the Makefile."""

@@ -10,13 +10,14 @@ from pathlib import Path
 from posixpath import basename
 from typing import NamedTuple
 
-from ringscope.nodes.cpp.text import FRAMEWORK, loop_around
+from ringscope.nodes.cpp.text import FRAMEWORK, loop_around, without_comments
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.phrasing import blank_unprintable
 
 #: Where macOS puts a program, unless it moves it by chance.
 _MAC_BASE = 1 << 32
 _MAC_LINE = re.compile(r"(.*) \(in .*\) \((.*:\d+)\)")
+_HEAD_OF_CLASS = re.compile(r"\s*(typedef\s+)?(struct|class)\b[\w\s:,<>]*(\{[^()]*)?")
 _QUOTED = 160
 
 
@@ -103,7 +104,9 @@ class Lines:
                 file, _, line = where.partition(" (")[0].rpartition(":")
                 if line.isdecimal() and (place := self.own(file, int(line))):
                     name = re.sub(r"[(\[<].*", "", function).rpartition("::")[2].rpartition(" ")[2]
-                    found[address] = place._replace(function=name)
+                    # The compiler writes some methods itself, and puts them at their class's head.
+                    if not _HEAD_OF_CLASS.fullmatch(without_comments(self.text(file, place.line))):
+                        found[address] = place._replace(function=name)
         self._known |= found
 
 

@@ -216,6 +216,8 @@ class CppPeer(StoreWatcher):
         self.end_line()
         outer = dropwhile(lambda one: one.function != function, places)
         callers = [Caller(*one) for one in dict.fromkeys(outer)][1:]
+        if reason and (end := self._host.code.missing_return(places)):
+            error += f". The cause may be that {end.function} can end without `return` ({end})"
         where = self.now, self._peer, file, line, function
         self._host.on_error(NodeFailed(*where, self._task(), error, callers, is_endless=not reason))
 
