@@ -195,12 +195,17 @@ class Scenario(ScenarioSettings):
         """Whether the course's driver or failure injector does anything."""
         return self.crud_test is not None or self.single_failure is not None or self.drop_messages
 
+    @property
+    def _lacks_its_node(self) -> bool:
+        """Whether it names a node that could not be loaded."""
+        return self.node is not None and self.code is None
+
     def validator(self) -> TimelineValidator:
         """Return what is known of the cluster before the first line of the timeline."""
         fails = self.single_failure is not None or self.crud_test in ("READ", "UPDATE")
         validator = TimelineValidator(self.peers, self.start_tick, fails or self.node is not None)
         # A node that could not be loaded has had its error.
-        validator.message_kinds = None if self.node and not self.code else self.message_kinds
+        validator.message_kinds = None if self._lacks_its_node else self.message_kinds
         return validator
 
     # Names of release 0.6.
@@ -271,7 +276,7 @@ class Scenario(ScenarioSettings):
             complaints.note("; ".join(self.code.notes))
         if {"t_fail", "t_cleanup", "replicas"} & {*lines} <= {*values}:  # no default is blamed
             _check_relations(self, lines, complaints)
-        if self.node is not None and self.code is None:  # only it knows its operations
+        if self._lacks_its_node:  # only the node knows its operations
             return None
         placed = _timeline([entry for entry in found if entry.key is None], self, complaints)
         vars(self)["timeline"] = tuple(action for action, _ in placed)
