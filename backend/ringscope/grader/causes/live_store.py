@@ -222,7 +222,9 @@ def no_stabilisation(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
         return
     step, since = steps[0], group.first_failure
     holders = {one.peer for one in live.copies if one.key == step.key and one.tick < step.tick}
-    asked = {one.target for one in live.of_store if one.tick == step.tick and one.transaction}
+    own = {one.transaction for one in live.operations if one.key == step.key}
+    sent = (one for one in live.of_store if one.tick == step.tick)
+    asked = {one.target for one in sent if one.transaction in own}
     lacking = {peer for peer in asked - holders if group.is_alive(peer, step.tick + 1)}
     of_clients = {one.tick + delay for one in live.operations for delay in range(3)}
     between = (one for one in live.of_store if since < one.tick < step.tick)
