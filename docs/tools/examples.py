@@ -9,7 +9,7 @@ The examples of a page run in order, in one empty folder: first the commands, th
 A comment on the line above a block says more about it:
 
 - `<!-- file NAME -->`, `<!-- append NAME -->`: the reader saves the block in that file.
-- `<!-- folder NAME PATH -->`: the reader has a folder, for which PATH of the repository stands.
+- `<!-- folder NAME PATH... -->`: the reader has a folder with what these PATHs of ours hold.
 - `<!-- lines :6 -2: -->`: show only these slices of the last command's output.
 - `<!-- refused -->`: the commands are meant to end with exit code 2.
 """
@@ -71,8 +71,10 @@ def _as_shell(block: re.Match[str]) -> str:
         into = ">" if block["note"] == "file" else ">>"
         return f"printf %s {shlex.quote(block['code'])} {into} {block['words']}\n"
     if block["note"] == "folder":
-        name, path = block["words"].split()
-        return f"cp -RL {shlex.quote(str(Path(__file__).parents[2] / path))}/. {name}\n"
+        name, *parts = block["words"].split()
+        paths = (Path(__file__).parents[2] / part for part in parts)
+        sources = shlex.join(f"{path}/." if path.is_dir() else str(path) for path in paths)
+        return f"mkdir -p {name} && cp -R {sources} {name}\n"
     if block["language"] != "console":
         return ""
     # `echo $?` is an example, too, so the mark hands the exit code on.

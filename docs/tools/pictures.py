@@ -225,7 +225,10 @@ def first_ten_minutes(studio: Studio) -> None:
 
 def template(studio: Studio) -> None:
     """The advice for an unfinished MP1, at the moment that it names."""
-    studio.serve(shutil.copytree(ROOT / "tests/cpp/unfinished", studio.folder / "my-mp1"))
+    folder = shutil.copytree(ROOT / "tests/cpp/blank", studio.folder / "my-mp1")
+    for file in "solution/Framework.h", "unfinished/MP1Node.cpp":
+        shutil.copy(ROOT / "tests/cpp" / file, folder)
+    studio.serve(folder)
     studio.page.set_viewport_size({"width": 1280, "height": 860})
     studio.open_run(scenario="singlefailure", node="my-mp1", tick=1)
     first = studio.page.url

@@ -19,7 +19,9 @@ MENDED = "TFAIL = 99", "TFAIL = 5"
 
 
 def mp1(tmp_path: Path, *changes: tuple[str, str], source: Path = UNFINISHED) -> Path:
-    folder = shutil.copytree(source, tmp_path / "mp1")
+    folder = shutil.copytree(BLANK, tmp_path / "mp1")
+    for file in SOLUTION / "Framework.h", source / "MP1Node.cpp":
+        shutil.copy(file, folder)
     for old, new in changes:
         edited(folder, "MP1Node.cpp", old, new)
     return folder

@@ -1,1 +1,0 @@
-../blank/MP1Node.h

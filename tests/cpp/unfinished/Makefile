@@ -1,1 +1,0 @@
-../blank/Makefile
