@@ -120,3 +120,10 @@ describe("the headline", () => {
     ]);
   });
 });
+
+it("a timeout is red only once the grade could have said that the course's test expects it", () => {
+  const operations = [operation(1, { started: 40, ended: 50, outcome: "timeout" })];
+  const input = { shown: snapshot(51), keys: [], operations, properties: ALL_HOLD, marks: [], node: null };
+  const tone = (ungradedFrom: number) => headlines({ ...input, role: undefined, ungradedFrom })[0]!.tone;
+  expect([tone(40), tone(41)]).toEqual(["doubtful", "bad"]);
+});

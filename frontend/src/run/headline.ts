@@ -31,6 +31,8 @@ export interface HeadlineInput {
   readonly role: string | undefined;
   /** Transactions that the course's test wants to fail. */
   readonly expected?: ReadonlySet<number>;
+  /** The grade lags behind the frames: `expected` may lack the operations that started in this tick or later. */
+  readonly ungradedFrom?: number;
   /** The properties that the run has still to put to the test, as its grade names them. */
   readonly lacking?: readonly string[] | undefined;
 }
@@ -75,7 +77,10 @@ export function headlines(input: HeadlineInput): Headline[] {
   }));
   const clients = [
     ...contradiction(wrong("consistency")),
-    ...unanswered(input.operations.filter((one) => !isExpected(one))),
+    ...unanswered(
+      input.operations.filter((one) => !isExpected(one)),
+      input.ungradedFrom,
+    ),
   ];
   const isNews = ({ tick }: Headline) => now - tick! <= RECENT_TICKS;
   const roles = rolesOf(input);
@@ -241,7 +246,7 @@ function waiting(operations: readonly OperationView[], now: number, usual: numbe
 }
 
 /** The last operation without an answer. */
-function unanswered(operations: readonly OperationView[]): Headline[] {
+function unanswered(operations: readonly OperationView[], ungradedFrom = Infinity): Headline[] {
   const some = operations.filter(isUnanswered);
   const last = some.toSorted((a, b) => a.ended! - b.ended!).at(-1);
   if (!last) return [];
@@ -250,7 +255,7 @@ function unanswered(operations: readonly OperationView[]): Headline[] {
   return [
     {
       text: `The ${request ? `request “${request}”` : `${kind} of ${key}`} ${OUTCOME_WORDS[endingOf(last)].past} at tick ${ended}${more}.`,
-      tone: "bad",
+      tone: some.some(({ started }) => started < ungradedFrom) ? "bad" : "doubtful",
       tick: ended!,
       key,
       why: `operation=${transaction}`,

@@ -173,7 +173,11 @@ export class Run extends Cursor {
   readonly headlines: readonly Headline[] = $derived.by(() => {
     const { shown, keys, operations, properties, marks, node, role, expected } = this;
     const lacking = this.grade?.lacking_evidence;
-    return shown ? headlines({ shown, keys, operations, properties, marks, node, role, expected, lacking }) : [];
+    const isTesting = this.lastGrade?.mp2.checks.some(({ passed }) => passed === null) ?? !!this.info?.tested_key;
+    const ungradedFrom = isTesting && this.info?.state !== "paused" ? (this.lastGrade?.tick ?? 0) : Infinity;
+    return shown
+      ? headlines({ shown, keys, operations, properties, marks, node, role, expected, ungradedFrom, lacking })
+      : [];
   });
   /** The headlines with the verdict so far: at the end the final one, before it what the checks have decided. */
   readonly status: readonly Headline[] = $derived.by(() => {
