@@ -23,7 +23,7 @@ def lacking_evidence(
     if holding <= {Code.name}:
         return unchecked
     needed = {Invariant.name, Eventually.name}
-    asked = [one for one in scenario.timeline if isinstance(one, ClientOperation)]
-    if asked and not (Replicas.name in holding and all(one.writes for one in asked)):
+    asked = (one for one in scenario.timeline if isinstance(one, ClientOperation))
+    if any(Replicas.name not in holding or not one.writes for one in asked):
         needed.add(Consistency.name)
     return [one for one in unchecked if one.name in needed]
