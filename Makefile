@@ -77,8 +77,11 @@ release: setup .venv/test-installed
 test-types: .venv/test-installed
 	@$(BIN)/ruff check . && $(BIN)/ruff format --check . && $(BIN)/mypy
 
-test-page: $(PAGE)
+# These read nothing outside frontend, so they run again only when a file there has changed.
+test-page: .venv/page-tested
+.venv/page-tested: $(PAGE) $(shell find frontend/src frontend/tests -type d)
 	@cd frontend && npm run --silent check && npm test --silent
+	@touch $@
 
 # What the tests of `test-all` reach; compiled kernels count as not reached.
 coverage: setup .venv/test-installed
