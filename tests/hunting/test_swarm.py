@@ -10,18 +10,20 @@ from ringscope.benchmarks.planted import planted_scenario
 from ringscope.events import ActionApplied, FaultBegan, FaultEnded, FaultStruck, RunStarted
 from ringscope.hunting import RandomSchedules, hunt, search
 from ringscope.hunting.guarantees import first_violation, play_unwatched
-from ringscope.hunting.parts import Phase, Start, Tactic, Target, Trigger, Weather
+from ringscope.hunting.parts import End, Phase, Start, Tactic, Target, Trigger, Weather
 from ringscope.hunting.survey import survey
 from ringscope.scenario import parse_scenario
+from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventDispatcher
 
 
 class Events(list):
     def on_event(self, event):
-        # Only the lines of faults that were ended early differ.
-        if not isinstance(event, RunStarted | ActionApplied):
-            is_fault = isinstance(event, FaultBegan | FaultEnded | FaultStruck)
+        # Only the lines of faults that were ended early differ, and those of replays come later.
+        is_fault = isinstance(event, FaultBegan | FaultEnded | FaultStruck)
+        is_replay = is_fault and event.fault.verb() == "DUPLICATE MESSAGE"
+        if not (is_replay or isinstance(event, RunStarted | ActionApplied)):
             self.append((event.tick, event.fault.verb()) if is_fault else repr(event))
 
 
@@ -62,7 +64,9 @@ def test_its_text_plays_the_same_run(node):
     plan = RandomSchedules(base, faults=["swarm"], operations=12)
     for number in range(12):
         swarm, live, again = plan.draw(number), Events(), Events()
-        swarm.play(RunInputs.of(swarm.scenario, number).cluster(), EventDispatcher([live]))
+        swarm.play(
+            Cluster(swarm.scenario, seed=number, trace=False, is_lean=True), EventDispatcher([live])
+        )
         assert plan.schedule(number).scenario == swarm.played
         assert sum(" VIA " in line for line in swarm.played.text.splitlines()) <= 12
         cluster = RunInputs.of(parse_scenario(swarm.played.text, base.name), number).cluster()
@@ -98,6 +102,58 @@ def test_a_shunned_peer_loses_only_the_server_which_is_spared(monkeypatch):
         ("CUT", (1,), True)
     }
     assert {one.links.sources for one in cuts} == {(2,), (3,), (4,)}
+
+
+def test_a_stranded_peer_keeps_only_the_server(monkeypatch):
+    phase = Phase(Start(patience=10), Target("any"), "strand")
+    cuts = faults_of(phase, planted_scenario("backup"), monkeypatch, spares_servers=True)
+    assert {frozenset(one.peers) for one in cuts} == {frozenset({2, 3, 4})}
+
+
+def test_one_peer_bridges_a_cut(monkeypatch):
+    cuts = faults_of(
+        Phase(Start(patience=10), Target("any"), "bridge"), rs.load(Monarchy), monkeypatch
+    )
+    assert {len({*one.peers}) for one in cuts} == {4}
+
+
+def test_a_jam_lasts_as_long_as_the_fault_of_its_phase(monkeypatch):
+    phase = Phase(Start(patience=10), Target("any"), "isolate", End(90, "next"), jam="decree")
+    faults = faults_of(phase, rs.load(Monarchy), monkeypatch)
+    cuts, jams = (
+        [(one.tick, one.until) for one in faults if one.verb() == verb]
+        for verb in ("CUT", "DROP MESSAGES")
+    )
+    assert cuts == jams == [(11, 21), (21, 31), (31, 41)] * 4
+
+
+class Diarist(rs.Node):
+    SCENARIO = "MAX_NNB: 3\nTICKS: 60"
+
+    def tick(self):
+        if self.now in (11, 14, 17):
+            self.disk.setdefault("pages", []).append(self.now)
+
+
+@pytest.mark.parametrize(
+    ("start", "possible"),
+    [
+        (Start([Trigger("step")]), {12}),
+        (Start([Trigger("step")], steps=2), {12, 15}),
+        (Start([Trigger("settled")], silence=13), {31}),
+    ],
+)
+def test_a_phase_starts_after_a_step_or_when_none_has_come_for_a_while(
+    start, possible, monkeypatch
+):
+    cuts = faults_of(Phase(start, Target("any"), "isolate"), rs.load(Diarist), monkeypatch, most=1)
+    assert {one.tick for one in cuts} == possible
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("node", "kinds"), [("reconf", ["toggle"]), ("vr", []), ("dynamo", [])])
+def test_an_operation_that_names_peers_may_change_the_group(node, kinds):
+    assert survey(planted_scenario(node)).triggers.regrouping == kinds
 
 
 def test_the_messages_of_a_peer_that_lags_are_late_and_not_lost(monkeypatch):

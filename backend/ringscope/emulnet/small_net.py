@@ -21,7 +21,7 @@ from ringscope.randomness import draw_in_python
 
 #: Tick of arrival, whether it is overtaken, tick of sending, number in that tick, and the message.
 #: Their order is that of delivery.
-_Held: TypeAlias = tuple[int, bool, int, int, Envelope[Any]]
+Held: TypeAlias = tuple[int, bool, int, int, Envelope[Any]]
 #: The key of a random stream, and its effect.
 _Rule: TypeAlias = tuple[int, Effect]
 
@@ -67,10 +67,12 @@ class SmallNet(EmulNet):
     def __init__(self, size: int) -> None:
         super().__init__(size, ())
         self._links = _LinkRules(())
-        self._by_arrival: dict[int, list[_Held]] = defaultdict(list)
-        self._clogged: list[_Held] = []
+        self._by_arrival: dict[int, list[Held]] = defaultdict(list)
+        self._clogged: list[Held] = []
         self._may_free = True  # a clog has ended, or comes and goes
-        self._waiting: list[_Held] = []  # for a peer that rests
+        self._waiting: list[Held] = []  # for a peer that rests
+        self._arrived: list[Held] = []
+        self._due: dict[tuple[int, int], int] = {}  # by tick and number, if an effect has met it
 
     def set_effects(self, effects: Sequence[_Rule], peers: Column) -> None:
         """See `EmulNet.set_effects`."""
@@ -133,7 +135,8 @@ class SmallNet(EmulNet):
             for key, least, most in delays:
                 due += least + (draw_in_python(key, now, one, _LAYER) * (most - least + 1) >> 32)
             arrivals = [due]
-            if hits and one == number:
+            if one == number:
+                self._due[now, number] = due
                 arrivals += [due + hit.ticks for hit in hits if hit.effect.copies]
             for due in arrivals:
                 queue = self._clogged if clogged else self._by_arrival[due]
@@ -162,7 +165,23 @@ class SmallNet(EmulNet):
                 rests = resting is not None and resting[one[4][1] - 1]
                 (self._waiting if rests else due).append(one)
         due.sort()
+        self._arrived = due
         return None, [*map(_ENVELOPE, due)]
+
+    def take_arrived(self) -> list[Held]:
+        """Return the messages that have arrived last, but only once."""
+        arrived, self._arrived = self._arrived, []
+        return arrived
+
+    def repeat(self, arrived: Held, tick: int) -> int:
+        """Let a message arrive again in `tick`, as if it had been duplicated when it was sent.
+
+        Returns the ticks between the original and this copy; 0: there can be no such copy.
+        """
+        _, overtaken, sent, number, envelope = arrived
+        if after := max(0, tick - self._due.get((sent, number), sent + 1)):
+            self._by_arrival[tick].append((tick, overtaken, sent, number, envelope))
+        return after
 
     def _free(self, now: int) -> None:
         """Release the clogged messages whose links are free."""

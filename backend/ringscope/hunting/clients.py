@@ -1,14 +1,18 @@
 """The clients of a swarm schedule: their pace, their mix of operations, and their keys."""
 
+import re
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass
+from itertools import islice
 
 from ringscope.actions.action import Action
 from ringscope.actions.operations import ClientOperation, Create, Delete, Read, Update
+from ringscope.actions.request import Request
 from ringscope.events import AnyEvent, OperationEnded, OperationStarted
+from ringscope.hunting.audit import doubtful_reads
 from ringscope.hunting.node_schedules import writes_numbers
-from ringscope.hunting.parts import Tactic
+from ringscope.hunting.parts import Tactic, Triggers
 from ringscope.hunting.values import Dice
 from ringscope.scenario import Scenario
 from ringscope.simulation.cluster import Cluster
@@ -20,6 +24,13 @@ _MIXES: Sequence[Sequence[type[ClientOperation]]] = (
 )  # fmt: skip
 #: Draws of a workload among which a write is looked for.
 _ATTEMPTS = 12
+#: The most reads that the audit adds in the end.
+_AUDITS = 6
+
+
+def _numbers_in(request: Request) -> set[int]:
+    """Return the small numbers in the arguments of `request`, which may be those of peers."""
+    return {*map(int, re.findall("[0-9]{1,9}", " ".join(request.operands)))}
 
 
 @dataclass
@@ -47,6 +58,8 @@ class Clients:
     absent: by peer that the nemesis has stopped, the tick from which it can be asked again.
     cut_off: by peer whose links it has blocked, until when.
     leaders: the peers that have a prominent role; None: the protocol has none.
+    servers: see `Triggers`.
+    asked: the peers that got a client in the last tick; served: the one that ended an errand.
     """
 
     def __init__(
@@ -78,7 +91,7 @@ class Clients:
         self._apart = dice.ticks(0, 2, 4, 6)  # most ticks between two operations of a burst
         self._every = 0  # mean ticks between two bursts; 0: there are none
         self._checks = self._eager = 0
-        self._retry, self._is_hasty = dice.ticks(5, 7), dice.chance(50)
+        self._retry, self._is_hasty = dice.ticks(10, 14), dice.chance(50)
         # Some bugs need several writes of one kind in a row, such as changes of the group.
         self._loyalty = dice.choose((0, 70, 70, 70, 70))  # percent of the writes
         self._favourite: str | None = None  # the kind of the first one
@@ -87,15 +100,26 @@ class Clients:
         self._count = 0
         self._planned: dict[int, list[tuple[int, bool]]] = defaultdict(list)  # see `plan`
         self._errand: _Errand | None = None
-        self._news: dict[str, int] = {}
+        self.served: list[int] = []
+        self.asked: list[int] = []
+        self.servers: Sequence[int] = ()
+        self._audits = False
+        self._regroups = 0
+        self._regrouping: Sequence[str] = ()
+        self._is_once = is_once
         self._transaction = -1  # the last one that has started
         self._writing: set[int] = set()  # the transactions that are writes
-        self._confirmed: str | None = None  # the key of the last confirmed write
+        self._confirmed: dict[str, None] = {}  # keys, in the order of their last confirmed writes
         self._missing: set[str] = set()  # keys that the peers have said they lack
 
-    def follow(self, tactic: Tactic, until: int) -> None:
+    def follow(self, tactic: Tactic, triggers: Triggers, until: int) -> None:
         """Behave as `tactic` says, in the ticks before `until`."""
         self._checks, self._eager = tactic.checks, tactic.eager
+        self._audits, self._regroups = tactic.audits, tactic.regroups
+        self.servers = [self._last_peers[place] for place in triggers.servers]
+        self._regrouping = triggers.regrouping
+        if tactic.fresh_keys and not self._is_once:
+            self._per_key = 1
         if wanted := (self._left - self._closing) * tactic.load // 8:
             self._every = max(1, (until - self._cluster.tick) * self._burst // wanted)
 
@@ -131,12 +155,14 @@ class Clients:
 
     def send_errand(self, peers: Sequence[int], writes: int, reads_first: bool) -> None:
         """Replace the client that insists on answers; see `Sides`."""
+        reads_first = reads_first and bool(self._keys)
         errand = _Errand(peers, writes, reads_first, self._cluster.tick, self._transaction)
         self._errand = errand if writes or reads_first else None
 
-    def news(self, sort: str) -> list[int]:
-        """Return the peer at which that client has just begun to `write`, or was `served`."""
-        return [self._news[sort]] if sort in self._news else []
+    @property
+    def is_insisting(self) -> bool:
+        """Whether that client still wants something."""
+        return self._errand is not None and self._left > self._closing
 
     def ask(self) -> None:
         """Inject the operations of the next tick."""
@@ -146,7 +172,7 @@ class Clients:
             for _ in range(self._burst):
                 self.plan(tick, dice.choose(self._peers))
                 tick += dice.randbelow(self._apart + 1)
-        self._news.clear()
+        self.served = []
         if self._errand and self._errand.due <= now and self._left > self._closing:
             self._insist(self._errand)
         for peer, writes in self._planned.pop(now, ()):
@@ -157,22 +183,29 @@ class Clients:
         if not (peers := [*filter(self.can_ask, errand.peers)]):
             return
         leaders = peers if self.leaders is None else [one for one in peers if one in self.leaders]
-        now, peer = self._cluster.tick, self._dice.choose([*peers, *leaders, *leaders])
+        now = self._cluster.tick
+        if not (leaders or errand.new_leader) and now < errand.due + 2 * self._retry:
+            return  # operations are scarce
+        replicas = [one for one in peers if one not in self.servers]
+        leaders = [one for one in leaders if one in replicas] or replicas
+        peer = self._dice.choose(leaders if leaders and self._dice.chance(75) else peers)
         peer, errand.new_leader = errand.new_leader if errand.new_leader in peers else peer, None
-        errand.due = now + self._retry * (1 if leaders else 3)  # operations are scarce
-        if errand.is_reading and (read := self._read(self._confirmed or "k0", peer)):
+        errand.due = now + self._retry
+        if errand.is_reading and (read := self._read([*(self._confirmed or self._keys)][-1], peer)):
             self._inject(read)
             return
         self.ask_at(peer, writes=True)
         if not errand.has_written:
-            errand.has_written, self._news["write"] = True, peer
+            errand.has_written = True
             for later in range(1, errand.writes if self._is_hasty else 0):
-                self.plan(now + later, self._dice.choose(peers), writes=True)
+                self.plan(now + later, peer, writes=True)
 
     def observe(self, events: Sequence[AnyEvent]) -> None:
         """React to the answers of the tick that has just ended."""
+        self.asked = []
         for event in events:
             if type(event) is OperationStarted:
+                self.asked.append(event.coordinator)
                 self._transaction = event.transaction
                 if event.writes:
                     self._writing.add(event.transaction)
@@ -183,7 +216,9 @@ class Clients:
         is_success, errand = event.outcome == "success", self._errand
         was_read = event.transaction not in self._writing
         if is_success and not was_read:
-            self._confirmed = event.key
+            self._confirmed[event.key] = self._confirmed.pop(event.key, None)
+        if not is_success and event.kind == self._favourite:
+            self._favourite = None
         if not is_success and event.kind != "create":
             self._missing.add(event.key)
         if is_success and self._dice.chance(self._checks // (2 if was_read else 1)):
@@ -196,8 +231,21 @@ class Clients:
             errand.is_reading = False
             errand.writes -= is_success and not was_read
             if errand.writes <= 0:
-                self._errand, self._news["served"] = None, event.coordinator
-                self._check(event.key, self._cut_off()[: not was_read])
+                self._errand, self.served = None, [event.coordinator]
+                self._check(event.key, self._deposed()[: not was_read])
+                for key, peer in self._doubts([*self._confirmed][-2::-1], self.served, 1):
+                    self._check(key, [peer])
+
+    def _doubts(
+        self, keys: Sequence[str], peers: Sequence[int], most: int
+    ) -> list[tuple[str, int]]:
+        nodes = self._cluster.hosting.running_nodes()
+        replicas = [peer for peer in peers if peer not in self.servers]
+        return [*islice(doubtful_reads(nodes, keys, replicas), most * self._audits)]
+
+    def _deposed(self) -> list[int]:
+        """Return the peers that are cut off, first those that may still answer on their own."""
+        return sorted(self._cut_off(), key=lambda peer: peer not in (self.leaders or ()))
 
     def _cut_off(self) -> list[int]:
         return [peer for peer, until in self.cut_off.items() if until > self._cluster.tick]
@@ -230,6 +278,9 @@ class Clients:
             )
 
     def _draw_write(self, draws: Draws, key: str, peer: int) -> ClientOperation:
+        regroups = self._regroups and self._dice.chance(self._regroups)
+        if regroups and (change := self._draw_change(draws, key, peer)):
+            return change
         wanted = self._favourite if self._dice.chance(self._loyalty) else None
         for _ in range(_ATTEMPTS):
             drawn = draws.draw(self._cluster.tick, peer, key)
@@ -238,16 +289,36 @@ class Clients:
                 break
         return drawn
 
+    def _draw_change(self, draws: Draws, key: str, peer: int) -> Request | None:
+        """Return a change of the group; two quorums arise if each side does without the other."""
+        apart, group = {*self._cut_off()}, {*self._last_peers}
+        beyond = group - apart if peer in apart else apart
+        named = beyond if beyond and self._dice.chance(75) else group
+        for _ in range(2 * _ATTEMPTS):
+            drawn = draws.draw(self._cluster.tick, peer, key)
+            if drawn.kind in self._regrouping and _numbers_in(drawn) & named:
+                return drawn
+        return None
+
+    def _sample(self, count: int) -> list[Request]:
+        """Return so many operations of the workload, on the last key; none without a workload."""
+        draws, key, peers = self._draws, self._keys[-1] if self._keys else "k0", self._last_peers
+        return [draws.draw(0, self._dice.choose(peers), key) for _ in range(count)] if draws else []
+
+    def kinds_that_name_peers(self) -> list[str]:
+        """Return the kinds of writes whose arguments always do that, if there are other writes."""
+        writes, group = [one for one in self._sample(100) if one.writes], {*self._last_peers}
+        others = {one.kind for one in writes if not set() < _numbers_in(one) <= group}
+        return sorted({one.kind for one in writes} - others) if others else []
+
     def probes(self) -> list[ClientOperation]:
         """Return an operation of each kind, on one key, for a workload that has no read.
 
         Writers at the same time may abort each other, so only one that is alone is owed an answer.
         """
-        if self._draws is None or self._read("k0", 1) or not self._last_peers:
+        if self._read("k0", 1) or not self._last_peers:
             return []
-        key, peers = self._keys[-1] if self._keys else "k0", self._last_peers
-        drawn = [self._draws.draw(0, self._dice.choose(peers), key) for _ in range(30)]
-        probes: list[ClientOperation] = [*{one.kind: one for one in drawn}.values()]
+        probes: list[ClientOperation] = [*{one.kind: one for one in self._sample(30)}.values()]
         return probes if len(probes) <= self._left else []
 
     def probe(self, operation: ClientOperation) -> None:
@@ -262,7 +333,13 @@ class Clients:
         read the same key, since progress is violated only if none of them gets one.
         """
         peers = self._dice.sample(self._last_peers, self._closing)
-        keys = self._dice.sample(self._keys, 1 if is_due else self._closing) or ["k0"]
+        doubts = self._doubts([*self._confirmed], peers, _AUDITS)
+        if is_due:
+            keys = self._dice.sample([key for key, _ in doubts] or self._keys, 1) or ["k0"]
+        else:
+            keys = self._dice.sample(self._keys, self._closing) or ["k0"]
+            for key, peer in doubts:
+                self._inject(self._read(key, peer))
         for place in range(max(len(peers), len(keys)) if peers else 0):
             peer = peers[place % len(peers)]
             if read := self._read(keys[place % len(keys)], peer):

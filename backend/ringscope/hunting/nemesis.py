@@ -11,13 +11,14 @@ from ringscope.actions.action import Action
 from ringscope.actions.param_types import LinkSet
 from ringscope.events import AnyEvent
 from ringscope.faults.fault import Fault
-from ringscope.faults.messages import DuplicateMessages
+from ringscope.faults.messages import DropMessages, DuplicateMessages
 from ringscope.faults.network import Clog, Cut, Delay
 from ringscope.faults.peers import Fail, Pause, Restart, Skew
 from ringscope.hunting.clients import Clients
 from ringscope.hunting.confinement import Confinement
 from ringscope.hunting.coverage import Roles
-from ringscope.hunting.parts import FaultName, Phase, Sides, Tactic, Target, Triggers
+from ringscope.hunting.parts import FaultName, Phase, Sides, Tactic, Target, Trigger, Triggers
+from ringscope.hunting.replays import Replays
 from ringscope.hunting.values import Dice
 from ringscope.hunting.watch import Watch
 from ringscope.simulation.cluster import Cluster
@@ -30,6 +31,7 @@ class Nemesis:
     """Injects faults into `cluster` until tick `calm`, and adds them to `actions`.
 
     confinement: admits each fault, or a weaker one, or none.
+    pivot: the peer that the weather may reboot.
     """
 
     def __init__(
@@ -42,23 +44,30 @@ class Nemesis:
         clients: Clients,
         calm: int,
         confinement: Confinement,
+        pivot: int,
     ) -> None:
         self._cluster, self._actions, self._dice = cluster, actions, dice
         self._tactic, self._clients, self._calm = tactic, clients, calm
         self._confinement, self._watch = confinement, Watch(cluster, clients, dice, triggers)
         self._left, self._place, self._since = tactic.most, 0, cluster.tick
-        self._rebooting = 1 + dice.randbelow(cluster.size) if tactic.weather.reboot_chance else None
+        self._rebooting = pivot if tactic.weather.reboot_chance else None
         self._planned: dict[int, list[int | None]] = defaultdict(list)  # by tick, the subjects
         self._down: dict[int, int] = {}  # by peer that it has crashed, the tick of its restart
         self._apart: dict[int, int] = {}  # by peer of a target, the end of its fault
         self._standing: list[int] = []  # the places in `actions` of faults that may end early
         self._ends_on_trigger = False
-        group = range(1, cluster.size + 1)
-        self._servers = [group[place] for place in triggers.servers]
+        self._servers = clients.servers
         self._spared = self._servers if tactic.spares_servers else []
         clients.avoid(self._rebooting)
-        if any(phase.clients.outside for phase in tactic.phases):  # something to lose, first of all
-            clients.send_errand(self._others(()), 1, reads_first=True)
+        self._struck: dict[int, Sequence[int]] = {}  # by place of a fault, its target
+        self._steps = dice.randbelow(self._phase.start.steps)  # those that it still lets pass
+        starts = (one.sort for phase in tactic.phases for one in phase.start.triggers)
+        self._follows_steps = not {"step", "settled"}.isdisjoint(starts)
+        self.replays = Replays(cluster, self._watch, dice, triggers, tactic.weather.replays)
+        self._rushes, self._winners = dice.chance(tactic.rush), list[int]()
+        is_unwritten = self._follows_steps and dice.chance(20)
+        if any(phase.clients.outside for phase in tactic.phases) and not is_unwritten:
+            clients.send_errand(self._others(()), 1, reads_first=False)  # something to lose
 
     @property
     def _phase(self) -> Phase:
@@ -70,14 +79,22 @@ class Nemesis:
         """Plan faults for the triggers of the tick that has just ended."""
         dice, watch, start, now = self._dice, self._watch, self._phase.start, self._cluster.tick
         watch.observe(events, roles)
-        for peer in watch.crowned():
+        self.replays.observe()
+        apart, winners = self._out_of_reach(), self._winners
+        # A lease of the old leader may end within a tick, so clients do not wait for the new one.
+        self._winners = sorted({*watch.showing(Trigger("wins"), 0, apart)}) if self._rushes else []
+        for peer in [*self._winners, *(one for one in watch.crowned() if one not in winners)]:
             self._clients.greet(peer)
+        if self._follows_steps:
+            watch.note_steps(apart)
         for trigger in start.triggers if self._left else ():
-            is_served = trigger.sort == "served"  # that happens once, and must not be missed
-            for peer in watch.showing(trigger, start.silence, self._out_of_reach()):
-                if is_served or (peer not in self._spared and dice.chance(start.chance)):
+            has_subject = trigger.sort not in ("step", "served", "settled")
+            for peer in watch.showing(trigger, start.silence, apart):
+                if trigger.sort == "step" and self._steps:
+                    self._steps -= 1
+                elif not has_subject or (peer not in self._spared and dice.chance(start.chance)):
                     tick = now + dice.randbelow(start.delay + 1)
-                    self._planned[tick].append(None if is_served else peer)
+                    self._planned[tick].append(peer if has_subject else None)
                     if self._ends_on_trigger:
                         self._end_early()
         if len(watch.sent) > _FLOOD + _FLOOD_PER_LINK * self._cluster.size**2:
@@ -95,6 +112,8 @@ class Nemesis:
                 self._play(phase, subject)
                 self._left -= len(self._actions) > before
                 self._turn_to_next_phase()
+        # A tick after a fault, nothing from the target is left to mend what an old message does.
+        self.replays.send_to(self._others(()) if self._since == now - 1 else self._watch.expecting)
         one, chance = self._rebooting, self._tactic.weather.reboot_chance
         has_sent = one and any(source == one for source, _, _ in self._watch.sent)
         if one and has_sent and self._dice.chance(chance) and self._clients.can_ask(one):
@@ -109,6 +128,7 @@ class Nemesis:
             self._place = (self._place + 1) % count
             self._planned.clear()
             self._watch.forget()
+        self._steps = self._dice.randbelow(self._phase.start.steps)
 
     def _play(self, phase: Phase, subject: int | None) -> None:
         now, before = self._cluster.tick, self._out_of_reach()
@@ -118,13 +138,18 @@ class Nemesis:
             self._send_clients(phase.clients, [], now)
             return
         is_recent = any(self._actions[place].tick == now for place in self._standing)
-        if not peers or peers[0] in before or is_recent:
+        if is_recent or (peers and peers[0] in before) or (subject and not peers):
             return
         self._end_early()
+        if not peers:
+            return
         least, first = phase.end.ticks // 2, len(self._actions)
         until = min(now + least + 1 + self._dice.randbelow(least + 1), self._calm)
         struck = self._inflict(phase.fault, peers, until)
         self._apart |= struck
+        self._struck[first] = [*struck]
+        if phase.jam:
+            self.inject(DropMessages(now, phase.jam, 1.0, None, until))
         if phase.end.early != "never":
             self._standing = [*range(first, len(self._actions))]
             self._ends_on_trigger = phase.end.early == "trigger"
@@ -154,8 +179,10 @@ class Nemesis:
             return dice.sample(dict.fromkeys([subject, *heard]), max(1, (size - 1) // 2))
         minority = (size - 1) // 2 if target.company == "minority" and dice.chance(70) else 1
         count = {"half": size // 2, "majority": size // 2 + 1, "all": size}.get(target.company)
-        others = self._others([subject, *self._spared])
-        return [subject, *dice.sample(others, (count or minority) - 1)]
+        others = dice.sample(self._others([subject, *self._spared]), size)
+        if dice.chance(70):  # then the next quorum shares as few peers with the last as can be
+            others.sort(key=before.__contains__)
+        return [subject, *others[: max(0, (count or minority) - 1)]]
 
     def _others(self, peers: Sequence[int]) -> list[int]:
         return [other for other in range(1, self._cluster.size + 1) if other not in peers]
@@ -184,7 +211,9 @@ class Nemesis:
             ticks = self._dice.ticks(10, 15, 20, 25, 30, 45)
             block = self.inject(Delay(now, (ticks, ticks), links, until))
         else:
-            block = self.inject((Clog if fault in ("stall", "clog") else Cut)(now, links, until))
+            block = self.inject(
+                (Clog if fault in ("stall", "hush", "clog") else Cut)(now, links, until)
+            )
         blocked = dict.fromkeys(peers, vars(block)["until"]) if block else {}
         clients.cut_off |= blocked
         return blocked
@@ -200,9 +229,13 @@ class Nemesis:
             others = self._others(peers)
             heads = [one for one in self._servers if one in others] or self._watch.leaders(others)
             return LinkSet(here, tuple(sorted(heads)), True)
+        if fault == "strand" and (replicas := self._others([*peers, *self._servers])):
+            return LinkSet(here, tuple(replicas), True)
+        if fault == "bridge" and (far := dice.sample(self._others(peers), self._cluster.size)[1:]):
+            return LinkSet(here, tuple(sorted(far)), True)
         if fault == "deafen":
             return LinkSet(None, here, False, "sources")
-        return LinkSet(here, None, fault != "mute", "targets")
+        return LinkSet(here, None, fault not in ("mute", "hush"), "targets")
 
     def _set_clocks(self, struck: Sequence[int], bound: int, until: int) -> None:
         """Perhaps let a lease seem longer to those `struck`, and shorter to the others."""
@@ -239,7 +272,7 @@ class Nemesis:
                 if self._apart.get(fault.peer, 0) > now and fault.peer in self._down:
                     self._restart(fault.peer)
             elif self._end(place):
-                for peer in fault.peers:
+                for peer in self._struck.pop(place, ()):
                     self._apart.pop(peer, None)
                     if clients.cut_off.pop(peer, None):
                         clients.welcome(peer)

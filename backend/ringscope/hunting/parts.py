@@ -7,13 +7,14 @@ circle.  A `Phase` has five parts: its start, a target, a fault, the fault's end
 from collections.abc import Sequence
 from typing import Literal, NamedTuple, TypeAlias
 
-#: What the `Nemesis` does to a target.  `isolate`, `mute`, `deafen` and `stall` cut all its links,
-#: those out, those in, or clog all; `cut` and `clog` take some links of one peer.  `lag` makes its
-#: messages so late that they arrive in a later phase.  `shun` cuts only its links to the servers,
-#: or else to the leader.  `heal` only ends the fault before.
+#: What the `Nemesis` does to a target.  `isolate`, `mute` and `deafen` cut all its links, those out
+#: or those in; `stall` and `hush` clog all or those out; `cut` and `clog` take some links of one
+#: peer.  `lag` makes its messages so late that they arrive in a later phase.  `shun` cuts only its
+#: links to the servers, or else to the leader.  `strand` leaves it only the servers, and `bridge`
+#: only one peer.  `heal` only ends the fault before.
 FaultName: TypeAlias = Literal[
     "isolate", "mute", "deafen", "stall", "cut", "clog", "lag", "shun", "pause", "crash", "reboot",
-    "heal",
+    "hush", "strand", "bridge", "heal",
 ]  # fmt: skip
 
 
@@ -21,13 +22,18 @@ class Trigger(NamedTuple):
     """Something that happens to a peer, which is then the *subject* of the next fault.
 
     sort: the peer takes a `role`, `sends` or `gets` a kind of message after a silence, writes to
-    its `disk`, has less on its disk than before (`loss`), or gives an `answer` to a client.  The
-    client outside the last target asks it to `write`, or has been `served` all that it wanted.
-    `tick`: a tick has passed, and the subject is any peer.
-    name: the role or the kind; empty: any role, or any rare kind.
+    its `disk`, or gives an `answer` to a client.  It `wins` if it is about to get a rare kind of
+    message that has made a leader before.  `tick`: a tick has passed, and the subject is any peer.
+    Three sorts are about the peers outside the last target, and have no subject.  They take a
+    `step` when one changes its role or its disk, or a kind of message that is not idle first passes
+    between them.  Their client has been `served` all that it wanted.  They have `settled` when they
+    have a leader, no such client, and no step during a silence.
+    name: the role or the kind.
     """
 
-    sort: Literal["role", "sends", "gets", "disk", "loss", "answer", "write", "served", "tick"]
+    sort: Literal[
+        "role", "sends", "gets", "disk", "answer", "wins", "step", "served", "settled", "tick"
+    ]
     name: str = ""
 
 
@@ -38,12 +44,26 @@ class Triggers(NamedTuple):
     rare: the kinds of messages that a settled group does without, such as those of an election.
     servers: the places (0: the first, -1: the last) of peers whose job no other peer takes over,
     such as a configuration master.
+    idle: the kinds of messages that a settled group sends without any client, such as heartbeats.
+    regrouping: the kinds of operations that name peers, and so may change the group.
     """
 
     every: Sequence[Trigger]
     prominent: Sequence[Trigger]
     rare: Sequence[str] = ()
     servers: Sequence[int] = ()
+    idle: Sequence[str] = ()
+    regrouping: Sequence[str] = ()
+
+    @property
+    def kinds(self) -> list[str]:
+        """All kinds of messages."""
+        return [one.name for one in self.every if one.sort == "gets"]
+
+    @property
+    def is_led(self) -> bool:
+        """Whether some peer stands out, so that a change of the quorum takes a timeout."""
+        return bool(self.prominent or self.servers)
 
 
 class Start(NamedTuple):
@@ -52,6 +72,7 @@ class Start(NamedTuple):
     delay: the most ticks from the trigger to the fault.
     silence: ticks without a kind of message before the next such message is a trigger.
     patience: so many ticks after the phase before, it starts without a trigger; 0: never.
+    steps: of so many first steps, a random one is the trigger `step`; another one in each round.
     """
 
     triggers: Sequence[Trigger] = ()
@@ -59,6 +80,7 @@ class Start(NamedTuple):
     delay: int = 0
     silence: int = 1
     patience: int = 0
+    steps: int = 1
 
 
 class Target(NamedTuple):
@@ -104,13 +126,17 @@ class Sides(NamedTuple):
 
 
 class Phase(NamedTuple):
-    """One step of a tactic."""
+    """One fault of a tactic, and what goes with it.
+
+    jam: a kind of message that is lost meanwhile, so that the peers are stuck halfway.
+    """
 
     start: Start
     target: Target
     fault: FaultName
     end: End = End()
     clients: Sides = Sides()
+    jam: str = ""
 
 
 class Weather(NamedTuple):
@@ -118,12 +144,11 @@ class Weather(NamedTuple):
 
     late, lost, twice: percentages of the kinds of messages that have such a fault.
     stuck: number of kinds of which nearly all messages are very late, or never reach a majority.
-    echo: percentage of the rare kinds whose messages return several times, much later.
-    stale: number of any kinds of which half the messages return once, up to much later.
+    replays: percentage of the kinds that have `replays`; twice as many of the rare ones.
     snags: number of rare kinds whose messages are all late, or often lost.
     jitter: most ticks by which any message is late; loss: percentage of all messages.
-    has_gap: the link between two peers is cut or very slow.
-    reboot_chance: one peer, which clients avoid, reboots after this percentage of the turns in
+    has_gap: the links between two halves of the group are cut or very slow; one peer is in both.
+    reboot_chance: that peer, which clients avoid, reboots after this percentage of the turns in
     which it has sent something.
     """
 
@@ -131,8 +156,7 @@ class Weather(NamedTuple):
     lost: int = 0
     twice: int = 0
     stuck: int = 0
-    echo: int = 0
-    stale: int = 0
+    replays: int = 0
     snags: int = 0
     jitter: int = 0
     loss: int = 0
@@ -149,6 +173,10 @@ class Tactic(NamedTuple):
     eager: percentage of the peers that are asked as soon as they are back or prominent.
     own_group: percentage of such schedules that have the group of the scenario in any case.
     spares_servers: no fault strikes them, since without them the others may just stand still.
+    audits: clients also read where the `audit` has doubts, and the last ones wait for a leader.
+    fresh_keys: each write has a key of its own, so that no later one covers up its loss.
+    regroups: percentage of the writes that name a peer, mostly one beyond the fault.
+    rush: percentage of such schedules in which a peer is asked in the very tick in which it wins.
     """
 
     length: int
@@ -160,3 +188,7 @@ class Tactic(NamedTuple):
     eager: int = 0
     own_group: int = 0
     spares_servers: bool = False
+    audits: bool = False
+    fresh_keys: bool = False
+    regroups: int = 0
+    rush: int = 0

@@ -41,7 +41,7 @@ from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries
 from ringscope.scenario.course_driver import course_timeline
 from ringscope.scenario.rules import RULES
-from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.play import EventDispatcher
 
 #: Classes of faults that are tried one at a time; every verb is a class of its own, too.
@@ -176,7 +176,9 @@ class RandomSchedules(msgspec.Struct, frozen=True):
         drawn = self.draw(number)
         if isinstance(drawn, Schedule):
             return drawn
-        drawn.play(RunInputs.of(drawn.scenario, number).cluster(), EventDispatcher(()))
+        drawn.play(
+            Cluster(drawn.scenario, seed=number, trace=False, is_lean=True), EventDispatcher(())
+        )
         return Schedule(drawn.played, number, SWARM)
 
     def draw(self, number: int) -> Schedule | Swarm:

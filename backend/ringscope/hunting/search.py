@@ -303,8 +303,11 @@ def _run(
         return None
     # What counts is the run of the swarm's text.  It differs from the played one only if the swarm
     # has contradicted the user's lines, or if a node does not repeat itself (see `_check_again`).
+    # Besides, the lines of replays may put off the tick from which liveness is due.
     scenario = drawn.played
-    must_repeat = profile_of(scenario).is_unknown_code and not drawn.scenario.timeline
+    must_repeat = profile_of(scenario).is_unknown_code and not (
+        drawn.scenario.timeline or drawn.replayed
+    )
     broken = _find_violation(scenario, number, promise) or (seen if must_repeat else None)
     return _Violated(number, SWARM, broken, scenario, number) if broken else None
 

@@ -52,11 +52,14 @@ def survey(scenario: Scenario) -> Survey:
         return Survey(sizes, Triggers(_triggers(kinds, ()), (), kinds))
     trials = {size: _Trial(scenario, size) for size in smaller or [scenario.peers]}
     fitting = [size for size in smaller if trials[size].goes_well]
-    sizes = [*fitting[:1] * 14, *fitting[1:2], *fitting[2:] * 4]
-    sizes += [scenario.peers] * (2 if fitting[2:] else 5) if is_free else []
     # In a larger group, the role of a follower is not taken for that of a leader.
     size = scenario.peers if scenario.peers <= _LARGEST_TRIAL else max(fitting or trials)
-    return Survey(sizes, (trials.get(size) or _Trial(scenario, size)).triggers())
+    triggers = (trials.get(size) or _Trial(scenario, size)).triggers()
+    # A server is no replica, so the group with three replicas is the next one.
+    smallest, second = (3, 8) if triggers.servers else (14, 1)
+    sizes = [*fitting[:1] * smallest, *fitting[1:2] * second, *fitting[2:] * 4]
+    sizes += [scenario.peers] * (2 if fitting[2:] else 5) if is_free else []
+    return Survey(sizes, triggers)
 
 
 @lru_cache(maxsize=256)
@@ -94,7 +97,8 @@ class _Trial:
     def __init__(self, scenario: Scenario, peers: int, isolated: int = 0) -> None:
         self._scenario, self._peers = scenario, peers
         self._settled = scenario.start_tick(peers) + recovery_ticks(scenario) + 1
-        self._reached = Reached()
+        self._reached, self._idle = Reached(), set[str]()
+        self._regrouping: Sequence[str] = ()
         self._shown: dict[Trigger, list[set[int]]] = defaultdict(list)  # by whom, in each tick
         ticks = self._settled + 2 * scenario.operation_timeout + 2
         bare = bare_scenario(scenario, peers, ticks)
@@ -112,9 +116,12 @@ class _Trial:
             if cluster.tick == self._settled + timeout:
                 clients.close()
             observers.dispatch(cluster.step())
+            if self._settled * 2 // 3 < cluster.tick <= self._settled:
+                self._idle.update(one[2].kind for one in cluster.network.store_sent)
             if cluster.tick > self._settled:
                 self._note(cluster, watcher)
         watcher.report(0)
+        self._regrouping = clients.kinds_that_name_peers()
 
     def _note(self, cluster: Cluster, watcher: CoverageWatcher) -> None:
         shown: dict[Trigger, set[int]] = defaultdict(set)
@@ -141,7 +148,14 @@ class _Trial:
         ]
         roles = [trigger for trigger in prominent if trigger.sort == "role"]
         rare = [kind for kind in kinds if Trigger("sends", kind) not in self._shown]
-        return Triggers(every, roles or prominent, rare or kinds, self._servers())
+        return Triggers(
+            every,
+            roles or prominent,
+            rare or kinds,
+            self._servers(),
+            sorted(self._idle),
+            self._regrouping,
+        )
 
     def _jobs(self, peer: int) -> set[Trigger]:
         """Return the kinds of messages that only `peer` sends or gets, again and again."""

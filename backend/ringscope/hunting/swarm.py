@@ -22,6 +22,7 @@ from ringscope.hunting.confinement import Confinement
 from ringscope.hunting.coverage import CoverageWatcher, Reached
 from ringscope.hunting.nemesis import Nemesis
 from ringscope.hunting.profiles import profile_of
+from ringscope.hunting.replays import Replays
 from ringscope.hunting.survey import bare_scenario, survey
 from ringscope.hunting.tactics import draw_tactic
 from ringscope.hunting.values import Dice, RandBelow, settle_tick
@@ -58,12 +59,16 @@ class Swarm:
         if not sizes:  # the faults should also meet the scenario's own lines
             self._first += randbelow(max(1, last - self._first))
         self._calm = min(self._first + self._tactic.length, MAX_TICKS)
+        self._pivot = 1 + randbelow(peers)
         self._lasting = [*self._message_faults(), *self._other_faults()]
         self._recovery = _recovery(scenario, self._lasting) if ends_calm else 0
         # What a peer has promised must be on its disk by then, and the last reads will tell.
         has_disks = scenario.capabilities.relies_on_disk
         self._ends_with_outage = ends_calm and has_disks and not self._lost and dice.chance(35)
         ending = self._recovery + scenario.operation_timeout + 2 if self._recovery else dice.ending
+        # The last reads wait for a leader; without one they need the time to outbid each other.
+        self._rest = dice.ending if self._tactic.audits and self._triggers.is_led else 0
+        ending += dice.ending if self._tactic.audits and not self._recovery else 0
         workload = scenario.workload
         if self._recovery and workload and not workload.final_read(0, "k0", None):
             ending += len(workload.handled) * (scenario.operation_timeout + 2)  # see `_probe`
@@ -73,11 +78,17 @@ class Swarm:
         else:
             self.scenario = scenario.with_(ticks=ticks) if ticks > scenario.ticks else scenario
         self.actions: list[Action] = []
+        self._replays: Replays | None = None
 
     @property
     def played(self) -> Scenario:
         """The scenario that does what has happened."""
-        return self.scenario.with_actions(self.actions)
+        return self.scenario.with_actions([*self.actions, *self.replayed])
+
+    @property
+    def replayed(self) -> list[Action]:
+        """The lines of its `replays`, of which the properties have not heard in the played run."""
+        return [*self._replays.faults()] if self._replays else []
 
     def play(
         self, cluster: Cluster, observers: EventDispatcher, watcher: CoverageWatcher | None = None
@@ -91,10 +102,19 @@ class Swarm:
         for fault in self._lasting if is_varied else confinement.with_substitutes(self._lasting):
             due[fault.tick].append(fault)
         clients = Clients(self._original, cluster, self.actions, dice, self._operations)
-        clients.follow(tactic, calm)
+        clients.follow(tactic, self._triggers, calm)
         nemesis = Nemesis(
-            cluster, self.actions, dice, tactic, self._triggers, clients, calm, confinement
+            cluster,
+            self.actions,
+            dice,
+            tactic,
+            self._triggers,
+            clients,
+            calm,
+            confinement,
+            self._pivot,
         )
+        self._replays = nemesis.replays
         while cluster.tick < calm:
             for fault in due.pop(cluster.tick, ()):
                 nemesis.inject(cast(Fault, fault))
@@ -106,7 +126,11 @@ class Swarm:
             clients.observe(events)
             nemesis.observe(events, watcher.roles)
         nemesis.withdraw(self._lost)
-        play(cluster, observers, calm + (self._recovery or 1 + dice.randbelow(dice.ending // 2)))
+        play(
+            cluster,
+            observers,
+            calm + (self._recovery or self._rest + 1 + dice.randbelow(dice.ending // 2)),
+        )
         if self._recovery:
             _probe(cluster, observers, clients)
         if not cluster.finished:
@@ -134,18 +158,11 @@ class Swarm:
             if dice.chance(weather.twice):
                 after, chance = dice.choose(((0, 0), dice.span())), dice.choose((0.3, 0.5, 1.0))
                 yield DuplicateMessages(now, kind, after, chance, None, until)
-        for kind in dice.sample(kinds, weather.stale):
-            yield DuplicateMessages(now, kind, (3, dice.ticks(20, 50)), 0.5, None, until)
         for kind in dice.sample(self._triggers.rare, weather.snags):
             if dice.chance(65):
                 yield DelayMessages(now, kind, (3, dice.ticks(6, 12, 20)), 1.0, None, until)
             else:
                 yield DropMessages(now, kind, 0.5, None, until)
-        for kind in self._triggers.rare if weather.echo else ():
-            if dice.chance(weather.echo):
-                apart = dice.ticks(7, 9, 12)
-                for ticks in (apart, 2 * apart, 3 * apart):
-                    yield DuplicateMessages(now, kind, (ticks, ticks), 1.0, None, until)
 
     def _other_faults(self) -> Iterator[Action]:
         dice, weather, now, until = self._dice, self._tactic.weather, self._first, self._calm
@@ -156,8 +173,10 @@ class Swarm:
         if weather.loss:
             yield Drop(now, weather.loss / 100, None, until)
         if weather.has_gap and self._peers > 2:
-            one, other = sorted(dice.sample(range(1, self._peers + 1), 2))
-            link, ticks = LinkSet((one,), (other,), True), dice.ticks(8, 16)
+            others = [peer for peer in range(1, self._peers + 1) if peer != self._pivot]
+            here = tuple(sorted(dice.sample(others, len(others) // 2)))
+            there = tuple(peer for peer in others if peer not in here)
+            link, ticks = LinkSet(here, there, True), dice.ticks(8, 16)
             yield dice.choose((Cut(now, link, until), Delay(now, (ticks, ticks), link, until)))
         if dice.chance(10):
             by = dice.choose((1, -1)) * dice.ticks(5, 20, 50)

@@ -21,8 +21,8 @@ from ringscope.hunting.parts import (
 )
 from ringscope.hunting.values import Dice
 
-#: Percentages of the first schedules that are composed, and of the later ones.
-_FIRST_SHARE, _LAST_SHARE = 20, 75
+#: Percentages of the first schedules that are composed, and of the later ones, with leaders or not.
+_FIRST_SHARE, _LED_SHARE, _UNLED_SHARE = 30, 80, 45
 _ALONE = Target(company="alone")
 
 
@@ -91,7 +91,7 @@ def _rival(dice: Dice, triggers: Triggers) -> Tactic:
         End(dice.ticks(120), "next"),
         Sides(outside=1),
     )
-    return Tactic(dice.ticks(70, 80), [shunned, deposed], most=2, checks=dice.choose((0, 100)))
+    return Tactic(dice.ticks(60, 75), [shunned, deposed], most=2, rush=75)
 
 
 def _scramble(dice: Dice, triggers: Triggers) -> Tactic:
@@ -116,7 +116,11 @@ def _contention(dice: Dice, triggers: Triggers) -> Tactic:
     return Tactic(
         dice.ticks(25, 40),
         [Phase(Start(), _ALONE, "heal")],
-        Weather(jitter=dice.ticks(2, 2, 2, 4), loss=dice.choose((0, 25, 30, 35))),
+        Weather(
+            jitter=dice.ticks(2, 2, 2, 4),
+            loss=dice.choose((0, 25, 30, 35)),
+            replays=dice.choose((0, 40)),
+        ),
         load=dice.choose((4, 8, 8)),
     )
 
@@ -198,11 +202,11 @@ def draw_tactic(dice: Dice, triggers: Triggers, number: int) -> Tactic:
     """
     tactics: list[Callable[[Dice, Triggers], Tactic]] = [_outage, _musical_chairs, _no_witness]
     if triggers.prominent:
-        tactics += [_stragglers, _amnesia] * 2 + [_regicide] * 6 + [_scramble] * 4 + [_rival]
+        tactics += [_stragglers, _amnesia, _regicide] * 2 + [_scramble, _rival] * 5
     else:
         tactics += [_stragglers, _amnesia] * 3 + [_musical_chairs, _no_witness] * 2
-        tactics += [_contention] * 4
-    share = min(_FIRST_SHARE + number // 3, _LAST_SHARE)
+        tactics += [_contention] * 5
+    share = min(_FIRST_SHARE + number // 2, _LED_SHARE if triggers.is_led else _UNLED_SHARE)
     return (composed if dice.chance(share) else dice.choose(tactics))(dice, triggers)
 
 

@@ -36,13 +36,13 @@ class Dice:
     """The draws of one schedule.
 
     Durations are given for peers of the usual pace, and are multiplied by one of the `stretches`.
-    ending: ticks of a short end without faults.
+    ending: ticks of a short end without faults; lull: more than lie between two heartbeats.
     """
 
     def __init__(self, randbelow: RandBelow, stretches: Sequence[int] = (1,)) -> None:
         self.randbelow = randbelow
         self._scale = self.choose(stretches)
-        self.ending = 14 * self._scale
+        self.ending, self.lull = 14 * self._scale, 6 * self._scale
 
     def choose(self, items: Sequence[T]) -> T:
         """Return a random one of `items`."""

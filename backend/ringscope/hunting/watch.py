@@ -1,49 +1,103 @@
 """What the nemesis sees of a run: which peers show a trigger, and which ones lead."""
 
 from collections import Counter
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from ringscope.emulnet.message import Envelope
-from ringscope.events import AnyEvent, OperationEnded
+from ringscope.events import AnyEvent, OperationEnded, PeerStarted
 from ringscope.hunting.clients import Clients
 from ringscope.hunting.coverage import Roles
 from ringscope.hunting.parts import Trigger, Triggers
 from ringscope.hunting.values import Dice
 from ringscope.simulation.cluster import Cluster
 
+_GROWING, _PLAIN = {list, dict, set}, {int, str, bool}
+
+
+def _sizes(disk: object) -> object:
+    """Return what mostly changes with `disk`; its whole text would take a ninth of the search."""
+    values = dict.values(disk) if isinstance(disk, dict) else ()
+    return [len(one) if type(one) in _GROWING else type(one) in _PLAIN and one for one in values]
+
 
 class Watch:
     """Follows `cluster` tick by tick.
 
     sent: the messages of the last tick; heard: those of the one before, which have just arrived.
+    traffic: those of each tick so far.
+    expecting: the peers that have just started, got a client or a role, or sent after a lull.
     """
 
     def __init__(self, cluster: Cluster, clients: Clients, dice: Dice, triggers: Triggers) -> None:
         self._cluster, self._clients, self._dice = cluster, clients, dice
-        self._rare = {*triggers.rare}
+        self._idle, self._rare = {*triggers.idle}, {*triggers.rare}
+        self._crowning: set[str] = set()  # the kinds upon which a peer has become prominent
+        self._commands = {one.name for one in triggers.prominent if one.sort == "sends"}
+        self._kinds: set[str] = set()  # those that have passed in this phase
+        self._last_step = cluster.tick
+        self._last_sent: dict[tuple[int, str], int] = {}
+        self._stepping: list[int] = []
+        self.expecting: list[int] = []
         self._prominent = {one.name for one in triggers.prominent if one.sort == "role"}
         self.sent: Sequence[Envelope[Any]] = ()
         self.heard: Sequence[Envelope[Any]] = ()
-        self._traffic: list[Sequence[Envelope[Any]]] = []  # of all ticks
+        self.traffic: list[Sequence[Envelope[Any]]] = []
         self._events: Sequence[AnyEvent] = ()
         self._roles: Mapping[int, Roles] = {}
         self._earlier_roles: Mapping[int, Roles] = {}
-        self._disks: dict[int, str] = {}
-        self._last_seen: dict[tuple[Trigger, int | str], int] = {}
+        self._disks: dict[int, object] = {}
+        self._last_seen: dict[tuple[Trigger, int], int] = {}
 
     def observe(self, events: Sequence[AnyEvent], roles: Mapping[int, Roles]) -> None:
         """Take in the tick that has just ended."""
         self._events, self._earlier_roles, self._roles = events, self._roles, roles
         self.heard, self.sent = self.sent, self._cluster.network.store_sent
-        self._traffic.append(self.sent)
+        self.traffic.append(self.sent)
         if self._prominent and roles is not self._earlier_roles:
             leading = (one for one, own in roles.items() if not self._prominent.isdisjoint(own))
             self._clients.leaders = [*leading]
+            for peer in self.crowned():
+                self._crowning |= {one[2].kind for one in self.heard if one[1] == peer} & self._rare
+        self._note_senders()
+
+    def _note_senders(self) -> None:
+        now, last, lull = self._cluster.tick, self._last_sent, self._dice.lull
+        self.expecting = [*self._taking(None), *self._clients.asked]
+        self.expecting += [one.peer for one in self._events if type(one) is PeerStarted]
+        for source, _, message in self.sent:
+            if now - last.get((source, message.kind), -lull) >= lull:
+                self.expecting.append(source)
+            last[source, message.kind] = now
+        if self._commands:
+            recent = (sent for sent, tick in last.items() if now - tick <= lull)
+            self._clients.leaders = [peer for peer, kind in recent if kind in self._commands]
+
+    def note_steps(self, apart: Collection[int]) -> None:
+        """Find the peers within reach that have just taken a step; see `Trigger`."""
+        peers = [
+            peer for peer in (*self._taking(None), *self._writing(_sizes)) if peer not in apart
+        ]
+        for source, target, message in self.sent:
+            is_news = message.kind not in self._idle and message.kind not in self._kinds
+            if is_news and source != target and source not in apart and target not in apart:
+                self._kinds.add(message.kind)
+                peers.append(target)
+        self._stepping = peers[:1]
+        if peers:
+            self._last_step = self._cluster.tick
+
+    def _writing(self, outline: Callable[[Any], object]) -> Iterator[int]:
+        for peer in self._cluster.live_members():
+            disk = outline(self._cluster.nodes[peer - 1].disk)
+            before, self._disks[peer] = self._disks.get(peer, disk), disk
+            if disk != before:
+                yield peer
 
     def forget(self) -> None:
-        """Begin anew, since other triggers were watched so far."""
-        self._disks.clear()
+        """Begin a new phase."""
+        self._kinds.clear()
+        self._last_step = self._cluster.tick
 
     def showing(self, trigger: Trigger, silence: int, apart: Collection[int]) -> Iterator[int]:
         """Yield the peers that have just shown `trigger`; no message reaches those `apart`."""
@@ -51,21 +105,30 @@ class Watch:
             case "tick":
                 yield 1 + self._dice.randbelow(self._cluster.size)
             case "role":
-                yield from self._taking([trigger.name] if trigger.name else None)
+                yield from self._taking([trigger.name])
             case "answer":
                 for event in self._events:
                     if type(event) is OperationEnded and event.outcome == "success":
                         yield event.coordinator
-            case "write" | "served":
-                yield from self._clients.news(trigger.sort)
-            case "disk" | "loss":
-                for peer in self._cluster.live_members():
-                    disk = repr(self._cluster.nodes[peer - 1].disk)
-                    before, self._disks[peer] = self._disks.get(peer, disk), disk
-                    if len(disk) < len(before) if trigger.sort == "loss" else disk != before:
-                        yield peer
+            case "wins":
+                for source, target, message in self.sent:
+                    is_cut = source in apart or target in apart
+                    if message.kind in self._crowning and not is_cut:
+                        yield target
+            case "served":
+                yield from self._clients.served
+            case "step":
+                yield from self._stepping
+            case "settled":
+                leaders = self._clients.leaders
+                is_led = leaders is None or any(peer not in apart for peer in leaders)
+                is_quiet = self._cluster.tick - self._last_step >= silence
+                if is_led and is_quiet and not self._clients.is_insisting:
+                    yield 1  # it has no subject
+            case "disk":
+                yield from self._writing(repr)
             case _:
-                yield from self._messaging(trigger, silence, apart)
+                yield from self._messaging(trigger, silence)
 
     def _taking(self, names: Collection[str] | None) -> Iterator[int]:
         if self._roles is not self._earlier_roles:
@@ -74,19 +137,14 @@ class Watch:
                 if any(role not in before and (names is None or role in names) for role in own):
                     yield peer
 
-    def _messaging(self, trigger: Trigger, silence: int, apart: Collection[int]) -> Iterator[int]:
-        """A named kind is news at each peer.  A rare kind is news once, so later ones get turns."""
-        now, kinds = self._cluster.tick, [trigger.name] if trigger.name else self._rare
-        messages = [one for one in self.sent if one[2].kind in kinds]
-        if not trigger.name:
-            messages = [one for one in messages if one[0] not in apart and one[1] not in apart]
-            messages = self._dice.sample(messages, len(messages))
-        for source, target, message in messages:
-            peer = source if trigger.sort == "sends" else target
-            news = trigger, peer if trigger.name else message.kind
-            if now - self._last_seen.get(news, -silence) >= silence:
-                yield peer
-            self._last_seen[news] = now
+    def _messaging(self, trigger: Trigger, silence: int) -> Iterator[int]:
+        now = self._cluster.tick
+        for source, target, message in self.sent:
+            if message.kind == trigger.name:
+                peer = source if trigger.sort == "sends" else target
+                if now - self._last_seen.get((trigger, peer), -silence) >= silence:
+                    yield peer
+                self._last_seen[trigger, peer] = now
 
     def crowned(self) -> Iterator[int]:
         """Yield the peers that have just taken a prominent role."""
@@ -99,7 +157,5 @@ class Watch:
 
     def busiest_first(self, peers: Sequence[int], ticks: int = 0) -> list[int]:
         """Return `peers` by their messages in so many last ticks; 0: in all."""
-        counts = Counter(
-            peer for sent in self._traffic[-ticks:] for one in sent for peer in one[:2]
-        )
+        counts = Counter(peer for sent in self.traffic[-ticks:] for one in sent for peer in one[:2])
         return sorted(self._dice.sample(peers, len(peers)), key=lambda peer: -counts[peer])

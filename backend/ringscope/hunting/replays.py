@@ -1,0 +1,78 @@
+"""Replays: an old message arrives again just when its receiver may take it for a new one.
+
+A delay that is drawn beforehand seldom meets that moment.  But a copy does nothing on its way,
+so the swarm can decide at that moment that there has been one, and write its line afterwards.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+
+from ringscope.actions.param_types import LinkSet
+from ringscope.emulnet.small_net import Held, SmallNet
+from ringscope.faults.messages import DuplicateMessage
+from ringscope.hunting.parts import Triggers
+from ringscope.hunting.values import Dice
+from ringscope.hunting.watch import Watch
+from ringscope.nodes.values import short_text
+from ringscope.simulation.cluster import Cluster
+
+#: The most replays of a schedule; each is a line that shrinking has to rule out.
+_MOST = 150
+
+
+class Replays:
+    """Replays messages of a `share` of the kinds, if assumptions and network allow it."""
+
+    def __init__(
+        self, cluster: Cluster, watch: Watch, dice: Dice, triggers: Triggers, share: int
+    ) -> None:
+        self._cluster, self._watch, self._dice = cluster, watch, dice
+        chances = {one: share * (1 + (one in triggers.rare)) for one in triggers.kinds if share}
+        self._kinds = kinds = {one for one, chance in chances.items() if dice.chance(chance)}
+        assumed, network = cluster.scenario.assumptions, cluster.network
+        may = kinds and assumed.duplication and assumed.reordering and assumed.delay is None
+        self._network = network if may and isinstance(network, SmallNet) else None
+        self._first = cluster.tick
+        #: By receiver, and by sender and kind: the messages that differed from the one before.
+        self._old: dict[int, dict[tuple[int, str], list[Held]]] = defaultdict(dict)
+        self._done: list[tuple[Held, int]] = []  # each with its ticks after the original
+
+    def observe(self) -> None:
+        """Remember the messages that have just arrived."""
+        for held in self._network.take_arrived() if self._network else ():
+            _, _, sent, _, (source, target, message) = held
+            if message.kind in self._kinds and source != target and sent >= self._first:
+                old = self._old[target].setdefault((source, message.kind), [])
+                if not old or _is_news(held, old[-1]):
+                    old.append(held)
+
+    def send_to(self, peers: Iterable[int]) -> None:
+        """Let each of `peers` get an old message of each kind and sender in the next tick."""
+        dice, network = self._dice, self._network
+        if network is None:
+            return
+        for peer in sorted({*peers}):
+            for old in self._old[peer].values() if len(self._done) < _MOST else ():
+                held = dice.choose(old[-dice.choose((1, 3, 100)) :])
+                if after := network.repeat(held, self._cluster.tick):
+                    self._done.append((held, after))
+
+    def faults(self) -> Iterator[DuplicateMessage]:
+        """Yield the faults that do the same from the start."""
+        for (_, _, sent, place, (source, target, message)), after in self._done:
+            earlier = self._watch.traffic[sent - self._first][:place]
+            alike = sum(
+                one[:2] == (source, target) and one[2].kind == message.kind for one in earlier
+            )
+            link = LinkSet((source,), (target,))
+            yield DuplicateMessage(sent, message.kind, (after, after), alike + 1, link)
+
+
+def _is_news(held: Held, last: Held) -> bool:
+    """Return whether a message was sent after the `last` one, and says something else."""
+    _, _, *place, (_, _, message) = held
+    _, _, *last_place, (_, _, last_message) = last
+    if place <= last_place or message.body == last_message.body:
+        return False
+    # Whether equal sets are packed alike differs from process to process.
+    return short_text(message.fields()) != short_text(last_message.fields())

@@ -1,0 +1,26 @@
+"""The audit aims reads at the peers whose dicts lack a key, or disagree on it."""
+
+from types import SimpleNamespace
+
+import pytest
+
+from ringscope.hunting.audit import doubtful_reads
+from ringscope.nodes.store_watcher import WatchedStore
+
+
+@pytest.mark.parametrize("place", ["store", "disk", "data"])
+def test_only_what_is_missing_or_disputed_is_read(place):
+    tables = {"same": 1, "odd": 1, "rare": 1}, {"same": 1, "odd": 1}, {"same": 1, "odd": 2}
+    nodes = [
+        SimpleNamespace(**{"id": peer, "store": {}, "disk": {}, place: table})
+        for peer, table in enumerate(tables, 1)
+    ]
+    reads = doubtful_reads(nodes, ["same", "odd", "rare", "lost"], [1, 2, 3])
+    assert [*reads] == [("odd", 1), ("odd", 3), ("rare", 2), ("lost", 1)]
+
+
+def test_its_look_does_not_count_as_a_read_by_the_node():
+    dict.update(store := WatchedStore(), tea=1)
+    node = SimpleNamespace(id=1, store=store, disk={})
+    assert [*doubtful_reads([node], ["tea", "milk"], [1])] == [("milk", 1)]
+    assert not store.touched

@@ -1,0 +1,60 @@
+"""A replay is decided when it arrives, and is a line from the tick of its original afterwards."""
+
+import pytest
+
+import ringscope as rs
+from ringscope.hunting import RandomSchedules
+from ringscope.hunting.parts import End, Phase, Start, Tactic, Target, Weather
+from ringscope.scenario import parse_scenario
+from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.play import EventDispatcher, play
+
+
+class Scribe(rs.Node):
+    """It writes down all that it hears; two letters share each tick and link."""
+
+    SCENARIO = "MAX_NNB: 3\nTICKS: 80"
+
+    def tick(self):
+        for page in (1, 2) if self.now % 7 == self.id else ():
+            self.send(self.peers, "letter", text=(self.now, page))
+
+    def on_letter(self, sender, text):
+        self.disk.setdefault("heard", []).append((self.now, sender, text))
+
+
+def played(node, fault, weather, monkeypatch):
+    phase = Phase(Start(patience=9), Target("any"), fault, End(40, "next"))
+    tactic = Tactic(50, [phase], weather._replace(replays=100))
+    monkeypatch.setattr("ringscope.hunting.swarm.draw_tactic", lambda *_: tactic)
+    swarm = RandomSchedules(rs.load(node), faults=["swarm"]).draw(1)
+    cluster = Cluster(swarm.scenario, seed=1, trace=False, is_lean=True)
+    swarm.play(cluster, EventDispatcher(()))
+    return swarm, [one.disk for one in cluster.nodes]
+
+
+@pytest.mark.parametrize("weather", [Weather(), Weather(late=100, twice=100, jitter=3, loss=10)])
+@pytest.mark.parametrize("fault", ["isolate", "stall", "lag", "pause", "crash"])
+def test_its_line_delivers_the_same_message_at_the_same_place(fault, weather, monkeypatch):
+    swarm, heard = played(Scribe, fault, weather, monkeypatch)
+    assert {one.number for one in swarm.replayed} == {1, 2}
+    again = Cluster(parse_scenario(swarm.played.text, "again"), seed=1)
+    play(again, EventDispatcher(()))
+    assert [one.disk for one in again.nodes] == heard
+
+
+@pytest.mark.parametrize(
+    ("assumed", "has_replays"),
+    [
+        ({"loss": False}, True),
+        ({"duplication": False}, False),
+        ({"reordering": False}, False),
+        ({"delay": 5}, False),
+    ],
+)
+def test_there_is_none_outside_the_assumptions(assumed, has_replays, monkeypatch):
+    class Assuming(Scribe):
+        assumes = rs.Assumptions(**assumed)
+
+    swarm, _ = played(Assuming, "isolate", Weather(), monkeypatch)
+    assert bool(swarm.replayed) == has_replays
