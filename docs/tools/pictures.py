@@ -280,7 +280,7 @@ def store(studio: Studio) -> None:
 
 
 def lock(studio: Studio) -> None:
-    """The holder of the lock cannot release it."""
+    """Two owners hold the lock."""
     studio.file_of("lock", "mutex.py")
     node = studio.file_of("lock", "lock.py")
     _open_finding(studio, node, "tab=history&tick=13")
