@@ -101,6 +101,8 @@ def ask(operation: schemathesis.APIOperation, known: dict[str, str], cases: int)
             form = case.body if isinstance(case.body, dict) else {}
             case.query = {name: one for name, one in (case.query or {}).items() if name not in form}
             assume(operation.path != "/api/experiments" or "vary" in {*case.query, *form})
+            if operation.path == "/api/preview" and "tick" not in form:
+                case.query = {"tick": 30, **case.query}
         case.call_and_validate(headers=PLAIN)
 
     @each
