@@ -26,6 +26,14 @@ from ringscope.server.web.openapi import openapi
 CASES = int(os.environ.get("RINGSCOPE_CASES", "8"))
 #: The document cannot describe whether something exists, is possible, and is possible now.
 EXPECTED = ["2xx", "404", "409", "422", "429"]
+#: An argument stands in the query or in the body, once.  No schema can say that, nor ask for these.
+NEEDED = {
+    "POST /api/scenarios": {"name": "mine"},
+    "POST /api/preview": {"tick": 30},
+    "POST /api/experiments": {"vary": '{"TFAIL": ["5"]}'},
+}
+#: A text that is too long for its field may also be too long for a request: 413.
+REFUSED = ["400", "404", "409", "413", "415", "422", "429"]
 PLAIN = {"Accept-Encoding": "identity"}
 CREATE = "MAX_NNB: 10\nCRUD_TEST: CREATE\nTICKS: 120\n"
 
@@ -56,7 +64,10 @@ def test_a_client_made_from_the_document_grades_a_file(
 @pytest.fixture(scope="module")
 def document(tmp_path_factory: pytest.TempPathFactory) -> Iterator[schemathesis.BaseSchema]:
     """The document of an application that starts no long work."""
-    checks = {"positive_data_acceptance": {"expected-statuses": EXPECTED}}
+    checks = {
+        "positive_data_acceptance": {"expected-statuses": EXPECTED},
+        "negative_data_rejection": {"expected-statuses": REFUSED},
+    }
     limits = ServerLimits(jobs=0, hunts=0, experiment_runs=0, log_jobs=1)
     with application(Config(tmp_path_factory.mktemp("api"), limits=limits)) as client:
         config = SchemathesisConfig.from_dict({"checks": checks})
@@ -94,15 +105,11 @@ def ask(operation: schemathesis.APIOperation, known: dict[str, str], cases: int)
         for part in (case.path_parameters, case.body):
             if real and isinstance(part, dict):
                 part.update({name: known[name] for name in part.keys() & known.keys()})
-        if case.media_type == "text/plain":  # only a description can say that it needs a name
-            case.query = {"name": "mine", **(case.query or {})}
-        if case.media_type in ("text/plain", "multipart/form-data"):
-            # An argument stands in the query or in the form, once: OpenAPI cannot say that.
-            form = case.body if isinstance(case.body, dict) else {}
-            case.query = {name: one for name, one in (case.query or {}).items() if name not in form}
-            assume(operation.path != "/api/experiments" or "vary" in {*case.query, *form})
-            if operation.path == "/api/preview" and "tick" not in form:
-                case.query = {"tick": 30, **case.query}
+        body = case.body if isinstance(case.body, dict) else {}
+        needed = NEEDED.get(operation.label, {})
+        body |= {name: needed[name] for name in needed.keys() & body.keys() if body[name] is None}
+        query = needed | (case.query or {})
+        case.query = {name: one for name, one in query.items() if name not in body}
         case.call_and_validate(headers=PLAIN)
 
     @each
@@ -110,11 +117,27 @@ def ask(operation: schemathesis.APIOperation, known: dict[str, str], cases: int)
     def refused(case: Case) -> None:
         if case.media_type == "multipart/form-data" and isinstance(case.body, dict):
             assume([] not in case.body.values())  # in a form, that is a field left out
+        assume(case.meta.generation.mode.is_negative)  # a request without a body may be valid
         case.call_and_validate(headers=PLAIN)
 
     accepted()
     if [*operation.query, *operation.body]:
         refused()
+
+
+def test_an_object_in_the_query_is_described_as_json() -> None:
+    parameters = openapi()["paths"]["/api/experiments"]["post"]["parameters"]
+    as_json = [one["name"] for one in parameters if "application/json" in one.get("content", ())]
+    assert as_json == ["vary"]
+
+
+def test_a_form_with_a_file_may_repeat_a_list_but_no_other_field(server: Server) -> None:
+    def grade(**fields: list[str]) -> dict:
+        files, url = {"file": ("mine.conf", CREATE)}, f"{server.url}/api/grade?wait={PATIENCE}"
+        return requests.post(url, fields, files=files, timeout=PATIENCE).json()
+
+    assert grade(scenarios=["create", "delete"])["scenarios"] == ["create", "delete", "mine"]
+    assert grade(seed=["1", "2"])["detail"] == "Seed is given 2 times."
 
 
 def test_each_operation_has_its_own_id() -> None:

@@ -108,8 +108,6 @@ def _form(
     for text in texts:
         if text in request.files:
             raise bad_request(f"field `{text}` holds a file and no text")
-        if (times := len(request.form.getlist(text))) > 1:
-            raise bad_request(f"{text} is given {times} times")
     if not (found := request.files.getlist(files)):
         raise bad_request(f"no file was sent; send files in fields `{files}`")
     if all(is_node_name(file.filename or "") for file in found):
@@ -216,6 +214,9 @@ def _logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
     tables = {
         name: [(f.filename or "", f.save) for f in request.files.getlist(name)] for name in _TABLES
     }
+    for field, texts in request.form.lists():
+        if len(texts) > 1:
+            raise bad_request(f"{field} is given {len(texts)} times")
     rubric = request.form.get("rubric", "both")
     if rubric not in get_args(Rubric):
         raise bad_request(f"rubric is {', '.join(RUBRICS)}, not {rubric[:40]!r}")

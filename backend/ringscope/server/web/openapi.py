@@ -117,25 +117,32 @@ def _name(reference: dict[str, str]) -> str:
 
 
 def _text(schema: dict[str, Any]) -> dict[str, Any]:
-    """Return the schema of a field that is sent as text: it can be left out, but not be null."""
+    """Return the schema of a field that is sent as text, as `payload.parse_texts` reads it.
+
+    It can be left out, but not be null, and the items of a list are texts.
+    """
     kinds = [kind for kind in schema.get("anyOf", ()) if kind != {"type": "null"}]
-    return kinds[0] if len(kinds) == 1 else schema
+    schema = kinds[0] if len(kinds) == 1 else schema
+    return schema | {"items": {"type": "string"}} if schema.get("type") == "array" else schema
 
 
 def _parameters(route: Route, fields: dict[str, Any]) -> list[dict[str, Any]]:
-    # JSON has all arguments in the body, and none may be given twice.
-    takes_json = route.upload is not None and "application/json" in route.upload.media
-    required = route.in_path | {*(() if takes_json else fields.get("required", ()))}
     return [
-        {
-            "name": name,
-            "in": "path" if name in route.in_path else "query",
-            "required": name in required,
-            "schema": _text(schema),
-        }
+        _parameter(route, name, _text(schema), name in fields.get("required", ()))
         for name, schema in fields["properties"].items()
         if name in route.in_path | route.in_query
     ]
+
+
+def _parameter(route: Route, name: str, schema: dict[str, Any], required: bool) -> dict[str, Any]:
+    if name in route.in_path:
+        return {"name": name, "in": "path", "required": True, "schema": schema}
+    parameter = {"name": name, "in": "query", "required": required}
+    if required and route.upload and "application/json" in route.upload.media:
+        parameter |= {"required": False, "description": "Required, either here or in the body."}
+    if schema.get("type") == "object":  # with `schema`, clients would send each key as a parameter
+        return parameter | {"content": {"application/json": {"schema": schema}}}
+    return parameter | {"schema": schema}
 
 
 def _content(route: Route, fields: dict[str, Any], schemas: dict[str, Any]) -> dict[str, Any]:
