@@ -4,6 +4,7 @@ import gc
 import os
 import signal
 from collections import Counter
+from unittest.mock import patch
 
 import pytest
 from hypothesis import HealthCheck, settings
@@ -16,6 +17,9 @@ settings.register_profile(
     suppress_health_check=[HealthCheck.too_slow],
 )
 settings.load_profile("ringscope")
+# Hypothesis also draws the literals of whichever modules are loaded, and has no setting against it.
+# A test's examples would then depend on the tests before it, and on edits of unrelated code.
+patch("hypothesis.internal.conjecture.providers.is_local_module_file", lambda _: False).start()
 
 # Commands then start no further processes, unless a test asks for them with `--jobs`.
 os.environ["LOKY_MAX_CPU_COUNT"] = "1"
