@@ -138,6 +138,23 @@ def test_mistakes_in_raft_are_shown_and_found(open_page: OpenPage, tmp_path: Pat
 
 
 @pytest.mark.usefixtures("patience")
+def test_the_search_stays_in_sight_when_a_tablet_is_turned(
+    open_page: OpenPage, tmp_path: Path
+) -> None:
+    (tmp_path / "mine.py").write_bytes((NODES_DIR / "raft.py").read_bytes())
+    page, sizes = open_page(), [{"width": 1180, "height": 820}, {"width": 820, "height": 1180}]
+    with serving(tmp_path / "instance", "--nodes", str(tmp_path)) as address:
+        body = {"name": "mine", "text": RAFT.replace("raft", "mine"), "paused": True}
+        page.goto(f"{address}/runs/{json.loads(ask(f'{address}/api/runs', body))['id']}")
+        for before, after in sizes, sizes[::-1]:
+            page.set_viewport_size(before)
+            page.get_by_role("button", name="Find a failure").click()
+            page.set_viewport_size(after)
+            page.get_by_role("dialog").get_by_role("button", name="Close").click()
+            expect(page.locator("dialog")).to_have_count(0)
+
+
+@pytest.mark.usefixtures("patience")
 def test_a_served_node_is_drawn_heard_graded_and_kept(open_page: OpenPage, tmp_path: Path) -> None:
     source = (NODES_DIR / "gossip.py").read_text(encoding="utf-8")
     source = source.replace("del self.members[peer]", "pass")

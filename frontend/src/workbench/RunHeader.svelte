@@ -129,15 +129,24 @@
   .own > :global(button) {
     padding: 0.25rem 0.5rem;
   }
-  .below {
+  /* Only the buttons are hidden: an open dialog would vanish with its parent, and still block the page. */
+  @container page (width > 68rem) {
+    .below:not(:has(:global(dialog))),
+    .narrow > :global(button) {
+      display: none;
+    }
+  }
+  .below:not(:has(.own)) {
     display: none;
   }
   @container page (max-width: 68rem) {
     .wide {
+      display: contents;
+    }
+    .wide > :global(button) {
       display: none;
     }
-    .below:has(.own) {
-      display: block;
+    .below {
       padding: 0.25rem 0.5rem;
       border-bottom: 1px solid var(--line);
       background: var(--surface);
