@@ -279,3 +279,26 @@ def test_duplication_ends_before_it_floods_peers_that_forward(monkeypatch):
     schedules = [plan.schedule(number) for number in range(2)]
     assert all("DUPLICATE MESSAGES" in one.scenario.text for one in schedules)
     assert [first_violation(*one[:2]) for one in schedules] == [None] * 2
+
+
+@pytest.mark.parametrize(("skew", "is_found"), [(None, True), (0, False)])
+def test_a_clock_may_begin_anew_at_a_restart_unless_it_is_assumed_right(
+    skew, is_found, monkeypatch
+):
+    class Stamped(rs.Node):
+        SCENARIO = "MAX_NNB: 3\nTICKS: 60"
+        uses_disk, assumes = True, rs.Assumptions(skew=skew)
+
+        def start(self):
+            self.disk.setdefault("lives", []).append(self.now)
+
+        @staticmethod
+        def invariant(nodes):
+            """No later life begins at time 0."""
+            return all(0 not in node.disk["lives"][1:] for node in nodes)
+
+    phase = Phase(Start(patience=9), Target("any"), "reboot")
+    tactic = Tactic(30, [phase], Weather(resets_clocks=True))
+    monkeypatch.setattr("ringscope.hunting.swarm.draw_tactic", lambda *_: tactic)
+    schedule = RandomSchedules(rs.load(Stamped), faults=["swarm"]).schedule(1)
+    assert bool(first_violation(*schedule[:2])) == is_found

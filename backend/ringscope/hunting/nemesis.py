@@ -300,6 +300,8 @@ class Nemesis:
         # Also for a node without a disk: the finding then tests the version that has one.
         keep = offered.relies_on_disk or not offered.uses_disk or self._dice.chance(75)
         if self.inject(Restart(now, peer, keep)):
+            if self._tactic.weather.resets_clocks and offered.reads_clock and 0 < now < self._calm:
+                self.inject(Skew(now, peer, -now, self._calm))
             self._clients.greet(peer, has_restarted=True)
             if self._apart.pop(peer, None):
                 self._clients.welcome(peer)

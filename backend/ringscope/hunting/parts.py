@@ -150,6 +150,7 @@ class Weather(NamedTuple):
     has_gap: the links between two halves of the group are cut or very slow; one peer is in both.
     reboot_chance: that peer, which clients avoid, reboots after this percentage of the turns in
     which it has sent something.
+    resets_clocks: the clock of a peer that restarts begins at 0 again, until the faults end.
     """
 
     late: int = 0
@@ -162,6 +163,7 @@ class Weather(NamedTuple):
     loss: int = 0
     has_gap: bool = False
     reboot_chance: int = 0
+    resets_clocks: bool = False
 
 
 class Tactic(NamedTuple):

@@ -187,7 +187,7 @@ def _outage(dice: Dice, triggers: Triggers) -> Tactic:
     return Tactic(
         dice.ticks(45, 60) if triggers.prominent else dice.ticks(25, 40),
         [Phase(start, Target(company="all" if dice.chance(50) else "majority"), "reboot")],
-        Weather(late=dice.choose((0, 0, 50))),
+        dice.choose((Weather(), Weather(resets_clocks=True), Weather(late=50))),
         most=dice.choose((1, 1, 2)),
         load=dice.choose((1, 2)),
         checks=dice.choose((0, 100)),
