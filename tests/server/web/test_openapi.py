@@ -30,7 +30,7 @@ EXPECTED = ["2xx", "404", "409", "422", "429"]
 NEEDED = {
     "POST /api/scenarios": {"name": "mine"},
     "POST /api/preview": {"tick": 30},
-    "POST /api/experiments": {"vary": '{"TFAIL": ["5"]}'},
+    "POST /api/experiments": {"vary": '{"T_FAIL": ["5"]}'},
 }
 #: A text that is too long for its field may also be too long for a request: 413.
 REFUSED = ["400", "404", "409", "413", "415", "422", "429"]
