@@ -1,10 +1,10 @@
 """Store one of everything that a release can store, and what it shows of it.
 
-Run with the environment of that release, here 0.9.0.  This file in each release stores the one
+Run with the environment of that release, here 0.10.0.  This file in each release stores the one
 before it::
 
-    git worktree add old 7d3e02d3 && make -C old setup .venv/test-installed
-    old/.venv/bin/python tests/compatibility/store.py tests/compatibility/stored-0.9
+    git worktree add old 046e9d3c && make -C old setup .venv/test-installed
+    old/.venv/bin/python tests/compatibility/store.py tests/compatibility/stored-0.10
 """
 
 import gzip
@@ -71,6 +71,29 @@ AT 160 FORGET 3
 AT 160 FORGET 4
 AT 240 READ tea
 """
+#: Peer 1 is out of reach while the others reboot, so the terms of rules 9 decide the read.
+SURVIVOR = """MAX_NNB: 3
+TICKS: 260
+AT 30 CREATE tea green
+AT 50 PARTITION 1 | 2,3
+AT 55 FAIL 2
+AT 55 FAIL 3
+AT 60 RESTART 2 KEEP
+AT 60 RESTART 3 KEEP
+AT 130 UPDATE tea black VIA 2
+AT 150 READ tea VIA 1
+AT 160 HEAL PARTITION
+AT 240 READ tea VIA 1
+"""
+#: The store in C++ without its MP1.
+ON_GOSSIP = """MAX_NNB: 5
+TICKS: 120
+NODE: cpp
+MEMBERSHIP: GOSSIP
+AT 60 CREATE tea green
+AT 70 FAIL 2
+AT 110 READ tea
+"""
 #: A node of two files with a workload.
 TALLY = {
     "tally.py": """import ringscope as rs
@@ -81,11 +104,13 @@ SCENARIO = "MAX_NNB: 3\\nTICKS: 120\\nAT 10 ADD 2 VIA 1\\nAT 100 READ VIA 3"
 
 class Tally(rs.Node):
     workload = "g-counter"
+    assumes = rs.Assumptions(loss=False)
     counts = {}
 
     def add(self, client, amount):
         self.counts[self.id] = self.counts.get(self.id, 0) + amount
-        self.broadcast("count", count=self.counts[self.id])
+        for peer in self.peers:
+            self.send(peer, "count", count=self.counts[self.id])
         self.reply(client)
 
     def on_count(self, sender, count):
@@ -128,9 +153,16 @@ def main(folder: Path, work: Path) -> None:
     limits = ServerLimits(grades_programs=True, program_isolation=False)
     for name, text in TALLY.items():
         (work / name).write_text(text)
+
+    def shell(*words: str) -> None:
+        subprocess.run([sys.executable, "-m", "ringscope.cli", *words], cwd=work, check=False)
+
+    shell("new", "program", "--example")
+    shell("new", "program", "heartbeat")
     files = (
         node,
         work / "tally.py",
+        work / "heartbeat.py",
         Path(shutil.copytree(ROOT / "tests/cpp/solution", work / "cpp")),
     )
     app = create_app(Config(folder / "instance", limits=limits, files=files))
@@ -172,7 +204,14 @@ def main(folder: Path, work: Path) -> None:
     runs.append(run(150, scenario="raft"))  # a shipped node, whose file later releases change
     runs += [run(300, text=OUTAGE, name="outage"), run(120, scenario="tally")]
     runs.append(run(150, scenario="counter"))
-    of_cpp = run(100, scenario="cpp")
+    runs += [run(260, text=SURVIVOR, name="survivor"), run(80, scenario="heartbeat")]
+    of_cpp = [run(150, scenario="cpp"), run(120, text=ON_GOSSIP, name="on-gossip")]
+
+    shell("hunt", "tally.py", "--allow=loss", "--faults=loss", "--jobs=1")
+    [found] = (work / "findings").glob("*.conf")
+    finding = shutil.copy(found, folder / "finding.conf")
+    replayed = rs.run(finding, node=work / "tally.py")
+    violated = replayed.properties.query("standing == 'violated'")
 
     small = {"name": "small.conf", "text": NOTES}
     grading = post("/grade", scenarios=[small], seeds="1-3", wait=60)
@@ -201,11 +240,14 @@ def main(folder: Path, work: Path) -> None:
     with open(shutil.make_archive(str(students), "zip", students), "rb") as file:
         upload = {"file": (file, "class.zip")}
         programs = client.post("/api/grade-program?runs=1&wait=100", data=upload).json
-    command = [sys.executable, "-m", "ringscope.cli", "grade-program", "class", "--runs=1"]
-    subprocess.run([*command, f"--book={folder / 'book'}"], cwd=work, check=False)
+    writes_book = "grade-program", "class", "--runs=1", f"--book={folder / 'book'}"
+    shell(*writes_book)
+    with (folder / "book/corrections.csv").open("a") as corrections:
+        corrections.write("second,,15,Showed it in the office hour\n")
+    shell(*writes_book)
 
     seen = {}
-    for one in *runs, of_cpp:
+    for one in *runs, *of_cpp:
         info = get(f"/runs/{one}")
         tick = info["tick"]
         seen[one] = {
@@ -223,7 +265,7 @@ def main(folder: Path, work: Path) -> None:
             "points": points(get(f"/runs/{one}/grade")),
         }
     expected = {
-        "cpp": {of_cpp: seen.pop(of_cpp)},
+        "cpp": {one: seen.pop(one) for one in of_cpp},
         "runs": seen,
         "scenarios": {"own": OWN, "my-notes": NOTES},
         "grading": grading,
@@ -232,6 +274,7 @@ def main(folder: Path, work: Path) -> None:
         "ballot": client.get(f"/api{lecture}/ballot", headers=PHONES[1]).json,
         "lesson": {"code": shared, "played": get(f"/lessons/{shared}")},
         "programs": programs,
+        "finding": {"run_id": replayed.id, "violated": [*violated["name"]]},
     }
     (folder / "expected.json").write_text(json.dumps(expected, indent=1))
     (folder / "lesson.toml").write_text(lesson)

@@ -33,9 +33,12 @@ class Release(NamedTuple):
 RELEASE_0_6 = Release(Path(__file__).parent / "stored-0.6", 6, {"rules": 6})
 RELEASE_0_8 = Release(Path(__file__).parent / "stored-0.8", 7, {})
 RELEASE_0_9 = Release(Path(__file__).parent / "stored-0.9", 8, {})
-RELEASES = [RELEASE_0_6, RELEASE_0_8, RELEASE_0_9]
-each_release = pytest.mark.parametrize("release", RELEASES, ids=lambda one: one.folder.name)
-since_0_8 = pytest.mark.parametrize("release", RELEASES[1:], ids=lambda one: one.folder.name)
+RELEASE_0_10 = Release(Path(__file__).parent / "stored-0.10", 9, {})
+RELEASES = [RELEASE_0_6, RELEASE_0_8, RELEASE_0_9, RELEASE_0_10]
+each_release, since_0_8, since_0_9, since_0_10 = (
+    pytest.mark.parametrize("release", RELEASES[first:], ids=lambda one: one.folder.name)
+    for first in range(4)
+)
 
 
 def operations(run: rs.Run) -> list[str]:
@@ -64,6 +67,14 @@ def test_a_saved_scenario_is_the_run_again(release: Release) -> None:
     run = rs.run(release.folder / "run.conf", **release.said)
     assert run.id == expected["run_id"]
     assert operations(run) == expected["operations"]
+
+
+@since_0_10
+def test_a_finding_is_the_run_again_and_shows_its_violation(release: Release) -> None:
+    node = release.folder / "instance/ringscope.nodes/tally.py"
+    run, then = rs.run(release.folder / "finding.conf", node=node), release.expected["finding"]
+    assert run.id == then["run_id"]
+    assert [*run.properties.query("standing == 'violated'")["name"]] == then["violated"] != []
 
 
 @each_release

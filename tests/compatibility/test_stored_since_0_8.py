@@ -11,7 +11,7 @@ import pytest
 from click.testing import CliRunner
 from tests.cli.test_grade_program import needs_make
 from tests.compatibility.store import PHONES, write_class
-from tests.compatibility.test_stored import RELEASE_0_9, since_0_8
+from tests.compatibility.test_stored import since_0_8, since_0_9
 from tests.compatibility.test_stored_server import as_then, check_all, seen
 from tests.server.conftest import application
 
@@ -34,12 +34,12 @@ def test_runs_open_with_equal_histories_also_if_their_node_is_served_no_more(rel
 
 @pytest.mark.skipif(not any(map(shutil.which, ("g++", "clang++"))), reason="needs a C++ compiler")
 @pytest.mark.slow
-@pytest.mark.parametrize("release", [RELEASE_0_9], ids=lambda one: one.folder.name)
+@since_0_9
 def test_a_run_of_cpp_opens_with_an_equal_history(release, folder, monkeypatch):
     monkeypatch.setenv(CACHE_VARIABLE, str(folder.parent / "cache"))
-    [(run, then)] = release.expected["cpp"].items()
+    then = release.expected["cpp"]
     with application(Config(folder)) as client:
-        assert seen(client, run) == then
+        assert {run: seen(client, run) for run in then} == then
 
 
 @since_0_8
