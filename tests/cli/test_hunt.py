@@ -1,6 +1,7 @@
 """``ringscope hunt``: what it says, what it leaves, and its exit codes."""
 
 import json
+import signal
 from pathlib import Path
 
 import pytest
@@ -21,6 +22,18 @@ def test_a_finding_is_told_and_left_as_a_file(invoke: Invoke) -> None:
     assert found["link"].startswith("http://127.0.0.1:5000/play#")
     assert "16 schedules" not in result.stdout  # that is for people
     assert invoke("run", found["file"], "--properties").exit_code == FAILED
+
+
+def test_ctrl_c_during_shrinking_saves_the_finding(
+    invoke: Invoke, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(
+        "ringscope.hunting.shrink._leave_out", lambda _: signal.raise_signal(signal.SIGINT)
+    )
+    result = invoke(*ALL_HOLDERS, "--promise", "durability", "--json")
+    assert result.exit_code == 130
+    assert "Ctrl-C has stopped the shrinking" in json.loads(result.stdout)["conf"]
+    assert invoke("run", json.loads(result.stdout)["file"], "--properties").exit_code == FAILED
 
 
 def test_nothing_found_is_said_with_what_was_tried(invoke: Invoke) -> None:

@@ -7,10 +7,19 @@ from contextlib import contextmanager
 
 import pytest
 
+import ringscope as rs
 from ringscope.history.properties import judge_run
-from ringscope.hunting import Finding, RandomSchedules, hunt, quiet_scenario, search
+from ringscope.hunting import (
+    ExhaustiveSchedules,
+    Finding,
+    RandomSchedules,
+    hunt,
+    quiet_scenario,
+    search,
+)
 from ringscope.hunting.guarantees import first_violation
-from ringscope.scenario import parse_scenario
+from ringscope.hunting.shrink import ShrinkState
+from ringscope.scenario import ScenarioError, parse_scenario
 from ringscope.scenario.run_id import run_id
 
 #: Half of the group crashes at once, and so do, now and then, all who hold a key.
@@ -120,3 +129,75 @@ def test_a_bug_can_be_planted() -> None:
 
 def test_it_ends_in_time() -> None:
     assert len([*search(LOSSES, schedules=None, seconds=0)]) == 1
+
+
+@pytest.mark.parametrize("promise", ["durability", ["Durability"], "replicas, DURABILITY"])
+def test_a_promise_is_read_as_in_the_shell(promise: str | list[str]) -> None:
+    *_, tried = search(LOSSES, findings=0, promise=promise, schedules=8)
+    assert ("fail half", "durability") in tried.broken
+
+
+@pytest.mark.parametrize("faults", ["loss,crash", "Loss, CRASH,", ["LOSS", "crash"]])
+def test_and_so_are_the_classes_of_faults(faults: str | list[str]) -> None:
+    assert RandomSchedules(quiet_scenario(), faults=faults).faults == ("loss", "crash")
+
+
+def test_no_class_means_the_usual_ones() -> None:
+    assert RandomSchedules(quiet_scenario(), faults=[]) == RandomSchedules(quiet_scenario())
+
+
+@pytest.mark.parametrize(
+    ("given", "said"),
+    [
+        ({"promise": ["durabilty"]}, "no property 'durabilty'; there are replicas"),
+        ({"promise": [1]}, "promise takes a name or a list of names, found 1"),
+        ({"faults": ["loss", "storm"]}, "no class of faults 'storm'"),
+        ({"allow": "loss"}, "no assumption 'loss' to drop"),
+        ({"operations": -1}, "operations must be a whole number from 0 to 10000, found -1"),
+        ({"operations": 10_001}, "found 10001"),
+        ({"seed": -1}, "seed must be a whole number from 0"),
+        ({"first": -1}, "first must be a whole number from 0 up"),
+        ({"findings": -1}, "findings must be"),
+        ({"schedules": 0}, "schedules must be a whole number from 1 up, found 0"),
+        ({"schedules": "20"}, "found '20'"),
+        ({"seconds": -1}, "seconds must be a number from 0 up"),
+        ({"plan": LOSSES, "faults": ["loss"]}, "a plan has its own faults"),
+    ],
+)
+def test_the_library_refuses_at_once_what_the_shell_refuses(given: dict, said: str) -> None:
+    with pytest.raises(ValueError, match=said):
+        rs.hunt(**given)
+
+
+def test_a_systematic_search_must_have_something_to_try() -> None:
+    last = ExhaustiveSchedules(quiet_scenario(), "FAIL", first=199)
+    assert [*search(last, first=9)][-1].schedules.total() == 1
+    with pytest.raises(ScenarioError, match="first must be a whole number from 0 to 9"):
+        search(last, first=10)
+    with pytest.raises(ScenarioError, match="ends at tick 199"):
+        ExhaustiveSchedules(quiet_scenario(), "FAIL", first=200)
+    with pytest.raises(ScenarioError, match="last must be a whole number from 9 up"):
+        ExhaustiveSchedules(quiet_scenario(), "FAIL", first=9, last=1)
+
+
+@pytest.mark.parametrize("steps", [0, 3])
+def test_ctrl_c_during_shrinking_keeps_the_smallest_run_so_far(
+    monkeypatch: pytest.MonkeyPatch, steps: int
+) -> None:
+    take_step, allowed = ShrinkState.take_step, iter(range(steps))
+
+    def until_ctrl_c(small: ShrinkState) -> None:
+        if next(allowed, None) is None:
+            raise KeyboardInterrupt
+        take_step(small)
+
+    monkeypatch.setattr(ShrinkState, "take_step", until_ctrl_c)
+    start = parse_scenario("# AT rest\nMAX_NNB: 10\nTICKS: 200\nSEED: 7\n", "start")
+    findings = rs.hunt(start, faults="fail half", promise="durability", findings=2)
+    finding = next(findings)
+    with pytest.raises(KeyboardInterrupt) as stop:
+        next(findings)
+    assert finding.conf in stop.value.__notes__[0]
+    assert (len(finding.actions) > 10) == (steps == 0)
+    scenario = parse_scenario(finding.conf, "found")
+    assert first_violation(scenario, scenario.seed, ["durability"]) == finding.broken

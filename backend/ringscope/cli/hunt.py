@@ -18,6 +18,7 @@ from ringscope.cli.group import (
     MAX_SEED,
     PASSED,
     BadInput,
+    Interrupted,
     jobs_option,
     main,
     node_option,
@@ -108,28 +109,26 @@ def hunt(
     ringscope hunt --schedules 20000 --count   # how many violate a guarantee
     """
     from ringscope.hunting import SearchProgress, search
-    from ringscope.hunting.guarantees import check_property_names
 
     node = given_node() or (conf if conf and is_node_file(find_conf(conf)) else None)
     plan = _plan(conf or node, faults, every, ticks, operations, seed, rules, allow)
-    chosen = promise.lower().split(",") if promise else []
-    check_property_names(chosen, plan.scenario)
-    tried, reported = SearchProgress(), 0
+    tried, reported, is_stopped = SearchProgress(), 0, False
     with open_executor(jobs or usable_cores()) as executor, _progress() as show:
         try:
             for tried in search(
-                plan, 0 if count else findings, schedules, seconds, first, chosen, executor
+                plan, 0 if count else findings, schedules, seconds, first, promise or (), executor
             ):
                 show(tried)
                 for finding in tried.findings[reported:]:
                     _report(finding, out, as_json, node)
                 reported = len(tried.findings)
         except KeyboardInterrupt:
+            is_stopped = True
             click.echo("stopped by Ctrl-C", err=True)
     click.echo(f"{tried.schedules.total():,} schedules in {tried.seconds:.0f} s", err=as_json)
     Console(stderr=as_json).print(_table(tried))
     _report_coverage(tried, coverage, as_json)
-    context.exit(FAILED if tried.broken else PASSED)
+    context.exit(Interrupted.exit_code if is_stopped else FAILED if tried.broken else PASSED)
 
 
 def _plan(
@@ -143,25 +142,19 @@ def _plan(
     allow: str | None,
 ) -> "RandomSchedules | ExhaustiveSchedules":
     from ringscope.hunting import ExhaustiveSchedules, RandomSchedules, quiet_scenario
-    from ringscope.hunting.schedules import DEFAULT_CLASSES, allowing, check_class_names, with_rules
+    from ringscope.hunting.schedules import allowing, with_rules
 
     scenario = with_rules(load([conf])[0] if conf else quiet_scenario(), rules)
-    scenario = allowing(scenario, allow.replace(",", " ").split() if allow else None)
+    scenario = allowing(scenario, allow or None)
     announce([scenario])
     if every is None:
         if ticks is not None:
             raise BadInput("--ticks says at which ticks to try a fault; add --every FAIL")
-        classes = faults.lower().split(",") if faults else DEFAULT_CLASSES
-        check_class_names(classes)
-        return RandomSchedules(scenario, seed, classes, operations)
+        return RandomSchedules(scenario, seed, faults or (), operations)
     if faults is not None:
         raise BadInput("give either --faults or --every, not both")
     within = number_range(ticks, "--ticks") if ticks else range(scenario.ticks)
-    if within[0] >= scenario.ticks:
-        raise BadInput(f"{scenario.name} ends at tick {scenario.ticks - 1}; choose earlier --ticks")
-    plan = ExhaustiveSchedules(scenario, every, within[0], within[-1])
-    plan.schedule(0)
-    return plan
+    return ExhaustiveSchedules(scenario, every, within[0], within[-1])
 
 
 def _report(finding: "Finding", out: Path, as_json: bool, node: str | None) -> None:

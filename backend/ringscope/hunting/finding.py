@@ -17,6 +17,7 @@ from ringscope.scenario.run_id import run_id
 
 #: Columns of a remark.
 _WIDTH = 98
+_CUT_SHORT = "Ctrl-C has stopped the shrinking, so some of these lines may not be needed."
 
 
 class Finding(msgspec.Struct, frozen=True):
@@ -42,17 +43,26 @@ class Finding(msgspec.Struct, frozen=True):
 
 
 def make_finding(
-    scenario: Scenario, seed: int, broken: Violation, schedule: int, faults: str
+    scenario: Scenario,
+    seed: int,
+    broken: Violation,
+    schedule: int,
+    faults: str,
+    is_cut_short: bool = False,
 ) -> Finding:
-    """Return the finding for `scenario`, which has no `SEED` and no comments, run with `seed`."""
+    """Return the finding for `scenario`, which has no `SEED` and no comments, run with `seed`.
+
+    is_cut_short: the user waits for the end, so nothing is played to explain the violation.
+    """
     profile = profile_of(scenario)
-    needs = profile.needs(seed, broken)
-    advice = [*profile.advise(seed, broken), *describe_needs(scenario, needs)]
+    needs = [] if is_cut_short else profile.needs(seed, broken)
+    advice = [] if is_cut_short else [*profile.advise(seed, broken)]
+    advice += describe_needs(scenario, needs)
     violated = f"{broken.property.capitalize()} is violated at tick {broken.tick}."
     remark = [
         broken.text if broken.property in ALWAYS_COUNTED else f"{violated} {broken.text}",
         broken.excuse and f"No guarantee covers this: {broken.excuse}",
-        *profile.explain(seed, broken),
+        *([_CUT_SHORT] if is_cut_short else profile.explain(seed, broken)),
         *advice,
         scenario.capabilities.words.replay,
     ]

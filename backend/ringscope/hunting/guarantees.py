@@ -18,7 +18,6 @@ from ringscope.events import AnyEvent, MembersRemoved, OperationEnded, Operation
 from ringscope.history.breaches import BreachTracker
 from ringscope.history.properties import (
     NODE_PROPERTIES,
-    PROPERTIES,
     PropertySummary,
     assumptions,
     faults,
@@ -28,6 +27,7 @@ from ringscope.history.properties import (
     summarize_properties,
 )
 from ringscope.history.properties.store import Consistency
+from ringscope.hunting.arguments import Names, read_names
 from ringscope.hunting.excuses.evidence import Evidence
 from ringscope.hunting.excuses.table import EXCUSES, OUTSIDE, unexcused_removals, with_excuse
 from ringscope.hunting.profiles import profile_of
@@ -51,14 +51,15 @@ def violation_kind(broken: Violation) -> tuple[str, str, bool]:
     return broken.property, broken.claim or broken.place, broken.kind == "never-answered"
 
 
-def check_property_names(properties: Collection[str], scenario: Scenario | None = None) -> None:
-    """Raise `ScenarioError` if one of these is no property of `scenario`, or of the store."""
-    known = [one.name for one in (properties_of(scenario) if scenario else PROPERTIES)]
-    if unknown := [name for name in properties if name not in known]:
-        of = f" of {scenario.capabilities.name}" if scenario and scenario.node else ""
+def read_promise(promise: Names, scenario: Scenario) -> tuple[str, ...]:
+    """Return the names of these properties; raises `ScenarioError` if `scenario` lacks one."""
+    names, known = read_names("promise", promise), [one.name for one in properties_of(scenario)]
+    if unknown := [name for name in names if name not in known]:
+        of = f" of {scenario.capabilities.name}" if scenario.node else ""
         raise ScenarioError(
             f"there is no property {unknown[0]!r}{of}; there are {', '.join(known)}"
         )
+    return names
 
 
 def play_unwatched(cluster: Cluster, observers: EventDispatcher) -> None:

@@ -23,6 +23,7 @@ from ringscope.faults.registry import VERBS, all_faults, parse_action, validate
 from ringscope.faults.validation import TimelineValidator
 from ringscope.history.properties.property import recovery_limits
 from ringscope.hunting.aimed import AIMED, LATER_CLASSES, aimed_actions
+from ringscope.hunting.arguments import Names, check_whole, read_names
 from ringscope.hunting.confinement import Confinement, ruled_out_by
 from ringscope.hunting.node_schedules import (
     REBOOT,
@@ -41,6 +42,7 @@ from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries
 from ringscope.scenario.course_driver import course_timeline
 from ringscope.scenario.rules import RULES
+from ringscope.scenario.settings import MAX_SEED
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.play import EventDispatcher
 
@@ -70,6 +72,7 @@ _NAMED_CLASSES = (*DEFAULT_CLASSES, *LATER_CLASSES, REBOOT, SWARM)
 QUIET_CONF = "MAX_NNB: 10\nTICKS: 200\n"
 #: The group in which examples are written.
 _EXAMPLE_PEERS = 10
+_MAX_OPERATIONS = 10_000
 
 
 class Schedule(NamedTuple):
@@ -94,11 +97,13 @@ class SchedulePlan(Protocol):
 # --- examples -------------------------------------------------------------------------------------
 
 
-def check_class_names(classes: Sequence[str]) -> None:
-    """Raise `ScenarioError` if one of these is no class of faults."""
+def _read_classes(faults: Names) -> Sequence[str]:
+    """Return these classes of faults, none: the default; raises `ScenarioError` for any other."""
+    classes = read_names("faults", faults) or DEFAULT_CLASSES
     for name in classes:
-        if name not in (*AIMED, REBOOT, SWARM):
+        if name not in _NAMED_CLASSES:
             examples(name)
+    return classes
 
 
 def examples(faults: str) -> Sequence[Fault]:
@@ -163,6 +168,7 @@ class RandomSchedules(msgspec.Struct, frozen=True):
 
     They are added to `scenario`.  Faults and writes end early enough for everything to recover
     before the run ends; reads continue.  The aimed classes also vary the group, see `_vary_group`.
+    Raises `ScenarioError` for an unknown class or an impossible number.
     """
 
     scenario: Scenario
@@ -170,6 +176,11 @@ class RandomSchedules(msgspec.Struct, frozen=True):
     faults: Sequence[str] = DEFAULT_CLASSES
     operations: int = 50
     count: int | None = None
+
+    def __post_init__(self) -> None:
+        msgspec.structs.force_setattr(self, "faults", _read_classes(self.faults))
+        check_whole("seed", self.seed, 0, MAX_SEED)
+        check_whole("operations", self.operations, 0, _MAX_OPERATIONS)
 
     def schedule(self, number: int) -> Schedule:
         """Return schedule `number`, which is also the seed of its run."""
@@ -187,7 +198,7 @@ class RandomSchedules(msgspec.Struct, frozen=True):
         profile = profile_of(self.scenario)
         if not (own := profile.own_classes()):
             return self._draw(number, randbelow)
-        classes = own if tuple(self.faults) == DEFAULT_CLASSES else self.faults
+        classes = own if self.faults == DEFAULT_CLASSES else self.faults
         if (faults := classes[number % len(classes)]) in own:
             drawn = profile.own_schedule(faults, self.operations, randbelow)
             return Schedule(drawn, number, faults)
@@ -197,7 +208,7 @@ class RandomSchedules(msgspec.Struct, frozen=True):
     def _draw(self, number: int, randbelow: RandBelow) -> Schedule | Swarm:
         unfit = unfit_classes(self.scenario)
         fitting = [name for name in _NAMED_CLASSES if name not in unfit]
-        is_default = tuple(self.faults) == DEFAULT_CLASSES
+        is_default = self.faults == DEFAULT_CLASSES
         allowed = [name for name in fitting if not _ruled_out_by(name, self.scenario.assumptions)]
         classes = _rotation(self.scenario, allowed) if is_default else self.faults
         faults = classes[number % len(classes)]
@@ -365,6 +376,15 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
     last: int | None = None
     lasting: int = 15
 
+    def __post_init__(self) -> None:
+        example(self.fault)
+        check_whole("first", self.first, 0)
+        if self.first > (end := self.scenario.ticks - 1):
+            raise ScenarioError(f"{self.scenario.name} ends at tick {end}; choose earlier ticks")
+        if self.last is not None:
+            check_whole("last", self.last, self.first)
+        check_whole("lasting", self.lasting, 1)
+
     @cached_property
     def _befalling(self) -> Sequence[Fault]:
         """The fault as it affects each peer, or each pair of them."""
@@ -382,7 +402,7 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
     @property
     def count(self) -> int:
         """How many schedules there are."""
-        return len(self._befalling) * max(0, self._last - self.first + 1)
+        return len(self._befalling) * (self._last - self.first + 1)
 
     def schedule(self, number: int) -> Schedule:
         """Return schedule `number`: by tick, then by peer."""
@@ -410,16 +430,17 @@ def with_rules(scenario: Scenario, rules: int | None) -> Scenario:
     return scenario.with_(rules=rules)
 
 
-def allowing(scenario: Scenario, names: Sequence[str] | None) -> Scenario:
+def allowing(scenario: Scenario, allow: Names | None) -> Scenario:
     """Return `scenario` with just these assumptions of its node dropped; None: as it is.
 
     Raises `ScenarioError` for one that the node does not declare.
     """
-    if names is None:
+    if allow is None:
         return scenario
+    names = [word for name in read_names("allow", allow) for word in name.split()]
     offered = scenario.capabilities
     declared = offered.assumptions.declared
-    if unknown := [name for name in names if name.lower() not in (*declared, "all")]:
+    if unknown := [name for name in names if name not in (*declared, "all")]:
         choice = f"choose among {', '.join(declared)}" if declared else "it gets all faults anyway"
         raise ScenarioError(f"{offered.name} has no assumption {unknown[0]!r} to drop; {choice}")
     return scenario.with_(allow=",".join(names) or None)
@@ -440,7 +461,7 @@ def check_assumptions(plan: SchedulePlan) -> None:
     if isinstance(plan, ExhaustiveSchedules):
         if name := ruled_out_by(example(plan.fault), assumed):
             raise refuse(name, f"the search is to try {plan.fault}")
-    elif tuple(plan.faults) != DEFAULT_CLASSES:
+    elif plan.faults != DEFAULT_CLASSES:
         for faults in plan.faults:
             if name := _ruled_out_by(faults, assumed):
                 raise refuse(name, f"the search is to try the class {faults}")

@@ -14,12 +14,13 @@ from typing import Any, NamedTuple, TypeVar
 import msgspec
 
 from ringscope.compat import same_release
+from ringscope.hunting.arguments import Names, check_seconds, check_whole
 from ringscope.hunting.coverage import Coverage, CoverageWatcher, Reached, coverage_of
 from ringscope.hunting.finding import Finding, make_finding
 from ringscope.hunting.guarantees import (
-    check_property_names,
     first_violation,
     play_unwatched,
+    read_promise,
     violation_kind,
 )
 from ringscope.hunting.node_schedules import SWARM
@@ -87,7 +88,13 @@ class Findings(Generator[Finding, None, None]):
     def send(self, value: None) -> Finding:
         """Return the next finding."""
         while self._yielded == len(self._tried.findings):
-            self._tried = next(self._searching)
+            try:
+                self._tried = next(self._searching)
+            except KeyboardInterrupt as stop:
+                # A caller that was collecting the findings in a list has lost them.
+                for finding in self._tried.findings:
+                    stop.add_note(f"Found before Ctrl-C:\n{finding.conf}")
+                raise
         self._yielded += 1
         return self._tried.findings[self._yielded - 1]
 
@@ -105,7 +112,7 @@ def hunt(
     schedules: int | None = 2000,
     seconds: float | None = None,
     first: int = 0,
-    promise: Collection[str] = (),
+    promise: Names = (),
     executor: Executor | None = None,
     within: RunContext = nullcontext,
 ) -> Findings:
@@ -122,7 +129,9 @@ def hunt(
     within: returns a context manager around each run, for example one that plants a bug; worker
     processes must be able to import it.
     Afterwards the `coverage` of the result tells what the search has reached.
-    Raises `ScenarioError` for a user's node that does not play the same run twice.
+    After Ctrl-C during shrinking, the smallest run so far is yielded before `KeyboardInterrupt`.
+    Raises `ScenarioError` for an unknown name or an impossible number, and for a user's node that
+    does not play the same run twice.
 
     Examples:
         >>> from ringscope.hunting import RandomSchedules, hunt, quiet_scenario
@@ -140,7 +149,7 @@ def search(
     schedules: int | None = 2000,
     seconds: float | None = None,
     first: int = 0,
-    promise: Collection[str] = (),
+    promise: Names = (),
     executor: Executor | None = None,
     within: RunContext = nullcontext,
 ) -> Generator[SearchProgress, None, None]:
@@ -148,51 +157,73 @@ def search(
 
     findings: with 0, violations are only counted.
     """
-    begun, shrinking, tried = monotonic(), 0.0, SearchProgress()
-    kinds: set[object] = set()
+    check_whole("findings", findings, 0)
+    check_whole("first", first, 0, plan.count - 1 if plan.count else None)
+    if schedules is not None:
+        check_whole("schedules", schedules, 1)
+    if seconds is not None:
+        check_seconds(seconds)
+    check_assumptions(plan)
     ends = [first + schedules if schedules is not None else None, plan.count]
     end = min((end for end in ends if end is not None), default=None)
-    if end is not None and first >= end:
-        return
-    check_assumptions(plan)
     with _silently(within):
         sample = plan.schedule(first).scenario
+    promise = read_promise(promise, sample)
+    return _searching(plan, sample, findings, first, end, seconds, promise, executor, within)
+
+
+def _searching(
+    plan: SchedulePlan,
+    sample: Scenario,
+    findings: int,
+    first: int,
+    end: int | None,
+    seconds: float | None,
+    promise: Collection[str],
+    executor: Executor | None,
+    within: RunContext,
+) -> Generator[SearchProgress, None, None]:
+    """Do the work of `search`, which is no generator so that it refuses bad arguments at once."""
+    begun, shrinking, tried = monotonic(), 0.0, SearchProgress()
+    kinds: set[object] = set()
     if is_unknown_code := profile_of(sample).is_unknown_code:
-        check_property_names(promise, sample)
         if difference := find_nondeterminism(sample):
             raise ScenarioError(difference)
         within = partial(_silently, within)
     probed, within = partial(_probing, sample, within), partial(_playing, sample, within)
     work, reached = partial(_run_batch, plan, promise, probed), Reached()
+    judge = partial(_find_violation, promise=promise, is_lean=True)
     with closing(map_parallel(work, _batches(first, end), executor, max_ahead=AHEAD)) as batches:
         for batch in batches:
-            tried.schedules.update(batch.faults)
+            worth_shrinking = _count(batch, tried)
             reached.add(batch.reached)
             numbers = range(first, first + tried.schedules.total())
             tried.coverage = coverage_of(sample, reached, numbers)
-            for violated in batch.broken:
-                alike = tried.broken.setdefault((violated.faults, violated.broken.property), [])
-                alike.append(violated.number)
-                # The swarm is most of a search, so it stands for several classes.
-                most = MAX_ALIKE * (3 if violated.faults == SWARM else 1)
-                if len(tried.findings) >= findings or len(alike) > most:
-                    continue
+            tried.seconds = monotonic() - begun - shrinking
+            for violated in worth_shrinking:
+                if len(tried.findings) >= findings:
+                    break
                 tried.shrinking, since = True, monotonic()
-                for small in _shrinking(violated, promise, within, executor):
-                    tried.lines, tried.variants = len(small.actions), small.runs
+                small = ShrinkState(violated.scenario, violated.seed, violated.broken, judge)
+                try:
+                    for small in _shrinking(small, violated, promise, within, executor):  # noqa: B020
+                        tried.lines, tried.variants = len(small.actions), small.runs
+                        yield tried
+                    finding = _call(executor, _finish, promise, within, violated, small)
+                    # In this process a node's sets of texts have another order than in the worker.
+                    if executor and is_unknown_code:
+                        with within():
+                            _check_repeats(finding, promise)
+                except KeyboardInterrupt:
+                    tried.findings.append(_cut_short(within, violated, small))
                     yield tried
-                finding = _call(executor, _finish, promise, within, violated, small)
-                # In this process a node's sets of texts have another order than in the worker.
-                if executor and is_unknown_code:
-                    with within():
-                        _check_repeats(finding, promise)
+                    raise
                 tried.shrinking = False
                 shrinking += monotonic() - since
                 kind = violation_kind(small.broken), tuple(one.verb() for one in small.actions)
                 if kind not in kinds:
                     kinds.add(kind)
                     tried.findings.append(finding)
-            tried.seconds = monotonic() - begun - shrinking
             yield tried
             if findings and len(tried.findings) >= findings:
                 return
@@ -200,18 +231,41 @@ def search(
                 return
 
 
+def _count(batch: "_Batch", tried: SearchProgress) -> "list[_Violated]":
+    """Add a batch to what has been `tried`; return its violations of which few are alike."""
+    tried.schedules.update(batch.faults)
+    rare = []
+    for violated in batch.broken:
+        alike = tried.broken.setdefault((violated.faults, violated.broken.property), [])
+        alike.append(violated.number)
+        # The swarm is most of a search, so it stands for several classes.
+        if len(alike) <= MAX_ALIKE * (3 if violated.faults == SWARM else 1):
+            rare.append(violated)
+    return rare
+
+
 def _shrinking(
-    violated: "_Violated", promise: Collection[str], within: RunContext, executor: Executor | None
+    small: ShrinkState,
+    violated: "_Violated",
+    promise: Collection[str],
+    within: RunContext,
+    executor: Executor | None,
 ) -> Iterator[ShrinkState]:
     """Yield the smallest run so far, before the first step of shrinking and after each."""
-    judge = partial(_find_violation, promise=promise, is_lean=True)
-    small = ShrinkState(violated.scenario, violated.seed, violated.broken, judge)
     yield small
     if profile_of(small.scenario).is_unknown_code:
         _call(executor, _check_again, promise, within, violated)
     while small.steps:
         small = _call(executor, _shrink_step, within, small)
         yield small
+
+
+def _cut_short(within: RunContext, violated: "_Violated", small: ShrinkState) -> Finding:
+    """Return the smallest run so far as a finding, without the workers, which are busy."""
+    with within():
+        small = small.cut_short()
+        origin = violated.number, violated.faults
+        return make_finding(small.scenario, small.seed, small.broken, *origin, is_cut_short=True)
 
 
 def _call(executor: Executor | None, work: Callable[..., T], *arguments: object) -> T:

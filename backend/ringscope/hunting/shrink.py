@@ -79,6 +79,13 @@ class ShrinkState:
         """Take the next step."""
         self.steps.pop(0)(self)
 
+    def cut_short(self) -> "ShrinkState":
+        """Return the smallest run so far, in the form that a finding needs, with no step left."""
+        small = copy(self)  # a thread may still be taking a step
+        small.steps = []
+        small.try_change()
+        return small
+
     @property
     def spent(self) -> int:
         """Its `runs`, weighted by what one costs."""

@@ -1,12 +1,13 @@
 """The failure search of `import ringscope as rs`."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from concurrent.futures import Executor
 from contextlib import nullcontext
 from os import PathLike
 
 from ringscope import hunting
 from ringscope.hunting import Findings, RandomSchedules, SchedulePlan, quiet_scenario
+from ringscope.hunting.arguments import Names
 from ringscope.hunting.schedules import DEFAULT_CLASSES, allowing, with_rules
 from ringscope.hunting.search import RunContext
 from ringscope.notebook.run import ScenarioSource, load
@@ -22,12 +23,12 @@ def hunt(
     operations: int = 50,
     seed: int = 1,
     rules: int | None = None,
-    allow: Sequence[str] | str | None = None,
+    allow: Names | None = None,
     findings: int = 1,
     schedules: int | None = 2000,
     seconds: float | None = None,
     first: int = 0,
-    promise: Collection[str] = (),
+    promise: Names = (),
     executor: Executor | None = None,
     within: RunContext = nullcontext,
 ) -> Findings:
@@ -45,8 +46,7 @@ def hunt(
     if plan is None or isinstance(plan, Scenario | PathLike | str | type):
         source = quiet_scenario() if plan is None else plan
         scenario = load(node if plan is None else source, node=node) if node else load(source)
-        names = allow.replace(",", " ").split() if isinstance(allow, str) else allow
-        scenario = allowing(scenario, names)
+        scenario = allowing(scenario, allow)
         plan = RandomSchedules(with_rules(scenario, rules), seed, faults, operations)
     elif node is not None:
         raise ValueError("a plan has the node of its scenario; set it there, or give a scenario")
@@ -54,6 +54,8 @@ def hunt(
         raise ValueError("a plan has the ALLOW of its scenario; set it there, or give a scenario")
     elif rules is not None:
         raise ValueError("a plan has the rules of its scenario; set them there, or give a scenario")
+    elif (faults, operations, seed) != (DEFAULT_CLASSES, 50, 1):
+        raise ValueError("a plan has its own faults, operations and seed; set them there")
     return hunting.hunt(
         plan, findings=findings, schedules=schedules, seconds=seconds, first=first,
         promise=promise, executor=executor, within=within,

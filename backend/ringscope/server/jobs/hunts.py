@@ -5,14 +5,8 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from ringscope.hunting import RandomSchedules, search
-from ringscope.hunting.guarantees import check_property_names
-from ringscope.hunting.schedules import (
-    DEFAULT_CLASSES,
-    allowing,
-    check_assumptions,
-    check_class_names,
-    with_rules,
-)
+from ringscope.hunting.guarantees import read_promise
+from ringscope.hunting.schedules import allowing, check_assumptions, with_rules
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.server.ids import new_id
 from ringscope.server.jobs.job import Jobs
@@ -84,9 +78,8 @@ class HuntJobs(Jobs[Hunt]):
             )
         try:
             scenario = allowing(with_rules(scenario, rules), allow)
-            check_class_names(faults)
-            check_assumptions(RandomSchedules(scenario, seed, faults or DEFAULT_CLASSES))
-            check_property_names(promise, scenario)
+            check_assumptions(RandomSchedules(scenario, seed, faults))
+            promise = read_promise(promise, scenario)
         except ScenarioError as error:
             raise invalid(error.reason) from None
         worker = self._workers.start("hunts", for_guest=for_guest)
@@ -97,7 +90,7 @@ class HuntJobs(Jobs[Hunt]):
         node, text = scenario.code.reference if scenario.code else None, scenario.text
         hunt = Hunt(new_id(), "running", name, assumptions=assumptions, node=node)
         seconds = min(seconds, self._limits.hunt_seconds)
-        task = hunt_failures(hunt, text, seed, faults or DEFAULT_CLASSES, promise, seconds)
+        task = hunt_failures(hunt, text, seed, faults, promise, seconds)
         return self._launch(hunt, worker.results(task), worker.close)
 
     def find(self, job: str) -> Hunt:
