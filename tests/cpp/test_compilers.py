@@ -29,7 +29,7 @@ static void sloppy() {
   no_return(&count);
   std::vector<uint32_t> reserved;
   reserved.reserve(4), reserved[0] = 1;
-  char narrowed[] = {count};
+  char narrowed[] = {count, 200};
 }
 """
 PROGRAM = """#include <stdlib.h>

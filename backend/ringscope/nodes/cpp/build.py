@@ -19,7 +19,7 @@ from ringscope.nodes.cpp.compiler import Compiler, find_compiler
 from ringscope.nodes.cpp.compiler_errors import Diagnostic, build_error, warnings_in
 from ringscope.nodes.cpp.folder import included
 from ringscope.nodes.cpp.jobs import CompilerError, Job, run_jobs
-from ringscope.nodes.cpp.makefile import make_flags
+from ringscope.nodes.cpp.makefile import COURSE_STANDARD, make_flags
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.nodes.scratch import ScratchFolder, spare_root
 
@@ -33,7 +33,7 @@ _STALE_HEADER = re.compile(r"error: .*(precompiled header|PCH file|AST file)")
 
 
 class Built(NamedTuple):
-    """A `program`, the name of its `compiler`, and by unit the `flags` from the Makefile."""
+    """A `program`, the name of its `compiler`, and by unit the `flags` that it was built with."""
 
     program: Path
     compiler: str
@@ -93,9 +93,22 @@ class _Build:
         return Built(program, self._compiler.name, flags, warnings)
 
     def _make(self, program: Path, folder: Path) -> str:
-        """Compile and link in `folder`; return the program's note."""
-        texts, command = self._sources.modules, self._compiler.command
+        """Build in `folder` as its Makefile says; return the program's note.
+
+        If that names no standard, the code may be written for the course's, as with `throw(int)`.
+        """
         flags = make_flags(self._sources, folder)
+        try:
+            return self._link(program, folder, flags)
+        except CompilerError:
+            if (older := make_flags(self._sources, folder, COURSE_STANDARD)) != flags:
+                with suppress(CompilerError):
+                    return self._link(program, folder, older)
+            raise
+
+    def _link(self, program: Path, folder: Path, flags: dict[str, list[str]]) -> str:
+        """Compile each unit with its `flags`, and link; return the program's note."""
+        texts, command = self._sources.modules, self._compiler.command
         if self._home:
             self._debugging = [*variable_flags(self._compiler)]
             self._debugging += (

@@ -9,14 +9,16 @@ from pathlib import Path
 from posixpath import basename
 from typing import Any
 
+from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.cpp.build import Built, build
 from ringscope.nodes.cpp.layouts import Layout, message_layouts
 from ringscope.nodes.cpp.lines import Lines, Place
 from ringscope.nodes.cpp.missing_returns import missing_returns
 from ringscope.nodes.cpp.positions import AskedPositions
+from ringscope.nodes.cpp.process import ask
 from ringscope.nodes.cpp.review import Review, review
 from ringscope.nodes.cpp.text import enums, without_comments
-from ringscope.nodes.cpp.wire import KINDS
+from ringscope.nodes.cpp.wire import CAN_TAKE_MEMBERS, KINDS, WITHOUT_MP1
 from ringscope.nodes.inspection.feature_use import FeatureUse
 from ringscope.nodes.loading.code import LOADED, NodeCode, reference_of
 from ringscope.nodes.loading.sources import NodeSources
@@ -61,6 +63,8 @@ class CppCode(NodeCode):
         self.source, self._sources = None, sources
         self._built: Built | None = None
         self._review = once(lambda: review(sources, self.built()))
+        question = CAN_TAKE_MEMBERS, 1, 0, ()
+        self._takes_members = once(lambda: ask(self.program(), [question], WITHOUT_MP1))
         self._layouts: dict[int, list[Layout]] = {}
         self.operations = KINDS if has_store else ()
         self.features = self.assumed_features = FeatureUse(
@@ -93,6 +97,15 @@ class CppCode(NodeCode):
         self.program()
         if self.operations:
             self._asked.prepare(keys)
+
+    def check_takes_members(self) -> None:
+        """Raise `ScenarioError` if a built-in protocol cannot take the place of its MP1."""
+        if self._takes_members() == [[False]]:
+            raise ScenarioError(
+                f"{self.name} cannot play on a built-in membership, which needs the template's "
+                "`addr`, `inGroup` and `memberList` in `Member`; restore them, or play it with "
+                "its own MP1"
+            )
 
     def built(self) -> Built:
         """Return its build; raises `ScenarioError` with the compiler's errors."""

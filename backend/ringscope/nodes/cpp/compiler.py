@@ -26,8 +26,8 @@ _TOLERANCES = (
     ("clang", 0, "-fno-strict-return"),
     # An access just outside of an array or a vector often does no harm.
     ("", 0, "-fno-stack-protector -D_GLIBCXX_NO_ASSERTIONS"),
-    # New compilers warn of more, and clang refuses some code of which g++ only warns.
-    ("", 0, "-Wno-error"),
+    # New compilers warn of more, and refuse some code of which the course's g++ only warns.
+    ("", 0, "-Wno-error -Wno-narrowing"),
     ("clang", 0, "-Wno-everything -Wreturn-stack-address"),
     # Old libraries had these without being asked.
     ("", 0, "-include stdint.h"),

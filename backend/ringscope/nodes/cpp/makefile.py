@@ -17,7 +17,7 @@ from ringscope.nodes.cpp.folder import BUILD_FILES, units_of, without_remarks
 from ringscope.nodes.loading.sources import NodeSources
 
 #: For a folder without a Makefile.
-_COURSE_STANDARD = "-std=c++11"
+COURSE_STANDARD = "-std=c++11"
 _MAX_SECONDS = 20
 #: The library's own macros are left out: they change its types, which the driver shares.
 _KEPT = re.compile(r"-[DU](?!_GLIBCXX|_LIBCPP)[A-Za-z_].*|-fpermissive", re.DOTALL)
@@ -30,19 +30,24 @@ _FORCED_HEADER = re.compile(r'[ \t="]-include\b|precompile_headers')
 _ANY_FILE = b".DEFAULT:\n\t@:\n"
 
 
-def make_flags(sources: NodeSources, folder: Path) -> dict[str, list[str]]:
-    """Return the standard and the macros by unit; `folder` holds a copy of the sources."""
+def make_flags(
+    sources: NodeSources, folder: Path, standard: str = DEFAULT_STANDARD
+) -> dict[str, list[str]]:
+    """Return the standard and the macros by unit; `folder` holds a copy of the sources.
+
+    standard: for a unit for which the Makefile names none.
+    """
     units = units_of(sources)
     recipe = next((name for name in sources.modules if basename(name) in BUILD_FILES), None)
     if recipe is None:
-        return {unit: [_COURSE_STANDARD] for unit in units}
+        return {unit: [COURSE_STANDARD] for unit in units}
     commands = _dry_run(folder / dirname(recipe), basename(recipe))
 
     def compiling(unit: str) -> list[str]:
         return next((one for one in commands if basename(unit) in map(basename, one)), [])
 
     usual = compiling(sources.main) or _assigned(sources.modules[recipe])
-    return {unit: _flags(compiling(unit) or usual) for unit in units}
+    return {unit: _flags(compiling(unit) or usual, standard) for unit in units}
 
 
 def forces_headers(sources: NodeSources) -> bool:
@@ -81,6 +86,6 @@ def _words(command: str) -> list[str]:
         return []
 
 
-def _flags(words: Sequence[str]) -> list[str]:
+def _flags(words: Sequence[str], standard: str) -> list[str]:
     standards = [f"-std={found[1]}" for found in map(_STANDARD.fullmatch, words) if found]
-    return [(standards or [DEFAULT_STANDARD])[-1], *filter(_KEPT.fullmatch, words)]
+    return [(standards or [standard])[-1], *filter(_KEPT.fullmatch, words)]

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from ringscope.nodes.cpp import wire
-from ringscope.nodes.cpp.process import Launch, Process, ProcessEndedError
+from ringscope.nodes.cpp.process import ask
 from ringscope.protocol.ring import CACHED_KEYS, FULL_CIRCLE
 
 #: Peers whose positions are asked for at once.
@@ -43,15 +43,6 @@ class AskedPositions:
             self._keys |= zip(new, self._ask(wire.PLACE_KEY, new), strict=True)
 
     def _ask(self, step: int, texts: Sequence[str]) -> list[int]:
-        """Ask a process of its own: in that of a run, the question would change its memory."""
-        calls = [(wire.CONSTRUCT, 1, 0, ()), *((step, 1, 0, [wire.argument(one)]) for one in texts)]
-        process = Process(self._program(), 0, "MAX_NNB: 10\nCRUD_TEST: CREATE\n", Launch())
-        try:
-            records = process.exchange(0, 1, 0, calls)
-        except ProcessEndedError:
-            records = []
-        finally:
-            process.close()
-        answers = (record[1] for record in records if record[0] == wire.ANSWER)
+        answers = ask(self._program(), [(step, 1, 0, [wire.argument(one)]) for one in texts])
         found = [place % size * FULL_CIRCLE // size for place, size in answers]
         return found + [0] * (len(texts) - len(found))

@@ -16,7 +16,7 @@ import msgspec
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.cpp.machine import fault_of_machine
-from ringscope.nodes.cpp.wire import Call, Record
+from ringscope.nodes.cpp.wire import ANSWER, CONSTRUCT, Call, Record
 
 #: The driver ends a call that computes too long; this limit is for one that waits.
 MAX_SECONDS = 60
@@ -137,6 +137,21 @@ class Process:
         if more := os.read(self._back, 1 << 16):
             return more
         raise BrokenPipeError
+
+
+def ask(program: Path, calls: Sequence[Call], options: int = 0) -> list[list[int]]:
+    """Return the answers of a new peer 1 to `calls`, as far as it gets without a crash.
+
+    It has a process of its own: in that of a run, a question would change the memory.
+    """
+    process = Process(program, 0, "MAX_NNB: 10\nCRUD_TEST: CREATE\n", Launch())
+    try:
+        records = process.exchange(0, 1, options, [(CONSTRUCT, 1, 0, ()), *calls])
+    except ProcessEndedError:
+        records = []
+    finally:
+        process.close()
+    return [record[1] for record in records if record[0] == ANSWER]
 
 
 def _not_started(error: OSError) -> ScenarioError:

@@ -16,7 +16,7 @@ from ringscope.nodes.cpp.compiler_errors import Diagnostic, errors_in
 from ringscope.nodes.cpp.folder import BUILD_FILES, included, is_for_mp1, units_of
 from ringscope.nodes.cpp.hand_in import lost_changes, lost_parts, with_course_includes
 from ringscope.nodes.cpp.jobs import CompilerError, Job, run_jobs
-from ringscope.nodes.cpp.makefile import forces_headers
+from ringscope.nodes.cpp.makefile import forces_headers, make_flags
 from ringscope.nodes.cpp.text import FRAMEWORK
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.nodes.scratch import ScratchFolder
@@ -49,14 +49,14 @@ class Review(NamedTuple):
 
 def review(sources: NodeSources, built: Built) -> Review:
     """Return the review of a solution; it compiles only the files that have changed."""
-    errors, hand_in = _errors(sources, built), [*lost_parts(sources)]
-    if errors and not _errors(sources, built, has_stdint=True):
+    errors, hand_in = _errors(sources), [*lost_parts(sources)]
+    if errors and not _errors(sources, has_stdint=True):
         # The verdict must not depend on the library of this machine.
         advice = "`make` fails here, since only older libraries include <stdint.h> unasked."
         errors, hand_in = [], [*hand_in, *_as_hand_in(errors, advice)]
     elif not errors and (handed_in := with_course_includes(sources)) != sources:
         advice = "It needs an #include that you have added to the course's files; add it to yours."
-        hand_in += _as_hand_in(_errors(handed_in, built), advice)
+        hand_in += _as_hand_in(_errors(handed_in), advice)
     errors += _unbuilt_store(sources)
     return Review(errors, hand_in, built.warnings, [*lost_changes(sources)])
 
@@ -75,7 +75,7 @@ def _unbuilt_store(sources: NodeSources) -> Iterator[Diagnostic]:
             yield Diagnostic(path, 1, "error", advice)
 
 
-def _errors(sources: NodeSources, built: Built, has_stdint: bool = False) -> list[Diagnostic]:
+def _errors(sources: NodeSources, has_stdint: bool = False) -> list[Diagnostic]:
     """Return the errors in the student's own units; none if that cannot be told here."""
     if forces_headers(sources):
         return []
@@ -84,16 +84,17 @@ def _errors(sources: NodeSources, built: Built, has_stdint: bool = False) -> lis
     if not has_stdint:  # that header is a tolerance, too, and the student's `make` has none
         tolerance = " ".join(tolerance).replace("-include stdint.h", "").split()
 
-    def check(unit: str) -> Job:
-        words = [*built.flags[unit], *include_flags(sources), *tolerance, "-fsyntax-only", unit]
+    def check(unit: str, flags: list[str]) -> Job:
+        words = [*flags, *include_flags(sources), *tolerance, "-fsyntax-only", unit]
         read = sorted((one, texts[one]) for one in included(unit, texts, texts.__getitem__))
         return Job(cache.entry(compiler, words, read) / "checked", [*compiler.command, *words])
 
-    own = (one for one in built.flags if not FRAMEWORK.fullmatch(basename(one).split(".")[0]))
+    own = (one for one in units_of(sources) if not FRAMEWORK.fullmatch(basename(one).split(".")[0]))
     try:
         with suppress(OSError), ScratchFolder() as folder:
             sources.write(folder)
-            run_jobs([*map(check, own)], folder)
+            flags = make_flags(sources, folder)
+            run_jobs([check(unit, flags[unit]) for unit in own], folder)
     except CompilerError as error:
         return errors_in(str(error), sources)
     return []

@@ -16,6 +16,7 @@ FUNCTIONS = (
     "the constructor", "nodeStart", "recvLoop", "nodeLoop", "finishUpThisNode", "updateRing",
     "recvLoop", "checkMessages", "clientCreate", "clientRead", "clientUpdate", "clientDelete",
     "findNodes", "the crash", "hashFunction", "computeHashCode", "the membership", "a look",
+    "a question",
 )  # fmt: skip
 (
     CONSTRUCT,  # with an argument it gets back the keys that it had
@@ -24,6 +25,7 @@ FUNCTIONS = (
     FIND_NODES, CRASH, PLACE_KEY, PLACE_PEER,
     TAKE_MEMBERS,  # its argument has the peers for `memberList`, four bytes each
     SHOW_MEMBER,  # answers `inGroup`, `heartbeat`, and each entry's id, heartbeat and timestamp
+    CAN_TAKE_MEMBERS,  # answers whether `Member` has all that `WITHOUT_MP1` needs
 ) = range(len(FUNCTIONS))  # fmt: skip
 #: The course's operations, in the order of their steps and of their numbers in a `RESULT`.
 KINDS = ("create", "read", "update", "delete")

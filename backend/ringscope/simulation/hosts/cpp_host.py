@@ -85,6 +85,8 @@ class CppHost(CourseHost[CppPeer]):
         if code.operations:
             actions = (*course_driver.course_timeline(scenario, seed), *scenario.timeline)
             code.prepare([one.key for one in actions if isinstance(one, ClientOperation)])
+        if self._options & wire.WITHOUT_MP1:
+            code.check_takes_members()
 
     def _new_node(self, now: int, peer: int, had_disk: bool = False) -> CppPeer:
         return CppPeer(self, peer)

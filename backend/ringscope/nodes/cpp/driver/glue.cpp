@@ -1,5 +1,9 @@
 // Takes the place of Application.cpp, EmulNet.cpp and Log.cpp.  It is compiled against the student's
 // headers, with -fno-access-control; RINGSCOPE_STORE says whether there is an MP2Node.
+//
+// A student's framework may be smaller than the course's.  So whatever only some feature needs is
+// used in a template, beside an overload for a framework that lacks it.  Calls of these name our
+// namespace, or they could find a function of the student's.
 #include "seam.h"
 
 #include "MP1Node.h"
@@ -32,6 +36,44 @@ static Address *address_of(int id) {
   return address;
 }
 
+// The template's fields, unless the student has taken them out.
+#define RINGSCOPE_FIELD(name)                                                                     \
+  template <class T> static auto name##_of(T &one, int) -> decltype(static_cast<long>(one.name)) { \
+    return static_cast<long>(one.name);                                                           \
+  }                                                                                               \
+  template <class T> static long name##_of(T &, long) { return -1; }                              \
+  template <class T> static auto set_##name(T &one, int value) -> decltype(void(one.name = value)) { one.name = value; } \
+  template <class T> static void set_##name(T &, long) {}
+RINGSCOPE_FIELD(heartbeat)
+RINGSCOPE_FIELD(timestamp)
+#undef RINGSCOPE_FIELD
+
+// Does to a `Member` what MP1 would, for a store on a built-in membership.
+template <class Own, class = void> struct StandIn {
+  static const bool fits = false;
+  static void construct(Own &, int) {}
+  static void fill(Own &, const char *, int) {}
+};
+template <class Own> static auto stand_in_needs(Own *one) -> decltype(void((
+    one->addr = *address_of(0), one->inited = one->inGroup = true, one->memberList.clear(),
+    one->memberList.push_back(typename decltype(one->memberList)::value_type()),
+    one->memberList.back().id = int())));
+template <class Own> struct StandIn<Own, decltype(ringscope::stand_in_needs((Own *)0))> {
+  static const bool fits = true;
+  static void construct(Own &member, int id) { member.addr = *address_of(id); }
+  static void fill(Own &member, const char *numbers, int count) {
+    const int now = params->globaltime;
+    member.inited = member.inGroup = true;
+    member.memberList.clear();
+    for (int i = 0, id; i < count; i++) {
+      memcpy(&id, numbers + i * sizeof id, sizeof id);
+      member.memberList.push_back(typename decltype(member.memberList)::value_type());
+      auto &entry = member.memberList.back();
+      entry.id = id, ringscope::set_heartbeat(entry, now), ringscope::set_timestamp(entry, now);
+    }
+  }
+};
+
 void set_world(int clock, int peers, bool is_lossy) {
   if (!params) {
     static char conf[] = "course.conf";
@@ -49,7 +91,7 @@ Peer *new_peer(int id, bool has_mp1) {
   peer->member = make<Member>();
   peer->member->inited = false;
   if (has_mp1) peer->mp1 = make<MP1Node>(peer->member, params, networks[0], logger, address_of(id));
-  else peer->member->addr = *address_of(id), peer->member->bFailed = false;
+  else StandIn<Member>::construct(*peer->member, id), peer->member->bFailed = false;
 #if RINGSCOPE_STORE
   peer->mp2 = make<MP2Node>(peer->member, params, networks[1], logger, address_of(id));
 #endif
@@ -64,35 +106,14 @@ std::vector<long> member_list(Peer *peer) {
   return ids;
 }
 
-// The template's fields, unless the student has taken them out.
-#define RINGSCOPE_FIELD(name)                                                                     \
-  template <class T> static auto name##_of(T &one, int) -> decltype((long)one.name) { return one.name; } \
-  template <class T> static long name##_of(T &, long) { return -1; }                              \
-  template <class T> static auto set_##name(T &one, int value) -> decltype(void(one.name = value)) { one.name = value; } \
-  template <class T> static void set_##name(T &, long) {}
-RINGSCOPE_FIELD(heartbeat)
-RINGSCOPE_FIELD(timestamp)
-#undef RINGSCOPE_FIELD
-
-template <class List> static auto add_member(List &list, int id, int)
-    -> decltype(void(typename List::value_type())) {
-  list.push_back(typename List::value_type());
-  list.back().id = id;
-  set_heartbeat(list.back(), (int)params->globaltime), set_timestamp(list.back(), (int)params->globaltime);
-}
-template <class List> static void add_member(List &, int, long) {}
-
 void take_members(Peer *peer, const char *numbers, int count) {
-  peer->member->inited = peer->member->inGroup = true;
-  peer->member->memberList.clear();
-  for (int i = 0, id; i < count; i++)
-    memcpy(&id, numbers + i * sizeof id, sizeof id), add_member(peer->member->memberList, id, 0);
+  StandIn<Member>::fill(*peer->member, numbers, count);
 }
 
 static std::vector<long> variables_of(Member &member) {
-  std::vector<long> numbers = {member.inGroup, heartbeat_of(member, 0)};
+  std::vector<long> numbers = {member.inGroup ? 1 : 0, ringscope::heartbeat_of(member, 0)};
   for (auto &entry : member.memberList)
-    numbers.insert(numbers.end(), {(long)entry.id, heartbeat_of(entry, 0), timestamp_of(entry, 0)});
+    numbers.insert(numbers.end(), {(long)entry.id, ringscope::heartbeat_of(entry, 0), ringscope::timestamp_of(entry, 0)});
   return numbers;
 }
 
@@ -105,7 +126,8 @@ std::vector<long> run(Peer *peer, Step step, const char *key, const char *value)
     case Step::receiveMp1: peer->mp1->recvLoop(); break;
     case Step::nodeLoop: peer->mp1->nodeLoop(); break;
     case Step::finishUpThisNode: peer->mp1->finishUpThisNode(); break;
-    case Step::showMember: answer = variables_of(*peer->member); break;
+    case Step::showMember: answer = ringscope::variables_of(*peer->member); break;
+    case Step::canTakeMembers: answer = {StandIn<Member>::fits}; break;
     case Step::crash: peer->member->bFailed = true; break;
 #if RINGSCOPE_STORE
     case Step::updateRing: if (is_in_group(peer)) peer->mp2->updateRing(); break;

@@ -9,7 +9,7 @@ namespace ringscope {
 enum class Step {
   construct, nodeStart, receiveMp1, nodeLoop, finishUpThisNode, updateRing, receiveMp2,
   checkMessages, clientCreate, clientRead, clientUpdate, clientDelete, findNodes, crash,
-  placeKey, placePeer, takeMembers, showMember
+  placeKey, placePeer, takeMembers, showMember, canTakeMembers
 };
 typedef std::map<std::string, std::string> Table;
 struct Peer;
