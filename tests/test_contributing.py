@@ -170,13 +170,13 @@ def test_what_they_add_works(copy: Path, monkeypatch: pytest.MonkeyPatch) -> Non
     python(copy, "-c", "import ringscope as rs\n" + "".join(USES.values()))
 
 
-#: The fast tests in these places go through all faults, operations, protocols, properties, views
-#: or commands.  All of `make test` would take minutes.
+#: The fast tests in these places go through all faults, operations, protocols, properties, views,
+#: detectors or commands.  All of `make test` would take minutes.
 ENUMERATING = [
     "tests/actions", "tests/cli/test_group.py", "tests/cli/test_run.py", "tests/faults",
     "tests/history/test_properties.py", "tests/scenario/test_words.py", "tests/site",
     "tests/test_contributing.py", "tests/test_manuals.py", "tests/test_page_architecture.py",
-    "tests/test_shown_faults.py",
+    "tests/test_shown_faults.py", "tests/grader/causes/test_registry.py",
 ]  # fmt: skip
 #: What `make manual` does, without running the manual's examples.
 RENEW_TABLES = """

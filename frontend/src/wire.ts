@@ -2751,6 +2751,9 @@ export interface ScenarioPoints {
  * each of them, so the cause is uncertain.  None: there is no more to say than the finding.
  * line: the line of the log that shows it best.
  * place: where a live run locates it in the code, as `file:line`.  tick, peer: where it shows.
+ * id: names the defect for programs, as its title may change; empty in older grades.
+ * task: that of the function in which this defect usually lies, if it has one.
+ * detector: the id of the one that has found it; empty if it needs none, as a crash.
  */
 export interface Cause {
   title: string;
@@ -2761,6 +2764,9 @@ export interface Cause {
   place: string;
   tick: number | null;
   peer: number | null;
+  id: string;
+  task: "create" | "delete" | "join" | "read" | "receive" | "ring" | "serve" | "stabilise" | "tick" | "update" | null;
+  detector: string;
 }
 
 /** A step.  `goal`: what its tests demand.  `solution`: methods to add or to replace. */

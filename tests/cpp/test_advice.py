@@ -5,11 +5,14 @@ from pathlib import Path
 
 import pytest
 from tests.cpp.conftest import SOLUTION, edited, line_of
+from tests.grader.causes.conftest import found_in_any_check
 
 from ringscope.course.campaign import grade_seed
 from ringscope.grader import causes_of_check, standing_of
 from ringscope.grader.at_once import grade_at_once
-from ringscope.grader.causes import live_members, wording
+from ringscope.grader.causes import explain
+from ringscope.grader.causes.live_cpp import LiveCppRun
+from ringscope.grader.causes.stages import LiveStage
 from ringscope.scenario.with_node import course_scenarios, node_code
 from ringscope.simulation.inputs import RunInputs
 
@@ -27,11 +30,12 @@ def mp1(tmp_path: Path, *changes: tuple[str, str], source: Path = UNFINISHED) ->
     return folder
 
 
-def assert_advice(folder: Path, title: str, reason: str, file: str, line: str) -> None:
+def assert_advice(folder: Path, found: str, reason: str, file: str, line: str) -> None:
     cause = standing_of(node_code(folder)).next
-    assert (cause.title, cause.place) == (title, f"{file}:{line_of(folder, line, file)}")
-    [certain] = cause.reasons
-    assert reason in certain
+    assert f"{cause.detector}: {cause.id}" == found
+    assert cause.place == f"{file}:{line_of(folder, line, file)}"
+    assert reason in cause.reasons[0]
+    assert len(cause.reasons) == (2 if cause.detector == "lists-stay-short" else 1)
 
 
 def test_the_blank_template_gets_a_first_step(tmp_path):
@@ -45,48 +49,69 @@ def test_full_marks_leave_nothing_to_mend(tmp_path):
     assert ([one.points for one in standing.scenarios], standing.next) == ([30, 30, 30], None)
 
 
-@pytest.mark.parametrize(("old", "new", "title", "reason", "line"), [
-    (", tell(message->sender, JOINREP)", "", "Peers never enter the group", "does not answer",
+#: Planted mistakes: old and new text, "detector: defect", words of the reason, and of its line.
+IN_MP1 = [
+    (", tell(message->sender, JOINREP)", "", "not-in-group: not-in-group", "does not answer",
      "::recvCallBack"),
-    ("tell(message->sender, JOINREP)", "tell(0, JOINREP)", "The network refuses messages",
-     "address", None),
-    ("inGroup = true", "inGroup = false", "Peers never enter the group", "inGroup",
+    ("tell(message->sender, JOINREP)", "tell(0, JOINREP)", "not-in-group: refused", "address",
+     None),
+    ("inGroup = true", "inGroup = false", "not-in-group: not-in-group", "inGroup",
      "::recvCallBack"),
-    ("log->logNodeAdd(&memberNode->addr, &address);", "", wording.JOINS_MISSING, "logNodeAdd",
-     "::recvCallBack"),
-    ("  heartbeat++;", "  return;", "Peers send no heartbeats", "sends nothing", "::nodeLoopOps"),
-    ("heartbeat++;", "", wording.LIVE_REMOVED, "no heartbeat is increased", "::nodeLoopOps"),
-    ("entry = heard;", "entry.heartbeat = heard.heartbeat;", wording.LIVE_REMOVED,
+    ("log->logNodeAdd(&memberNode->addr, &address);", "", "unlogged-joins: joins-missing",
+     "logNodeAdd", "::recvCallBack"),
+    ("  heartbeat++;", "  return;", "no-heartbeats: no-heartbeats", "sends nothing",
+     "::nodeLoopOps"),
+    ("heartbeat++;", "", "live-removed: live-removed", "no heartbeat is increased",
+     "::nodeLoopOps"),
+    ("entry = heard;", "entry.heartbeat = heard.heartbeat;", "live-removed: live-removed",
      "without a new timestamp", "::recvCallBack"),
-    ("log->logNodeRemove(&memberNode->addr, &address);", "", wording.NOT_REMOVED,
+    ("log->logNodeRemove(&memberNode->addr, &address);", "", "failed-stay: not-removed",
      "logNodeRemove is not called", "::nodeLoopOps"),
-    ("> TREMOVE", "< -TREMOVE", wording.NOT_REMOVED, "overdue", "::nodeLoopOps"),
-    ("heard.heartbeat > entry", "heard.heartbeat >= entry", wording.NOT_REMOVED,
+    ("> TREMOVE", "< -TREMOVE", "failed-stay: not-removed", "overdue", "::nodeLoopOps"),
+    ("heard.heartbeat > entry", "heard.heartbeat >= entry", "failed-stay: not-removed",
      "without a higher heartbeat", "::recvCallBack"),
-    ("TFAIL = 5", "TFAIL = 99", wording.REMOVED_AGAIN, "still gossip", "logNodeAdd"),
-], ids=range(11))  # fmt: skip
-def test_a_live_run_settles_the_cause_in_mp1(tmp_path, old, new, title, reason, line):
+    ("TFAIL = 5", "TFAIL = 99", "added-again: removed-again", "still gossip", "logNodeAdd"),
+    ("i < message->count", "i < min(message->count, 1)", "lists-stay-short: joins-missing",
+     "leaves out members", "::recvCallBack"),
+    ("  send(to, message);", "  static char big[5000]; Address at(to);\n"
+     "  if (to == 5 && type == GOSSIP) emulNet->ENsend(&memberNode->addr, &at, big, sizeof big);\n"
+     "  else send(to, message);", "oversized: refused", "size", "ENsend"),
+]  # fmt: skip
+IN_MP2 = [
+    ("ring.push_back(Address(entry.id));", ";", "no-ring: empty-ring", "updateRing",
+     "::updateRing"),
+    ("  send(from, id, REPLY", "  if (0) send(from, id, REPLY", "broken-exchange: no-replies",
+     "no reply", "::checkMessages"),
+    ("if (type == REPLY) count(id, first == \"1\", second);", "if (type == REPLY) {}",
+     "broken-exchange: quorum-ignored", "count", "::checkMessages"),
+    ("if (ring.size() == member->memberList.size())", "if (ring.size() == 10)",
+     "failed-replica: stale-ring", "updateRing", "::updateRing"),
+    ("  stabilizationProtocol();", "", "no-stabilisation: not-replaced", "is not called",
+     "::stabilizationProtocol"),
+    ("  report(false, ok,", "  if (ok) report(false, ok,", "silent-refusals: no-refusal",
+     "logDeleteFail", "::checkMessages"),
+]  # fmt: skip
+COLUMNS = "old", "new", "found", "reason", "line"
+
+
+@pytest.mark.parametrize(COLUMNS, IN_MP1, ids=range(len(IN_MP1)))
+def test_a_live_run_settles_the_cause_in_mp1(tmp_path, old, new, found, reason, line):
     folder = mp1(tmp_path, MENDED, (old, new))
     assert_advice(
-        folder, title, reason, *(("MP1Node.cpp", line) if line else ("MP1Node.h", "ENsend"))
+        folder, found, reason, *(("MP1Node.cpp", line) if line else ("MP1Node.h", "ENsend"))
     )
 
 
-@pytest.mark.parametrize(("old", "new", "title", "reason", "line"), [
-    ("ring.push_back(Address(entry.id));", ";", "The ring is empty", "updateRing", "::updateRing"),
-    ("  send(from, id, REPLY", "  if (0) send(from, id, REPLY", "Replicas do not reply",
-     "no reply", "::checkMessages"),
-    ("if (type == REPLY) count(id, first == \"1\", second);", "if (type == REPLY) {}",
-     wording.QUORUM_IGNORED, "count", "::checkMessages"),
-    ("if (ring.size() == member->memberList.size())", "if (ring.size() == 10)", wording.STALE_RING,
-     "updateRing", "::updateRing"),
-    ("  stabilizationProtocol();", "", "Lost copies are not replaced", "is not called",
-     "::stabilizationProtocol"),
-    ("  report(false, ok,", "  if (ok) report(false, ok,",
-     "Replicas log no fail for an unknown key", "logDeleteFail", "::checkMessages"),
-], ids=range(6))  # fmt: skip
-def test_a_live_run_settles_the_cause_in_mp2(tmp_path, old, new, title, reason, line):
-    assert_advice(edited(tmp_path / "mp2", old=old, new=new), title, reason, "MP2Node.cpp", line)
+@pytest.mark.parametrize(COLUMNS, IN_MP2, ids=range(len(IN_MP2)))
+def test_a_live_run_settles_the_cause_in_mp2(tmp_path, old, new, found, reason, line):
+    assert_advice(edited(tmp_path / "mp2", old=old, new=new), found, reason, "MP2Node.cpp", line)
+
+
+@pytest.mark.parametrize("is_mp1", [True, False])
+def test_no_detector_speaks_about_the_sound_solution(tmp_path, is_mp1):
+    for scenario in course_scenarios(node_code(mp1(tmp_path, MENDED) if is_mp1 else SOLUTION)):
+        live = LiveCppRun(RunInputs.of(scenario))
+        assert found_in_any_check(live.log, scenario, live) == set()
 
 
 def test_a_store_on_a_blank_mp1_is_sent_to_mp1(tmp_path):
@@ -112,7 +137,8 @@ def test_a_run_is_graded_only_up_to_its_first_crash(tmp_path):
 
 
 def test_a_missing_line_is_placed_at_the_function_that_has_to_log_it(tmp_path, monkeypatch):
-    monkeypatch.setattr(live_members, "DETECTORS", ())  # so that only the log shows it
+    of_logs = [stage for stage in explain.STAGES if not isinstance(stage, LiveStage)]
+    monkeypatch.setattr(explain, "STAGES", of_logs)
     folder = mp1(tmp_path, MENDED, ("> TREMOVE", "< -TREMOVE"))
     line = line_of(folder, "::nodeLoopOps", "MP1Node.cpp")
     assert standing_of(node_code(folder)).next.place == f"MP1Node.cpp:{line}"
@@ -139,4 +165,4 @@ def test_what_make_refuses_comes_first(tmp_path):
 def test_only_a_lost_check_has_causes(tmp_path):
     inputs = RunInputs.of(course_scenarios(node_code(mp1(tmp_path)))[1])
     assert causes_of_check(inputs, "multi.join") == []
-    assert causes_of_check(inputs, "multi.accuracy")[0].title == wording.REMOVED_AGAIN
+    assert causes_of_check(inputs, "multi.accuracy")[0].id == "removed-again"

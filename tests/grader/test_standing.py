@@ -28,10 +28,10 @@ def advice(tmp_path: Path, text: str):
 
 def test_each_step_from_the_skeleton_leads_to_the_next(tmp_path):
     steps = [advice(tmp_path, text) for text in (DETECTOR, SENDS, HEARS)]
-    assert [(cause.kind, line) for cause, line in steps] == [
-        ("start", "def tick(self):"),
-        ("", "def on_alive(self, sender):"),
-        ("", "def tick(self):"),
+    assert [(cause.detector, cause.kind, line) for cause, line in steps] == [
+        ("no-message", "start", "def tick(self):"),
+        ("no-answer", "", "def on_alive(self, sender):"),
+        ("none-removed", "", "def tick(self):"),
     ]
     assert not any(re.search("logNode|nodeLoop|JOINRE", cause.text) for cause, _ in steps)
 

@@ -21,6 +21,10 @@ class LogEvidence(msgspec.Struct, frozen=True, gc=False):
 #: The program crashes; it stops early; it may have stopped without a trace; it earns nothing where
 #: it is handed in; the code is not written yet, so this is a first step; any other defect.
 CauseKind = Literal["crash", "stop", "unseen-stop", "build", "start", ""]
+#: What a function of the student is there for; or the name of a client's operation.
+Task = Literal[
+    "join", "receive", "tick", "ring", "serve", "stabilise", "create", "read", "update", "delete"
+]
 
 
 class Cause(msgspec.Struct, frozen=True, gc=False):
@@ -32,6 +36,9 @@ class Cause(msgspec.Struct, frozen=True, gc=False):
     each of them, so the cause is uncertain.  None: there is no more to say than the finding.
     line: the line of the log that shows it best.
     place: where a live run locates it in the code, as `file:line`.  tick, peer: where it shows.
+    id: names the defect for programs, as its title may change; empty in older grades.
+    task: that of the function in which this defect usually lies, if it has one.
+    detector: the id of the one that has found it; empty if it needs none, as a crash.
     """
 
     title: str
@@ -42,6 +49,9 @@ class Cause(msgspec.Struct, frozen=True, gc=False):
     place: str = ""
     tick: int | None = None
     peer: int | None = None
+    id: str = ""
+    task: Task | None = None
+    detector: str = ""
 
     @property
     def text(self) -> str:

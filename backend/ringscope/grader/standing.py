@@ -14,7 +14,7 @@ from ringscope.course.official import course_test
 from ringscope.course.report import Cause, Check, Report, Section
 from ringscope.events import InvariantViolated, NodeFailed
 from ringscope.grader.at_once import grade_at_once
-from ringscope.grader.causes import wording
+from ringscope.grader.causes import defects
 from ringscope.grader.causes.explain import explain_section
 from ringscope.grader.causes.live_run import LiveRun
 from ringscope.grader.causes.summary import in_mending_order, scenario_of_check, what_to_mend
@@ -30,10 +30,6 @@ if TYPE_CHECKING:
     from ringscope.nodes.cpp.code import CppCode
     from ringscope.nodes.cpp.compiler_errors import Diagnostic
     from ringscope.nodes.cpp.review import Review
-
-_HAND_IN = "It may not build when it is handed in"
-_CHANGED = "It may behave differently when it is handed in"
-_NOT_SEPARATE = "The peers are not separate, or not deterministic"
 
 
 class ScenarioPoints(msgspec.Struct, frozen=True):
@@ -113,7 +109,7 @@ def standing_of(code: NodeCode, membership: str = "NODE", remembers: bool = Fals
         report, flaw = grade_seed(scenarios, seed), find_nondeterminism(first)
     standing = standing_in(scenarios, report)
     if flaw:
-        return replace(standing, next=Cause(_NOT_SEPARATE, flaw, kind="build"), scenario="")
+        return replace(standing, next=defects.NOT_SEPARATE.cause(flaw, kind="build"), scenario="")
     return standing
 
 
@@ -145,9 +141,11 @@ def _reviewed(standing: Standing, code: NodeCode | None) -> Standing:
     if (review := _review(code)) is None:
         return standing
     if review.errors:
-        return replace(standing, next=_of_compiler("`make` fails", review.errors), scenario="")
+        return replace(standing, next=_of_compiler(defects.MAKE_FAILS, review.errors), scenario="")
     # Some courses take the whole folder, so this must not hide a defect.
-    last = _of_compiler(_HAND_IN, review.hand_in) or _of_compiler(_CHANGED, review.changes)
+    last = _of_compiler(defects.MAY_NOT_BUILD, review.hand_in) or _of_compiler(
+        defects.MAY_DIFFER, review.changes
+    )
     return replace(standing, next=standing.next or last)
 
 
@@ -175,8 +173,7 @@ def _by_runs(scenarios: Sequence[Scenario], report: Report) -> Standing:
     with redirect_stdout(None):
         causes = _causes(_play(RunInputs.of(scenario, report.seed)))
     if not causes:  # the code has chance of its own, so this play went well
-        title, finding = "The same run ends differently", "Played again, it lost no points."
-        causes = [Cause(title, finding)]
+        causes = [defects.ENDS_DIFFERENTLY.cause("Played again, it lost no points.")]
     return replace(standing, next=causes[0], scenario=scenario.name)
 
 
@@ -216,17 +213,17 @@ def _review(code: NodeCode | None) -> "Review | None":
     return getattr(code, "review", None)
 
 
-def _of_compiler(title: str, errors: Sequence["Diagnostic"]) -> Cause | None:
+def _of_compiler(defect: defects.Defect, errors: Sequence["Diagnostic"]) -> Cause | None:
     causes = (
-        Cause(title, one.text, place=f"{one.file}:{one.line}", kind="build") for one in errors
+        defect.cause(one.text, place=f"{one.file}:{one.line}", kind="build") for one in errors
     )
     return next(causes, None)
 
 
 def _error(error: NodeFailed | InvariantViolated) -> Cause:
     if isinstance(error, InvariantViolated):
-        return Cause("An invariant is violated", error.text, tick=error.tick, kind="crash")
+        return defects.INVARIANT.cause(error.text, tick=error.tick, kind="crash")
     place = f"{error.file}:{error.line}" if error.line else ""
-    return Cause(
-        wording.CRASHES, error.text, place=place, tick=error.tick, peer=error.peer, kind="crash"
+    return defects.CRASHES.cause(
+        error.text, place=place, tick=error.tick, peer=error.peer, kind="crash"
     )

@@ -8,6 +8,9 @@ from tests.course.conftest import RESULT_TICKS
 from ringscope.course.official import read_log
 from ringscope.course.report import Check
 from ringscope.grader.causes.explain import explain_section
+from ringscope.grader.causes.live_run import LiveRun
+from ringscope.grader.causes.lost_check import LostCheck
+from ringscope.grader.causes.registry import STAGES
 from ringscope.grader.logs.course_log import CourseLog
 from ringscope.grader.logs.grade import grade_official
 from ringscope.grader.strict import grade_strict
@@ -27,6 +30,13 @@ def explain(scenarios: dict[str, Scenario]) -> Explain:
         return {check.id: check for check in checks if not check.passed}
 
     return explain
+
+
+def found_in_any_check(log: CourseLog, scenario: Scenario, live: LiveRun | None = None) -> set[str]:
+    """Return the ids of the detectors that speak if they are asked about checks that are won."""
+    checks = [*grade_official(log, scenario).checks, *(() if live else grade_strict(log).checks)]
+    asked = [LostCheck.of(log, check) for check in checks]
+    return {one.detector for lost in asked for stage in STAGES for one in stage.causes(lost, live)}
 
 
 def causes(check: Check) -> str:

@@ -7,7 +7,7 @@ import pytest
 
 from ringscope.course.report import Cause, Check, LostPoints
 from ringscope.grader import GradedLogSet, ToMend, find_log_sets, grade_log_set, write_html
-from ringscope.grader.causes import wording
+from ringscope.grader.causes import defects, wording
 from ringscope.grader.causes.summary import what_to_mend, with_crash
 
 from .conftest import Explain, Lines, changed, failed, key_of, member_line, survivors, without
@@ -24,15 +24,19 @@ def official(checks: dict[str, Check]) -> list[ToMend]:
     return what_to_mend(one for one in checks.values() if not one.id.startswith("strict."))
 
 
-def lost(name: str, points: int, *defects: Cause) -> Check:
+def lost(name: str, points: int, *found: Cause) -> Check:
     return Check(
-        name, "", 1, points + 1, False, "Few.", (), 0, LostPoints("", "", "", defects=defects)
+        name, "", 1, points + 1, False, "Few.", (), 0, LostPoints("", "", "", defects=found)
     )
 
 
 def test_refusals_that_count_as_successes_are_no_missing_value() -> None:
     [one] = graded("refusals-counted").to_mend["official"]
-    assert (one.cause.title, one.points, one.checks) == (wording.KEY_MISSING, 10, ("read.3.2",))
+    assert (one.cause.title, one.points, one.checks) == (
+        defects.KEY_MISSING.title,
+        10,
+        ("read.3.2",),
+    )
     assert "refusals are sent or counted as successes" in one.cause.finding
     assert "value" not in one.cause.text
     assert one.cause.line is not None
@@ -42,7 +46,7 @@ def test_refusals_that_count_as_successes_are_no_missing_value() -> None:
 @pytest.mark.parametrize(("name", "line"), [("copies-in-wrong-role", 144), ("copies", 634)])
 def test_copies_of_stabilisation_are_no_open_transaction(name: str, line: int) -> None:
     [one] = graded(name).to_mend["official"]
-    assert (one.cause.title, one.points) == (wording.COPIES_LOGGED, 3)
+    assert (one.cause.title, one.points) == (defects.COPIES_LOGGED.title, 3)
     assert len(one.cause.reasons) == 1
     assert "peer 3 had removed the live peer 7" in one.cause.finding
     assert one.cause.line is not None
@@ -92,6 +96,13 @@ def test_a_cause_is_listed_once_with_the_points_of_all_its_checks() -> None:
     ]
 
 
+def test_causes_are_the_same_by_their_id_whatever_their_titles() -> None:
+    one, renamed = Cause("Title", "", id="one"), Cause("New title", "", id="one")
+    other = Cause("Title", "", id="other")
+    found = what_to_mend([lost("read.1", 1, one), lost("read.2", 2, renamed, other)])
+    assert [(each.cause.id, each.points) for each in found] == [("one", 3), ("other", 2)]
+
+
 def test_every_lost_point_is_listed_even_without_a_cause() -> None:
     hidden = Check("hidden.a", "", 0, 5, False, "This test is hidden.")
     found = what_to_mend([lost("multi.join", 10), hidden])
@@ -107,7 +118,7 @@ def test_the_graders_way_of_counting_is_no_second_cause(
     lines = perfect["multifailure"]
     lines = without(lines, f"Node {failed(lines)[0]}.0.0.0:0 removed")
     [one] = official(explain("multifailure", lines))
-    assert (one.cause.title, one.points, one.shared) == (wording.NOT_REMOVED, 10, 0)
+    assert (one.cause.title, one.points, one.shared) == (defects.NOT_REMOVED.title, 10, 0)
 
 
 def test_lines_that_the_grader_does_not_count_are_not_blamed(
@@ -116,7 +127,7 @@ def test_lines_that_the_grader_does_not_count_are_not_blamed(
     lines = without(perfect["read"], "[235]")
     reply = next(line for line in lines if "[226] server" in line)
     [one] = official(explain("read", [*lines, reply]))
-    assert one.cause.title == wording.NO_FAIL
+    assert one.cause.title == defects.NO_FAIL.title
 
 
 def test_a_fail_with_a_remark_in_its_key_is_not_blamed_for_missing_successes(
@@ -128,7 +139,7 @@ def test_a_fail_with_a_remark_in_its_key_is_not_blamed_for_missing_successes(
     [result] = (line for line in lines if "[287] coordinator: read success" in line)
     timeout = f"{result.replace('success', 'fail').partition(key)[0]}{key} TIMEOUT"
     [one] = official(explain("read", changed(lines, result, timeout)))
-    assert (one.cause.title, one.checks) == (wording.KEY_MISSING, ("read.4",))
+    assert (one.cause.title, one.checks) == (defects.KEY_MISSING.title, ("read.4",))
 
 
 def test_a_coordinator_that_logs_its_own_reply_as_a_result_is_no_missing_replica(
@@ -140,7 +151,7 @@ def test_a_coordinator_that_logs_its_own_reply_as_a_result_is_no_missing_replica
         lines = changed(lines, "server: create", "coordinator: create", *own)
     first = next(line for line in lines if "[151] server" in line)
     [one] = official(explain("read", without(without(lines, first), "[235]")))
-    assert (one.cause.title, one.checks) == (wording.NO_FAIL, ("read.3.1",))
+    assert (one.cause.title, one.checks) == (defects.NO_FAIL.title, ("read.3.1",))
 
 
 def test_replicas_that_log_nothing_are_not_blamed_for_a_missing_timeout(
@@ -148,7 +159,7 @@ def test_replicas_that_log_nothing_are_not_blamed_for_a_missing_timeout(
 ) -> None:
     lines = without(without(perfect["read"], "server: read"), "[235]")
     found = {one.cause.title: one.checks for one in official(explain("read", lines))}
-    assert found[wording.NO_FAIL] == ("read.3.1",)
+    assert found[defects.NO_FAIL.title] == ("read.3.1",)
     assert "read.3.1" not in found["Replicas do not log reads"]
 
 
@@ -186,7 +197,7 @@ def test_repeated_results_without_the_value_are_no_lines_too_many(
         result.rpartition("value=")[0].replace("177", f"{tick}") + "value=" for tick in (177, 178)
     ]
     [one] = official(explain("read", [*without(perfect["read"], result), *empty]))
-    assert (one.cause.title, one.checks) == (wording.WRONG_VALUE, ("read.2",))
+    assert (one.cause.title, one.checks) == (defects.WRONG_VALUE.title, ("read.2",))
 
 
 def test_a_reply_with_the_key_of_another_message(
@@ -217,11 +228,11 @@ def test_a_crash_is_blamed_only_for_points_that_it_can_have_cost(
     lines = perfect["singlefailure"]
     one, other, *_ = survivors(lines)
     complete = [*lines, member_line(one, 600, other, "removed")]
-    assert titles(complete) == {wording.LIVE_REMOVED: ["single.accuracy"]}
+    assert titles(complete) == {defects.LIVE_REMOVED.title: ["single.accuracy"]}
     cut_off = without(without(without(lines, "removed"), "@@"), f" {one}.0.0.0:0 [", "joined")
     assert titles(cut_off) == {
-        wording.CRASHES: ["single.completeness", "single.accuracy"],
-        wording.JOINS_MISSING: ["single.join"],
+        defects.CRASHES.title: ["single.completeness", "single.accuracy"],
+        defects.JOINS_MISSING.title: ["single.join"],
     }
 
 

@@ -1,1 +1,1 @@
-"""Finds causes of lost points: each function searches a log for one of them."""
+"""Finds causes of lost points: `registry` has all detectors, and `explain` asks them."""

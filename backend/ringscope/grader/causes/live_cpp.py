@@ -6,7 +6,7 @@ from contextlib import closing
 from functools import cached_property, partial
 from typing import ClassVar
 
-from ringscope.course.report import LogEvidence
+from ringscope.course.report import LogEvidence, Task
 from ringscope.events import PeerLogged
 from ringscope.exports.debug_log import DebugLog
 from ringscope.grader.causes.live_run import (
@@ -15,10 +15,10 @@ from ringscope.grader.causes.live_run import (
     Looks,
     Refused,
     Sent,
-    Task,
     name_of,
     place_of,
 )
+from ringscope.grader.causes.wording import OF_THE_COURSE
 from ringscope.grader.logs.records import StartedRecord
 from ringscope.nodes.cpp import wire
 from ringscope.nodes.cpp.code import CppCode
@@ -31,6 +31,7 @@ class LiveCppRun(LiveRun):
     """A run of a folder of C++."""
 
     has_introducer = True
+    names = OF_THE_COURSE
     code: CppCode
     _FUNCTIONS: ClassVar[Mapping[str, Sequence[str]]] = {
         "join": ("MP1Node::introduceSelfToGroup", "MP1Node::nodeStart"),
@@ -98,14 +99,6 @@ class LiveCppRun(LiveRun):
             return "", ""
         doing = f", while the peer handles {handled}" if handled else ""
         return self._innermost(stack), f"The line of tick {line.tick} is logged in {where}{doing}."
-
-    def in_own_words(self, text: str) -> str:
-        """Return the text as it is."""
-        return text
-
-    def can_have(self, reason: str) -> bool:
-        """Return True: the reasons are written for the course's C++."""
-        return True
 
     @cached_property
     def looks(self) -> Looks:

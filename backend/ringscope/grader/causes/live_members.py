@@ -1,14 +1,11 @@
-"""Defects of a membership protocol that only a live run shows, in the order of mending.
+"""Defects of a membership protocol that only a live run shows."""
 
-The first one that is found replaces the causes that the log leaves open.
-"""
-
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from functools import partial
 from itertools import pairwise
 from statistics import median_low
 
-from ringscope.grader.causes import wording
+from ringscope.grader.causes import defects, wording
 from ringscope.grader.causes.live_run import LiveRun, Refused, Sent
 from ringscope.grader.causes.lost_check import LossCause, LostCheck, nearly_all
 from ringscope.grader.causes.members import INTRODUCER
@@ -19,9 +16,6 @@ from ringscope.phrasing import capitalize, peer_set
 _SILENCE = 50
 #: After this many ticks, no news of a failed peer is under way any more.
 _LAST_NEWS = 60
-_NO_HEARTBEATS = "Peers send no heartbeats"
-
-LiveDetector = Callable[[LostCheck, LiveRun], Iterator[LossCause]]
 
 
 def refused_message(one: Refused) -> LossCause:
@@ -33,7 +27,7 @@ def refused_message(one: Refused) -> LossCause:
     if one.is_too_large:
         what, reason = f"{one.size:,} bytes", "the size is wrong, or the content grows without end"
     return LossCause(
-        "The network refuses messages",
+        defects.REFUSED,
         f"At tick {one.tick} peer {one.source} sent a message with {what}, which ENsend drops.",
         reason,
         peers=[one.source],
@@ -63,11 +57,11 @@ def no_message(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
         function = live.function("join")
         reason = f"{function.name} does not send a JOINREQ to the introducer"
         finding = "No peer sends a message to another."
-        yield LossCause("No peer asks to join", finding, reason, place=function.place, tick=1)
+        yield LossCause(defects.NO_JOIN_REQUEST, finding, reason, place=function.place, tick=1)
     else:
         function = live.function("tick")
         yield LossCause(
-            "Tell the other peers that this one is alive",
+            defects.FIRST_MESSAGE,
             "No peer sends a message yet, so each knows only itself. Call self.send in tick, and "
             "keep those whom a peer hears of in self.members.",
             place=function.place,
@@ -86,13 +80,13 @@ def no_answer(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
         if not lost.log.group.has_formed:
             reason = f"{function.name} does not put the peers that it hears of into self.members"
             finding = f"{got}, but no peer ever lists another."
-            yield cause(wording.JOINS_MISSING, finding, reason)
+            yield cause(defects.JOINS_MISSING, finding, reason)
     elif first.target == INTRODUCER and not any(one.source == INTRODUCER for one in sent):
         if refused := [one for one in live.refused if one.source == INTRODUCER]:
             yield refused_message(refused[0])
         elif function.is_empty:
             yield cause(
-                "Answer the peers that ask to join",
+                defects.FIRST_ANSWER,
                 f"{got}, and {function.name} is still empty. Let the introducer add the sender to "
                 "its memberList, call logNodeAdd, and answer with a JOINREP.",
                 kind="start",
@@ -102,7 +96,7 @@ def no_answer(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
             if any(one.source == INTRODUCER for one in live.of_membership):
                 reason = "its messages go to its own address, and not to that of the sender"
             finding = f"{got}, and never sends a message to another peer."
-            yield cause("The introducer does not answer", finding, reason)
+            yield cause(defects.SILENT_INTRODUCER, finding, reason)
 
 
 def not_in_group(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
@@ -130,7 +124,7 @@ def not_in_group(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
         if not all(one.kind in live.code.kinds[0][:-1] for one in got):  # the last is any other
             finding, reasons = f"The inGroup of peer {peer} stays false", [*reasons, unrecognised]
     yield LossCause(
-        "Peers never enter the group",
+        defects.NOT_IN_GROUP,
         f"{finding}, so it never takes its turn.",
         reasons,
         peers=[peer],
@@ -152,7 +146,7 @@ def unlogged_joins(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
             }:
                 function = live.function("receive")
                 yield LossCause(
-                    wording.JOINS_MISSING,
+                    defects.JOINS_MISSING,
                     f"At tick {tick} peer {peer} put {peer_set(new)} into its memberList, and "
                     "never logged that.",
                     "logNodeAdd is not called, with the peer's address and the member's, wherever "
@@ -180,7 +174,7 @@ def no_heartbeats(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
         elif not function.is_empty:
             reason = f"{function.name} sends nothing, or has no members to send to"
         yield LossCause(
-            _NO_HEARTBEATS,
+            defects.NO_HEARTBEATS,
             f"After tick {last.tick} no peer sends a message to another, so no peer hears of "
             "later members or can notice a failure.",
             reason,
@@ -209,7 +203,7 @@ def lists_stay_short(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
         if lacking := known - live.looks.members(one.tick + 1, one.target):
             function = live.function("receive")
             yield LossCause(
-                wording.JOINS_MISSING,
+                defects.JOINS_MISSING,
                 f"Peer {one.target} never lists {peer_set(lacking, 4)}, although it gets "
                 f"{one.name} at tick {one.tick + 1} from peer {one.source}.",
                 [
@@ -243,7 +237,7 @@ def live_removed(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
     if len(looks.entries(first.tick - 1, peer, member)) > 1:
         joins = [one for one in lost.log.records.of(JoinedRecord) if one.peer == peer]
         yield LossCause(
-            wording.LISTED_TWICE,
+            defects.LISTED_TWICE,
             f"{removed}, when its memberList had that member twice.",
             "a member is added without a look whether it is listed, and the spare entry times out",
             [*[one for one in joins if one.member == member][1:2], first],
@@ -272,7 +266,7 @@ def live_removed(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
         reasons, task = ["no heartbeat is increased, so nothing renews an entry"], "tick"
     finding = f"{removed}. Its entry timed out: {seen}."
     yield LossCause(
-        wording.LIVE_REMOVED, finding, reasons, [first], place=live.function(task).place
+        defects.LIVE_REMOVED, finding, reasons, [first], place=live.function(task).place
     )
 
 
@@ -327,7 +321,7 @@ def failed_stay(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
             if removals:
                 reasons += ["only some peers watch a member, and the news is not passed on"]
         yield LossCause(
-            wording.NOT_REMOVED,
+            defects.NOT_REMOVED,
             capitalize(finding),
             reasons,
             peers=[peer],
@@ -343,7 +337,7 @@ def none_removed(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
         return
     failure, function = group.failures[0], live.function("tick")
     yield LossCause(
-        wording.NOT_REMOVED,
+        defects.NOT_REMOVED,
         f"Peer {failure.peer} fails at tick {failure.tick}, and stays in self.members of the "
         "others to the end.",
         [
@@ -354,17 +348,3 @@ def none_removed(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
         place=function.place,
         tick=live.end,
     )
-
-
-#: Those that need no log, and so also explain a store without members.
-OF_JOINING: Sequence[LiveDetector] = (no_message, no_answer, not_in_group)
-DETECTORS: Sequence[LiveDetector] = (
-    *OF_JOINING,
-    unlogged_joins,
-    no_heartbeats,
-    oversized,
-    lists_stay_short,
-    live_removed,
-    failed_stay,
-    none_removed,
-)

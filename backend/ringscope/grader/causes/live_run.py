@@ -4,10 +4,10 @@ import re
 from collections.abc import Mapping, Sequence
 from contextlib import closing
 from functools import cached_property
-from typing import TYPE_CHECKING, ClassVar, Literal, NamedTuple
+from typing import TYPE_CHECKING, ClassVar, NamedTuple
 
 from ringscope.course.official import course_test
-from ringscope.course.report import LogEvidence
+from ringscope.course.report import LogEvidence, Task
 from ringscope.events import (
     AnyEvent,
     CopyStored,
@@ -17,6 +17,7 @@ from ringscope.events import (
     OperationStarted,
 )
 from ringscope.exports.debug_log import DebugLog
+from ringscope.grader.causes.wording import OF_A_NODE
 from ringscope.grader.logs.course_log import CourseLog, RunConditions
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
@@ -27,10 +28,6 @@ if TYPE_CHECKING:
 #: Calls, messages and variables are kept for this many ticks after the course's first crash.  By
 #: then each of its tests has made its last step.
 OBSERVED_TICKS = 260
-#: What a function of the student is there for; or the name of a client's operation.
-Task = Literal[
-    "join", "receive", "tick", "ring", "serve", "stabilise", "create", "read", "update", "delete"
-]
 
 
 class Sent(NamedTuple):
@@ -74,26 +71,12 @@ class LiveRun:
     """
 
     has_introducer = False
+    names = OF_A_NODE
     _FUNCTIONS: ClassVar[Mapping[str, Sequence[str]]] = {
         "join": ("start",),
         "ring": ("members_changed",),
         "stabilise": ("members_changed",),
     }
-    #: By the course's names, those of a node.
-    _NAMES: ClassVar[Mapping[str, str]] = {
-        "nodeLoopOps": "tick",
-        "stabilizationProtocol": "members_changed",
-        "findNodes": "self.replicas",
-        "memberList": "self.members",
-        "hash table": "self.store",
-        "createKeyValue": "the handler",
-        "checkMessages": "the handler",
-        "clientCreate": "create",
-        "clientRead": "read",
-        "clientUpdate": "update",
-        "clientDelete": "delete",
-    }
-    _OF_THE_COURSE = re.compile(r"\b([a-z]+[A-Z]\w+|JOINRE[QP]|READREPLY|EmulNet|Message|logger)\b")
 
     def __init__(self, inputs: RunInputs) -> None:
         scenario = inputs.scenario
@@ -155,14 +138,6 @@ class LiveRun:
     def origin(self, line: LogEvidence) -> tuple[str, str]:
         """Return the place of the code that logged a line, and a sentence on what it was doing."""
         return "", ""
-
-    def in_own_words(self, text: str) -> str:
-        """Return a text about the course's C++ with the names that this code has for its parts."""
-        return re.sub("|".join(self._NAMES), lambda name: self._NAMES[name[0]], text)
-
-    def can_have(self, reason: str) -> bool:
-        """Return whether this code has all the parts that a reason names."""
-        return not self._OF_THE_COURSE.search(self.in_own_words(reason))
 
     @cached_property
     def looks(self) -> "Looks":

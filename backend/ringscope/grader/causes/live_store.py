@@ -1,15 +1,12 @@
-"""Defects of a store that only a live run shows, in the order of mending.
-
-The first one that is found replaces the causes that the log leaves open.
-"""
+"""Defects of a store that only a live run shows."""
 
 from collections.abc import Iterator, Sequence
 from functools import partial
 
 from ringscope.course.official_mp2 import INVALID_KEY
 from ringscope.events import OperationStarted
-from ringscope.grader.causes import live_members, wording
-from ringscope.grader.causes.live_members import LiveDetector, refused_message
+from ringscope.grader.causes import defects, live_members
+from ringscope.grader.causes.live_members import refused_message
 from ringscope.grader.causes.live_run import LiveRun, Sent
 from ringscope.grader.causes.lost_check import LossCause, LostCheck
 from ringscope.grader.logs.course_log import ANSWER_DUE
@@ -18,7 +15,6 @@ from ringscope.phrasing import peer_set, pluralize
 
 #: The checks that need the copies of failed replicas to be replaced.
 _AFTER_REPAIR = ("3.1", "3.2", "4")
-_MP1_FIRST = "The store has no members"
 
 
 def no_ring(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
@@ -33,7 +29,7 @@ def no_ring(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
     if len(members) >= lost.log.copies - 1 and own.in_group:
         function, is_blank = live.function("ring"), live.function("create").is_empty
         yield LossCause(
-            "Build the ring" if is_blank else "The ring is empty",
+            defects.FIRST_RING if is_blank else defects.EMPTY_RING,
             f"At tick {tick} peer {peer} has {own.member_count} members in its memberList, but its "
             "findNodes returns no replica.",
             f"{function.name} does not keep the sorted members in `ring`, or findNodes is changed",
@@ -43,9 +39,11 @@ def no_ring(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
             kind="start" if is_blank else "",
         )
         return
-    found = (cause for detector in live_members.OF_JOINING for cause in detector(lost, live))
+    # These need no log, and so also explain a store without members.
+    of_joining = live_members.no_message, live_members.no_answer, live_members.not_in_group
+    found = (cause for detector in of_joining for cause in detector(lost, live))
     cause = next(found, None) or LossCause(
-        _MP1_FIRST,
+        defects.NO_MEMBERS,
         f"At tick {tick} peer {peer} has {pluralize(len(members), 'other peer')} in its memberList"
         f"{'' if own.in_group else ', and inGroup is false'}, so it has no ring.",
         "MP1Node does not fill memberNode->memberList, or does not set inGroup",
@@ -91,13 +89,9 @@ def _first_gap(
             f"Peer {first.coordinator} gets {operation} at tick {first.tick}, and sends nothing."
         )
         return LossCause(
-            "Send each operation to the replicas of its key"
-            if is_blank
-            else f"{kind.title()}s are not sent",
+            defects.FIRST_REQUEST if is_blank else defects.not_sent(kind),
             finding,
-            live.in_own_words(
-                f"{function.name} sends no message to the peers that findNodes returns"
-            ),
+            f"{function.name} sends no message to the peers that {lost.names.replicas} returns",
             peers=[first.coordinator],
             place=function.place,
             tick=first.tick,
@@ -125,24 +119,22 @@ def _gap_at_replicas(
         if not answers and not has_stored:
             finding = f"{got}, and neither stores, logs nor sends anything."
             reason = f"{function.name} does not recognise the message, or does not act on it"
-            return cause(f"Replicas do not handle {kind}s", finding, reason)
+            return cause(defects.not_handled(kind), finding, reason)
         did = "stores the key" if has_stored and kind == "create" else "handles it"
         reason = f"replicas do not call log{kind.title()}Success or log{kind.title()}Fail"
-        return cause(f"Replicas do not log {kind}s", f"{got} and {did}, but logs nothing.", reason)
+        return cause(defects.not_logged(kind), f"{got} and {did}, but logs nothing.", reason)
     if any(one.role == "coordinator" and one.tick <= tick + 1 for one in lines):
         return None
     if not answers:
         if refused := [one for one in live.refused if one.tick == tick]:
             return refused_message(refused[0])
         reason = f"{function.name} sends no reply to the coordinator"
-        return cause(
-            "Replicas do not reply", f"{got}, but no replica answers by a message.", reason
-        )
+        return cause(defects.NO_REPLIES, f"{got}, but no replica answers by a message.", reason)
     back = [one for one in answers if one.transaction == first.transaction]
     if back and all(one.target != first.coordinator for one in back):
         finding = f"{got}, and the replies go to {peer_set(one.target for one in back)}."
         reason = f"they must go to the sender of the request, here peer {first.coordinator}"
-        return cause("Replies do not reach the coordinator", finding, reason)
+        return cause(defects.REPLIES_ASTRAY, finding, reason)
     replies = [one for one in back if one.target == first.coordinator]
     succeeded = [one for one in lines if one.ok and one.key == first.key and one.kind == kind]
     if len(replies) > 1 and len(succeeded) > 1 and all(one.tick <= tick for one in succeeded):
@@ -150,7 +142,7 @@ def _gap_at_replicas(
             return None
         function = live.handler("serve", replies[0])
         return LossCause(
-            wording.QUORUM_IGNORED,
+            defects.QUORUM_IGNORED,
             f"Peer {first.coordinator} gets {len(replies)} replies to the {kind} of {first.key} at "
             f"tick {replies[0].tick + 1}, and no coordinator reports any {kind} as a success.",
             f"{function.name} must count the replies for their operation, and report success at a "
@@ -180,7 +172,7 @@ def silent_refusals(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
     )
     if len(got) > 1 and not is_logged:
         yield LossCause(
-            "Replicas log no fail for an unknown key",
+            defects.NO_REFUSAL,
             f"At tick {tick} {peer_set(got)} get the {kind} of {INVALID_KEY}, and log no fail.",
             f"a replica that does not have the key must call log{kind.title()}Fail",
             peers=sorted(got),
@@ -189,7 +181,7 @@ def silent_refusals(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
         )
 
 
-def stale_ring(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
+def failed_replica(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
     """Long after its failure, a peer is still a replica."""
     group, step = lost.log.group, lost.log.steps["3.2"]
     if lost.part not in _AFTER_REPAIR[1:] or step is None:
@@ -210,7 +202,7 @@ def stale_ring(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
     else:
         return
     yield LossCause(
-        wording.STALE_RING, finding, reason, peers=[peer], place=function.place, tick=tick
+        defects.STALE_RING, finding, reason, peers=[peer], place=function.place, tick=tick
     )
 
 
@@ -238,7 +230,7 @@ def no_stabilisation(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
     if function.is_empty or not function.place:
         reason = f"{function.name} is not written yet; it must send keys to their new replicas"
     yield LossCause(
-        "Lost copies are not replaced",
+        defects.NOT_REPLACED,
         f"At tick {step.tick} {peer_set(lacking)} should have {step.key}, and never got it: since "
         f"the failure at tick {since}, the store has sent nothing but for clients.",
         reason,
@@ -246,12 +238,3 @@ def no_stabilisation(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
         place=function.place,
         tick=step.tick + 1,
     )
-
-
-DETECTORS: Sequence[LiveDetector] = (
-    no_ring,
-    broken_exchange,
-    silent_refusals,
-    stale_ring,
-    no_stabilisation,
-)

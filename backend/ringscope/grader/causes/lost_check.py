@@ -1,16 +1,19 @@
-"""A check that lost points, the causes of that, and registries of functions that find them.
+"""A check that lost points, and the causes that detectors find for that.
 
 A finding says only what the log shows.  Its reasons are all the usual defects that write such a
 log, so there is a single one only if the log excludes the others.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Sequence, Sized
-from typing import Generic, NamedTuple, TypeVar
+from collections.abc import Iterable, Iterator, Sequence, Sized
+from typing import NamedTuple
 
 from ringscope.course.official_mp2 import INVALID_KEY, RESULT_LINES
-from ringscope.course.report import Cause, CauseKind, Check, LogEvidence
+from ringscope.course.report import CauseKind, Check
 from ringscope.course.shell import containing
 from ringscope.exports.debug_log import LogLine
+from ringscope.grader.causes import defects
+from ringscope.grader.causes.defects import Defect
+from ringscope.grader.causes.wording import OF_THE_COURSE, Names
 from ringscope.grader.logs.course_log import CourseLog, LoggedRequest
 from ringscope.grader.logs.records import (
     UNNAMED,
@@ -22,7 +25,7 @@ from ringscope.grader.logs.records import (
     parse_line,
     quote_line,
 )
-from ringscope.phrasing import escape_undecoded, pluralize, verb
+from ringscope.phrasing import pluralize, verb
 
 #: A coordinator with this many server lines for one request did not log them for itself: its
 #: replicas log with the wrong address.
@@ -48,7 +51,6 @@ Evidence = Sequence[Record | LogLine]
 class LossCause:
     """A `Cause`, and the log lines that show it.
 
-    title: empty for a remark on how the grader counts, which is no defect of its own.
     reasons: a text is the only one.
     peers, keys: those involved; None: those of the evidence.
     telling: the lines that show it best; by default the evidence.
@@ -57,7 +59,7 @@ class LossCause:
 
     def __init__(
         self,
-        title: str,
+        defect: Defect,
         finding: str,
         reasons: str | Sequence[str] = (),
         evidence: Evidence = (),
@@ -70,7 +72,7 @@ class LossCause:
         tick: int | None = None,
     ) -> None:
         self.kind, self.place, self.tick = kind, place, tick
-        self.title, self.finding = title, finding
+        self.defect, self.finding = defect, finding
         self.reasons = (reasons,) if isinstance(reasons, str) else tuple(reasons)
         self.lines = [one.line if isinstance(one, Record) else one for one in evidence]
         self.telling = (telling or evidence)[:1]
@@ -84,17 +86,6 @@ class LossCause:
             )
         self.peers, self.keys = list(peers), list(keys)
 
-    @property
-    def cause(self) -> Cause:
-        """It as a part of a grade, with texts that can be encoded."""
-        lines = [one.line if isinstance(one, Record) else one for one in self.telling]
-        shown = (LogEvidence(number, tick, escape_undecoded(text)) for number, tick, text in lines)
-        line, finding = next(shown, None), escape_undecoded(self.finding)
-        peers = [one.peer for one in self.telling if isinstance(one, Record)] or self.peers
-        peer = peers[0] if peers and peers[0] != UNNAMED else None
-        tick = line.tick if line else self.tick
-        return Cause(self.title, finding, self.reasons, line, self.kind, self.place, tick, peer)
-
 
 class LostCheck(NamedTuple):
     """A check that lost points, and its log.  `part`: its id without the test (`join`, `3.2`)."""
@@ -103,13 +94,14 @@ class LostCheck(NamedTuple):
     check: Check
     is_official: bool
     part: str
+    names: Names
 
     @classmethod
-    def of(cls, log: CourseLog, check: Check) -> "LostCheck":
+    def of(cls, log: CourseLog, check: Check, names: Names = OF_THE_COURSE) -> "LostCheck":
         """Return the lost check, with its rubric and part from the id of `check`."""
         is_official = not check.id.startswith("strict.")
         part = check.id.split(".", 1 if is_official else 2)[-1]
-        return cls(log, check, is_official, part)
+        return cls(log, check, is_official, part, names)
 
     @property
     def lines(self) -> Sequence[LogLine]:
@@ -182,37 +174,6 @@ def _name(request: LoggedRequest) -> str:
     return f"the {request.operation.kind} of {request.key} at tick {request.tick}"
 
 
-Detector = Callable[[LostCheck], Iterator[LossCause]]
-#: Finds what is wrong with one request; the text is the name of the request in sentences.
-RequestDetector = Callable[[LostCheck, LoggedRequest, str], Iterator[LossCause]]
-
-
-D = TypeVar("D", Detector, RequestDetector)
-
-
-class DetectorRegistry(Generic[D]):
-    """Decorator and list of functions that each find one cause, in the order of definition.
-
-    `@registry("join")` registers a function for checks with this `part`, `@registry()` for all.
-    """
-
-    def __init__(self) -> None:
-        self._all: list[tuple[D, tuple[str, ...]]] = []
-
-    def __call__(self, *parts: str) -> Callable[[D], D]:
-        """Return a decorator that registers a function."""
-
-        def add(detector: D) -> D:
-            self._all.append((detector, parts))
-            return detector
-
-        return add
-
-    def of(self, part: str | None = None) -> list[D]:
-        """Return the functions for a part, or all."""
-        return [one for one, parts in self._all if part is None or not parts or part in parts]
-
-
 def misread_lines(
     lost: LostCheck, phrase: str, what: str, *types: type[AnyRecord]
 ) -> Iterator[LossCause]:
@@ -221,7 +182,7 @@ def misread_lines(
     if lost.is_official and strays:
         words, them = ("words", "them") if " " in phrase else ("word", "that word")
         yield LossCause(
-            "The grader counts debug output",
+            defects.DEBUG_OUTPUT,
             f"{pluralize(len(strays), 'line')} with the {words} '{phrase}' "
             f"{verb(len(strays), 'is', 'are')} no {what}, such as {quote_line(strays[0])}"
             f"{at_lines(strays)}, but the grader counts every line with {them}.",
@@ -230,47 +191,9 @@ def misread_lines(
         )
 
 
-def causes_of_requests(
-    lost: LostCheck,
-    requests: Iterable[tuple[LoggedRequest, str]],
-    detectors: Iterable[RequestDetector],
-) -> Iterator[LossCause]:
-    """Yield the causes that detectors find in requests, each with its name for sentences.
-
-    Each detector yields at most one cause, worded for the first of its requests.  A request for
-    which it finds something is not passed to later detectors: these would find consequences.
-    """
-    left = list(requests)
-    for detector in detectors:
-        found = [(one, cause) for one, name in left for cause in detector(lost, one, name)]
-        if not found:
-            continue
-        explained = {id(one) for one, _ in found}
-        left = [(one, name) for one, name in left if id(one) not in explained]
-        yield _merge([cause for _, cause in found])
-
-
-def _merge(causes: Sequence[LossCause]) -> LossCause:
-    first, *others = causes
-    finding = first.finding
-    if others:
-        what = "operation" if len(others) == 1 else "operations"
-        finding += f" The same goes for {len(others)} more {what}."
-    return LossCause(
-        first.title,
-        finding,
-        list(dict.fromkeys(reason for cause in causes for reason in cause.reasons)),
-        [line for cause in causes for line in cause.lines],
-        sorted({peer for cause in causes for peer in cause.peers}),
-        dict.fromkeys(key for cause in causes for key in cause.keys),
-        first.telling,
-        kind=first.kind,
-    )
-
-
 def request_cause(
     request: LoggedRequest,
-    title: str,
+    defect: Defect,
     finding: str,
     reasons: str | Sequence[str],
     telling: Evidence = (),
@@ -278,7 +201,7 @@ def request_cause(
 ) -> LossCause:
     """Return a cause with all lines of a request as evidence; `peers`: None for its coordinator."""
     involved = [request.coordinator] if peers is None else peers
-    return LossCause(title, finding, reasons, request.lines(), involved, telling=telling)
+    return LossCause(defect, finding, reasons, request.lines(), involved, telling=telling)
 
 
 def has_one_address(request: LoggedRequest) -> bool:

@@ -1,26 +1,21 @@
-"""Defects of a membership protocol that mark its whole log.
-
-The first one that is found replaces the causes in `members`, which would be its consequences.
-"""
+"""Defects of a membership protocol that mark its whole log."""
 
 import re
 from collections.abc import Iterator
 from statistics import median_low
 
-from ringscope.grader.causes import wording
+from ringscope.grader.causes import defects, wording
 from ringscope.grader.causes.lost_check import (
-    Detector,
-    DetectorRegistry,
     LossCause,
     LostCheck,
     nearly_all,
 )
 from ringscope.grader.causes.members import (
     INTRODUCER,
-    REMOVALS,
     counts_false_removals,
     counts_repetitions,
 )
+from ringscope.grader.causes.wording import OfCpp
 from ringscope.grader.logs.records import (
     JoinedRecord,
     RemovedRecord,
@@ -36,43 +31,39 @@ TREMOVE = 20
 JITTER = 2
 _SHORT_ADDRESS = re.compile(r"Node -?\d+:")
 
-#: `@explains(...)` names the checks, official and strict, that a function explains.
-explains = DetectorRegistry[Detector]()
 
-
-@explains()
 def no_group(lost: LostCheck) -> Iterator[LossCause]:
     """No peer logs that it adds or removes another one."""
     if lost.log.is_idle:
         yield LossCause(
-            "The log shows no group",
+            defects.NO_GROUP,
             "No peer ever logged that it added or removed another one, not even the introducer.",
             [
-                "recvCallBack does not handle the JOINREQ (it is empty in the template)",
-                "the JOINREQ is not sent, or is read in another layout than it was written",
-                "the lists change, but logNodeAdd and logNodeRemove are not called with the "
-                "member's address",
+                OfCpp("recvCallBack does not handle the JOINREQ (it is empty in the template)"),
+                OfCpp("the JOINREQ is not sent, or is read in another layout than it was written"),
+                OfCpp(
+                    "the lists change, but logNodeAdd and logNodeRemove are not called with the "
+                    "member's address"
+                ),
             ],
             lost.log.records.of(StartedRecord),
         )
 
 
-@explains(*REMOVALS)
 def short_addresses(lost: LostCheck) -> Iterator[LossCause]:
     """Removals are logged with addresses as getAddress writes them, which the grader misses."""
     removals = lost.log.records.of(RemovedRecord)
     short = [one for one in removals if _SHORT_ADDRESS.search(one.line.text)]
     if lost.is_official and nearly_all(short, removals):
         yield LossCause(
-            wording.WRONG_REMOVED,
+            defects.WRONG_REMOVED,
             f"Removals are logged as {quote_line(short[0].line)}{at_lines(short)}, but the grader "
             "looks for addresses such as 1.0.0.0:0.",
-            "logNodeRemove is not used; call it instead of writing the line yourself",
+            OfCpp("logNodeRemove is not used; call it instead of writing the line yourself"),
             short,
         )
 
 
-@explains("join", *REMOVALS)
 def unknown_members(lost: LostCheck) -> Iterator[LossCause]:
     """Members were added or removed whose address no peer has."""
     records, peers = lost.log.records, lost.log.group.members
@@ -92,7 +83,7 @@ def unknown_members(lost: LostCheck) -> Iterator[LossCause]:
     if all(int.from_bytes(one.member.to_bytes(4), "little") in peers for one in unknown):
         reasons = ["its bytes are in reverse order; the lowest byte of the id comes first"]
     yield LossCause(
-        "Members have addresses that no peer has",
+        defects.UNKNOWN_MEMBERS,
         f"{capitalize(peer_set(one.peer for one in unknown))} {'added' if joins else 'removed'} an "
         f"address that no peer has, {quote_line(unknown[0].line)}{at_lines(unknown)}.",
         reasons,
@@ -100,21 +91,19 @@ def unknown_members(lost: LostCheck) -> Iterator[LossCause]:
     )
 
 
-@explains(*REMOVALS, "silence")
 def swapped_addresses(lost: LostCheck) -> Iterator[LossCause]:
     """Failed peers seem to remove the live ones."""
     group, removals = lost.log.group, lost.log.records.of(RemovedRecord)
     swapped = [r for r in removals if not group.is_alive(r.peer, r.tick) and r.member != r.peer]
     if nearly_all(swapped, removals):
         yield LossCause(
-            wording.WRONG_REMOVED,
+            defects.WRONG_REMOVED,
             f"The removals are logged in the name of failed peers{at_lines(swapped)}.",
-            "the arguments of logNodeRemove are swapped; the peer's own address comes first",
+            OfCpp("the arguments of logNodeRemove are swapped; the peer's own address comes first"),
             swapped,
         )
 
 
-@explains(*REMOVALS)
 def self_removals(lost: LostCheck) -> Iterator[LossCause]:
     """Peers log that they remove themselves."""
     group, removals = lost.log.group, lost.log.records.of(RemovedRecord)
@@ -123,38 +112,38 @@ def self_removals(lost: LostCheck) -> Iterator[LossCause]:
         return
     finding = f"Peer {own[0].peer} removed itself{at_lines(own)}."
     if own == removals and own[0].tick > (group.first_failure or 0):
-        reasons = [
-            "logNodeRemove gets the same address twice; it needs the peer's, then the member's",
+        reasons: list[str] = [
+            OfCpp(
+                "logNodeRemove gets the same address twice; it needs the peer's, then the member's"
+            ),
             wording.OTHER_ADDRESS,
         ]
-        yield LossCause(wording.WRONG_REMOVED, finding, reasons, own)
+        yield LossCause(defects.WRONG_REMOVED, finding, reasons, own)
     elif lost.part == "accuracy" and nearly_all(own, group.false_removals):
         reasons = [
             "its own entry is neither renewed nor skipped in the search for timeouts",
             wording.OTHER_ADDRESS,
         ]
-        yield LossCause(wording.LIVE_REMOVED, finding, reasons, own)
+        yield LossCause(defects.LIVE_REMOVED, finding, reasons, own)
 
 
-@explains("join", *REMOVALS)
 def never_in_group(lost: LostCheck) -> Iterator[LossCause]:
     """Only the introducer looks for timeouts, and it hears of no other peer."""
     group = lost.log.group
     removed = {one.member for one in group.false_removals}
     if set(group.removals) == {INTRODUCER} and nearly_all(removed, group.members):
         yield LossCause(
-            "Only the introducer takes part",
+            defects.ONLY_INTRODUCER,
             f"The introducer removed {peer_set(removed)}{at_lines(group.false_removals)}, which "
             "were alive and never removed anyone.",
             [
-                "the JOINREP is not sent, is not understood, or does not set inGroup",
+                OfCpp("the JOINREP is not sent, is not understood, or does not set inGroup"),
                 "the other peers' lists stay empty, so they have no one to gossip to",
             ],
             group.false_removals,
         )
 
 
-@explains("join")
 def only_first_members(lost: LostCheck) -> Iterator[LossCause]:
     """Each peer adds members in one tick only, that of its JOINREP."""
     group = lost.log.group
@@ -166,19 +155,18 @@ def only_first_members(lost: LostCheck) -> Iterator[LossCause]:
     incomplete = [joins[-1] for joins in added if 0 < len(joins) < group.peers - 1]
     if 2 * len(incomplete) > len(added) and all(len({j.tick for j in js}) == 1 for js in added):
         yield LossCause(
-            wording.JOINS_MISSING,
+            defects.JOINS_MISSING,
             f"{capitalize(peer_set(one.peer for one in incomplete))} added members in one tick "
             f"only{at_lines(incomplete)}.",
             [
                 "no member lists are gossiped later, or they do not arrive",
                 "the unknown members in them are not added",
-                "they are added without logNodeAdd",
+                OfCpp("they are added without logNodeAdd"),
             ],
             incomplete,
         )
 
 
-@explains(*REMOVALS)
 def short_timeout(lost: LostCheck) -> Iterator[LossCause]:
     """Live members are removed before any timestamp can be as old as the usual timeout."""
     false = lost.log.group.false_removals
@@ -191,7 +179,7 @@ def short_timeout(lost: LostCheck) -> Iterator[LossCause]:
         if not _is_heard_again(lost, false[0]):  # then a longer timeout may not help
             reasons.append("no heartbeats reach the peer, as when gossip never chooses it")
         yield LossCause(
-            wording.LIVE_REMOVED,
+            defects.LIVE_REMOVED,
             f"Peer {false[0].peer} removed the live peer {false[0].member} as early as tick "
             f"{false[0].tick}{at_lines(false)}, when it cannot have been silent for TREMOVE "
             f"({TREMOVE}) ticks.",
@@ -208,7 +196,6 @@ def _is_heard_again(lost: LostCheck, removed: RemovedRecord) -> bool:
     )
 
 
-@explains(*REMOVALS)
 def never_renewed(lost: LostCheck) -> Iterator[LossCause]:
     """All entries are removed at the same age."""
     group = lost.log.group
@@ -224,11 +211,11 @@ def never_renewed(lost: LostCheck) -> Iterator[LossCause]:
     expired = [removed for removed, age in ages.items() if abs(age - usual) <= JITTER]
     if nearly_all(expired, entries):
         yield LossCause(
-            wording.LIVE_REMOVED,
+            defects.LIVE_REMOVED,
             f"Peers remove live members about {usual} ticks after they added them"
             f"{at_lines(expired)}, as if entries were never renewed.",
             [
-                "nodeLoopOps does not increase the heartbeat that the peer sends",
+                f"{lost.names.tick} does not increase the heartbeat that the peer sends",
                 wording.SLOW_GOSSIP,
                 wording.NOT_RENEWED,
                 wording.WRONG_AGE,
@@ -237,7 +224,6 @@ def never_renewed(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
-@explains("accuracy", "once")
 def never_erased(lost: LostCheck) -> Iterator[LossCause]:
     """A peer logs the same removal in one tick after the other, without a join between them."""
     records = lost.log.records
@@ -253,7 +239,7 @@ def never_erased(lost: LostCheck) -> Iterator[LossCause]:
     if counts_repetitions(lost) or (false and false[0].tick > again[0].tick):
         again = [one for one in again if not group.is_alive(one.member, one.tick)] or again
         yield LossCause(
-            wording.REMOVED_AGAIN,
+            defects.REMOVED_AGAIN,
             f"Peer {again[0].peer} logs the removal of peer {again[0].member} again in the next "
             f"tick{at_lines(again)}.",
             [

@@ -1,4 +1,4 @@
-"""Causes in the members that peers added and removed, the most specific first."""
+"""Causes in the members that peers added and removed."""
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
@@ -8,14 +8,13 @@ from ringscope.course.official_mp1 import COURSE_PEERS
 from ringscope.course.report import CauseKind
 from ringscope.course.rubric import ticks_of
 from ringscope.exports.debug_log import TIME_LINE_INTERVAL, LogLine
-from ringscope.grader.causes import wording
+from ringscope.grader.causes import defects, wording
 from ringscope.grader.causes.lost_check import (
-    Detector,
-    DetectorRegistry,
     LossCause,
     LostCheck,
     misread_lines,
 )
+from ringscope.grader.causes.wording import OfCpp
 from ringscope.grader.logs.records import (
     UNNAMED,
     CreatedRecord,
@@ -34,14 +33,9 @@ INTRODUCER = 1
 #: The most failed peers for which the cause names the survivors that did not remove them.
 MAX_UNNOTICED = 3
 
-#: Parts of checks that lose points for the same causes.
-REMOVALS = ("completeness", "accuracy", "latency", "once")
-#: `@explains(...)` names the checks, official and strict, that a function explains.
-explains = DetectorRegistry[Detector]()
 
-_REOPENED = "The log file is opened twice"
-_UNLOGGED_JOIN = "logNodeAdd is missing where members come with a JOINREP or with gossip"
-_NO_NEWS = "the JOINREP and the gossip are not sent, or leave out members"
+_UNLOGGED_JOIN = OfCpp("logNodeAdd is missing where members come with a JOINREP or with gossip")
+_NO_NEWS = OfCpp("the JOINREP and the gossip are not sent, or leave out members")
 _NOT_ADDED = "the members in them are read wrongly, or are not added"
 _WHY_REMOVED = (wording.SLOW_GOSSIP, wording.NOT_RENEWED, wording.WRONG_AGE)
 _NEVER_LISTED = "the failed peer was never in their lists"
@@ -51,66 +45,67 @@ _COMES_BACK = (
 )
 
 
-@explains(*REMOVALS, "join")
 def other_number_of_peers(lost: LostCheck) -> Iterator[LossCause]:
     """The course's grader is made for ten peers."""
     peers = lost.log.group.peers
     created = lost.log.records.of(CreatedRecord)
     if lost.is_official and created and peers != COURSE_PEERS and lost.log.conditions.peers is None:
         yield LossCause(
-            wording.OTHER_SCENARIO,
+            defects.OTHER_SCENARIO,
             f"The log is of {peers} peers; the course's grader expects {COURSE_PEERS}, so run the "
             "scenario with MAX_NNB: 10.",
         )
 
 
-@explains("join")
 def lost_beginning(lost: LostCheck) -> Iterator[LossCause]:
     """The log was reopened during the run, which deleted its beginning."""
     records = lost.log.records
     first = next(iter(records), None)
     if first is not None and not records.of(CreatedRecord) and first.tick > 0:
         yield LossCause(
-            _REOPENED,
+            defects.REOPENED,
             f"The log begins at tick {first.tick} (line {first.line.number}), without the APP "
             "lines of the start.",
             [
                 "a second Log object opens the file again, which deletes all lines before",
-                "a long line overruns the logger's buffer, which makes old frameworks do the same",
+                OfCpp(
+                    "a long line overruns the logger's buffer, which makes old frameworks do "
+                    "the same"
+                ),
                 "the beginning was cut off later",
             ],
             [first.line],
         )
 
 
-@explains("join")
 def no_joins(lost: LostCheck) -> Iterator[LossCause]:
     """No peer logs any join."""
     log = lost.log
     if log.group.peers > 1 and not log.records.of(JoinedRecord) and log.records.last is not None:
         yield LossCause(
-            wording.JOINS_MISSING,
+            defects.JOINS_MISSING,
             "No peer ever logged that another joined.",
-            "logNodeAdd is not called when a member is added to the list",
+            OfCpp("logNodeAdd is not called when a member is added to the list"),
         )
 
 
-@explains("join")
 def unnamed_observers(lost: LostCheck) -> Iterator[LossCause]:
     """Join lines have no address in front, because the log was reopened."""
     unnamed = [joined for joined in lost.log.records.of(JoinedRecord) if joined.peer == UNNAMED]
     if unnamed:
         yield LossCause(
-            _REOPENED,
+            defects.REOPENED,
             f"{pluralize(len(unnamed), 'join line')}{at_lines(unnamed)} "
             f"{verb(len(unnamed), 'names', 'name')} no peer that logged it, like the very first "
             "record of a log.",
-            ["the log file is opened again", "the logger gets 0.0.0.0 for the peer's own address"],
+            [
+                "the log file is opened again",
+                OfCpp("the logger gets 0.0.0.0 for the peer's own address"),
+            ],
             unnamed,
         )
 
 
-@explains("join")
 def peers_without_members(lost: LostCheck) -> Iterator[LossCause]:
     """Some peers never added another one, although others did."""
     group = lost.log.group
@@ -124,7 +119,7 @@ def peers_without_members(lost: LostCheck) -> Iterator[LossCause]:
     text = f"{capitalize(peer_set(lonely))} never logged that another peer joined"
     reasons = [_NO_NEWS, _NOT_ADDED, _UNLOGGED_JOIN]
     if lonely == [INTRODUCER]:
-        reasons = ["the introducer does not call logNodeAdd when it handles a JOINREQ"]
+        reasons = [OfCpp("the introducer does not call logNodeAdd when it handles a JOINREQ")]
     elif known == lonely:
         text += f", although other peers added {pronoun(lonely)}"
         if set(lonely) == set(group.members) - {INTRODUCER}:
@@ -134,17 +129,18 @@ def peers_without_members(lost: LostCheck) -> Iterator[LossCause]:
             reasons = [_UNLOGGED_JOIN]
     elif not known:
         text += f", and no other peer added {pronoun(lonely)}"
-        reasons = ["the JOINREQ does not arrive or is not understood", _UNLOGGED_JOIN]
+        reasons = [OfCpp("the JOINREQ does not arrive or is not understood"), _UNLOGGED_JOIN]
     if any(peer in joins and len(_times_joined(lost, peer)) > 1 for peer in lonely):
-        reasons.append("logNodeAdd gets the same address twice, or its addresses are swapped")
-    yield LossCause(wording.JOINS_MISSING, f"{text}.", reasons, starts, lonely)
+        reasons.append(
+            OfCpp("logNodeAdd gets the same address twice, or its addresses are swapped")
+        )
+    yield LossCause(defects.JOINS_MISSING, f"{text}.", reasons, starts, lonely)
 
 
 def _times_joined(lost: LostCheck, peer: int) -> list[JoinedRecord]:
     return [one for one in lost.log.records.of(JoinedRecord) if one.peer == one.member == peer]
 
 
-@explains("join")
 def missing_pairs(lost: LostCheck) -> Iterator[LossCause]:
     """Peers added some of the others, but not all."""
     group = lost.log.group
@@ -172,7 +168,7 @@ def missing_pairs(lost: LostCheck) -> Iterator[LossCause]:
         text += " That is the introducer."
         reasons = ["it is not in the lists that it sends", _UNLOGGED_JOIN]
     last = _last_joins(lost, list(incomplete))
-    yield LossCause(wording.JOINS_MISSING, text, reasons, last, list(incomplete))
+    yield LossCause(defects.JOINS_MISSING, text, reasons, last, list(incomplete))
 
 
 def _last_joins(lost: LostCheck, observers: list[int]) -> list[LogLine]:
@@ -181,7 +177,6 @@ def _last_joins(lost: LostCheck, observers: list[int]) -> list[LogLine]:
     return [record.line for record in last.values()]
 
 
-@explains("join")
 def late_joins(lost: LostCheck) -> Iterator[LossCause]:
     """Members were added only after the first failure."""
     group = lost.log.group
@@ -196,42 +191,39 @@ def late_joins(lost: LostCheck) -> Iterator[LossCause]:
     ]
     if late and not lost.is_official:
         yield LossCause(
-            "Joins come late",
+            defects.LATE_JOINS,
             f"{pluralize(len(late), 'join')} {verb(len(late), 'was', 'were')} logged only after "
             f"the failure at tick {first}{at_lines(late)}.",
             [
                 "news of members spreads too slowly",
-                "logNodeAdd is called later than they are added",
+                OfCpp("logNodeAdd is called later than they are added"),
             ],
             late,
         )
 
 
-@explains("join")
 def debug_joins(lost: LostCheck) -> Iterator[LossCause]:
     """Debug output contains the grader's word for joins."""
     return misread_lines(lost, "joined", "join", JoinedRecord)
 
 
-@explains(*REMOVALS, "silence")
 def no_failure(lost: LostCheck) -> Iterator[LossCause]:
     """No peer failed in the log."""
     log = lost.log
     if not log.records.of(FailedRecord) and log.records.last_tick >= log.conditions.crash_tick:
         yield LossCause(
-            wording.OTHER_SCENARIO,
+            defects.OTHER_SCENARIO,
             "No peer failed in this run (there is no line 'Node failed at time').",
             ["it was another scenario than that of this test", "the failures were switched off"],
         )
 
 
-@explains(*REMOVALS)
 def many_failures(lost: LostCheck) -> Iterator[LossCause]:
     """Several peers failed where the grader expects one."""
     failed = lost.log.records.of(FailedRecord)
     if lost.is_official and lost.log.test != "multifailure" and len(failed) > 1:
         yield LossCause(
-            wording.OTHER_SCENARIO,
+            defects.OTHER_SCENARIO,
             f"{pluralize(len(failed), 'peer')} failed{at_lines(failed)}; the grader of this "
             "scenario can count the removals of one failed peer only.",
             (),
@@ -239,7 +231,6 @@ def many_failures(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
-@explains(*REMOVALS)
 def no_removals(lost: LostCheck) -> Iterator[LossCause]:
     """No peer logs a removal."""
     log = lost.log
@@ -247,9 +238,11 @@ def no_removals(lost: LostCheck) -> Iterator[LossCause]:
         end = log.conditions.ticks - 1 if log.stopped_at is None else log.stopped_at
         lasted = end - log.group.failures[0].tick
         yield LossCause(
-            wording.NOT_REMOVED,
+            defects.NOT_REMOVED,
             f"No peer logged a removal in the {lasted} ticks after the failure.",
-            _why_not_removed(lost, "nodeLoopOps does not find the entries that have timed out"),
+            _why_not_removed(
+                lost, f"{lost.names.tick} does not find the entries that have timed out"
+            ),
             log.group.failures,
             kind=_kind_of_silence(lost),
         )
@@ -273,7 +266,6 @@ def _kind_of_silence(lost: LostCheck) -> CauseKind:
     return "unseen-stop" if may_have_stopped else ""
 
 
-@explains("latency")
 def late_removals(lost: LostCheck) -> Iterator[LossCause]:
     """Failed peers were removed after the limit."""
     log = lost.log
@@ -288,7 +280,7 @@ def late_removals(lost: LostCheck) -> Iterator[LossCause]:
         slowest = max(late, key=lambda r: r.tick)
         delay = slowest.tick - failed[slowest.member].tick
         yield LossCause(
-            "Failed peers are removed late",
+            defects.REMOVED_LATE,
             f"Peer {slowest.peer} removed peer {slowest.member} only {delay} ticks after its "
             f"failure{at_lines([slowest])} ({pluralize(len(late), 'late removal')} in all).",
             ["the timeout is too long", "the news spreads too slowly", wording.STAYS_FRESH],
@@ -307,7 +299,6 @@ def counts_false_removals(lost: LostCheck) -> bool:
     return lost.part == "accuracy" or not lost.is_official
 
 
-@explains("accuracy", "once")
 def added_again(lost: LostCheck) -> Iterator[LossCause]:
     """A failed peer was removed and then added again."""
     group = lost.log.group
@@ -324,7 +315,7 @@ def added_again(lost: LostCheck) -> Iterator[LossCause]:
     first = back[0]
     removed = removals[first.peer][first.member]
     yield LossCause(
-        wording.REMOVED_AGAIN,
+        defects.REMOVED_AGAIN,
         f"Peer {first.peer} removed the failed peer {first.member} at tick {removed.tick} and "
         f"added it again at tick {first.tick}{at_lines([removed, first])}"
         + (f" ({pluralize(len(back), 'time')} in all)" if len(back) > 1 else "")
@@ -336,7 +327,6 @@ def added_again(lost: LostCheck) -> Iterator[LossCause]:
     )
 
 
-@explains(*REMOVALS)
 def early_removals(lost: LostCheck) -> Iterator[LossCause]:
     """Peers were removed before they failed."""
     failed = lost.log.group.failed
@@ -348,7 +338,7 @@ def early_removals(lost: LostCheck) -> Iterator[LossCause]:
     # The official rules take such a line for the removal of the failed peer, which may come again.
     if early and (not lost.is_official or (counts_repetitions(lost) and _repeated(lost, early))):
         yield LossCause(
-            wording.LIVE_REMOVED,
+            defects.LIVE_REMOVED,
             f"{capitalize(peer_set(r.peer for r in early))} removed "
             f"{peer_set(r.member for r in early)}{ticks_of([r.line for r in early])}"
             f"{at_lines(early)}, before the failure at "
@@ -365,7 +355,6 @@ def _repeated(lost: LostCheck, removals: list[RemovedRecord]) -> bool:
     return any(times[one.peer, one.member] > 1 for one in removals)
 
 
-@explains("accuracy")
 def false_removals(lost: LostCheck) -> Iterator[LossCause]:
     """Members were removed that never failed."""
     group = lost.log.group
@@ -392,7 +381,7 @@ def false_removals(lost: LostCheck) -> Iterator[LossCause]:
         pattern += " It had logged twice that this member joined."
         reasons = ["the member is in the list twice, and the spare entry times out", *reasons]
     victims = sorted({r.member for r in false})
-    yield LossCause(wording.LIVE_REMOVED, f"{text}.{pattern}", reasons, false, victims)
+    yield LossCause(defects.LIVE_REMOVED, f"{text}.{pattern}", reasons, false, victims)
 
 
 def _is_listed_twice(lost: LostCheck, removed: RemovedRecord) -> bool:
@@ -421,13 +410,11 @@ def _pattern(lost: LostCheck, pairs: set[tuple[int, int]]) -> tuple[str, Sequenc
     return " Most peers remove each other." if is_general else "", _WHY_REMOVED
 
 
-@explains("accuracy")
 def debug_removals(lost: LostCheck) -> Iterator[LossCause]:
     """Debug output contains the grader's word for removals."""
     return misread_lines(lost, "removed", "removal", RemovedRecord)
 
 
-@explains("accuracy", "once")
 def removed_twice(lost: LostCheck) -> Iterator[LossCause]:
     """A peer removed the same member several times."""
     seen: dict[tuple[int, int], list[RemovedRecord]] = {}
@@ -443,12 +430,12 @@ def removed_twice(lost: LostCheck) -> Iterator[LossCause]:
     if twice and counts_repetitions(lost):
         first = twice[0]
         reasons = [
-            "gossip brings the failed peer's entry back, without logNodeAdd",
+            OfCpp("gossip brings the failed peer's entry back, without logNodeAdd"),
             "the entry is not erased when its removal is logged",
             "the list has the member twice",
         ]
         yield LossCause(
-            "" if any(added_again(lost)) else wording.REMOVED_AGAIN,
+            defects.REMARK if any(added_again(lost)) else defects.REMOVED_AGAIN,
             f"Peer {first[0].peer} removed peer {first[0].member} more than once"
             f"{ticks_of([r.line for r in first])}{at_lines(first)}"
             + (f"; {pluralize(len(twice), 'such pair')} in all" if len(twice) > 1 else "")
@@ -459,7 +446,6 @@ def removed_twice(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
-@explains("once")
 def added_twice(lost: LostCheck) -> Iterator[LossCause]:
     """Joins are logged for members that a peer already has."""
     group = lost.log.group
@@ -472,18 +458,17 @@ def added_twice(lost: LostCheck) -> Iterator[LossCause]:
     ]
     if again:
         yield LossCause(
-            "Joins are logged more than once",
+            defects.JOINED_AGAIN,
             f"Peer {again[0].peer} logged again that peer {again[0].member} joined"
             f"{at_lines(again)}.",
             [
-                "logNodeAdd is also called for members that are in the list",
-                f"{wording.UNLOGGED_REMOVAL}, and come back",
+                OfCpp("logNodeAdd is also called for members that are in the list"),
+                OfCpp(f"{wording.UNLOGGED_REMOVAL}, and come back"),
             ],
             again,
         )
 
 
-@explains("accuracy")
 def uneven_removals(lost: LostCheck) -> Iterator[LossCause]:
     """Missing removals of one failed peer cost points for the others, too."""
     log = lost.log
@@ -495,7 +480,7 @@ def uneven_removals(lost: LostCheck) -> Iterator[LossCause]:
         counts = join_words((f"peer {m} by {n}" for m, n in short.items()), 6)
         wanted = len(survivors) * (len(failed) - 1)
         yield LossCause(
-            "",
+            defects.REMARK,
             "For each failed peer the grader counts the removals of the other ones and wants "
             f"exactly {wanted}. Other numbers result if a failed peer is removed by fewer "
             f"than {pluralize(len(survivors), 'survivor')}: {counts}.",
@@ -505,14 +490,13 @@ def uneven_removals(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
-@explains("silence")
 def lines_after_failure(lost: LostCheck) -> Iterator[LossCause]:
     """Peers logged lines after they had failed."""
     lines = lost.log.group.after_failure
     if lines:
         first = lines[0]
         yield LossCause(
-            "Failed peers log lines",
+            defects.FAILED_LOG,
             f"Peer {first.peer} logged {quote_line(first.line)}{at_lines([first])} after it had "
             "failed.",
             ["another peer logs with its address", "a failed peer still runs"],
@@ -520,7 +504,6 @@ def lines_after_failure(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
-@explains("completeness", "accuracy", "latency")
 def unnoticed(lost: LostCheck) -> Iterator[LossCause]:
     """Some survivors did not remove a failed peer."""
     group = lost.log.group
@@ -565,4 +548,4 @@ def _unnoticed(lost: LostCheck, failure: FailedRecord, missing: list[int]) -> Lo
     reasons = list(dict.fromkeys(_why_not_removed(lost, *likely)))
     involved = [failure.peer, *missing]
     lines, kind = [failure, *done], _kind_of_silence(lost)
-    return LossCause(wording.NOT_REMOVED, f"{text}.", reasons, lines, involved, kind=kind)
+    return LossCause(defects.NOT_REMOVED, f"{text}.", reasons, lines, involved, kind=kind)

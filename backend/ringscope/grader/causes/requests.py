@@ -1,21 +1,20 @@
-"""Causes in the replies and results of a single request, the most specific first."""
+"""Causes in the replies and results of a single request."""
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import combinations
 
-from ringscope.course.official_mp2 import INVALID_KEY
+from ringscope.course.official_mp2 import INVALID_KEY, RESULT_LINES
 from ringscope.course.report import MAX_EVIDENCE
-from ringscope.grader.causes import wording
+from ringscope.grader.causes import defects, wording
 from ringscope.grader.causes.lost_check import (
-    DetectorRegistry,
     LossCause,
     LostCheck,
-    RequestDetector,
     has_one_address,
     request_cause,
 )
 from ringscope.grader.causes.store_defects import logged_copies, ring_defects
+from ringscope.grader.causes.wording import OfCpp
 from ringscope.grader.logs.course_log import ANSWER_DUE, ANSWER_LIMIT, STEPS, LoggedRequest
 from ringscope.grader.logs.records import (
     JoinedRecord,
@@ -25,6 +24,7 @@ from ringscope.grader.logs.records import (
     at_lines,
     quote_line,
 )
+from ringscope.grader.strict.mp2 import coordinator_mistake
 from ringscope.phrasing import capitalize, peer_set, pluralize, verb
 
 #: By step: the next one, which ends its window.  The windows of the last two have no end.
@@ -49,28 +49,60 @@ _WHY_SILENT = (
     "a replica does not handle or log it",
     wording.NETWORK_FULL,
 )
-_LATE = "Coordinators answer late"
 _WHY_LATE = (
     "the result is logged only when a timeout ends, not as soon as a quorum has replied",
     wording.BAD_COUNTER,
     "messages wait in a queue that is not emptied in every tick",
 )
 _REPLIES_LOST = (
-    "the replies are not sent to it, or have another transID or type than it expects",
+    OfCpp("the replies are not sent to it, or have another transID or type than it expects"),
     "it does not count them for this transaction",
     wording.BAD_COUNTER,
 )
 
-#: Parts of checks that lose points for the same causes.
-VALUES = ("value", "stored")
-REPLICAS = ("replicas", "repair", "stabilisation")
-INVALID = ("invalid", "invalid.coordinator")
-REFUSALS = ("invalid", "invalid.replicas")
-#: `@explains(...)` names the strict checks that a function explains; it explains all official ones.
-explains = DetectorRegistry[RequestDetector]()
+
+def finished(lost: LostCheck) -> list[tuple[LoggedRequest, str]]:
+    """Return the requests that cost points although the program had the time to answer them."""
+    return [
+        (one, name)
+        for one, name in lost.requests
+        if _costs_points(lost, one) and not _is_cut_off(lost, one)
+    ]
 
 
-@explains(*REPLICAS, "coordinator")
+def unfinished(lost: LostCheck) -> list[tuple[LoggedRequest, str]]:
+    """Return the requests that cost points, and were not due yet when the program stopped."""
+    return [
+        (one, name)
+        for one, name in lost.requests
+        if _is_cut_off(lost, one) and _costs_points(lost, one)
+    ]
+
+
+def _is_cut_off(lost: LostCheck, request: LoggedRequest) -> bool:
+    due = request.tick + (ANSWER_LIMIT if lost.must_fail(request) else ANSWER_DUE)
+    if request.results or not lost.log.stopped_before(due):
+        return False
+    return not any(one and one.tick > request.tick for one in lost.log.steps.values())
+
+
+def _costs_points(lost: LostCheck, request: LoggedRequest) -> bool:
+    """Return whether a request is one of those for which the check lost points."""
+    log = lost.log
+    successes = [result for result in (*request.replies, *request.results) if result.ok]
+    if lost.is_official and log.test in ("create", "delete"):
+        if request.key == INVALID_KEY:
+            return lost.part == "2" or bool(successes)
+        return len(successes) != RESULT_LINES
+    if lost.part in ("value", "stored"):
+        written = request.operation.value
+        return not request.successes or any(result.value != written for result in successes)
+    if lost.part == "coordinator":
+        unsuccessful = log.test in ("create", "delete") and not request.successes
+        return unsuccessful or coordinator_mistake(log, request) is not None
+    return True
+
+
 def copies_as_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """After the replicas have answered, more lines come under transaction numbers of no client."""
     answers = request.replies[: lost.log.copies]
@@ -94,7 +126,6 @@ def copies_as_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Ite
         )
 
 
-@explains(*REPLICAS, *REFUSALS, *INVALID, "coordinator", "must-fail")
 def repeated_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """A replica or the coordinator logs several answers to the same operation."""
     if not lost.may_have_surplus(request):
@@ -109,10 +140,12 @@ def repeated_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
             peers = {line.peer for line in lines}
             reasons = list(_REPEATED[role])
             if role == "coordinator" and not request.replies:
-                reasons.append("replicas log with its address, and pass true for isCoordinator")
+                reasons.append(
+                    OfCpp("replicas log with its address, and pass true for isCoordinator")
+                )
             yield request_cause(
                 request,
-                f"{role.title()}s log an operation more than once",
+                defects.REPEATED_REPLIES if role == "replica" else defects.REPEATED_RESULTS,
                 f"{capitalize(peer_set(peers))} logged {'up to ' * (len(peers) > 1)}"
                 f"{max(times.values())} answers to {name} as {role}{at_lines(lines)}.",
                 reasons,
@@ -121,7 +154,6 @@ def repeated_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
             return
 
 
-@explains(*REPLICAS)
 def slow_replica(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """A replica answers so late that its line counts for the next step."""
     steps = [one for one in lost.log.steps.values() if one and one.replies]
@@ -132,11 +164,11 @@ def slow_replica(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
         late = [r for r in later.replies if r.transaction == number and len(later.transactions) > 1]
         if late and request in (earlier, later):
             yield LossCause(
-                "Replicas answer late",
+                defects.LATE_REPLIES,
                 f"Peer {late[0].peer} answered the request of tick {earlier.tick} only at tick "
                 f"{late[0].tick}{at_lines(late)}, during a later step.",
                 [
-                    "checkMessages does not handle the whole queue in every tick",
+                    f"{lost.names.serve} does not handle the whole queue in every tick",
                     "the coordinator sends the request late, or again",
                 ],
                 [earlier.operation, *late],
@@ -145,7 +177,6 @@ def slow_replica(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
             return
 
 
-@explains("coordinator", "must-fail")
 def success_without_quorum(
     lost: LostCheck, request: LoggedRequest, name: str
 ) -> Iterator[LossCause]:
@@ -155,7 +186,7 @@ def success_without_quorum(
         accepted = request.accepted_before(first.tick)
         yield request_cause(
             request,
-            wording.NO_QUORUM,
+            defects.NO_QUORUM,
             f"The coordinator, peer {first.peer}, logged success for {name} at tick {first.tick}"
             f"{at_lines([first])}, when two of the three replicas had just failed and "
             f"{'only ' * bool(accepted)}{peer_set(accepted)} had answered: that is no quorum.",
@@ -180,22 +211,22 @@ def _why_success(request: LoggedRequest, success: ResultRecord) -> list[str]:
     return [*reasons, wording.BAD_COUNTER]
 
 
-@explains("coordinator", "must-fail")
 def quorum_survives(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Step 3.1 succeeds with a quorum: the driver has failed other peers than those asked."""
     if lost.must_fail(request) and request.successes and len(request.accepted) > 1:
         yield request_cause(
             request,
-            wording.DIFFERENT_RINGS,
+            defects.DIFFERENT_RINGS,
             f"{capitalize(peer_set(request.accepted))} answered {name}{at_lines(request.replies)}, "
-            "although the driver had just failed two of the three peers that findNodes gave it.",
+            f"although the driver had just failed two of the three peers that "
+            f"{lost.names.replicas} gave it.",
             _why_other_peers(lost),
             request.replies,
         )
 
 
 def _why_other_peers(lost: LostCheck) -> list[str]:
-    return ring_defects(lost.log) or [wording.RINGS_DIFFER, wording.NOT_FIND_NODES]
+    return ring_defects(lost.log) or [wording.RINGS_DIFFER, wording.not_find_nodes(lost.names)]
 
 
 def _lacks_quorum(lost: LostCheck, request: LoggedRequest) -> bool:
@@ -203,7 +234,6 @@ def _lacks_quorum(lost: LostCheck, request: LoggedRequest) -> bool:
     return sum(reply.ok for reply in request.replies) < quorum
 
 
-@explains(*VALUES, *INVALID, "coordinator", "must-fail")
 def wrong_result_of_other_key(
     lost: LostCheck, request: LoggedRequest, name: str
 ) -> Iterator[LossCause]:
@@ -228,9 +258,9 @@ def wrong_result_of_other_key(
         return
     first = results[0]
     if must_fail:
-        title, reasons = wording.NO_QUORUM, _why_success(request, first)
+        defect, reasons = defects.NO_QUORUM, _why_success(request, first)
     else:
-        title, reasons = wording.QUORUM_IGNORED, _why_fail(lost, request, first)
+        defect, reasons = defects.QUORUM_IGNORED, _why_fail(lost, request, first)
     if first.value == request.key:
         reasons.insert(0, "replicas send the key in place of the value")
     line = f"{quote_line(first.line)}{at_lines([first])}"
@@ -239,10 +269,9 @@ def wrong_result_of_other_key(
         f"For {name} the coordinator logged {line}, but it must log "
         f"{'a fail' if must_fail else 'success'}, and with the key of the request."
     )
-    yield LossCause(title, finding, reasons, evidence, telling=[first])
+    yield LossCause(defect, finding, reasons, evidence, telling=[first])
 
 
-@explains("coordinator", "must-fail")
 def no_timeout(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Step 3.1 has no result in time: two replicas have failed, and the coordinator waits."""
     if not lost.must_fail(request):
@@ -268,7 +297,7 @@ def no_timeout(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
         "grader's 50 ticks",
         "the timeout is checked only when a message arrives, and not in every tick",
     ]
-    title = wording.NO_FAIL
+    defect = defects.NO_FAIL
     others = [
         one
         for one in log.requests.unmatched
@@ -284,10 +313,14 @@ def no_timeout(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
             "it is checked only when a message arrives or the ring changes, not in every tick",
         ]
     elif late := others[:1]:
-        title = "A timeout is logged as another operation"
+        defect = defects.WRONG_TIMEOUT
         finding = f"The fail of {name} is logged as {quote_line(late[0].line)}{at_lines(late)}."
-        reasons = ["the timeout calls the logger of another kind of operation, or with another key"]
-    yield LossCause(title, finding, reasons, [*request.lines(), *late], [coordinator], telling=late)
+        reasons = [
+            OfCpp("the timeout calls the logger of another kind of operation, or with another key")
+        ]
+    yield LossCause(
+        defect, finding, reasons, [*request.lines(), *late], [coordinator], telling=late
+    )
 
 
 def _lacks_replicas(lost: LostCheck, request: LoggedRequest) -> bool:
@@ -296,7 +329,6 @@ def _lacks_replicas(lost: LostCheck, request: LoggedRequest) -> bool:
     return right < lost.replies_needed(request)
 
 
-@explains(*VALUES, *REPLICAS)
 def different_rings(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Live peers were removed before the request, so peers had different rings."""
     if not _lacks_replicas(lost, request) or request.key == INVALID_KEY:
@@ -310,7 +342,7 @@ def different_rings(lost: LostCheck, request: LoggedRequest, name: str) -> Itera
         first = false[0]
         other = _why_missing(lost, request)[1] if request.refused else _WHY_SILENT
         yield LossCause(
-            wording.KEY_MISSING if request.refused else wording.TOO_FEW_ANSWER,
+            defects.KEY_MISSING if request.refused else defects.TOO_FEW_ANSWER,
             f"Too few replicas had the key of {name}. At tick {first.tick} peer {first.peer} had "
             f"removed peer {first.member}, which had not failed{at_lines(false)}.",
             [
@@ -321,7 +353,6 @@ def different_rings(lost: LostCheck, request: LoggedRequest, name: str) -> Itera
         )
 
 
-@explains(*VALUES, *REPLICAS, *REFUSALS)
 def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Long after the failures, the coordinator still asks the failed peers."""
     log, coordinator = lost.log, request.coordinator
@@ -334,7 +365,7 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
     removed = log.group.removals.get(coordinator, {})
     kept = [f for f in failures if f.peer not in removed or removed[f.peer].tick > request.tick]
     answering = repaired.accepted | repaired.refused
-    stays = "updateRing seems to keep removed members in the ring"
+    stays = OfCpp("updateRing seems to keep removed members in the ring")
     telling: Sequence[Record] = [request.operation]
     if kept:
         finding = (
@@ -343,7 +374,7 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
         )
         reasons = ["the membership protocol does not remove a failed peer within 50 ticks"]
         if not all(one.peer in removed for one in kept):
-            reasons.append(f"it does, without logNodeRemove, and {stays}")
+            reasons.append(OfCpp(f"it does, without logNodeRemove, and {stays}"))
     elif back := _added_again(lost, request):
         finding = f"had added the failed peer {back[0].member} again{at_lines(back)}"
         reasons, telling = ["the membership protocol brings removed peers back into the ring"], back
@@ -352,7 +383,7 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
             f"had removed the failed {peer_set(one.peer for one in failures)}, but no other peer "
             "answers in their place"
         )
-        reasons = [stays, "MP1Node logs a removal, but keeps the entry in memberList"]
+        reasons = [stays, f"MP1Node logs a removal, but keeps the entry in {lost.names.members}"]
         if not any(one.refused for one in log.requests.of(request.operation.kind)):
             reasons.append("the new replicas lack the key, and log nothing then")
     else:
@@ -361,7 +392,7 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
     if any(log.group.is_alive(peer, request.tick + 1) for peer in holders):
         reasons.append(wording.NETWORK_FULL)
     yield LossCause(
-        wording.STALE_RING,
+        defects.STALE_RING,
         f"Too few replicas answered {name}. Its coordinator, peer {coordinator}, {finding}.",
         reasons,
         [*request.lines(), *failures],
@@ -382,13 +413,12 @@ def _added_again(lost: LostCheck, request: LoggedRequest) -> list[JoinedRecord]:
     return [one for one in joins if not lost.log.group.is_alive(one.member, one.tick)]
 
 
-@explains()
 def unanswered(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Neither a replica nor the coordinator answered."""
     if not request.replies and not request.results:
         yield request_cause(
             request,
-            wording.TOO_FEW_ANSWER,
+            defects.TOO_FEW_ANSWER,
             f"Neither a replica nor the coordinator, peer {request.coordinator}, logged an answer "
             f"to {name}.",
             (
@@ -400,13 +430,12 @@ def unanswered(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
         )
 
 
-@explains(*REPLICAS, *REFUSALS, "coordinator")
 def wrong_address(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Replicas log with the address of the coordinator."""
     if has_one_address(request) and not lost.is_official:
         yield request_cause(
             request,
-            wording.WRONG_ADDRESS,
+            defects.WRONG_ADDRESS,
             f"All server lines of {name}{at_lines(request.replies)} have the address of the "
             f"coordinator, peer {request.coordinator}.",
             wording.ONE_ADDRESS,
@@ -414,7 +443,6 @@ def wrong_address(lost: LostCheck, request: LoggedRequest, name: str) -> Iterato
         )
 
 
-@explains(*REPLICAS)
 def replies_after_failure(
     lost: LostCheck, request: LoggedRequest, name: str
 ) -> Iterator[LossCause]:
@@ -424,7 +452,7 @@ def replies_after_failure(
         failed = {reply.peer for reply in late}
         yield request_cause(
             request,
-            "Failed peers log lines",
+            defects.FAILED_LOG,
             f"{capitalize(peer_set(failed))} answered {name} after "
             f"{verb(len(failed), 'it', 'they')} had failed: {quote_line(late[0].line)}"
             f"{at_lines(late)}.",
@@ -433,7 +461,6 @@ def replies_after_failure(
         )
 
 
-@explains(*REFUSALS, *INVALID)
 def success_for_nothing(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Replicas log success for a key that was never created."""
     created = lost.log.requests.for_key("create", request.key)
@@ -441,7 +468,7 @@ def success_for_nothing(lost: LostCheck, request: LoggedRequest, name: str) -> I
         lines = [reply for reply in request.replies if reply.ok]
         yield request_cause(
             request,
-            "Replicas log success for a key that does not exist",
+            defects.FALSE_SUCCESS,
             f"{capitalize(peer_set(request.accepted))} logged success for {name}"
             f"{at_lines(lines)}, although that key was never created.",
             "a replica does not check whether the key exists, or ignores the result of that",
@@ -450,14 +477,13 @@ def success_for_nothing(lost: LostCheck, request: LoggedRequest, name: str) -> I
         )
 
 
-@explains(*INVALID)
 def success_of_invalid(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """The coordinator logs success for the invalid key."""
     if request.key == INVALID_KEY and request.successes:
         first = request.successes[0]
         yield request_cause(
             request,
-            wording.NO_QUORUM,
+            defects.NO_QUORUM,
             f"The coordinator, peer {first.peer}, logged success for {name}{at_lines([first])}, "
             "a key that does not exist.",
             _why_success(request, first)
@@ -468,7 +494,6 @@ def success_of_invalid(lost: LostCheck, request: LoggedRequest, name: str) -> It
         )
 
 
-@explains(*VALUES)
 def wrong_value(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Success lines have another value than the one that was written."""
     written = request.operation.value
@@ -485,7 +510,7 @@ def wrong_value(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[
         more, reasons = _explain_value(lost, request, wrong[0])
         yield request_cause(
             request,
-            wording.WRONG_VALUE,
+            defects.WRONG_VALUE,
             f"For {name} {peer_set(peers)} logged the value {wrong[0].value or ''!r} where "
             f"{written!r} is right{at_lines(same)}.{more}",
             reasons,
@@ -515,10 +540,13 @@ def _explain_value(
         return " It is the coordinator's line.", reasons
     garbled = "the value is written to the request or read from it wrongly"
     if request.operation.kind != "read":
-        return "", [garbled, "the logger gets another text than the request's value"]
+        return "", [garbled, OfCpp("the logger gets another text than the request's value")]
     holders = {reply.peer for reply in request.replies if reply.ok and reply.value == wrong.value}
     creators = lost.log.requests.creators(request.key)
-    reasons = ["it is stored or looked up wrongly", "the logger gets another text than that found"]
+    reasons = [
+        "it is stored or looked up wrongly",
+        OfCpp("the logger gets another text than that found"),
+    ]
     if not value:
         reasons.append("a replica that does not have the key logs success")
     if creators and not holders & creators:
@@ -531,7 +559,6 @@ def _explain_value(
     return "", [garbled, *reasons]
 
 
-@explains()
 def late_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """The answer comes after the window in which the grader counts."""
     end = _window_end(lost, request)
@@ -541,7 +568,7 @@ def late_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[
     if late := [result for result in counted if result.tick >= end]:
         yield request_cause(
             request,
-            _LATE,
+            defects.LATE_RESULTS,
             f"{'An answer' if len(late) == 1 else f'{len(late)} answers'} to {name} came at tick "
             f"{late[0].tick}{at_lines(late)}; the grader counts only ticks {request.tick} to "
             f"{end - 1}.",
@@ -550,7 +577,6 @@ def late_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[
         )
 
 
-@explains()
 def earlier_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """A line of an earlier step falls into the window of this one, which so has too many."""
     if not lost.is_official or request not in lost.log.steps.values():
@@ -567,7 +593,7 @@ def earlier_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterat
         one, result = late[0]
         again = len(one.results) > 1
         yield LossCause(
-            "Coordinators log an operation more than once" if again else _LATE,
+            defects.REPEATED_RESULTS if again else defects.LATE_RESULTS,
             f"A result of the request of tick {one.tick} came at tick {result.tick}"
             f"{at_lines([result])}, so the grader counts it for {name}.",
             _REPEATED["coordinator"] if again else _WHY_LATE,
@@ -583,7 +609,6 @@ def _window_end(lost: LostCheck, request: LoggedRequest) -> int | None:
     return None
 
 
-@explains()
 def honest_fails(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """In step 3.1 replicas log fail lines, too, but the grader wants exactly one."""
     fails = [result for result in (*request.replies, *request.results) if not result.ok]
@@ -591,7 +616,7 @@ def honest_fails(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
         more, reasons = _why_missing(lost, request)
         yield request_cause(
             request,
-            wording.KEY_MISSING,
+            defects.KEY_MISSING,
             f"{capitalize(peer_set(request.refused))} logged a fail for {name} as a replica, in "
             f"addition to that of the coordinator{at_lines(fails)}. The grader wants exactly one "
             f"fail line, so the last replica must have the key.{more}",
@@ -601,15 +626,15 @@ def honest_fails(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
         )
 
 
-@explains()
 def early_repair(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Three replicas answer in step 2, but the grader wants exactly two."""
     if lost.is_official and lost.part == "2" and len(request.accepted) >= 3:
         yield request_cause(
             request,
-            wording.DIFFERENT_RINGS,
+            defects.DIFFERENT_RINGS,
             f"Three replicas answered {name}, {peer_set(request.accepted)}. The grader wants two, "
-            "since the driver has just failed one of the three that findNodes gave it.",
+            f"since the driver has just failed one of the three that "
+            f"{lost.names.replicas} gave it.",
             ring_defects(lost.log)
             or [*_why_other_peers(lost), "the failed peer is replaced at once, before any timeout"],
             request.replies,
@@ -617,7 +642,6 @@ def early_repair(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
         )
 
 
-@explains(*VALUES, *REPLICAS)
 def lacking_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """The coordinator asked replicas that do not hold the key."""
     if request.refused and request.key != INVALID_KEY and _lacks_replicas(lost, request):
@@ -631,7 +655,7 @@ def lacking_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
             )
         yield request_cause(
             request,
-            wording.KEY_MISSING,
+            defects.KEY_MISSING,
             f"{capitalize(peer_set(request.refused))} {were} not hold the key of {name}"
             f"{at_lines(lines)}.{more}",
             reasons,
@@ -645,7 +669,7 @@ def _why_missing(lost: LostCheck, request: LoggedRequest) -> tuple[str, list[str
     log = lost.log
     creators = log.requests.creators(request.key)
     if request.operation.kind == "create":
-        return "", ["createKeyValue reports a fail", "the create arrives twice"]
+        return "", [f"{lost.names.keep} reports a fail", "the create arrives twice"]
     if not creators:
         return " No peer had stored it.", ["its create failed; correct the creates first"]
     if (lost_it := creators & request.refused) and len(creators) > 1:
@@ -658,16 +682,15 @@ def _why_missing(lost: LostCheck, request: LoggedRequest) -> tuple[str, list[str
     rings = (is_step and ring_defects(log)) or []
     if (log.group.first_failure or request.tick) >= request.tick:
         stored = f" It was stored at {peer_set(creators)}."
-        return stored, rings or [wording.RINGS_DIFFER, wording.NOT_FIND_NODES]
+        return stored, rings or [wording.RINGS_DIFFER, wording.not_find_nodes(lost.names)]
     return "", [
-        "stabilizationProtocol does not run when the ring changes",
+        f"{lost.names.stabilise} does not run when the ring changes",
         "it does not send the key to every new replica",
         "the new replica does not keep the copy",
         *rings,
     ]
 
 
-@explains("coordinator")
 def success_too_soon(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """The coordinator does not wait for a quorum, which the official rules do not notice."""
     if lost.is_official:
@@ -678,7 +701,7 @@ def success_too_soon(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
         if len(accepted) < quorum and not has_one_address(request):
             yield request_cause(
                 request,
-                wording.NO_QUORUM,
+                defects.NO_QUORUM,
                 f"The coordinator, peer {result.peer}, logged success for {name} at tick "
                 f"{result.tick}{at_lines([result])} before {pluralize(quorum, 'replica')} had "
                 f"logged success ({peer_set(accepted)} had).",
@@ -688,7 +711,6 @@ def success_too_soon(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
             )
 
 
-@explains(*VALUES, "coordinator")
 def wrong_failure(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """The coordinator logs a fail although a quorum of replicas succeeded."""
     fails = [one for one in request.failures if one.peer == request.coordinator]
@@ -701,7 +723,7 @@ def wrong_failure(lost: LostCheck, request: LoggedRequest, name: str) -> Iterato
         return  # only the successes are counted
     yield request_cause(
         request,
-        wording.QUORUM_IGNORED,
+        defects.QUORUM_IGNORED,
         f"The coordinator, peer {first.peer}, logged a fail for {name} in tick {first.tick}"
         f"{at_lines([first])} although {peer_set(request.accepted)} logged success.",
         _why_fail(lost, request, first),
@@ -737,7 +759,6 @@ def _needs_all(lost: LostCheck, request: LoggedRequest) -> bool:
     return sum(reply.ok for reply in request.replies) < log.copies <= fewest
 
 
-@explains("coordinator")
 def wrong_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """A peer logs as the coordinator that did not receive the request."""
     others = [
@@ -748,16 +769,18 @@ def wrong_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> Ite
     if others and not lost.is_official:
         yield request_cause(
             request,
-            wording.WRONG_ADDRESS,
+            defects.WRONG_ADDRESS,
             f"The client sent {name} to peer {request.coordinator}, but "
             f"{peer_set(result.peer for result in others)} logged as its coordinator"
             f"{at_lines(others)}.",
-            ["the coordinator logs with another address", "replicas pass true for isCoordinator"],
+            [
+                "the coordinator logs with another address",
+                OfCpp("replicas pass true for isCoordinator"),
+            ],
             others,
         )
 
 
-@explains(*REPLICAS)
 def other_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Peers answer that never stored the key, or more of them than a key has copies."""
     creators = lost.log.requests.creators(request.key)
@@ -766,7 +789,7 @@ def other_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iterat
     if lost.part == "replicas" and creators and others and request.operation.kind != "create":
         yield request_cause(
             request,
-            wording.DIFFERENT_RINGS,
+            defects.DIFFERENT_RINGS,
             f"{capitalize(peer_set(others))} answered {name}, but {peer_set(creators)} had stored "
             "the key.",
             [wording.RINGS_DIFFER, "the ring has changed since the create"],
@@ -776,11 +799,11 @@ def other_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iterat
     elif len(request.accepted) > most:
         yield request_cause(
             request,
-            "Too many replicas answer",
+            defects.TOO_MANY_ANSWER,
             f"{len(request.accepted)} different replicas answered {name}, "
             f"{peer_set(request.accepted)}; a key has {most}.",
             [
-                "the request goes to more peers than findNodes returns",
+                f"the request goes to more peers than {lost.names.replicas} returns",
                 "stabilisation logs its copies",
             ],
             request.replies[most:],
@@ -788,7 +811,6 @@ def other_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iterat
         )
 
 
-@explains(*VALUES, *INVALID, "coordinator")
 def silent_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Replicas answered, but the coordinator logs no result."""
     log, coordinator = lost.log, request.coordinator
@@ -802,13 +824,15 @@ def silent_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> It
     if request.refused:
         replies.append(f"{peer_set(request.refused)} logged a fail")
     reasons: Sequence[str] = [*_REPLIES_LOST, "it does not log success as soon as a quorum has"]
-    title = wording.QUORUM_IGNORED
+    defect = defects.QUORUM_IGNORED
     if _lacks_quorum(lost, request):
         if lost.is_official and request.key != INVALID_KEY and _lacks_replicas(lost, request):
             return  # its fail would not count
-        title = "Coordinators log no fail when replicas refuse"
+        defect = defects.REFUSALS_IGNORED
         reasons = [
-            "replicas send no negative replies, or with another transID or type than it expects",
+            OfCpp(
+                "replicas send no negative replies, or with another transID or type than it expects"
+            ),
             "it does not log a fail when a quorum has refused",
             wording.BAD_COUNTER,
         ]
@@ -816,14 +840,13 @@ def silent_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> It
         reasons = _NEEDS_ALL
     yield request_cause(
         request,
-        title,
+        defect,
         f"The coordinator of {name}, peer {coordinator}, logged no result in time "
         f"({'; '.join(replies)}).",
         reasons,
     )
 
 
-@explains(*VALUES, *REPLICAS, "coordinator")
 def missing_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Fewer replicas answered than hold the key, or than the key should have."""
     group = lost.log.group
@@ -837,7 +860,7 @@ def missing_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
     if silent:
         yield request_cause(
             request,
-            wording.TOO_FEW_ANSWER,
+            defects.TOO_FEW_ANSWER,
             f"{capitalize(peer_set(silent))} stored the key of {name} and "
             f"{verb(len(silent), 'is', 'are')} alive, but never logged an answer; "
             f"{peer_set(request.accepted)} did.",
@@ -849,20 +872,19 @@ def missing_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
         only = f"only {peer_set(request.accepted)}" if request.accepted else "none"
         yield request_cause(
             request,
-            wording.TOO_FEW_ANSWER,
+            defects.TOO_FEW_ANSWER,
             f"Of the {wanted} replicas that {name} should have, {only} logged success.",
             ["the ring has failed peers, or addresses that no peer has", *_WHY_SILENT],
         )
 
 
-@explains(*REFUSALS)
 def few_refusals(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Too few replicas log a fail for the invalid key."""
     if request.key == INVALID_KEY and not request.accepted and _lacks_replicas(lost, request):
         replicas = f"Only {peer_set(request.refused)}" if request.refused else "No replica"
         yield request_cause(
             request,
-            wording.TOO_FEW_ANSWER,
+            defects.TOO_FEW_ANSWER,
             f"{replicas} logged a fail for {name}.",
             [
                 "a replica that does not have the key logs nothing",

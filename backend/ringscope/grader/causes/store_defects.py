@@ -1,7 +1,4 @@
-"""Defects of a store that mark its whole log.
-
-The first one that is found replaces the causes in `requests`, which would be its consequences.
-"""
+"""Defects of a store that mark its whole log."""
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
@@ -10,19 +7,17 @@ import msgspec
 
 from ringscope.course.official_mp2 import INVALID_KEY
 from ringscope.course.report import MAX_EVIDENCE
-from ringscope.grader.causes import wording
+from ringscope.grader.causes import defects, wording
 from ringscope.grader.causes.lost_check import (
-    Detector,
-    DetectorRegistry,
     LossCause,
     LostCheck,
     nearly_all,
     request_cause,
 )
+from ringscope.grader.causes.wording import OfCpp
 from ringscope.grader.logs.course_log import (
     ANSWER_DUE,
     ANSWER_LIMIT,
-    STEPS,
     CourseLog,
     LoggedRequest,
     LoggedRequests,
@@ -41,13 +36,7 @@ from ringscope.phrasing import peer_set, pluralize, verb
 #: is no chance: that has the odds of 1 in 160,000.
 NO_CHANCE = 12
 
-#: `@explains(...)` names the checks, official and strict, that a function explains.
-explains = DetectorRegistry[Detector]()
-#: Parts of checks that lose points if replicas do not find a key that exists.
-EXISTING = (*STEPS, "value", "stored", "replicas", "repair", "stabilisation", "coordinator")
-_TWICE = "A key has the same replica more than once"
-_WRONG_KEY = "Results are logged with the wrong key"
-_RING_EMPTY = "updateRing does not fill the ring, as in the template"
+_RING_EMPTY = OfCpp("updateRing does not fill the ring, as in the template")
 _NO_MEMBERSHIP = (
     "MP1Node.cpp is not a working membership protocol, so there are no members",
     wording.CHANGED_DRIVER,
@@ -70,7 +59,6 @@ def _undisturbed(log: CourseLog) -> list[LoggedRequest]:
 # --- what is logged -------------------------------------------------------------------------------
 
 
-@explains()
 def no_answers(lost: LostCheck) -> Iterator[LossCause]:
     """No replica answers any operation, and none succeeds."""
     log = lost.log
@@ -82,15 +70,15 @@ def no_answers(lost: LostCheck) -> Iterator[LossCause]:
     finding = "No replica answered any operation."
     reasons = [
         _RING_EMPTY,
-        "clientCreate sends nothing, or nothing that can be read",
-        "checkMessages does not handle and log it",
+        f"{lost.names.client('create')} sends nothing, or nothing that can be read",
+        f"{lost.names.serve} does not handle and log it",
     ]
     if not _has_members(log, requests[0].tick):
         finding = (
             "No peer had logged that another joined before the operations, and no replica answered."
         )
         reasons[:0] = _NO_MEMBERSHIP
-    yield request_cause(requests[0], wording.NO_ANSWERS, finding, reasons)
+    yield request_cause(requests[0], defects.NO_ANSWERS, finding, reasons)
 
 
 def _has_members(log: CourseLog, tick: int) -> bool:
@@ -102,17 +90,16 @@ def why_no_ring(log: CourseLog, tick: int) -> list[str]:
     """Return the reasons for a ring with fewer than three members."""
     reasons = [_RING_EMPTY]
     if any(one.accepted for one in log.requests.all):
-        reasons = ["updateRing empties the ring"]
+        reasons = [OfCpp("updateRing empties the ring")]
     if not _has_members(log, tick):
         return [*_NO_MEMBERSHIP, *reasons]
     if any(one.tick <= tick for one in log.group.false_removals):
         return ["the membership protocol removes live peers", *reasons]
     if any(len(log.group.joins.get(one, ())) < log.copies for one in log.group.members):
         return ["the member lists do not fill", *reasons]
-    return [*reasons, "MP1Node keeps its members elsewhere than in memberNode->memberList"]
+    return [*reasons, OfCpp("MP1Node keeps its members elsewhere than in memberNode->memberList")]
 
 
-@explains()
 def other_kind(lost: LostCheck) -> Iterator[LossCause]:
     """Results are logged with the function of another kind of operation."""
     log = lost.log
@@ -139,18 +126,19 @@ def other_kind(lost: LostCheck) -> Iterator[LossCause]:
     if wrong:
         outcome = "Success" if wrong[0].ok else "Fail"
         yield LossCause(
-            "An operation is logged as another kind",
+            defects.WRONG_KIND,
             f"The {log.test} is logged as {quote_line(wrong[0].line)}{at_lines(wrong)}.",
             [
-                f"log{wrong[0].kind.title()}{outcome} is called instead of "
-                f"log{log.test.title()}{outcome}",
+                OfCpp(
+                    f"log{wrong[0].kind.title()}{outcome} is called instead of "
+                    f"log{log.test.title()}{outcome}"
+                ),
                 "the message or the transaction has the wrong type",
             ],
             wrong,
         )
 
 
-@explains(*EXISTING)
 def keyless_fail(lost: LostCheck) -> Iterator[LossCause]:
     """A read fails without its key although all replicas have it; the key is the lesser defect."""
     fails = {
@@ -163,18 +151,19 @@ def keyless_fail(lost: LostCheck) -> Iterator[LossCause]:
             continue
         if fail := fails.get((one.coordinator, one.tick + 2, one.replies[0].transaction)):
             yield LossCause(
-                wording.QUORUM_IGNORED,
+                defects.QUORUM_IGNORED,
                 f"The coordinator logged a fail for {name}{at_lines([fail])} although "
                 f"{peer_set(one.accepted)} logged success.",
-                "their replies are sent or counted as negative; a READREPLY has only a value, "
-                "neither the flag success nor the key",
+                OfCpp(
+                    "their replies are sent or counted as negative; a READREPLY has only a value, "
+                    "neither the flag success nor the key"
+                ),
                 [*one.replies, fail],
                 telling=[fail],
             )
             return
 
 
-@explains()
 def other_key(lost: LostCheck) -> Iterator[LossCause]:
     """Results have a key that no client used."""
     log = lost.log
@@ -185,7 +174,7 @@ def other_key(lost: LostCheck) -> Iterator[LossCause]:
     wrong = [r for r in wrong if any(_stands_in(lost, r, one) for one in lacking[:MAX_EVIDENCE])]
     if wrong:
         yield LossCause(
-            _WRONG_KEY,
+            defects.WRONG_KEY,
             f"The key in {quote_line(wrong[0].line)}{at_lines(wrong)} is no operation's.",
             _why_other_key(wrong[0], [one.key for one in lacking[:MAX_EVIDENCE]]),
             wrong,
@@ -197,7 +186,7 @@ def _why_other_key(result: ResultRecord, keys: Sequence[str]) -> list[str]:
     if any(key in result.key for key in keys):
         return ["something is added to the key before it is logged"]
     garbled = [
-        "the arguments of the logger or of Message are in the wrong order",
+        OfCpp("the arguments of the logger or of Message are in the wrong order"),
         "the message is parsed in another way than it was written",
         wording.RAW_MESSAGE,
     ]
@@ -234,7 +223,7 @@ def logged_copies(log: CourseLog, finding: str, lines: Sequence[ResultRecord]) -
             f" Just before, peer {removed.peer} had removed the live peer {removed.member}"
             f"{at_lines([removed])}, a defect of the membership protocol that changed its ring."
         )
-    return LossCause(wording.COPIES_LOGGED, finding, reasons, lines)
+    return LossCause(defects.COPIES_LOGGED, finding, reasons, lines)
 
 
 def _in_wrong_role(log: CourseLog) -> list[ResultRecord]:
@@ -285,22 +274,20 @@ def with_right_roles(log: CourseLog) -> CourseLog:
     return meant
 
 
-@explains()
 def wrong_role(lost: LostCheck) -> Iterator[LossCause]:
     """Coordinators log as servers, or replicas as coordinators."""
     if not lost.is_official and (wrong := _in_wrong_role(lost.log)):
         first = wrong[0]
         who, flag = ("Coordinators", "true") if first.role == "server" else ("Replicas", "false")
         yield LossCause(
-            "Results are logged in the wrong role",
+            defects.WRONG_ROLE,
             f"{who} log as '{first.role}', such as peer {first.peer} at tick {first.tick}"
             f"{at_lines(wrong)}.",
-            f"they must pass {flag} for isCoordinator",
+            OfCpp(f"they must pass {flag} for isCoordinator"),
             wrong,
         )
 
 
-@explains()
 def silent_replicas(lost: LostCheck) -> Iterator[LossCause]:
     """No replica logs any operation of the test's kind, or none of those that succeed."""
     requests, test = _tested(lost.log), lost.log.test
@@ -310,21 +297,29 @@ def silent_replicas(lost: LostCheck) -> Iterator[LossCause]:
     succeeded = [one for one in valid if one.successes and not one.replies]
     if succeeded and not any(lost.replies_needed(one) for one, _ in lost.requests):
         return
-    title, name = f"Replicas do not log {test}s", test.title()
+    defect, name = defects.not_logged(test), test.title()
     if not any(one.replies for one in requests):
-        reasons = [f"client{name} does not send it", "checkMessages does not handle and log it"]
+        reasons = [
+            f"{lost.names.client(test)} does not send it",
+            f"{lost.names.serve} does not handle and log it",
+        ]
         if succeeded:
             reasons = [
-                f"each one must call log{name}Success or log{name}Fail, not only the coordinator",
+                OfCpp(
+                    f"each one must call log{name}Success or log{name}Fail, not only the "
+                    "coordinator"
+                ),
                 "the coordinator logs success without asking them",
             ]
-        yield request_cause(requests[0], title, f"No replica ever logged any {test}.", reasons)
+        yield request_cause(requests[0], defect, f"No replica ever logged any {test}.", reasons)
     elif succeeded and any(one in valid for one, _ in lost.requests):
         yield request_cause(
             succeeded[0],
-            title,
+            defect,
             f"Replicas log only the {test}s that fail.",
-            f"they do not call log{name}Success, which each one must, not only the coordinator",
+            OfCpp(
+                f"they do not call log{name}Success, which each one must, not only the coordinator"
+            ),
         )
 
 
@@ -335,7 +330,6 @@ def _only_coordinators_answer(log: CourseLog) -> bool:
     return all(reply.peer == one.coordinator for one in _tested(log) for reply in one.replies)
 
 
-@explains()
 def asks_itself(lost: LostCheck) -> Iterator[LossCause]:
     """All replies are the coordinator's, which has a key only if it coordinated its create."""
     log = lost.log
@@ -348,18 +342,17 @@ def asks_itself(lost: LostCheck) -> Iterator[LossCause]:
         first = unknown[0]
         yield request_cause(
             first,
-            wording.KEY_MISSING,
+            defects.KEY_MISSING,
             f"All server lines have the address of the coordinator, and none finds key {first.key}"
             f"{at_lines(first.replies)}.",
             [
-                "it seems to ask only itself, not the peers that findNodes returns",
+                f"it seems to ask only itself, not the peers that {lost.names.replicas} returns",
                 "replicas log with the sender's address, and do not keep or find the key",
             ],
             first.replies,
         )
 
 
-@explains()
 def asks_one_replica(lost: LostCheck) -> Iterator[LossCause]:
     """One replica gets all messages of a request."""
     requests = [one for one in _tested(lost.log) if one.replies]
@@ -368,18 +361,17 @@ def asks_one_replica(lost: LostCheck) -> Iterator[LossCause]:
         replies = same[0].replies
         yield request_cause(
             same[0],
-            _TWICE,
+            defects.REPLICA_TWICE,
             f"All server lines of a request are those of one replica, such as peer "
             f"{replies[0].peer}{at_lines(replies)}.",
             [
-                "every message goes to the same element of findNodes",
+                f"every message goes to the same element of {lost.names.replicas}",
                 "the ring has each peer several times",
             ],
             replies,
         )
 
 
-@explains()
 def asks_replica_twice(lost: LostCheck) -> Iterator[LossCause]:
     """Creates have the right number of replies, but two of them from one peer."""
     log = lost.log
@@ -392,20 +384,19 @@ def asks_replica_twice(lost: LostCheck) -> Iterator[LossCause]:
     if doubled and (same := [o for o in affected if o.key in doubled or o.key == INVALID_KEY]):
         create = doubled.get(same[0].key) or next(iter(doubled.values()))
         yield LossCause(
-            _TWICE,
+            defects.REPLICA_TWICE,
             f"{pluralize(len(doubled), 'key')} {verb(len(doubled))} only {log.copies - 1} "
             f"different replicas: the create of {create.key} was logged {log.copies} times by "
             f"{peer_set(create.accepted | create.refused)}{at_lines(create.replies)}.",
             [
-                "findNodes returns one replica twice",
+                f"{lost.names.replicas} returns one replica twice",
                 "the ring has a peer twice, such as the own one",
-                "the request is sent twice to one element of findNodes",
+                f"the request is sent twice to one element of {lost.names.replicas}",
             ],
             [*create.replies, *same[0].lines()],
         )
 
 
-@explains()
 def asks_too_few(lost: LostCheck) -> Iterator[LossCause]:
     """Requests get too few replies while all peers are alive."""
     log = lost.log
@@ -418,7 +409,7 @@ def asks_too_few(lost: LostCheck) -> Iterator[LossCause]:
         reasons = ["a coordinator that is one of the replicas must also answer and log as a server"]
     elif short == requests and all(len(one.replies) < log.copies for one in _tested(log)):
         reasons = [
-            "the request must go to all peers that findNodes returns",
+            f"the request must go to all peers that {lost.names.replicas} returns",
             "one kind of replica (primary, secondary, tertiary) does not log",
         ]
     else:
@@ -426,7 +417,7 @@ def asks_too_few(lost: LostCheck) -> Iterator[LossCause]:
     first = short[0]
     yield request_cause(
         first,
-        wording.TOO_FEW_ANSWER,
+        defects.TOO_FEW_ANSWER,
         f"Only {len(first.replies)} of {log.copies} replicas answered the {log.test} of "
         f"{first.key}{at_lines(first.replies)}, although no peer had failed.",
         reasons,
@@ -441,7 +432,6 @@ def _is_never_a_replica(log: CourseLog) -> bool:
     return enough and not any(reply.peer == one.coordinator for one, reply in first_replies)
 
 
-@explains()
 def mixed_up_keys(lost: LostCheck) -> Iterator[LossCause]:
     """A request lacks a reply, and another key has one too many, with that request's number."""
     log = lost.log
@@ -458,7 +448,7 @@ def mixed_up_keys(lost: LostCheck) -> Iterator[LossCause]:
         for reply in one.replies:
             if other := short.get((one.tick, reply.transaction)):
                 yield LossCause(
-                    _WRONG_KEY,
+                    defects.WRONG_KEY,
                     f"TransID {reply.transaction} is that of the {log.test} of {other.key}, but "
                     f"peer {reply.peer} logged it with the key {one.key}{at_lines([reply])}.",
                     [wording.RAW_MESSAGE, "messages share a buffer or a variable for the key"],
@@ -467,7 +457,6 @@ def mixed_up_keys(lost: LostCheck) -> Iterator[LossCause]:
                 return
 
 
-@explains(*EXISTING)
 def asks_other_peers(lost: LostCheck) -> Iterator[LossCause]:
     """Before any failure, other peers are asked for a key than those that stored it."""
     log = lost.log
@@ -481,12 +470,13 @@ def asks_other_peers(lost: LostCheck) -> Iterator[LossCause]:
         first = astray[0]
         yield request_cause(
             first,
-            wording.DIFFERENT_RINGS,
+            defects.DIFFERENT_RINGS,
             f"Key {first.key} was stored at {peer_set(creators(first.key))}, but its {log.test} "
             f"went to {peer_set(first.accepted | first.refused)}{at_lines(first.replies)}.",
             ring_defects(log)
             or [
-                f"client{log.test.title()} chooses its replicas in another way than clientCreate",
+                f"{lost.names.client(log.test)} chooses its replicas in another way than "
+                f"{lost.names.client('create')}",
                 "the ring has changed since the create",
             ],
             [reply for reply in first.replies if not reply.ok],
@@ -505,11 +495,10 @@ def ring_defects(log: CourseLog) -> list[str]:
         return ["each peer is missing from its own ring, since no coordinator is ever a replica"]
     return [
         "peers have different member lists",
-        "updateRing leaves out members, or does not sort them by hash code",
+        OfCpp("updateRing leaves out members, or does not sort them by hash code"),
     ]
 
 
-@explains(*EXISTING)
 def stores_nothing(lost: LostCheck) -> Iterator[LossCause]:
     """The peers that logged the create of a key do not find it."""
     log = lost.log
@@ -523,11 +512,11 @@ def stores_nothing(lost: LostCheck) -> Iterator[LossCause]:
         first = gone[0]
         yield request_cause(
             first,
-            wording.KEY_MISSING,
+            defects.KEY_MISSING,
             f"The same peers that logged the create of {first.key} log a fail for its {log.test}"
             f"{at_lines(first.replies)}.",
             [
-                "createKeyValue does not keep the key in the hash table",
+                f"{lost.names.keep} does not keep the key in the {lost.names.store}",
                 "stabilisation erases it",
                 f"the replica's {log.test} looks it up or reports its result wrongly",
             ],
@@ -538,7 +527,6 @@ def stores_nothing(lost: LostCheck) -> Iterator[LossCause]:
 # --- transactions ---------------------------------------------------------------------------------
 
 
-@explains()
 def shared_transactions(lost: LostCheck) -> Iterator[LossCause]:
     """A coordinator gives concurrent requests one number, and answers not all of them."""
     first: dict[tuple[int, int, int | None], LoggedRequest] = {}
@@ -552,7 +540,7 @@ def shared_transactions(lost: LostCheck) -> Iterator[LossCause]:
             if other is not one and reply.transaction is not None and {one, other} & unanswered:
                 lines = [other.replies[0], reply]
                 yield LossCause(
-                    "Operations share a transaction number",
+                    defects.SHARED_NUMBER,
                     f"Peer {one.coordinator} used transID {reply.transaction} for both {other.key} "
                     f"and {one.key}{at_lines(lines)}, and did not answer both.",
                     [

@@ -1,32 +1,23 @@
-"""Causes in the log of a store test as a whole, the most specific first."""
+"""Causes in the log of a store test as a whole."""
 
 from collections.abc import Iterator
 
 from ringscope.course.official_mp2 import INVALID_KEY
 from ringscope.course.shell import cut, without_brackets
-from ringscope.grader.causes import wording
+from ringscope.grader.causes import defects, wording
 from ringscope.grader.causes.lost_check import (
-    Detector,
-    DetectorRegistry,
     LossCause,
     LostCheck,
     has_one_address,
     misread_lines,
 )
 from ringscope.grader.causes.store_defects import logged_copies
+from ringscope.grader.causes.wording import OfCpp
 from ringscope.grader.logs.course_log import STEPS
 from ringscope.grader.logs.records import OperationRecord, ResultRecord, at_lines, quote_line
 from ringscope.phrasing import capitalize, join_words, peer_set, pluralize, verb
 
-#: `@explains(...)` names the strict checks that a function explains; without names, all checks.
-explains = DetectorRegistry[Detector]()
-#: Causes in the six operations of the read and update tests.
-explains_steps = DetectorRegistry[Detector]()
-#: Causes that come after those in single requests.
-explains_last = DetectorRegistry[Detector]()
 
-
-@explains()
 def no_operations(lost: LostCheck) -> Iterator[LossCause]:
     """The log has no operations of the test's kind."""
     log = lost.log
@@ -35,10 +26,9 @@ def no_operations(lost: LostCheck) -> Iterator[LossCause]:
     if not any(request.operation.kind == log.test for request in log.requests.all):
         others = sorted({str(request.operation.kind) for request in log.requests.all})
         instead = f"; it has only {join_words(others)} operations" if others else ""
-        yield LossCause(wording.OTHER_SCENARIO, f"The log has no {log.test} operations{instead}.")
+        yield LossCause(defects.OTHER_SCENARIO, f"The log has no {log.test} operations{instead}.")
 
 
-@explains()
 def never_created(lost: LostCheck) -> Iterator[LossCause]:
     """The keys of the test were never stored."""
     log = lost.log
@@ -48,7 +38,7 @@ def never_created(lost: LostCheck) -> Iterator[LossCause]:
     if missing and log.test != "create" and matters:
         keys = tuple(dict.fromkeys(a.key for a in missing))
         yield LossCause(
-            "Keys are not created",
+            defects.NOT_CREATED,
             f"No replica ever logged that it stored {'key' if len(keys) == 1 else 'keys'} "
             f"{join_words(keys, 4)}: correct the creates first.",
             ["the create does not reach them", "they do not store it, or do not log that"],
@@ -63,7 +53,6 @@ def never_created(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
-@explains_steps()
 def too_few_operations(lost: LostCheck) -> Iterator[LossCause]:
     """The log has fewer than six operations, so the grader does not know its windows."""
     log = lost.log
@@ -73,7 +62,7 @@ def too_few_operations(lost: LostCheck) -> Iterator[LossCause]:
     if requests and len(requests) < len(STEPS):
         last = requests[-1].operation
         yield LossCause(
-            wording.OTHER_SCENARIO if log.stopped_at is None else "",
+            defects.OTHER_SCENARIO if log.stopped_at is None else defects.REMARK,
             f"Only {len(requests)} of the six {log.test} operations are in the log, the last at "
             f"tick {last.tick}{at_lines([last])}"
             + (
@@ -86,13 +75,12 @@ def too_few_operations(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
-@explains_steps()
 def too_many_operations(lost: LostCheck) -> Iterator[LossCause]:
     """More than six operations, or debug output that looks like them, move the windows."""
     lines = lost.lines_containing(f"{lost.log.test} operation")
     if lost.is_official and len(lines) > len(STEPS):
         yield LossCause(
-            "The grader counts too many operations",
+            defects.TOO_MANY_OPERATIONS,
             f"The grader counts {len(lines)} lines as {lost.log.test} operations and expects six; "
             f"the others move its time windows{at_lines(lines)}.",
             ["your own lines in dbg.log use the grader's words", "the driver was changed"],
@@ -100,7 +88,6 @@ def too_many_operations(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
-@explains_steps()
 def sorted_as_text(lost: LostCheck) -> Iterator[LossCause]:
     """The grader sorts ticks as text, so different numbers of digits change their order."""
     if not lost.is_official:
@@ -108,7 +95,7 @@ def sorted_as_text(lost: LostCheck) -> Iterator[LossCause]:
     ticks = [one.tick for one in lost.log.requests.all if one.operation.kind == lost.log.test]
     if sorted(ticks) != sorted(ticks, key=str):
         yield LossCause(
-            wording.OTHER_SCENARIO,
+            defects.OTHER_SCENARIO,
             "The grader sorts the ticks of the operations as text, so the order of "
             f"{join_words(sorted(ticks), 7)} becomes {join_words(sorted(ticks, key=str), 7)}: all "
             "need the same number of digits.",
@@ -117,7 +104,6 @@ def sorted_as_text(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
-@explains_steps()
 def misread_times(lost: LostCheck) -> Iterator[LossCause]:
     """A key or value contains the digits of a tick by which the grader finds operations."""
     lines = lost.lines_containing(f"{lost.log.test} operation")
@@ -132,7 +118,7 @@ def misread_times(lost: LostCheck) -> Iterator[LossCause]:
     other = [line for line in same if f"[{times[index]}]" not in line.text]
     if other:
         yield LossCause(
-            wording.UNLUCKY,
+            defects.UNLUCKY,
             f"The grader searches the digits {times[index]} of a tick in whole operation lines, "
             f"and also finds them in a key or value, {quote_line(other[0])}{at_lines(other)}. So "
             "it reads several keys as one, which no line contains. Run the test again: keys are "
@@ -142,7 +128,6 @@ def misread_times(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
-@explains("stabilisation")
 def redundant_copies(lost: LostCheck) -> Iterator[LossCause]:
     """Stabilisation made copies that were not missing."""
     log = lost.log
@@ -153,7 +138,7 @@ def redundant_copies(lost: LostCheck) -> Iterator[LossCause]:
     if redundant:
         first = redundant[0]
         yield LossCause(
-            "Stabilisation makes needless copies",
+            defects.NEEDLESS_COPIES,
             f"{len(redundant)} of the {len(copies)} copies that were logged after the failures "
             "were not needed, because the peer already had the key or enough others did; the first "
             f"by peer {first.peer} at tick {first.tick}{at_lines([first])}. One holder of a key "
@@ -163,7 +148,6 @@ def redundant_copies(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
-@explains("stored")
 def stale_copies(lost: LostCheck) -> Iterator[LossCause]:
     """Copies or reads of an updated key have the old value."""
     found = lost.log.requests.stale_results()
@@ -171,7 +155,7 @@ def stale_copies(lost: LostCheck) -> Iterator[LossCause]:
         update, first = found[0]
         stale = [result for _, result in found]
         yield LossCause(
-            "Old values come back",
+            defects.OLD_VALUES,
             f"{capitalize(peer_set(a.peer for a in stale))} stored or read {first.value!r} for key "
             f"{first.key}, first at tick {first.tick}{at_lines(stale)}, after its update "
             f"to {update.value!r} had succeeded.",
@@ -185,7 +169,6 @@ def stale_copies(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
-@explains("replicas")
 def misaddressed_creates(lost: LostCheck) -> Iterator[LossCause]:
     """The holders of keys are unknown, since replicas log with the coordinator's address."""
     log = lost.log
@@ -197,7 +180,7 @@ def misaddressed_creates(lost: LostCheck) -> Iterator[LossCause]:
     if wrong:
         first = wrong[0]
         yield LossCause(
-            wording.WRONG_ADDRESS,
+            defects.WRONG_ADDRESS,
             f"The log does not show which peers stored {join_words((o.key for o in wrong), 4)}: "
             "all server lines of the create have the address of the coordinator, peer "
             f"{first.coordinator}{at_lines(first.replies)}.",
@@ -206,7 +189,6 @@ def misaddressed_creates(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
-@explains_last()
 def debug_lines(lost: LostCheck) -> Iterator[LossCause]:
     """Debug output contains the grader's phrases for operations and results."""
     for what in ("operation", "success", "fail"):
@@ -215,7 +197,6 @@ def debug_lines(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
-@explains_last()
 def results_without_request(lost: LostCheck) -> Iterator[LossCause]:
     """Results belong to no client operation, such as those of stabilisation."""
     log = lost.log
@@ -233,9 +214,9 @@ def results_without_request(lost: LostCheck) -> Iterator[LossCause]:
     )
     if not first.key:
         reasons = [
-            "a reply for a closed transaction makes an empty one, by map[transID]",
+            OfCpp("a reply for a closed transaction makes an empty one, by map[transID]"),
             "the key is taken from a reply, which has none",
         ]
-        yield LossCause("Results are logged without a key", finding, reasons, unmatched)
+        yield LossCause(defects.NO_KEY, finding, reasons, unmatched)
     else:
         yield logged_copies(log, finding, unmatched)

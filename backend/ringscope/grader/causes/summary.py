@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.course.report import Cause, Check
-from ringscope.grader.causes import wording
+from ringscope.grader.causes import defects
 from ringscope.phrasing import join_words, pluralize
 
 #: By the first word of a check's id: its scenario.
@@ -67,17 +67,22 @@ def what_to_mend(checks: Iterable[Check]) -> list[ToMend]:
         if (lost := check.max - check.points) <= 0:
             continue
         causes = _causes(check)
-        shared = lost if len({cause.title for cause in causes}) > 1 else 0
+        shared = lost if len({_defect(cause) for cause in causes}) > 1 else 0
         scenario = scenario_of_check(check)
         for cause in causes:
-            one = found.get(cause.title) or ToMend(cause, scenario, (), 0, 0)
+            one = found.get(_defect(cause)) or ToMend(cause, scenario, (), 0, 0)
             reasons = tuple(dict.fromkeys([*one.cause.reasons, *cause.reasons]))
             one = replace(one, cause=replace(one.cause, reasons=reasons))
             if check.id not in one.checks:
                 ids = (*one.checks, check.id)
                 one = replace(one, checks=ids, points=one.points + lost, shared=one.shared + shared)
-            found[cause.title] = one
+            found[_defect(cause)] = one
     return sorted(found.values(), key=lambda one: one.cause.kind not in ("crash", "stop"))
+
+
+def _defect(cause: Cause) -> str:
+    """Causes in the grade books of releases up to 0.10 have no id, and are still listed once."""
+    return cause.id or cause.title
 
 
 def in_mending_order(checks: Iterable[Check]) -> list[Check]:
@@ -94,8 +99,8 @@ def scenario_of_check(check: Check) -> str:
 def _causes(check: Check) -> Sequence[Cause]:
     why = check.explanation
     if why is None:
-        return [Cause("Tests without an explanation", check.reason)]
-    return why.defects or [Cause("The log shows no cause", " ".join([check.reason, *why.causes]))]
+        return [defects.UNEXPLAINED.cause(check.reason)]
+    return why.defects or [defects.NO_CAUSE.cause(" ".join([check.reason, *why.causes]))]
 
 
 def with_crash(check: Check, ended: str, site: str) -> Check:
@@ -110,9 +115,11 @@ def with_crash(check: Check, ended: str, site: str) -> Check:
     text = f"The program crashed ({ended}); no line of yours was found at which it does."
     if site:
         text = f"{site} {_OTHER_RUN}"
-    crash = Cause(wording.CRASHES, text, (), known.line if known.kind == "stop" else None, "crash")
-    defects = [crash, *(one for one in why.defects if not _may_be_crash(one))]
-    why = replace(why, causes=(text, *why.causes), specific=True, defects=defects)
+    crash = defects.CRASHES.cause(
+        text, line=known.line if known.kind == "stop" else None, kind="crash"
+    )
+    causes = [crash, *(one for one in why.defects if not _may_be_crash(one))]
+    why = replace(why, causes=(text, *why.causes), specific=True, defects=causes)
     return replace(check, explanation=why)
 
 

@@ -15,8 +15,8 @@ import msgspec
 from ringscope.course.editions import EDITION_OF_LOGS, EDITIONS, EditionName
 from ringscope.course.official import Assignment, evaluate_rules
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
-from ringscope.course.report import Cause, CauseKind, Check, LogEvidence, LostPoints, Section
-from ringscope.grader.causes import wording
+from ringscope.course.report import Check, LogEvidence, LostPoints, Section
+from ringscope.grader.causes import defects
 from ringscope.grader.causes.explain import explain_section
 from ringscope.grader.causes.summary import ToMend, what_to_mend
 from ringscope.grader.logs.course_log import CourseLog
@@ -35,12 +35,6 @@ KIND_TITLES: dict[Assignment, str] = {"mp1": "MP1 membership", "mp2": "MP2 key-v
 TIME_LIMIT = 60
 #: A log with more lines about members and operations gets its points, but no explanation.
 MAX_EXPLAINED = 250_000
-#: By what points need: the title and the kind of the cause if a run lacks it.
-_CAUSES: dict[str, tuple[str, CauseKind]] = {
-    wording.A_LOG: (wording.NO_LOG, "unseen-stop"),
-    wording.NO_CRASH: (wording.CRASHES, "crash"),
-    wording.WITHIN_LIMITS: ("The program exceeds a limit", ""),
-}
 
 
 class GradedLogSet(msgspec.Struct, frozen=True):
@@ -152,13 +146,13 @@ def with_causes(section: Section, log: CourseLog) -> Section:
 
 
 def without_points(
-    checks: Iterable[Check], expected: str, seen: str, causes: Sequence[str] = ()
+    checks: Iterable[Check], need: defects.Need, seen: str, causes: Sequence[str] = ()
 ) -> Section:
     """Return the checks for a run whose log does not count."""
-    rule = f"Points need {expected}."
-    title, kind = _CAUSES.get(expected, (capitalize(seen), ""))
-    defect = Cause(title, " ".join([f"{capitalize(seen)}.", *causes]), kind=kind)
-    why = LostPoints(rule, expected, seen, causes=causes, specific=bool(causes), defects=[defect])
+    rule = f"Points need {need.words}."
+    defect = need.defect or defects.Defect("", capitalize(seen))
+    cause = defect.cause(" ".join([f"{capitalize(seen)}.", *causes]), kind=need.kind)
+    why = LostPoints(rule, need.words, seen, causes=causes, specific=bool(causes), defects=[cause])
     reason = capitalize(f"{seen}, so there are no points.")
     return Section.of(
         [Check(c.id, c.title, 0, c.max, False, reason, explanation=why) for c in checks]
@@ -191,7 +185,7 @@ def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSe
             sections["strict"] = grade_strict(log)
         for name, section in sections.items():
             if test in missing and needs_log:
-                section = without_points(section.checks, wording.A_LOG, "there is no log")
+                section = without_points(section.checks, defects.A_LOG, "there is no log")
             checks[name] += with_causes(section, log).checks
     notes += (f"{test}: no log, which counts as an empty one" for test in missing if not needs_log)
     return GradedLogSet(

@@ -18,6 +18,7 @@ import msgspec
 from ringscope import __version__
 from ringscope.course.editions import NEWEST_EDITION, EditionName
 from ringscope.course.official import Assignment
+from ringscope.grader.causes import defects
 from ringscope.grader.programs.crash import find_crash
 from ringscope.grader.programs.janitor import Janitor
 from ringscope.grader.programs.mishaps import (
@@ -378,7 +379,7 @@ class Batch:
             raise GraderError(f"Python does not start in the sandbox ({said}); raise its limits")
 
     def _unbuilt(self, submission: Submission, built: Build) -> ProgramResults:
-        why = "a program", "the program was not built", [built.error or built.reason]
+        why = defects.A_PROGRAM, "the program was not built", [built.error or built.reason]
         sections = [test.without_points(*why) for test in self._tests(submission)]
         checks = [check for section in sections for check in section.checks]
         return ProgramResults(submission.kind, built, unbuilt=checks)

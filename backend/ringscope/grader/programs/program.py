@@ -16,7 +16,7 @@ import msgspec
 
 from ringscope.course.official import TESTS, Assignment
 from ringscope.course.report import Section
-from ringscope.grader.causes import wording
+from ringscope.grader.causes import defects
 from ringscope.grader.programs.object_cache import ObjectCache
 from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.grader.programs.sandbox import CommandResult, Runner, SandboxLimits, new_sandbox
@@ -183,13 +183,13 @@ def run_scenario(
         ended = f"stopped: {stopped}" if stopped else describe_exit(outcome.code, output)
         crashed = not stopped and not 0 <= outcome.code <= 128
         if stopped:
-            section = test.without_points(wording.WITHIN_LIMITS, _excess(stopped, limits))
+            section = test.without_points(defects.WITHIN_LIMITS, _excess(stopped, limits))
         elif crashed and test.punishes_crash:
             words = [f"Its last words were: {' '.join(output[-2:])}"] if output else []
             seen = f"the program crashed ({ended})"
-            section = test.without_points(wording.NO_CRASH, seen, words)
+            section = test.without_points(defects.NO_CRASH, seen, words)
         elif isinstance(log, BytesIO) and test.punishes_crash:
-            section = test.without_points(wording.A_LOG, f"the program left no dbg.log ({ended})")
+            section = test.without_points(defects.A_LOG, f"the program left no dbg.log ({ended})")
         else:
             section = test.grade(log)
     return ProgramRun(

@@ -10,6 +10,7 @@ from ringscope.course.editions import EDITIONS, NEWEST_EDITION, EditionName
 from ringscope.course.official import TESTS, Assignment, course_test
 from ringscope.course.report import Check, Section
 from ringscope.exports.debug_log import LogLine
+from ringscope.grader.causes import defects
 from ringscope.grader.logs.course_log import CourseLog, RunConditions
 from ringscope.grader.logs.grade import grade_official, with_causes, without_points
 from ringscope.grader.logs.log_file import read_log_file
@@ -51,13 +52,13 @@ class ProgramTest(NamedTuple):
                     text = read_log_file(log)
                     section = self._of_lines(text.lines, text.printed)
             except (IntakeError, msgspec.DecodeError) as error:
-                return self.without_points("a log that can be graded", str(error))
+                return self.without_points(defects.A_READABLE_LOG, str(error))
         return section if self.own is None else Section.of([self.own.check(section)])
 
-    def without_points(self, expected: str, seen: str, causes: Sequence[str] = ()) -> Section:
+    def without_points(self, need: defects.Need, seen: str, causes: Sequence[str] = ()) -> Section:
         """Return its checks for a run whose log does not count."""
         checks = [self.own.check(Section(0, 1, ()))] if self.own else self._of_lines([], 0).checks
-        return without_points(checks, expected, seen, causes)
+        return without_points(checks, need, seen, causes)
 
     def _of_lines(self, lines: Sequence[LogLine], printed: int | None) -> Section:
         conditions = RunConditions.of(self.scenario) if self.own else None

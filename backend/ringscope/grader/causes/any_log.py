@@ -1,0 +1,146 @@
+"""Causes that any check can have: the log is missing, ends early, or is not the course's."""
+
+import re
+from collections.abc import Iterator
+
+from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
+from ringscope.exports.debug_log import TIME_LINE_INTERVAL
+from ringscope.grader.causes import defects, store_defects, wording
+from ringscope.grader.causes.lost_check import LossCause, LostCheck
+from ringscope.grader.causes.wording import OfCpp
+from ringscope.grader.logs.records import (
+    AbortRecord,
+    FailedRecord,
+    OperationRecord,
+    at_lines,
+    quote_line,
+)
+from ringscope.phrasing import pluralize, verb
+
+#: Bytes that are not UTF-8, as Python's `surrogateescape` decodes them.
+_NOT_UTF8 = re.compile("[\ud800-\udfff]")
+_FAILED = "node failed at time"
+_DRIVER_FINDS_NO_PEER = (
+    "the membership protocol does not remove failed peers in time",
+    OfCpp("updateRing keeps them in the ring"),
+    "the ring has a peer twice, or addresses that no peer has",
+)
+
+
+def changed_driver(lost: LostCheck) -> Iterator[LossCause]:
+    """Failures or steps are logged in other words, so any other cause would be a guess."""
+    log = lost.log
+    lines = [] if log.group.failures else lost.stray_lines(_FAILED, FailedRecord)
+    if log.test in ("read", "update") and not all(log.steps.values()):
+        lines += lost.stray_lines(f"{log.test} operation key:", OperationRecord)
+    if lines:
+        yield LossCause(
+            defects.OTHER_SCENARIO,
+            f"The log says {quote_line(lines[0])}{at_lines(lines)}, which is not the course's "
+            "wording, so it cannot be explained.",
+            "the driver was changed; run it with the original Application.cpp",
+            lines,
+        )
+
+
+def nothing_logged(lost: LostCheck) -> Iterator[LossCause]:
+    """The log is empty or missing, or not a dbg.log."""
+    records = lost.log.records
+    if records.last is None:
+        yield LossCause(
+            defects.NO_LOG,
+            "The log is empty or missing.",
+            [
+                "the program was not built or not run",
+                "it stopped before it logged anything",
+                "it wrote its log elsewhere",
+            ],
+            kind="unseen-stop",
+        )
+    elif next(iter(records), None) is None:
+        yield LossCause(
+            defects.OTHER_SCENARIO,
+            f"No line of the log is a record of the course's logger; it begins with "
+            f"{quote_line(records.samples[0]) if records.samples else 'nothing but a first line'}. "
+            "Is it a dbg.log?",
+        )
+
+
+def aborted(lost: LostCheck) -> Iterator[LossCause]:
+    """The course's framework logged why it aborted."""
+    aborts = lost.log.records.of(AbortRecord)
+    if not aborts or _was_decided(lost, aborts[0].tick):
+        return
+    first = aborts[0]
+    finding = f"At tick {first.tick} the program aborted: {first.message!r}{at_lines(aborts)}."
+    if first.message.endswith("replicas vector: 0"):
+        finding += (
+            f" {lost.names.replicas} found no replicas, so a peer's ring had fewer than three "
+            "members."
+        )
+        reasons = store_defects.why_no_ring(lost.log, first.tick)
+        defect = defects.NO_ANSWERS if lost.log.is_idle else defects.SMALL_RING
+        yield LossCause(defect, finding, reasons, aborts)
+    elif first.message.lower().startswith("could not fail"):
+        finding += (
+            f" The driver found no live peer where {lost.names.replicas} had named the key's "
+            "replicas."
+        )
+        yield LossCause(defects.DRIVER_ABORTS, finding, _DRIVER_FINDS_NO_PEER, aborts)
+    else:
+        yield LossCause(defects.DRIVER_ABORTS, finding, (), aborts)
+
+
+def _was_decided(lost: LostCheck, tick: int) -> bool:
+    """Return whether the check had lost its points by a tick, whatever the program did then."""
+    return lost.part == "join" and tick >= lost.log.conditions.crash_tick
+
+
+def stopped(lost: LostCheck) -> Iterator[LossCause]:
+    """The log ends before the scenario does, so the program stopped early."""
+    log = lost.log
+    end = log.stopped_at
+    if end is None or _was_decided(lost, end):
+        return
+    if log.records.last is not None and not log.records.of(AbortRecord):
+        last = log.records.last
+        missing = log.next_event
+        before = f", before {missing}" if missing else ""
+        if not missing and log.time_is_due:
+            before = f", and the time line of tick {TIME_LINE_INTERVAL} is missing"
+        yield LossCause(
+            defects.STOPS,
+            f"Your program stopped at tick {end} or later: the log ends there with "
+            f"{quote_line(last)} (line {last.number}){before}.",
+            ["it crashed or called exit", "it hung, as in an endless loop"],
+            [last],
+            kind="stop",
+        )
+
+
+def not_utf8(lost: LostCheck) -> Iterator[LossCause]:
+    """Relevant lines have bytes that are not UTF-8, so grep does not print them."""
+    binary = [
+        line
+        for line in lost.lines
+        if _NOT_UTF8.search(line.text) and any(word in line.text for word in _phrases(lost))
+    ]
+    if lost.is_official and binary:
+        yield LossCause(
+            defects.NOT_TEXT,
+            f"{pluralize(len(binary), 'line')}{at_lines(binary)} "
+            f"{verb(len(binary), 'contains', 'contain')} bytes that are not text; grep does not "
+            "print such lines, so the grader does not count them.",
+            [
+                wording.RAW_MESSAGE,
+                "an uninitialised or freed string is logged",
+                "a message is read beyond its end",
+            ],
+            binary,
+        )
+
+
+def _phrases(lost: LostCheck) -> tuple[str, ...]:
+    if lost.log.test in MEMBERSHIP_TESTS:
+        return ("joined", "removed", "failed")
+    return (f"{lost.log.test} success", f"{lost.log.test} fail", lost.log.test.upper())

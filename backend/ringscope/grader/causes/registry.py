@@ -1,0 +1,203 @@
+"""All detectors of advice, in the one order in which they are asked.
+
+Within a stage the most specific come first; those of a live run are in the order of mending.
+"""
+
+from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
+from ringscope.grader.causes import (
+    any_log,
+    live_members,
+    live_store,
+    member_defects,
+    members,
+    requests,
+    store_defects,
+    store_log,
+)
+from ringscope.grader.causes.lost_check import LostCheck
+from ringscope.grader.causes.stages import LiveStage, LogStage, RequestStage
+from ringscope.grader.logs.course_log import STEPS
+
+#: Parts of checks that lose points for the same causes.
+ANY = ()
+REMOVALS = ("completeness", "accuracy", "latency", "once")
+VALUES = ("value", "stored")
+REPLICAS = ("replicas", "repair", "stabilisation")
+INVALID = ("invalid", "invalid.coordinator")
+REFUSALS = ("invalid", "invalid.replicas")
+#: These lose points if replicas do not find a key that exists.
+EXISTING = (*STEPS, *VALUES, *REPLICAS, "coordinator")
+
+
+def _always(lost: LostCheck) -> bool:
+    return True
+
+
+def _of_membership(lost: LostCheck) -> bool:
+    return lost.log.test in MEMBERSHIP_TESTS
+
+
+def _of_members_that_are_due(lost: LostCheck) -> bool:
+    """The removals of a program that stopped may only have been cut off."""
+    wait = 0 if lost.part == "join" else member_defects.TREMOVE
+    due = lost.log.conditions.crash_tick + wait
+    return _of_membership(lost) and not lost.log.stopped_before(due)
+
+
+def _of_store(lost: LostCheck) -> bool:
+    return not _of_membership(lost)
+
+
+def _of_the_stores_end(lost: LostCheck) -> bool:
+    return _of_store(lost) and lost.part in ("end", "silence")
+
+
+def _of_operations(lost: LostCheck) -> bool:
+    return _of_store(lost) and not _of_the_stores_end(lost)
+
+
+def _of_steps(lost: LostCheck) -> bool:
+    return _of_operations(lost) and lost.log.test in ("read", "update")
+
+
+STAGES = (
+    # A live run settles what the log leaves open.
+    LiveStage(_of_membership, settles=True, detectors={
+        live_members.no_message: ANY,
+        live_members.no_answer: ANY,
+        live_members.not_in_group: ANY,
+        live_members.unlogged_joins: ANY,
+        live_members.no_heartbeats: ANY,
+        live_members.oversized: ANY,
+        live_members.lists_stay_short: ANY,
+        live_members.live_removed: ANY,
+        live_members.failed_stay: ANY,
+        live_members.none_removed: ANY,
+    }),
+    LiveStage(_of_store, settles=True, detectors={
+        live_store.no_ring: ANY,
+        live_store.broken_exchange: ANY,
+        live_store.silent_refusals: ANY,
+        live_store.failed_replica: ANY,
+        live_store.no_stabilisation: ANY,
+    }),
+
+    # Any log.
+    LogStage(_always, settles=True, detectors={any_log.changed_driver: ANY}),
+    LogStage(_always, detectors={
+        any_log.nothing_logged: ANY,
+        any_log.aborted: ANY,
+        any_log.stopped: ANY,
+        any_log.not_utf8: ANY,
+    }),
+
+    # The log of a membership protocol: a defect that marks all of it, or else single members.
+    LogStage(_of_members_that_are_due, settles=True, detectors={
+        member_defects.no_group: ANY,
+        member_defects.short_addresses: REMOVALS,
+        member_defects.unknown_members: ("join", *REMOVALS),
+        member_defects.swapped_addresses: (*REMOVALS, "silence"),
+        member_defects.self_removals: REMOVALS,
+        member_defects.never_in_group: ("join", *REMOVALS),
+        member_defects.only_first_members: ("join",),
+        member_defects.short_timeout: REMOVALS,
+        member_defects.never_renewed: REMOVALS,
+        member_defects.never_erased: ("accuracy", "once"),
+    # No other defect has repeated removals as its consequence.
+    }, besides=LogStage(members.counts_repetitions, {member_defects.never_erased: ANY})),
+    LogStage(_of_members_that_are_due, detectors={
+        members.other_number_of_peers: (*REMOVALS, "join"),
+        members.lost_beginning: ("join",),
+        members.no_joins: ("join",),
+        members.unnamed_observers: ("join",),
+        members.peers_without_members: ("join",),
+        members.missing_pairs: ("join",),
+        members.late_joins: ("join",),
+        members.debug_joins: ("join",),
+        members.no_failure: (*REMOVALS, "silence"),
+        members.many_failures: REMOVALS,
+        members.no_removals: REMOVALS,
+        members.late_removals: ("latency",),
+        members.added_again: ("accuracy", "once"),
+        members.early_removals: REMOVALS,
+        members.false_removals: ("accuracy",),
+        members.debug_removals: ("accuracy",),
+        members.removed_twice: ("accuracy", "once"),
+        members.added_twice: ("once",),
+        members.uneven_removals: ("accuracy",),
+        members.lines_after_failure: ("silence",),
+        members.unnoticed: ("completeness", "accuracy", "latency"),
+    }),
+
+    # The log of a store, in the same way: a defect that marks all of it, or else single requests.
+    LogStage(_of_the_stores_end, detectors={
+        store_log.no_operations: ANY,
+        members.lines_after_failure: ANY,
+        store_defects.no_answers: ANY,
+    }),
+    LogStage(_of_steps, detectors={
+        store_log.too_few_operations: ANY,
+        store_log.too_many_operations: ANY,
+        store_log.sorted_as_text: ANY,
+        store_log.misread_times: ANY,
+    }),
+    LogStage(_of_operations, settles=True, detectors={
+        store_defects.no_answers: ANY,
+        store_defects.other_kind: ANY,
+        store_defects.keyless_fail: EXISTING,
+        store_defects.other_key: ANY,
+        store_defects.wrong_role: ANY,
+        store_defects.silent_replicas: ANY,
+        store_defects.asks_itself: ANY,
+        store_defects.asks_one_replica: ANY,
+        store_defects.asks_replica_twice: ANY,
+        store_defects.asks_too_few: ANY,
+        store_defects.mixed_up_keys: ANY,
+        store_defects.asks_other_peers: EXISTING,
+        store_defects.stores_nothing: EXISTING,
+        store_defects.shared_transactions: ANY,
+    }),
+    LogStage(_of_operations, detectors={
+        store_log.no_operations: ANY,
+        store_log.never_created: ANY,
+        store_log.redundant_copies: ("stabilisation",),
+        store_log.stale_copies: ("stored",),
+        store_log.misaddressed_creates: ("replicas",),
+    }),
+    RequestStage(_of_operations, requests=requests.unfinished, detectors={
+        requests.wrong_value: ANY,
+    }),
+    RequestStage(_of_operations, requests=requests.finished, detectors={
+        requests.copies_as_answers: (*REPLICAS, "coordinator"),
+        requests.repeated_answers: (*REPLICAS, *REFUSALS, *INVALID, "coordinator", "must-fail"),
+        requests.slow_replica: REPLICAS,
+        requests.success_without_quorum: ("coordinator", "must-fail"),
+        requests.quorum_survives: ("coordinator", "must-fail"),
+        requests.wrong_result_of_other_key: (*VALUES, *INVALID, "coordinator", "must-fail"),
+        requests.no_timeout: ("coordinator", "must-fail"),
+        requests.different_rings: (*VALUES, *REPLICAS),
+        requests.stale_ring: (*VALUES, *REPLICAS, *REFUSALS),
+        requests.unanswered: ANY,
+        requests.wrong_address: (*REPLICAS, *REFUSALS, "coordinator"),
+        requests.replies_after_failure: REPLICAS,
+        requests.success_for_nothing: (*REFUSALS, *INVALID),
+        requests.success_of_invalid: INVALID,
+        requests.wrong_value: VALUES,
+        requests.late_answer: ANY,
+        requests.earlier_answer: ANY,
+        requests.honest_fails: ANY,
+        requests.early_repair: ANY,
+        requests.lacking_replicas: (*VALUES, *REPLICAS),
+        requests.success_too_soon: ("coordinator",),
+        requests.wrong_failure: (*VALUES, "coordinator"),
+        requests.wrong_coordinator: ("coordinator",),
+        requests.other_replicas: REPLICAS,
+        requests.silent_coordinator: (*VALUES, *INVALID, "coordinator"),
+        requests.missing_replicas: (*VALUES, *REPLICAS, "coordinator"),
+        requests.few_refusals: REFUSALS,
+    }),
+    LogStage(_of_operations, detectors={
+        store_log.debug_lines: ANY,
+        store_log.results_without_request: ANY,
+    }),
+)  # fmt: skip
