@@ -40,6 +40,11 @@ _WARNINGS = {
 }
 
 
+class _Place(NamedTuple):
+    file: str
+    line: int
+
+
 class Diagnostic(NamedTuple):
     """What the compiler says about a `line`; `kind`: "error", "hand-in", or a warning's name."""
 
@@ -74,7 +79,7 @@ class BuildError(ScenarioError):
 def errors_in(printed: str, sources: NodeSources) -> list[Diagnostic]:
     """Return the compiler's errors at the student's lines, one for each line."""
     files = {basename(path): path for path in sources.modules}
-    errors, found = [*_ERROR.finditer(printed)], dict[str, Diagnostic]()
+    errors, found = [*_ERROR.finditer(printed)], dict[_Place, Diagnostic]()
     for number, error in enumerate(errors):
         # An error in a template of the library names the student's line before or after it.
         before = printed[errors[number - 1].end() if number else 0 : error.start()]
@@ -97,9 +102,9 @@ def build_error(name: str, printed: str, sources: NodeSources) -> BuildError:
         is_own = _ERROR.search(own)
         return BuildError(f"{name}: {_quote(first[3])}" if is_own else _rewritten(name, first[3]))
     if not errors:
-        where, _, text = (said := _explain_linker(name, printed, sources)).partition(": ")
-        if not _PLACE.fullmatch(basename(where)):
-            return BuildError(said)
+        where, text = _explain_linker(name, printed, sources)
+        if where is None:
+            return BuildError(text)
         errors = [_error_at(where, text, sources)]
     more = [f"… and {len(errors) - _MAX_ERRORS} more"] if len(errors) > _MAX_ERRORS else []
     error = BuildError("\n".join([*map(str, errors[:_MAX_ERRORS]), *more]))
@@ -115,13 +120,12 @@ def _other_log(of_glue: str, sources: NodeSources) -> list[Diagnostic]:
     declared = _mention(f"Log::{function}", sources, r"void\s+{}\b")
     if not (where := declared or _mention("Log::Log", sources, r"class\s+{}\s*\{{")):
         return []
-    file, _, line = where.rpartition(":")
     text = (
         f"This Log {'has other arguments for' if declared else 'lacks'} {function}, unlike that of "
         "today's MP2, whose lines the course's graders read. Copy Log.h and Log.cpp from today's "
         "MP2 template, and call its functions with address, isCoordinator, transID and key."
     )
-    return [Diagnostic(file, int(line), "error", text)]
+    return [Diagnostic(*where, "error", text)]
 
 
 def _apart_from_glue(printed: str) -> tuple[str, str]:
@@ -130,26 +134,28 @@ def _apart_from_glue(printed: str) -> tuple[str, str]:
     return (printed[: found.start()], printed[found.start() :]) if found else (printed, "")
 
 
-def _error_at(where: str, text: str, sources: NodeSources) -> Diagnostic:
-    file, _, line = where.rpartition(":")
-    source = "".join(sources.modules[file].split("\n")[int(line) - 1 : int(line)])
+def _error_at(where: _Place, text: str, sources: NodeSources) -> Diagnostic:
+    file, line = where
+    source = "".join(sources.modules[file].split("\n")[line - 1 : line])
     quoted = f", in `{_quote(source)}`" if source.strip() else ""
-    return Diagnostic(file, int(line), "error", f"{text}{quoted}.")
+    return Diagnostic(file, line, "error", f"{text}{quoted}.")
 
 
-def _explain_linker(name: str, printed: str, sources: NodeSources) -> str:
-    files = {basename(path): path for path in sources.modules}
+def _explain_linker(name: str, printed: str, sources: NodeSources) -> tuple[_Place | None, str]:
+    """Return the student's line and what is wrong with it; without a line, the whole message."""
     if missing := _UNDEFINED.search(printed):
         symbol = re.sub(r"\[abi:\w+\]|\(.*", "", missing[2] or missing[4])
         if _OF_REPLACED.match(symbol):
-            return _rewritten(name, f"it adds {symbol}")
-        where = _place(missing[1] or "", files) or _mention(symbol, sources) or name
-        return f"{where}: {_quote(symbol)} is declared, but defined nowhere; write its body"
-    if twice := _TWICE.search(printed):
+            return None, _rewritten(name, f"it adds {symbol}")
+        near, mistake = missing[1] or "", "is declared, but defined nowhere; write its body"
+    elif twice := _TWICE.search(printed):
         symbol = re.sub(r"\[abi:\w+\]|\(.*", "", twice[2]).removeprefix("_")
-        where = _place(twice[1], files) or _mention(symbol, sources) or name
-        return f"{where}: {_quote(symbol)} is defined in two files; define it in one .cpp only"
-    return f"{name} cannot be built: {_quote(printed)}"
+        near, mistake = twice[1], "is defined in two files; define it in one .cpp only"
+    else:
+        return None, f"{name} cannot be built: {_quote(printed)}"
+    files = {basename(path): path for path in sources.modules}
+    where, text = _place(near, files) or _mention(symbol, sources), f"{_quote(symbol)} {mistake}"
+    return where, text if where else f"{name}: {text}"
 
 
 def _rewritten(name: str, sign: str) -> str:
@@ -159,22 +165,22 @@ def _rewritten(name: str, sign: str) -> str:
     )
 
 
-def _place(text: str, files: Mapping[str, str]) -> str:
+def _place(text: str, files: Mapping[str, str]) -> _Place | None:
     """Return the first of the student's lines that `text` names."""
     return next(
-        (f"{files[file]}:{line}" for file, line in _PLACE.findall(text) if file in files), ""
+        (_Place(files[file], int(line)) for file, line in _PLACE.findall(text) if file in files),
+        None,
     )
 
 
-def _mention(symbol: str, sources: NodeSources, use: str = r"(?<!\w){}\s*[(;=]") -> str:
+def _mention(symbol: str, sources: NodeSources, use: str = r"(?<!\w){}\s*[(;=]") -> _Place | None:
     """Return the first line of a header, else of any file, with this `use` of `symbol`'s name."""
     owner, _, word = symbol.rpartition("::")
     for path in sorted(sources.modules, key=lambda one: (owner not in one, ".h" not in one, one)):
         text = sources.modules[path]
         if found := re.search(use.format(re.escape(word)), text):
-            line = text.count("\n", 0, found.start()) + 1
-            return f"{path}:{line}"
-    return ""
+            return _Place(path, text.count("\n", 0, found.start()) + 1)
+    return None
 
 
 def _quote(text: str) -> str:
