@@ -137,6 +137,7 @@ export interface Frame {
  * `id` is an address on this server. `run_id` identifies the run anywhere: it is a hash of
  * scenario, seed, actions and engine. `parent`: the run that it branched off after `forked_at`
  * ticks. `label`: its name, given by a user. `error`: why it broke, or why the server paused it.
+ * `of_lesson`: a lesson has started and labelled it.
  *
  * `rules`: number of the rules that it is played by, `newest_rules`: today's. An older run keeps
  * its own. `node`: null for the built-in store; `store`: which one that is, `SOUND` or one with a
@@ -179,6 +180,7 @@ export interface RunInfo {
   injected: readonly ActionInfo[];
   faults: readonly ActionInfo[];
   tested_key: string | null;
+  of_lesson: boolean;
 }
 
 /**
@@ -197,12 +199,17 @@ export interface RunGrade {
   lacking_evidence: readonly string[];
 }
 
-/** An error, in the form of RFC 9457 (application/problem+json). */
+/**
+ * An error, in the form of RFC 9457 (application/problem+json).
+ *
+ * `line`: of the text that was sent, if one is to blame.
+ */
 export interface Problem {
   title: string;
   status: number;
   detail: string;
   type: string;
+  line?: number;
 }
 
 /** All files that are served. */
@@ -3476,6 +3483,7 @@ export interface StartBody {
   forked_at?: number | null;
   run_id?: string;
   node?: string | null;
+  of_lesson?: boolean;
 }
 
 /** Label a run. */

@@ -173,6 +173,7 @@ export const info = (over: Partial<RunInfo> = {}): RunInfo => ({
   node: null,
   store: "SOUND",
   label: "",
+  of_lesson: false,
   ...over,
 });
 

@@ -225,6 +225,7 @@ def test_a_story_is_edited_where_it_stands(open_page: OpenPage, run_at: Callable
     press(page, "Text")
     press(page, "Apply")
     expect(dialog.get_by_role("alert")).to_contain_text(re.compile(r"line \d+ cannot be.*oops"))
+    assert page.evaluate("getSelection().anchorNode.textContent").startswith("oops")
     press(page, "Revert")
     press(page, "Apply")
     press(page, "Done")

@@ -163,6 +163,13 @@ def test_a_folder_can_go_back_to_release_0_6_for_a_while(folder: Path) -> None:
     check_all(folder)
 
 
+def test_the_runs_of_lessons_are_still_known(folder: Path) -> None:
+    [run, *_] = EXPECTED["runs"]
+    change(folder, "UPDATE runs SET label = 'Lesson: Gossip' WHERE id = ?", run)
+    with application(Config(folder)) as client:
+        assert [one["id"] for one in client.get("/api/runs").json if one["of_lesson"]] == [run]
+
+
 def test_what_cannot_be_read_is_left_out_and_logged(
     folder: Path, caplog: pytest.LogCaptureFixture
 ) -> None:

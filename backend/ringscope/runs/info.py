@@ -101,6 +101,7 @@ class RunInfo(msgspec.Struct, frozen=True):
     `id` is an address on this server. `run_id` identifies the run anywhere: it is a hash of
     scenario, seed, actions and engine. `parent`: the run that it branched off after `forked_at`
     ticks. `label`: its name, given by a user. `error`: why it broke, or why the server paused it.
+    `of_lesson`: a lesson has started and labelled it.
 
     `rules`: number of the rules that it is played by, `newest_rules`: today's. An older run keeps
     its own. `node`: null for the built-in store; `store`: which one that is, `SOUND` or one with a
@@ -143,6 +144,7 @@ class RunInfo(msgspec.Struct, frozen=True):
     injected: Sequence[ActionInfo] = ()
     faults: Sequence[ActionInfo] = ()
     tested_key: str | None = None
+    of_lesson: bool = False
 
 
 def run_info(
@@ -157,6 +159,7 @@ def run_info(
     parent: str | None = None,
     forked_at: int | None = None,
     label: str = "",
+    of_lesson: bool = False,
     with_text: bool = True,
 ) -> RunInfo:
     """Return the info of the run `inputs`, called `id`, after `tick` ticks.
@@ -197,6 +200,7 @@ def run_info(
         parent=parent,
         forked_at=forked_at,
         label=label,
+        of_lesson=of_lesson,
         rules=settings.rules,
         node=node,
         store=settings.store,

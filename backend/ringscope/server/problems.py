@@ -2,6 +2,8 @@
 
 from typing import Literal
 
+from msgspec import UNSET
+
 from ringscope.server.wire import Problem
 
 #: What programs can tell problems apart by, as the end of `Problem.type`.  Sentences may change,
@@ -44,11 +46,17 @@ class ProblemError(Exception):
     """Ends a request; `problem` is its answer."""
 
     def __init__(
-        self, status: int, title: str, detail: str, kind: ProblemKind | None = None
+        self,
+        status: int,
+        title: str,
+        detail: str,
+        kind: ProblemKind | None = None,
+        line: int | None = None,
     ) -> None:
         super().__init__(detail)
         # Without a kind it is one of HTTP's own errors, which its status says (RFC 9457, 4.2.1).
-        self.problem = Problem(title, status, detail, f"{_TYPE}{kind}" if kind else "about:blank")
+        name = f"{_TYPE}{kind}" if kind else "about:blank"
+        self.problem = Problem(title, status, detail, name, line or UNSET)
 
 
 def problem_error(problem: Problem) -> ProblemError:
@@ -68,9 +76,11 @@ def bad_request(detail: str) -> ProblemError:
     return ProblemError(400, "Bad request", sentence(detail), "malformed-request")
 
 
-def invalid(detail: str, kind: ProblemKind = "invalid-value") -> ProblemError:
+def invalid(
+    detail: str, kind: ProblemKind = "invalid-value", line: int | None = None
+) -> ProblemError:
     """Return the error for a well-formed request that is impossible."""
-    return ProblemError(422, "Not possible", sentence(detail), kind)
+    return ProblemError(422, "Not possible", sentence(detail), kind, line)
 
 
 def no_code() -> ProblemError:

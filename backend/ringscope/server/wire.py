@@ -65,12 +65,16 @@ GradingState = Literal["running", "done", "failed", "cancelled"]
 
 
 class Problem(msgspec.Struct, frozen=True):
-    """An error, in the form of RFC 9457 (application/problem+json)."""
+    """An error, in the form of RFC 9457 (application/problem+json).
+
+    `line`: of the text that was sent, if one is to blame.
+    """
 
     title: str
     status: int
     detail: str
     type: str = "about:blank"
+    line: int | msgspec.UnsetType = msgspec.UNSET
 
 
 #: `course`: the course's seven scenarios. `fault`: each shows one kind of fault. `ours`: all others

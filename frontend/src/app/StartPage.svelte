@@ -27,8 +27,7 @@
   const own = $derived(servedFiles.own);
   const playing = $derived(
     runs?.find(
-      ({ state, label, node }) =>
-        state === "running" && !label.startsWith("Lesson: ") && (!own || node?.source === own.source),
+      ({ state, of_lesson, node }) => state === "running" && !of_lesson && (!own || node?.source === own.source),
     ) ?? null,
   );
 

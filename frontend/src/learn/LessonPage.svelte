@@ -56,7 +56,8 @@
   /** Start another run for this lesson, labelled with `what`, and open it. */
   async function show(what: string, text: string, tick: number, open: (run: RunInfo) => void) {
     try {
-      open(await startRun({ text, name: run!.name, label: `Lesson: ${lesson!.title}, ${what}`, tick, paused: true }));
+      const label = `Lesson: ${lesson!.title}, ${what}`;
+      open(await startRun({ text, name: run!.name, label, of_lesson: true, tick, paused: true }));
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       problem = error.problem;
@@ -93,6 +94,7 @@
       text: found.conf,
       name: found.name,
       label: `Lesson: ${found.title}`,
+      of_lesson: true,
       tick: found.steps[step]!.tick,
       paused: true,
     });

@@ -46,14 +46,13 @@
     return () => view.destroy();
   });
   $effect(() => {
-    const line = /\.toml: line (\d+)/.exec(draft.refusal);
-    if (line) goTo(Number(line[1]));
+    if (draft.refusal?.line) goTo(draft.refusal.line);
   });
 
   function revert() {
     view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: draft.checked.text } });
     draft.keep({ text: null });
-    draft.refusal = "";
+    draft.refusal = null;
     view.focus();
   }
 </script>
@@ -61,7 +60,7 @@
 <Modal title="{draft.checked.lesson.name}.toml" width="60rem" tall {onclose}>
   <div class="stack file">
     <div class="box" bind:this={box}></div>
-    {#if draft.refusal}<p class="notice bad wrap" role="alert">{draft.refusal}</p>{/if}
+    {#if draft.refusal}<p class="notice bad wrap" role="alert">{draft.refusal.detail}</p>{/if}
     <div class="apart">
       <p class="quiet small">
         {draft.stored.text === null ? "" : "This text is kept, but not applied yet. It will replace all scenes."}

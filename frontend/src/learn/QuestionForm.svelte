@@ -76,7 +76,7 @@
         Add an answer
       </button>
     </div>
-    {#if draft.refusal}<p class="notice bad wrap" role="alert">{draft.refusal}</p>{/if}
+    {#if draft.refusal}<p class="notice bad wrap" role="alert">{draft.refusal.detail}</p>{/if}
     <div class="apart">
       <p class="quiet">The simulator plays the run and marks the right answer.</p>
       <div class="row">

@@ -77,7 +77,7 @@
     <button onclick={() => (asking = !draft.busy)}>{question ? "Change the question" : "Add a question"}</button>
     <button disabled={draft.source.steps.length === 1} onclick={() => draft.busy || drop()}>Drop this scene</button>
   </div>
-  {#if draft.refusal && !asking}<p class="notice bad wrap" role="alert">{draft.refusal}</p>{/if}
+  {#if draft.refusal && !asking}<p class="notice bad wrap" role="alert">{draft.refusal.detail}</p>{/if}
   <label>
     Title of the lesson <input
       readonly={draft.busy}

@@ -65,7 +65,8 @@ export class ExercisePlayer {
   private async routeTo({ conf, tick, key, operation }: StepResult): Promise<RunRoute> {
     const { name, title } = this.exercise;
     const label = `Lesson: ${title}, step ${this.index + 1}`;
-    const run = this.runs.get(conf) ?? (await startRun({ text: conf, name, label, tick, paused: true })).id;
+    const run =
+      this.runs.get(conf) ?? (await startRun({ text: conf, name, label, of_lesson: true, tick, paused: true })).id;
     this.runs.set(conf, run);
     return runRoute(run, { tick, selection: key === null ? null : { type: "key", key, operation } });
   }

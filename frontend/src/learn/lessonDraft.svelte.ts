@@ -1,6 +1,6 @@
 /** A story or lesson while it is edited. The simulator checks each change, and the browser keeps all that is typed. */
 import { ApiError, editLesson } from "../run/api";
-import type { EditedLesson, LessonSource, QuestionSource, StepSource } from "../wire";
+import type { EditedLesson, LessonSource, QuestionSource, StepSource, Problem } from "../wire";
 import { nameOf } from "./customLessons";
 
 export interface StoredDraft {
@@ -47,8 +47,8 @@ export class LessonDraft {
   /** The last valid version. */
   checked: EditedLesson;
   stored: StoredDraft;
-  /** Why the last change was refused; empty: it was not. */
-  refusal = $state("");
+  /** Why the last change was refused; null: it was not. */
+  refusal = $state.raw<Problem | null>(null);
   /** Scenes may be about to move, so nothing else can be changed. */
   busy = $state(false);
   /** false: the browser's storage is full. */
@@ -101,7 +101,7 @@ export class LessonDraft {
 
   /** Check the captions as they were typed; returns whether they are valid. */
   async check(): Promise<boolean> {
-    this.refusal = "";
+    this.refusal = null;
     const isChecked = JSON.stringify(this.source) === JSON.stringify(this.checked.source);
     if (isChecked) this.request++;
     return isChecked || this.send(this.source);
@@ -119,7 +119,7 @@ export class LessonDraft {
   private async send(file: string | LessonSource): Promise<boolean> {
     const request = ++this.request;
     const { name } = this.checked.lesson;
-    this.refusal = "";
+    this.refusal = null;
     try {
       const checked = await editLesson(name, file);
       const link = await nameOf({ name, toml: checked.text });
@@ -129,9 +129,7 @@ export class LessonDraft {
       return true;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      // Lines mean nothing to those who do not see the text.
-      if (request === this.request)
-        this.refusal = typeof file === "string" ? error.message : error.message.replace(/^.*?line \d+, step/, "Scene");
+      if (request === this.request) this.refusal = error.problem;
       return false;
     }
   }

@@ -79,7 +79,7 @@
         </button>
       {/if}
       {#if !saved}<OlderRules {info} />{/if}
-      {#if info.label && !info.label.startsWith("Lesson: ")}<span class="quiet one-line label" title={info.label}>
+      {#if info.label && !info.of_lesson}<span class="quiet one-line label" title={info.label}>
           {info.label}
         </span>{/if}
     {:else}

@@ -203,6 +203,16 @@ def test_a_run_can_be_labelled(client: FlaskClient, parent: Json) -> None:
     assert client.patch(path, json={"label": ""}).json == parent
 
 
+def test_a_run_is_a_lessons_by_its_field_until_a_user_names_it(client: FlaskClient) -> None:
+    body = {"text": SMALL, "paused": True, "label": "Lesson: gossip"}
+    assert post(client, "/api/runs", body)["of_lesson"] is False
+    path = f"/api/runs/{post(client, '/api/runs', body | {'of_lesson': True})['id']}"
+    assert [one["of_lesson"] for one in read(client, "/api/runs")] == [True, False]
+    assert post(client, f"{path}/branches", {"tick": 0})["of_lesson"] is False
+    client.patch(path, json={"label": "mine"})
+    assert read(client, path)["of_lesson"] is False
+
+
 @pytest.mark.parametrize("label", ["x" * 81, "two\nlines", "\x00", "\u202ebackwards"])
 def test_a_label_is_short_and_printable(client: FlaskClient, parent: Json, label: str) -> None:
     answer = client.patch(f"/api/runs/{parent['id']}", json={"label": label})

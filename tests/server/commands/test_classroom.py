@@ -98,3 +98,18 @@ def test_a_shared_lesson_has_one_address_and_is_computed_once(
     assert edited.json["text"] == lesson()
     client.delete(f"/api/shared-lessons/{shared.json['code']}")
     assert client.get(shared.location).status_code == 404
+
+
+@pytest.mark.slow
+def test_a_mistake_in_a_lesson_has_its_line_or_else_its_scene(client: FlaskClient) -> None:
+    def edit(file: object) -> Any:
+        return client.post("/api/lessons/edit", json={"name": "mine", "file": file}).json
+
+    lines = lesson().splitlines()
+    assert edit(f"{lesson()}\n[[steps]]\noops\n")["line"] == lesson().count("\n") + 3
+    assert edit(lesson().replace("wait", "weight"))["line"] == lines.index("[[steps]]") + 1
+    assert "line" not in edit('title = "Nothing else"')
+    source = edit(lesson())["source"]
+    source["steps"][0]["text"] = "{morning}"
+    assert edit(source)["detail"].startswith("Scene 1: {morning} cannot be filled in")
+    assert "line" not in edit(source)

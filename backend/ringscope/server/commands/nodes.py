@@ -52,7 +52,9 @@ def renew(server: Services, run: RunId) -> RunInfo:
             inputs = inputs.with_action(
                 server.limits.parse_action(inputs, action.text, action.tick)
             )
-    new = new_run(inputs, min(old.tick, inputs.ticks), old.speed, label=old.label)
+    new = new_run(
+        inputs, min(old.tick, inputs.ticks), old.speed, label=old.label, of_lesson=old.of_lesson
+    )
     return server.runs.start(new, old.state != "running", server.caller.address).info()
 
 

@@ -61,6 +61,7 @@ def start(
         str, Meta(max_length=64, description="of a shared run, to play it by its own rules")
     ] = "",
     node: NodeName = None,
+    of_lesson: Annotated[bool, Meta(description="a lesson starts and labels it")] = False,
 ) -> RunInfo:
     """Start a run of a stored scenario, or of the text of a .conf."""
     if (parent is None) != (forked_at is None):
@@ -69,7 +70,7 @@ def start(
         text += "\n"  # a run that was shared stays what it is
     conf = choose_scenario(server, scenario, text, name, node)
     inputs = server.library.run_inputs(conf.text, conf.name, seed, run_id)
-    run = new_run(inputs, tick, speed, parent, forked_at, label, server.caller.owner)
+    run = new_run(inputs, tick, speed, parent, forked_at, label, server.caller.owner, of_lesson)
     return server.runs.start(run, paused, server.caller.address).info()
 
 

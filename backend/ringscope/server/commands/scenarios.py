@@ -22,6 +22,7 @@ from ringscope.server.commands.scenario_choice import (
 )
 from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import ANY_FILE, ONE_CONF
+from ringscope.server.jobs.custom_lessons import invalid_lesson
 from ringscope.server.problems import ProblemError, bad_request, invalid, not_found
 from ringscope.server.services import Services
 from ringscope.server.wire import CheckedConf, ConfProblem, ConfWord, RecognizedFile, ScenarioInfo
@@ -152,7 +153,7 @@ def read_lesson(
     try:
         return get_lesson(name)
     except LessonError as error:
-        raise invalid(str(error), "invalid-lesson") from None
+        raise invalid_lesson(error) from None
 
 
 @rest("POST /api/lessons", open_to="guests")
@@ -180,5 +181,6 @@ def edit_lesson(
     text = file if isinstance(file, str) else format_source(file)
     if len(text) > MAX_FILE:
         raise invalid(f"a lesson has at most {MAX_FILE} characters; shorten it", "invalid-lesson")
-    lesson = msgspec.json.decode(play_lesson(server, text, name), type=Lesson)
+    played = server.lessons.play(text, name, server.caller, by_scenes=not isinstance(file, str))
+    lesson = msgspec.json.decode(played, type=Lesson)
     return EditedLesson(text, parse_source(text), lesson)

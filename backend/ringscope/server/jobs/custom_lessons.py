@@ -11,7 +11,7 @@ from ringscope.server.access import Caller, check_code
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.limits import ServerLimits
-from ringscope.server.problems import invalid
+from ringscope.server.problems import ProblemError, invalid
 from ringscope.server.storage.served_files import ServedFiles
 from ringscope.teaching.lessons.conditions import LessonError
 from ringscope.teaching.lessons.lesson_file import parse_lesson
@@ -20,9 +20,17 @@ from ringscope.teaching.lessons.resolve import resolve_lesson
 _MAX_CACHED = 32
 
 
+def invalid_lesson(error: LessonError, by_scenes: bool = False) -> ProblemError:
+    """Return the answer to a mistake; `by_scenes`: its author sees scenes, and no lines of text."""
+    if by_scenes:
+        said = f"Scene {error.step.number}: {error.reason}" if error.step else str(error)
+        return invalid(said, "invalid-lesson")
+    return invalid(str(error), "invalid-lesson", error.line)
+
+
 @task("inquiries")
 def play_lesson(
-    context: TaskContext, text: str, name: str, trusted: bool, limits: ServerLimits
+    context: TaskContext, text: str, name: str, trusted: bool, limits: ServerLimits, by_scenes: bool
 ) -> Iterator[bytes]:
     """Return the lesson in the lesson file `text` as a `Lesson`, after running its scenario."""
     try:
@@ -32,7 +40,7 @@ def play_lesson(
             limits.check(lesson.scenario)
         yield msgspec.json.encode(resolve_lesson(lesson))
     except LessonError as error:
-        raise invalid(str(error), "invalid-lesson") from None
+        raise invalid_lesson(error, by_scenes) from None
 
 
 @dataclass(slots=True)
@@ -52,12 +60,12 @@ class CustomLessons:
         self._workers, self._files, self._limits = workers, files, limits
         self._entry = lru_cache(_MAX_CACHED)(_new_entry)
 
-    def play(self, text: str, name: str, caller: Caller) -> bytes:
+    def play(self, text: str, name: str, caller: Caller, by_scenes: bool = False) -> bytes:
         """Return the `Lesson` in the file `text` as JSON; raises `ProblemError`."""
         nodes = msgspec.json.encode(self._files.all())  # a saved node changes its lessons
         entry = self._entry(text, name, nodes)
         with entry.computing:
             if not entry.lesson:
-                task = play_lesson(text, name, caller.trusted, self._limits)
+                task = play_lesson(text, name, caller.trusted, self._limits, by_scenes)
                 [entry.lesson] = self._workers.results(task, wanted=caller.is_connected)
         return entry.lesson

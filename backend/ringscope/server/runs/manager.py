@@ -180,7 +180,7 @@ class RunManager:
         stored = replace(
             parent, id=new_id(), inputs=inputs, tick=tick, state="paused",
             created=now(), error=None, parent=run, forked_at=tick, label=check_label(label),
-            owner=owner,
+            owner=owner, of_lesson=False,
         )  # fmt: skip
         if line:
             self._limits.parse_action(stored.inputs, line, tick)  # or an invalid one leaves a run

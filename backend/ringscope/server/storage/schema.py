@@ -113,6 +113,12 @@ def _add_grade_books(database: Database) -> None:
     _add_columns(database, "log_gradings", {"book": "BLOB"})
 
 
+def _mark_lesson_runs(database: Database) -> None:
+    """Mark the runs of lessons, which the page of releases up to 0.10 knew by their labels."""
+    _add_columns(database, "runs", {"of_lesson": "INTEGER NOT NULL DEFAULT 0"})
+    database.write("UPDATE runs SET of_lesson = 1 WHERE label GLOB 'Lesson: *'")
+
+
 def _execute(database: Database, statements: str) -> None:
     for statement in filter(str.strip, statements.split(";")):
         database.write(statement)
@@ -132,6 +138,7 @@ MIGRATIONS: dict[int, Callable[[Database], None]] = {
     3: _admit_guests,
     4: _keep_readings,
     5: _add_grade_books,
+    6: _mark_lesson_runs,
 }
 
 

@@ -38,7 +38,7 @@ DatabaseRow: TypeAlias = tuple[Any, ...]
 _MAX_GRADINGS = 100
 _SELECT_RUNS = (
     "SELECT id, name, scenario, seed, rules, "
-    "tick, state, speed, created, error, parent, forked_at, label, owner "
+    "tick, state, speed, created, error, parent, forked_at, label, owner, of_lesson "
     "FROM runs "
 )
 
@@ -117,11 +117,12 @@ class Storage:
         with self._database.transaction():
             self._database.write(
                 "INSERT INTO runs (id, name, scenario, seed, rules, tick, state, speed, created, "
-                "error, parent, forked_at, label, owner) "
-                "VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                "error, parent, forked_at, label, owner, of_lesson) "
+                "VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
                 run.id, inputs.name, inputs.text, str(inputs.seed), inputs.rules, run.tick,
                 run.state,
                 run.speed, run.created, run.error, run.parent, run.forked_at, run.label, run.owner,
+                run.of_lesson,
             )  # fmt: skip
             for number, line in enumerate(inputs.lines):
                 self.add_action(run.id, number, line)
@@ -151,8 +152,8 @@ class Storage:
         self._database.write("DELETE FROM actions WHERE run = ? AND number = ?", run, number)
 
     def label_run(self, run: str, label: str) -> None:
-        """Store the label of a run."""
-        self._database.write("UPDATE runs SET label = ? WHERE id = ?", label, run)
+        """Store the label of a run; one that a user has named is no longer a lesson's."""
+        self._database.write("UPDATE runs SET label = ?, of_lesson = 0 WHERE id = ?", label, run)
 
     def delete_run(self, run: str) -> None:
         """Delete a run with its actions and grade. Its parent becomes the parent of its branches.
@@ -172,10 +173,11 @@ class Storage:
         self._progress.pop(run, None)
 
     def _run(self, row: tuple[Any, ...]) -> StoredRun:
-        run, name, scenario, seed, rules, *others = row
+        run, name, scenario, seed, rules, *others, of_lesson = row
         actions = "SELECT line FROM actions WHERE run = ? ORDER BY number"
         lines = tuple(line for (line,) in self._database.rows(actions, run))
-        stored = StoredRun(run, _run_inputs(name, scenario, int(seed), lines, rules), *others)
+        inputs = _run_inputs(name, scenario, int(seed), lines, rules)
+        stored = replace(StoredRun(run, inputs, *others), of_lesson=bool(of_lesson))
         if now := self._progress.get(run):
             return replace(stored, tick=now.tick, state=now.state, speed=now.speed, error=now.error)
         return stored

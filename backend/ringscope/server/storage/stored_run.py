@@ -18,6 +18,7 @@ class StoredRun(msgspec.Struct, frozen=True):
 
     `parent`: the run that it branched off after `forked_at` ticks. `label`: its name, given by a
     user. `error`: why it broke, or why the server paused it. `owner`: see `Caller.owner`.
+    `of_lesson`: a lesson has started and labelled it.
     """
 
     id: str
@@ -31,13 +32,14 @@ class StoredRun(msgspec.Struct, frozen=True):
     forked_at: int | None = None
     label: str = ""
     owner: str = ""
+    of_lesson: bool = False
 
     def info(self, with_text: bool = True) -> RunInfo:
         """Return what the page shows of the run; see `run_info`."""
         return run_info(
             self.inputs, self.id, self.tick, self.state, speed=self.speed, created=self.created,
             error=self.error, parent=self.parent, forked_at=self.forked_at, label=self.label,
-            with_text=with_text,
+            of_lesson=self.of_lesson, with_text=with_text,
         )  # fmt: skip
 
 
@@ -49,13 +51,14 @@ def new_run(
     forked_at: int | None = None,
     label: str = "",
     owner: str = "",
+    of_lesson: bool = False,
 ) -> StoredRun:
     """Return a new run, to be computed up to `tick` and paused there; raises `ProblemError`."""
     if not 0 <= tick <= inputs.ticks:
         raise invalid(f"tick {tick} is not between 0 and {inputs.ticks}, the end of the run")
     return StoredRun(
         new_id(), inputs, tick, "paused", check_speed(speed), now(), None, parent, forked_at,
-        check_label(label), owner,
+        check_label(label), owner, of_lesson,
     )  # fmt: skip
 
 

@@ -189,7 +189,8 @@ def _fields(struct: type[msgspec.Struct], name: str, sent: bool, without: set[st
     omits_defaults = sent or struct.__struct_config__.omit_defaults
     for field in info.fields:
         if field.encode_name not in without:
-            optional = "?" if omits_defaults and not field.required else ""
+            is_unset = field.default is field.default_factory is msgspec.NODEFAULT
+            optional = "?" if (omits_defaults or is_unset) and not field.required else ""
             lines.append(f"  {field.encode_name}{optional}: {_type(field.type)};")
     return "\n".join([*lines, "}"])
 

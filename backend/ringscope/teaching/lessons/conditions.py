@@ -29,12 +29,33 @@ from ringscope.intake.values import RANGE_SIGN, UnreadableError, read_range, rea
 from ringscope.protocol.ring import Placement
 
 
-class LessonError(ValueError):
-    """A mistake in a lesson's file.  The message tells its author the place and what to do."""
+class StepPlace(NamedTuple):
+    """The `number` of a step, from 1, and its first line in the file, if that is found."""
 
-    def at(self, location: str) -> "LessonError":
-        """Return the same error with `location` in front of the message."""
-        return LessonError(f"{location}: {self}")
+    number: int
+    line: int | None
+
+    def __str__(self) -> str:
+        return f"line {self.line}, step {self.number}" if self.line else f"step {self.number}"
+
+
+class LessonError(ValueError):
+    """A mistake in a lesson's file.  The message tells its author the place and what to do.
+
+    reason: the message without its file and step.  line: of the file, if one is to blame.
+    """
+
+    def __init__(
+        self, reason: str, step: StepPlace | None = None, line: int | None = None, file: str = ""
+    ) -> None:
+        super().__init__(": ".join(str(part) for part in (file, step, reason) if part))
+        self.reason, self.step, self.line = reason, step, step.line if step else line
+
+    def at(self, location: str | StepPlace) -> "LessonError":
+        """Return the same error with its file or its step in front of the message."""
+        if isinstance(location, StepPlace):
+            return LessonError(self.reason, location)
+        return LessonError(self.reason, self.step, self.line, location)
 
 
 class ConditionState:

@@ -21,6 +21,7 @@ from ringscope.teaching.lessons.conditions import (
     Condition,
     LessonError,
     Prediction,
+    StepPlace,
     parse_condition,
     parse_prediction,
 )
@@ -193,9 +194,9 @@ def parse_source(text: str) -> LessonSource:
     try:
         return msgspec.convert(read_toml(text, LessonSource), LessonSource)
     except tomllib.TOMLDecodeError as error:
-        raise LessonError(_toml_mistake(text, str(error))) from None
+        raise _toml_mistake(text, str(error)) from None
     except msgspec.ValidationError as error:
-        raise LessonError(_field_mistake(text, str(error))) from None
+        raise _field_mistake(text, str(error)) from None
     except (RecursionError, ValueError):
         raise LessonError(f"it has too many brackets or digits in a row\n{_SYNTAX}") from None
 
@@ -228,11 +229,11 @@ def _assignments(table: msgspec.Struct, without: str) -> Iterator[str]:
         yield f"{field.name} = {text}"
 
 
-def step_location(text: str, number: int) -> str:
-    """Return the location of a step for messages: its number and, if found, its first line."""
+def step_location(text: str, number: int) -> StepPlace:
+    """Return the place of a step in the text of its lesson."""
     lines = enumerate(text.split("\n"), start=1)
     heads = [number for number, line in lines if line.strip().startswith("[[steps]]")]
-    return f"line {heads[number - 1]}, step {number}" if number <= len(heads) else f"step {number}"
+    return StepPlace(number, heads[number - 1] if number <= len(heads) else None)
 
 
 _SYNTAX = (
@@ -241,19 +242,20 @@ _SYNTAX = (
 )
 
 
-def _toml_mistake(text: str, error: str) -> str:
+def _toml_mistake(text: str, error: str) -> LessonError:
     """Return the error of the TOML parser with the line that it is about, and the usual syntax."""
     message, _, location = error.partition(" (at ")
     if found := re.match(r"line (\d+)", location):
         line = split_lines(text)[int(found[1]) - 1]
         message = f"{found[0]} cannot be read ({message}): {line.strip()}"
-    return f"{message}\n{_SYNTAX}"
+    return LessonError(f"{message}\n{_SYNTAX}", line=int(found[1]) if found else None)
 
 
+_UNKNOWN_FIELD = "Object contains unknown field"
 #: Phrases of msgspec, and what stands for them in messages to authors of lessons.
 _PHRASES = {
     "Object missing required field": "there is no",
-    "Object contains unknown field": "there is no field",
+    _UNKNOWN_FIELD: "there is no field",
     "Expected": "expected",
     "got": "found",
     "`int`": "a number",
@@ -264,17 +266,21 @@ _PHRASES = {
 _TABLES = {"choices": ChoiceSource, "question": QuestionSource, "steps": StepSource}
 
 
-def _field_mistake(text: str, error: str) -> str:
+def _field_mistake(text: str, error: str) -> LessonError:
     """Return msgspec's error in plain words, with the step in place of `$.steps[2].wait`."""
     message, _, path = error.partition(" - at `$")
     for phrase, words in _PHRASES.items():
         message = message.replace(phrase, words)
-    if "there is no field" in message:
+    if error.startswith(_UNKNOWN_FIELD):
         table = next((table for name, table in _TABLES.items() if name in path), LessonSource)
         message += f"; the fields are {', '.join(table.__struct_fields__)}"
-    location = re.sub(r"steps\[(\d+)\]", lambda step: step_location(text, int(step[1]) + 1), path)
-    location = re.sub(r"choices\[(\d+)\]", lambda choice: f"choice {int(choice[1]) + 1}", location)
-    return ": ".join(filter(None, (location.strip(".`").replace(".", ", "), message)))
+    step = None
+    if found := re.match(r"\.steps\[(\d+)\]", path):
+        step, path = step_location(text, int(found[1]) + 1), path[found.end() :]
+    path = re.sub(r"choices\[(\d+)\]", lambda choice: f"choice {int(choice[1]) + 1}", path)
+    return LessonError(
+        ": ".join(filter(None, (path.strip(".`").replace(".", ", "), message))), step
+    )
 
 
 # --- parsed: conditions and scenario are valid ----------------------------------------------------
@@ -292,12 +298,12 @@ PANELS = ("selected", "faults", "grade", "properties", "operations", "timeline")
 class ParsedStep(msgspec.Struct, frozen=True):
     """A step with parsed conditions.
 
-    location: for error messages; see `step_location`.
+    location: for error messages.
     wait: None for a hunt.
     predictions: of the question's choices.
     """
 
-    location: str
+    location: StepPlace
     source: StepSource
     wait: Condition | None
     highlights: Sequence[Highlight]
@@ -356,7 +362,7 @@ def _with_keys(step: ParsedStep, keys: Container[object]) -> ParsedStep:
     return msgspec.structs.replace(step, highlights=highlights)
 
 
-def _parse_step(location: str, source: StepSource) -> ParsedStep:
+def _parse_step(location: StepPlace, source: StepSource) -> ParsedStep:
     try:
         if bool(source.wait) == bool(source.hunt):
             raise LessonError("a step needs a condition in wait, or else a store in hunt")

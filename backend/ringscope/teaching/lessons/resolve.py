@@ -194,8 +194,9 @@ def _ticks(steps: Sequence[ParsedStep], tracker: ConditionTracker, end: int) -> 
         found = TickWindow(reached - 1, end).first_of(tracker.times[step.wait.text])
         if found is None:
             raise LessonError(
-                f"{step.location}: {step.wait.text!r} is never true from tick {reached} on (the "
-                f"run has {end} ticks); wait for something else, or change the scenario"
+                f"{step.wait.text!r} is never true from tick {reached} on (the run has {end} "
+                "ticks); wait for something else, or change the scenario",
+                step.location,
             )
         reached = found
         yield found
@@ -305,9 +306,9 @@ def _check_highlights(steps: Sequence[ParsedStep], keys: set[str], peers: int) -
     for step in steps:
         for kind, name in ((h.kind, h.what) for h in step.highlights):
             if kind == "key" and name not in keys:
-                raise LessonError(f"{step.location}: there is no key {name!r} in this run")
+                raise LessonError(f"there is no key {name!r} in this run", step.location)
             if kind in ("peer", "observer") and not 1 <= int(name) <= peers:
-                raise LessonError(f"{step.location}: there is no peer {name} in this run")
+                raise LessonError(f"there is no peer {name} in this run", step.location)
 
 
 def _check_suggestions(
@@ -318,7 +319,7 @@ def _check_suggestions(
             try:
                 parse_action(line, tick, peers, workload=scenario.workload)
             except ScenarioError as error:
-                raise LessonError(f"{step.location}: cannot suggest {line!r}: {error}") from None
+                raise LessonError(f"cannot suggest {line!r}: {error}", step.location) from None
 
 
 # --- the lessons that come with Ringscope ---------------------------------------------------------
