@@ -21,7 +21,7 @@ PACKAGE = Path(ringscope.__file__).parent
 #: From the ground up: each may import itself and those before it.
 LAYERS = (
     "compat", "lazy", "testcases", "kernel", "output", "randomness", "phrasing", "intake",
-    "parallel", "actions", "events",
+    "user_classes", "parallel", "actions", "events",
     "emulnet", "protocol", "workloads", "nodes", "faults", "scenario", "simulation",
     "history", "exports", "course", "why", "teaching", "runs", "hunting", "precompile",
     "grader", "server", "notebook",

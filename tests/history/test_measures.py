@@ -72,3 +72,40 @@ def test_no_read_is_stale_after_updates_that_overtake_each_other() -> None:
     assert {*run.operations.outcome} == {"success"}
     assert run.events.query("event == 'CopyStored'").value.nunique() < 7, "one was never stored"
     assert [*measured(run, rs.measures.staleness)[["reads", "stale"]]] == [1, 0]
+
+
+class Local(rs.Node):
+    """Each peer answers from an attribute of its own, and writes take two ticks."""
+
+    workload = "lin-kv"
+    value = None
+
+    def write(self, client: int, key: str, value: str) -> None:
+        self.value = value
+        self.after(2, self.reply, client)
+
+    def read(self, client: int, key: str) -> None:
+        self.reply(client, self.value)
+
+
+@pytest.mark.parametrize(
+    ("lines", "reads", "stale"),
+    [
+        (["10 WRITE tea old VIA 2", "20 WRITE tea new VIA 1"], 1, 1),
+        (["10 WRITE tea old VIA 1", "20 WRITE tea new VIA 2"], 1, 0),
+        (["10 WRITE tea old VIA 2", "11 WRITE tea new VIA 1"], 1, 0),  # at the same time
+        (["10 WRITE tea old VIA 2", "29 WRITE tea new VIA 1"], 1, 0),  # not acknowledged yet
+        (["10 WRITE tea new VIA 1"], 1, 1),  # the key is missing
+        (["29 WRITE tea new VIA 1"], 0, 0),
+    ],
+)
+def test_the_reads_of_a_node_are_judged_by_its_answers(
+    lines: list[str], reads: int, stale: int
+) -> None:
+    timeline = "".join(f"AT {line}\n" for line in [*lines, "30 READ tea VIA 2"])
+    row = measured(rs.run("MAX_NNB: 2\nTICKS: 40", timeline, node=Local), rs.measures.staleness)
+    assert (row.reads, row.stale) == (reads, stale)
+
+
+def test_a_counter_has_no_stale_reads_to_count() -> None:
+    assert measured(rs.run("counter"), rs.measures.staleness)[["reads", "stale"]].isna().all()

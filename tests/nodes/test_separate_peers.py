@@ -2,6 +2,7 @@
 
 import logging
 import random
+import re
 import time
 from pathlib import Path
 from textwrap import indent
@@ -17,8 +18,10 @@ from ringscope.nodes.loading.files import load_node
 from ringscope.runs.engine import RunEngine
 from ringscope.scenario.with_node import course_scenarios, parse_with_node, scenario_of
 from ringscope.simulation import determinism
+from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.determinism import find_nondeterminism
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.run import run
 from ringscope.teaching.lessons.exercise import exercises
 from ringscope.teaching.lessons.step_check import check_step
 
@@ -101,10 +104,6 @@ SHARED = {
                "Mine.b.t"),
     "slots": ("class B: __slots__ = ['n']\nb = B(); b.n = 0", counter("b.n"), "b.n (from"),
     "other class": ("class B: t = {}", table("B().t"), "B.t"),
-    "deque": ("from collections import deque",
-              "q = deque()\n" + ticking("self.q.append(1)  # here", "self.n = len(self.q)"),
-              "Mine.q"),
-    "tuple": ("", "pair = ({},)\n" + table("self.pair[0]"), "Mine.pair"),
     "enum": ("import enum\nclass E(enum.Enum): T = {}", table("E.T.value"), "E."),
     "closure": (CLOSURE, table("get()"), "seen (from mine.py:3)"),
     "nonlocal": (COUNTER + "        return n\n    return step\nstep = make()",
@@ -210,6 +209,72 @@ def test_what_no_peer_depends_on_is_harmless(what, capsys, caplog):
     assert (*capsys.readouterr(), caplog.text) == ("", "", "")
     assert rs.run(scenario).properties.kept[0]
     assert logging.root.manager.disable == logging.NOTSET
+
+
+#: Values in a class: how one is made, how a peer adds its number, and how it is read.
+OWN = {
+    "deque": ("deque()", "self.v.append(self.id)", "[*self.v]"),
+    "defaultdict": ("defaultdict(int)", "self.v[self.id] += 1", "[*self.v]"),
+    "bytearray": ("bytearray()", "self.v.append(self.id)", "[*self.v]"),
+    "array": ("numpy.zeros(1, int)", "self.v[0] += self.id", "self.v.tolist()"),
+    "in tuples": ("(1, ([],))", "self.v[1][0].append(self.id)", "self.v[1][0]"),
+    "dataclass": ("Sum()", "self.v.n += self.id", "[self.v.n]"),
+}
+TYPES = "import numpy, dataclasses\nfrom collections import *\n"
+TYPES += "@dataclasses.dataclass\nclass Sum: n: int = 0\nclass Box: n = 0"
+
+
+@pytest.mark.parametrize("kind", OWN)
+def test_each_peer_of_each_run_has_its_own_copy_of_a_value_in_the_class(kind, capsys, caplog):
+    made, change, read = OWN[kind]
+    scenario, _ = node(TYPES, f"v = {made}\ndef start(self): {change}; print({read})")
+    for _ in range(2):
+        assert rs.run(scenario).properties.kept[0]
+        assert capsys.readouterr().out.split() == ["[1]", "[2]", "[3]"]
+    assert caplog.text == ""
+
+
+def test_those_copies_leave_a_run_as_it_was():
+    body = ticking("self.n = self.now")
+    plain, with_table = (node(TYPES, head + body)[0] for head in ("", "T = deque([1]), []\n"))
+    assert state_hash(run(with_table)) == state_hash(run(plain))
+
+
+def test_the_oldest_rules_keep_sharing_them(capsys):
+    scenario, _ = node(TYPES, "v = deque()\ndef start(self): self.v.append(0); print(len(self.v))")
+    run(scenario.with_(rules=7))
+    assert capsys.readouterr().out.split() == ["1", "2", "3"]
+
+
+def test_an_object_that_is_compared_by_identity_is_not_copied(caplog):
+    scenario, _ = node(TYPES, "ROLE = Box()\n" + ticking("assert self.ROLE is Mine.ROLE"))
+    assert rs.run(scenario).properties.kept[0]
+    assert caplog.text == ""
+
+
+@pytest.mark.parametrize(("made", "change"), [("Box()", "self.v.n += 1"), ("0", "Mine.v += 1")])
+def test_what_stays_shared_in_the_class_is_named_once_if_it_changes(made, change, caplog):
+    scenario, _ = node(TYPES, f"v = {made}\n" + ticking(change))
+    assert rs.run(scenario).properties.kept[0]
+    [warning] = caplog.messages
+    assert re.match(r"mine: Mine\.v(\.n)? changes, and all peers and runs share it", warning)
+
+
+@pytest.mark.parametrize("kind", OWN)
+def test_each_model_of_a_workload_has_its_own_copy_too(kind):
+    made, change, read = OWN[kind]
+    model = f"class W(rs.Workload):\n id, v = 1, {made}\n def add(self): {change}; return {read}"
+    body = "workload = W\ndef add(self, client): self.reply(client, [1])"
+    scenario, _ = node(f"{TYPES}\n{model}", body)
+    for _ in range(2):
+        assert rs.run(scenario, "AT 5 ADD VIA 1").properties.kept.all()
+
+
+def test_and_what_its_models_share_is_named(caplog):
+    model = "class W(rs.Workload):\n v = Box()\n def add(self) -> None: self.v.n += 1"
+    scenario, _ = node(f"{TYPES}\n{model}", "workload = W\ndef add(self, c): self.reply(c)")
+    assert rs.run(scenario, "AT 5 ADD VIA 1").properties.kept.all()
+    assert "W.v.n changes" in caplog.text
 
 
 def test_a_log_that_a_handler_sets_up_has_each_line_of_the_real_run_once(capsys):

@@ -4,6 +4,7 @@ import importlib
 import os
 import subprocess
 import sys
+from collections import deque
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from functools import partial
@@ -14,8 +15,10 @@ from typing import Any
 
 import numpy as np
 import pytest
+from click.testing import CliRunner
 
 import ringscope as rs
+from ringscope.cli import main
 from ringscope.compat import ReleaseError
 from ringscope.events import AnyEvent, PeerFailed
 from ringscope.notebook.sweep import map_on_demand
@@ -256,3 +259,99 @@ def test_processes_are_started_only_for_work_that_outlasts_their_start(monkeypat
     monkeypatch.setattr("ringscope.notebook.sweep.process_time", lambda: seconds * len(threads))
     assert [*map_on_demand(work, range(60), ThreadPoolExecutor(1))] == [-item for item in range(60)]
     assert threads.count(get_ident()) == here
+
+
+class Listing(rs.Measure):
+    def on_event(self, event: AnyEvent) -> None:
+        if isinstance(event, PeerFailed):
+            self.ticks.append(event.tick)
+
+    def result(self) -> dict[str, int]:
+        return {"crashes": len(self.ticks)}
+
+
+@pytest.mark.parametrize("kind", [list, deque, bytearray])
+def test_each_run_has_its_own_copy_of_a_value_in_a_measure(kind, caplog) -> None:
+    class Own(Listing):
+        ticks = kind()
+
+    assert [*rs.sweep(SMALL, Own, seeds=range(3)).crashes] == [1, 1, 1]
+    assert caplog.text == ""
+
+
+def test_what_the_runs_still_share_is_named_once(caplog) -> None:
+    class Shared(Listing):
+        log = []  # noqa: RUF012
+        ticks = property(lambda self: type(self).log)
+
+    rs.sweep(SMALL, Shared, seeds=range(3))
+    assert caplog.text.count("Shared.log changes, and all runs share it") == 1
+
+
+def test_a_measure_that_would_never_run_is_refused() -> None:
+    def with_yield(self, event):
+        yield
+
+    async def with_async(self, event): ...
+
+    for method in with_yield, with_async:
+        with pytest.raises(TypeError, match=r"Lazy\.on_event must return at once"):
+            type("Lazy", (rs.Measure,), {"on_event": method})
+
+
+def test_nodes_of_one_name_are_told_apart() -> None:
+    nodes = [type(name, (rs.Node,), {"n": n}) for n, name in enumerate(["A", "B", "A"])]
+    found = rs.sweep("MAX_NNB: 2\nTICKS: 5", crashes, seeds=[1], node=nodes)
+    assert [*found.node] == ["A 1", "B", "A 2"]
+
+
+def test_and_each_plays_its_own_code_if_only_a_function_in_its_closure_differs() -> None:
+    def sending(count: Callable[[], int]) -> type[rs.Node]:
+        class Sender(rs.Node):
+            def start(self) -> None:
+                self.send([2] * count(), "hello")
+
+            def on_hello(self, sender: int) -> None: ...
+
+        return Sender
+
+    nodes = [sending(lambda: 1), sending(lambda: 2), sending(lambda: 1)]
+    found = rs.sweep("MAX_NNB: 2\nTICKS: 9", "messages", seeds=[1], node=nodes)
+    assert [*found.messages] == [2, 4, 2]
+
+
+def test_measures_and_seeds_may_be_written_as_in_the_shell() -> None:
+    found = rs.sweep(SMALL, "False-Alarms", seeds="3-4")
+    assert found.equals(rs.sweep(SMALL, rs.measures.false_alarms, seeds=[3, 4]))
+
+
+@pytest.mark.parametrize(
+    ("measure", "given", "said"),
+    [
+        ("detecton", {}, "did you mean detection"),
+        ([crashes], {}, "a measure is a class derived from rs.Measure"),
+        (crashes, {"seeds": [1, -1]}, "a seed must be a whole number from 0"),
+        (crashes, {"seeds": [1.5]}, "a seed must be a whole number from 0"),
+        (crashes, {"seeds": "9-1"}, "did you mean 1-9"),
+        (crashes, {"seeds": 20}, "seeds must be some numbers"),
+        (crashes, {"seeds": []}, "seeds must be some numbers"),
+        (crashes, {"fanout": []}, "fanout has no value to try"),
+    ],
+)
+def test_what_the_shell_refuses_is_refused(measure: Any, given: dict[str, Any], said: str) -> None:
+    with pytest.raises((rs.ScenarioError, TypeError), match=said):
+        rs.sweep(SMALL, measure, **given)
+
+
+def test_ctrl_c_keeps_the_finished_runs(monkeypatch: pytest.MonkeyPatch) -> None:
+    def until_ctrl_c(measures: object, run: Any) -> dict[str, int]:
+        if run.seed == 3:
+            raise KeyboardInterrupt
+        return {"twice": 2 * run.seed}
+
+    monkeypatch.setattr(sys.modules[map_on_demand.__module__], "measure_run", until_ctrl_c)
+    with pytest.raises(KeyboardInterrupt) as stop:
+        rs.sweep(SMALL, crashes, seeds=range(1, 6))
+    assert [*stop.value.table.twice] == [2, 4]
+    done = CliRunner().invoke(main, "sweep singlefailure --measure detection --seeds 1-5 --jobs 1")
+    assert (done.exit_code, done.stdout) == (130, "seed,twice\n1,2\n2,4\n")

@@ -76,7 +76,13 @@ def sweep(
     ringscope sweep singlefailure --measure detection --vary FANOUT=1,2,3 --vary T_FAIL=5,10
     """
     from ringscope.history import measures as known
-    from ringscope.notebook.sweep import DEFAULT_SEEDS, map_on_demand, map_runs, sweep_rows
+    from ringscope.notebook.sweep import (
+        DEFAULT_SEEDS,
+        SweepStopped,
+        map_on_demand,
+        map_runs,
+        sweep_rows,
+    )
 
     if out.name != "-":
         check_output(out.name, "csv")
@@ -89,10 +95,16 @@ def sweep(
         values.setdefault(name, []).extend(some)
     tried = DEFAULT_SEEDS if seeds is None else number_range(seeds)
     share = partial(map_on_demand if dask is None else map_runs, workers=open_executor(jobs, dask))
-    columns, found = sweep_rows(scenario, chosen, tried, values, share, resume)
-    table = csv.writer(out, lineterminator="\n")
-    table.writerow(columns)
-    table.writerows(found)
+    try:
+        _write(out, *sweep_rows(scenario, chosen, tried, values, share, resume))
+    except SweepStopped as stopped:
+        if stopped.rows:
+            _write(out, stopped.columns, stopped.rows)
+        raise
+
+
+def _write(out: Any, columns: list[str], rows: list[list[object]]) -> None:
+    csv.writer(out, lineterminator="\n").writerows([columns, *rows])
 
 
 def _values(text: str) -> tuple[str, list[str]]:

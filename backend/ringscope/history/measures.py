@@ -4,12 +4,13 @@ docs/tutorials/measure.md shows how to write one in a notebook.
 """
 
 import json
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping
-from typing import ClassVar
+from typing import Any, ClassVar
 
 import numpy as np
 
+from ringscope.actions.operations import OPERATIONS
 from ringscope.compat import link_method_names
 from ringscope.events import (
     AnyEvent,
@@ -30,6 +31,8 @@ from ringscope.nodes.values import as_text
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.protocol.store.messages import Version
 from ringscope.scenario import Scenario
+from ringscope.user_classes import is_deferred, never_runs, own_copies, own_members
+from ringscope.workloads.shipped import LinKv
 
 Numbers = Mapping[str, int | float | None]
 
@@ -44,6 +47,11 @@ class Measure:
 
     def __init_subclass__(cls) -> None:
         link_method_names(cls, old="see", new="on_event")
+        for name in ("__init__", "on_event", "result"):
+            if is_deferred(getattr(cls, name)):
+                raise TypeError(never_runs(f"{cls.__name__}.{name}"))
+        if own_copies(own_members(cls, Measure)):  # its `__init__` need not call ours
+            cls.__new__ = staticmethod(_with_own_copies)  # type: ignore[method-assign,assignment]
 
     def __init__(self, scenario: Scenario) -> None:
         self.scenario = scenario
@@ -58,6 +66,13 @@ class Measure:
 
 
 link_method_names(Measure, old="see", new="on_event")
+
+
+def _with_own_copies(cls: type[Measure], *_: object, **__: object) -> Measure:
+    """Return a measure for one run, with its own copy of the lists and the like in its class."""
+    measure = object.__new__(cls)
+    vars(measure).update(own_copies(own_members(cls, Measure)))
+    return measure
 
 
 class detection(Measure):
@@ -276,44 +291,105 @@ class staleness(Measure):
     """Reads that miss the newest acknowledged write.
 
     reads: answered reads of keys with an acknowledged write.
-    stale: those that returned an older value.
+    stale: those that returned an older value.  The built-in store has versions; for other peers,
+    a write is older if it had ended before the other one began.
+    Both are None for a workload other than `lin-kv`.
     """
 
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario)
-        self._written: dict[int, Version] = {}  # by transaction
-        self._newest: dict[tuple[str, str | None], Version] = {}  # by key and value
-        self._confirmed: dict[str, Version] = {}  # by key
-        self._expected: dict[int, Version] = {}  # by the transaction of a read
+        self._writes = _Versions() if scenario.capabilities.has_versions else _Intervals()
+        self._applies = scenario.workload is None or issubclass(scenario.workload.cls, LinKv)
+        self._expected: dict[int, Any] = {}  # by the transaction of a read
         self._reads = self._stale = 0
 
     def on_event(self, event: AnyEvent) -> None:
         """Compare what a read returns with what had been confirmed when it began."""
+        self._writes.on_event(event)
         match event:
-            case CopyStored(key=key, value=value, version=version):
-                self._written[version[1]] = version
-                self._newest[key, value] = max(version, self._newest.get((key, value), version))
-            case OperationStarted(key=key) if not event.writes and key in self._confirmed:
-                self._expected[event.transaction] = self._confirmed[key]
+            case OperationStarted(key=key) if not event.writes and key in self._writes.confirmed:
+                self._expected[event.transaction] = self._writes.confirmed[key]
             case OperationEnded(outcome="success" | "failure", transaction=read) if (
                 read in self._expected
             ):
                 found = event.value if event.outcome == "success" else None
-                if found and self.scenario.workload:  # its answers are JSON, and copies are not
+                if found and self.scenario.workload:  # its answers are JSON, and its lines are not
                     found = as_text(json.loads(found))
-                newest = self._newest.get((event.key, found), (0, 0, 0))
                 self._reads += 1
-                self._stale += newest < self._expected.pop(read)
-            # An update that was overtaken is stored nowhere; the later write stands for it.
-            case OperationEnded(key=key, outcome="success") if event.transaction in self._written:
-                version = self._written[event.transaction]
-                self._confirmed[key] = max(version, self._confirmed.get(key, version))
+                self._stale += self._writes.is_older(event.key, found, self._expected.pop(read))
             case _:
                 pass
 
     def result(self) -> Numbers:
         """Return both counts."""
-        return {"reads": self._reads, "stale": self._stale}
+        counts = {"reads": self._reads, "stale": self._stale}
+        return counts if self._applies else dict.fromkeys(counts)
+
+
+class _Versions:
+    """Orders writes by their versions; `confirmed` has by key the newest acknowledged one."""
+
+    def __init__(self) -> None:
+        self.confirmed: dict[str, Version] = {}
+        self._written: dict[int, Version] = {}  # by transaction
+        self._newest: dict[tuple[str, str | None], Version] = {}  # by key and value
+
+    def on_event(self, event: AnyEvent) -> None:
+        match event:
+            case CopyStored(key=key, value=value, version=version):
+                self._written[version[1]] = version
+                self._newest[key, value] = max(version, self._newest.get((key, value), version))
+            # An update that was overtaken is stored nowhere; the later write stands for it.
+            case OperationEnded(key=key, outcome="success") if event.transaction in self._written:
+                version = self._written[event.transaction]
+                self.confirmed[key] = max(version, self.confirmed.get(key, version))
+            case _:
+                pass
+
+    def is_older(self, key: str, value: str | None, confirmed: Version) -> bool:
+        return self._newest.get((key, value), (0, 0, 0)) < confirmed
+
+
+class _Intervals:
+    """Orders writes as their clients see them; `confirmed` has by key the last acknowledged one.
+
+    Operations are numbered as they begin, so the number of the latest one serves as the time.
+    """
+
+    def __init__(self) -> None:
+        self.confirmed: dict[str, int] = {}
+        self._latest = 0
+        self._values: dict[int, str | None] = {}  # by transaction
+        #: By key and value, when each such write ended; one that timed out may still take effect.
+        self._ends: dict[tuple[str, str | None], dict[int, float]] = defaultdict(dict)
+
+    def on_event(self, event: AnyEvent) -> None:
+        match event:
+            case OperationStarted(key=key, transaction=number):
+                self._latest = number
+                if event.writes:
+                    value = self._values[number] = _written(event)
+                    self._ends[key, value][number] = np.inf
+            case OperationEnded(key=key, transaction=number) if number in self._values:
+                ends = self._ends[key, self._values.pop(number)]
+                if event.outcome == "success":
+                    ends[number] = self._latest
+                    self.confirmed[key] = max(number, self.confirmed.get(key, 0))
+                elif event.outcome == "failure":
+                    del ends[number]
+            case _:
+                pass
+
+    def is_older(self, key: str, value: str | None, confirmed: int) -> bool:
+        ends = self._ends[key, value].values()
+        # At first a key is missing, whereas a value that no client has sent has no age.
+        return (value is None or bool(ends)) and all(end < confirmed for end in ends)
+
+
+def _written(write: OperationStarted) -> str | None:
+    if write.request:
+        return write.operands[-1] if write.operands else None
+    return write.value if OPERATIONS[write.kind].stores else None
 
 
 def _mean(values: Iterable[int]) -> float | None:
@@ -322,6 +398,6 @@ def _mean(values: Iterable[int]) -> float | None:
 
 
 #: Raise the revision of a measure when its numbers change, or resumed sweeps keep the old ones.
-REVISIONS: dict[type, int] = {balance: 2, detection: 2, false_alarms: 2, messages: 2}
+REVISIONS: dict[type, int] = {balance: 2, detection: 2, false_alarms: 2, messages: 2, staleness: 2}
 #: Measured where two runs are compared.
 COMPARED = (detection, false_alarms, messages, outcomes)

@@ -71,7 +71,7 @@ class Node:
         self._runner.set_timer(ticks, method, arguments)
 
     def cancel(self, method: Callable[..., object], /, *arguments: Any) -> None:
-        """Cancel the timer for this call, if there is one."""
+        """Cancel the timer that `after` has set with this method and these arguments, if any."""
         self._runner.cancel_timer(method, arguments)
 
     def reply(self, client: int, value: Any = None) -> None:

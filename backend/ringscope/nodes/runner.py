@@ -5,12 +5,17 @@ From this lineage follows which peers had a part in an operation, whatever the p
 why nodes have handlers and not coroutines; it also keeps all their state in attributes.
 """
 
+import pickle
+import sys
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from copy import deepcopy
 from difflib import get_close_matches
 from enum import Enum
+from functools import lru_cache
+from inspect import signature
 from random import Random
+from types import AsyncGeneratorType, CoroutineType, GeneratorType
 from typing import Any, NoReturn, Protocol
 
 import msgspec
@@ -21,7 +26,7 @@ from ringscope.events import NodeChanged, NodeFailed, NodeSaid, OperationStarted
 from ringscope.nodes.attributes import AttributeWatcher, attributes_of
 from ringscope.nodes.clients import NodeClients
 from ringscope.nodes.inspection.feature_use import FeatureUse
-from ringscope.nodes.loading.code import NodeCode, describe_error
+from ringscope.nodes.loading.code import HOW_TO_WAIT, NodeCode, describe_error
 from ringscope.nodes.node import Node
 from ringscope.nodes.store_watcher import StoreWatcher
 from ringscope.nodes.values import (
@@ -30,6 +35,7 @@ from ringscope.nodes.values import (
     SetText,
     as_text,
     describe,
+    is_plain_container,
     kind_name,
     pack,
     short_text,
@@ -39,13 +45,14 @@ from ringscope.protocol.ring import ReplicaSet, Ring
 from ringscope.protocol.store.coordinator import NEVER
 from ringscope.protocol.store.messages import Copy, QueryRequest
 from ringscope.protocol.store.node import Emit
+from ringscope.user_classes import never_runs
 from ringscope.workloads.answers import answer_text
 
 #: Messages of one peer in one tick.  More are a storm, which would soon use up all memory.
 MAX_MESSAGES = 50_000
 #: Values of these types are equal exactly if their descriptions are.
 _PLAIN = frozenset({int, str, type(None)})
-_CONTAINERS = list, dict, set
+_GIVEN = "disk", "members", "peers", "store"
 
 
 class NodeEnvironment(Protocol):
@@ -111,7 +118,7 @@ class NodeRunner:
         self._store = StoreWatcher(peer, host.clients, host.emit)
         self._attributes = AttributeWatcher()
         self._sets: dict[str, SetText] = defaultdict(SetText)  # by name of the attribute
-        self.node = node = object.__new__(host.code.cls)
+        self.node = node = object.__new__(self._own_class())
         node._runner, node.id, node.store, node.disk = self, peer, self._store.store, {}
         self.is_running = False
         self._ring: Ring | None = None
@@ -170,6 +177,19 @@ class NodeRunner:
         timers = [(one.due, one.arguments) for one in self._timers.values()]
         random_state = self.node.random.getstate()[1][-2:] if self.is_running else ()
         return describe((vars(self.node), self.disk, self._store.store, timers, random_state))
+
+    def fingerprint(self) -> object:
+        """Return what differs after any change of its node; it is quick, but for one process."""
+        node = self.node
+        own = [vars(type(node)).get(name) for name in self._code.class_state]
+        given = [getattr(node, name) for name in _GIVEN if name not in self._code.members]
+        drawn = node.random.getstate()[1][-2:] if isinstance(node.random, Random) else ()
+        asked = [one.due for one in self.timers], len(self._outbox), len(self._host.clients.pending)
+        state = vars(node), own, given, drawn, asked
+        try:
+            return pickle.dumps(state)
+        except Exception:  # a node may hold anything
+            return describe(state)
 
     def restore_from_disk(self, now: int, disk: dict[str, Any]) -> None:
         """Give the node the disk of its last crash."""
@@ -256,6 +276,17 @@ class NodeRunner:
 
     # --- handlers ---------------------------------------------------------------------------
 
+    def _own_class(self) -> type[Node]:
+        """Return the class of its node, with copies of the state that `_start` does not give it.
+
+        As attributes, these would alter the events and hashes of stored runs.  Those of the oldest
+        rules keep sharing them.
+        """
+        cls, state = self._code.cls, self._code.class_state
+        if state and self._host.features.are_observed:
+            cls = type(cls)(cls.__name__, (cls,), deepcopy(state))  # type: ignore[misc]
+        return cls
+
     def _handler(self, name: str) -> Any:
         """Return a method of the class, or None; an attribute of the same name does not hide it."""
         member = self._code.members.get(name)
@@ -281,7 +312,7 @@ class NodeRunner:
         if self._keeps_members and "members" not in self._code.members:
             node.members = {}
         for name, value in self._code.members.items():
-            if isinstance(value, _CONTAINERS) and not (name == "disk" and node.disk):
+            if is_plain_container(value) and not (name == "disk" and node.disk):
                 setattr(node, name, deepcopy(value))  # else all peers, and all runs, would share it
         for handler in filter(None, map(self._handler, ("__init__", "start"))):
             self._call(0, handler)
@@ -321,13 +352,24 @@ class NodeRunner:
         self._transaction, self._current = transaction, handler
         if (called := host.called) is not None:
             called.add(getattr(handler, "__func__", None))
-        if fields:
-            handler(*arguments, **fields)
-        else:
-            handler(*arguments)
+        result = handler(*arguments, **fields) if fields else handler(*arguments)
+        if result is not None:
+            self._check_has_run(result)
         store = self._store.store
         if store.touched or self.node.store is not store:
             self._report_store()
+
+    def _check_has_run(self, result: object) -> None:
+        """Blame a function that has returned without executing a line, however it was wrapped."""
+        match result:
+            case CoroutineType(cr_code=compiled):
+                result.close()  # or Python would warn of it, too
+            case GeneratorType(gi_code=compiled) | AsyncGeneratorType(ag_code=compiled):
+                pass
+            case _:
+                return
+        if compiled.co_name != "<genexpr>":
+            self._code.blame(compiled, f"{never_runs(compiled.co_name)}; {HOW_TO_WAIT}")
 
     def _report_store(self) -> None:
         if self.node.store is not self._store.store:
@@ -390,7 +432,24 @@ class NodeRunner:
 
     def cancel_timer(self, method: Any, arguments: tuple[Any, ...]) -> None:
         """See `Node.cancel`."""
-        self._timers.pop(_timer_key(method, arguments), None)
+        if self._timers.pop(_timer_key(method, arguments), None) is None and (
+            advice := self._why_in_vain(method, arguments)
+        ):
+            caller = sys._getframe(2)  # that of `Node.cancel`
+            self._code.blame(caller.f_code, f"this cancels nothing; {advice}", caller.f_lineno)
+
+    def _why_in_vain(self, method: Any, arguments: tuple[Any, ...]) -> str:
+        """Return why a `cancel` has missed its timer; empty if that may just not be set."""
+        if not callable(method):
+            return "name the method as in after: self.cancel(self.retry)"
+        function = getattr(method, "__func__", None)
+        if function and not _takes(function, 1 + len(arguments)):
+            return f"give cancel the same arguments for {function.__name__} as after"
+        if not _PLAIN.issuperset(map(type, arguments)):
+            pending = (one.arguments for one in self.timers if one.handler == method)
+            if describe(arguments) in map(describe, pending):
+                return "an argument has changed since after; pass a constant, such as a tuple"
+        return ""
 
     def answer(self, client: Any, outcome: Outcome, value: Any) -> None:
         """See `Node.reply` and `Node.refuse`."""
@@ -427,6 +486,16 @@ def _targets(to: Any) -> Iterable[Any]:
     if isinstance(to, str) or not isinstance(to, Iterable):
         return (to,)
     return sorted(to) if isinstance(to, set | frozenset) else to
+
+
+@lru_cache(maxsize=256)  # many nodes cancel a timer that is not set with each message
+def _takes(function: Callable[..., object], count: int) -> bool:
+    """Return whether a function can be called with so many arguments."""
+    try:
+        signature(function, follow_wrapped=False).bind(*range(count))
+    except TypeError:
+        return False
+    return True
 
 
 def _timer_key(method: object, arguments: tuple[Any, ...]) -> object:

@@ -47,6 +47,11 @@ def describe(value: object, depth: int = _DEPTH, room: int = sys.maxsize) -> str
     return without_addresses(repr(value))
 
 
+def is_plain_container(value: object) -> bool:
+    """Return whether a value in a node's class becomes an attribute of each peer."""
+    return isinstance(value, list | dict | set)
+
+
 def _joined(parts: Iterable[str], room: int) -> str:
     """Return the parts with commas, up to the first one that ends beyond `room`."""
     taken, length = [], -len(", ")

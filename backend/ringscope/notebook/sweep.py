@@ -15,6 +15,7 @@ from ringscope.course.campaign import grade_seed, scenarios_to_grade
 from ringscope.course.verdict import all_checks
 from ringscope.events import to_json_value
 from ringscope.history.measures import Measure, Numbers
+from ringscope.intake.values import UnreadableError, read_choice, read_range, read_whole
 from ringscope.notebook.fingerprint import fingerprint
 from ringscope.notebook.run import CHECKS, ScenarioSource, check_row, load
 from ringscope.notebook.tables import table
@@ -22,6 +23,7 @@ from ringscope.output import check_output
 from ringscope.parallel.map import map_parallel
 from ringscope.runs.sweep import combinations, measure_run, merge_columns
 from ringscope.scenario import COURSE_SCENARIOS, ScenarioError
+from ringscope.scenario.settings import MAX_SEED
 from ringscope.simulation.inputs import RunInputs
 
 Item = TypeVar("Item")
@@ -38,8 +40,8 @@ DEFAULT_SEEDS = range(1, 101)
 
 def sweep(
     scenario: ScenarioSource,
-    *measures: type[Measure],
-    seeds: Iterable[int] = DEFAULT_SEEDS,
+    *measures: type[Measure] | str,
+    seeds: Iterable[int] | str = DEFAULT_SEEDS,
     executor: Executor | None = None,
     resume: PathLike[str] | str | None = None,
     **values: object,
@@ -49,23 +51,68 @@ def sweep(
     scenario, values: as for `load`.  Each value of a list or array is tried and becomes a column of
     the result, before `seed` and the numbers of the `measures`.  All combinations use the same
     seeds, so they can be compared in pairs; `run` with the values and seed of a row repeats it.
-    seeds: or `seed`, one or several, like any other value.
+    measures: classes, or the names of those in `rs.measures`.
+    seeds: numbers, or a text such as `"1-20"`; or `seed`, one or several, like any other value.
     executor: any of `concurrent.futures`, such as `client.get_executor()` of a Dask cluster; None:
     all cores of this machine.
     resume: file that stores each finished run, so that an interrupted sweep continues; after a
     measure has changed, all runs are measured again.
     Raises `ScenarioError`, before anything runs, if a combination is impossible.
+    After Ctrl-C, the `table` of the `KeyboardInterrupt` has the rows of the finished runs.
     """
     if not measures:
         raise TypeError("name what to measure, such as rs.measures.detection")
-    share = _sharing(executor, measures)
-    return table(*sweep_rows(scenario, measures, seeds, values, share, resume))
+    chosen = [*map(_read_measure, measures)]
+    try:
+        return table(
+            *sweep_rows(scenario, chosen, seeds, values, _sharing(executor, chosen), resume)
+        )
+    except SweepStopped as stopped:
+        stop = KeyboardInterrupt(f"sys.last_value.table has the {len(stopped.rows)} finished rows")
+        vars(stop)["table"] = table(stopped.columns, stopped.rows)
+        raise stop from None  # only with this very class does Python end as after Ctrl-C
+
+
+class SweepStopped(KeyboardInterrupt):
+    """Ctrl-C during `sweep_rows`, with its result for the runs that were finished."""
+
+    def __init__(self, columns: list[str], rows: list[list[object]]) -> None:
+        self.columns, self.rows = columns, rows
+
+
+def _read_measure(given: object) -> type[Measure]:
+    if isinstance(given, type) and issubclass(given, Measure):
+        return given
+    if not isinstance(given, str):
+        raise TypeError(f"a measure is a class derived from rs.Measure, found {given!r}")
+    shipped = {one.__name__: one for one in Measure.__subclasses__() if _is_shipped(one)}
+    try:
+        return shipped[read_choice(given, sorted(shipped))]
+    except UnreadableError as error:
+        raise ScenarioError(f"a measure {error}") from None
+
+
+def _is_shipped(measure: type[Measure]) -> bool:
+    return measure.__module__ == Measure.__module__
+
+
+def read_seeds(seeds: Iterable[int] | str) -> list[int]:
+    """Return each seed once; raises `ScenarioError` for those that the shell refuses."""
+    try:
+        if isinstance(seeds, str):
+            first, last = read_range(seeds, 0, MAX_SEED)
+            return [*range(first, last + 1)]
+        if isinstance(seeds, Iterable) and (some := _distinct(seeds)):
+            return _distinct(read_whole(str(one), 0, MAX_SEED) for one in some)
+    except UnreadableError as error:
+        raise ScenarioError(f"a seed {error}") from None
+    raise ScenarioError(f"seeds must be some numbers, such as range(1, 21), found {seeds!r}")
 
 
 def sweep_rows(
     scenario: ScenarioSource,
     measures: Sequence[type[Measure]],
-    seeds: Iterable[int],
+    seeds: Iterable[int] | str,
     values: Mapping[str, object],
     share: Callable[..., Generator[Numbers, None, None]] | None = None,
     resume: PathLike[str] | str | None = None,
@@ -85,23 +132,42 @@ def sweep_rows(
         base = load(scenario)
         seeds = [base.with_(seed=one).seed for one in several]
     lists = {name: _distinct(value) for name, value in values.items() if _is_several(value)}
-    chosen, runs, given = _distinct(map(index, seeds)), list[RunInputs](), list[dict[str, object]]()
+    if empty := [name for name, some in lists.items() if not some]:
+        raise ScenarioError(f"{empty[0]} has no value to try; give at least one")
+    labels = _labels([one for one in lists.get("node", ()) if isinstance(one, type)])
+    chosen, runs, given = read_seeds(seeds), list[RunInputs](), list[dict[str, object]]()
     for tried in combinations(lists):
         combined: dict[str, Any] = values | tried
         varied = load(scenario, **combined)
         if isinstance(node := tried.get("node"), type):
-            tried["node"] = node.__name__
+            tried["node"] = labels[node]
         runs += [RunInputs.of(varied, seed) for seed in chosen]
         given += [tried | {"seed": seed} for seed in chosen]
-    ids = [run.run_id for run in runs]
     with SweepResults(measures, resume) as results:
+
+        def finished() -> tuple[list[str], list[list[object]]]:
+            pairs = zip(given, (run.run_id for run in runs), strict=True)
+            rows = [merge_columns([about, results[run]]) for about, run in pairs if run in results]
+            names = _distinct([*lists, "seed", *(name for row in rows for name in row)])
+            return names, [[*map(row.get, names)] for row in rows]
+
         missing = {run.run_id: run for run in runs if run.run_id not in results}
-        with closing(share(partial(measure_run, measures), [*missing.values()])) as measured:
-            for run, numbers in zip(missing, measured, strict=True):
-                results.add(run, numbers)
-    rows = [merge_columns([about, results[run]]) for about, run in zip(given, ids, strict=True)]
-    names = _distinct([*lists, "seed", *(name for row in rows for name in row)])
-    return names, [[*map(row.get, names)] for row in rows]
+        try:
+            with closing(share(partial(measure_run, measures), [*missing.values()])) as measured:
+                for run, numbers in zip(missing, measured, strict=True):
+                    results.add(run, numbers)
+        except KeyboardInterrupt:
+            raise SweepStopped(*finished()) from None
+        return finished()
+
+
+def _labels(nodes: Sequence[type]) -> dict[type, str]:
+    """Return the name of each class, with a number if another one has the same."""
+    labels = {}
+    for node in nodes:
+        alike = [one for one in nodes if one.__name__ == node.__name__]
+        labels[node] = node.__name__ + (f" {alike.index(node) + 1}" if len(alike) > 1 else "")
+    return labels
 
 
 def _is_several(value: object) -> bool:
@@ -169,7 +235,7 @@ def map_on_demand(
 def _sharing(
     executor: Executor | None, measures: Sequence[type[Measure]]
 ) -> Callable[..., Generator[Numbers, None, None]]:
-    own = [fingerprint(one) for one in measures if one.__module__ != Measure.__module__]
+    own = [fingerprint(one) for one in measures if not _is_shipped(one)]
     return partial(_map_on, executor, code=" ".join(own))
 
 

@@ -1,13 +1,17 @@
 """The runs of a sweep: which there are, and their numbers. For library, command line and server."""
 
+import logging
 from collections.abc import Iterable, Mapping, Sequence
+from functools import cache
 from itertools import product
 from typing import TypeVar
 
 from ringscope.history.measures import Measure, Numbers
 from ringscope.history.node_errors import NodeErrors
+from ringscope.nodes.values import describe
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import deferred_gc
+from ringscope.user_classes import own_members
 
 T = TypeVar("T")
 
@@ -19,11 +23,31 @@ def combinations(values: Mapping[str, Sequence[T]]) -> list[dict[str, T]]:
 
 def measure_run(measures: Sequence[type[Measure]], run: RunInputs) -> Numbers:
     """Play a run and return its numbers, with that of the errors of a user's node."""
+    before = _class_state(measures)
     observers, errors = [measure(run.scenario) for measure in measures], NodeErrors()
     with deferred_gc():
         run.play([*observers, errors], trace=any(one.needs_messages for one in observers))
+    for name, value in _class_state(measures).items():
+        if before.get(name) != value:
+            _warn_of_sharing(name)
     of_node = {"errors": len(errors.events)} if run.scenario.code else {}
     return merge_columns([*(one.result() for one in observers), of_node])
+
+
+def _class_state(measures: Sequence[type[Measure]]) -> dict[str, str]:
+    """Describe the values in the classes; a run has no copy of some, and can reach them all."""
+    return {
+        f"{cls.__name__}.{name}": describe(value)
+        for cls in measures
+        for name, value in own_members(cls, Measure).items()
+        if not callable(value)
+    }
+
+
+@cache  # once is enough
+def _warn_of_sharing(name: str) -> None:
+    sentence = f"{name} changes, and all runs share it; set it on self in __init__"
+    logging.getLogger("ringscope").warning("%s", sentence)
 
 
 def merge_columns(parts: Iterable[Mapping[str, T]]) -> dict[str, T]:

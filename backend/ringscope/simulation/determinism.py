@@ -6,6 +6,9 @@ or the node has a clock or randomness at hand.
 
 A change alone proves nothing, since caches and logs change, too.  So the run is played once more,
 and each change is undone after its turn.  Only if that is another run do the peers depend on it.
+Likewise, a run in which a claim changes a node is played once more without claims.
+
+The same functions tell a `NodeCode.mistake`, which any run may have come upon.
 """
 
 import ast
@@ -13,18 +16,23 @@ import logging
 import os
 import sys
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
+from inspect import unwrap
 from itertools import zip_longest
 from pathlib import Path
 from types import FrameType
 from typing import TYPE_CHECKING, Any, cast
 
 from ringscope import __version__
-from ringscope.events import NodeChanged, TickEnded
-from ringscope.nodes.inspection.complaints import outside_complaint, sharing_complaint
+from ringscope.events import EventuallyChanged, InvariantViolated, NodeChanged, TickEnded
+from ringscope.nodes.inspection.complaints import (
+    class_state_warnings,
+    outside_complaint,
+    sharing_complaint,
+)
 from ringscope.nodes.inspection.outside import OutsideWatch
 from ringscope.nodes.inspection.own_code import PURE_LIBRARIES
 from ringscope.nodes.inspection.places import MutableObject
@@ -34,8 +42,10 @@ from ringscope.nodes.runner import NodeRunner
 from ringscope.nodes.values import NodeMessage, describe, shorten
 from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.capabilities import PeerKind
-from ringscope.scenario.rules import SEPARATE_PEERS
+from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries
+from ringscope.scenario.rules import NEWEST_RULES, SEPARATE_PEERS
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.hosts.node_claims import ClaimChecker, WatchedClaims
 from ringscope.simulation.inputs import RunInputs
 
 if TYPE_CHECKING:
@@ -60,12 +70,21 @@ class _Known:
     complaint: why it is refused; None if nothing is known against it.
     harmless: places that change, and on which a whole run did not depend.
     examined: the texts of the scenarios that were examined thoroughly.
+    warnings: those that were given.
     """
 
     is_checked: bool = False
     complaint: str | None = None
     harmless: set[MutableObject] = field(default_factory=set)
     examined: set[str] = field(default_factory=set)
+    warnings: set[str] = field(default_factory=set)
+
+    def warn(self, sentences: Iterable[str]) -> None:
+        """Give warnings, but each only once."""
+        for sentence in sentences:
+            if sentence not in self.warnings:
+                self.warnings.add(sentence)
+                logging.getLogger("ringscope").warning("%s", sentence)
 
 
 _known: dict[NodeCode, _Known] = defaultdict(_Known)
@@ -87,17 +106,17 @@ def check_played(scenario: Scenario, seed: int) -> None:
 
 def gives_cause(scenario: Scenario) -> bool:
     """Return quickly whether `check_played` has to examine anything."""
-    return _examiner(scenario).gives_cause()
+    return _examiner(scenario).gives_cause() or bool(_mistake(scenario))
 
 
 def first_complaint(scenario: Scenario, folder: Path | None = None) -> str | None:
     """Return what `check_determinism` raises, if anything; a node is examined only once."""
-    return _examiner(scenario).first_complaint(folder)
+    return _examiner(scenario).first_complaint(folder) or _mistake(scenario)
 
 
 def complaint_after(scenario: Scenario, seed: int | None = None) -> str | None:
     """Return why a run that has been played does not count; None if it does."""
-    return _examiner(scenario).complaint_after(seed)
+    return _examiner(scenario).complaint_after(seed) or _mistake(scenario)
 
 
 def find_nondeterminism(scenario: Scenario, turns: int = CHECKED_TURNS) -> str | None:
@@ -105,7 +124,7 @@ def find_nondeterminism(scenario: Scenario, turns: int = CHECKED_TURNS) -> str |
 
     One process cannot show a dependence on the order of a set of texts; `ringscope verify` does.
     """
-    return _examiner(scenario).examine(turns)
+    return _examiner(scenario).examine(turns) or _mistake(scenario)
 
 
 def find_luck(scenario: Scenario) -> str | None:
@@ -151,13 +170,13 @@ class _PythonExaminer(_Examiner):
         return is_new or bool(code.shared.changed(known.harmless))
 
     def first_complaint(self, folder: Path | None) -> str | None:
-        scenario, known = self.scenario, self.known
+        scenario, code, known = self.scenario, self.code, self.known
         if not (known.is_checked or known.complaint):
-            note = _note_of(scenario, self.code, folder) if folder else None
+            note = _note_of(scenario, code, folder) if folder else None
             if note and os.path.exists(note):
                 if scenario.peers * scenario.ticks <= CHECKED_TURNS:
                     known.examined.add(scenario.text)
-            elif _examine(scenario, CHECKED_TURNS) is None and note:
+            elif not (_examine(scenario, CHECKED_TURNS) or code.mistake or known.warnings) and note:
                 with suppress(OSError):
                     note.parent.mkdir(parents=True, exist_ok=True)
                     note.touch()
@@ -169,6 +188,8 @@ class _PythonExaminer(_Examiner):
         is_open = not known.complaint and self.scenario.text not in known.examined
         if is_open and (_may_reach_outside(code) or code.shared.changed()):
             _examine(self.scenario, THOROUGH_TURNS, seed)
+        if not known.complaint:  # the workload has no part in an examination
+            known.warn(class_state_warnings(code, code.shared.changed(known.harmless)))
         return known.complaint
 
     def examine(self, turns: int) -> str | None:
@@ -198,6 +219,17 @@ def _examiner(scenario: Scenario) -> _Examiner:
 
 def _may_reach_outside(code: NodeCode) -> bool:
     return code.shared.may_reach_outside or bool(code.outside)
+
+
+def _mistake(scenario: Scenario) -> str | None:
+    """Return the known mistake of a node; a stored run has to open, and gets a warning instead."""
+    if (code := scenario.code) is None or code.mistake is None:
+        return None
+    keys = {entry.key for entry in parse_entries(scenario.text, ErrorCollector(scenario.name))}
+    if "RULES" not in keys and scenario.rules == NEWEST_RULES:
+        return code.mistake
+    _known[code].warn([code.mistake])
+    return None
 
 
 def _refuse(scenario: Scenario, complaint: str | None) -> None:
@@ -233,6 +265,8 @@ def _examine(scenario: Scenario, turns: int, seed: int | None = None) -> str | N
     known, examination = _known[code], _Examination(scenario, code, seed, turns)
     with silence(), code.shared.as_loaded():
         complaint = examination.complaint(twice=not known.is_checked or turns == CHECKED_TURNS)
+        warnings = [] if complaint else [*examination.warnings, *examination.judge_claims()]
+    known.warn(warnings)
     known.complaint = known.complaint or complaint
     if turns >= min(THOROUGH_TURNS, scenario.peers * scenario.ticks):
         known.examined.add(scenario.text)
@@ -244,6 +278,7 @@ class _Examination:
     """Plays the first `turns` of a run in several ways.
 
     changed: the shared places that the first play has changed, in that order.
+    warnings: on those in the class, for if there is no complaint.
     """
 
     def __init__(self, scenario: Scenario, code: NodeCode, seed: int | None, turns: int) -> None:
@@ -252,12 +287,15 @@ class _Examination:
         self._ticks = max(turns // scenario.peers, 20)
         self._checked_ticks = max(CHECKED_TURNS // scenario.peers, 20)
         self.changed: list[MutableObject] = []
+        self.warnings: list[str] = []
         self._outside = OutsideWatch()
+        self._claims = WatchedClaims(code)
+        self._first: list[_Step] = []
         self._turns = self._next_look = 0
 
     def complaint(self, twice: bool) -> str | None:
         """Return the first one; `twice`: also look for differences between two plain plays."""
-        first = list(self._steps(self._watched_turn))
+        first = self._first = list(self._steps(self._watched_turn, claims=self._claims))
         self._look()
         if complaint := outside_complaint(self._code, [*self._code.outside, *self._outside.calls]):
             return complaint
@@ -276,9 +314,24 @@ class _Examination:
         needed = (one for one in self.changed[:_MAX_SUSPECTS] if self._depends_on([one], first))
         return self._blame(next(needed, self.changed[0]))
 
-    def _from_start(self, around: Callable[[], Any] = nullcontext) -> Iterator[_Step]:
+    def judge_claims(self) -> Iterator[str]:
+        """Blame a claim whose change of a node alters what the peers do; else yield a warning."""
+        if self._claims.culprit is None:
+            return
+        code, (claim, peer) = self._code, self._claims.culprit
+        sentence = f"{claim.function.__name__} changes the node of peer {peer}, but may only look"
+        compiled, none = unwrap(claim.function).__code__, ClaimChecker(code)
+        none.forget()
+        if self._difference([*_conduct(self._first)], _conduct(self._from_start(claims=none))):
+            code.blame(compiled, f"{sentence}; the peers act differently because of it")
+        else:
+            yield f"{code.file_name(compiled.co_filename)}:{compiled.co_firstlineno}: {sentence}"
+
+    def _from_start(
+        self, around: Callable[[], Any] = nullcontext, claims: ClaimChecker | None = None
+    ) -> Iterator[_Step]:
         self._shared.reset(self._shared.initial)
-        return self._steps(around)
+        return self._steps(around, claims=claims)
 
     def _depends_on(self, places: Sequence[MutableObject], first: Sequence[_Step]) -> bool:
         """Return whether it is another run if these places forget after each turn."""
@@ -302,7 +355,8 @@ class _Examination:
             self._look()
 
     def _look(self) -> None:
-        self.changed += self._shared.changed({*self.changed})
+        self.changed += (new := self._shared.changed({*self.changed}))
+        self.warnings += class_state_warnings(self._code, new)
 
     def _blame(self, place: MutableObject) -> str:
         """Return the complaint about a place, with the line that first changes it."""
@@ -327,9 +381,15 @@ class _Examination:
         return found[0] if found else sharing_complaint(self._code, place.label, None)
 
     def _steps(
-        self, around: Callable[[], AbstractContextManager[Any]] | None = None, ticks: int = 0
+        self,
+        around: Callable[[], AbstractContextManager[Any]] | None = None,
+        ticks: int = 0,
+        claims: ClaimChecker | None = None,
     ) -> Iterator[_Step]:
-        """Yield the events and messages of a run with their ticks; `around`: of each turn."""
+        """Yield the events and messages of a run with their ticks.
+
+        around: of each turn; claims: in place of the host's own.
+        """
 
         class Runner(NodeRunner):
             def turn(self, *arguments: Any) -> int:
@@ -341,6 +401,8 @@ class _Examination:
             cluster = self._inputs.cluster()
             if around:
                 cast("NodeHost", cluster.hosting).make_runner = Runner
+            if claims is not None:
+                cast("NodeHost", cluster.hosting).claims = claims
             return cluster
 
         rerun = replace(self._inputs.rerun(checkpoints=False), new_cluster=new_cluster)
@@ -356,6 +418,12 @@ class _Examination:
                     f"has {shorten(_text(one[1]))}, the other {shorten(_text(other[1]))}; {ADVICE}"
                 )
         return None
+
+
+def _conduct(steps: Iterable[_Step]) -> Iterator[_Step]:
+    """Yield what the peers do, without their attributes and what is claimed of these."""
+    inner = NodeChanged, InvariantViolated, EventuallyChanged
+    return (step for step in steps if not isinstance(step[1], inner))
 
 
 def _content(step: tuple[int, object]) -> object:

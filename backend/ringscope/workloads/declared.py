@@ -3,7 +3,6 @@
 import re
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from copy import deepcopy
 from inspect import Parameter, getdoc, isfunction, signature
 from pathlib import PurePath
 from traceback import walk_tb
@@ -13,6 +12,7 @@ from ringscope.actions.line_parser import LineParser, ScenarioError
 from ringscope.actions.request import Request
 from ringscope.intake.values import shown, suggest
 from ringscope.phrasing import join_words
+from ringscope.user_classes import own_copies, own_members
 from ringscope.workloads.shipped import SUBJECTS, WORKLOADS, Natural
 from ringscope.workloads.vacuous import can_fail
 from ringscope.workloads.workload import Convergent, RefusedError, Workload
@@ -103,6 +103,7 @@ class DeclaredWorkload:
         self.rule = _first_paragraph(stated or f"The model {self.name} allows all answers.")
         self.rule += "" if self.rule.endswith((".", "!", "?")) else "."
         self._members = {name: one for base in bases for name, one in vars(base).items()}
+        self._state = own_copies(own_members(cls, Workload))
         self.operations = {
             name: self._signature(name, one)
             for name, one in self._members.items()
@@ -165,13 +166,18 @@ class DeclaredWorkload:
 
     # --- the user's code ------------------------------------------------------------------------
 
+    @property
+    def methods(self) -> dict[str, Any]:
+        """Those of its methods that Ringscope calls, by name."""
+        called = {*self.operations, "start", "draw", "judge"}
+        return {name: one for name, one in self._members.items() if name in called}
+
     def new_model(self) -> Any:
         """Return an instance before its first operation; raises `WorkloadError`."""
         with self.running("start"):
             model = self.cls()
-            for name, value in self._members.items():
-                if isinstance(value, list | dict | set) and name[:2] != "__":
-                    vars(model).setdefault(name, deepcopy(value))  # else all would share it
+            for name, value in own_copies(self._state).items():
+                vars(model).setdefault(name, value)
             model.start()
         return model
 

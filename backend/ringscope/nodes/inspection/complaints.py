@@ -2,10 +2,10 @@
 
 import ast
 import linecache
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from ringscope.nodes.inspection.outside import OutsideCall, only_prints
-from ringscope.nodes.inspection.places import Label
+from ringscope.nodes.inspection.places import Label, MutableObject
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.phrasing import join_words
 
@@ -36,6 +36,15 @@ def sharing_complaint(code: NodeCode, label: Label, change: tuple[str, int] | No
         f"{where}: {'this line' if change else 'the node'} changes {name}, which all peers share; "
         "keep state in attributes that start sets on self, and tell other peers by messages"
     )
+
+
+def class_state_warnings(code: NodeCode, changed: Iterable[MutableObject]) -> Iterator[str]:
+    """Yield a sentence on each of these places that is in the class of the node or its workload."""
+    classes = tuple(f"{one.__name__}." for one in (*code.cls.__mro__, *code.model_classes))
+    for place in changed:
+        name = place.label_of_change(code.shared.initial[place]).name
+        if name.startswith(classes) and not hasattr(place.holder, "cache_info"):
+            yield f"{code.name}: {name} changes, and all peers and runs share it; set it in start"
 
 
 def _only_prints(code: NodeCode, call: OutsideCall) -> bool:

@@ -7,7 +7,7 @@ not reach may still run in another scenario, so there a mention counts.
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from copy import deepcopy
-from inspect import signature
+from inspect import iscoroutine, signature
 from random import Random
 from types import FrameType
 from typing import Any, NamedTuple
@@ -16,6 +16,7 @@ from ringscope.nodes.inspection.mentions import Mentions
 from ringscope.nodes.inspection.tracing import silence, tracing
 from ringscope.nodes.node import Node
 from ringscope.nodes.values import kind_name
+from ringscope.user_classes import own_copies
 
 _PEERS, _TICKS = range(1, 6), 40
 #: By tick, the value that clients write; a workload may want either type.
@@ -132,7 +133,8 @@ class _Trial:
         if handler and self.calls < _MAX_CALLS and self._errors < _MAX_ERRORS:
             self.calls += 1
             try:
-                handler(*given, **fields)
+                if iscoroutine(result := handler(*given, **fields)):
+                    result.close()  # a real run names it
             except (Exception, SystemExit):
                 self._errors += 1
 
@@ -148,9 +150,8 @@ class _TrialRunner:
         given |= {"store": {}, "disk": {}, "members": {} if keeps else [*_PEERS]}
         for name, value in given.items():
             vars(Node)[name].__set__(node, value)
-        for name, value in trial.members.items():
-            if isinstance(value, list | dict | set):
-                setattr(node, name, deepcopy(value))
+        for name, value in own_copies(trial.members).items():
+            setattr(node, name, value)
 
     def __getattr__(self, name: str) -> Callable[..., None]:
         """Let all else that a node asks for have no effect."""

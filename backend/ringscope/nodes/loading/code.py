@@ -14,6 +14,7 @@ from pathlib import Path, PurePath
 from shutil import rmtree
 from tempfile import mkdtemp
 from traceback import walk_tb
+from types import CodeType
 from typing import Any, get_args
 
 import cloudpickle
@@ -28,20 +29,24 @@ from ringscope.nodes.inspection.outside import OutsideCall
 from ringscope.nodes.inspection.own_code import is_of_file
 from ringscope.nodes.inspection.shared import SharedState
 from ringscope.nodes.loading.folder import MoreFiles, NodeFolder
-from ringscope.nodes.loading.frozen_class import freeze, own_members
+from ringscope.nodes.loading.frozen_class import freeze
 from ringscope.nodes.loading.importer import NodeImporter
 from ringscope.nodes.loading.sources import NodeSources, may_hide_files
 from ringscope.nodes.node import Node
 from ringscope.nodes.scratch import spare_root
-from ringscope.nodes.values import without_addresses
+from ringscope.nodes.values import is_plain_container, without_addresses
 from ringscope.protocol.ring import OWN_POSITIONS
+from ringscope.user_classes import is_deferred, never_runs, own_copies, own_members
 from ringscope.workloads.declared import declared_workload
 
 #: Hexadecimal digits of a digest.
 DIGEST_DIGITS = 12
 _HANDLER = re.compile(r"on_.*|start|tick|leave|members_changed|create|read|update|delete")
+HOW_TO_WAIT = "wait with self.after(ticks, self.method)"
 #: All versions that this process has loaded, by reference.
 LOADED: dict[str, "NodeCode"] = {}
+#: By reference of a class, the fingerprint of the functions in its closures.
+_enclosed: dict[str, str] = {}
 
 
 class NodeCode:
@@ -51,17 +56,20 @@ class NodeCode:
     sources: its files, and source: the text of the main one; None for a class of a notebook.
     scenario: the text of the file's `SCENARIO`, or None.
     operations: the client operations that it handles; workload: theirs, None for the store's.
+    class_state: the values that each peer has in a class of its own; see `NodeRunner._own_class`.
     shared: what all its peers can reach.
     outside: where it asked for the time or for randomness when its files were executed.
     functions: the author's that it led to when it was loaded.
     texts: by file, the texts that these were compiled from, as far as they are known.
     entered_at_import: file and first line of the functions that the execution of its files called.
     notes: sentences about what its class declares in vain.
+    mistake: the sentence on the first thing known of it that cannot work as it is written.
     language: `nodes.cpp` has the subclass for C++; positions: of peers and keys on its ring.
     """
 
     language, positions = "Python", OWN_POSITIONS
     notes: Sequence[str] = ()
+    mistake: str | None = None
 
     def __init__(
         self,
@@ -73,7 +81,9 @@ class NodeCode:
         self.reference, self.name = reference, reference.partition("@")[0]
         self.cls, self.sources, self.scenario = cls, sources, scenario
         self.source = sources.modules[sources.main] if sources else None
-        self.members = own_members(cls)
+        self.members = own_members(cls, Node)
+        others = {name: one for name, one in self.members.items() if not is_plain_container(one)}
+        self.class_state = own_copies(others)
         self._mentions = Mentions(cls, self.members)
         self._files = {code.co_filename for code in self._mentions.codes}
         self._files.update(sources.modules if sources else ())
@@ -100,6 +110,9 @@ class NodeCode:
         is_used = self._mentions.has_name
         self.assumptions = assumptions_of(self.name, self.members, beside, is_used, notes)
         self._check_handlers()
+        for name, method in self.workload.methods.items() if self.workload else ():
+            if is_deferred(method):
+                self.blame(method.__code__, never_runs(f"the workload's {name}"))
         LOADED[reference] = self
 
     @classmethod
@@ -177,6 +190,11 @@ class NodeCode:
                 found = frame.f_code.co_filename, line
         return self.file_name(found[0]), found[1]
 
+    def blame(self, compiled: CodeType, sentence: str, line: int = 0) -> None:
+        """Note a `mistake` in a function.  The run goes on as it did when it was stored."""
+        where = f"{self.file_name(compiled.co_filename)}:{line or compiled.co_firstlineno}"
+        self.mistake = self.mistake or f"{where}: {sentence}"
+
     def file_name(self, path: str) -> str:
         """Return how messages name the file that code of the author was compiled from."""
         if self.sources is None:
@@ -198,10 +216,7 @@ class NodeCode:
                 continue
             where = "{}:{}".format(*self.locate(Exception(), member))
             if iscoroutinefunction(member) or isgeneratorfunction(member):
-                raise ScenarioError(
-                    f"{where}: the handler {name} must return at once, without async or yield; "
-                    "wait with self.after(ticks, self.method)"
-                )
+                raise ScenarioError(f"{where}: {never_runs(f'the handler {name}')}; {HOW_TO_WAIT}")
             if name in ("on_start", "on_tick") and len(signature(member).parameters) < 2:
                 raise ScenarioError(
                     f"{where}: {name} takes messages, and has no sender; did you mean {name[3:]}?"
@@ -314,8 +329,11 @@ def from_class(cls: type) -> NodeCode:
     """Return the code of a class as it is now; raises `ScenarioError` if it is no node."""
     if not issubclass(cls, Node):
         raise ScenarioError(f"{cls.__name__} is no node; write class {cls.__name__}(rs.Node)")
-    frozen, fingerprint = freeze(cls)
+    frozen, fingerprint, enclosed = freeze(cls)
     reference = reference_of(cls.__name__, fingerprint)
+    # The ids of stored runs do not cover the functions in closures, so only a namesake's does.
+    if _enclosed.setdefault(reference, enclosed) != enclosed:
+        reference = reference_of(cls.__name__, fingerprint + enclosed)
     scenario = _scenario(cls.__name__, cls)
     return LOADED.get(reference) or _code_class(cls)(reference, frozen, None, scenario)
 

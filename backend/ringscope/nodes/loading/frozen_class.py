@@ -11,31 +11,29 @@ from typing import Any
 from ringscope.nodes.inspection.own_code import is_own
 from ringscope.nodes.loading.loop_guard import compile_guarded, nested_code
 from ringscope.nodes.node import Node
-from ringscope.nodes.values import describe
+from ringscope.nodes.values import describe, is_plain_container
+from ringscope.user_classes import own_copies, own_members
 
 
-def own_members(cls: type) -> dict[str, Any]:
-    """Return the methods and attributes that the author gave to a class and its bases."""
-    bases = [base for base in reversed(cls.__mro__) if base not in (object, Node)]
-    found = {name: value for base in bases for name, value in vars(base).items()}
-    return {name: value for name, value in found.items() if name[:2] != "__" or name == "__init__"}
-
-
-def freeze(cls: type[Node]) -> tuple[type[Node], str]:
-    """Return a subclass with its own copy of the globals that it uses, and with bounded loops; and
-    a text that differs if its behaviour may.
+def freeze(cls: type[Node]) -> tuple[type[Node], str, str]:
+    """Return a subclass with its own copy of the globals that it uses, and with bounded loops; a
+    text that differs if its behaviour may; and the like for the functions in its closures.
     """
     freezer = _Freezer()
-    members = {name: freezer.copy(name, value) for name, value in own_members(cls).items()}
+    members = {name: freezer.copy(name, value) for name, value in own_members(cls, Node).items()}
     for base in cls.__bases__:  # reached by `super()`
         freezer.copy("base", base)
-    frozen = type(cls.__name__, (cls,), {**members, "__doc__": cls.__doc__})
-    return frozen, "\n".join(freezer.fingerprint)
+    frozen = type(cls.__name__, (cls,), members | own_copies(members) | {"__doc__": cls.__doc__})
+    known = len(freezer.fingerprint)
+    for function in freezer.enclosed:  # grows
+        freezer.copy("enclosed", function)
+    return frozen, "\n".join(freezer.fingerprint[:known]), "\n".join(freezer.fingerprint[known:])
 
 
 class _Freezer:
     def __init__(self) -> None:
         self.fingerprint: list[str] = []
+        self.enclosed: list[FunctionType] = []
         self._globals: dict[int, dict[str, Any]] = {}  # by the id of the original
         self._classes: set[type | ModuleType] = set()
 
@@ -49,7 +47,7 @@ class _Freezer:
             return self._function(value)
         if isinstance(value, type) and value not in self._classes:
             self._classes.add(value)
-            for member in own_members(value).items():
+            for member in own_members(value, Node).items():
                 self.copy(*member)
         elif not isinstance(value, ModuleType):
             self.fingerprint.append(describe(value))
@@ -58,7 +56,7 @@ class _Freezer:
             for member in vars(value).items():
                 if member[0][:2] != "__":
                     self._note(*member)
-        return deepcopy(value) if isinstance(value, list | dict | set) else value
+        return deepcopy(value) if is_plain_container(value) else value
 
     def _note(self, name: str, value: Any) -> None:
         """Add to the fingerprint what a helper module of the author has, but no library."""
@@ -82,6 +80,13 @@ class _Freezer:
                         self._note(name, value)
         cells = [cell.cell_contents for cell in function.__closure__ or ()]
         self.fingerprint.append(describe((function.__defaults__, function.__kwdefaults__, cells)))
+        for one in cells:
+            if (
+                type(one) is FunctionType
+                and is_own(str(one.__module__))
+                and one not in self.enclosed
+            ):
+                self.enclosed.append(one)
         code, closure = _guarded(function.__code__), function.__closure__
         copy = FunctionType(code, names, function.__name__, function.__defaults__, closure)
         copy.__kwdefaults__ = function.__kwdefaults__

@@ -17,7 +17,6 @@ from ringscope.nodes.assumptions import Assumptions
 from ringscope.nodes.inspection.feature_use import FeatureUse
 from ringscope.nodes.loading.code import LOADED, NodeCode
 from ringscope.nodes.loading.folder import NodeFolder
-from ringscope.nodes.loading.frozen_class import own_members
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.nodes.node import Node
 from ringscope.nodes.programs.life import starts_at
@@ -25,6 +24,7 @@ from ringscope.nodes.programs.machine import GUEST, check_system
 from ringscope.nodes.programs.settings import MAX_PEERS, settings_of
 from ringscope.nodes.programs.trial import SHORT_TICK, Pace, measure
 from ringscope.phrasing import seconds_of
+from ringscope.user_classes import own_members
 from ringscope.workloads.declared import DeclaredWorkload
 from ringscope.workloads.draws import Draws
 from ringscope.workloads.shipped import WORKLOADS
@@ -63,7 +63,7 @@ class ProgramCode(NodeCode):
             raise ScenarioError(f"{name}: a Program has to be in a file of its own; name that file")
         check_system(sources.main)
         self.files, self.class_name = sources, cls.__name__
-        self.settings = settings = settings_of(sources.main, declared := own_members(cls))
+        self.settings = settings = settings_of(sources.main, declared := own_members(cls, Node))
         if not all(one in sources.folders for one in settings.folders):
             raise ScenarioError(f"{sources.main}: this copy lacks its program; name the original")
         super().__init__(reference, _with_clients(cls), sources, scenario)
@@ -231,7 +231,7 @@ def _rounded(ticks: int) -> int:
 
 def _with_clients(cls: type[Node]) -> type[Node]:
     """Return a subclass whose operations look like the handlers of a node; none is called."""
-    members = own_members(cls)
+    members = own_members(cls, Node)
     workload = members.get("workload", "store")
     model = WORKLOADS.get(workload) if isinstance(workload, str) else workload
     kinds = [name for name, one in members.items() if isfunction(one) and hasattr(model, name)]

@@ -75,6 +75,31 @@ class ClaimChecker:
         return refute(self._code, claim, nodes.copy(), told, is_invariant)
 
 
+class WatchedClaims(ClaimChecker):
+    """Also notices the first claim that changes a node, which is too slow for real runs.
+
+    culprit: that claim and the peer, or None.
+    """
+
+    culprit: tuple[Claim, int] | None = None
+
+    def check(
+        self, now: int, running: Sequence[NodeRunner], paused: Collection[int]
+    ) -> list[InvariantViolated | EventuallyChanged]:
+        """See `ClaimChecker.check`."""
+        self._before = {} if self.culprit else {one: one.fingerprint() for one in running}
+        return super().check(now, running, paused)
+
+    def _refute(
+        self, claim: Claim, nodes: list[Node], paused: Collection[int], is_invariant: bool
+    ) -> str | None:
+        error = super()._refute(claim, nodes, paused, is_invariant)
+        for runner, before in self._before.items():
+            if not self.culprit and runner.fingerprint() != before:
+                self.culprit = claim, runner.node.id
+        return error
+
+
 def without_overdue(
     now: int, running: Sequence[NodeRunner], paused: Collection[int]
 ) -> list[NodeRunner]:

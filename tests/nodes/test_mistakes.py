@@ -1,0 +1,114 @@
+"""Code that cannot do what its author means is refused with its line; stored runs stay whole."""
+
+import pytest
+from tests.nodes.test_node import scenario
+
+import ringscope as rs
+from ringscope.nodes.loading.code import from_source
+from ringscope.scenario.with_node import scenario_of
+from ringscope.simulation import determinism
+
+RING = "\ndef ring(self, what): self.rung = True"
+
+
+def refusal(played):
+    with pytest.raises(rs.ScenarioError) as refused:
+        _ = rs.run(played).history
+    return str(refused.value)
+
+
+@pytest.mark.parametrize(
+    "method", ["def wait(self): yield", "async def wait(self): pass", "async def wait(self): yield"]
+)
+@pytest.mark.parametrize("given", ["self.wait", "lambda: self.wait()"])
+def test_a_timer_that_would_never_run_is_refused(method, given):
+    played = scenario(f"def start(self): self.after(2, {given})\n{method}")
+    assert refusal(played).startswith("mine.py:4: wait must return at once, without async or yield")
+
+
+def test_a_timer_may_return_anything_else():
+    body = "def start(self): self.after(2, self.some)\ndef some(self): return (n for n in [1])"
+    assert rs.run(scenario(body)).properties.kept.all()
+
+
+@pytest.mark.parametrize(
+    "method",
+    ["def add(self) -> None: yield", "async def start(self): pass", "def draw(self, *_): yield"],
+)
+def test_so_is_such_a_method_of_a_workload(method):
+    source = f"import ringscope as rs\nclass W(rs.Workload):\n def add(self): pass\n {method}\n"
+    source += "class Mine(rs.Node):\n workload = W\n def add(self, client): self.reply(client)\n"
+    played = scenario_of(from_source("mine", source + "SCENARIO = 'MAX_NNB: 1'"))
+    assert refusal(played).startswith("mine.py:4: the workload's ")
+
+
+@pytest.mark.parametrize(
+    ("call", "said"),
+    [
+        ("self.cancel(self.after(5, self.ring, 1))", "name the method as in after"),
+        ("self.cancel('ring', 1)", "name the method as in after"),
+        ("self.cancel(self.ring)", "give cancel the same arguments for ring as after"),
+        (
+            "self.after(5, self.ring, a := []); a.append(1); self.cancel(self.ring, a)",
+            "an argument",
+        ),
+    ],
+)
+def test_a_cancel_that_cannot_work_is_refused(call, said):
+    played = scenario(f"def start(self): {call}{RING}")
+    assert refusal(played).startswith(f"mine.py:3: this cancels nothing; {said}")
+
+
+def test_a_timer_that_is_not_set_may_be_cancelled():
+    calls = "self.after(5, self.ring, [1]); self.cancel(self.ring, [2]); self.cancel(self.ring, 1)"
+    assert [*rs.run(scenario(f"def start(self): {calls}{RING}")).attributes.tick] == [5, 5, 5]
+
+
+def test_a_mistake_after_the_first_check_is_found_too(monkeypatch):
+    monkeypatch.setattr(determinism, "CHECKED_TURNS", 60)
+    played = rs.load(scenario("def tick(self): self.now > 50 and self.cancel(None)", ticks=60))
+    assert "this cancels nothing" in refusal(played)
+
+
+def test_a_stored_run_plays_as_it_did_with_one_warning(caplog):
+    played = scenario(f"def start(self): self.cancel(self.after(7, self.ring, 1)){RING}")
+    assert [*rs.run(played, rules=9).attributes.tick] == [7, 7, 7]
+    assert caplog.text.count("mine.py:3: this cancels nothing") == 1
+    assert "this cancels nothing" in refusal(played)
+
+
+def with_claim(name, statement):
+    return scenario(f"""
+        def start(self): self.items = [1, 2]
+        def tick(self): self.send(1, "items", items=self.items)
+        def on_items(self, sender, items): pass
+        @staticmethod
+        def invariant_innocent(nodes): return len(nodes) > 0
+        @staticmethod
+        def {name}(nodes): {statement}; return len(nodes) > 0
+    """)
+
+
+@pytest.mark.parametrize("name", ["invariant", "eventually"])
+@pytest.mark.parametrize("change", ["items.reverse()", "send(1, 'items', items=0)"])
+def test_a_claim_that_changes_what_peers_do_is_refused(name, change):
+    said = refusal(with_claim(name, f"nodes[1].{change}"))
+    assert said.startswith(f"mine.py:8: {name} changes the node of peer 2, but may only look")
+
+
+def test_one_that_only_keeps_notes_on_a_node_gets_a_warning(caplog):
+    assert rs.run(with_claim("invariant", "nodes[1].seen = True")).properties.kept.all()
+    assert caplog.text.count("mine.py:8: invariant changes the node of peer 2") == 1
+
+
+def test_one_that_only_looks_gets_none(caplog):
+    looking = "nodes.reverse(); nodes[0].store.get('tea'); sorted(nodes[0].items)"
+    assert rs.run(with_claim("invariant", looking)).properties.kept.all()
+    assert caplog.text == ""
+
+
+@pytest.mark.parametrize("name", ["invariant", "eventually"])
+def test_a_claim_with_yield_does_not_hold(name):
+    played = scenario(f"@staticmethod\ndef {name}(nodes): yield True", ticks=120)
+    verdict = rs.run(played).properties.set_index("name").loc[name]
+    assert (verdict.kept, "it returned a generator" in verdict.text) == (False, True)
