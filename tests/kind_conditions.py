@@ -2,19 +2,26 @@
 
 One counts wherever a decision rests on whether the peers are the store, Python or C++, or on
 whether their operations are a workload's.  Their `Capabilities`, host and search profile answer
-such questions instead.
+such questions instead.  A flag of `Capabilities` can be the kind under another name, so the
+conditions on these are a second figure.
 """
 
 import ast
 import sys
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
+from typing import get_type_hints
+
+from ringscope.scenario.capabilities import Capabilities
 
 PACKAGE = Path(__file__).parents[1] / "backend" / "ringscope"
 
 #: These exist only to tell kinds apart, so each use counts.
-_FLAGS = {"follows_course", "uses_quorums", "has_nodes", "_has_nodes"}
+_KIND_FLAGS = {"follows_course", "uses_quorums", "has_nodes", "_has_nodes"}
+#: The fields of `Capabilities` that are true or false, and its property of that type.
+_FLAGS = {name for name, hint in get_type_hints(Capabilities).items() if hint is bool}
+_FLAGS |= {"has_clients"}
 #: These have other uses, so they count only where they are tested.
 _TESTED = {"code", "workload", "_workload", "request", "language", "host", "_host", "_course_net"}
 _CLASSES = {"CppCode", "CppHost", "NodeHost", "StoreHost", "KeyValueNode", "Request"}
@@ -58,29 +65,47 @@ def _asks_kind(tested: ast.expr) -> bool:
     return False
 
 
-def conditions(package: Path = PACKAGE) -> Iterator[tuple[str, int]]:
-    """Yield the file and the line of each condition."""
+def _asks_flag(tested: ast.expr) -> bool:
+    if isinstance(tested, ast.NamedExpr):
+        return _asks_flag(tested.value)
+    return isinstance(tested, ast.Attribute) and tested.attr in _FLAGS
+
+
+def _nodes(package: Path) -> Iterator[tuple[str, ast.AST]]:
     for path in sorted(package.rglob("*.py")):
-        if (name := path.relative_to(package).as_posix()).startswith(_ELSEWHERE):
+        name = path.relative_to(package).as_posix()
+        yield from ((name, node) for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))))
+
+
+def conditions(package: Path = PACKAGE) -> Iterator[tuple[str, int]]:
+    """Yield the file and the line of each condition on the kind."""
+    for name, node in _nodes(package):
+        if name.startswith(_ELSEWHERE):
             continue
-        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
-            yield from ((name, one.lineno) for one in _tested(node) if _asks_kind(one))
-            match node:
-                case ast.Attribute(ctx=ast.Load()) if node.attr in _FLAGS:
-                    yield name, node.lineno
-                case ast.Call(func=ast.Name(id="isinstance"), args=[_, ast.Name(id=cls)]):
-                    yield from [(name, node.lineno)] if cls in _CLASSES else []
+        yield from ((name, one.lineno) for one in _tested(node) if _asks_kind(one))
+        match node:
+            case ast.Attribute(ctx=ast.Load()) if node.attr in _KIND_FLAGS:
+                yield name, node.lineno
+            case ast.Call(func=ast.Name(id="isinstance"), args=[_, ast.Name(id=cls)]):
+                yield from [(name, node.lineno)] if cls in _CLASSES else []
 
 
-def by_package(package: Path = PACKAGE) -> Counter[str]:
-    """Return the number of conditions in each package."""
-    return Counter(name.partition("/")[0] for name, _ in conditions(package))
+def flag_conditions(package: Path = PACKAGE) -> Iterator[tuple[str, int]]:
+    """Yield the file and the line of each condition on a flag of `Capabilities`."""
+    for name, node in _nodes(package):
+        yield from ((name, one.lineno) for one in _tested(node) if _asks_flag(one))
+
+
+def by_package(found: Iterable[tuple[str, int]]) -> Counter[str]:
+    """Return the number of these conditions in each package."""
+    return Counter(name.partition("/")[0] for name, _ in found)
 
 
 if __name__ == "__main__":
     top = Path(sys.argv[1]) if sys.argv[1:] else PACKAGE
-    found = sorted(conditions(top))
-    for file, line in found:
+    both = {"the kind": sorted(conditions(top)), "flags": sorted(flag_conditions(top))}
+    for file, line in (one for found in both.values() for one in found):
         print(f"{file}:{line}: {(top / file).read_text('utf-8').splitlines()[line - 1].strip()}")
-    print(dict(by_package(top)))
-    print(f"{len(found)} conditions in {len({file for file, _ in found})} files")
+    for what, found in both.items():
+        print(dict(by_package(found)))
+        print(f"{len(found)} conditions on {what} in {len({file for file, _ in found})} files")
