@@ -277,6 +277,7 @@ export interface ConfWord {
  * demo: the shipped scenario that shows it.
  * ends: the line that ends it early, with `{peer}` for the value of that field; may be empty.
  * does: kind of its effect, which decides how it is drawn.
+ * summary: the paragraph without what to watch, which is about our store.
  */
 export interface FaultForm {
   name: string;
@@ -289,6 +290,7 @@ export interface FaultForm {
   does: FaultImpact;
   ends: string;
   last_words: string;
+  summary: string;
 }
 
 /** An entry in the list of lessons.  `minutes`: roughly how long it takes. */

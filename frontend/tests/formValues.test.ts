@@ -23,6 +23,7 @@ const fault = (words: string, fields: readonly FaultField[] = [], over: Partial<
   fields,
   does: "cuts",
   paragraph: "",
+  summary: "",
   demo: "",
   ends: "",
   last_words: "",

@@ -17,6 +17,7 @@ from ringscope.emulnet.effect import LOST, Effect
 from ringscope.faults.fault import FaultContext, NetworkFault, Peers
 from ringscope.faults.validation import TimelineValidator
 from ringscope.intake.values import shown, suggest
+from ringscope.phrasing import capitalize
 
 By = Annotated[Lateness, "So many ticks later than usual, or a range of them."]
 After = Annotated[Lateness, "The copy arrives so many ticks after the original."]
@@ -35,7 +36,7 @@ class MessageFault(NetworkFault):
 
     def rejection_reason(self, cluster: FaultContext) -> str | None:
         if problem := self._unknown_kind(cluster.message_kinds):
-            return f"No{problem.removeprefix('no')}{'' if problem.endswith('?') else '.'}"
+            return f"{capitalize(problem)}{'' if problem.endswith('?') else '.'}"
         return super().rejection_reason(cluster)
 
     def validate(self, timeline: TimelineValidator) -> None:

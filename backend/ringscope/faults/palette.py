@@ -22,6 +22,7 @@ class FaultForm(msgspec.Struct, frozen=True):
     demo: the shipped scenario that shows it.
     ends: the line that ends it early, with `{peer}` for the value of that field; may be empty.
     does: kind of its effect, which decides how it is drawn.
+    summary: the paragraph without what to watch, which is about our store.
     """
 
     name: str
@@ -34,6 +35,7 @@ class FaultForm(msgspec.Struct, frozen=True):
     does: FaultImpact
     ends: str = ""
     last_words: str = ""
+    summary: str = ""
 
     def line(self, entries: Mapping[str, str] | None = None) -> str:
         """Return the line, without its tick, with these values of the fields; None: the examples.
@@ -77,7 +79,7 @@ def _forms(fault: type[Fault]) -> Iterator[FaultForm]:
         yield FaultForm(
             re.sub("[^a-z]+", "-", variant.title.lower()), variant.title, fault.on, fault.verb(),
             asked, variant.paragraph, variant.demo, _does(line), fault.ended_by,
-            " ".join(last_words),
+            " ".join(last_words), variant.paragraph.partition(" Watch ")[0],
         )  # fmt: skip
 
 

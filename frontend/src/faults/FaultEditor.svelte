@@ -27,7 +27,7 @@
   const rejection = $derived(rejectedLine === line ? run.rejection : null);
 
   /** What to watch, like the demo, is about our store. */
-  const paragraph = $derived(run.node ? fault.paragraph.split(" Watch ")[0] : fault.paragraph);
+  const paragraph = $derived(run.node ? fault.summary : fault.paragraph);
 
   const errorOf = (field: FaultField): string | undefined =>
     values[field.name] || field.name in typed ? errors[field.name] : undefined;

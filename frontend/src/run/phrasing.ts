@@ -20,8 +20,8 @@ export const plural = (n: number, one: string, many = `${one}s`): string =>
   `${n.toLocaleString("en")} ${n === 1 ? one : many}`;
 
 /** "1, 2 and 3". */
-export const joinWords = (items: readonly (string | number)[]): string =>
-  items.length > 1 ? `${items.slice(0, -1).join(", ")} and ${items.at(-1)}` : items.join("");
+export const joinWords = (items: readonly (string | number)[], last = "and"): string =>
+  items.length > 1 ? `${items.slice(0, -1).join(", ")} ${last} ${items.at(-1)}` : items.join("");
 
 /** "peer 3", "peers 3 and 5", or "7 peers" if there are more than `most`. */
 export const namePeers = (peers: readonly number[], most = 5): string =>

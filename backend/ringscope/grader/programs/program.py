@@ -141,6 +141,7 @@ class ProgramRun(NamedTuple):
     last_lines: of its standard error.
     crashed: as the course's tester sees it: by a signal, or with an exit code above 128.
     last_tick: of its log, -1 if that has none.
+    ended_well: by itself, and with exit code 0.
     """
 
     ended: str
@@ -151,6 +152,7 @@ class ProgramRun(NamedTuple):
     last_lines: tuple[str, ...]
     crashed: bool = False
     last_tick: int = -1
+    ended_well: bool = False
 
 
 def run_scenario(
@@ -194,7 +196,7 @@ def run_scenario(
             section = test.grade(log)
     return ProgramRun(
         ended, bool(stopped), outcome.seconds, section, digest if size else "", output, crashed,
-        tick,
+        tick, ended_well=not (stopped or outcome.code),
     )  # fmt: skip
 
 

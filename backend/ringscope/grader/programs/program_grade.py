@@ -280,7 +280,7 @@ def summarize_runs(scenario: str, runs: Sequence[ProgramRun]) -> ScenarioRates:
         distinct_logs=len({run.digest for run in runs if run.digest}),
         seconds=Spread.of([round(run.seconds, 3) for run in runs]),
         checks=tuple(check_rate(column) for column in columns),
-        said=() if worst.ended == "exit code 0" else worst.last_lines,
+        said=() if worst.ended_well else worst.last_lines,
     )
 
 

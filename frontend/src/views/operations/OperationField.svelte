@@ -21,7 +21,7 @@
     // An empty field sends what it shows.
     const line = text.trim() || example;
     const isKnown = kinds.some((kind) => kind === line.split(/\s/)[0]!.toLowerCase());
-    mistake = isKnown ? "" : `Begin with ${joinWords(kinds).replace(" and ", " or ")}, as in “${example}”.`;
+    mistake = isKnown ? "" : `Begin with ${joinWords(kinds, "or")}, as in “${example}”.`;
     if (isKnown && (await run.act(line, (problem) => (mistake = problem.detail || problem.title)))) text = "";
   }
 </script>
