@@ -49,7 +49,7 @@ class ProgramCode(NodeCode):
     @classmethod
     def gather(cls, node: type[Node], file: str, folder: NodeFolder) -> None:
         """Add the program's folder and its libraries."""
-        folder.include(settings_of(file, own_members(node)).folders)
+        folder.include(settings_of(file, own_members(node, Node)).folders)
 
     def __init__(
         self,
