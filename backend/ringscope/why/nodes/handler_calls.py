@@ -181,7 +181,8 @@ class HandlerTracker:
             self.record(HandlerCall(*call[:5], changes, call.events, places=places), call.sent)
 
         host.watched, host.watcher = self.watched, watch
-        self._messages = MessageTracker(all_message_numbers)
+        if cluster.scenario.capabilities.gossip:  # a built-in protocol has no calls to link
+            self._messages = MessageTracker(all_message_numbers)
 
     def _watch_program(self, cluster: Cluster) -> None:
         """Record the steps of an ordinary program, of whose variables only its view is known."""
