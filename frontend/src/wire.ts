@@ -188,6 +188,7 @@ export interface RunInfo {
  *
  * Sections: `mp1` (membership) and `mp2` (store); the one that does not apply has no checks.
  * `lacking_evidence`: the untested properties without which the run is no success.
+ * `verdict`: null before the end, and for the replay of a log, which has only points.
  */
 export interface RunGrade {
   run: string;
@@ -197,6 +198,7 @@ export interface RunGrade {
   mp2: Section;
   note: string;
   lacking_evidence: readonly string[];
+  verdict: RunVerdict | null;
 }
 
 /**
@@ -1164,6 +1166,20 @@ export interface Section {
   total: number;
   max: number;
   checks: readonly Check[];
+}
+
+/**
+ * The verdict on a run that has ended: its `outcome`, and that in a sentence as `summary`.
+ *
+ * `check`: the first one that has failed, or else is undecided; null if the run has passed.
+ * `of_properties`: the outcome of its properties alone. It can differ from `outcome` only where a
+ * test of the course gives points.
+ */
+export interface RunVerdict {
+  outcome: "failed" | "passed" | "undecided";
+  summary: string;
+  check: Check | null;
+  of_properties: "failed" | "passed" | "undecided";
 }
 
 /**
@@ -3486,6 +3502,7 @@ export interface StartBody {
   run_id?: string;
   node?: string | null;
   of_lesson?: boolean;
+  membership?: string | null;
 }
 
 /** Label a run. */
@@ -3523,6 +3540,7 @@ export interface PreviewBody {
   text?: string | null;
   name?: string | null;
   node?: string | null;
+  membership?: string | null;
 }
 
 /** Measure every combination of values with every seed; each line has further runs. */
@@ -3533,6 +3551,7 @@ export interface RunExperimentBody {
   text?: string | null;
   name?: string | null;
   node?: string | null;
+  membership?: string | null;
 }
 
 /** Replace what staff have decided about a class of logs or programs. */
@@ -3554,6 +3573,7 @@ export interface StartHuntBody {
   rules?: number | null;
   node?: string | null;
   allow?: readonly string[] | null;
+  membership?: string | null;
 }
 
 /** Check the served node of an exercise against one of its steps. */

@@ -8,6 +8,8 @@ import { operation } from "./fixtures";
 
 const graded = (passed: boolean | null) =>
   ({
+    final: passed !== null,
+    verdict: passed === null ? null : { outcome: passed ? "passed" : "failed" },
     lacking_evidence: [],
     mp1: { total: 0, max: 0, checks: [] },
     mp2: {
@@ -29,6 +31,8 @@ const READS = [1, 2, 3].map((n) =>
   operation(n, { started: 10 * n, ended: 10 * n + 5, outcome: n > 2 ? "timeout" : "success" }),
 );
 const UNGRADED = {
+  final: true,
+  verdict: { outcome: "passed" },
   lacking_evidence: [],
   mp1: { total: 0, max: 0, checks: [] },
   mp2: { total: 0, max: 0, checks: [] },
@@ -45,30 +49,48 @@ it("a failure is expected only where the rubric asks for it", () => {
   expect([...expectedFailures(READS, graded(false)), ...expectedFailures(READS, null)]).toEqual([]);
 });
 
-it("the verdict is one short sentence with the tone of the worst that is known", () => {
+const ending = (outcome: string, grade = UNGRADED) =>
+  ({ ...grade, verdict: { outcome, check: { title: "Build of mp2" } } }) as RunGrade;
+
+it("the headline begins with the server's verdict, and gives its reason", () => {
+  const violated = [row("consistency", "violated")];
   expect(verdict(graded(true), [3])).toBe("good: Passed: 9 of 9 points.");
   expect(verdict(graded(false), [])).toBe("bad: Failed 1 check: 0 of 9 points.");
-  expect(verdict(graded(true), [])).toBe("doubtful: 9 of 9 points, but 1 operation got no answer.");
-  expect(verdict(graded(true), [3], [row("consistency", "violated")])).toBe(
-    "bad: 9 of 9 points, but consistency was violated.",
+  expect(verdict(UNGRADED, [3])).toBe("good: Passed: all guarantees held.");
+  expect(verdict(ending("failed"), [3], violated)).toBe("bad: Failed: consistency was violated.");
+  expect(verdict(ending("failed", graded(true)), [3], violated)).toBe(
+    "bad: Failed: 9 of 9 points, but consistency was violated.",
   );
-  expect(verdict(UNGRADED, [3])).toBe("good: Finished: all guarantees held.");
-  expect(verdict(UNGRADED, [3], [row("agreement", "holds", true)])).toBe("bad: Finished: agreement was violated.");
-  expect(verdict(UNGRADED, [3], [row("replicas", "open")])).toBe("doubtful: Finished: replicas was not decided yet.");
-  expect(
-    verdict(
-      UNGRADED,
-      [],
-      ["a", "b", "c"].map((name) => row(name, "violated")),
-    ),
-  ).toBe("bad: Finished: 3 guarantees were violated.");
+  expect(verdict(ending("failed", graded(true)), [3])).toBe(
+    "bad: Failed: 9 of 9 points, but the check “Build of mp2” has failed.",
+  );
+  expect(verdict(ending("undecided"), [], [row("replicas", "open")])).toBe(
+    "doubtful: Undecided: replicas was still open.",
+  );
+  const three = ["a", "b", "c"].map((name) => row(name, "violated"));
+  expect(verdict(ending("failed"), [], three)).toBe("bad: Failed: 3 guarantees were violated.");
+});
+
+it("a run that has passed has the tone of the worst that is known", () => {
+  expect(verdict(graded(true), [])).toBe("doubtful: Passed: 9 of 9 points, but 1 operation got no answer.");
+  expect(verdict(graded(true), [3], [row("consistency", "violated")])).toBe(
+    "bad: Passed: 9 of 9 points, but consistency was violated.",
+  );
+  expect(verdict(UNGRADED, [3], [row("agreement", "holds", true)])).toBe(
+    "doubtful: Passed, but agreement was violated for a while.",
+  );
+});
+
+it("the replay of a log has only its points", () => {
+  expect(verdict({ ...graded(true), verdict: null }, [3], [])).toBe("good: Passed: 9 of 9 points.");
+  expect(verdict({ ...UNGRADED, verdict: null }, [3], [])).toBe("good: Finished.");
 });
 
 it("the server says whether too little was checked", () => {
   const rows = [row("agreement"), { ...row("consistency", "open"), isUntested: true }];
-  expect(verdict(UNGRADED, [3], rows)).toBe("good: Finished: 1 guarantee held, 1 not checked.");
-  const lacking = { ...UNGRADED, lacking_evidence: ["consistency"] };
-  expect(verdict(lacking, [3], rows)).toBe("doubtful: Finished: consistency was not checked.");
+  expect(verdict(UNGRADED, [3], rows)).toBe("good: Passed: 1 guarantee held, 1 not checked.");
+  const lacking = { ...ending("undecided"), lacking_evidence: ["consistency"] };
+  expect(verdict(lacking, [3], rows)).toBe("doubtful: Undecided: consistency was not checked.");
 });
 
 it("a test of the member lists is not spoilt by operations that went down with their peer", () => {

@@ -29,6 +29,7 @@ def points(*sections):
 def test_counting_gives_the_points_of_the_log(monkeypatch, line, lost):
     monkeypatch.setattr(engine_module, "MAX_MEMBERSHIP_PEERS", 12)
     monkeypatch.setattr(engine_module, "GRADED_PEERS", 12)
+    monkeypatch.setattr("ringscope.course.run_verdict.GRADED_PEERS", 12)
     failed = set()
     for name in TESTS:
         text = f"{rs.load(name, peers=13, ticks=180).text}\n{line}"

@@ -1,6 +1,6 @@
-"""The one verdict on a whole grading, which the shell, JSON and JUnit all give."""
+"""What checks come to: the one rule behind every verdict, on a run or on a whole grading."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Literal
 
 from ringscope.course.report import Check, Report
@@ -8,6 +8,8 @@ from ringscope.phrasing import join_words, pluralize
 
 #: `undecided`: nothing has failed, but a run ended without showing that a property holds.
 GradingVerdict = Literal["passed", "failed", "undecided"]
+#: By `Check.passed`, the worst first.
+_OUTCOMES: dict[bool | None, GradingVerdict] = {False: "failed", None: "undecided", True: "passed"}
 
 
 def all_checks(report: Report) -> list[Check]:
@@ -22,16 +24,33 @@ def _deciding(report: Report) -> list[Check]:
 def verdict_of(reports: Sequence[Report]) -> GradingVerdict:
     """Return `passed` only if no point is lost and the runs show that their properties hold."""
     results = {check.passed for report in reports for check in _deciding(report)}
-    if False in results:
-        return "failed"
-    return "passed" if results == {True} else "undecided"
+    return worst_outcome(_OUTCOMES[one] for one in results)
+
+
+def worst_outcome(outcomes: Iterable[GradingVerdict]) -> GradingVerdict:
+    """Return the worst of them; without any, nothing is decided."""
+    return min(outcomes, key=[*_OUTCOMES.values()].index, default="undecided")
+
+
+def deciding_check(report: Report) -> Check | None:
+    """Return the first check that has failed, else the first undecided one, if there is any."""
+    checks = _deciding(report)
+    return next((one for wanted in (False, None) for one in checks if one.passed is wanted), None)
+
+
+def _alike(reports: Sequence[Report]) -> list[Report]:
+    verdict = verdict_of(reports)
+    return [report for report in reports if verdict_of([report]) == verdict]
+
+
+def worst_of(reports: Sequence[Report]) -> Report:
+    """Return the one with the fewest points of those that have the verdict of all."""
+    return min(_alike(reports), key=lambda report: report.mp1.total + report.mp2.total)
 
 
 def summary_of(reports: Sequence[Report]) -> str:
     """Return the verdict in words, with the points of the worst seed and the first reason."""
-    verdict = verdict_of(reports)
-    alike = [report for report in reports if verdict_of([report]) == verdict]
-    worst = min(alike, key=lambda report: report.mp1.total + report.mp2.total)
+    verdict, alike, worst = verdict_of(reports), _alike(reports), worst_of(reports)
     head = verdict.capitalize()
     if len(reports) > 1:
         head += f" with {len(alike)} of {pluralize(len(reports), 'seed')}"
@@ -40,8 +59,7 @@ def summary_of(reports: Sequence[Report]) -> str:
         won = " + ".join(str(section.total) for section in sections)
         most = " + ".join(str(section.max) for section in sections)
         head += f" ({won} of {most} points)"
-    wanted = False if verdict == "failed" else None
-    if first := next((check for check in _deciding(worst) if check.passed is wanted), None):
+    if first := deciding_check(worst):
         return f"{head}. {first.title}: {first.reason}"
     missed = [one for one in worst.properties if one.id.endswith(".faults")]
     unchecked = [name for name in worst.unchecked if all(name != one.id for one in missed)]

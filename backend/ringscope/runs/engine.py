@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterable
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.course.counted_mp1 import CountedLog
 from ringscope.course.expected_failures import with_expected_failures
 from ringscope.course.official import (
     GRADED_PEERS,
@@ -18,12 +17,11 @@ from ringscope.course.official import (
     course_test,
     evaluate_rules,
     grading_note,
-    if_repeatable,
     sections_after,
 )
-from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import Check, Section
 from ringscope.course.rubric import OfficialResult
+from ringscope.course.run_verdict import RunJudge, RunVerdict
 from ringscope.events import AnyEvent, NodeFailed, OperationStarted, PeerFailed
 from ringscope.exports.debug_log import DebugLog
 from ringscope.faults.registry import parse_line
@@ -45,6 +43,7 @@ class RunGrade(msgspec.Struct, frozen=True):
 
     Sections: `mp1` (membership) and `mp2` (store); the one that does not apply has no checks.
     `lacking_evidence`: the untested properties without which the run is no success.
+    `verdict`: null before the end, and for the replay of a log, which has only points.
     """
 
     run: str
@@ -54,6 +53,7 @@ class RunGrade(msgspec.Struct, frozen=True):
     mp2: Section
     note: str = ""
     lacking_evidence: tuple[str, ...] = ()
+    verdict: RunVerdict | None = None
 
 
 def is_graded_live(scenario: Scenario) -> bool:
@@ -65,7 +65,7 @@ class RunEngine:
     """Computes the run `inputs`, called `run`, from its first tick on.
 
     also: further observers of its events.
-    log: its dbg.log; empty unless the course's rules cover the run; whole if `is_graded_live`.
+    judge: has what its verdict rests on; log: its dbg.log, whole if `is_graded_live`.
     node_failure: the first exception of a user's node so far.
     """
 
@@ -75,20 +75,16 @@ class RunEngine:
         self.cluster = inputs.cluster()
         self.history_builder = HistoryBuilder(inputs.scenario.placement)
         self._keys = KeyHistoryBuilder(inputs.scenario)
+        self.judge = RunJudge(inputs)
+        self.log = self.judge.log
         is_small = is_graded_live(inputs.scenario)
-        self.log = DebugLog(store=inputs.scenario.crud_test is not None, members=is_small)
         self._is_graded_last = not is_small and inputs.scenario.single_failure is not None
         self._last_results: list[OfficialResult] = []
         # By number of lines, for the last grade only: most ticks add nothing to the log.
         self._results: dict[int, list[OfficialResult]] = {}
         self._lacking: dict[int, tuple[str, ...]] = {}  # likewise, by number of verdicts
         observers: list[EventObserver] = [self.history_builder, self._keys, *also]
-        if course_test(inputs.scenario):
-            observers.append(self.log)
-        self._counted: CountedLog | None = None
-        if self._is_graded_last and inputs.scenario.peers > MAX_MEMBERSHIP_PEERS:
-            observers.append(counted := CountedLog(inputs.scenario.peers))
-            self._counted = counted
+        observers += self.judge.observers
         self.node_failure: NodeFailed | None = None
         self._operations: list[OperationStarted] = []  # of the kind that the course's test is about
         self._crash_ticks: list[int] = []
@@ -158,6 +154,10 @@ class RunEngine:
         scenario = self.cluster.scenario
         results = self._results_at_end(final) if self._is_graded_last else self._results_at(tick)
         mp1, mp2 = sections_after(scenario, results, None if final else tick)
+        verdict = None
+        if final:
+            properties = summarize_properties(self.history_builder.property_changes)
+            verdict = RunVerdict.of(self._inputs, (mp1, mp2), properties, self.judge.errors)
         started = [one for one in self._operations if one.tick < tick]
         mp2 = with_expected_failures(mp2, started, TEST_TICKS[2] + scenario.schedule_delay)
         note = grading_note(scenario)
@@ -166,7 +166,7 @@ class RunEngine:
         if misfit := self._misfit(tick):
             mp1 = Section.of([_excused(check, misfit) for check in mp1.checks])
             note = f"{grading_note(scenario)} {misfit}".strip()
-        return RunGrade(self._run, tick, final, mp1, mp2, note, self._lacking_at(tick))
+        return RunGrade(self._run, tick, final, mp1, mp2, note, self._lacking_at(tick), verdict)
 
     def _lacking_at(self, tick: int) -> tuple[str, ...]:
         changes = self.history_builder.property_changes
@@ -201,8 +201,8 @@ class RunEngine:
         scenario = self.cluster.scenario
         if not has_ended:
             return [one._replace(decided_at=None) for one in evaluate_rules(scenario, [])]
-        if self._counted and self._tested:
-            return if_repeatable(scenario, self._counted.results(MEMBERSHIP_TESTS[self._tested]))
+        if scenario.peers > MAX_MEMBERSHIP_PEERS:
+            return self.judge.results()
         if not self._last_results:
             log = DebugLog(store=scenario.crud_test is not None)
             with deferred_gc():

@@ -1,5 +1,5 @@
 /** What a run has come to: its points, operations and properties in a few words each. */
-import type { Check, OperationView, RunGrade } from "../wire";
+import type { Check, OperationView, RunGrade, RunVerdict } from "../wire";
 import type { Headline } from "./headline";
 import type { PropertyRow } from "./history";
 import { hasFailed } from "./operations";
@@ -92,23 +92,39 @@ export function passedChecks(grade: RunGrade | null, whose = ""): Headline | nul
   return { text: `${passed}: ${score.won} of ${score.max} points.`, tone: "good" };
 }
 
-/** Return the worst that the points do not show; null: nothing. */
-function flaw(
-  grade: RunGrade | null,
+function were(some: readonly PropertyRow[]): string {
+  const names = some.length > 2 ? `${some.length} guarantees` : joinWords(some.map(({ name }) => name));
+  return `${names} ${some.length > 1 ? "were" : "was"}`;
+}
+
+/** Return the clause about violated properties; null: there are none. */
+function violation(violated: readonly PropertyRow[]): Headline | null {
+  if (!violated.length) return null;
+  // Clients feel a wrong answer or a lost key; the other violations only lead to these.
+  const { changedAt, key, name } = violated.find(({ key }) => key !== null) ?? violated[0]!;
+  return { text: `${were(violated)} violated`, tone: "bad", tick: changedAt - 1, key, covers: [name] };
+}
+
+/** Return the clause about properties that are open, or had to be checked; null: there are none. */
+function doubt({ lacking_evidence }: RunGrade, rows: readonly PropertyRow[]): Headline | null {
+  const [open, lacking] = [rows.filter(isUndecided), rows.filter(({ name }) => lacking_evidence.includes(name))];
+  const outside = open.find(({ name }) => name === "assumptions");
+  if (outside) return { text: "the run left the node's assumptions", tone: "doubtful", tick: outside.changedAt - 1 };
+  if (open.length) return { text: `${were(open)} still open`, tone: "doubtful", tick: open[0]!.changedAt - 1 };
+  return lacking.length ? { text: `${were(lacking)} not checked`, tone: "doubtful" } : null;
+}
+
+/** Return the clause about the worst that is known of a run that has passed; null: there is nothing. */
+function blemish(
+  grade: RunGrade,
   operations: readonly OperationView[],
   { expected }: Judged,
   rows: readonly PropertyRow[],
 ): Headline | null {
-  const names = (some: readonly PropertyRow[]) =>
-    `${some.length > 2 ? `${some.length} guarantees` : joinWords(some.map(({ name }) => name))} ${some.length > 1 ? "were" : "was"}`;
-  const [violated, open] = [rows.filter(isViolated), rows.filter(isUndecided)];
-  if (violated.length) {
-    // Clients feel a wrong answer or a lost key; the other violations only lead to these.
-    const { changedAt, key, name } = violated.find(({ key }) => key !== null) ?? violated[0]!;
-    return { text: `${names(violated)} violated`, tone: "bad", tick: changedAt - 1, key, covers: [name] };
-  }
+  const recovered = violation(rows.filter(({ before }) => before));
+  if (recovered) return { ...recovered, text: `${recovered.text} for a while`, tone: "doubtful" };
   // A test of the member lists crashes peers in the middle of operations, which no code could answer then.
-  const settled = ["success", "failure", ...(grade?.mp1.checks.length ? ["lost"] : [])];
+  const settled = ["success", "failure", ...(grade.mp1.checks.length ? ["lost"] : [])];
   const unanswered = operations.filter(
     ({ transaction, outcome }) => !settled.includes(outcome ?? "") && !expected.has(transaction),
   );
@@ -120,14 +136,14 @@ function flaw(
       tick: first.ended ?? first.started,
       why: `operation=${first.transaction}`,
     };
-  if (open.length) return { text: `${names(open)} not decided yet`, tone: "doubtful", tick: open[0]!.changedAt - 1 };
-  if (rows.some(({ name, isUntested }) => name === "faults" && isUntested))
-    return { text: "a fault never struck", tone: "doubtful" };
-  const lacking = rows.filter(({ name }) => grade?.lacking_evidence.includes(name));
-  return lacking.length ? { text: `${names(lacking)} not checked`, tone: "doubtful" } : null;
+  const hasMissed = rows.some(({ name, isUntested }) => name === "faults" && isUntested);
+  return doubt(grade, rows) ?? (hasMissed ? { text: "a fault never struck", tone: "doubtful" } : null);
 }
 
-/** Return the verdict on a run that has ended: one short sentence, whose tone is the worst that is known. `whose`: the code to name. */
+/**
+ * Return the headline of a run that has ended: the server's verdict, then the worst that is known, which gives the tone.
+ * `whose`: the code to name.
+ */
 export function verdictOf(
   grade: RunGrade | null,
   operations: readonly OperationView[],
@@ -135,21 +151,34 @@ export function verdictOf(
   rows: readonly PropertyRow[],
   whose = "",
 ): Headline {
+  if (!grade?.final) return { text: "Finished. The grade is on its way.", tone: "plain" };
   const did = (words: string) => (whose ? `${whose} ${words}` : capitalize(words));
-  const [score, failed, worst] = [scoreOf(grade), failedChecks(grade), flaw(grade, operations, judged, rows)];
-  if (!grade || score?.open) return { text: "Finished. The grade is on its way.", tone: "plain" };
-  if (score) {
-    const points = `${score.won} of ${score.max} points`;
-    const count = checksOf(grade).filter(({ passed }) => passed === false).length;
-    if (failed) return { ...failed, text: did(`failed ${plural(count, "check")}: ${points}.`) };
-    return worst
-      ? { ...worst, text: `${whose && `${whose} got `}${points}, but ${worst.text}.` }
-      : { text: did(`passed: ${points}.`), tone: "good" };
+  const [score, failed] = [scoreOf(grade), failedChecks(grade)];
+  const points = score && `${score.won} of ${score.max} points`;
+  const count = checksOf(grade).filter(({ passed }) => passed === false).length;
+  if (failed) return { ...failed, text: did(`failed ${plural(count, "check")}: ${points}.`) };
+  // The replay of a log has only its points.
+  if (!grade.verdict) return { text: did(points ? `passed: ${points}.` : "finished."), tone: "good" };
+
+  const { outcome, check } = grade.verdict;
+  const word = outcome === "undecided" && whose ? "is undecided" : outcome;
+  const violated = violation(rows.filter(({ standing }) => standing === "violated"));
+  const reasons: Record<RunVerdict["outcome"], Headline | null> = {
+    failed: violated ?? { text: `the check “${check?.title}” has failed`, tone: "bad" },
+    undecided: doubt(grade, rows) ?? { text: `the check “${check?.title}” is open`, tone: "doubtful" },
+    passed: violated ?? blemish(grade, operations, judged, rows),
+  };
+  const worst = reasons[outcome];
+  if (worst) {
+    const link = points ? `: ${points}, but` : outcome === "passed" ? ", but" : ":";
+    return { ...worst, text: did(`${word}${link} ${worst.text}.`) };
   }
-  if (worst) return { ...worst, text: did(`finished: ${worst.text}.`) };
   const held = rows.filter(({ standing }) => standing === "holds").length;
-  if (held === rows.length) return { text: did(held ? "finished: all guarantees held." : "finished."), tone: "good" };
-  return { text: did(`finished: ${plural(held, "guarantee")} held, ${rows.length - held} not checked.`), tone: "good" };
+  const guarantees =
+    held === rows.length
+      ? "all guarantees held"
+      : `${plural(held, "guarantee")} held, ${rows.length - held} not checked`;
+  return { text: did(`passed: ${points ?? guarantees}.`), tone: "good" };
 }
 
 /** Put a verdict before the other headlines. Only mistakes in a user's code and a store that waits stay first: they are what to mend. */

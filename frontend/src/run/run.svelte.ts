@@ -184,8 +184,10 @@ export class Run extends Cursor {
     // While a user's code is served, a verdict must not be taken for that of other code.
     const isServing = !this.isReplay && servedFiles.all?.some(({ node }) => node !== null);
     const whose = isServing ? (this.node?.source ?? "The built-in store") : "";
-    if (this.hasEnded)
-      return withVerdict(verdictOf(this.grade, this.operations, this, this.verdicts, whose), this.headlines);
+    // The verdict is about the whole run, so it is left out where it would belie the points that were kept.
+    const own = this.model.grade;
+    if (this.hasEnded && (!this.keptGrade || scoreOf(own)?.won === scoreOf(this.keptGrade)?.won))
+      return withVerdict(verdictOf(own, this.operations, this, this.verdicts, whose), this.headlines);
     if (this.grade === this.keptGrade) return this.headlines;
     // In the past, the grade of a later tick stands in until that of the cursor has arrived.
     const hasPassed =

@@ -378,6 +378,11 @@ class PropertySummary(msgspec.Struct, frozen=True):
     checked: int | None = None
 
     @builtins.property
+    def passed(self) -> bool | None:
+        """Whether it holds at the end; None if it is open, which `kept` takes for a success."""
+        return None if self.standing == "open" else self.kept
+
+    @builtins.property
     def status(self) -> str:
         """Its standing in the words that people get."""
         if self.is_unchecked:

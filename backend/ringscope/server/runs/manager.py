@@ -115,7 +115,11 @@ class RunManager:
         """Return the grade of a run after `tick` ticks, None for now."""
         if tick is None and self._sessions.get(run) is None:
             stored = self._storage.grade(run)  # of a run that has ended
-            if stored is not None:
+            if stored and stored.verdict:
+                return stored
+            if stored:  # by a release that had no verdict; its code may be gone
+                with suppress(ProblemError):
+                    return replace(stored, verdict=self.get_viewable(run).grade().verdict)
                 return stored
         return self.get_viewable(run).grade(tick)
 

@@ -1,0 +1,135 @@
+"""The verdict on one run: which of its checks count, and what they come to.
+
+The course's test alone decides a run that is nothing but that test, unless its code fails.  Any
+other run has to keep its properties, too.
+"""
+
+from collections.abc import Sequence
+
+import msgspec
+from msgspec.structs import replace
+
+from ringscope.course.counted_mp1 import CountedLog
+from ringscope.course.official import (
+    EMPTY,
+    GRADED_PEERS,
+    course_test,
+    evaluate_rules,
+    if_repeatable,
+    sections_after,
+)
+from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
+from ringscope.course.report import Check, Report, Section
+from ringscope.course.rubric import OfficialResult
+from ringscope.course.verdict import GradingVerdict, deciding_check, summary_of, verdict_of
+from ringscope.exports.debug_log import DebugLog
+from ringscope.history.node_errors import NodeErrors
+from ringscope.history.properties import PropertySummary
+from ringscope.history.properties.evidence import lacking_evidence
+from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.play import EventObserver
+
+
+class RunVerdict(msgspec.Struct, frozen=True):
+    """The verdict on a run that has ended: its `outcome`, and that in a sentence as `summary`.
+
+    `check`: the first one that has failed, or else is undecided; null if the run has passed.
+    `of_properties`: the outcome of its properties alone. It can differ from `outcome` only where a
+    test of the course gives points.
+    """
+
+    outcome: GradingVerdict
+    summary: str
+    check: Check | None
+    of_properties: GradingVerdict
+
+    @classmethod
+    def of(
+        cls,
+        run: RunInputs,
+        points: tuple[Section, Section],
+        properties: Sequence[PropertySummary],
+        errors: NodeErrors,
+    ) -> "RunVerdict":
+        """Return the verdict from what was observed; the parameters are those of `run_report`."""
+        report = run_report(run, points, properties, errors)
+        lacking = lacking_evidence(run.scenario, properties)
+        alone = _with_properties(Report(run.seed, EMPTY, EMPTY), run.name, properties, lacking)
+        check = deciding_check(report)
+        return cls(verdict_of([report]), summary_of([report]), check, verdict_of([alone]))
+
+
+def counts_properties(run: RunInputs) -> bool:
+    """Return whether more happens in a run than a test of the course looks at."""
+    scenario = run.scenario
+    has_other_loss = scenario.single_failure is None and scenario.drop_messages
+    return bool(course_test(scenario) is None or scenario.timeline or run.lines or has_other_loss)
+
+
+def run_report(
+    run: RunInputs,
+    points: tuple[Section, Section],
+    properties: Sequence[PropertySummary],
+    errors: NodeErrors,
+) -> Report:
+    """Return all checks that decide a run.  `properties` are needed only if `counts_properties`."""
+    scenario, offered, is_test = run.scenario, run.scenario.capabilities, course_test(run.scenario)
+    checks = []
+    if error := is_test and offered.make_error():
+        reason = f"`make` fails, so the course gives no points. {error}"
+        where, title = f"{offered.name}.make", f"Build of {offered.name}"
+        checks.append(Check(where, title, 0, 0, False, reason))
+    if counts_properties(run):
+        lacking = [] if is_test else lacking_evidence(scenario, properties)
+        return _with_properties(Report(run.seed, *points, checks), run.name, properties, lacking)
+    if errors.events:
+        where, title, tick = f"{run.name}.code", f"Code in {run.name}", errors.events[0].tick
+        checks.append(Check(where, title, 0, 0, False, errors.text, tick=tick))
+    return Report(run.seed, *points, checks)
+
+
+def _with_properties(
+    report: Report,
+    name: str,
+    properties: Sequence[PropertySummary],
+    lacking: Sequence[PropertySummary],
+) -> Report:
+    """Return the report with a check for each property; of those not checked, `lacking` count."""
+    checks, unchecked = [*report.properties], []
+    for one in properties:
+        where, title = f"{name}.{one.name}", f"{one.name.capitalize()} in {name}"
+        reason = one.text_with_count
+        checks.append(Check(where, title, 0, 0, one.passed, reason, tick=one.violated_at))
+        if one.is_unchecked and one not in lacking:
+            unchecked.append(where)
+    return replace(report, properties=checks, unchecked=unchecked)
+
+
+class RunJudge:
+    """Has the `observers` that the verdict on a `run` needs besides its properties.
+
+    log: its dbg.log; empty unless the course's rules cover the run.  That of a large group would
+    take gigabytes, so it lacks joins and removals, which are counted for a test of MP1.
+    """
+
+    def __init__(self, run: RunInputs) -> None:
+        self._run, self._test, self.errors = run, course_test(run.scenario), NodeErrors()
+        scenario, is_small = run.scenario, run.scenario.peers <= GRADED_PEERS
+        self.log = DebugLog(store=scenario.crud_test is not None, members=is_small)
+        self.observers: list[EventObserver] = [self.errors, *([self.log] if self._test else [])]
+        self._counted: CountedLog | None = None
+        if self._test in MEMBERSHIP_TESTS and not is_small:
+            self._counted = CountedLog(scenario.peers)
+            self.observers.append(self._counted)
+
+    def results(self) -> list[OfficialResult]:
+        """Return the results of the course's rules, once the run has ended."""
+        scenario = self._run.scenario
+        if self._counted and self._test:
+            return if_repeatable(scenario, self._counted.results(MEMBERSHIP_TESTS[self._test]))
+        return evaluate_rules(scenario, self.log.lines)
+
+    def verdict(self, properties: Sequence[PropertySummary]) -> RunVerdict:
+        """Return the verdict, once the run has ended."""
+        points = sections_after(self._run.scenario, self.results(), None)
+        return RunVerdict.of(self._run, points, properties, self.errors)
