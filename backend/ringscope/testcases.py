@@ -1,11 +1,14 @@
-"""The files of the shipped scenarios.
+"""The files of the shipped scenarios, and which file a word of the user stands for.
 
 Imports nothing else, so that `ringscope serve` can list their names without loading the simulation.
 """
 
+import os
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
+from os import PathLike
 from pathlib import Path, PurePosixPath
+from typing import NamedTuple
 
 #: The seven scenarios of the course, in the order of its graders.
 COURSE_SCENARIOS = (
@@ -94,23 +97,70 @@ def assignments_in(path: Path) -> list[Path]:
     return [path]
 
 
-def find_conf(conf: str) -> Path:
-    """Return the file that `conf` names: a path, or the name of a shipped scenario or node.
+class Named(NamedTuple):
+    """A file or folder as the user has named it; `look_up` finds it once, and nothing does again.
 
-    A folder of that name, such as one with its logs, does not hide the scenario.  A source of C++
-    stands for its folder.
+    word: what names it in a command.
+    remark: a sentence on what was taken, if the word could mean something else, too.
     """
-    path = Path(conf)
+
+    path: Path
+    word: str
+    remark: str = ""
+
+    def each_assignment(self, has_mp1: bool = True) -> "list[Named]":
+        """Return the folders of MP1 and MP2 if it is a repository with both, else itself."""
+        found = assignments_in(self.path)
+        if len(found) == 1:
+            return [self]
+        return [look_up(one)._replace(remark=self.remark) for one in found[0 if has_mp1 else 1 :]]
+
+
+def look_up(given: PathLike[str] | str) -> Named:
+    """Return what the user of this machine means; only a bare word can be something shipped.
+
+    A source of C++ stands for its folder.
+    """
+    path = Path(given)
+    word = given if isinstance(given, str) and not given.startswith("-") else _word_for(path)
+    if word == path.name and (ours := (shipped_nodes() | shipped()).get(word)):
+        return _own_or_ours(word, ours)
     if (path.suffix in _CPP_ENDINGS or path.name == "Makefile") and path.is_file():
         folders = path.absolute().parents[:2]  # a header may have a folder of its own
-        return next((one.resolve() for one in folders if _has_sources(one)), path)
-    if conf and path.name in ("", ".."):  # a folder of C++ needs a name
-        return path.resolve() if is_solution(path) else path
-    if path.name == conf and not path.is_file():
-        if conf in shipped_nodes() and (own := Path(f"{conf}.py")).is_file():
-            return own  # a student's `store` must not be graded as our example
-        return (shipped_nodes() | shipped()).get(conf, path)
-    return path
+        path = next((one.resolve() for one in folders if _has_sources(one)), path)
+    elif word and path.name in ("", "..") and is_solution(path):  # a folder of C++ needs a name
+        path = path.resolve()
+    return Named(path, word)
+
+
+def shipped_scenario(name: str) -> Named:
+    """Return a shipped scenario; its word is its whole path if the user's own file has its name."""
+    path = shipped()[name]
+    return Named(path, name if look_up(name).path == path else str(path))
+
+
+def _own_or_ours(word: str, ours: Path) -> Named:
+    """Return the user's own if it can be played: a student's `store` is not our example."""
+    plain, file = Path(word), Path(ours.name)
+    has_file = file.is_file() and not file.samefile(ours)
+    that = f"the {'example' if is_node_file(ours) else 'scenario'} that comes with Ringscope"
+    for own, is_meant in (
+        (plain, plain.is_file()),
+        (file, has_file and is_node_file(file)),
+        (plain, is_solution(plain)),
+    ):
+        if is_meant:
+            return Named(own, _word_for(own), f"{word} is your {_word_for(own)}, not {that}.")
+    if has_file or plain.is_dir():
+        other = _word_for(file if has_file else plain)
+        return Named(ours, word, f"{word} is {that}; for your own, write {other}")
+    return Named(ours, word)
+
+
+def _word_for(path: Path) -> str:
+    """Return a word for a path that is taken neither for a name nor for an option."""
+    word = f"{path}/" if os.path.isdir(path) else str(path)
+    return f"./{word}" if word.startswith("-") or word == path.stem else word
 
 
 def _has_sources(folder: Path) -> bool:

@@ -21,6 +21,7 @@ from ringscope.cli.grade import (
 from ringscope.course.report import Check, Report, Section
 from ringscope.scenario import COURSE_SCENARIOS, load_scenario, shipped
 from ringscope.scenario.run_id import run_id
+from ringscope.simulation.run_name import RunName
 
 
 def test_grade_of_the_seven_as_json(invoke: Invoke) -> None:
@@ -166,7 +167,7 @@ def test_a_summary_tells_rates_first_losses_and_the_worst_seed(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     reports = [report(1, 3, 3), report(2, 3, 0), report(3, 0, 0), report(4, 0, 0)]
-    print_summary(reports, "ringscope grade x")
+    print_summary(reports, [RunName.parse("x")])
     said = capsys.readouterr().out
     assert "2/4 = 50.0%" in said
     assert "seed 3: saw 0" in said

@@ -67,7 +67,7 @@ def test_every_crash_of_a_scenario(invoke: Invoke, small: Path) -> None:
         (["--every", "FAIL", "--ticks", "500-600"], "ends at tick 199"),
         (["--ticks", "1-9"], "add --every FAIL"),
         (["--promise", "luck"], "no property 'luck'; there are replicas"),
-        (["--rules", "5"], "no rules 5; there are 6"),
+        (["--rules", "5"], "RULES must be a whole number from 6"),
         (["nowhere.conf"], "does not exist"),
     ],
 )

@@ -31,7 +31,7 @@ from ringscope.nodes.cpp import process
 from ringscope.nodes.loading.code import LOADED
 from ringscope.scenario import shipped
 from ringscope.scenario.recorded import load_run
-from ringscope.scenario.with_node import node_code, with_membership
+from ringscope.scenario.with_node import node_code
 from ringscope.simulation import cpp_memory
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.cpp_memory import examine_memory
@@ -182,7 +182,7 @@ def test_member_lists_follow_member_list_if_nothing_is_logged(tmp_path: Path) ->
 
 def test_a_built_in_protocol_takes_the_place_of_a_broken_mp1(tmp_path: Path) -> None:
     broken = edited(tmp_path / "broken", "MP1Node.cpp", "member->inited = true", "exit(1)")
-    scenario = with_membership(load_run(broken), "gossip")
+    scenario = load_run(broken).with_(membership="gossip")
     assert grade_seed(scenarios_to_grade([scenario]), 1).mp2.total == 90
     again = scenario_of(broken, f"MEMBERSHIP: GOSSIP\n{CREATE}AT 58 FAIL 2\nAT 110 RESTART 2", 140)
     assert not events_of(again, NodeFailed)

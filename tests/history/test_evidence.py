@@ -318,7 +318,7 @@ def test_a_run_that_has_checked_too_little_is_no_success(tmp_path, lines, code, 
     (conf := tmp_path / "mine.conf").write_text(f"TICKS: 40\n{lines}\n")
     options = ["--properties", "--out", str(tmp_path), *seeds]
     run = CliRunner().invoke(main, ["run", str(conf), *options])
-    assert (run.exit_code, "is undecided" in run.stderr) == (code, bool(code))
+    assert (run.exit_code, "Undecided. " in run.stdout) == (code, bool(code))
     assert CliRunner().invoke(main, ["grade", str(conf)]).exit_code == code
 
 

@@ -9,9 +9,8 @@ import ringscope as rs
 from ringscope.events import NodeChanged, PeerFailed
 from ringscope.nodes.loading.code import from_source
 from ringscope.nodes.loading.files import find_node, load_node
-from ringscope.scenario.recorded import load_run
 from ringscope.scenario.with_node import scenario_of
-from ringscope.testcases import NODES_DIR, find_conf, shipped_nodes
+from ringscope.testcases import NODES_DIR, shipped_nodes
 
 #: Asserts something of the node with this name or reference.
 Promise = Callable[[str], None]
@@ -54,7 +53,7 @@ def answers(run: rs.Run) -> list[str | None]:
 
 
 def points(node: str, seed: int, *scenarios: str) -> int:
-    runs = (rs.run(load_run(find_conf(name), node), seed=seed) for name in scenarios)
+    runs = (rs.run(name, node=node, seed=seed) for name in scenarios)
     return sum(run.grade.points.sum() for run in runs)
 
 

@@ -48,8 +48,8 @@ def test_a_scenario_is_a_name_a_path_or_a_text_and_can_be_varied(tmp_path: Path)
 
 def test_it_says_in_a_line_what_is_worth_knowing(run: rs.Run) -> None:
     assert repr(run) == (
-        f"Run {run.id} of scenario, seed 7: 6 peers, 60 ticks, 2 operations, 1 of them without "
-        "success, does not check consistency"
+        f"Run {run.id} of scenario, seed 7, undecided: 6 peers, 60 ticks, 2 operations, 1 of them "
+        "without success, does not check consistency"
     )
     assert repr(pickle.loads(pickle.dumps(run))) == repr(run)
 

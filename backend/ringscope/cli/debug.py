@@ -8,26 +8,24 @@ from typing import TYPE_CHECKING, cast
 
 import click
 
-from ringscope.cli.group import BadInput, main, node_option, seed_option
-from ringscope.cli.scenarios import given_node, load
-from ringscope.testcases import find_conf
+from ringscope.cli.group import BadInput, main
+from ringscope.cli.scenarios import load, takes_runs
 
 if TYPE_CHECKING:
     from ringscope.nodes.cpp.debugger import Stop
     from ringscope.nodes.loading.sources import NodeSources
+    from ringscope.simulation.run_name import RunName
 
 #: A folder with this file may be filled again.
 _MARK = "RINGSCOPE_SEED"
 
 
 @main.command()
-@click.argument("conf")
+@takes_runs()
 @click.option("--tick", type=click.IntRange(0), help="Stop in this tick, in the turn of --peer.")
 @click.option("--peer", type=click.IntRange(1), help="The peer to stop in.")
 @click.option("--at", metavar="PLACE", help="With --tick: stop at this function, or at FILE:LINE.")
 @click.option("--message", metavar="ID", help="Stop where this message, such as 100m5, is handled.")
-@seed_option
-@node_option
 @click.option(
     "--debugger",
     type=click.Choice(["gdb", "lldb", "none"]),
@@ -41,12 +39,11 @@ _MARK = "RINGSCOPE_SEED"
     help="Folder for the program and its replay.",
 )
 def debug(
-    conf: str,
+    name: "RunName",
     tick: int | None,
     peer: int | None,
     at: str | None,
     message: str | None,
-    seed: int | None,
     debugger: str | None,
     out: Path,
 ) -> None:
@@ -66,7 +63,6 @@ def debug(
         write_replay,
     )
     from ringscope.runs.cpp_replay import Recording
-    from ringscope.simulation.inputs import RunInputs
     from ringscope.simulation.rerun import QueryError
 
     if (tick is None) != (peer is None) or (at and tick is None) or (message and peer):
@@ -78,9 +74,9 @@ def debug(
         raise BadInput(f"there is no {debugger or 'gdb or lldb'} on this machine; install it")
     if out.exists() and any(out.iterdir()) and not (out / _MARK).exists():
         raise BadInput(f"{out} has files that Ringscope did not write; name another with --out")
-    [scenario] = load([conf], examined=False)
+    [scenario] = load([name], examined=False)
     try:
-        recording = Recording(RunInputs.of(scenario, seed), tick, message)
+        recording = Recording(name.inputs, tick, message)
         if tick is not None and peer is not None:
             stop = recording.stop_at_turn(tick, peer, at)
         else:
@@ -91,7 +87,7 @@ def debug(
     sources = cast("NodeSources", code.sources)
     out.mkdir(parents=True, exist_ok=True)
     (out / _MARK).touch()
-    home = _home_of(sources, find_conf(given_node() or conf), out)
+    home = _home_of(sources, name.files[-1].path, out)
     write_replay(recording.replay(stop), build(code.name, sources, home).program, out)
     click.echo(_describe(stop))
     if at:

@@ -4,6 +4,7 @@ import shlex
 from collections import Counter
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager, suppress
+from dataclasses import replace
 from functools import partial
 from itertools import islice
 from pathlib import Path
@@ -13,31 +14,23 @@ from typing import TYPE_CHECKING, NamedTuple
 import click
 import msgspec
 
-from ringscope.cli.group import (
-    FAILED,
-    MAX_SEED,
-    PASSED,
-    BadInput,
-    jobs_option,
-    main,
-    node_option,
-    seed_option,
-)
+from ringscope.cli.group import MAX_SEED, BadInput, exit_code_of, jobs_option, main
 from ringscope.cli.parallel import dask_option, open_executor, progress
-from ringscope.cli.scenarios import announce, each_assignment, given_membership, given_node, load
+from ringscope.cli.scenarios import announce, load, takes_runs
 from ringscope.course.report import Check, Report, Section, wilson_interval
-from ringscope.course.verdict import all_checks, summary_of, verdict_of
+from ringscope.course.verdict import all_checks, summary_of, verdict_of, worst_of
 from ringscope.intake.values import UnreadableError, read_range
 from ringscope.parallel.map import map_parallel
 from ringscope.parallel.start import usable_cores
 from ringscope.phrasing import escape_unprintable, pluralize
-from ringscope.testcases import COURSE_SCENARIOS, is_node_file
+from ringscope.testcases import COURSE_SCENARIOS, shipped_scenario
 
 if TYPE_CHECKING:
     from rich.table import Table
 
     from ringscope.grader import Standing
     from ringscope.scenario import Scenario
+    from ringscope.simulation.run_name import RunName
 
 MAX_SEEDS = 1_000_000
 #: Below this many runs starting further processes costs more than it saves.
@@ -45,9 +38,7 @@ WORTH_PROCESSES = 40
 
 
 @main.command()
-@click.argument("confs", metavar="[CONF...]", nargs=-1)
-@seed_option
-@node_option
+@takes_runs(several=True, default=lambda: map(shipped_scenario, COURSE_SCENARIOS))
 @click.option("--seeds", metavar="A-B", help="Grade each of these seeds, and summarize.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per seed.")
 @jobs_option
@@ -55,8 +46,7 @@ WORTH_PROCESSES = 40
 @click.pass_context
 def grade(
     context: click.Context,
-    confs: tuple[str, ...],
-    seed: int | None,
+    names: "list[RunName]",
     seeds: str | None,
     as_json: bool,
     jobs: int | None,
@@ -68,14 +58,14 @@ def grade(
     those of the assignments that it implements. Scenarios with faults of your own, or without a
     test of the course, must also keep their properties.
     """
-    from ringscope.course.campaign import scenarios_to_grade
+    from ringscope.course.campaign import has_test, runs_to_grade
 
-    if seed is not None and seeds is not None:
+    if (seed := names[0].seed) is not None and seeds is not None:
         raise click.UsageError("give either --seed or --seeds, not both")
-    node = given_node()
     with advice_if_unbuilt(is_shown=not as_json):
-        given = load(each_assignment(confs) or ([node] if node else COURSE_SCENARIOS))
-    scenarios = scenarios_to_grade(given)
+        load(names)
+    runs = [one for name in names for one in runs_to_grade(name)]
+    scenarios = [one.scenario for one in runs]
     if seed is None and seeds is None:
         seed = common_seed(scenarios)
     chosen = number_range(str(seed) if seeds is None else seeds)
@@ -96,20 +86,18 @@ def grade(
             print_report(reports[0])
             for name, run in run_ids(scenarios, chosen[0]).items():
                 click.echo(f"{name} is run {run}")
-            if (code := scenarios[0].code) and scenarios[0].name in COURSE_SCENARIOS:
-                file = node or next((one for one in confs if is_node_file(Path(one))), code.name)
-                words = [scenarios[0].name, "--node", file, "--seed", str(chosen[0])]
-                click.echo(f"To run, export or ask why, name a run like this: {shlex.join(words)}")
+            if scenarios[0].code and has_test(scenarios[0]):
+                words = shlex.join(replace(runs[0], seed=chosen[0]).words())
+                click.echo(f"To run, export or ask why, name a run like this: {words}")
         else:
-            again = ["ringscope", "grade", *confs, *(["--node", node] if node else [])]
-            print_summary(reports, shlex.join(again))
+            print_summary(reports, names)
         if elsewhere := scenarios[0].capabilities.words.official_grade:
             click.echo(elsewhere)
         click.echo(summary_of(reports))
     broken = ((one.seed, c) for one in reports for c in one.properties if c.passed is False)
     for number, error in islice(broken, 1):
         click.secho(f"{error.title}, seed {number}: {error.reason}", fg="red", err=True)
-    context.exit(PASSED if verdict_of(reports) == "passed" else FAILED)
+    context.exit(exit_code_of(verdict_of(reports)))
 
 
 def common_seed(scenarios: "Sequence[Scenario]") -> int:
@@ -215,16 +203,16 @@ def print_standing(scenarios: "Sequence[Scenario]", report: Report) -> None:
             _print_lines(standing_in(own, report), err=False)
 
 
-def print_standings(scenarios: "Sequence[Scenario]", err: bool) -> None:
+def print_standings(names: "Sequence[RunName]", err: bool) -> None:
     """Grade each solution that was named in place of a scenario, and print where it stands."""
-    for code in (one.code for one in scenarios if one.code and one.name == one.code.name):
-        from ringscope.grader import is_for_the_course, standing_of
-        from ringscope.scenario import ScenarioError
+    for name in names:
+        if (code := name.scenario.code) and name.scenario.name == code.name:
+            from ringscope.grader import is_for_the_course, standing_of
+            from ringscope.scenario import ScenarioError
 
-        if is_for_the_course(code):
-            membership = given_membership() or "NODE"
-            with suppress(ScenarioError):  # the run that was asked for may still be possible
-                _print_lines(standing_of(code, membership, remembers=True), err)
+            if is_for_the_course(code):
+                with suppress(ScenarioError):  # the run that was asked for may still be possible
+                    _print_lines(standing_of(code, name.membership, remembers=True), err)
 
 
 @contextmanager
@@ -290,11 +278,8 @@ def checks_table(title: str, section: Section, safe: Callable[[str], str] | None
     return table
 
 
-def print_summary(reports: Sequence[Report], command: str) -> None:
-    """Print how often each check passed, and a command that repeats the worst seed.
-
-    command: grades the same files; the seed is appended.
-    """
+def print_summary(reports: Sequence[Report], names: "Sequence[RunName]") -> None:
+    """Print how often each check passed, and a command that repeats the worst seed of `names`."""
     from rich.console import Console
     from rich.markup import escape
     from rich.table import Table
@@ -316,13 +301,13 @@ def print_summary(reports: Sequence[Report], command: str) -> None:
     full = sum(map(full_marks, reports))
     if reports[0].mp1.checks or reports[0].mp2.checks:
         console.print(f"Full marks: {Rate(full, len(reports))}", highlight=False)
-    if full < len(reports):
-        worst = min(reports, key=lambda report: report.mp1.total + report.mp2.total)
+    if verdict_of(reports) != "passed":
+        worst = worst_of(reports)
         sections = ("MP1", worst.mp1), ("MP2", worst.mp2)
         totals = " and ".join(f"{name} {s.total}/{s.max}" for name, s in sections if s.checks)
-        console.print(f"Worst seed: {worst.seed} with {totals}", highlight=False)
-        again = f"See it again: {escape(command)} --seed {worst.seed}"
-        console.print(again, highlight=False, soft_wrap=True)
+        click.echo(f"Worst seed: {worst.seed}{totals and f' with {totals}'}")
+        again = replace(names[0], seed=worst.seed).command("grade", others=names[1:])
+        click.echo(f"See it again: {again}")
 
 
 def by_check(reports: Sequence[Report]) -> dict[str, list[tuple[int, Check]]]:

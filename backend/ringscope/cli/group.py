@@ -56,23 +56,11 @@ MANUAL_PAGES = {
 }
 PASSED, FAILED = 0, 1
 MAX_SEED = 2**63 - 1
+_GIVEN = click.core.ParameterSource.COMMANDLINE
 
-
-seed_option = click.option(
-    "--seed", type=click.IntRange(0, MAX_SEED), help="Seed, instead of the scenario's own."
-)
-_node_option = click.option(
-    "--node",
-    metavar="FILE",
-    expose_value=False,
-    callback=lambda context, _, value: context.meta.update(node=value),
-    help="Let all peers run this .py file or folder of C++.",
-)
 membership_option = click.option(
     "--membership",
     metavar="NAME",
-    expose_value=False,
-    callback=lambda context, _, value: context.meta.update(membership=value),
     help="Keep the member lists with this built-in protocol, such as gossip, in place of your MP1.",
 )
 jobs_option = click.option(
@@ -88,9 +76,17 @@ roster_option = click.option(
 )
 
 
-def node_option(command: Callable[..., None]) -> Callable[..., None]:
-    """Add the options that say what the peers run; `scenarios.load` applies them."""
-    return _node_option(membership_option(command))
+def exit_code_of(outcome: str) -> int:
+    """Return the exit code for the outcome of a verdict; an undecided run is no success."""
+    return PASSED if outcome == "passed" else FAILED
+
+
+def refuse_options(reason: str, *names: str) -> None:
+    """Raise `BadInput` if one of these parameters was given, although for `reason` it is unused."""
+    context = click.get_current_context()
+    for one in context.command.params:
+        if one.name in names and context.get_parameter_source(one.name) is _GIVEN:
+            raise BadInput(f"{reason}; leave out {one.opts[0]}")
 
 
 def edition_option(default: str) -> Callable[[Callable[..., None]], Callable[..., None]]:

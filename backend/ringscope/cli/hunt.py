@@ -1,8 +1,8 @@
 """`ringscope hunt`: the failure search."""
 
-import shlex
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -21,25 +21,33 @@ from ringscope.cli.group import (
     Interrupted,
     jobs_option,
     main,
-    node_option,
+    refuse_options,
 )
 from ringscope.cli.parallel import open_executor
-from ringscope.cli.scenarios import announce, given_node, load
+from ringscope.cli.scenarios import announce, load, takes_runs
 from ringscope.parallel.start import usable_cores
-from ringscope.testcases import find_conf, is_node_file
+from ringscope.testcases import look_up
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from ringscope.hunting import ExhaustiveSchedules, Finding, RandomSchedules, SearchProgress
+    from ringscope.scenario import Scenario
+    from ringscope.simulation.run_name import RunName
 
 #: Default address of a local server.
 SERVER = "http://127.0.0.1:5000"
 NO_PROOF = "None of these schedules violates a guarantee. That is no proof: others may."
 
 
+def _quiet_scenario() -> "list[Scenario]":
+    from ringscope.hunting import quiet_scenario
+
+    return [quiet_scenario()]
+
+
 @main.command()
-@click.argument("conf", required=False)
+@takes_runs(default=_quiet_scenario, has_seed=False)
 @click.option("--faults", metavar="A,B,...", help="Use only these classes of faults, or verbs.")
 @click.option("--every", metavar="FAULT", help="Try one fault at each tick instead, such as FAIL.")
 @click.option("--ticks", metavar="A-B", help="With --every: from tick A to tick B.")
@@ -72,12 +80,11 @@ NO_PROOF = "None of these schedules violates a guarantee. That is no proof: othe
     'changed; with --json in a last object, {"coverage": ...}.',
 )
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per finding.")
-@node_option
 @jobs_option
 @click.pass_context
 def hunt(
     context: click.Context,
-    conf: str | None,
+    name: "RunName",
     faults: str | None,
     every: str | None,
     ticks: str | None,
@@ -85,7 +92,6 @@ def hunt(
     promise: str | None,
     allow: str | None,
     seed: int,
-    rules: int | None,
     first: int,
     schedules: int,
     seconds: float | None,
@@ -110,8 +116,7 @@ def hunt(
     """
     from ringscope.hunting import SearchProgress, search
 
-    node = given_node() or (conf if conf and is_node_file(find_conf(conf)) else None)
-    plan = _plan(conf or node, faults, every, ticks, operations, seed, rules, allow)
+    plan = _plan(name, faults, every, ticks, operations, seed, allow)
     tried, reported, is_stopped = SearchProgress(), 0, False
     with open_executor(jobs or usable_cores()) as executor, _progress() as show:
         try:
@@ -120,7 +125,7 @@ def hunt(
             ):
                 show(tried)
                 for finding in tried.findings[reported:]:
-                    _report(finding, out, as_json, node)
+                    _report(finding, out, as_json, name)
                 reported = len(tried.findings)
         except KeyboardInterrupt:
             is_stopped = True
@@ -132,20 +137,18 @@ def hunt(
 
 
 def _plan(
-    conf: str | None,
+    name: "RunName",
     faults: str | None,
     every: str | None,
     ticks: str | None,
     operations: int,
     seed: int,
-    rules: int | None,
     allow: str | None,
 ) -> "RandomSchedules | ExhaustiveSchedules":
-    from ringscope.hunting import ExhaustiveSchedules, RandomSchedules, quiet_scenario
-    from ringscope.hunting.schedules import allowing, with_rules
+    from ringscope.hunting import ExhaustiveSchedules, RandomSchedules
+    from ringscope.hunting.schedules import allowing
 
-    scenario = with_rules(load([conf])[0] if conf else quiet_scenario(), rules)
-    scenario = allowing(scenario, allow or None)
+    scenario = allowing(load([name])[0], allow or None)
     announce([scenario])
     if every is None:
         if ticks is not None:
@@ -153,12 +156,13 @@ def _plan(
         return RandomSchedules(scenario, seed, faults or (), operations)
     if faults is not None:
         raise BadInput("give either --faults or --every, not both")
+    refuse_options("--every adds one fault, and draws nothing", "seed", "operations")
     within = number_range(ticks, "--ticks") if ticks else range(scenario.ticks)
     return ExhaustiveSchedules(scenario, every, within[0], within[-1])
 
 
-def _report(finding: "Finding", out: Path, as_json: bool, node: str | None) -> None:
-    """Print a finding and save it to a file; `node`: as the user named it."""
+def _report(finding: "Finding", out: Path, as_json: bool, searched: "RunName") -> None:
+    """Print a finding and save it to a file."""
     from ringscope.scenario.run_id import run_link
 
     name = f"{finding.broken.property}-{finding.schedule}"
@@ -171,10 +175,11 @@ def _report(finding: "Finding", out: Path, as_json: bool, node: str | None) -> N
         click.echo(msgspec.json.encode(fields))
         return
     click.echo(finding.conf)
-    option = f" --node {shlex.quote(node)}" if node else ""
-    click.echo(f"Written to {path}; see it with ringscope run {path}{option} --properties")
+    # The file has all of the name but the code.
+    found = replace(searched.with_source(look_up(path)), membership=None, rules=None)
+    click.echo(f"Written to {path}; see it with {found.command('run', '--properties')}")
     click.echo(f"or, on a running server: {link}")
-    click.echo(f"Ask why with ringscope why {path}{option} --violated {finding.broken.property}\n")
+    click.echo(f"Ask why with {found.command('why', '--violated', finding.broken.property)}\n")
 
 
 def _report_coverage(tried: "SearchProgress", is_asked: bool, as_json: bool) -> None:

@@ -4,6 +4,7 @@ import os
 import subprocess
 from collections import Counter
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from functools import partial
 from itertools import zip_longest
 from pathlib import Path
@@ -24,40 +25,39 @@ from ringscope.cli.group import (
     FAILED,
     PASSED,
     BadInput,
+    exit_code_of,
     jobs_option,
     main,
-    node_option,
-    seed_option,
 )
 from ringscope.cli.parallel import open_executor, progress
-from ringscope.cli.scenarios import announce, each_assignment, given_node, load
+from ringscope.cli.scenarios import announce, load, say_what_was_taken, takes_runs
+from ringscope.course.verdict import GradingVerdict, worst_outcome
 from ringscope.events import AnyEvent, TickEnded
 from ringscope.parallel.map import map_parallel
 from ringscope.parallel.start import python_command
-from ringscope.phrasing import join_words, verb
-from ringscope.testcases import find_conf
 
 if TYPE_CHECKING:
     from rich.table import Table
 
+    from ringscope.course.run_verdict import RunVerdict
     from ringscope.history.properties import PropertySummary
     from ringscope.scenario import Scenario
     from ringscope.simulation.play import EventObserver
+    from ringscope.simulation.run_name import RunName
 
 
 class JudgedRun(msgspec.Struct, frozen=True):
-    """The verdicts on the properties of a run; `run`: its id."""
+    """The verdicts on a run and on each of its properties; `run`: its id."""
 
     name: str
     seed: int
     run: str
     properties: "Sequence[PropertySummary]"
+    verdict: "RunVerdict"
 
 
 @main.command()
-@click.argument("confs", metavar="CONF...", nargs=-1, required=True)
-@seed_option
-@node_option
+@takes_runs(several=True)
 @click.option(
     "--out",
     type=click.Path(file_okay=False, path_type=Path),
@@ -74,7 +74,7 @@ class JudgedRun(msgspec.Struct, frozen=True):
 @click.option(
     "--properties",
     is_flag=True,
-    help="Judge the properties; exit with 1 if one ends violated, or too little was checked.",
+    help="Judge the properties; exit with 1 if one is violated or open, or too little is checked.",
 )
 @click.option("--json", "in_json", is_flag=True, help="With --properties: print JSON.")
 @click.option(
@@ -86,8 +86,7 @@ class JudgedRun(msgspec.Struct, frozen=True):
 @click.pass_context
 def run(
     context: click.Context,
-    confs: tuple[str, ...],
-    seed: int | None,
+    names: "list[RunName]",
     out: Path,
     recorded: bool,
     properties: bool,
@@ -106,7 +105,6 @@ def run(
     from ringscope.history.observations import Observations
     from ringscope.phrasing import capitalize, name_peers, with_seconds
     from ringscope.scenario.course_driver import course_timeline
-    from ringscope.scenario.run_id import run_id
     from ringscope.simulation.determinism import check_played
 
     if in_json and not properties:
@@ -114,11 +112,11 @@ def run(
     if seeds is not None:
         if not properties:
             raise BadInput("--seeds judges many runs by their properties; add --properties")
-        if seed is not None:
+        if names[0].seed is not None:
             raise BadInput("give either --seed or --seeds, not both")
-        context.exit(judge_seeds(load(each_assignment(confs)), number_range(seeds), jobs, in_json))
+        context.exit(exit_code_of(judge_seeds(names, number_range(seeds), jobs, in_json)))
     with advice_if_unbuilt(is_shown=not in_json):
-        scenarios = load(each_assignment(confs))
+        scenarios = load(names)
     for name, times in Counter(scenario.name for scenario in scenarios).items():
         if times > 1:
             raise BadInput(
@@ -126,11 +124,11 @@ def run(
                 "rename one or run them with different --out"
             )
     announce(scenarios)
-    print_standings(scenarios, err=in_json)
+    print_standings(names, err=in_json)
     judged, has_errors = [], False
-    for scenario in scenarios:
-        used = scenario.seed if seed is None else seed
-        folder, which = out / scenario.name, run_id(scenario, used)
+    for inputs in (one.inputs for one in names):
+        scenario, used, which = inputs.scenario, inputs.seed, inputs.run_id
+        folder = out / scenario.name
         click.echo(
             f"{scenario.name}: seed {used}, run {which}, writing to {folder}{os.sep}", err=in_json
         )
@@ -143,6 +141,10 @@ def run(
             from ringscope.history import properties as checks
 
             monitor, judges = checks.new_monitor(scenario)
+        if properties:
+            from ringscope.course.run_verdict import RunJudge
+
+            judges += (judge := RunJudge(inputs)).observers
         with progress(scenario.name, scenario.ticks) as advance:
             observers: list[EventObserver] = [TickCounter(advance), errors, seen, *judges]
             write_run(scenario, used, folder, observers, recorded)
@@ -165,7 +167,7 @@ def run(
                 click.secho(remark.text, fg="yellow", err=True)
         if monitor and properties:
             found = checks.summarize_properties(monitor.changes)
-            judged.append(JudgedRun(scenario.name, used, which, found))
+            judged.append(JudgedRun(scenario.name, used, which, found, judge.verdict(found)))
     if in_json:
         click.echo(msgspec.json.format(msgspec.json.encode(judged)))
     elif judged:
@@ -173,27 +175,43 @@ def run(
 
         for one in judged:
             Console().print(_table(one))
-    for scenario, one in zip(scenarios, judged, strict=False):
-        has_errors |= _lacks_evidence(scenario, [one])
-    if has_errors or not all(found.kept for one in judged for found in one.properties):
+            click.echo(one.verdict.summary)
+            _say_if_points_decide([one])
+    if has_errors:
         context.exit(FAILED)
+    if judged:
+        context.exit(exit_code_of(_of_properties(judged)))
+
+
+def _of_properties(runs: Sequence[JudgedRun]) -> GradingVerdict:
+    return worst_outcome(one.verdict.of_properties for one in runs)
+
+
+def _say_if_points_decide(runs: Sequence[JudgedRun]) -> None:
+    """Say why the exit code is not that of the verdict."""
+    if (alone := _of_properties(runs)) != worst_outcome(one.verdict.outcome for one in runs):
+        click.echo(
+            f"The course's test decides that; by its properties alone, which give this command's "
+            f"exit code, the verdict would be: {alone}."
+        )
 
 
 # --- Many runs ------------------------------------------------------------------------------------
 
 
 def judge_seeds(
-    scenarios: "Sequence[Scenario]", seeds: Sequence[int], jobs: int | None, in_json: bool
-) -> int:
-    """Run each scenario with each of `seeds` and print the verdicts; return the exit code.
+    names: "Sequence[RunName]", seeds: Sequence[int], jobs: int | None, in_json: bool
+) -> GradingVerdict:
+    """Run each scenario with each of `seeds`, print the verdicts; return that of the properties.
 
     in_json: one line for each run instead of a summary.
     """
+    scenarios = load(names)
     processes = processes_for(scenarios, seeds, jobs)
     announce(scenarios, processes)
-    kept = True
+    outcomes = []
     with open_executor(processes) as executor:
-        for scenario in scenarios:
+        for name, scenario in zip(names, scenarios, strict=True):
             runs = []
             with progress(scenario.name, len(seeds)) as advance:
                 for one in map_parallel(partial(judge_seed, scenario), seeds, executor, batch=4):
@@ -201,32 +219,22 @@ def judge_seeds(
                     runs.append(one)
                     if in_json:
                         click.echo(msgspec.json.encode(one))
-            kept = kept and not any(map(violated, runs))
             if not in_json:
                 _print_summary(scenario.name, runs)
-            kept = not _lacks_evidence(scenario, runs) and kept
-    return PASSED if kept else FAILED
-
-
-def _lacks_evidence(scenario: "Scenario", runs: Sequence[JudgedRun]) -> bool:
-    """Return whether all `runs` have checked too little to pass, and say so."""
-    from ringscope.history.properties.evidence import lacking_evidence
-
-    lacking = [[one.name for one in lacking_evidence(scenario, run.properties)] for run in runs]
-    if not all(lacking) or any(map(violated, runs)):
-        return False
-    were = verb(len(lacking[0]), "was", "were")
-    text = f"{scenario.name} is undecided: {join_words(lacking[0])} {were} not checked."
-    click.secho(text, fg="yellow", err=True)
-    return True
+                _print_worst(name, runs)
+            outcomes.append(_of_properties(runs))
+    return worst_outcome(outcomes)
 
 
 def judge_seed(scenario: "Scenario", seed: int) -> JudgedRun:
     """Run `scenario` with `seed` and return the verdicts."""
+    from ringscope.course.run_verdict import RunJudge
     from ringscope.history.properties import judge_run
-    from ringscope.scenario.run_id import run_id
+    from ringscope.simulation.inputs import RunInputs
 
-    return JudgedRun(scenario.name, seed, run_id(scenario, seed), judge_run(scenario, seed))
+    judge = RunJudge(inputs := RunInputs.of(scenario, seed))
+    found = judge_run(scenario, seed, observers=judge.observers)
+    return JudgedRun(scenario.name, seed, inputs.run_id, found, judge.verdict(found))
 
 
 def violated(run: JudgedRun) -> "list[PropertySummary]":
@@ -236,7 +244,7 @@ def violated(run: JudgedRun) -> "list[PropertySummary]":
 
 
 def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
-    """Print how many runs kept each property, and which run was the worst."""
+    """Print how many runs kept each property."""
     from rich.console import Console
     from rich.markup import escape
     from rich.table import Table
@@ -267,13 +275,21 @@ def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
             what = f"{what or 'none'} (not checked in {others} more)"
         table.add_row(title, f"[{colour}]{rate}[/]", escape(what))
     console.print(table)
-    worst = max(runs, key=lambda run: len(violated(run)))
+
+
+def _print_worst(name: "RunName", runs: Sequence[JudgedRun]) -> None:
+    """Print the run whose properties ended worst, unless those of all have passed."""
+    if (outcome := _of_properties(runs)) == "passed":
+        return
+    alike = (one for one in runs if one.verdict.of_properties == outcome)
+    worst = max(alike, key=lambda run: len(violated(run)))
     if found := violated(worst):
-        names = ", ".join(one.name for one in found)
-        console.print(f"Worst seed: {worst.seed} violates {names}", highlight=False)
-        console.print(escape(found[0].text), highlight=False)
-        again = f"See it again with --seed {worst.seed} instead of --seeds"
-        console.print(again, highlight=False)
+        click.echo(f"Worst seed: {worst.seed} violates {', '.join(one.name for one in found)}")
+        click.echo(found[0].text)
+    else:
+        click.echo(f"Worst seed: {worst.seed} leaves its properties undecided")
+        click.echo(worst.verdict.summary)
+    click.echo(f"See it again: {replace(name, seed=worst.seed).command('run', '--properties')}")
 
 
 # --- One run --------------------------------------------------------------------------------------
@@ -315,26 +331,23 @@ FILES = ("events.jsonl", "dbg.log", "msgcount.log")
 
 
 @main.command()
-@click.argument("conf")
-@seed_option
-@node_option
+@takes_runs()
 @click.pass_context
-def verify(context: click.Context, conf: str, seed: int | None) -> None:
+def verify(context: click.Context, name: "RunName") -> None:
     """Check that a scenario runs exactly the same twice.
 
     Runs it in two processes with different hash seeds, compares the recordings and logs byte by
     byte, and names the first event that differs.
     """
-    from ringscope.scenario.recorded import load_run
     from ringscope.simulation.determinism import ADVICE, THOROUGH_TURNS, find_nondeterminism
 
-    scenario = load_run(find_conf(conf), given_node())
-    used = scenario.seed if seed is None else seed
+    say_what_was_taken(name.files)
+    scenario, used = name.scenario, name.inputs.seed
     announce([scenario], at_once=2)
     difference = find_nondeterminism(scenario, THOROUGH_TURNS)
     if difference is None:
         with TemporaryDirectory(prefix="ringscope-") as scratch:
-            folders = run_twice(find_conf(conf), used, Path(scratch))
+            folders = run_twice(name, Path(scratch))
             difference = first_difference(*(folder / scenario.name for folder in folders))
         if difference and scenario.code:
             difference += f"; {ADVICE}"
@@ -345,19 +358,17 @@ def verify(context: click.Context, conf: str, seed: int | None) -> None:
     context.exit(FAILED)
 
 
-def run_twice(conf: Path, seed: int, scratch: Path) -> list[Path]:
-    """Run `conf` in two processes at the same time; return the folder of each.
+def run_twice(name: "RunName", scratch: Path) -> list[Path]:
+    """Play a run in two processes at the same time; return the folder of each.
 
     Their hash seeds differ, which reveals any dependence on the order of a set, on `hash`, on
     memory or on the clock.
     """
     folders = [scratch / "1", scratch / "2"]
-    command = python_command("ringscope.cli", "run", "--seed", str(seed))
-    if node := given_node():
-        command += ["--node", node]
+    command = python_command("ringscope.cli", "run", *name.words())
     children = [
         subprocess.Popen(
-            [*command, "--out", str(folder), "--", str(conf)],
+            [*command, "--out", str(folder)],
             env={**os.environ, "PYTHONHASHSEED": folder.name},
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
@@ -371,7 +382,7 @@ def run_twice(conf: Path, seed: int, scratch: Path) -> list[Path]:
             is_complete = any(folder.glob("*/msgcount.log"))  # also if a node has raised an error
             if child.returncode != PASSED and not is_complete:
                 said = complaint.decode(errors="replace").strip() or "no reason given"
-                raise BadInput(f"{conf.stem} could not be run: {said.splitlines()[-1]}")
+                raise BadInput(f"{name.scenario.name} could not be run: {said.splitlines()[-1]}")
     finally:
         for child in children:
             child.kill()

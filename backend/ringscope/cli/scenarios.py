@@ -1,22 +1,22 @@
-"""Load the scenarios named in a command, and warn early about memory and speed."""
+"""Name and load the runs of a command, and warn early about memory and speed."""
 
 import os
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
-from functools import partial
-from pathlib import Path
-from typing import TYPE_CHECKING
+from functools import partial, wraps
+from typing import TYPE_CHECKING, Any
 
 import click
 
-from ringscope.cli.group import BadInput
+from ringscope.cli.group import MAX_SEED, BadInput, membership_option
 from ringscope.parallel.start import ENGINE, import_and_freeze
-from ringscope.testcases import assignments_in, find_conf
+from ringscope.testcases import Named, assignments_in, look_up
 
 if TYPE_CHECKING:
     from ringscope.nodes.loading.code import NodeCode
     from ringscope.scenario import Scenario
+    from ringscope.simulation.run_name import RunName, Source
 
 #: Groups of more peers are announced with the memory they take.
 LARGE = 2_000
@@ -25,35 +25,85 @@ LARGE = 2_000
 GRADED_LOG_BYTES = 450
 
 
-def given_node() -> str | None:
-    """Return the value of `--node`."""
-    context = click.get_current_context(silent=True)
-    return context.meta.get("node") if context else None
+_Command = Callable[..., None]
+_node_option = click.option(
+    "--node", metavar="FILE", help="Let all peers run this .py file or folder of C++."
+)
+_seed_option = click.option(
+    "--seed", type=click.IntRange(0, MAX_SEED), help="Seed, instead of the scenario's own."
+)
 
 
-def given_membership() -> str | None:
-    """Return the value of `--membership`."""
-    context = click.get_current_context(silent=True)
-    return context.meta.get("membership") if context else None
+def takes_runs(
+    several: bool = False,
+    default: "Callable[[], Iterable[Source]] | None" = None,
+    has_seed: bool = True,
+) -> Callable[[_Command], _Command]:
+    """Add CONF and the options that name a run; the command gets them as one `RunName`, `name`.
+
+    several: it takes any number of scenarios, and gets `names`.
+    default: returns what is played if neither CONF nor `--node` is given.
+    has_seed: whether `--seed` is that of the run.  A command's own `--rules` is part of the name.
+    """
+
+    def decorate(command: _Command) -> _Command:
+        @wraps(command)
+        def named(node: str | None, membership: str | None, **options: Any) -> None:
+            import_and_freeze(ENGINE)
+            from ringscope.simulation.run_name import RunName
+
+            sources: list[Source]
+            if several:
+                sources = [*each_assignment(options.pop("confs"), membership)]
+            else:
+                sources = [] if (conf := options.pop("conf")) is None else [look_up(conf)]
+            if default and not sources:
+                sources, node = [look_up(node)] if node else [*default()], None
+            found = look_up(node) if node else None
+            seed, rules = options.pop("seed") if has_seed else None, options.pop("rules", None)
+            names = [RunName(one, found, membership or None, seed, rules) for one in sources]
+            command(**options, **{"names": names} if several else {"name": names[0]})
+
+        is_needed, metavar = default is None, "CONF..." if several else "CONF"
+        argument = click.argument(
+            "confs" if several else "conf",
+            metavar=metavar if is_needed else f"[{metavar}]",
+            nargs=-1 if several else 1,
+            required=is_needed,
+        )
+        with_code = _node_option(membership_option(named))
+        return argument(_seed_option(with_code) if has_seed else with_code)
+
+    return decorate
 
 
-def load(confs: Sequence[str], examined: bool = True) -> "list[Scenario]":
+def each_assignment(confs: Sequence[str], membership: str | None) -> list[Named]:
+    """Look up `confs`; a repository stands for its MP1 and MP2, with a `membership` for its MP2."""
+    return [one for conf in confs for one in look_up(conf).each_assignment(not membership)]
+
+
+def say_what_was_taken(files: Iterable[Named]) -> None:
+    """Print which file was taken for each word that could mean two."""
+    for named in dict.fromkeys(files):
+        if named.remark:
+            click.echo(named.remark, err=True)
+        if len(both := assignments_in(named.path)) > 1:
+            click.echo(f"This is {both[1]}; for MP1, name {both[0]}.", err=True)
+
+
+def load(names: "Sequence[RunName | str]", examined: bool = True) -> "list[Scenario]":
     """Load and validate all of them before anything runs; raises `ScenarioError`.
 
     examined: whether to tell, after the command's result, what a look at the code has found.
     """
     import_and_freeze(ENGINE)
     from ringscope.intake.decoding import NotedText
-    from ringscope.scenario.recorded import load_run
-    from ringscope.scenario.with_node import with_membership
+    from ringscope.simulation.run_name import RunName
 
     context = click.get_current_context(silent=True)
-    scenarios = [load_run(find_conf(conf), given_node()) for conf in confs]
-    if membership := given_membership():
-        scenarios = [with_membership(one, membership) for one in scenarios]
-    for named in filter(None, (*confs, given_node())):
-        if len(both := assignments_in(Path(named))) > 1:
-            click.echo(f"This is {both[1]}; for MP1, name {both[0]}.", err=True)
+    runs = [RunName.parse(one) if isinstance(one, str) else one for one in names]
+    say_what_was_taken(file for one in runs for file in one.files)
+    scenarios = [one.scenario for one in runs]
     for scenario in scenarios:
         for sentence in NotedText(scenario.text, scenario.notes).sentences(scenario.name):
             click.echo(sentence, err=True)
@@ -73,16 +123,6 @@ def load(confs: Sequence[str], examined: bool = True) -> "list[Scenario]":
                 context.with_resource(ThreadPoolExecutor(1)).submit(code.obstacles)
                 context.call_on_close(partial(_remark_on, code, scenario))
     return scenarios
-
-
-def each_assignment(confs: Sequence[str]) -> list[str]:
-    """Return `confs` with the folders of MP1 and MP2 in place of a repository that has both.
-
-    With `--membership`, which takes the place of MP1, only that of MP2.
-    """
-    each = ((conf, assignments_in(find_conf(conf))) for conf in confs)
-    first = 1 if given_membership() else 0
-    return [str(one) for conf, found in each for one in (found[first:] if found[1:] else [conf])]
 
 
 def _remark_on(code: "NodeCode", scenario: "Scenario") -> None:

@@ -7,8 +7,8 @@ from typing import BinaryIO, Literal
 import click
 
 from ringscope.cli.group import BadInput, main, membership_option
-from ringscope.cli.scenarios import each_assignment, given_membership
-from ringscope.testcases import find_conf, shipped
+from ringscope.cli.scenarios import each_assignment, say_what_was_taken
+from ringscope.testcases import shipped
 
 
 @main.command()
@@ -101,6 +101,7 @@ from ringscope.testcases import find_conf, shipped
 def serve(
     files: tuple[str, ...],
     nodes: tuple[Path, ...],
+    membership: str | None,
     host: str,
     port: int | None,
     token_file: BinaryIO | None,
@@ -124,10 +125,11 @@ def serve(
         raise BadInput("--demo plays a shipped scenario; leave it out to play your files")
     if demo is not None and demo not in shipped():
         raise BadInput(f"there is no scenario {demo}; there are {', '.join(shipped())}")
-    if given_membership() and not files:
+    if membership and not files:
         raise BadInput("--membership applies to your files; name a folder of C++ or a scenario")
     if guest_programs and not guests:
         raise BadInput("--guest-programs and --no-guests contradict each other; give only one")
+    say_what_was_taken(named := each_assignment(files, membership))
     from ringscope.server.web import app  # loads Flask
 
     app.serve(
@@ -143,8 +145,8 @@ def serve(
         embed_from=embed_from,
         instance=instance,
         play=demo,
-        files=[*map(find_conf, each_assignment(files))],
-        membership=given_membership(),
+        files=[one.path for one in named],
+        membership=membership,
         node_folders=nodes,
         log_format=log_format,
         log_level=log_level,

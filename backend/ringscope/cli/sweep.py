@@ -9,15 +9,16 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from ringscope.cli.grade import number_range
-from ringscope.cli.group import BadInput, jobs_option, main, node_option
+from ringscope.cli.group import BadInput, jobs_option, main, refuse_options
 from ringscope.cli.parallel import dask_option, open_executor
-from ringscope.cli.scenarios import announce, load
+from ringscope.cli.scenarios import announce, load, takes_runs
 from ringscope.intake.values import RANGE_SIGN, UnreadableError, read_choice, read_list
 from ringscope.output import check_output
 from ringscope.parallel.start import usable_cores
 
 if TYPE_CHECKING:
     from ringscope.history.measures import Measure
+    from ringscope.simulation.run_name import RunName
 
 #: Listed here so that `--help` need not load the simulation; a test compares them.
 MEASURES = (
@@ -26,7 +27,7 @@ MEASURES = (
 
 
 @main.command()
-@click.argument("conf")
+@takes_runs(has_seed=False)
 @click.option(
     "--measure",
     "measures",
@@ -56,10 +57,9 @@ MEASURES = (
     help="Save finished runs in FILE, and continue from it.",
 )
 @jobs_option
-@node_option
 @dask_option
 def sweep(
-    conf: str,
+    name: "RunName",
     measures: tuple[str, ...],
     varied: tuple[str, ...],
     seeds: str | None,
@@ -86,13 +86,14 @@ def sweep(
 
     if out.name != "-":
         check_output(out.name, "csv")
-    [scenario] = load([conf])
+    [scenario] = load([name])
     jobs = jobs or usable_cores()
     announce([scenario], jobs)
-    chosen: list[type[Measure]] = [getattr(known, name) for name in measures]
+    chosen: list[type[Measure]] = [getattr(known, one) for one in measures]
     values: dict[str, list[str]] = {}
-    for name, some in map(_values, varied):
-        values.setdefault(name, []).extend(some)
+    for field, some in map(_values, varied):
+        values.setdefault(field, []).extend(some)
+        refuse_options(f"--vary sets the {field} of each run", field)
     tried = DEFAULT_SEEDS if seeds is None else number_range(seeds)
     share = partial(map_on_demand if dask is None else map_runs, workers=open_executor(jobs, dask))
     try:

@@ -9,26 +9,24 @@ from typing import TYPE_CHECKING
 import click
 import msgspec
 
-from ringscope.cli.group import BadInput, main, node_option, seed_option
-from ringscope.cli.scenarios import announce, load
+from ringscope.cli.group import BadInput, main, refuse_options
+from ringscope.cli.scenarios import announce, load, takes_runs
 from ringscope.events import OperationEnded
 from ringscope.output import check_output
 
 if TYPE_CHECKING:
     from ringscope.simulation.inputs import RunInputs
+    from ringscope.simulation.run_name import RunName
 
 
-def _load_run(conf: str, seed: int | None) -> "RunInputs":
+def _load_run(name: "RunName") -> "RunInputs":
     """Load the scenario, print what it needs, and return its run."""
-    [scenario] = load([conf])
-    announce([scenario])
-    from ringscope.simulation.inputs import RunInputs
-
-    return RunInputs.of(scenario, seed)
+    announce(load([name]))
+    return name.inputs
 
 
 @main.command()
-@click.argument("conf")
+@takes_runs()
 @click.option(
     "--suspect",
     metavar="PEER",
@@ -80,11 +78,9 @@ def _load_run(conf: str, seed: int | None) -> "RunInputs":
     help="Explain the crashes, starts and faults of this tick, and what came of them.",
 )
 @click.option("--failed", is_flag=True, help="Explain every operation without success.")
-@seed_option
-@node_option
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per explanation.")
 def why(
-    conf: str,
+    name: "RunName",
     suspect: int | None,
     removed: int | None,
     listed: int | None,
@@ -97,7 +93,6 @@ def why(
     check: str | None,
     incident: int | None,
     failed: bool,
-    seed: int | None,
     as_json: bool,
 ) -> None:
     """Run a scenario and explain why something happened, step by step.
@@ -151,7 +146,11 @@ def why(
             "ask something: --suspect, --removed or --listed PEER --by PEER, --operation NUMBER, "
             "--message ID, --violated NAME, --key KEY, --check ID, --incident TICK or --failed"
         )
-    inputs = _load_run(conf, seed)
+    if not (suspect or removed or listed):
+        refuse_options("only --suspect, --removed and --listed ask about a peer's list", "by")
+        if key is None:
+            refuse_options("only questions with --by or --key can end early", "before")
+    inputs = _load_run(name)
     rerun = inputs.rerun()
     unsuccessful = [
         event.transaction
@@ -192,12 +191,10 @@ EXPORT_FORMATS = (
 
 
 @main.command()
-@click.argument("conf")
+@takes_runs()
 @click.option(
     "--format", "form", type=click.Choice(EXPORT_FORMATS), required=True, help="Output format."
 )
-@seed_option
-@node_option
 @click.option(
     "--from", "first", metavar="TICK", type=click.IntRange(0), default=0, help="First tick."
 )
@@ -208,9 +205,7 @@ EXPORT_FORMATS = (
     type=click.Path(dir_okay=False, path_type=Path),
     help="Output file; default: standard output.",
 )
-def export(
-    conf: str, form: str, seed: int | None, first: int, to: int | None, out: Path | None
-) -> None:
+def export(name: "RunName", form: str, first: int, to: int | None, out: Path | None) -> None:
     """Run a scenario and write it in the form of another tool.
 
     jsonl has every event, one per line; messages-csv, operations-csv and series-csv are tables;
@@ -219,7 +214,9 @@ def export(
     """
     from ringscope.exports.traces import ExportTooLargeError
 
-    pieces = _pieces(_load_run(conf, seed), form, first, to)
+    if form in ("conf", "html"):
+        refuse_options(f"--format {form} always contains the whole run", "first", "to")
+    pieces = _pieces(_load_run(name), form, first, to)
     try:
         head = next(pieces, b"")  # errors come before a file is replaced
         if out is not None:

@@ -1,64 +1,41 @@
 """Grades several scenarios that run with the same seed."""
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import closing, suppress
+from dataclasses import fields
 from functools import partial
-from typing import NamedTuple
+from typing import Any
 
 from msgspec.structs import replace
 
-from ringscope.course.official import combine, grade_run
-from ringscope.course.report import Check, Report, Section
+from ringscope.course.official import combine, course_test, grade_run
+from ringscope.course.report import Report, Section
+from ringscope.course.run_verdict import counts_properties, run_report
 from ringscope.exports.debug_log import DebugLog
 from ringscope.history.node_errors import NodeErrors
-from ringscope.history.properties import PropertySummary, judge_run
-from ringscope.history.properties.evidence import lacking_evidence
+from ringscope.history.properties import judge_run
 from ringscope.scenario import Scenario, ScenarioError
+from ringscope.scenario.settings import ScenarioSettings
 from ringscope.scenario.with_node import course_scenarios, scenario_of
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventDispatcher, deferred_gc
-
-
-class _Judged(NamedTuple):
-    """Collects the fields `properties` and `unchecked` of a `Report`."""
-
-    checks: list[Check]
-    unchecked: list[str]
-
-    def add(self, scenario: Scenario, properties: Sequence[PropertySummary]) -> None:
-        lacking = [] if has_test(scenario) else lacking_evidence(scenario, properties)
-        for one in properties:
-            passed = None if one.standing == "open" else one.kept
-            title = f"{one.name.capitalize()} in {scenario.name}"
-            where = f"{scenario.name}.{one.name}"
-            reason = one.text_with_count
-            self.checks.append(Check(where, title, 0, 0, passed, reason, tick=one.violated_at))
-            if one.is_unchecked and one not in lacking:
-                self.unchecked.append(where)
-
-
-_Graded = tuple[tuple[Section, Section], _Judged]
+from ringscope.simulation.run_name import RunName
 
 
 def grade_seed(
     scenarios: Sequence[Scenario],
     seed: int,
-    each: Callable[..., Iterable[_Graded]] = map,
+    each: Callable[..., Iterable[Report]] = map,
     yield_now: Callable[[], object] = lambda: None,
 ) -> Report:
-    """Run all scenarios with `seed`; return their grades by the official rules as one report.
+    """Run all scenarios with `seed`; return the checks of all, see `run_report`, as one report.
 
-    A scenario with no test of the course, or with more than that test, has checks of its
-    properties, without points.  So has a solution that its own `make` cannot build.
     each: maps the runs of the course's tests; yield_now: is called between their ticks.
     """
     tested = [scenario for scenario in scenarios if has_test(scenario)]
-    results = [*each(partial(_run_and_grade, seed=seed, yield_now=yield_now), tested)]
-    judged = _Judged([*_failed_builds(tested)], [])
-    grades = [grade for grade, _ in results]
-    for _, own in results:
-        judged.checks.extend(own.checks)
-        judged.unchecked.extend(own.unchecked)
+    play = partial(_play_and_report, seed=seed, yield_now=yield_now)
+    reports = [*each(play, tested)]
+    grades = [(one.mp1, one.mp2) for one in reports]
     ids = [check.id for grade in grades for section in grade for check in section.checks]
     if len({*ids}) < len(ids):
         pairs = zip(grades, tested, strict=True)
@@ -66,22 +43,24 @@ def grade_seed(
             (_with_scenario_name(mp1, one), _with_scenario_name(mp2, one))
             for (mp1, mp2), one in pairs
         ]
-    for scenario in scenarios:
-        if not has_test(scenario):
-            judged.add(scenario, judge_run(scenario, seed))
-    return replace(combine(seed, grades), properties=judged.checks, unchecked=judged.unchecked)
+    reports += (play(scenario) for scenario in scenarios if not has_test(scenario))
+    # Each run of a solution that `make` cannot build has that same check.
+    checks = [*dict.fromkeys(check for one in reports for check in one.properties)]
+    unchecked = [name for one in reports for name in one.unchecked]
+    return replace(combine(seed, grades), properties=checks, unchecked=unchecked)
 
 
-def _failed_builds(tested: Sequence[Scenario]) -> Iterator[Check]:
-    """Yield a failed check for each solution that plays here, and gets no points in the course."""
-    for name, offered in {one.capabilities.name: one.capabilities for one in tested}.items():
-        if error := offered.make_error():
-            reason = f"`make` fails, so the course gives no points. {error}"
-            yield Check(f"{name}.make", f"Build of {name}", 0, 0, False, reason)
+def runs_to_grade(name: RunName) -> list[RunName]:
+    """Return the course's tests for code that is named in place of a scenario, else the run."""
+    is_replaced = name.is_node and _in_place_of(name.scenario) != [name.scenario]
+    return name.course_tests() if is_replaced else [name]
 
 
 def scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
-    """Return `given`, with the course's scenarios in place of a node's own one, if any fit it."""
+    """Return `given`, with the course's scenarios in place of a node's own one, if any fit it.
+
+    They get each setting in which that was varied.
+    """
     return [one for scenario in given for one in _in_place_of(scenario)]
 
 
@@ -89,39 +68,35 @@ def _in_place_of(scenario: Scenario) -> list[Scenario]:
     code = scenario.code
     if code and not has_test(scenario) and scenario.name == code.name:
         with suppress(ScenarioError):  # it implements no assignment, so its properties are judged
-            if scenario.timeline == scenario_of(code).timeline:
-                return course_scenarios(code, scenario.membership)
+            own = scenario_of(code)
+            if scenario.timeline == own.timeline:
+                return [one.with_(**_varied(scenario, own)) for one in course_scenarios(code)]
     return [scenario]
+
+
+def _varied(scenario: Scenario, own: Scenario) -> dict[str, Any]:
+    values = {one.name: getattr(scenario, one.name) for one in fields(ScenarioSettings)}
+    return {name: value for name, value in values.items() if value != getattr(own, name)}
 
 
 def has_test(scenario: Scenario) -> bool:
     """Return whether the course's rules can grade a scenario."""
-    return scenario.single_failure is not None or scenario.crud_test is not None
+    return course_test(scenario) is not None
 
 
-def _goes_beyond_test(scenario: Scenario) -> bool:
-    """Return whether more happens in `scenario` than the course's rules look at."""
-    return bool(scenario.timeline) or (scenario.single_failure is None and scenario.drop_messages)
-
-
-def _run_and_grade(scenario: Scenario, seed: int, yield_now: Callable[[], object]) -> _Graded:
-    """Return the grade of a run, and what its points do not tell."""
-    judged = _Judged([], [])
+def _play_and_report(scenario: Scenario, seed: int, yield_now: Callable[[], object]) -> Report:
+    run, errors = RunInputs.of(scenario, seed), NodeErrors()
     with deferred_gc():
         log = DebugLog(store=scenario.crud_test is not None)
-        if _goes_beyond_test(scenario):
-            judged.add(scenario, judge_run(scenario, seed, observers=[log]))
-            return grade_run(scenario, log.lines), judged
-        observers = EventDispatcher([log, errors := NodeErrors()])
-        with closing(RunInputs.of(scenario, seed).cluster()) as cluster:
-            while not (cluster.finished or log.has_ended):
-                observers.dispatch(cluster.advance(cluster.ticks))
-                yield_now()
-        if errors.events:
-            where, title = f"{scenario.name}.code", f"Code in {scenario.name}"
-            tick = errors.events[0].tick
-            judged.checks.append(Check(where, title, 0, 0, False, errors.text, tick=tick))
-        return grade_run(scenario, log.lines), judged
+        if counts_properties(run):
+            properties = judge_run(scenario, seed, observers=[log] if has_test(scenario) else [])
+        else:
+            properties, observers = [], EventDispatcher([log, errors])
+            with closing(run.cluster()) as cluster:
+                while not (cluster.finished or log.has_ended):
+                    observers.dispatch(cluster.advance(cluster.ticks))
+                    yield_now()
+        return run_report(run, grade_run(scenario, log.lines), properties, errors)
 
 
 def _with_scenario_name(section: Section, scenario: Scenario) -> Section:

@@ -25,6 +25,7 @@ from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.with_node import course_scenarios
 from ringscope.simulation.determinism import find_nondeterminism
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.run_name import RunName
 
 if TYPE_CHECKING:
     from ringscope.nodes.cpp.code import CppCode
@@ -91,13 +92,13 @@ def is_for_the_course(code: NodeCode) -> bool:
     return not (code.invariants or code.eventualities)
 
 
-def standing_of(code: NodeCode, membership: str = "NODE", remembers: bool = False) -> Standing:
+def standing_of(code: NodeCode, membership: str | None = None, remembers: bool = False) -> Standing:
     """Grade code by the course's scenarios; raises `ScenarioError` if none is for it.
 
     membership: a built-in protocol that runs in place of its own.
     remembers: whether the cache of C++ builds keeps the result of the runs for later processes.
     """
-    scenarios = course_scenarios(code, membership)
+    scenarios = [one.scenario for one in RunName(code, membership=membership).course_tests()]
     first, seed = scenarios[0], scenarios[0].seed
     if first.capabilities.is_remote:
         code.prepare()

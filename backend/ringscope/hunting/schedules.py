@@ -41,7 +41,6 @@ from ringscope.randomness import RandomStream
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries
 from ringscope.scenario.course_driver import course_timeline
-from ringscope.scenario.rules import RULES
 from ringscope.scenario.settings import MAX_SEED
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.play import EventDispatcher
@@ -419,15 +418,6 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
         return Schedule(
             self.scenario.with_actions(within), self.scenario.seed, fault.verb().lower()
         )
-
-
-def with_rules(scenario: Scenario, rules: int | None) -> Scenario:
-    """Return `scenario` under these rules, None: its own; raises `ScenarioError` if unknown."""
-    if rules is None:
-        return scenario
-    if rules not in RULES:
-        raise ScenarioError(f"there are no rules {rules}; there are {', '.join(map(str, RULES))}")
-    return scenario.with_(rules=rules)
 
 
 def allowing(scenario: Scenario, allow: Names | None) -> Scenario:

@@ -4,11 +4,12 @@ from collections.abc import Sequence
 from concurrent.futures import Executor
 from contextlib import nullcontext
 from os import PathLike
+from typing import Any
 
 from ringscope import hunting
 from ringscope.hunting import Findings, RandomSchedules, SchedulePlan, quiet_scenario
 from ringscope.hunting.arguments import Names
-from ringscope.hunting.schedules import DEFAULT_CLASSES, allowing, with_rules
+from ringscope.hunting.schedules import DEFAULT_CLASSES, allowing
 from ringscope.hunting.search import RunContext
 from ringscope.notebook.run import ScenarioSource, load
 from ringscope.scenario import Scenario
@@ -44,10 +45,11 @@ def hunt(
     result tells what the search has reached.
     """
     if plan is None or isinstance(plan, Scenario | PathLike | str | type):
-        source = quiet_scenario() if plan is None else plan
-        scenario = load(node if plan is None else source, node=node) if node else load(source)
-        scenario = allowing(scenario, allow)
-        plan = RandomSchedules(with_rules(scenario, rules), seed, faults, operations)
+        own = node or quiet_scenario()
+        named = {"node": node, "rules": rules}
+        given: dict[str, Any] = {name: one for name, one in named.items() if one is not None}
+        scenario = allowing(load(own if plan is None else plan, **given), allow)
+        plan = RandomSchedules(scenario, seed, faults, operations)
     elif node is not None:
         raise ValueError("a plan has the node of its scenario; set it there, or give a scenario")
     elif allow is not None:

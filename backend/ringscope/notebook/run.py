@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -16,6 +17,7 @@ import msgspec
 
 from ringscope.course.official import grade_run
 from ringscope.course.report import Check
+from ringscope.course.run_verdict import RunJudge, RunVerdict
 from ringscope.events import (
     AnyEvent,
     MembersJoined,
@@ -54,15 +56,13 @@ from ringscope.runs.engine import RunEngine, is_graded_live
 from ringscope.scenario import Scenario, parse_scenario
 from ringscope.scenario.conf_syntax import normalize_text as plain_text
 from ringscope.scenario.conf_syntax import with_final_newline
-from ringscope.scenario.recorded import load_run
-from ringscope.scenario.with_node import node_code, parse_with_node, scenario_of
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.determinism import check_determinism, check_played
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import deferred_gc
 from ringscope.simulation.rerun import Rerun
+from ringscope.simulation.run_name import ConfText, RunName
 from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
-from ringscope.testcases import find_conf
 from ringscope.why.check import explain_check
 from ringscope.why.explanation import Explanation
 from ringscope.why.programs import with_output
@@ -79,6 +79,8 @@ from ringscope.why.queries import (
 ScenarioSource = Scenario | PathLike[str] | str | type
 #: Distinguishes the text of a `.conf` from a name: it begins with a setting, or has several lines.
 _TEXT = re.compile(r"\n|^\s*\w+\s*:\s|^\s*(?i:MAX_NNB)\s*[:=]\s*\d+(?![\w./])")
+#: The values that are part of a `RunName`; the seed of a `Run` is that of its text.
+_OF_NAME = ("node", "membership", "rules")
 _CHANGES = (MembersJoined, MembersSuspected, MembersTrusted, MembersRemoved)
 #: Events that other tables cover.
 _COUNTED = (*_CHANGES, NodeChanged, RunStarted, MessagesCounted, TickEnded)
@@ -94,18 +96,14 @@ def load(scenario: ScenarioSource, timeline: str = "", **values: object) -> Scen
     `node` takes a class or a `.py`, too.
     Raises `ScenarioError` for values that no `.conf` could have.
     """
-    node: Any = values.pop("node") if values.get("node") else None
     is_parsed = isinstance(scenario, Scenario)
-    if isinstance(scenario, type):
-        scenario = scenario_of(node_code(scenario))
-    if isinstance(scenario, Scenario):
-        scenario = scenario.with_(node=node_code(node).reference) if node else scenario
-    elif not (isinstance(scenario, str) and _TEXT.search(scenario)):
-        scenario = load_run(find_conf(str(scenario)), node)
-    elif node:
-        scenario = parse_with_node(scenario, "scenario", "scenario.conf", node_code(node))
-    else:
-        scenario = parse_scenario(scenario, "scenario")
+    is_text = isinstance(scenario, str) and _TEXT.search(scenario)
+    named: dict[str, Any] = {one: values.pop(one) for one in _OF_NAME if values.get(one)}
+    source = ConfText("scenario", str(scenario)) if is_text else scenario
+    name = RunName.parse(source, named.pop("node", None), **named)
+    for remark in filter(None, (one.remark for one in name.files)):
+        logging.getLogger("ringscope.intake").warning("%s", remark)
+    scenario = name.scenario
     if not is_parsed:
         NotedText(scenario.text, scenario.notes).reported(scenario.name)
     if values:
@@ -126,7 +124,7 @@ class _Played(NamedTuple):
     """What a `Run` keeps of its `RunEngine`."""
 
     history: History
-    log: DebugLog
+    judge: RunJudge
     attributes: list[tuple[object, ...]]
 
 
@@ -155,7 +153,7 @@ class Run:
         return Run, (self.scenario,)
 
     def __repr__(self) -> str:
-        """Name the run, its operations without success and the properties that it violates."""
+        """Name the run, its verdict, its operations without success and its properties."""
         scenario, history = self.scenario, self.history
         unsuccessful = sum(one.outcome != "success" for one in history.operations)
         verdicts = summarize_properties(history.properties)
@@ -173,9 +171,11 @@ class Run:
         if violated and scenario.code:
             broken += f". {violated[0].text}".removesuffix("." if missed else "")
         return (
-            f"Run {self.id} of {scenario.name}, seed {scenario.seed}: {scenario.peers} peers, "
-            f"{scenario.ticks} ticks, {len(history.operations)} operations, {unsuccessful} of them "
-            "without success, " + (f"violates {broken}" if broken else kept) + missed
+            f"Run {self.id} of {scenario.name}, seed {scenario.seed}, {self.verdict.outcome}: "
+            f"{scenario.peers} peers, {scenario.ticks} ticks, "
+            f"{len(history.operations)} operations, {unsuccessful} of them without success, "
+            + (f"violates {broken}" if broken else kept)
+            + missed
         )
 
     def _repr_html_(self) -> str:
@@ -204,6 +204,11 @@ class Run:
         return self._played.history
 
     @cached_property
+    def verdict(self) -> RunVerdict:
+        """The verdict, as everywhere: its `outcome` is "passed", "failed" or "undecided"."""
+        return self._played.judge.verdict(summarize_properties(self.history.properties))
+
+    @cached_property
     def _inputs(self) -> RunInputs:
         return RunInputs.of(self.scenario)
 
@@ -215,7 +220,7 @@ class Run:
             engine.finish()
         check_played(self.scenario, self.scenario.seed)
         warn_of_memory(self.scenario)
-        return _Played(engine.history(), engine.log, changes.rows)
+        return _Played(engine.history(), engine.judge, changes.rows)
 
     @property
     def _is_played(self) -> bool:
@@ -296,7 +301,7 @@ class Run:
 
     def _checks(self) -> list[Check]:
         if self._is_played and is_graded_live(self.scenario):
-            log = self._played.log
+            log = self._played.judge.log
         else:
             self._inputs.play([log := DebugLog(store=self.scenario.crud_test is not None)])
             warn_of_memory(self.scenario)

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.intake import KIND_BYTES, KIND_NAMES, DiskFile, head_of, kind_of, read_lines
+from ringscope.nodes.loading.code import NodeCode
 from ringscope.scenario.rules import NEWEST_RULES, rules_of
 from ringscope.scenario.run_id import run_to_conf
 from ringscope.scenario.scenario import Scenario, parse_scenario, read_conf
@@ -53,7 +54,7 @@ def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
     return name, as_stored(conf)
 
 
-def load_run(path: Path | str, node: NodeSource | None = None) -> Scenario:
+def load_run(path: Path | str, node: NodeSource | NodeCode | None = None) -> Scenario:
     """Return the scenario of the `.conf`, the recording or the node at `path`.
 
     node: for all peers to run.  The code of a node is executed.  Raises `ScenarioError`.

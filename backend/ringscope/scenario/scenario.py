@@ -391,7 +391,7 @@ def _node_settings(
     keeps_members = features_under(code, scenario.rules).keeps_members
     if keeps_members and membership != "NODE" and not offered.may_borrow_lists:
         keeps = offered.words.keeps_members
-        raise ScenarioError(f"{code.name} {keeps} itself; remove the line MEMBERSHIP")
+        raise ScenarioError(f"{code.name} {keeps} itself, so it takes no MEMBERSHIP")
     if scenario.has_course_schedule and not offered.has_course_points:
         raise ScenarioError(
             f"the course's scenarios and points do not apply to {code.name}, which has its own "

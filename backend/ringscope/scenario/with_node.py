@@ -10,7 +10,7 @@ from ringscope.nodes.loading.files import find_node, load_node
 from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries, with_timeline, with_value
 from ringscope.scenario.scenario import Scenario, code_for, parse_scenario, read_conf
 from ringscope.scenario.spelling import respell
-from ringscope.testcases import COURSE_SCENARIOS, find_conf, is_node_file, shipped
+from ringscope.testcases import COURSE_SCENARIOS, CPP_MAIN, Named, is_node_file, look_up, shipped
 from ringscope.workloads.draws import USUAL_KEY, Draws, translated
 
 #: A class derived from `Node`, the path of a `.py` or of a folder of C++, or a name as in `NODE`.
@@ -22,12 +22,18 @@ _OPERATIONS = (
 )  # fmt: skip
 
 
-def node_code(node: NodeSource) -> NodeCode:
+def node_code(node: NodeSource | Named | NodeCode) -> NodeCode:
     """Load a node that the user of this machine names; never call it with a client's input."""
+    if isinstance(node, NodeCode):
+        return node
     if isinstance(node, type):
         return from_class(node)
-    path = find_conf(str(node))
-    return load_node(path) if is_node_file(path) else find_node(str(node))
+    path, word, _ = node if isinstance(node, Named) else look_up(node)
+    if is_node_file(path):
+        return load_node(path)
+    if word != path.name:
+        raise ScenarioError(f"{word}: is no node; name a .py file, or a folder with {CPP_MAIN}")
+    return find_node(word)
 
 
 def scenario_of(code: NodeCode) -> Scenario:
@@ -41,10 +47,9 @@ def default_scenario(code: NodeCode) -> Scenario:
     return parse_with_node(_default_text(code), code.name, "the default scenario", code)
 
 
-def course_scenarios(code: NodeCode, membership: str = "NODE") -> list[Scenario]:
+def course_scenarios(code: NodeCode) -> list[Scenario]:
     """Return the course's scenarios for a node: MP1 if it keeps members, MP2 if it has clients.
 
-    membership: the protocol that takes the place of its own lists, if it may.
     Raises `ScenarioError` if neither applies.
     """
     files = shipped()
@@ -59,8 +64,6 @@ def course_scenarios(code: NodeCode, membership: str = "NODE") -> list[Scenario]
             f"the course's rules have nothing to grade in {code.name}; set self.members for MP1, "
             "or handle create, read, update and delete for MP2"
         )
-    if membership != "NODE" and played[0].capabilities.may_borrow_lists:
-        return [with_membership(one, membership) for one in fitting]
     return fitting
 
 
@@ -74,12 +77,6 @@ def can_be_graded(scenario: Scenario) -> bool:
 
 def _is_store(code: NodeCode) -> bool:
     return bool(code.operations) and not code.workload
-
-
-def with_membership(scenario: Scenario, membership: str) -> Scenario:
-    """Return `scenario` with this `MEMBERSHIP`; raises `ScenarioError` if its peers take none."""
-    text = with_value(scenario.text, "MEMBERSHIP", membership.upper())
-    return parse_scenario(text, scenario.name, "--membership", rules=scenario.rules)
 
 
 def parse_with_node(text: str, name: str, source: str, code: NodeCode) -> Scenario:

@@ -94,7 +94,7 @@ def test_it_is_cancelled_when_no_client_requests_its_state(hurried: FlaskClient)
         ({"text": "MAX_NNB: 51\n"}, "at most 50 peers, not 51"),
         ({"text": QUIET, "faults": ["storm"]}, "no class of faults 'storm'"),
         ({"text": QUIET, "promise": ["luck"]}, "no property 'luck'"),
-        ({"text": QUIET, "rules": 5}, "no rules 5"),
+        ({"text": QUIET, "rules": 5}, "RULES must be a whole number from 6"),
         ({"text": QUIET, "seconds": 0}, "Seconds: expected"),
     ],
 )

@@ -52,8 +52,8 @@ def no_ring(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
         tick=tick,
     )
     cause.finding += (
-        " MP2 runs on this MP1, so mend that first; `ringscope grade --membership gossip` grades "
-        "the store without it."
+        " MP2 runs on this MP1, so mend that first; add `--membership gossip` to grade the "
+        "store without it."
     )
     yield cause
 

@@ -4,7 +4,7 @@ from typing import TYPE_CHECKING, cast
 
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.scenario.capabilities.declaration import Capabilities
-from ringscope.scenario.capabilities.python import python_capabilities
+from ringscope.scenario.capabilities.python import REPLAY_WITH_CODE, python_capabilities
 
 if TYPE_CHECKING:
     from ringscope.nodes.cpp.code import CppCode
@@ -21,7 +21,7 @@ def cpp_capabilities(code: NodeCode, membership: str, rules: int) -> Capabilitie
         no_answer="No peer logged a success or a failure for it",
         no_error="The code has not crashed.",
         keeps_members="keeps its member lists",
-        replay=f"To see it: ringscope serve {code.name}/ FINDING",
+        replay=REPLAY_WITH_CODE,
         official_grade="The official grade, with your own Application.cpp: ringscope grade-program",
         source=f"{code.name}/",
         title=f"C++ in {code.name}/",

@@ -9,6 +9,9 @@ from ringscope.scenario.capabilities.declaration import Capabilities, PeerWords
 from ringscope.scenario.rules import SEPARATE_PEERS
 from ringscope.workloads.shipped import WORKLOADS
 
+#: A finding does not know where the code is; the shell prints the whole command beside it.
+REPLAY_WITH_CODE = "To see it, run this file with --properties, and name your code with --node."
+
 
 def features_under(code: NodeCode, rules: int) -> FeatureUse:
     """Return what a node is taken to do in a run with these rules."""
@@ -59,8 +62,7 @@ def _may_read_clock(code: NodeCode) -> bool:
 
 
 def _words(code: NodeCode) -> PeerWords:
-    from_file = f"ringscope run FINDING --node {code.name}.py --properties"
-    from_class = f"rs.run(finding.conf, node={code.name})"
+    from_class = f"To see it: rs.run(finding.conf, node={code.name})"
     return PeerWords(
         member_list="list",
         outcomes={
@@ -75,7 +77,7 @@ def _words(code: NodeCode) -> PeerWords:
         returns_without_disk="starts again, with an empty disk",
         no_error="No handler has raised an exception.",
         keeps_members="sets self.members",
-        replay=f"To see it: {from_class if code.source is None else from_file}",
+        replay=from_class if code.source is None else REPLAY_WITH_CODE,
         source=f"{code.name}.py",
         title=f"node {code.name}.py",
     )

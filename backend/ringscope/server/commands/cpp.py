@@ -1,6 +1,5 @@
 """Commands that look into a student's C++: its variables, its review, and a debugger."""
 
-import shlex
 from pathlib import Path
 from typing import Annotated
 
@@ -13,6 +12,7 @@ from ringscope.server.commands.table import rest
 from ringscope.server.jobs.cpp_looks import Remarks, Variables, look_into, review_node
 from ringscope.server.problems import invalid
 from ringscope.server.services import Services
+from ringscope.simulation.run_name import RunName
 
 #: The number of runs whose `.conf` is kept for `ringscope debug`.
 _KEPT_CONFS = 20
@@ -63,6 +63,4 @@ def prepare_debugger(server: Services, run: RunId) -> DebugCommand:
     for old in sorted(folder.glob("*.conf"), key=lambda one: -one.stat().st_mtime)[_KEPT_CONFS:]:
         old.unlink()
     replace_file(conf := folder / f"{info.run_id}.conf", info.conf.encode())
-    return DebugCommand(
-        shlex.join(["ringscope", "debug", str(conf), "--node", str(node.resolve())])
-    )
+    return DebugCommand(RunName.parse(conf, node.resolve()).command("debug"))

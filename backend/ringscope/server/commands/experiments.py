@@ -13,6 +13,7 @@ from ringscope.server.access import check_code
 from ringscope.server.commands.scenario_choice import (
     ConfName,
     ConfText,
+    Membership,
     NodeName,
     StoredName,
     choose_scenario,
@@ -39,6 +40,7 @@ def run_experiment(
     text: ConfText = None,
     name: ConfName = None,
     node: NodeName = None,
+    membership: Membership = None,
 ) -> Annotated[Iterator[bytes], ExperimentProgress]:
     """Measure every combination of values with every seed; each line has further runs."""
     limits = server.limits
@@ -50,7 +52,7 @@ def run_experiment(
             "`ringscope sweep` takes more",
             "too-large",
         )
-    conf = choose_scenario(server, scenario, text, name, node)
+    conf = choose_scenario(server, scenario, text, name, node, membership)
     check_code(server.library.check(conf.text, conf.name), server.caller.trusted)
     task = measure_experiment(conf.text, conf.name, vary, seeds, limits)
     wanted, is_guest = server.caller.is_connected, not server.caller.trusted

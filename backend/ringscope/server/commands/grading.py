@@ -5,19 +5,20 @@ from typing import Annotated, Any, Literal
 
 from msgspec import Meta
 
-from ringscope.course.campaign import scenarios_to_grade
+from ringscope.course.campaign import runs_to_grade, scenarios_to_grade
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
 from ringscope.course.junit import grading_as_junit
 from ringscope.course.official import TESTS, Assignment
 from ringscope.grader import Correction, Rubric, StaffChoices
-from ringscope.nodes.loading.files import find_node
-from ringscope.scenario import ScenarioError
+from ringscope.scenario import COURSE_SCENARIOS, ScenarioError
 from ringscope.server.commands.runs import Seed
 from ringscope.server.commands.scenario_choice import (
     ConfName,
     ConfText,
+    Membership,
     NodeName,
     choose_scenario,
+    served_run,
 )
 from ringscope.server.commands.table import F, rest
 from ringscope.server.commands.uploads import CONFS, LOGS, Conf
@@ -73,6 +74,7 @@ def grade_scenarios(
     text: ConfText = None,
     name: ConfName = None,
     node: NodeName = None,
+    membership: Membership = None,
 ) -> Grading:
     """Grade scenarios, or the course's seven; a grading that takes long becomes a job."""
     if seed is not None and seeds is not None:
@@ -84,29 +86,32 @@ def grade_scenarios(
     elif name is not None:
         raise invalid("name is what to call one text or file; choose a stored one with scenario")
     server.gradings.check_count(len(given))
-    files = [file for one in given for file in _to_grade(server, one, node)]
+    if membership and not (given or node):
+        given = [Conf(one, server.library.shipped_text(one)) for one in COURSE_SCENARIOS]
+    files = [file for one in given for file in _to_grade(server, one, node, membership)]
     if node and not files:
-        files = _own_scenarios(server, node)
+        files = _own_scenarios(server, node, membership)
     grading = server.gradings.start(files, seeds)
     seconds = server.gradings.default_wait(grading) if wait is None else wait
     return server.gradings.wait(grading.job, seconds, server.caller.is_connected)
 
 
-def _to_grade(server: Services, given: Conf | str, node: str | None) -> list[tuple[str, str]]:
+def _to_grade(
+    server: Services, given: Conf | str, node: str | None, membership: str | None
+) -> list[tuple[str, str]]:
     """Return names and texts; as in the shell, a node's name stands for the course's scenarios."""
     if isinstance(given, Conf):
-        conf = choose_scenario(server, None, given.text, given.name, node)
+        conf = choose_scenario(server, None, given.text, given.name, node, membership)
         return [(conf.name, conf.text)]
-    conf = choose_scenario(server, given, None, None, node)
+    conf = choose_scenario(server, given, None, None, node, membership)
     scenarios = scenarios_to_grade([server.library.check(conf.text, conf.name)])
     return [(one.name, one.text) for one in scenarios]
 
 
-def _own_scenarios(server: Services, node: str) -> list[tuple[str, str]]:
-    server.files.refresh()
+def _own_scenarios(server: Services, node: str, membership: str | None) -> list[tuple[str, str]]:
     try:
-        own = server.files.scenario_of(find_node(node))
-        return [(one.name, one.text) for one in scenarios_to_grade([own])]
+        runs = runs_to_grade(served_run(server, node, membership))
+        return [(one.scenario.name, one.scenario.text) for one in runs]
     except ScenarioError as error:
         raise invalid(str(error), "invalid-scenario") from None
 
@@ -122,9 +127,11 @@ def grade_for_ci(
     text: ConfText = None,
     name: ConfName = None,
     node: NodeName = None,
+    membership: Membership = None,
 ) -> str:
     """Grade scenarios, and answer in the format of JUnit when all are graded."""
-    return _junit(grade_scenarios(server, scenarios, seed, seeds, wait, scenario, text, name, node))
+    named = scenario, text, name, node, membership
+    return _junit(grade_scenarios(server, scenarios, seed, seeds, wait, *named))
 
 
 @rest("GET /api/grade/<job>/junit.xml", media="text/xml")

@@ -10,6 +10,7 @@ from ringscope.server.commands.runs import Seed
 from ringscope.server.commands.scenario_choice import (
     ConfName,
     ConfText,
+    Membership,
     NodeName,
     StoredName,
     choose_scenario,
@@ -43,9 +44,10 @@ def start_hunt(
         Sequence[str] | None,
         Meta(description="assumptions of the node to drop, instead of those of ALLOW"),
     ] = None,
+    membership: Membership = None,
 ) -> Hunt:
     """Search for runs that violate a guarantee, by adding random faults and operations."""
-    conf = choose_scenario(server, scenario, text, name, node, "hunt")
+    conf = choose_scenario(server, scenario, text, name, node, membership, "hunt")
     server.library.check_name(conf.name)
     base = server.library.check(conf.text, conf.name)
     check_code(base, server.caller.trusted)

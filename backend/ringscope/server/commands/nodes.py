@@ -10,7 +10,6 @@ from msgspec.structs import replace
 from ringscope.grader import Standing
 from ringscope.nodes.loading.files import find_node
 from ringscope.scenario import ScenarioError
-from ringscope.scenario.with_node import course_scenarios
 from ringscope.server.commands.runs import RunId
 from ringscope.server.commands.table import event, rest
 from ringscope.server.jobs.node_checks import play_step, play_twice
@@ -88,8 +87,8 @@ def list_course_scenarios(
     """List the course's scenarios that grade a node: MP1, MP2 or both."""
     server.files.refresh()
     try:
-        membership = server.files.scenario_of(code := find_node(node)).membership
-        return [NodeScenario(one.name, one.text) for one in course_scenarios(code, membership)]
+        tests = (one.scenario for one in server.files.name_of(find_node(node)).course_tests())
+        return [NodeScenario(one.name, one.text) for one in tests]
     except ScenarioError as error:
         raise invalid(str(error)) from None
 

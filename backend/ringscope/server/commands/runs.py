@@ -10,6 +10,7 @@ from ringscope.server.access import check_code
 from ringscope.server.commands.scenario_choice import (
     ConfName,
     ConfText,
+    Membership,
     NodeName,
     StoredName,
     choose_scenario,
@@ -62,13 +63,14 @@ def start(
     ] = "",
     node: NodeName = None,
     of_lesson: Annotated[bool, Meta(description="a lesson starts and labels it")] = False,
+    membership: Membership = None,
 ) -> RunInfo:
     """Start a run of a stored scenario, or of the text of a .conf."""
     if (parent is None) != (forked_at is None):
         raise invalid("give both parent and forked_at, or neither")
     if run_id and text is not None and has_lost_line_ends(text):
         text += "\n"  # a run that was shared stays what it is
-    conf = choose_scenario(server, scenario, text, name, node)
+    conf = choose_scenario(server, scenario, text, name, node, membership)
     inputs = server.library.run_inputs(conf.text, conf.name, seed, run_id)
     run = new_run(inputs, tick, speed, parent, forked_at, label, server.caller.owner, of_lesson)
     return server.runs.start(run, paused, server.caller.address).info()
@@ -231,9 +233,10 @@ def preview(
     text: ConfText = None,
     name: ConfName = None,
     node: NodeName = None,
+    membership: Membership = None,
 ) -> Annotated[bytes, Frame]:
     """Read the state and the history of a scenario at a tick, without starting a run."""
-    conf = choose_scenario(server, scenario, text, name, node)
+    conf = choose_scenario(server, scenario, text, name, node, membership)
     inputs = server.library.run_inputs(conf.text, conf.name)
     check_code(inputs.scenario, server.caller.trusted)
     if tick > inputs.ticks:

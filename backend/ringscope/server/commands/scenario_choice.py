@@ -4,6 +4,7 @@
 """
 
 import re
+from dataclasses import replace
 from typing import Annotated
 
 from msgspec import Meta
@@ -13,15 +14,19 @@ from ringscope.nodes.loading.files import find_node
 from ringscope.scenario import ScenarioError
 from ringscope.scenario.recorded import recorded_run
 from ringscope.scenario.settings import SETTINGS
-from ringscope.scenario.with_node import parse_with_node
 from ringscope.server.commands.uploads import Conf
 from ringscope.server.problems import invalid
 from ringscope.server.services import Services
+from ringscope.simulation.run_name import ConfText as Text
+from ringscope.simulation.run_name import RunName
 
 StoredName = Annotated[str, Meta(description="name of a shipped or uploaded scenario")] | None
 ConfText = Annotated[str, Meta(description="text of a .conf, instead of a stored one")] | None
 ConfName = Annotated[str, Meta(max_length=70, description="what to call the scenario")] | None
 NodeName = Annotated[str, Meta(max_length=64, description="served node that the peers run")] | None
+Membership = (
+    Annotated[str, Meta(max_length=40, description="built-in protocol for the member lists")] | None
+)
 
 _LINE_START = re.compile(
     rf"(?i)({'|'.join(sorted(SETTINGS, key=len, reverse=True))}) ?:|AT \d+ [A-Z]"
@@ -38,6 +43,7 @@ def choose_scenario(
     text: str | None,
     name: str | None,
     node: str | None = None,
+    membership: str | None = None,
     default_name: str = "unnamed",
 ) -> Conf:
     """Return the stored `scenario` or the `text`, not yet checked; raises `ProblemError`."""
@@ -54,7 +60,24 @@ def choose_scenario(
     elif has_lost_line_ends(text):
         raise invalid(STRIPPED, "invalid-scenario")
     name = default_name if name is None else name.removesuffix(".conf")
-    return Conf(name, _with_node(server, text, name, node) if node else text)
+    if not (node or membership):
+        return Conf(name, text)
+    server.limits.check_text(text, name)
+    try:
+        if node:
+            run = served_run(server, node, membership).with_source(Text(name, text))
+        else:
+            run = RunName(Text(name, text), membership=membership)
+        return Conf(name, run.scenario.text)
+    except ScenarioError as error:
+        raise invalid(str(error), "invalid-scenario") from None
+
+
+def served_run(server: Services, node: str, membership: str | None) -> RunName:
+    """Return the run of a served node's own scenario; raises `ScenarioError` if there is none."""
+    server.files.refresh()
+    offered = server.files.name_of(find_node(node))
+    return replace(offered, membership=membership or offered.membership)
 
 
 def has_lost_line_ends(text: str) -> bool:
@@ -76,13 +99,3 @@ def _recorded(text: str) -> tuple[str, str]:
         return recorded_run(re.split("[\r\n]", text.removeprefix("\ufeff")))
     except ScenarioError as error:
         raise invalid(f"the text {error}", "invalid-scenario") from None
-
-
-def _with_node(server: Services, text: str, name: str, node: str) -> str:
-    server.limits.check_text(text, name)
-    server.files.refresh()
-    try:
-        scenario = parse_with_node(text, name, f"{name}.conf", find_node(node))
-        return server.files.as_offered(scenario).text
-    except ScenarioError as error:
-        raise invalid(str(error), "invalid-scenario") from None

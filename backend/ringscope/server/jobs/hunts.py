@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from ringscope.hunting import RandomSchedules, search
 from ringscope.hunting.guarantees import read_promise
-from ringscope.hunting.schedules import allowing, check_assumptions, with_rules
+from ringscope.hunting.schedules import allowing, check_assumptions
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.server.ids import new_id
 from ringscope.server.jobs.job import Jobs
@@ -16,6 +16,7 @@ from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import invalid, not_found
 from ringscope.server.runtime import Runtime
 from ringscope.server.wire import Assumption, Hunt
+from ringscope.simulation.run_name import RunName
 
 #: A search ends with this number of findings.
 _MAX_FINDINGS = 5
@@ -77,7 +78,7 @@ class HuntJobs(Jobs[Hunt]):
                 "too-large",
             )
         try:
-            scenario = allowing(with_rules(scenario, rules), allow)
+            scenario = allowing(RunName(scenario, rules=rules).scenario, allow)
             check_assumptions(RandomSchedules(scenario, seed, faults))
             promise = read_promise(promise, scenario)
         except ScenarioError as error:

@@ -14,7 +14,7 @@ from ringscope.server.storage.served_files import ServedFiles
 
 
 @task("standings")
-def grade_node(context: TaskContext, node: str, membership: str) -> Iterator[Standing]:
+def grade_node(context: TaskContext, node: str, membership: str | None) -> Iterator[Standing]:
     """Yield the standing of the `node`, named with its digest."""
     try:
         yield standing_of(find_node(node), membership)
@@ -33,7 +33,7 @@ class Standings:
         """Return the standing of a node, named as in `NODE`; raises `ProblemError`."""
         try:
             code = find_node(node)
-            membership = self._files.scenario_of(code).membership
+            membership = self._files.name_of(code).membership
         except ScenarioError as error:
             raise not_found(str(error), "unknown-scenario") from None
         if not is_for_the_course(code):

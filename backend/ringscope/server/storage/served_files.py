@@ -18,10 +18,10 @@ from ringscope.nodes.loading.code import NodeCode, reference_of
 from ringscope.nodes.loading.files import has_node, load_node, offering, write_source
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.conf_syntax import with_value
-from ringscope.scenario.recorded import load_run
 from ringscope.scenario.scenario import read_conf
-from ringscope.scenario.with_node import course_scenarios, scenario_of, with_membership
+from ringscope.scenario.with_node import course_scenarios
 from ringscope.server.wire import ServedFile, ServedFileList
+from ringscope.simulation.run_name import RunName
 from ringscope.teaching.lessons.resolve import forget_lessons
 from ringscope.testcases import is_node_file, is_solution, shipped, shipped_nodes
 
@@ -102,19 +102,10 @@ class ServedFiles:
         codes = (one.code for path, one in self.scenarios.items() if is_node_file(path))
         return next((code for code in filter(None, codes) if code.name == name), None)
 
-    def scenario_of(self, code: NodeCode) -> Scenario:
-        """Return the node's own scenario, `as_offered`."""
-        return self.as_offered(scenario_of(code))
-
-    def as_offered(self, scenario: Scenario) -> Scenario:
-        """Return a scenario with the membership of the offer, if a named node plays it."""
-        named = map(_name, filter(is_node_file, self._offer.files))
-        is_named = scenario.code is not None and scenario.code.name in named
-        return self._with_membership(scenario) if is_named else scenario
-
-    def _with_membership(self, scenario: Scenario) -> Scenario:
-        membership = self._offer.membership
-        return with_membership(scenario, membership) if membership else scenario
+    def name_of(self, code: NodeCode) -> RunName:
+        """Return the run of a node's own scenario; a named node has the membership of the offer."""
+        is_named = code.name in map(_name, filter(is_node_file, self._offer.files))
+        return RunName(code, membership=self._offer.membership if is_named else None)
 
     def renew(self, old: Scenario) -> str:
         """Return the text that `old` has with today's files."""
@@ -124,8 +115,8 @@ class ServedFiles:
         if old.code is None or (code := self.find_code(old.code.name)) is None:
             return old.text
         with suppress(ScenarioError):
-            if old.text == self.scenario_of(old.code).text:  # from before a restart
-                return self.scenario_of(code).text
+            if old.text == self.name_of(old.code).scenario.text:  # from before a restart
+                return self.name_of(code).scenario.text
         return with_value(old.text, "NODE", code.reference)
 
     def keep(self, code: NodeCode) -> None:
@@ -228,7 +219,7 @@ class ServedFiles:
         self.keep(code)
         if self.find_code(code.name) is None:  # else a public server could not parse its scenario
             self._write(code.name, code)
-        scenario = self.scenario_of(code)
+        scenario = self.name_of(code).scenario
         properties_of(scenario)
         self._write(code.name, code)
         _forget_parsed()
@@ -239,7 +230,7 @@ class ServedFiles:
         named = _NODE_LINE.search(read_conf(path)) if path.suffix != ".jsonl" else None
         first = next(map(_name, filter(is_node_file, self._offer.files)), "")
         code = self.find_code(named[1] if named else first)
-        return self._with_membership(load_run(path, code.reference if code else None))
+        return RunName.parse(path, code, membership=self._offer.membership).scenario
 
     def _free_name(self, path: Path) -> str:
         """Return the name in the library, where a shipped scenario keeps its own."""

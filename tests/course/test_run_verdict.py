@@ -1,0 +1,68 @@
+"""Which checks decide a run; `tests/test_matrix.py` takes the verdict through every door."""
+
+import json
+from pathlib import Path
+
+import pytest
+from tests.cli.conftest import invoke as invoke
+
+import ringscope as rs
+from ringscope.course.official import GRADED_PEERS
+from ringscope.runs.engine import RunEngine
+from ringscope.simulation.inputs import RunInputs
+
+LATE_CRASH = "MAX_NNB: 6\nTICKS: 60\nAT 57 FAIL 3\n"
+TEST = "MAX_NNB: 10\nTICKS: 150\nSINGLE_FAILURE: 1\n"
+
+
+@pytest.mark.parametrize(
+    ("text", "outcome", "check", "of_properties"),
+    [
+        ("MAX_NNB: 6\nTICKS: 90\nAT 30 FAIL 3\n", "passed", None, "passed"),
+        (LATE_CRASH, "undecided", "scenario.completeness", "undecided"),
+        (TEST, "passed", None, "passed"),
+        # The test alone loses points, although the properties are only open.
+        (TEST.replace("150", "105"), "failed", "single.completeness", "undecided"),
+        # With a line of its own, the properties count besides the points.
+        (f"{TEST}AT 149 JOIN 11\n", "undecided", "scenario.completeness", "undecided"),
+    ],
+)
+def test_the_verdict_names_the_check_that_decides_it(text, outcome, check, of_properties):
+    verdict = (run := rs.run(text)).verdict
+    assert (verdict.outcome, verdict.of_properties) == (outcome, of_properties)
+    assert (verdict.check and verdict.check.id) == check
+    assert verdict.summary.startswith(outcome.capitalize())
+    assert f", {outcome}: " in repr(run)
+
+
+def test_an_injected_action_counts_as_a_line_of_the_scenario_does():
+    scenario = rs.load(TEST)
+    inputs = RunInputs.of(scenario, actions=[rs.parse_action("JOIN 11", 149, 10, 150)])
+    (engine := RunEngine(inputs, "run")).finish()
+    assert engine.grade(149, True).verdict is None
+    assert engine.grade(150, True).verdict == rs.run(inputs.conf).verdict
+    assert rs.run(inputs.conf).verdict.outcome != "passed"
+
+
+@pytest.mark.parametrize(("ticks", "outcome"), [(200, "passed"), (110, "failed")])
+def test_a_large_group_gets_its_verdict_without_a_whole_log(ticks, outcome, invoke):
+    Path("large.conf").write_text(f"MAX_NNB: {GRADED_PEERS + 1}\nTICKS: {ticks}\nSINGLE_FAILURE: 1")
+    graded = json.loads(invoke("grade", "large.conf", "--json").stdout)
+    assert rs.run("large.conf").verdict.outcome == graded["verdict"] == outcome
+
+
+@pytest.mark.parametrize("options", ["--properties", "--properties --seeds 1-2"])
+def test_an_undecided_run_is_no_success_but_a_plain_run_judges_nothing(options, invoke):
+    Path("late.conf").write_text(LATE_CRASH)
+    result = invoke("run", "late.conf", *options.split())
+    assert (result.exit_code, "Undecided. Completeness in late: " in result.stdout) == (1, True)
+    assert invoke("run", "late.conf").exit_code == 0
+
+
+def test_the_properties_alone_give_the_exit_code_of_their_option_and_it_says_so(invoke):
+    Path("slow.conf").write_text("MAX_NNB: 4\nKEYS: 5\nTICKS: 120\nCRUD_TEST: CREATE\nREPLICAS: 2")
+    judged, graded = invoke("run", "slow.conf", "--properties"), invoke("grade", "slow.conf")
+    assert (judged.exit_code, graded.exit_code) == (0, 1)
+    summary, remark = judged.stdout.splitlines()[-2:]
+    assert summary == graded.stdout.splitlines()[-1]
+    assert remark.endswith("the verdict would be: passed.")

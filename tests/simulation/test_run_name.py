@@ -1,0 +1,135 @@
+"""A name means one run: a path is the user's, and each field is obeyed or refused."""
+
+import shlex
+import shutil
+from pathlib import Path
+
+import pytest
+from tests.cli.conftest import invoke as invoke
+
+import ringscope as rs
+from ringscope.course.campaign import scenarios_to_grade
+from ringscope.simulation.run_name import RunName
+from ringscope.testcases import NODES_DIR, look_up, shipped, shipped_scenario
+
+SMALL = "MAX_NNB: 3\nTICKS: 30\n"
+EXAMPLE, READ = NODES_DIR / "gossip.py", shipped()["read"]
+
+
+@pytest.fixture(autouse=True)
+def here(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def write(*files: str) -> None:
+    for file in map(Path, files):
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(SMALL)
+
+
+@pytest.mark.parametrize(
+    ("files", "given", "taken", "remark"),
+    [
+        ([], "gossip", EXAMPLE, ""),
+        ([], "gossip/", "gossip", ""),
+        ([], "./read", "read", ""),
+        ([], Path("gossip"), "gossip", ""),
+        (["gossip/MP1Node.cpp"], "gossip/", "gossip", ""),
+        (["gossip/MP1Node.cpp"], "gossip", "gossip", "gossip is your gossip/, not the example"),
+        (["gossip.py"], "gossip", "gossip.py", "gossip is your gossip.py, not the example"),
+        (["read"], "read", "read", "read is your ./read, not the scenario"),
+        (["read.conf"], "read", READ, "for your own, write read.conf"),
+        (["gossip/dbg.log"], "gossip", EXAMPLE, "for your own, write gossip/"),
+    ],
+)
+def test_a_path_is_the_users_and_a_word_with_two_meanings_says_which(files, given, taken, remark):
+    write(*files)
+    named = look_up(given)
+    assert named.path == Path(taken)
+    assert (remark in named.remark, bool(named.remark)) == (True, bool(remark))
+    assert look_up(named.word).path == named.path
+
+
+def test_a_shipped_scenario_that_the_users_file_hides_is_named_by_its_path():
+    assert shipped_scenario("read").word == "read"
+    write("read/MP1Node.cpp")
+    assert look_up(shipped_scenario("read").word).path == READ
+
+
+@pytest.mark.parametrize("command", ["run", "verify", "grade", "hunt --schedules 1"])
+def test_the_shell_and_the_library_say_what_was_taken(command, invoke, caplog, monkeypatch):
+    monkeypatch.setattr("ringscope.cli.run.first_difference", lambda *_: None)
+    monkeypatch.setattr("ringscope.cli.run.run_twice", lambda *_: [])
+    write("churn")
+    assert invoke(*command.split(), "churn").stderr.count("churn is your ./churn") == 1
+    assert rs.load("churn").peers == 3
+    assert "churn is your ./churn" in caplog.text
+
+
+@pytest.mark.parametrize("words", ["grade gossip/", "grade read --node store/", "run ./read"])
+def test_a_folder_that_cannot_play_does_not_get_the_points_of_the_example(words, invoke):
+    write("gossip/notes.txt", "store/notes.txt")
+    result = invoke(*words.split())
+    assert (result.exit_code, result.stdout) == (2, "")
+
+
+def test_the_library_never_takes_a_path_for_a_shipped_name():
+    with pytest.raises(rs.ScenarioError, match="does not exist"):
+        rs.load(Path("read"))
+    with pytest.raises(rs.ScenarioError, match="is no node"):
+        rs.load("read", node=Path("store"))
+
+
+@pytest.mark.parametrize("file", ["my run.conf", "-x.conf", "it's.conf"])
+def test_a_command_has_the_whole_name(file, invoke):
+    write(file)
+    shutil.copy(NODES_DIR / "store.py", "my store.py")
+    name = RunName.parse(file, "my store.py", membership="all_to_all", seed=0)
+    assert f"run {name.inputs.run_id}" in invoke(*shlex.split(name.command("run"))[1:]).stdout
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "run read", "grade", "grade store", "verify read", "hunt", "why read --failed",
+        "export read --format conf", "sweep read --measure traffic", "debug read --debugger none",
+    ],
+)  # fmt: skip
+def test_every_command_refuses_an_unknown_membership(command, invoke):
+    result = invoke(*command.split(), "--membership", "nonsense")
+    assert (result.exit_code, "MEMBERSHIP" in result.stderr) == (2, True)
+
+
+def test_a_membership_cannot_bring_lines_with_it():
+    with pytest.raises(rs.ScenarioError, match="MEMBERSHIP"):
+        rs.load("read", membership="gossip\nAT 5 FAIL 1")
+
+
+@pytest.mark.parametrize(
+    ("command", "option"),
+    [
+        ("why read --operation 1", "--by 2"),
+        ("why read --operation 1", "--before 20"),
+        ("export read --format conf", "--from 3"),
+        ("export read --format html", "--to 3"),
+        ("hunt read --every FAIL", "--seed 2"),
+        ("hunt read --every FAIL", "--operations 2"),
+        ("sweep read --measure traffic --vary MEMBERSHIP=gossip", "--membership all_to_all"),
+    ],
+)
+def test_an_option_that_cannot_apply_is_refused(command, option, invoke):
+    result = invoke(*command.split(), *option.split())
+    assert (result.exit_code, result.stdout) == (2, "")
+    assert result.stderr.endswith(f"; leave out {option.split()[0]}\n")
+
+
+def test_the_course_tests_get_what_was_varied_in_a_nodes_own_scenario():
+    varied = {"membership": "all_to_all", "rules": 8, "seed": 3, "fanout": 2}
+    tests = scenarios_to_grade([rs.load("store", **varied)])
+    assert [one.name for one in tests] == ["create", "delete", "read", "update"]
+    assert rs.run(tests[0]).id == rs.run("create", node="store", **varied).id
+
+
+def test_a_scenario_with_the_name_of_its_node_is_still_the_users_file(invoke):
+    Path("store.conf").write_text(rs.load("store").text)
+    assert invoke("grade", "store.conf").stdout.count(" is run ") == 1
