@@ -12,7 +12,7 @@ import pytest
 from tests.cli.conftest import Invoke, process
 
 from ringscope import __version__
-from ringscope.cli.group import COMMANDS
+from ringscope.cli.group import COMMANDS, EVERYDAY, main
 from ringscope.course.report import Report
 
 
@@ -180,3 +180,19 @@ def test_a_search_stopped_by_ctrl_c_still_counts_its_schedules(tmp_path: Path) -
     assert child.returncode == 130
     assert re.match(rb"stopped by Ctrl-C\n\d+ schedules in", complaint)
     assert b"Traceback" not in complaint
+
+
+def test_the_help_describes_the_everyday_commands_and_names_the_others(invoke: Invoke) -> None:
+    described, named = invoke("--help").stdout.split("More commands")
+    everyday = re.findall(r"(?m)^  ([a-z-]+)  +[A-Z]", described.partition("Watch")[2])
+    assert everyday == ["serve", "run", "why", "grade", "grade-program", "new", "hunt", "debug"]
+    assert sorted([*everyday, *named.partition(":")[2].replace(",", " ").split()]) == [*COMMANDS]
+
+
+@pytest.mark.parametrize("name", COMMANDS)
+def test_the_help_of_a_command_has_each_option_once(name: str, invoke: Invoke) -> None:
+    listed = re.findall(r"(?m)^  (--[\w-]+)", invoke(name, "--help").stdout.split("Options:")[1])
+    flags = [one.opts[0] for one in main.get_command(None, name).params if one.opts[0][0] == "-"]
+    assert sorted(listed) == sorted(flags)
+    first = next((some[name] for some in EVERYDAY.values() if name in some), ())
+    assert listed[: len(first)] == [*first]

@@ -36,6 +36,24 @@ COMMANDS = {
     "verify": ("run", "Check that a scenario runs exactly the same twice."),
     "why": ("why_export", "Explain why something happened in a run."),
 }
+#: The commands that `--help` describes, by what people come to do; it only names the others.  Each
+#: has its everyday options, which its own help lists first.
+EVERYDAY: dict[str, dict[str, tuple[str, ...]]] = {
+    "Watch and explain a run": {
+        "serve": ("--demo", "--port", "--membership"),
+        "run": ("--node", "--seed", "--properties", "--out"),
+        "why": ("--failed", "--operation", "--check", "--violated", "--node", "--seed"),
+    },
+    "Grade": {
+        "grade": ("--node", "--membership", "--seed", "--seeds"),
+        "grade-program": ("--book", "--skeleton", "--roster", "--kind"),
+    },
+    "Write and test your own peers": {
+        "new": (),
+        "hunt": ("--node", "--seconds", "--faults", "--allow"),
+        "debug": ("--node", "--tick", "--peer", "--message"),
+    },
+}
 #: By command: the page of the manual, in `docs`, that its help names instead of the reference.
 MANUAL_PAGES = {
     "autograder": "how-to/autograder.md",
@@ -109,10 +127,26 @@ class Interrupted(click.ClickException):
     exit_code = 130
 
 
+class Command(ReadingCommand):
+    """A command whose help begins with its everyday options."""
+
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """Write the everyday options, and then the others."""
+        options = (one for one in self.get_params(ctx) if isinstance(one, click.Option))
+        rows = {one.opts[0]: row for one in options if (row := one.get_help_record(ctx))}
+        everyday = (flag for some in EVERYDAY.values() for flag in some.get(str(self.name), ()))
+        first = [*map(rows.pop, everyday)]
+        others = [*rows.values()]
+        sections = {"Options": first, "More options": others} if first else {"Options": others}
+        for title, section in sections.items():
+            with formatter.section(title):
+                formatter.write_dl(section)
+
+
 class LazyGroup(click.Group):
     """Finds commands when they are called, and turns each failure into a sentence and a code."""
 
-    command_class = ReadingCommand
+    command_class = Command
 
     def list_commands(self, ctx: click.Context) -> list[str]:
         """Name all commands."""
@@ -128,9 +162,14 @@ class LazyGroup(click.Group):
         return command
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """Write the list of commands without importing them."""
-        with formatter.section("Commands"):
-            formatter.write_dl([(name, words) for name, (_, words) in COMMANDS.items()])
+        """Write the commands without importing them."""
+        width = max(len(name) for some in EVERYDAY.values() for name in some)
+        for purpose, some in EVERYDAY.items():
+            with formatter.section(purpose):
+                formatter.write_dl([(name.ljust(width), COMMANDS[name][1]) for name in some])
+        others = (name for name in COMMANDS if all(name not in one for one in EVERYDAY.values()))
+        with formatter.section("More commands, each with its --help"):
+            formatter.write_text(", ".join(others))
 
     def invoke(self, ctx: click.Context) -> Any:
         """Run the command."""
