@@ -1,0 +1,401 @@
+"""Every host with every feature: one run has one id and one verdict, through every door.
+
+A cell works, or the capabilities of its peers say that it is refused.  The hosts are named as users
+might name them: folders have blanks, or the names of our examples.
+"""
+
+import inspect
+import json
+import pkgutil
+import re
+import shlex
+import shutil
+import zlib
+from base64 import b64decode, urlsafe_b64decode
+from collections.abc import Callable
+from functools import cached_property
+from importlib import import_module
+from pathlib import Path
+from typing import NamedTuple
+from urllib.request import ProxyHandler, Request, build_opener
+from xml.etree import ElementTree
+
+import msgspec
+import pytest
+from click.testing import CliRunner
+from tests.cpp.conftest import SOLUTION
+from tests.cpp.conftest import cpp_cache as cpp_cache
+from tests.server.conftest import PATIENCE, serving
+
+import ringscope as rs
+from ringscope.cli import main
+from ringscope.cli.group import COMMANDS
+from ringscope.cli.why_export import EXPORT_FORMATS
+from ringscope.nodes.cpp.cache import CACHE_VARIABLE
+from ringscope.scenario.capabilities import Capabilities
+from ringscope.scenario.recorded import load_run
+from ringscope.simulation import hosts
+from ringscope.simulation.hosts.host import Host
+from ringscope.simulation.inputs import RunInputs
+from ringscope.testcases import NODES_DIR, TESTCASES_DIR
+
+SEED = 7
+PROGRAM = """import ringscope as rs
+
+class Heartbeat(rs.Program):
+    folder, command = "heartbeat", "member.py"
+    hosts = [f"vm{n:02}.example.org" for n in range(1, 6)]
+"""
+#: By verdict, a timeline for peers with a store, and for those with only member lists.
+OF_STORES = {
+    "passed": "AT 70 CREATE tea green VIA 1\nAT 80 READ tea VIA 2\nAT 90 FAIL 4",
+    "undecided": "AT 198 CREATE tea green VIA 1\nAT 198 FAIL 4",
+    "failed": "AT 70 CREATE tea green VIA 1\nAT 80 PARTITION 1,2 | 3,4,5\n"
+    "AT 170 UPDATE tea black VIA 3\nAT 185 READ tea VIA 1",
+}
+OF_LISTS = {
+    "passed": "AT 70 FAIL 4",
+    "undecided": "AT 198 FAIL 4",
+    "failed": "AT 60 PARTITION 1,2 | 3,4,5",
+}
+
+
+class Peers(NamedTuple):
+    """A row of the table.  `search`: options with which the first schedules have a finding."""
+
+    node: str | None = None
+    membership: str | None = None
+    timelines: dict[str, str] = OF_STORES
+    settings: str = ""
+    search: str = "--faults partition --promise accuracy"
+
+
+HOSTS = {
+    "store": Peers(membership="all_to_all"),
+    "store, rules 8": Peers(settings="RULES: 8\n"),
+    "store, rules 7": Peers(settings="RULES: 7\n"),
+    "Python store": Peers("my code/mine.py", "all_to_all", search="--promise consistency"),
+    "Python lists": Peers("my code/lists.py", timelines=OF_LISTS),
+    "C++ MP1": Peers("gossip/", timelines=OF_LISTS),
+    "C++ MP2": Peers("store/"),
+    "C++ on gossip": Peers("store/", "gossip"),
+    "program": Peers("my code/heartbeat.py", timelines=OF_LISTS, settings="ALLOW: loss\n"),
+}
+
+
+def write_code(folder: Path) -> None:
+    shutil.copytree(TESTCASES_DIR / "programs", own := folder / "my code")
+    (own / "heartbeat.py").write_text(PROGRAM)
+    shutil.copy(NODES_DIR / "store.py", own / "mine.py")
+    shutil.copy(NODES_DIR / "gossip.py", own / "lists.py")
+    shutil.copytree(SOLUTION, folder / "store")
+    shutil.copytree(SOLUTION, folder / "gossip", ignore=shutil.ignore_patterns("MP2*", "Makefile"))
+
+
+class Doors:
+    """The shell, a server and the library, each with the same peers."""
+
+    def __init__(self, peers: Peers, url: str) -> None:
+        self.peers, self.url = peers, url
+        given = {"node": peers.node, "membership": peers.membership}
+        self.values = {name: value for name, value in given.items() if value}
+        self.options = [word for name, one in self.values.items() for word in (f"--{name}", one)]
+
+    def library(self, conf: str = "passed.conf", seed: int = SEED) -> rs.Run:
+        return rs.run(conf, seed=seed, **self.values)
+
+    @cached_property
+    def run(self) -> rs.Run:
+        return self.library()
+
+    @cached_property
+    def question(self) -> dict[str, int]:
+        has_clients = self.run.scenario.capabilities.has_clients
+        return {"operation": 2} if has_clients else {"removed": 4, "by": 1}
+
+    def shell(self, command: str, *words: object, conf: str | None = "passed.conf"):
+        named = [*filter(None, [conf]), *self.options]
+        return shell(command, *named, *map(str, words))
+
+    def text(self, path: str, **sent: object) -> str:
+        body = json.dumps(sent).encode() if sent or path.endswith("/debug") else None
+        request = Request(f"{self.url}/api/{path}", body, {"Content-Type": "application/json"})
+        with build_opener(ProxyHandler({})).open(request, timeout=PATIENCE) as answer:
+            return answer.read().decode()
+
+    def rest(self, path: str, **sent: object):
+        return json.loads(self.text(path, **sent))
+
+    def played(self, scenario: str = "passed") -> dict:
+        """Return a finished run of a served scenario."""
+        return self.rest("runs", scenario=scenario, seed=SEED, tick=200, paused=True)
+
+
+def shell(*words: str):
+    result = CliRunner().invoke(main, words, env={"COLUMNS": "200"}, catch_exceptions=False)
+    assert "bug in Ringscope" not in result.output
+    return result
+
+
+def run_id_of(line: str) -> list[str]:
+    """Run a printed command, and return the ids of what it plays."""
+    _, command, *words = shlex.split(line)
+    if command == "why":  # it prints no id, so `run` is given the same name
+        assert shell(command, *words).exit_code == 0
+        command, words = "run", words[: words.index("--violated")]
+    result = shell(command, *words)
+    assert result.exit_code != 2, result.output
+    return re.findall(r"run ([0-9a-f]{16})", result.output)
+
+
+def printed_commands(output: str) -> list[str]:
+    return re.findall(r"ringscope (?:run|why|grade|serve) .*", re.sub(r"(?m)^#.*", "", output))
+
+
+def saved(page: str) -> dict:
+    packed = re.search(r'<script id="run" type="text/plain">(.*?)<', page)[1]
+    return json.loads(zlib.decompress(b64decode(packed)))
+
+
+# --- the features ---------------------------------------------------------------------------------
+
+
+def run(doors: Doors) -> None:
+    result = doors.shell("run", "--seed", SEED)
+    assert (result.exit_code, f"run {doors.run.id}" in result.stdout) == (0, True)
+    assert rs.run("runs/passed/events.jsonl").id == doors.run.id
+
+
+def grade(doors: Doors) -> None:
+    result = doors.shell("grade", "--seed", SEED, "--json")
+    assert json.loads(result.stdout)["runs"] == {"passed": doors.run.id}
+
+
+def course(doors: Doors):
+    """The course's own scenario; and the peers named alone, which stand for their tests."""
+    test = "create" if doors.run.scenario.capabilities.has_clients else "singlefailure"
+    if (result := doors.shell("grade", "--seed", SEED, conf=test)).exit_code == 2:
+        return result
+    expected = doors.library(test).id
+    alone = shell("grade", *doors.options[bool(doors.peers.node) :], "--seed", str(SEED))
+    for output in result.stdout, alone.stdout:
+        assert f"{test} is run {expected}" in output
+        for words in re.findall("name a run like this: (.*)", output):
+            assert run_id_of(f"ringscope run {words}") == [expected]
+    assert bool(doors.peers.node) == ("name a run like this" in alone.stdout)
+    return None
+
+
+def seeds(doors: Doors) -> None:
+    """Of many seeds, the worst is named by a command."""
+    for command in ["grade"], ["run", "--properties"]:
+        result = doors.shell(*command, "--seeds", f"{SEED}-{SEED + 1}", conf="failed.conf")
+        [again] = printed_commands(result.stdout)
+        seed = int(re.search(r"Worst seed: (\d+)", result.stdout)[1])
+        assert run_id_of(again) == [doors.library("failed.conf", seed).id]
+
+
+def why(doors: Doors) -> None:
+    asked = [word for name, one in doors.question.items() for word in (f"--{name}", one)]
+    told = json.loads(doors.shell("why", *asked, "--seed", SEED, "--json").stdout)
+    query = "&".join(f"{name}={one}" for name, one in doors.question.items())
+    served = doors.rest(f"runs/{doors.played()['id']}/why?{query}")
+    named = {"what" if name == "operation" else name: one for name, one in doors.question.items()}
+    steps = [step.text for step in doors.run.why(**named).steps]
+    assert steps
+    assert steps == [one["text"] for one in told["steps"]] == [s["text"] for s in served["steps"]]
+
+
+def saved_page(doors: Doors) -> None:
+    exported = doors.shell("export", "--format", "html", "--seed", SEED).stdout
+    for page in exported, doors.text(f"runs/{doors.played()['id']}/run.html"):
+        info = saved(page)["info"]
+        assert info["run_id"] == rs.run(info["conf"]).id == doors.run.id
+
+
+def export(doors: Doors) -> None:
+    for form in sorted({*EXPORT_FORMATS} - {"html"}):
+        result = doors.shell("export", "--format", form, "--seed", SEED)
+        assert (form, result.exit_code) == (form, 0)
+        if form in ("conf", "jsonl"):
+            (file := Path(f"exported.{form}")).write_text(result.stdout)
+            assert rs.run(file).id == doors.run.id
+
+
+def story(doors: Doors) -> None:
+    lesson = json.loads(doors.text(f"runs/{doors.played()['id']}/story").splitlines()[-1])
+    assert len(lesson["steps"]) > 1
+
+
+def search(doors: Doors) -> None:
+    options = [*doors.peers.search.split(), "--schedules", 40, "--operations", 6, "--jobs", 1]
+    result = doors.shell("hunt", *options, "--out", "my finds")
+    assert result.exit_code == 1, result.output
+    packed = re.search(r"/play#(\S+)", result.stdout)[1]
+    shared = json.loads(zlib.decompress(urlsafe_b64decode(packed + "=="), -zlib.MAX_WBITS))
+    found, whole = rs.load(shared["conf"]), doors.run.scenario
+    for field in "node", "membership", "rules":
+        assert getattr(found, field) == getattr(whole, field)
+    commands = printed_commands(result.stdout)
+    assert [run_id_of(line) for line in commands] == [[shared["run_id"]]] * 2
+    opened = doors.rest("runs", text=shared["conf"], run_id=shared["run_id"], paused=True)
+    assert opened["run_id"] == shared["run_id"]
+
+
+def sweep(doors: Doors) -> None:
+    options = "--measure", "traffic", "--seeds", f"{SEED}-{SEED}", "--jobs", 1
+    columns, row = (line.split(",") for line in doors.shell("sweep", *options).stdout.split())
+    scenario = doors.run.scenario
+    RunInputs.of(scenario).play([traffic := rs.measures.traffic(scenario)], trace=True)
+    measured = {name: str(one) for name, one in traffic.result().items() if one is not None}
+    assert measured.items() <= dict(zip(columns, row, strict=True)).items()
+
+
+def verify(doors: Doors) -> None:
+    module, played = import_module("ringscope.cli.run"), []
+
+    def compare(*folders: Path, real=module.first_difference):
+        played.extend(rs.run(load_run(one / "events.jsonl")).id for one in folders)
+        return real(*folders)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(module, "first_difference", compare)
+        assert doors.shell("verify", "--seed", SEED).exit_code == 0
+    assert played == [doors.run.id] * 2
+
+
+def link(doors: Doors) -> None:
+    conf = doors.text(f"runs/{doors.played()['id']}/run.conf")
+    assert doors.rest("runs", text=conf, run_id=doors.run.id, paused=True)["run_id"] == doors.run.id
+
+
+def serve(doors: Doors) -> None:
+    assert doors.played()["run_id"] == doors.run.id
+    sent = {"text": Path("passed.conf").read_text(), "seed": SEED, "paused": True} | doors.values
+    if code := doors.run.scenario.code:
+        sent["node"] = code.name
+    assert doors.rest("runs", **sent)["run_id"] == doors.run.id
+
+
+def debug(doors: Doors):
+    place = "--tick", "75", "--peer", "2", "--debugger", "none"
+    if (result := doors.shell("debug", "--seed", SEED, *place)).exit_code == 2:
+        return result
+    command = doors.rest(f"runs/{doors.played()['id']}/debug")["command"]
+    _, _, *words = shlex.split(command)
+    assert shell("debug", *words, *place).stdout == result.stdout
+    assert run_id_of(shlex.join(["ringscope", "run", *words])) == [doors.run.id]
+    return None
+
+
+def membership(doors: Doors):
+    """No command drops the option."""
+    result = shell("run", "passed.conf", *doors.options, "--membership", "all_to_all")
+    if result.exit_code == 2:
+        return result
+    expected = rs.run("passed.conf", **doors.values | {"membership": "all_to_all"})
+    assert (expected.scenario.membership, expected.id in result.stdout) == ("ALL_TO_ALL", True)
+    return None
+
+
+def verdict(doors: Doors) -> None:
+    for expected in doors.peers.timelines:
+        conf, at = f"{expected}.conf", ["--seed", SEED]
+        graded = doors.shell("grade", *at, "--json", conf=conf)
+        judged = doors.shell("run", *at, "--properties", "--json", conf=conf)
+        many = doors.shell("run", "--properties", "--json", "--seeds", SEED, conf=conf)
+        codes = [one.exit_code for one in (graded, judged, many)]
+        assert (expected, codes) == (expected, [int(expected != "passed")] * 3)
+        grading = doors.rest("grade", scenario=expected, seed=SEED, wait=PATIENCE)
+        junit = ElementTree.fromstring(doors.text(f"grade/{grading['job']}/junit.xml"))
+        outcomes = json.loads(graded.stdout)["verdict"], grading["verdict"], junit.get("verdict")
+        assert outcomes == (expected,) * 3
+        whole = doors.library(conf).verdict
+        page = saved(doors.shell("export", "--format", "html", *at, conf=conf).stdout)
+        for one in (
+            json.loads(judged.stdout)[0],
+            json.loads(many.stdout),
+            doors.rest(f"runs/{doors.played(expected)['id']}/grade"),
+            page["grades"][-1],
+        ):
+            assert one["verdict"] == json.loads(msgspec.json.encode(whole))
+        assert (whole.outcome, whole.summary) == (expected, grading["summary"])
+
+
+class Feature(NamedTuple):
+    """A column of the table.  `check` returns the result of a command that was refused."""
+
+    check: Callable[[Doors], object]
+    command: str = ""
+    is_offered: Callable[[Capabilities], bool] = lambda offered: True
+
+
+FEATURES = [
+    Feature(run, "run"),
+    Feature(grade, "grade"),
+    Feature(course, is_offered=lambda offered: offered.has_course_points),
+    Feature(seeds),
+    Feature(verdict),
+    Feature(why, "why"),
+    Feature(saved_page),
+    Feature(export, "export"),
+    Feature(story),
+    Feature(search, "hunt"),
+    Feature(sweep, "sweep"),
+    Feature(verify, "verify"),
+    Feature(link),
+    Feature(serve, "serve"),
+    Feature(debug, "debug", lambda offered: offered.writes_log),
+    Feature(membership, is_offered=lambda one: one.may_borrow_lists or one.needs_protocol),
+]
+
+
+@pytest.fixture(scope="module", params=HOSTS)
+def doors(request, tmp_path_factory, cpp_cache):
+    peers, folder = HOSTS[request.param], tmp_path_factory.mktemp("matrix")
+    if "C++" in request.param and not any(map(shutil.which, ("g++", "clang++"))):
+        pytest.skip("needs a C++ compiler")
+    write_code(folder)
+    for name, timeline in peers.timelines.items():
+        text = f"MAX_NNB: 5\nTICKS: 200\n{peers.settings}{timeline}\n"
+        (folder / f"{name}.conf").write_text(text)
+    served = [*filter(None, [peers.node]), *(f"{name}.conf" for name in peers.timelines)]
+    served += ["--membership", peers.membership] if peers.membership else []
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv(CACHE_VARIABLE, str(cpp_cache))
+        patch.chdir(folder)
+        with serving(folder / "instance", *served) as server:
+            yield Doors(peers, server.url)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("feature", FEATURES, ids=lambda one: one.check.__name__)
+def test_a_cell_works_or_is_a_declared_refusal(doors, feature):
+    refused = feature.check(doors)
+    assert (refused is None) == feature.is_offered(doors.run.scenario.capabilities)
+    if refused:
+        assert re.fullmatch(r"Error: .+", refused.stderr.splitlines()[-1])
+
+
+@pytest.mark.slow
+def test_every_host_has_a_row(tmp_path, monkeypatch):
+    write_code(tmp_path)
+    monkeypatch.chdir(tmp_path)
+    modules = pkgutil.iter_modules(hosts.__path__, f"{hosts.__name__}.")
+    defined = {one for module in modules for one in vars(import_module(module.name)).values()
+               if inspect.isclass(one) and issubclass(one, Host)}  # fmt: skip
+    scenarios = (
+        rs.load(f"MAX_NNB: 5\n{one.settings}", **Doors(one, "").values) for one in HOSTS.values()
+    )
+    assert {*map(hosts.host_class, scenarios)} == {h for h in defined if not inspect.isabstract(h)}
+
+
+def test_every_command_that_takes_a_run_has_a_column():
+    commands = {name: main.get_command(None, name) for name in COMMANDS}
+    takes_run = {
+        name
+        for name, command in commands.items()
+        if {"conf", "confs", "node", "membership"} & {one.name for one in command.params}
+    }
+    # Its `--conf` only says which scenario a foreign log is of.
+    assert takes_run - {"grade-log"} == {one.command for one in FEATURES} - {""}
