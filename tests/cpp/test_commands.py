@@ -166,3 +166,12 @@ def test_a_server_runs_no_folder_that_a_client_names(tmp_path: Path, monkeypatch
         upload = {"file": (io.BytesIO(b"MAX_NNB: 4"), "private")}  # a name, not the folder
         assert client.post("/api/scenarios", data=upload).status_code < 300
     assert not any(name.startswith("private@") for name in LOADED)
+
+
+def test_a_folder_with_the_name_of_an_example_and_one_file_is_compiled(invoke: Invoke) -> None:
+    Path("gossip").mkdir()
+    Path("gossip/MP1Node.cpp").write_text("This is no C++.\n")
+    result = invoke("grade", "gossip/")
+    assert result.exit_code == 2
+    assert result.stdout.startswith("gossip/ does not build")
+    assert "MP1Node.cpp:1" in result.stderr
