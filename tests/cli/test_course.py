@@ -8,6 +8,7 @@ from types import SimpleNamespace
 import pytest
 from tests.cli.conftest import Invoke, process
 
+import ringscope as rs
 from ringscope.cli import grade
 from ringscope.cli.grade import (
     Rate,
@@ -21,6 +22,7 @@ from ringscope.cli.grade import (
 from ringscope.course.report import Check, Report, Section
 from ringscope.scenario import COURSE_SCENARIOS, load_scenario, shipped
 from ringscope.scenario.run_id import run_id
+from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run_name import RunName
 
 
@@ -198,3 +200,20 @@ def test_processes_are_started_for_much_work_only() -> None:
     assert processes_for([one], range(39), jobs=8) == 1
     assert processes_for([one], range(40), jobs=8) == 8
     assert processes_for([one] * 20, range(2), jobs=8) == 2
+
+
+def test_ctrl_c_keeps_the_seeds_that_are_done(
+    invoke: Invoke, small: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def until_ctrl_c(run: RunInputs, *arguments, cluster=RunInputs.cluster):
+        if run.seed == 3:
+            raise KeyboardInterrupt
+        return cluster(run, *arguments)
+
+    monkeypatch.setattr(RunInputs, "cluster", until_ctrl_c)
+    for command in ["grade"], ["run", "--properties"]:
+        result = invoke(*command, str(small), "--seeds", "1-5")
+        assert (result.exit_code, "2 seeds" in result.stdout) == (130, True)
+    with pytest.raises(KeyboardInterrupt) as stop:
+        rs.grade(small, seeds="1-5")
+    assert {*stop.value.table.seed} == {1, 2}

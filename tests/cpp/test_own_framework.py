@@ -68,7 +68,7 @@ def test_a_store_plays_with_its_own_mp1_and_is_refused_without(tmp_path: Path, c
         outcomes(folder, ON_GOSSIP)
 
 
-@pytest.mark.parametrize("command", ["run", "grade", "hunt"])
+@pytest.mark.parametrize("command", ["run", "grade", "hunt", "verify"])
 def test_the_shell_refuses_that_in_one_sentence(invoke: Invoke, tmp_path: Path, command) -> None:
     rewritten(tmp_path / "mine", NO_ADDRESS)
     result = invoke(command, "mine/", "--membership", "gossip")

@@ -70,16 +70,21 @@ def grade(
         seed = common_seed(scenarios)
     chosen = number_range(str(seed) if seeds is None else seeds)
     announce(scenarios, processes_for(scenarios, chosen, jobs), graded=True)
-    reports = []
-    with (
-        progress("grading", len(chosen), shown=len(chosen) > 1) as advance,
-        closing(grade_seeds(scenarios, chosen, jobs, dask)) as graded,
-    ):
-        for report in graded:
-            advance()
-            reports.append(report)
-            if as_json:
-                click.echo(report_json(report, run_ids(scenarios, report.seed)))
+    reports: list[Report] = []
+    try:
+        with (
+            progress("grading", len(chosen), shown=len(chosen) > 1) as advance,
+            closing(grade_seeds(scenarios, chosen, jobs, dask)) as graded,
+        ):
+            for report in graded:
+                advance()
+                reports.append(report)
+                if as_json:
+                    click.echo(report_json(report, run_ids(scenarios, report.seed)))
+    except KeyboardInterrupt:
+        if reports and not as_json:
+            print_summary(reports, names)
+        raise
     if not as_json:
         print_standing(scenarios, min(reports, key=lambda one: one.mp1.total + one.mp2.total))
         if len(chosen) == 1:

@@ -212,16 +212,18 @@ def judge_seeds(
     outcomes = []
     with open_executor(processes) as executor:
         for name, scenario in zip(names, scenarios, strict=True):
-            runs = []
-            with progress(scenario.name, len(seeds)) as advance:
-                for one in map_parallel(partial(judge_seed, scenario), seeds, executor, batch=4):
-                    advance()
-                    runs.append(one)
-                    if in_json:
-                        click.echo(msgspec.json.encode(one))
-            if not in_json:
-                _print_summary(scenario.name, runs)
-                _print_worst(name, runs)
+            runs: list[JudgedRun] = []
+            try:
+                with progress(scenario.name, len(seeds)) as advance:
+                    for one in map_parallel(partial(judge_seed, scenario), seeds, executor, 4):
+                        advance()
+                        runs.append(one)
+                        if in_json:
+                            click.echo(msgspec.json.encode(one))
+            finally:  # also after Ctrl-C
+                if runs and not in_json:
+                    _print_summary(scenario.name, runs)
+                    _print_worst(name, runs)
             outcomes.append(_of_properties(runs))
     return worst_outcome(outcomes)
 
@@ -346,6 +348,7 @@ def verify(context: click.Context, name: "RunName") -> None:
     announce([scenario], at_once=2)
     difference = find_nondeterminism(scenario, THOROUGH_TURNS)
     if difference is None:
+        name.inputs.cluster().close()  # peers that cannot play it say so here, and not twice there
         with TemporaryDirectory(prefix="ringscope-") as scratch:
             folders = run_twice(name, Path(scratch))
             difference = first_difference(*(folder / scenario.name for folder in folders))
@@ -386,7 +389,7 @@ def run_twice(name: "RunName", scratch: Path) -> list[Path]:
     finally:
         for child in children:
             child.kill()
-            child.wait()
+            child.communicate()
     return folders
 
 

@@ -6,7 +6,6 @@ from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from concurrent.futures import Executor
 from contextlib import AbstractContextManager, closing, nullcontext
 from functools import partial
-from operator import index
 from os import PathLike
 from time import process_time
 from typing import Any, TypeVar
@@ -22,7 +21,7 @@ from ringscope.notebook.tables import table
 from ringscope.output import check_output
 from ringscope.parallel.map import map_parallel
 from ringscope.runs.sweep import combinations, measure_run, merge_columns
-from ringscope.scenario import COURSE_SCENARIOS, ScenarioError
+from ringscope.scenario import COURSE_SCENARIOS, ScenarioError, shipped
 from ringscope.scenario.settings import MAX_SEED
 from ringscope.simulation.inputs import RunInputs
 
@@ -68,9 +67,14 @@ def sweep(
             *sweep_rows(scenario, chosen, seeds, values, _sharing(executor, chosen), resume)
         )
     except SweepStopped as stopped:
-        stop = KeyboardInterrupt(f"sys.last_value.table has the {len(stopped.rows)} finished rows")
-        vars(stop)["table"] = table(stopped.columns, stopped.rows)
-        raise stop from None  # only with this very class does Python end as after Ctrl-C
+        raise _stopped_with(stopped.columns, stopped.rows) from None
+
+
+def _stopped_with(columns: Sequence[str], rows: Sequence[Sequence[object]]) -> KeyboardInterrupt:
+    """Return Ctrl-C with a `table`; only with this very class does Python end as after that key."""
+    stop = KeyboardInterrupt(f"sys.last_value.table has the {len(rows)} finished rows")
+    vars(stop)["table"] = table(columns, rows)
+    return stop
 
 
 class SweepStopped(KeyboardInterrupt):
@@ -85,9 +89,9 @@ def _read_measure(given: object) -> type[Measure]:
         return given
     if not isinstance(given, str):
         raise TypeError(f"a measure is a class derived from rs.Measure, found {given!r}")
-    shipped = {one.__name__: one for one in Measure.__subclasses__() if _is_shipped(one)}
+    known = {one.__name__: one for one in Measure.__subclasses__() if _is_shipped(one)}
     try:
-        return shipped[read_choice(given, sorted(shipped))]
+        return known[read_choice(given, sorted(known))]
     except UnreadableError as error:
         raise ScenarioError(f"a measure {error}") from None
 
@@ -181,21 +185,27 @@ def _distinct(values: Any) -> list[Any]:
 
 def grade(
     *scenarios: ScenarioSource,
-    seeds: Iterable[int] | None = None,
+    seeds: Iterable[int] | str | None = None,
     executor: Executor | None = None,
 ) -> Any:
     """Grade scenarios by the course's official rules; return every check of every seed.
 
-    Defaults: the seven scenarios of the course, each with its own seed.  executor: as for `sweep`.
+    Defaults: the seven scenarios of the course, each with its own seed.
+    seeds, executor, and Ctrl-C: as for `sweep`.
     A node is graded by the scenarios of the assignments that it implements.
     Where more happens than the course's tests, the properties are checks, too, without points.
     """
-    loaded = scenarios_to_grade([*map(load, scenarios or COURSE_SCENARIOS)])
-    chosen = [None] if seeds is None else _distinct(map(index, seeds))
-    runs = [RunInputs.of(one, seed) for one in loaded for seed in chosen]
-    graded = zip(runs, _map_on(executor, _grade_rows, runs), strict=True)
-    rows = ((run.name, run.seed, *check) for run, checks in graded for check in checks)
-    return table(("scenario", "seed", *CHECKS), rows)
+    given = scenarios or [shipped()[name] for name in COURSE_SCENARIOS]
+    chosen = [None] if seeds is None else read_seeds(seeds)
+    runs = [RunInputs.of(one, n) for one in scenarios_to_grade([*map(load, given)]) for n in chosen]
+    columns, rows = ("scenario", "seed", *CHECKS), list[tuple[object, ...]]()
+    try:
+        with closing(_map_on(executor, _grade_rows, runs)) as graded:
+            for run, checks in zip(runs, graded, strict=True):
+                rows += ((run.name, run.seed, *check) for check in checks)
+    except KeyboardInterrupt:
+        raise _stopped_with(columns, rows) from None
+    return table(columns, rows)
 
 
 def _grade_rows(run: RunInputs) -> list[tuple[object, ...]]:

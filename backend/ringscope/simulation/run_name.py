@@ -76,7 +76,7 @@ class RunName:
                     values: dict[str, Any] = {setting.field: setting.read(str(value))}
                     scenario = scenario.with_(**values)
                 except ScenarioError as error:  # its line is in no file of the user's
-                    raise error.with_location(scenario.name) from None
+                    raise ScenarioError(error.reason) from None
         return scenario
 
     @cached_property
