@@ -220,6 +220,9 @@ def export(doors: Doors) -> None:
         if form in ("conf", "jsonl"):
             (file := Path(f"exported.{form}")).write_text(result.stdout)
             assert rs.run(file).id == doors.run.id
+        elif form == "trace":
+            about = json.loads(result.stdout)["otherData"]
+            assert rs.run(about["conf"]).id == about["run_id"] == doors.run.id
 
 
 def story(doors: Doors) -> None:
@@ -375,6 +378,29 @@ def test_a_cell_works_or_is_a_declared_refusal(doors, feature):
     assert (refused is None) == feature.is_offered(doors.run.scenario.capabilities)
     if refused:
         assert re.fullmatch(r"Error: .+", refused.stderr.splitlines()[-1])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("addition", "outcome"),
+    [
+        ("", "passed"),
+        ("    T_CLEANUP = 2000\n", "failed"),
+        (
+            "    @staticmethod\n    def invariant(nodes):\n        return nodes[0].now < 600\n",
+            "failed",
+        ),
+    ],
+    ids=["sound", "loses points", "full marks, but a false invariant"],
+)
+def test_the_grade_book_has_the_points_and_the_verdict_of_a_node(tmp_path, addition, outcome):
+    (node := tmp_path / "mine.py").write_text(
+        f"{(NODES_DIR / 'gossip.py').read_text()}\n{addition}"
+    )
+    graded = json.loads(shell("grade", str(node), "--seed", "1", "--json").stdout)
+    row = json.loads(shell("grade-program", str(node), "--runs", "1", "--format", "json").stdout)
+    assert (graded["verdict"], graded["mp1"]["total"]) == (outcome, row["points"])
+    assert row["verdict"] == {"passed": "pass", "failed": "fail"}[outcome]
 
 
 @pytest.mark.slow

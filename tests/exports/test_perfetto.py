@@ -25,7 +25,7 @@ def trace(text: str = TEXT, span: range | None = None) -> list[dict[str, Any]]:
     rerun = run_of(text)
     written = b"".join(trace_json(rerun, span or range(rerun.until)))
     document = json.loads(written)
-    assert set(document) == {"displayTimeUnit", "traceEvents"}
+    assert set(document) == {"displayTimeUnit", "otherData", "traceEvents"}
     events: list[dict[str, Any]] = document["traceEvents"]
     return events
 

@@ -31,6 +31,7 @@ from ringscope.history.message_tracker import (
     TracedMessage,
 )
 from ringscope.protocol.membership.registry import PROTOCOLS
+from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import ComputedTick, Rerun
 
 #: Microseconds of a tick, and of a turn within it.
@@ -57,7 +58,10 @@ def trace_json(rerun: Rerun, span: range) -> Iterator[bytes]:
             f"a trace of these {len(span)} ticks would have about {expected} messages, and viewers "
             f"open at most {MAX_MESSAGES}; choose at most {ticks} ticks"
         )
-    yield b'{"displayTimeUnit":"ms","traceEvents":[\n'
+    with rerun.cluster_at(0) as cluster:
+        run = RunInputs.of(scenario, cluster.seed, rerun.injected)
+    about = _json({"run_id": run.run_id, "conf": run.conf})
+    yield f'{{"displayTimeUnit":"ms","otherData":{about},"traceEvents":[\n'.encode()
     yield _text(_names(scenario.peers)).removeprefix(",\n").encode()
     trace = _Trace(scenario.peers)
     for tick in rerun.ticks(span.stop, traced=span):

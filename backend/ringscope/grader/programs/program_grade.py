@@ -114,7 +114,7 @@ class ProgramGrade(msgspec.Struct, frozen=True):
     """The grade of a submission's program; one line in the JSON output.
 
     reason, error, compiler: why it was not built, the first error, and the lines from there on.
-    passed: whether all checks passed in all runs.
+    passed: whether all checks passed in all runs.  verdict: also fails by an error of a node.
     totals: official points of the first runs of all scenarios together, of the second ones, ….
     counted, counted_run, points, checks: which run counts, its number from 1, and its results.
     platform: whose id `student_id` is.  members: who gets the grade, if a group or roster says so.
@@ -168,6 +168,10 @@ def summarize_submission(
     verdict = overall([check.verdict for one in scenarios for check in one.checks])
     if not scenarios:
         verdict = "fail"
+    has_points = verdict == "pass"
+    if submission.is_node:  # Ringscope has played these runs, and an error fails one anywhere
+        errors = ([run.crashed for run in done] for done in results.values())
+        verdict = overall([verdict, *(_of_runs(sum(one), len(one)) for one in errors)])
     points = _COUNTED[count](totals)
     counted = totals.index(points)
     checks = (*found.unbuilt, *_checks_of_run(found, counted))
@@ -193,7 +197,7 @@ def summarize_submission(
         reason=built.reason,
         compiler=built.last_lines,
         build_seconds=built.seconds,
-        passed=verdict == "pass",
+        passed=has_points,
         max=most,
         total=Spread.of(totals),
         totals=totals,
@@ -260,6 +264,10 @@ def _crash_notes(found: ProgramResults) -> Iterator[str]:
         yield f"The program crashed in {join_words(names)}: {how}"
 
 
+def _of_runs(failed: int, runs: int) -> PassVerdict:
+    return "pass" if not failed else "lucky" if failed < runs else "fail"
+
+
 def overall(verdicts: Sequence[PassVerdict]) -> PassVerdict:
     """Return the verdict on several checks: "fail" goes before "lucky", and that before "pass"."""
     if "fail" in verdicts:
@@ -290,7 +298,7 @@ def check_rate(checks: Sequence[Check]) -> CheckRate:
     lost = [(run, check) for run, check in enumerate(checks, start=1) if not check.passed]
     passed = runs - len(lost)
     low, high = wilson_interval(passed, runs)
-    verdict: PassVerdict = "lucky" if 0 < passed < runs else "fail" if lost else "pass"
+    verdict = _of_runs(len(lost), runs)
     return CheckRate(
         id=first.id,
         title=first.title,
