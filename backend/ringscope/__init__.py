@@ -42,7 +42,7 @@ if TYPE_CHECKING:
     from ringscope.workloads.workload import Workload as Workload
 
 #: Runs do not depend on it, see `ringscope.scenario.rules`.
-__version__ = "0.10.0"
+__version__ = "0.11.0"
 
 sys.meta_path.insert(0, OldPaths())
 
