@@ -88,8 +88,7 @@ class Comparison(msgspec.Struct, frozen=True):
             one = pair.a or pair.b
             assert one is not None
             ends = (_outcome_text(operation) for operation in (pair.a, pair.b))
-            asked = one.request or f"{one.kind} {one.key}"
-            lines.append(f"  {asked} at tick {one.started}: {' -> '.join(ends)}")
+            lines.append(f"  {one.asked} at tick {one.started}: {' -> '.join(ends)}")
         lines += [f"  {c.section} {c.check}: {c.a} -> {c.b} of {c.most}" for c in self.checks]
         marks = [*(("-", mark) for mark in self.marks_a), *(("+", mark) for mark in self.marks_b)]
         for sign, mark in sorted(marks, key=lambda pair: pair[1].tick):

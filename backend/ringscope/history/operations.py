@@ -1,11 +1,11 @@
 """Client operations with their answers and outcomes, collected from events."""
 
 from collections.abc import Sequence
+from typing import ClassVar
 
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.actions.operations import OPERATIONS
 from ringscope.events import (
     AnyEvent,
     LoggedEnd,
@@ -47,10 +47,9 @@ class OperationView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     reads: bool = False
     logged: LoggedEnd = ""
 
-    @property
-    def writes(self) -> bool:
-        """Whether it may change something."""
-        return not self.reads if self.request else OPERATIONS[self.kind].writes
+    # These properties of its event read only fields that it has, too.
+    writes: ClassVar[bool] = vars(OperationStarted)["writes"]
+    asked: ClassVar[str] = vars(OperationStarted)["asked"]
 
 
 class OperationTracker:

@@ -106,17 +106,20 @@ def check_played(scenario: Scenario, seed: int) -> None:
 
 def gives_cause(scenario: Scenario) -> bool:
     """Return quickly whether `check_played` has to examine anything."""
-    return _examiner(scenario).gives_cause() or bool(_mistake(scenario))
+    examiner = _examiner(scenario)
+    return examiner.gives_cause() or bool(examiner.mistake())
 
 
 def first_complaint(scenario: Scenario, folder: Path | None = None) -> str | None:
     """Return what `check_determinism` raises, if anything; a node is examined only once."""
-    return _examiner(scenario).first_complaint(folder) or _mistake(scenario)
+    examiner = _examiner(scenario)
+    return examiner.first_complaint(folder) or examiner.mistake()
 
 
 def complaint_after(scenario: Scenario, seed: int | None = None) -> str | None:
     """Return why a run that has been played does not count; None if it does."""
-    return _examiner(scenario).complaint_after(seed) or _mistake(scenario)
+    examiner = _examiner(scenario)
+    return examiner.complaint_after(seed) or examiner.mistake()
 
 
 def find_nondeterminism(scenario: Scenario, turns: int = CHECKED_TURNS) -> str | None:
@@ -124,7 +127,8 @@ def find_nondeterminism(scenario: Scenario, turns: int = CHECKED_TURNS) -> str |
 
     One process cannot show a dependence on the order of a set of texts; `ringscope verify` does.
     """
-    return _examiner(scenario).examine(turns) or _mistake(scenario)
+    examiner = _examiner(scenario)
+    return examiner.examine(turns) or examiner.mistake()
 
 
 def find_luck(scenario: Scenario) -> str | None:
@@ -153,14 +157,32 @@ class _Examiner:
     def find_luck(self) -> str | None:
         return None
 
+    def mistake(self) -> str | None:
+        return None
 
-class _PythonExaminer(_Examiner):
-    """Plays a class with and without the changes to what its peers share."""
+
+class _CodeExaminer(_Examiner):
+    """Tells what is known against a user's code, and plays nothing."""
 
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario)
         self.code = cast(NodeCode, scenario.code)
         self.known = _known[self.code]
+
+    def mistake(self) -> str | None:
+        """Return the known mistake; a stored run has to open, and gets a warning instead."""
+        scenario, mistake = self.scenario, self.code.mistake
+        if mistake is None:
+            return None
+        keys = {entry.key for entry in parse_entries(scenario.text, ErrorCollector(scenario.name))}
+        if "RULES" not in keys and scenario.rules == NEWEST_RULES:
+            return mistake
+        self.known.warn([mistake])
+        return None
+
+
+class _PythonExaminer(_CodeExaminer):
+    """Plays a class with and without the changes to what its peers share."""
 
     def gives_cause(self) -> bool:
         code, known = self.code, self.known
@@ -196,7 +218,7 @@ class _PythonExaminer(_Examiner):
         return _examine(self.scenario, turns)
 
 
-class _CppExaminer(_Examiner):
+class _CppExaminer(_CodeExaminer):
     """Plays a program with scrambled memory.  That gives a warning, and never a refusal."""
 
     def find_luck(self) -> str | None:
@@ -209,7 +231,7 @@ _EXAMINERS: dict[PeerKind, type[_Examiner]] = {
     "store": _Examiner,
     "Python": _PythonExaminer,
     "C++": _CppExaminer,
-    "program": _Examiner,  # its trial has played it twice, and its tape compares each later play
+    "program": _CodeExaminer,  # its trial has played it twice, and its tape compares later plays
 }
 
 
@@ -219,17 +241,6 @@ def _examiner(scenario: Scenario) -> _Examiner:
 
 def _may_reach_outside(code: NodeCode) -> bool:
     return code.shared.may_reach_outside or bool(code.outside)
-
-
-def _mistake(scenario: Scenario) -> str | None:
-    """Return the known mistake of a node; a stored run has to open, and gets a warning instead."""
-    if (code := scenario.code) is None or code.mistake is None:
-        return None
-    keys = {entry.key for entry in parse_entries(scenario.text, ErrorCollector(scenario.name))}
-    if "RULES" not in keys and scenario.rules == NEWEST_RULES:
-        return code.mistake
-    _known[code].warn([code.mistake])
-    return None
 
 
 def _refuse(scenario: Scenario, complaint: str | None) -> None:

@@ -37,7 +37,7 @@ from ringscope.nodes.scratch import spare_root
 from ringscope.nodes.values import is_plain_container, without_addresses
 from ringscope.protocol.ring import OWN_POSITIONS
 from ringscope.user_classes import is_deferred, never_runs, own_copies, own_members
-from ringscope.workloads.declared import declared_workload
+from ringscope.workloads.declared import DeclaredWorkload, declared_workload
 
 #: Hexadecimal digits of a digest.
 DIGEST_DIGITS = 12
@@ -98,8 +98,7 @@ class NodeCode:
         self.workload = declared_workload(self.name, self.members, reserved)
         self.model_classes: tuple[type, ...] = ()
         if self.workload:
-            self.operations = self.workload.handled
-            self.model_classes = self.workload.cls.__mro__
+            self._adopt(self.workload)
         # In a notebook or a script, a function beside the class may belong to another class.
         module = sys.modules.get(cls.__module__) if sources else None
         beside = vars(module) if module else {}
@@ -110,9 +109,6 @@ class NodeCode:
         is_used = self._mentions.has_name
         self.assumptions = assumptions_of(self.name, self.members, beside, is_used, notes)
         self._check_handlers()
-        for name, method in self.workload.methods.items() if self.workload else ():
-            if is_deferred(method):
-                self.blame(method.__code__, never_runs(f"the workload's {name}"))
         LOADED[reference] = self
 
     @classmethod
@@ -127,6 +123,13 @@ class NodeCode:
         cls = cloudpickle.dumps(self.cls)
         whole = self._with_modules
         return _from_pickle, (self.reference, cls, self.scenario, bases, whole, self.texts)
+
+    def _adopt(self, workload: DeclaredWorkload) -> None:
+        """Take the operations of `workload` in place of those of the store, and check its model."""
+        self.operations, self.model_classes = workload.handled, workload.cls.__mro__
+        for name, method in workload.methods.items():
+            if is_deferred(method):
+                self.blame(method.__code__, never_runs(f"the workload's {name}"))
 
     def _cached_texts(self) -> Mapping[str, str]:
         paths = dict.fromkeys(one.__code__.co_filename for one in self.functions)
