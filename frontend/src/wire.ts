@@ -469,7 +469,8 @@ export interface LogLines {
  * taken; `shrinking`: one of them is being made smaller, and has `lines` left. `error`: why it
  * `failed` or was ended. `coverage`: what the schedules have reached, in sentences.
  * `assumptions`: those that its node declares. `code`: what they have reached of the code of the
- * `node`, which is named as in `NODE`.
+ * `node`, which is named as in `NODE`. `smallest`: the run that is `shrinking`, as it is now; if
+ * the search is cancelled, that is the last of its `findings`.
  */
 export interface Hunt {
   job: string;
@@ -486,6 +487,7 @@ export interface Hunt {
   assumptions: readonly Assumption[];
   node: string | null;
   code: CodeCoverage;
+  smallest: Finding | null;
 }
 
 /** `examples`: commands by purpose, in which `$api` stands for the address of this list. */
@@ -1186,7 +1188,7 @@ export interface RunVerdict {
  * A `file` that the server reads again when it is saved, and the `name` of its scenario.
  *
  * `version` and, for a `.py`, `node` (as in `NODE`) are of the last content that could be loaded.
- * `error`: why today's cannot.
+ * `error`: why today's cannot, and `line`: the one of this file's code that is to blame, if any.
  *
  * Of a node that was named to the server itself, and not by its folder: `source` is what to call
  * it, such as `my-mp2/`, and `tests` are the course's scenarios that grade it.
@@ -1199,6 +1201,7 @@ export interface ServedFile {
   error: string | null;
   source: string;
   tests: readonly string[];
+  line: number | null;
 }
 
 /** An error on `line` (from 1) of a `.conf`; null: it concerns the whole file. */
@@ -1310,6 +1313,7 @@ export interface CheckDifference {
  * rejected line, a new role, what a node said, the handler that raised, or the property.
  * injected: a person has crashed, started or removed the peer while the run played.
  * brief: a shorter sentence, if `text` quotes an exception or gives advice; else empty.
+ * file, line: where a user's code has raised an exception.
  */
 export interface Mark {
   tick: number;
@@ -1325,6 +1329,8 @@ export interface Mark {
   detail: string;
   injected: boolean;
   brief: string;
+  file: string;
+  line: number;
 }
 
 /** A rule of the scenario, or the seed, by its name in a `.conf`, with its value in each run. */

@@ -113,6 +113,8 @@ export const mark = (tick: number, over: Partial<Mark> = {}): Mark => ({
   transaction: null,
   detail: "",
   injected: false,
+  file: "",
+  line: 0,
   brief: "",
   ...over,
 });

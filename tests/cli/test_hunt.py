@@ -32,7 +32,7 @@ def test_ctrl_c_during_shrinking_saves_the_finding(
     )
     result = invoke(*ALL_HOLDERS, "--promise", "durability", "--json")
     assert result.exit_code == 130
-    assert "Ctrl-C has stopped the shrinking" in json.loads(result.stdout)["conf"]
+    assert "The shrinking was stopped" in json.loads(result.stdout)["conf"]
     assert invoke("run", json.loads(result.stdout)["file"], "--properties").exit_code == FAILED
 
 

@@ -60,6 +60,7 @@ class Mark(msgspec.Struct, frozen=True, gc=False):
     rejected line, a new role, what a node said, the handler that raised, or the property.
     injected: a person has crashed, started or removed the peer while the run played.
     brief: a shorter sentence, if `text` quotes an exception or gives advice; else empty.
+    file, line: where a user's code has raised an exception.
     """
 
     tick: int
@@ -75,6 +76,8 @@ class Mark(msgspec.Struct, frozen=True, gc=False):
     detail: str = ""
     injected: bool = False
     brief: str = ""
+    file: str = ""
+    line: int = 0
 
 
 def new_mark(
@@ -187,7 +190,7 @@ class MarkBuilder:
         self.marks.append(
             new_mark(
                 event.tick, "exception", event.peer, told=event.text, detail=event.handler,
-                brief=brief,
+                brief=brief, file=event.file, line=event.line,
             )
         )  # fmt: skip
 

@@ -17,7 +17,7 @@ from ringscope.scenario.run_id import run_id
 
 #: Columns of a remark.
 _WIDTH = 98
-_CUT_SHORT = "Ctrl-C has stopped the shrinking, so some of these lines may not be needed."
+_CUT_SHORT = "The shrinking was stopped, so some of these lines may not be needed."
 
 
 class Finding(msgspec.Struct, frozen=True):
@@ -50,7 +50,7 @@ def make_finding(
     faults: str,
     is_cut_short: bool = False,
 ) -> Finding:
-    """Return the finding for `scenario`, which has no `SEED` and no comments, run with `seed`.
+    """Return the finding for `scenario`, which has no comments, run with `seed`.
 
     is_cut_short: the user waits for the end, so nothing is played to explain the violation.
     """
@@ -69,7 +69,7 @@ def make_finding(
     wrapped = partial(wrap, width=_WIDTH, break_on_hyphens=profile.breaks_on_hyphens)
     lines = [f"# {line}\n" for text in remark for line in wrapped(text)]
     rules, at, timeline = scenario.text.partition("AT ")
-    rules = with_value(f"{rules}SEED: {seed}\n", "RULES", str(scenario.rules))
+    rules = with_value(with_value(rules, "SEED", str(seed)), "RULES", str(scenario.rules))
     conf = f"{''.join(lines)}{rules}\n{at}{timeline}"
     keys = {action.key for action in scenario.timeline if isinstance(action, ClientOperation)}
     key = keys.pop() if len(keys) == 1 else ""

@@ -62,6 +62,7 @@ class SearchProgress(msgspec.Struct):
     broken: numbers of those that violated a guarantee, by class and property.
     shrinking: whether one of them is being shrunk; it has `lines` left, after so many `variants`.
     coverage: what they have reached.
+    smallest: while it is `shrinking`, returns the smallest run so far as a finding.
     """
 
     schedules: Counter[str] = msgspec.field(default_factory=Counter)
@@ -72,6 +73,7 @@ class SearchProgress(msgspec.Struct):
     lines: int = 0
     variants: int = 0
     coverage: Coverage = Coverage()
+    smallest: Callable[[], Finding] | None = None
 
 
 class Findings(Generator[Finding, None, None]):
@@ -208,6 +210,7 @@ def _searching(
                 try:
                     for small in _shrinking(small, violated, promise, within, executor):  # noqa: B020
                         tried.lines, tried.variants = len(small.actions), small.runs
+                        tried.smallest = partial(_cut_short, within, violated, small)
                         yield tried
                     finding = _call(executor, _finish, promise, within, violated, small)
                     # In this process a node's sets of texts have another order than in the worker.
@@ -218,7 +221,7 @@ def _searching(
                     tried.findings.append(_cut_short(within, violated, small))
                     yield tried
                     raise
-                tried.shrinking = False
+                tried.shrinking, tried.smallest = False, None
                 shrinking += monotonic() - since
                 kind = violation_kind(small.broken), tuple(one.verb() for one in small.actions)
                 if kind not in kinds:

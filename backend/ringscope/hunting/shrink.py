@@ -82,7 +82,7 @@ class ShrinkState:
     def cut_short(self) -> "ShrinkState":
         """Return the smallest run so far, in the form that a finding needs, with no step left."""
         small = copy(self)  # a thread may still be taking a step
-        small.steps = []
+        small.steps, small._judged = [], {}  # the shrinking may go on as if nobody had looked
         small.try_change()
         return small
 

@@ -97,7 +97,7 @@ class ServedFile(msgspec.Struct, frozen=True):
     """A `file` that the server reads again when it is saved, and the `name` of its scenario.
 
     `version` and, for a `.py`, `node` (as in `NODE`) are of the last content that could be loaded.
-    `error`: why today's cannot.
+    `error`: why today's cannot, and `line`: the one of this file's code that is to blame, if any.
 
     Of a node that was named to the server itself, and not by its folder: `source` is what to call
     it, such as `my-mp2/`, and `tests` are the course's scenarios that grade it.
@@ -110,6 +110,7 @@ class ServedFile(msgspec.Struct, frozen=True):
     error: str | None
     source: str = ""
     tests: Sequence[str] = ()
+    line: int | None = None
 
 
 class ServedFileList(msgspec.Struct, frozen=True):
@@ -170,7 +171,8 @@ class Hunt(msgspec.Struct, frozen=True):
     taken; `shrinking`: one of them is being made smaller, and has `lines` left. `error`: why it
     `failed` or was ended. `coverage`: what the schedules have reached, in sentences.
     `assumptions`: those that its node declares. `code`: what they have reached of the code of the
-    `node`, which is named as in `NODE`.
+    `node`, which is named as in `NODE`. `smallest`: the run that is `shrinking`, as it is now; if
+    the search is cancelled, that is the last of its `findings`.
     """
 
     job: str
@@ -187,6 +189,7 @@ class Hunt(msgspec.Struct, frozen=True):
     assumptions: Sequence[Assumption] = ()
     node: str | None = None
     code: CodeCoverage = CodeCoverage()
+    smallest: Finding | None = None
 
 
 class LogOf(msgspec.Struct, frozen=True):

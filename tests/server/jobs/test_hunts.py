@@ -3,12 +3,17 @@
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from time import monotonic, sleep
+from unittest.mock import Mock
 
 import msgspec
 import pytest
 from flask.testing import FlaskClient
 from tests.server.conftest import PATIENCE, application
 
+from ringscope.hunting.guarantees import first_violation
+from ringscope.scenario import parse_scenario
+from ringscope.server.jobs.hunts import HuntJobs, hunt_failures
+from ringscope.server.jobs.task import TaskContext
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
 from ringscope.server.wire import Hunt
@@ -61,6 +66,26 @@ def test_a_search_reports_its_progress_and_can_be_cancelled(client: FlaskClient)
     assert client.delete(f"/api/hunts/{job}").status_code == 204
     assert wait_until(has_ended, client, job).state == "cancelled"
     assert client.delete(f"/api/hunts/{job}").status_code == 409
+
+
+def test_cancelling_keeps_the_run_that_is_being_shrunk() -> None:
+    first = Hunt("job", "running", "quiet")
+    task = hunt_failures(first, "MAX_NNB: 10\nTICKS: 200\n", 0, ["fail half"], ["durability"], 60)
+    jobs = HuntJobs(Mock(), ServerLimits(), Mock(now=monotonic, spawn=lambda follow: follow()))
+
+    def cancelled_while_shrinking() -> Iterator[Hunt]:
+        for state in task.results(TaskContext(monotonic)):
+            yield state
+            if state.shrinking:
+                assert not jobs.find("job").findings
+                jobs.cancel("job")
+                return
+
+    jobs._launch(first, cancelled_while_shrinking(), lambda: None)
+    [finding] = jobs.find("job").findings
+    assert "The shrinking was stopped" in finding.conf
+    scenario = parse_scenario(finding.conf, "finding")
+    assert first_violation(scenario, scenario.seed, ["durability"]) == finding.broken
 
 
 @pytest.mark.slow

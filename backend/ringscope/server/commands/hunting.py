@@ -63,5 +63,5 @@ def read_hunt(server: Services, job: HuntId) -> Hunt:
 
 @rest("DELETE /api/hunts/<job>", open_to="guests")  # only its own client knows its id
 def cancel_hunt(server: Services, job: HuntId) -> None:
-    """Cancel a search."""
+    """Cancel a search; a run that it is shrinking becomes a finding as it is."""
     server.hunts.cancel(job)

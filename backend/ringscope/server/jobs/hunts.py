@@ -45,6 +45,8 @@ def hunt_failures(
             lines=state.lines,
             coverage=state.coverage.lines,
             code=state.coverage.code,
+            # Cancelling kills this process, so the server has to have it beforehand.
+            smallest=state.smallest() if state.smallest else None,
         )
 
 
@@ -97,7 +99,12 @@ class HuntJobs(Jobs[Hunt]):
     def find(self, job: str) -> Hunt:
         """Return the state of a search; one that has ended is never `shrinking`."""
         hunt = super().find(job)
-        return hunt if hunt.state == "running" else replace(hunt, shrinking=False)
+        if hunt.state == "running":
+            return hunt
+        findings, last = [*hunt.findings], hunt.smallest
+        if hunt.state == "cancelled" and last and all(one.run != last.run for one in findings):
+            findings.append(last)
+        return replace(hunt, shrinking=False, findings=findings, smallest=None)
 
     def _store(self, ended: Hunt) -> bool:
         return False
