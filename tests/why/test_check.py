@@ -10,10 +10,12 @@ from ringscope.grader import causes_of_check
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import QueryError
 from ringscope.why.check import explain_check
+from ringscope.why.explanation import new_explanation
 from ringscope.why.facts.clients import NoCopySent
 from ringscope.why.facts.code import PeerWaits
 from ringscope.why.facts.incidents import PeersChanged
 from ringscope.why.facts.membership import LastHeartbeat, LastNews, MemberDetected
+from ringscope.why.facts.otherwise import CheckOtherwise
 from ringscope.why.facts.verdicts import CheckOutgrown, DefectFound
 from ringscope.why.incident import WhyIncident
 from ringscope.why.operation import WhyOperation
@@ -46,6 +48,13 @@ def test_it_names_the_clicks_that_cost_the_points_and_no_others():
     assert [step.tick for step in found.steps] == sorted(step.tick for step in found.steps)
     assert found.steps[-1].tick == found.tick
     assert found.steps[-1].text == "The check needs this read to succeed. That cost 3 points."
+
+
+def test_a_deed_that_is_undone_takes_the_participle():
+    lines = ("AT 30 FAIL 3", "AT 40 FORGET 3")
+    rerun = RunInputs("read", READ, 425, lines).rerun()
+    told = new_explanation(rerun, "Why?", [CheckOtherwise(50, (), lines[1:], "read.1")], [])
+    assert told.answer.startswith("Had you not given up peer 3 at tick 40,")
 
 
 def test_a_click_is_told_as_what_the_reader_did_and_a_line_of_the_scenario_as_a_line():

@@ -2,8 +2,8 @@
 
 import re
 import unicodedata
-from collections.abc import Callable
-from typing import NamedTuple, TypeVar
+from collections.abc import Callable, Sequence
+from typing import NamedTuple, Self, TypeVar
 
 from ringscope.intake.values import (
     QUOTES,
@@ -30,18 +30,34 @@ class ScenarioError(ValueError):
     """Bad input: one sentence with file, line, what was expected and what to do.
 
     reason: the sentence without its location; line: line number from 1, or None.
+    keys: the settings that its author may have meant to give there.
+    raised_at: the file and the line of a user's code that are to blame, if any are.
     Further mistakes of the same file follow in the message, a line each.
     """
 
-    def __init__(self, reason: str, place: str = "", line: int | None = None) -> None:
+    def __init__(
+        self,
+        reason: str,
+        place: str = "",
+        line: int | None = None,
+        *,
+        keys: Sequence[str] = (),
+        raised_at: tuple[str, int] | None = None,
+    ) -> None:
         super().__init__(f"{place}: {reason}" if place else reason)
         self.reason = reason
         self.line = line
+        self.keys, self.raised_at = keys, raised_at
+
+    @classmethod
+    def in_code(cls, where: tuple[str, int] | None, reason: str) -> Self:
+        """Return the error for a file and line of a user's code, which begin its sentence."""
+        return cls(f"{where[0]}:{where[1]}: {reason}" if where else reason, raised_at=where)
 
     def with_location(self, source: str, line: int | None = None) -> "ScenarioError":
         """Return the same error with the location of the input."""
         place = source if line is None else f"{source}, line {line}"
-        return ScenarioError(self.reason, place, line)
+        return ScenarioError(self.reason, place, line, keys=self.keys, raised_at=self.raised_at)
 
     at = with_location  # its name in release 0.6
 

@@ -48,6 +48,8 @@ class ClientOperation(Action):
 
     #: What a client wants, in everyday words that begin with a regular verb.
     phrase: ClassVar[str]
+    #: The same after "asks peer 3", unless that is "to" and the phrase.
+    plea: ClassVar[str] = ""
     #: As in "operation 3 had written it".
     participle: ClassVar[str] = "written"
     #: Why it fails, after "the key".
@@ -122,7 +124,7 @@ class Read(ClientOperation):
     """A client reads a key."""
 
     writes = False
-    phrase = "ask for {key}"
+    phrase, plea = "ask for {key}", "for {key}"
 
 
 class Update(ClientOperation):

@@ -102,6 +102,7 @@ class Fault(Action):
     ended_by: the line that ends it early.
     deed: what a person did by injecting it, after "You" and before its `peer`, if it has one,
     with its fields in braces; empty: the line is quoted instead.
+    undone: its deed to a peer after "Had you not", if the verb takes another form there.
     offer: the label of a button that injects it, with its fields in braces; empty: its line.
     on: whether it affects peers or the network; does: kind of its effect.
     """
@@ -110,6 +111,7 @@ class Fault(Action):
     demo: ClassVar[str] = ""
     ended_by: ClassVar[str] = ""
     deed: ClassVar[str] = ""
+    undone: ClassVar[str] = ""
     offer: ClassVar[str] = ""
     on: ClassVar[Literal["peers", "network"]] = "peers"
     does: ClassVar[FaultImpact] = "crashes"

@@ -202,7 +202,7 @@ class Forget(Fault):
     peer: Peer
 
     title, demo, ended_by, does = "Forget a peer", "gone-for-good", "RESTART {peer}", "ends"
-    deed = "gave up"
+    deed, undone = "gave up", "given up"
 
     def apply(self, cluster: FaultContext) -> str | None:
         if not 1 <= self.peer <= cluster.size or cluster.state_of(self.peer) != "failed":

@@ -13,14 +13,14 @@ Stored runs depend on this syntax.  Other ways to write a line belong into `spel
 """
 
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass
 from difflib import get_close_matches
 
 from ringscope.actions.line_parser import ScenarioError
-from ringscope.intake.values import shown, suggest
+from ringscope.intake.values import folded, shown, suggest
 from ringscope.scenario.settings import SETTINGS
 
 #: The course's settings, in the order in which its program reads them.
@@ -28,11 +28,16 @@ COURSE_KEYS = ("MAX_NNB", "SINGLE_FAILURE", "DROP_MSG", "MSG_DROP_PROB", "CRUD_T
 #: What settings are called elsewhere; the first is in the text of the assignment.
 _SYNONYMS = {
     "MSGDROP": "MSG_DROP_PROB", "LOSS": "MSG_DROP_PROB", "NODES": "MAX_NNB", "NUMNODES": "MAX_NNB",
-    "MAXNODES": "MAX_NNB", "N": "MAX_NNB or REPLICAS", "R": "READ_QUORUM", "W": "WRITE_QUORUM",
-    "QUORUM": "READ_QUORUM or WRITE_QUORUM", "RF": "REPLICAS", "TREMOVE": "T_CLEANUP",
-    "TIMEOUT": "OPERATION_TIMEOUT or T_FAIL", "DURATION": "TICKS", "TOTALRUNNINGTIME": "TICKS",
+    "MAXNODES": "MAX_NNB", "R": "READ_QUORUM", "W": "WRITE_QUORUM", "RF": "REPLICAS",
+    "TREMOVE": "T_CLEANUP", "DURATION": "TICKS", "TOTALRUNNINGTIME": "TICKS",
     "VNODES": "VIRTUAL_NODES", "RANDOMSEED": "SEED",
 }  # fmt: skip
+#: Words that can stand for either of two settings.
+_AMBIGUOUS = {
+    "N": ("MAX_NNB", "REPLICAS"),
+    "QUORUM": ("READ_QUORUM", "WRITE_QUORUM"),
+    "TIMEOUT": ("OPERATION_TIMEOUT", "T_FAIL"),
+}
 #: After so many mistakes a file is read no further.
 MAX_ERRORS = 100
 
@@ -146,14 +151,19 @@ def parse_entries(text: str, complaints: ErrorCollector) -> Iterator[ConfEntry]:
 
 def suggest_key(name: str) -> str:
     """Return the setting that `name` most likely means, or an empty string."""
-    return suggest(name, SETTINGS, _SYNONYMS)
+    return " or ".join(_meant_keys(name))
+
+
+def _meant_keys(name: str) -> Sequence[str]:
+    meant = suggest(name, SETTINGS, _SYNONYMS)
+    return _AMBIGUOUS.get(folded(name), [meant] if meant else [])
 
 
 def unknown_key(name: str) -> ScenarioError:
     """Return the error for a setting that does not exist."""
     meant = suggest_key(name)
     advice = f"did you mean {meant}?" if meant else f"the keys are {', '.join(SETTINGS)}"
-    return ScenarioError(f"unknown key {shown(name)}; {advice}")
+    return ScenarioError(f"unknown key {shown(name)}; {advice}", keys=_meant_keys(name))
 
 
 def _skip_gap(text: str, position: int) -> int:
@@ -199,13 +209,15 @@ def _is_remark(text: str, position: int) -> bool:
 
 def _given_twice(name: str, first_line: int) -> ScenarioError:
     return ScenarioError(
-        f"{name} was already given on line {first_line}; every key may appear once, remove one"
+        f"{name} was already given on line {first_line}; every key may appear once, remove one",
+        keys=[name],
     )
 
 
 def _without_value(name: str) -> ScenarioError:
     return ScenarioError(
-        f"{name} has no value; write it after the colon, as in {name}: {SETTINGS[name].example}"
+        f"{name} has no value; write it after the colon, as in {name}: {SETTINGS[name].example}",
+        keys=[name],
     )
 
 
@@ -215,7 +227,9 @@ def _stray(text: str, position: int) -> ScenarioError:
     word = text[position : _end_of_word(text, position)]
     if word in SETTINGS and not (keylike and suggest_key(keylike[1])):
         return ScenarioError(
-            f"{word} has no colon; write a key and its value as in {word}: {SETTINGS[word].example}"
+            f"{word} has no colon; write a key and its value as in "
+            f"{word}: {SETTINGS[word].example}",
+            keys=[word],
         )
     if keylike is None:
         return ScenarioError(
@@ -228,7 +242,7 @@ def _stray(text: str, position: int) -> ScenarioError:
             "give each key one value and begin remarks with #"
         )
     if name.upper() in SETTINGS:
-        return ScenarioError(f"{name} needs one value; a remark must begin with #")
+        return ScenarioError(f"{name} needs one value; a remark must begin with #", keys=[name])
     return unknown_key(name)
 
 

@@ -245,7 +245,7 @@ class Scenario(ScenarioSettings):
                 lines[key.field] = entry.line
                 with complaints.at_line(entry.line):
                     values[key.field] = key.read(entry.value)
-        if "peers" not in lines and not any(map(_is_about_peers, complaints.errors)):
+        if "peers" not in lines and not any("MAX_NNB" in one.keys for one in complaints.errors):
             advice = "add a line such as MAX_NNB: 10"
             if values.get("node", "").isdecimal():
                 advice = f"NODE names a program; did you mean MAX_NNB: {values['node']}?"
@@ -311,10 +311,6 @@ def _as_one(errors: Sequence[ScenarioError]) -> ScenarioError:
         lines.append(f"and {'at least ' if len(errors) == MAX_ERRORS else ''}{more} more")
     errors[0].args = ("\n".join(lines),)
     return errors[0]
-
-
-def _is_about_peers(error: ScenarioError) -> bool:
-    return error.reason.startswith("MAX_NNB") or "did you mean MAX_NNB" in error.reason
 
 
 def conf_words() -> list[ConfWord]:

@@ -247,7 +247,8 @@ class _Speller:
                 raise unknown_key(pair[1])
         if inner := re.search(rf"\b({_NAMES}|^{_NAME}) ?=", text):
             raise ScenarioError(
-                f"{inner[1]} stands within other text; give it its own line, or begin that with #"
+                f"{inner[1]} stands within other text; give it its own line, or begin that with #",
+                keys=[inner[1]],
             )
 
 

@@ -13,10 +13,10 @@ def deed_before_peers(fault: Fault) -> str:
     return fault.deed.format_map(vars(fault)) if "peer" in vars(fault) else ""
 
 
-def deed_of(action: Action) -> str:
-    """Return, for example, `crashed peer 3` or `split the network`."""
+def deed_of(action: Action, is_undone: bool = False) -> str:
+    """Return, for example, `crashed peer 3`; is_undone: it is to follow `Had you not`."""
     if not isinstance(action, Fault):
         return f"sent {action.text}"
     if deed := deed_before_peers(action):
-        return f"{deed} {name_peers(action.peers)}"
+        return f"{(is_undone and action.undone) or deed} {name_peers(action.peers)}"
     return action.deed.format_map(vars(action)) or f"injected {action.text}"

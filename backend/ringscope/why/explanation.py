@@ -143,7 +143,8 @@ def _as_deeds(fact: _Fact, injected: Mapping[str, Action]) -> _Fact:
         return fact
     lines = fact.injected if isinstance(fact, IncidentOrigin) else getattr(fact, "lines", ())
     done = {line: injected[line] for line in lines if line in injected}
-    return replace(fact, deeds={n: f"{deed_of(one)} at tick {one.tick}" for n, one in done.items()})
+    deeds = {n: f"{deed_of(one, fact.undoes)} at tick {one.tick}" for n, one in done.items()}
+    return replace(fact, deeds=deeds)
 
 
 def new_explanation(

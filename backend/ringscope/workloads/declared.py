@@ -190,13 +190,13 @@ class DeclaredWorkload:
             if may_refuse and isinstance(error, RefusedError):
                 raise
             methods = filter(isfunction, self._members.values())
-            files, where = {one.__code__.co_filename for one in methods}, ""
+            files, where = {one.__code__.co_filename for one in methods}, None
             for frame, line in walk_tb(error.__traceback__):
                 if frame.f_code.co_filename in files:
-                    where = f"{PurePath(frame.f_code.co_filename).name}:{line}: "
+                    where = PurePath(frame.f_code.co_filename).name, line
             said = f"{type(error).__name__}: {error}".removesuffix(": ")
-            raise WorkloadError(
-                f"{where}the workload {self.name} failed in {what}: {said}"
+            raise WorkloadError.in_code(
+                where, f"the workload {self.name} failed in {what}: {said}"
             ) from None
 
 

@@ -10,6 +10,8 @@ export interface PeerAppearance {
   readonly suspicion: number;
   /** Text beside the peer; empty if it is healthy. */
   readonly note: string;
+  /** The note begins with the status, so nothing needs both. */
+  readonly notesStatus?: boolean;
   /** Ticks per turn of the peer; 0: paused. */
   readonly pace?: number;
   /** Draw it faded. */
@@ -55,21 +57,27 @@ export function actualAppearance(
     case "waiting":
       return { status: "waiting", suspicion: 0, note: "" };
     case "joining":
-      return { status: "joining", suspicion: 0, note: "joining" };
+      return { status: "joining", suspicion: 0, note: "joining", notesStatus: true };
     case "leaving":
-      return { status: "leaving", suspicion, note: "leaving" };
+      return { status: "leaving", suspicion, note: "leaving", notesStatus: true };
     case "left":
-      return { status: "left", suspicion, note: `left at ${peer.since}` };
+      return { status: "left", suspicion, note: `left at ${peer.since}`, notesStatus: true };
     case "failed":
       return peer.known_by === 0 && limits?.node?.lists !== null
-        ? { status: "removed", suspicion: 0, note: "removed by all" }
-        : { status: "crashed", suspicion, note: suspicion ? suspectedBy(peer, observers) : `crashed at ${peer.since}` };
+        ? { status: "removed", suspicion: 0, note: "removed by all", notesStatus: true }
+        : {
+            status: "crashed",
+            suspicion,
+            note: suspicion ? suspectedBy(peer, observers) : `crashed at ${peer.since}`,
+            notesStatus: !suspicion,
+          };
     case "member":
       return peer.suspected_by
         ? {
             status: "suspected",
             suspicion,
             note: [describePace(peer), suspectedBy(peer, observers)].filter(Boolean).join(", "),
+            notesStatus: peer.pace === 1,
             pace: peer.pace,
           }
         : { status: "alive", suspicion: 0, note: describePace(peer), pace: peer.pace };
@@ -103,6 +111,7 @@ export function observedAppearance(
       status: "suspected",
       suspicion: 1,
       note: limits.node?.lists === "node" ? "suspected" : `silent for ${age}`,
+      notesStatus: limits.node?.lists === "node",
     };
   return { status: "alive", suspicion: 0, note: "" };
 }

@@ -30,7 +30,7 @@
   let box: HTMLElement;
   let editor = $state.raw<CodeEditor | null>(null);
   /** Why the last save has failed. */
-  let refusal: string | null = $state(null);
+  let refusal: { text: string; line: number | null } | null = $state.raw(null);
   let saves = $state(0);
   /** The node's own scenario, around which a search begins. */
   let searched: ScenarioInfo | undefined = $state.raw();
@@ -39,11 +39,11 @@
   const source = $derived(drafts.get(name) ?? "");
   const served = $derived(servedFiles.ofNode(name)?.node);
   const { run } = $derived(nodeOnPage);
-  const raised = $derived(
-    run?.node?.reference === served ? run?.model.marks.find(({ lane }) => lane === "error")?.text : null,
-  );
-  const error = $derived(refusal ?? raised);
-  const line = $derived(Number.parseInt(error?.split(`${name}.py:`)[1] ?? "") || null);
+  const raised = $derived.by(() => {
+    const mark = run?.node?.reference === served ? run?.model.marks.find(({ lane }) => lane === "error") : null;
+    return mark && { text: mark.text, line: mark.file === `${name}.py` ? mark.line : null };
+  });
+  const { text: error, line } = $derived(refusal ?? raised ?? { text: null, line: null });
   /** What the last search has reached, if it was in exactly this text. */
   const reached = $derived.by(() => {
     const hunt = failureSearch.latest;
@@ -77,12 +77,12 @@
     try {
       const text = source;
       const file = await saveNode(name, text);
-      refusal = file.error;
+      refusal = file.error ? { text: file.error, line: file.line } : null;
       if (!refusal) saved = { source: text, node: file.node };
       if (!refusal) await next(file);
     } catch (problem) {
       if (!(problem instanceof ApiError)) throw problem;
-      refusal = problem.message;
+      refusal = { text: problem.message, line: null };
     } finally {
       saves--;
     }

@@ -51,7 +51,7 @@
       {:else if isLate}
         <p class="notice small">Computing tick {run.tick}; this is still tick {lastTickOf(run.shown!.tick)}.</p>
       {/if}
-      {#if run.info?.error && !run.info.error.includes(run.headlines[0]!.text)}
+      {#if run.info?.error && run.info.error !== run.headlines[0]!.text}
         <p class="notice bad small" role="alert">
           {run.info.state === "broken" ? "The run stopped: " : ""}{run.info.error}
         </p>

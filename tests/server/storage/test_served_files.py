@@ -41,6 +41,26 @@ def test_a_save_on_a_full_disk_is_loaded_once_there_is_room(tmp_path, monkeypatc
         assert mended.node != before[0].node
 
 
+@pytest.mark.parametrize(
+    ("source", "line"),
+    [
+        (NODE.format("= 1"), 3),
+        (NODE.format(1) + "1 / 0\n", 4),
+        (NODE.format(1) + "    async def start(self): pass\n", 4),
+        (NODE.format(1) + "    def on_tick(self): pass\n", 4),
+        ("import helper\n" + NODE.format(1), None),
+        ("# own.py:1 has no node\n", None),
+    ],
+)
+def test_an_error_comes_with_the_line_of_the_file_that_is_to_blame(tmp_path, source, line):
+    (tmp_path / "helper.py").write_text("raise ValueError('see own.py:2')\n")
+    (node := tmp_path / "own.py").write_text(source)
+    with closing(ServedFiles(FileOffer([node]), tmp_path / "kept")) as files:
+        [file] = files.all().files
+    assert file.error
+    assert file.line == line
+
+
 LOAD = """
 import os, pathlib, sys
 from ringscope.nodes.loading.files import load_node

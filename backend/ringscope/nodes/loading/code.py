@@ -217,12 +217,14 @@ class NodeCode:
                 )
             if not (isfunction(member) and self.is_handler(name)):
                 continue
-            where = "{}:{}".format(*self.locate(Exception(), member))
+            where = self.locate(Exception(), member)
             if iscoroutinefunction(member) or isgeneratorfunction(member):
-                raise ScenarioError(f"{where}: {never_runs(f'the handler {name}')}; {HOW_TO_WAIT}")
+                raise ScenarioError.in_code(
+                    where, f"{never_runs(f'the handler {name}')}; {HOW_TO_WAIT}"
+                )
             if name in ("on_start", "on_tick") and len(signature(member).parameters) < 2:
-                raise ScenarioError(
-                    f"{where}: {name} takes messages, and has no sender; did you mean {name[3:]}?"
+                raise ScenarioError.in_code(
+                    where, f"{name} takes messages, and has no sender; did you mean {name[3:]}?"
                 )
 
 
@@ -306,7 +308,7 @@ def _execute(
             places.append((error.filename or "", error.lineno or 1))
         own = [(sources.main, 1), *(place for place in places if place[0] in sources.modules)]
         text = describe_error(error).replace(f"{reference}.", "")
-        raise ScenarioError("{}:{}: {}".format(*own[-1], text)) from None
+        raise ScenarioError.in_code(own[-1], text) from None
     classes = [one for one in vars(module).values() if isinstance(one, type)]
     nodes = [one for one in classes if issubclass(one, Node)]
     nodes = [one for one in nodes if one.__module__ == module.__name__] or [

@@ -179,13 +179,13 @@ class ServedFiles:
         return False
 
     def _load(self, path: Path) -> None:
-        name, error = self._free_name(path), None
+        name, error, line = self._free_name(path), None, None
         try:
             scenario = self._load_node(path) if is_node_file(path) else self._load_conf(path)
             self.scenarios[path] = scenario.with_(name=name)
             self._origins[name, scenario.text] = path
         except Exception as failure:  # of any kind, or the other files would not be loaded
-            error = _describe(failure, path)
+            error, line = _describe(failure, path), _blamed_line(failure, path)
             if isinstance(failure, OSError) or isinstance(failure.__cause__, OSError):
                 self._retries[path] = monotonic() + RETRY_SECONDS
             known = self._files.get(path)
@@ -198,7 +198,9 @@ class ServedFiles:
         version = reference_of(name, last.text) if last else ""
         own = last if node and path in self._offer.files else None
         source = own.capabilities.words.source if own else ""
-        self._files[path] = ServedFile(path.name, name, node, version, error, source, _tests(own))
+        self._files[path] = ServedFile(
+            path.name, name, node, version, error, source, _tests(own), line
+        )
 
     def _load_node(self, path: Path) -> Scenario:
         needed = self._needed[path] = set()
@@ -263,6 +265,11 @@ def _describe(failure: Exception, path: Path) -> str:
             "not to blame, and the server keeps trying."
         )
     return f"{path.name} cannot be loaded, because of a bug in Ringscope: {failure!r}"
+
+
+def _blamed_line(failure: Exception, path: Path) -> int | None:
+    where = failure.raised_at if isinstance(failure, ScenarioError) else None
+    return where[1] if where and where[0] == path.name else None
 
 
 def _forget_parsed() -> None:

@@ -38,22 +38,21 @@ def describe_request(operation: OperationView) -> str:
     """Return what a client does, such as `asks peer 8 for coffee`."""
     if operation.request:
         return f"sends {quote_names(operation.request)} to peer {operation.coordinator}"
-    peer, phrase = f"peer {operation.coordinator}", _phrase(operation)
-    if phrase.startswith("ask "):
-        return f"asks {peer} {phrase.removeprefix('ask ')}"
-    return f"asks {peer} to {phrase}"
+    kind = OPERATIONS[operation.kind]
+    plea = _filled(kind.plea or f"to {kind.phrase}", operation)
+    return f"asks peer {operation.coordinator} {plea}"
 
 
 def _needed(one: OperationView) -> str:
     return f"{number_word(one.quorum)} {verb(one.quorum, 'is', 'are')} needed"
 
 
-def _phrase(operation: OperationView) -> str:
-    """Return what a client wants, such as `change coffee to white`."""
+def _filled(form: str, operation: OperationView) -> str:
+    """Return a form of words with the operation's texts, such as `change coffee to white`."""
     kind = OPERATIONS[operation.kind]
     texts = dict(zip(kind.operand_names, operation.operands, strict=True))
     named = {"key": operation.key, "value": operation.value, **texts}
-    return kind.phrase.format_map({name: quote_names(text) for name, text in named.items()})
+    return form.format_map({name: quote_names(text) for name, text in named.items()})
 
 
 def _verb(operation: OperationView) -> str:
@@ -159,7 +158,8 @@ class ClientScenes:
 
     def _written(self, one: OperationView) -> Scene:
         story, end = self._story, (one.ended or 0) + 1
-        kind, does = OPERATIONS[one.kind], _phrase(one).replace(" ", "s ", 1)
+        kind = OPERATIONS[one.kind]
+        does = _filled(kind.phrase, one).replace(" ", "s ", 1)
         title, note, weight, chapter = f"A client {does}.", "", 0, ""
         if one.key == story.key:
             stored = None if kind.deletes else one.value

@@ -19,7 +19,7 @@ ChangeKind: TypeAlias = Literal[
 _CHANGES: dict[ChangeKind, str] = {
     "set": "set {place} to {new}",
     "changed": "changed {place} from {old} to {new}",
-    "deleted": "deleted {place} (it was {old})",
+    "deleted": "deleted {place} ({it} was {old})",
     "added": "added {new} to {place}",
     "removed": "removed {old} from {place}",
     "appended": "appended {new} to {place}",
@@ -31,7 +31,7 @@ _CHANGES: dict[ChangeKind, str] = {
 #: After a restart no line of the handler need have made a change: the crash did.
 _AFTER_RESTART: dict[ChangeKind, str] = _CHANGES | {
     "changed": "reset {place} from {old} to {new}",
-    "deleted": "lost {place} (it was {old})",
+    "deleted": "lost {place} ({it} was {old})",
     "removed": "lost {old} from {place}",
     "cut": "lost {old} from {place}",
 }
@@ -89,10 +89,10 @@ def _change_clauses(
     for one, *more in alike.values():
         place = join_words(each.name + each.entry for each in (one, *more))
         form = (_AFTER_RESTART if is_restart else _CHANGES)[one.how]
-        form = form.replace("it was", "each was") if more else form
         form = form if one.old or one.how != "deleted" else "deleted {place}"
         new = one.new if one.how == "stored" else said.value(one.new)  # a key's value is quoted
-        yield form.format(place=place, entry=one.entry, old=said.value(one.old), new=new)
+        it = "each" if more else "it"
+        yield form.format(place=place, entry=one.entry, old=said.value(one.old), new=new, it=it)
 
 
 class Unusual(msgspec.Struct, frozen=True):

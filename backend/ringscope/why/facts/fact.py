@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Mapping, Sequence
-from typing import TypeAlias
+from typing import ClassVar, TypeAlias
 
 import msgspec
 
@@ -30,6 +30,9 @@ class Fact(msgspec.Struct, frozen=True, tag_field="kind", tag=_kind):
 
     tick: int
     peers: Sequence[int]
+
+    #: Whether it tells of a run without its `deeds`.
+    undoes: ClassVar[bool] = False
 
     @property
     def text(self) -> str:

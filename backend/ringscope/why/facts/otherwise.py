@@ -12,7 +12,7 @@ _FEW = 4
 
 def _without(lines: Sequence[str], deeds: Deeds) -> str:
     written, done = written_and_done(lines, deeds)
-    not_done = f"you not {done.replace('gave up', 'given up')},"
+    not_done = f"you not {done},"
     if not written:
         return f"Had {not_done}"
     return f"Without {written}" + (f", and had {not_done}" if done else "")
@@ -32,6 +32,8 @@ class OperationOtherwise(Fact, frozen=True):
     is_right: bool = False
     took: int | None = None
     deeds: Deeds = NO_DEEDS
+
+    undoes = True
 
     @property
     def text(self) -> str:
@@ -67,6 +69,8 @@ class PropertyOtherwise(Fact, frozen=True):
     is_end: bool
     deeds: Deeds = NO_DEEDS
 
+    undoes = True
+
     @property
     def text(self) -> str:
         until = "" if self.is_end else f" until tick {self.tick}"
@@ -93,6 +97,8 @@ class ListOtherwise(Fact, frozen=True):
     lines: Sequence[str]
     deeds: Deeds = NO_DEEDS
 
+    undoes = True
+
     @property
     def text(self) -> str:
         would = "would" if self.is_listed else "would not"
@@ -105,6 +111,8 @@ class CheckOtherwise(Fact, frozen=True):
     lines: Sequence[str]
     check: str
     deeds: Deeds = NO_DEEDS
+
+    undoes = True
 
     @property
     def text(self) -> str:

@@ -50,7 +50,7 @@ def claim_steps(
 def _symptoms(handlers: HandlerTracker, found: Counterexample) -> Iterator[HandlerCall]:
     """Yield the calls that last changed what the claim reads, the latest first."""
     for change in reversed(found.last_changes(_CHANGES)):
-        names = {stem(place.rpartition(" in ")[2]) for place in change.places()}
+        names = {*map(stem, change.places())}
         calls = [one for one in handlers.calls(change.tick, change.tick) if one.peer == change.peer]
         changes = {call: [*call.changes, *store_changes(call)] for call in calls}
         named = [call for call in calls if names & {stem(one.name) for one in changes[call]}]

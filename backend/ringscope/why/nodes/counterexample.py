@@ -39,12 +39,16 @@ _NAMED = 6
 
 
 class ValueChange(NamedTuple):
-    """In `tick` the values of `peer` became `new`; `old` is None if it had just started."""
+    """In `tick` the values of `peer` became `new`; `old` is None if it had just started.
+
+    sets: by the place of an element, such as `3 in votes`, that of its set.
+    """
 
     tick: int
     peer: int
     old: Values | None
     new: Values
+    sets: Mapping[str, str]
 
     def news(self) -> ValuesHeld:
         """Return the values that are new, and the places that have none any more."""
@@ -53,9 +57,9 @@ class ValueChange(NamedTuple):
         return ValuesHeld(self.tick, (self.peer,), new, [one for one in old if one not in self.new])
 
     def places(self) -> list[str]:
-        """Return the places whose values have changed."""
+        """Return the places whose values have changed; a set stands for its elements."""
         news = self.news()
-        return [*news.values, *news.missing]
+        return [self.sets.get(one, one) for one in (*news.values, *news.missing)]
 
 
 class Counterexample(NamedTuple):
@@ -184,10 +188,14 @@ def _only(value: Any, kept: Collection[object], depth: int = _DEPTH) -> object:
 
 
 class _View:
-    """Shows the attributes `names` of a node; of long lists only where those of `nodes` part."""
+    """Shows the attributes `names` of a node; of long lists only where those of `nodes` part.
+
+    sets: as in `ValueChange`, for all elements that it has shown.
+    """
 
     def __init__(self, names: Sequence[str], kept: _Kept, nodes: Sequence[Node]) -> None:
         self._names, self._kept = names, kept
+        self.sets: dict[str, str] = {}
         self._starts = {name: _first_difference([_get(n, name) for n in nodes]) for name in names}
 
     def values(self, node: Node) -> Values:
@@ -208,7 +216,9 @@ class _View:
                 if key in kept:
                     yield from self._entries(f"{name}[{describe(key)}]", one, depth - 1)
         elif kept is not None and isinstance(value, set | frozenset):
-            yield from sorted((f"{describe(one)} in {name}", "") for one in value if one in kept)
+            for place in sorted(f"{describe(one)} in {name}" for one in value if one in kept):
+                self.sets[place] = name
+                yield place, ""
         else:
             yield name, shorten(describe(value, room=SHOWN_CHARACTERS))
 
@@ -245,7 +255,7 @@ def _changes(rerun: Rerun, view: _View, peers: Sequence[int], last: int) -> Iter
                 old = known[peer][1] if peer in known and known[peer][0] is node else None
                 _, new = known[peer] = node, view.values(node)
                 if new != old and (new or old):
-                    yield ValueChange(tick.number, peer, old, new)
+                    yield ValueChange(tick.number, peer, old, new, view.sets)
 
 
 def _host(cluster: Cluster) -> NodeHost:

@@ -12,8 +12,8 @@
   const appearances = $derived(looksOf(shown, run.observer, run.info!));
 
   function state({ peer }: PeerView): string {
-    const { status, note } = appearances[peer - 1]!;
-    return note && !note.startsWith(status) ? `${status}, ${note}` : status;
+    const { status, note, notesStatus } = appearances[peer - 1]!;
+    return note && !notesStatus ? `${status}, ${note}` : status;
   }
 
   const PEERS: Column<PeerView>[] = [
