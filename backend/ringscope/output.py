@@ -50,7 +50,8 @@ _SIGNS: dict[str, bytes] = {
         rb"|\A.*\n\s*\S.*, (official|strict) rubric\s+\xe2\x94\x8f"
         rb"|No\s+protection\s+from\s+an\s+attacker\.\s*\Z"
     ),
-    "trace": rb'\A\{"displayTimeUnit":"ms","traceEvents":\[\s*\{"ph":"M","name":"process_name"',
+    "trace": rb'\A\{"displayTimeUnit":"ms",(?:"otherData":\{"run_id":"[0-9a-f]{16}","conf":|'
+    rb'"traceEvents":\[\s*\{"ph":"M","name":"process_name")',
 }
 #: Bytes that are compared at each end of a file; the longest beginning is a page with its styles.
 _END = 1 << 16

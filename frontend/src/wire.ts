@@ -3223,7 +3223,7 @@ export interface StepTest {
  * The grade of a submission's program; one line in the JSON output.
  *
  * reason, error, compiler: why it was not built, the first error, and the lines from there on.
- * passed: whether all checks passed in all runs.
+ * passed: whether all checks passed in all runs.  verdict: also fails by an error of a node.
  * totals: official points of the first runs of all scenarios together, of the second ones, ….
  * counted, counted_run, points, checks: which run counts, its number from 1, and its results.
  * platform: whose id `student_id` is.  members: who gets the grade, if a group or roster says so.

@@ -65,4 +65,4 @@ def test_the_properties_alone_give_the_exit_code_of_their_option_and_it_says_so(
     assert (judged.exit_code, graded.exit_code) == (0, 1)
     summary, remark = judged.stdout.splitlines()[-2:]
     assert summary == graded.stdout.splitlines()[-1]
-    assert remark.endswith("the verdict would be: passed.")
+    assert remark.endswith("of the properties alone: passed.")

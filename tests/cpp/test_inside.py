@@ -136,7 +136,7 @@ def test_a_server_shows_variables_and_a_review_and_names_the_command(
         review = client.get(f"{at}/review").json
         assert (review["blocking"], len(review["warnings"])) == ([], 1)
         command = shlex.split(client.post(f"{at}/debug").json["command"])
-    assert command[-2:] == ["--node", str(tmp_path / "mine")]
+    assert command[-2:] == ["--node", f"{tmp_path}/mine/"]
     result = invoke(*command[1:], "--tick", "100", "--peer", "99", "--debugger", "none")
     assert (result.exit_code, "peer 99 does not run at tick 100" in result.output) == (2, True)
 

@@ -189,10 +189,11 @@ def _of_properties(runs: Sequence[JudgedRun]) -> GradingVerdict:
 
 def _say_if_points_decide(runs: Sequence[JudgedRun]) -> None:
     """Say why the exit code is not that of the verdict."""
-    if (alone := _of_properties(runs)) != worst_outcome(one.verdict.outcome for one in runs):
+    whole, alone = worst_outcome(one.verdict.outcome for one in runs), _of_properties(runs)
+    if whole != alone:
         click.echo(
-            f"The course's test decides that; by its properties alone, which give this command's "
-            f"exit code, the verdict would be: {alone}."
+            f"By the course's test the verdict is {whole}. The exit code of --properties is that "
+            f"of the properties alone: {alone}."
         )
 
 
@@ -224,6 +225,7 @@ def judge_seeds(
                 if runs and not in_json:
                     _print_summary(scenario.name, runs)
                     _print_worst(name, runs)
+                    _say_if_points_decide(runs)
             outcomes.append(_of_properties(runs))
     return worst_outcome(outcomes)
 
@@ -388,8 +390,8 @@ def run_twice(name: "RunName", scratch: Path) -> list[Path]:
                 raise BadInput(f"{name.scenario.name} could not be run: {said.splitlines()[-1]}")
     finally:
         for child in children:
-            child.kill()
-            child.communicate()
+            with child:  # closes its pipe, and waits for it
+                child.kill()
     return folders
 
 
