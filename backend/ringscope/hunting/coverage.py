@@ -190,7 +190,7 @@ class Coverage(msgspec.Struct, frozen=True):
             were = verb(len(self.unchecked), "was", "were")
             yield (
                 f"{capitalize(join_words(self.unchecked))} {were} not checked in any schedule; "
-                "ringscope run --properties says what is lacking."
+                "a run of the scenario with --properties says what is lacking."
             )
         if self.unjudged:
             yield (
