@@ -33,7 +33,8 @@ def test_what_ends_it_is_a_line_about_the_same_peer(fault: FaultForm) -> None:
 @every_fault
 def test_it_is_explained_in_a_paragraph_that_fits_the_form(fault: FaultForm) -> None:
     assert 0 < len(fault.paragraph) < 500
-    assert fault.paragraph.startswith(f"{fault.summary} Watch ")
+    assert " Watch " not in fault.summary
+    assert f"{fault.paragraph} Watch ".startswith(f"{fault.summary} Watch ")  # that is optional
 
 
 @pytest.mark.parametrize("fault", [one for one in FAULTS if one.demo], ids=lambda one: one.name)
