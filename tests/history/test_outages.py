@@ -48,8 +48,6 @@ LIMITS = {
         f"{down(150, 2, 3, 4, 5)}; {back(155, 2, 3)}",
     ),
     "the peer that stayed may not have been admitted": (newcomer(106), newcomer(105)),
-    "a newcomer is no witness": (f"{ALONE}; 150 JOIN 6", f"{ALONE}; 150 JOIN 6; {back(150, 2)}"),
-    "an empty disk is no witness": (f"{ALONE}; 150 RESTART 2", f"{ALONE}; 150 RESTART 2 KEEP"),
     "a peer that left may have had one of two copies": (
         f"140 LEAVE 5; {ONE_MISSING}",
         f"30 LEAVE 5; 120 READ k VIA 1; {ONE_MISSING}",
@@ -88,5 +86,8 @@ def test_the_store_may_wait_only_while(limit):
     assert not is_forgiven(outside)
 
 
-def test_only_rules_9_need_witnesses():
-    assert not is_forgiven(f"{ALONE}; 150 JOIN 6", head="RULES: 8\n")
+@pytest.mark.parametrize("line", ["JOIN 6", "RESTART 2"])
+def test_only_rules_9_may_wait_for_a_witness(line):
+    lines = f"{ALONE}; 150 {line}"
+    assert [is_forgiven(lines, f"RULES: {rules}\n") for rules in (8, 9, 10)] == [False, True, False]
+    assert not is_forgiven(f"{lines}; {back(150, 3)}", "RULES: 9\n")

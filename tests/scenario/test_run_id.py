@@ -6,6 +6,7 @@ from ringscope.actions.operations import Create
 from ringscope.faults.network import Heal
 from ringscope.faults.peers import Fail
 from ringscope.scenario import Scenario, parse_scenario
+from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.scenario.run_id import run_id
 
 TEXT = "MAX_NNB: 10\nCRUD_TEST: READ\nAT 50 FAIL 3\nAT 20 CREATE k v\n"
@@ -66,7 +67,7 @@ def test_it_depends_on_the_rules_and_not_on_the_version(monkeypatch: pytest.Monk
     assert run_id(parse_scenario(TEXT, "test", rules=6), 1) != before
     monkeypatch.setattr("ringscope.__version__", "9.9.9")
     assert run_id(scenario(), 1) == before
-    assert run_id(scenario(f"{TEXT}RULES: 9\n"), 1) == before
+    assert run_id(scenario(f"{TEXT}RULES: {NEWEST_RULES}\n"), 1) == before
 
 
 def test_it_is_short_and_the_same_everywhere() -> None:

@@ -114,14 +114,6 @@ def test_a_last_peer_that_restarts_does_not_take_itself_for_the_last_to_have_ser
     assert results(scenario(3, *lines, ticks=240)) == ["a", "b", "timeout"]
 
 
-@pytest.mark.parametrize("back", [41, 45, 90])
-def test_the_peer_that_the_others_went_on_without_does_not_go_on_with_newcomers(back):
-    lines = ["20 CREATE k a", "40 FAIL 2", "40 FAIL 3", "40 CUT BETWEEN 2,3 AND OTHERS UNTIL 220"]
-    lines += [f"{back} RESTART 2 KEEP", f"{back} RESTART 3 KEEP", "130 UPDATE k b VIA 2"]
-    lines += ["140 JOIN 4", "140 JOIN 5", "200 READ k VIA 1", "290 READ k VIA 1"]
-    assert results(scenario(3, *lines, ticks=300)) == ["a", "b", "timeout", "b"]
-
-
 def test_a_hand_over_that_no_peer_can_relay_names_the_peer_and_the_cure():
     lines = ["30 CREATE k a", "40 CUT FROM 3 TO 2,5", "40 CUT FROM 1 TO 2", "50 FAIL 4"]
     verdict = progress(scenario(5, *lines))

@@ -58,38 +58,6 @@ def test_by_rules_8_it_is_played_as_ever(name):
 LEFT_ALONE = ["20 CREATE k a", "40 FAIL 2", "40 FAIL 3"]
 
 
-@pytest.mark.parametrize(
-    ("lines", "answer"),
-    [
-        (["100 RESTART 2 KEEP"], "a"),
-        (["100 RESTART 2"], "timeout"),
-        (["100 JOIN 4", "100 JOIN 5"], "timeout"),
-        (["100 RESTART 2", "100 RESTART 3"], "a"),
-        (["100 JOIN 4", "120 FORGET 2", "120 FORGET 3"], "a"),
-        (["100 FORGET 2", "110 RESTART 2 KEEP"], "timeout"),
-    ],
-)
-def test_a_last_peer_goes_on_with_a_witness_or_when_nobody_is_missing(lines, answer):
-    played = scenario(3, *LEFT_ALONE, *lines, "180 READ k")
-    assert results(played) == ["a", answer]
-    assert progress(played).standing == ("open" if answer == "timeout" else "holds")
-
-
-def test_the_last_of_two_peers_goes_on_with_a_newcomer():
-    assert results(scenario(2, "20 CREATE k a", "40 FAIL 2", "100 JOIN 3", "130 READ k"))[1] == "a"
-
-
-def test_a_newcomer_is_a_witness_once_it_was_admitted():
-    lines = ["20 CREATE k a", "30 JOIN 4", *(f"90 FAIL {peer}" for peer in (2, 3, 4))]
-    assert results(scenario(3, *lines, "130 RESTART 4 KEEP", "180 READ k")) == ["a", "a"]
-
-
-def test_a_leaver_that_the_group_went_on_without_admits_nobody():
-    lines = [*LEFT_ALONE, "40 CUT BETWEEN 2,3 AND OTHERS", "41 RESTART 2 KEEP", "41 RESTART 3 KEEP"]
-    lines += ["90 UPDATE k b VIA 2", "100 JOIN 4", "100 JOIN 5", "120 LEAVE 1", "180 READ k VIA 4"]
-    assert results(scenario(3, *lines)) == ["a", "b", "timeout"]
-
-
 def test_a_peer_cannot_tell_whether_the_peers_out_of_its_reach_have_restarted():
     lines = [*LEFT_ALONE, "40 CUT BETWEEN 2,3 AND OTHERS", "100 JOIN 4"]
     restarts = ["70 RESTART 2 KEEP", "70 RESTART 3 KEEP"]

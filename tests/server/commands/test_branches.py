@@ -8,6 +8,7 @@ import pytest
 from flask.testing import FlaskClient
 from tests.server.conftest import SMALL, application
 
+from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.server.web.factory import Config
 
 Json = dict[str, Any]
@@ -100,7 +101,7 @@ def test_equal_actions_give_the_same_run_id(client: FlaskClient, parent: Json) -
 def test_the_conf_of_a_run_gives_the_same_run(client: FlaskClient, parent: Json) -> None:
     conf = client.get(f"/api/runs/{parent['id']}/run.conf")
     assert conf.content_type == "text/plain; charset=utf-8"
-    lines = "SEED: 5\nRULES: 9\n# by hand\nAT 10 FAIL 2\nAT 20 FAIL 3\n"
+    lines = f"SEED: 5\nRULES: {NEWEST_RULES}\n# by hand\nAT 10 FAIL 2\nAT 20 FAIL 3\n"
     assert conf.text == SMALL + lines == parent["conf"]
     again = post(client, "/api/runs", {"text": conf.text, "paused": True, "tick": 30})
     assert again["run_id"] == parent["run_id"]

@@ -1,9 +1,10 @@
 """Outages of the whole group, after which the store may have to wait for peers that are down.
 
 It may if these can have gone on by themselves: if they are a quorum, counting peers that have lost
-their disks.  Since rules 9 it may also wait if too few *witnesses* run to show that the others have
-not gone on.  docs/reference/outages.md states these conditions.  They are worked out from the
+their disks.  docs/reference/outages.md states these conditions.  They are worked out from the
 events alone, not from what the store believes.
+
+Under rules 9 it may also wait without an outage, if too few *witnesses* run; see `store.rules9`.
 """
 
 from collections.abc import Callable, Collection
@@ -13,7 +14,7 @@ from ringscope.events import ActionApplied, AnyEvent, PeerFailed, PeerLeft, Peer
 from ringscope.faults.peers import Forget
 from ringscope.history.presence import Life
 from ringscope.history.properties.property import PropertyContext
-from ringscope.scenario.rules import WITNESSES
+from ringscope.scenario.rules import TERMS, WITNESSES
 from ringscope.simulation.hosts.store_host import FOUNDERS
 
 
@@ -33,11 +34,12 @@ class Outages:
         self._context, self._peers, self._had_time = context, context.presence, had_time
         self._quorum = min(context.scenario.read_quorum, context.scenario.write_quorum)
         self._stopped = 0  # crashes and leaves so far
-        self._needs_witnesses = context.scenario.rules >= WITNESSES
+        self._has_terms = context.scenario.rules >= TERMS
+        self._needs_witnesses = context.scenario.rules == WITNESSES
         # The peers that have lost their disks, until the store has served with them again.
         self._wiped: set[int] = set()
-        # The peers that are new or have lost their disks, until the group is sure to have admitted
-        # them.  All others are witnesses.
+        # If witnesses are needed: the peers that are new or have lost their disks, until the group
+        # is sure to have admitted them.  All others are witnesses.
         self._unadmitted: set[int] = set()
         self._known: set[int] = set()  # the peers that have ever started
         # Whether a change of the roster may have left keys with too few copies.  If peer 3 of three
@@ -55,12 +57,7 @@ class Outages:
 
     @property
     def may_wait(self) -> bool:
-        """Whether the store may wait for the peers that are down.
-
-        If peers 2 and 3 of three crash at 40 and peer 4 joins at 100, it may: peer 1 cannot tell
-        whether they have restarted out of its reach.  If peer 2 comes back with its disk, it may
-        not.
-        """
+        """Whether the store may wait for the peers that are down."""
         peers = self._peers
         lacks_witnesses = not self._has_witnesses(peers.running)
         if not peers.crashed or not (self.has_happened or lacks_witnesses):
@@ -107,7 +104,7 @@ class Outages:
         is_new = life.origin == "new"
         self._is_thinned |= is_new and len(self._peers.roster) <= self._quorum
         # A peer that has left comes back without a disk, and does not know what it has done.
-        has_rejoined = self._needs_witnesses and is_new and peer in self._known
+        has_rejoined = self._has_terms and is_new and peer in self._known
         if life.has_lost_disk or (has_rejoined and not life.has_disk):
             self._wiped.add(peer)
         if self._needs_witnesses and (is_new or life.has_lost_disk):
@@ -131,7 +128,7 @@ class Outages:
         if life and not is_settled(life):
             self.has_happened |= len(oldest) < self._quorum or not is_settled(oldest[-1])
         # A peer that stops during its hand-over cannot show that it has what a forgotten one had.
-        if life and self._needs_witnesses and self._was_ever_thinned:
+        if life and self._has_terms and self._was_ever_thinned:
             self._is_thinned |= event.peer in self._unadmitted or not is_settled(life)
         self._stopped += 1
         self._is_thinned |= isinstance(event, PeerLeft)

@@ -12,7 +12,8 @@ key then survives with its last holder.
 
 Who may have served a range?  A peer that serves it knows, since each later one had to ask it.  If
 none is left, every member is asked.  That proves something only if the member list has all peers
-that serve.  So a peer that starts late first has to *know the group*; `recovery` says when it does.
+that serve.  So a peer that starts late first has to *know the group*.  It does once a *sponsor*
+has replied, a peer that knows the group itself.  If there is none, `recovery` decides.
 
 A listed peer is alive, but the link to it may be cut.  So requests that stay unanswered also go by
 way of other members.
@@ -20,7 +21,7 @@ way of other members.
 The `State` of a peer changes like this:
 
     from         to           when
-    SEEKING      TAKING_OVER  a peer that knows the group has replied, and so have enough witnesses
+    SEEKING      TAKING_OVER  a sponsor has replied
     SEEKING      RECOVERING   all members have replied without that
     RECOVERING   TAKING_OVER  `recovery` allows it, or a member has come to know the group
     RECOVERING   SEEKING      a new round begins
@@ -393,8 +394,8 @@ class HandOver:
         """Record what a reply says about the group, and join the group if that is enough."""
         if not self.knows_group:
             assert not isinstance(reply.saved, SavedMembers)
-            self.recovery.hear(source, reply.saved, bool(reply.served) or not reply.knows_more)
-            self.knows_group = self.recovery.is_admitted
+            self.recovery.hear(source, reply.saved)
+            self.knows_group = reply.is_of_sponsor
 
     def run_due(self, now: int, send: SendMessage) -> int:
         """Serve what has been handed over and ask for the rest; return when to go on."""
@@ -509,7 +510,7 @@ class HandOver:
                 awaited[peer] = missing
                 waiting |= missing
         # No replica serves these ranges, so any member may have been the last one to.
-        # A peer that has too few witnesses looks for them among all members, too.
+        # A peer that is not admitted yet takes nobody's word for that.
         if orphaned := self.pending - (self._vouched if self.knows_group else NOWHERE) - waiting:
             self._defers = self._should_defer(ring)
             members = [ring.first] if self._defers else ring.members

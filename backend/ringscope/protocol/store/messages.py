@@ -88,8 +88,8 @@ class SavedView(GroupView, frozen=True, gc=False):
     """What a peer keeps on its disk about the group; it is lost with the disk.
 
     term: the latest term that the peer has heard of; ring_term: the term in which it had `ring`.
-    is_witness: no term that matters can have begun before the peer, with this disk, was on the
-    roster.  That is true of the first peers, and of any other once the group has admitted it.
+    is_witness: the peer has been in the group, with this disk, since it was put on the roster.
+    That is true of the first peers, and of any other once it is admitted.
     """
 
     term: int = 0
@@ -290,6 +290,11 @@ class HandOverReply(msgspec.Struct, frozen=True, gc=False):
     saved: GroupView | SavedMembers | None
     copies: tuple[tuple[str, Copy], ...] = ()
     promises: tuple[tuple[str, Promise], ...] = ()
+
+    @property
+    def is_of_sponsor(self) -> bool:
+        """Whether the sender knows the group, and of no holder that the receiver could miss."""
+        return self.saved is None and (bool(self.served) or not self.knows_more)
 
     @property
     def keys(self) -> tuple[str, ...]:

@@ -1,8 +1,9 @@
 """Recovery: when a peer that has started late may take its member list for that of the group.
 
-The peer knows the roster, its disk and its messages.  Usually it meets peers that know the group,
-and these *admit* it.  After an outage there are none, and the peers that are back go on as soon as
-the missing ones cannot have served without them.  That is so in two cases:
+The peer knows the roster, its disk and its messages.  Usually it meets a *sponsor*, a peer that
+knows the group, and that *admits* it; see `hand_over`.  After an outage there is none, and the
+peers that are back go on as soon as the missing ones cannot have served without them.  That is so
+in two cases:
 
 - None is missing of the members that failed last (Skeen, 1985, "Determining the Last Process to
   Fail").  See `_may_have_served`.
@@ -11,17 +12,14 @@ the missing ones cannot have served without them.  That is so in two cases:
 
 A majority, as in Raft, would not be enough: this store goes on with any two peers that survive.
 
-In the second case a missing peer may be alive and out of reach, and notice nothing.  Two rules keep
-it from serving old copies:
+In the second case a missing peer may be alive and out of reach, and notice nothing.  So the others
+first begin a new *term*, named by its tick, and **all of them** write it to their disks.  Replies
+of different terms form no quorum, and a peer that hears of a later term stops serving until it is
+admitted and handed its ranges like a restarted one.
 
-1. The others first begin a new *term*, named by its tick, and **all of them** write it to their
-   disks.  Replies of different terms form no quorum, and a peer that hears of a later term stops
-   serving until it is admitted and handed its ranges like a restarted one.
-2. One peer cannot admit others by its word alone.  That takes a quorum of *witnesses*: peers that
-   would have heard of a later term.  See `is_admitted`.
-
-Fewer peers than a quorum are missing when a term begins, so every quorum of witnesses has one that
-took part.  Hence the peers of an earlier term never become a quorum again.
+The peers of the earlier term become a quorum again only if they admit a newcomer or an empty disk
+while all the others are out of reach.  That is a split group, as after any long partition.  To
+prevent it, a last survivor could never go on, since it cannot tell a crash from a partition.
 
 The examples below have quorums of two.
 """
@@ -73,10 +71,6 @@ class OutageRecovery:
         self._met = dict(self._view.met)
         #: By peer that has replied and does not know the group either: its view.
         self._views: dict[int, GroupView] = {}
-        #: The witnesses among the other peers that have replied.
-        self._witnesses: set[int] = set()
-        #: Whether a peer that knows the group has replied, and lists no member unknown here.
-        self._has_sponsor = False
         #: The term in which the present members first had all replied without knowing the group.
         self._idle_term: int | None = None
         #: Caches, since a peer that waits asks and is asked again and again.
@@ -85,8 +79,7 @@ class OutageRecovery:
 
     def state_for_hash(self) -> object:
         """Return the state that `state_hash` covers."""
-        replies = self._views, sorted(self._witnesses), self._has_sponsor, self._idle_term
-        return self.view(), replies
+        return self.view(), self._views, self._idle_term
 
     # --- the own view -----------------------------------------------------------------------
 
@@ -122,18 +115,11 @@ class OutageRecovery:
 
     def begin_round(self) -> None:
         """Forget the replies so far."""
-        self._views, self._witnesses, self._has_sponsor, self._found = {}, set(), False, None
+        self._views, self._found = {}, None
 
-    def hear(self, peer: int, view: GroupView | None, lists_no_more: bool) -> None:
-        """Record a reply of `peer`.
-
-        view: None if `peer` knows the group.
-        lists_no_more: the reply shows that `peer` knows of no holder that is unknown here.
-        """
-        if view is None or _is_witness(view):
-            self._witnesses.add(peer)
+    def hear(self, peer: int, view: GroupView | None) -> None:
+        """Record the `view` in a reply of `peer`; None if `peer` knows the group."""
         if view is None:
-            self._has_sponsor |= lists_no_more
             self._views.pop(peer, None)
         elif self._views.get(peer) is view:
             return
@@ -152,18 +138,6 @@ class OutageRecovery:
 
     # --- the decisions ----------------------------------------------------------------------
 
-    @property
-    def is_admitted(self) -> bool:
-        """Whether a peer that knows the group has replied, and a quorum of witnesses.
-
-        Say peers 2 and 3 crash at tick 40, restart out of the reach of peer 1, and begin term 70.
-        Peer 1 only sees them gone.  If it admitted the newcomer 4 at tick 100, both pairs would
-        serve.  But peer 2 with its disk is a witness: it either brings term 70 along, or proves
-        that there is no such term.
-        """
-        witnesses = len(self._witnesses) + _is_witness(self._view)
-        return self._has_sponsor and witnesses >= self.roster.smallest_group
-
     def wait(self, ring: Ring, since: int) -> OutageWait:
         """Return for whom to wait, now that all members of `ring` have replied.
 
@@ -178,7 +152,7 @@ class OutageRecovery:
 
     def looks_lasting(self, ring: Ring) -> bool:
         """Return whether the replies so far show missing peers that are enough for a quorum."""
-        if self._has_sponsor or self.roster.count_absent(ring) < self.roster.smallest_group:
+        if self.roster.count_absent(ring) < self.roster.smallest_group:
             return False
         return bool(self._find(ring).may_have_served)
 
@@ -186,11 +160,11 @@ class OutageRecovery:
     def _has_left_nobody_behind(self) -> bool:
         """Whether no missing peer can serve in the present term apart from the members.
 
-        Either a member serves in this term already, or the members have begun it together.  A term
-        that one of them merely brings along is not enough.  Say peers 1 and 2 begin term 70, peer 2
-        restarts, and meets only peer 3.  Peer 1 serves in term 70, so these two need a later one.
+        The members must have begun it together.  A term that one of them merely brings along is
+        not enough.  Say peers 1 and 2 begin term 70, peer 2 restarts, and meets only peer 3.  Peer
+        1 serves in term 70, so these two need a later one.
         """
-        return self._has_sponsor or (self._idle_term is not None and self._idle_term < self.term)
+        return self._idle_term is not None and self._idle_term < self.term
 
     def _find(self, ring: Ring) -> Findings:
         if self._found is None or self._found[:2] != (ring, self.roster.changes):
@@ -207,8 +181,8 @@ class OutageRecovery:
         since = max(view.tick for view in current.values()) - self.patience
         last, has_served = self._last_members(views.values(), since)
         wiped = sorted(peer for peer, view in views.items() if view.is_wiped)
-        was_forgotten = any(view.ring and not _is_witness(view) for view in views.values())
-        is_known = has_served and not (wiped or was_forgotten or self._has_sponsor)
+        was_forgotten = any(view.ring and not was_admitted(view) for view in views.values())
+        is_known = has_served and not (wiped or was_forgotten)
         lacks_no_write = self._lacks_no_write(ring, len(wiped), last, current)
         return Findings(self._may_have_served(ring, last, is_known), lacks_no_write, wiped)
 
@@ -234,7 +208,6 @@ class OutageRecovery:
         - A member was forgotten, and is back.  Peers 4 and 5 may have gone on for that very reason.
         - The last list is too short to have served.  If peer 1 was left alone, peers 2 and 3 may
           have gone on without it later.
-        - A member knows the group, and has too few witnesses.
         """
         roster = self.roster.peers
         return sorted((last if is_known and last <= roster else roster) - ring.listed)
@@ -258,7 +231,8 @@ class OutageRecovery:
         return unaccounted < roster.smallest_group <= len(whole) and last & ring.listed <= whole
 
 
-def _is_witness(view: GroupView) -> bool:
+def was_admitted(view: GroupView) -> bool:
+    """Return whether the peer of `view` has been in the group since it was put on the roster."""
     return isinstance(view, SavedView) and view.is_witness
 
 

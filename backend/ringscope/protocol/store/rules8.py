@@ -1,10 +1,10 @@
 """The store of rules 8, as its differences from today's.  Stored runs depend on every line.
 
-It has no terms and no witnesses: one peer that knows the group admits another.  Instead, a peer
-that was left alone reads from the roster whether the others have been restarted since, which no
-real peer could.  A peer that the group went on without, and that has not removed the others,
-serves old copies when it is back.  A repair outbids a write that is on its way, which then times
-out.  Replicas that have granted their leases to different writers can stay out of step for long.
+It has no terms.  Instead, a peer that was left alone reads from the roster whether the others have
+been restarted since, which no real peer could.  A peer that the group went on without, and that has
+not removed the others, serves old copies when it is back.  A repair outbids a write that is on its
+way, which then times out.  Replicas that have granted their leases to different writers can stay
+out of step for long.
 """
 # ruff: noqa: D102 (the base classes say what these methods do)
 
@@ -177,12 +177,12 @@ class HandOver8(HandOver):
     def _hear(self, source: int, reply: HandOverReply) -> None:
         if reply.saved is not None:
             self._remember(source, reply.saved)
-        elif reply.served or not reply.knows_more:
+        elif reply.is_of_sponsor:
             self.knows_group = True
 
     def _remember(self, source: int, memory: GroupView | SavedMembers) -> None:
         assert isinstance(memory, GroupView)
-        self.recovery.hear(source, memory, False)
+        self.recovery.hear(source, memory)
 
     def run_due(self, now: int, send: SendMessage) -> int:
         ring, patience = self.ring, self.recovery.patience

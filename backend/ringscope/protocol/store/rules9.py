@@ -1,0 +1,73 @@
+"""The store of rules 9, as its differences from today's.  Stored runs depend on every line.
+
+A sponsor is not enough to admit a peer.  That also takes a quorum of *witnesses*: peers that would
+have heard of a later term.  So a peer that is left alone never goes on with a newcomer or an empty
+disk, not even if the others have really crashed.
+"""
+# ruff: noqa: D102 (the base classes say what these methods do)
+
+from ringscope.protocol.ring import Ring
+from ringscope.protocol.store.hand_over import HandOver
+from ringscope.protocol.store.messages import GroupView, HandOverReply, SavedMembers
+from ringscope.protocol.store.node import KeyValueNode
+from ringscope.protocol.store.recovery import OutageRecovery, was_admitted
+from ringscope.protocol.store.roster import PeerRoster
+
+
+class OutageRecovery9(OutageRecovery):
+    """A peer may have a sponsor, and still have to recover as after an outage."""
+
+    def __init__(
+        self, peer: int, view: GroupView | None, roster: PeerRoster, patience: int
+    ) -> None:
+        super().__init__(peer, view, roster, patience)
+        #: The witnesses among the other peers that have replied.
+        self._witnesses: set[int] = set()
+        self._has_sponsor = False
+
+    def state_for_hash(self) -> object:
+        replies = self._views, sorted(self._witnesses), self._has_sponsor, self._idle_term
+        return self.view(), replies
+
+    def begin_round(self) -> None:
+        super().begin_round()
+        self._witnesses, self._has_sponsor = set(), False
+
+    def count(self, peer: int, view: GroupView | None, is_sponsor: bool) -> bool:
+        """Record the reply of `peer`, as in `hear`; return whether this peer is admitted now."""
+        if view is None or was_admitted(view):
+            self._witnesses.add(peer)
+        self._has_sponsor |= is_sponsor
+        self.hear(peer, view)
+        witnesses = len(self._witnesses) + was_admitted(self._view)
+        return self._has_sponsor and witnesses >= self.roster.smallest_group
+
+    def looks_lasting(self, ring: Ring) -> bool:
+        return not self._has_sponsor and super().looks_lasting(ring)
+
+    @property
+    def _has_left_nobody_behind(self) -> bool:
+        return self._has_sponsor or super()._has_left_nobody_behind
+
+    def _may_have_served(self, ring: Ring, last: set[int], is_known: bool) -> list[int]:
+        return super()._may_have_served(ring, last, is_known and not self._has_sponsor)
+
+
+class HandOver9(HandOver):
+    """Asks for witnesses."""
+
+    recovery: OutageRecovery9
+
+    def _hear(self, source: int, reply: HandOverReply) -> None:
+        if not self.knows_group:
+            assert not isinstance(reply.saved, SavedMembers)
+            self.knows_group = self.recovery.count(source, reply.saved, reply.is_of_sponsor)
+
+
+class KeyValueNode9(KeyValueNode):
+    """Has the hand-over and the recovery of rules 9."""
+
+    make_hand_over: type[HandOver] = HandOver9
+    make_recovery: type[OutageRecovery] = OutageRecovery9
+
+    __slots__ = ()

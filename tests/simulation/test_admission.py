@@ -1,0 +1,51 @@
+"""A last survivor goes on with whoever comes, and what that costs.  Rules 9 waited instead."""
+
+import pytest
+
+from simulation.test_availability import progress
+from simulation.test_changes import results, scenario
+from simulation.test_terms import LEFT_ALONE
+
+
+@pytest.mark.parametrize(
+    ("lines", "by_rules_9"),
+    [
+        (["100 RESTART 2 KEEP"], "a"),
+        (["100 RESTART 2"], "timeout"),
+        (["100 JOIN 4"], "timeout"),
+        (["100 JOIN 4", "100 JOIN 5", "103 LEAVE 1"], "timeout"),
+        (["100 RESTART 2", "100 RESTART 3"], "a"),
+        (["100 JOIN 4", "120 FORGET 2", "120 FORGET 3"], "a"),
+        (["100 FORGET 2", "110 RESTART 2 KEEP"], "timeout"),
+    ],
+)
+def test_a_last_peer_goes_on_with_any_second_one(lines, by_rules_9):
+    played = scenario(3, *LEFT_ALONE, *lines, "180 READ k")
+    for rules, answer in {9: by_rules_9, 10: "a"}.items():
+        assert results(played.with_(rules=rules)) == ["a", answer]
+        standing = progress(played.with_(rules=rules)).standing
+        assert standing == ("open" if answer == "timeout" else "holds")
+
+
+def test_by_rules_9_the_last_of_two_peers_goes_on_with_a_newcomer():
+    played = scenario(2, "20 CREATE k a", "40 FAIL 2", "100 JOIN 3", "130 READ k", rules=9)
+    assert results(played) == ["a", "a"]
+
+
+def test_by_rules_9_a_newcomer_is_a_witness_once_it_was_admitted():
+    lines = ["20 CREATE k a", "30 JOIN 4", *(f"90 FAIL {peer}" for peer in (2, 3, 4))]
+    assert results(scenario(3, *lines, "130 RESTART 4 KEEP", "180 READ k", rules=9)) == ["a", "a"]
+
+
+def behind_a_cut(back, **settings):
+    """Peers 2 and 3 restart out of the reach of peer 1 and go on; then newcomers join peer 1."""
+    lines = [*LEFT_ALONE, "40 CUT BETWEEN 2,3 AND OTHERS UNTIL 220"]
+    lines += [f"{back} RESTART 2 KEEP", f"{back} RESTART 3 KEEP", "130 UPDATE k b VIA 2"]
+    lines += ["140 JOIN 4", "140 JOIN 5", "200 READ k VIA 1", "290 READ k VIA 1"]
+    return scenario(3, *lines, ticks=300, **settings)
+
+
+@pytest.mark.parametrize("back", [41, 45, 90])
+def test_a_survivor_behind_a_cut_serves_its_old_value_with_newcomers_until_the_cut_heals(back):
+    assert results(behind_a_cut(back)) == ["a", "b", "a", "b"]
+    assert results(behind_a_cut(back, rules=9)) == ["a", "b", "timeout", "b"]
