@@ -634,7 +634,7 @@ export interface Explanation {
   steps: readonly ExplanationStep[];
   faults?: readonly string[];
   notes?: readonly string[];
-  facts?: readonly (FaultActive | FaultOver | PeersChanged | LineApplied | NoFaultYet | IncidentOrigin | OperationOtherwise | OperationsUnchanged | PropertyOtherwise | ViolatedAnyway | ListOtherwise | CheckOtherwise | MaybeLuck | WithMoreTime | WithDisks | StillInForce | LongOver | CauseUnknown | FailsAnyway | ClientAsked | ClientGot | WrongResult | CoordinatorLost | NeverWritten | KeyInTheWay | KeyHolders | CopiesChanged | CopiesNow | NoCopySent | CopiesRestored | RoundBegan | ReplicasReplied | ReplicasDown | RoundHindered | ReplicasSilent | RepliesUseless | RoundTally | RefusalDecided | NoTimeLeft | OperationSlow | WriteState | ReplicasEmpty | StoreWaits | WriteStored | WriteMissed | WriteLost | CopyObtained | DecidedEarly | LastHeartbeat | NoHeartbeat | MemberSilent | MemberDetected | DetectionJudged | LastNews | NoNews | ListChanged | ListState | ListSeen | MembersNoticed | MessageCarried | MessageMoved | MessageHindered | TargetDown | TargetReacted | ListUpdated | ReplyDecided | MessagesMissed | HandlerRan | StepsOmitted | TrailEnded | PeerAnswered | NoResult | ReplicasLogged | PeerWaits | ValuesHeld | PeerPrinted | SystemObserved | PropertyViolated | CheckJudged | OperationBehind | LogLine | CheckOutgrown | DefectFound)[];
+  facts?: readonly (FaultActive | FaultOver | PeersChanged | LineApplied | NoFaultYet | IncidentOrigin | OperationOtherwise | OperationsUnchanged | PropertyOtherwise | ViolatedAnyway | ListOtherwise | CheckOtherwise | MaybeLuck | WithMoreTime | WithDisks | StillInForce | LongOver | CauseUnknown | FailsAnyway | ClientAsked | ClientGot | WrongResult | CoordinatorLost | NeverWritten | KeyInTheWay | KeyHolders | CopiesChanged | CopiesNow | NoCopySent | CopiesRestored | RoundBegan | ReplicasReplied | ReplicasDown | RoundHindered | ReplicasSilent | RepliesUseless | RoundTally | RefusalDecided | NoTimeLeft | OperationSlow | WriteState | ReplicasEmpty | StoreWaits | WriteStored | WriteMissed | WriteLost | HoldersUnlisted | CopyObtained | DecidedEarly | LastHeartbeat | NoHeartbeat | MemberSilent | MemberDetected | DetectionJudged | LastNews | NoNews | ListChanged | ListState | ListSeen | MembersNoticed | MessageCarried | MessageMoved | MessageHindered | TargetDown | TargetReacted | ListUpdated | ReplyDecided | MessagesMissed | HandlerRan | StepsOmitted | TrailEnded | PeerAnswered | NoResult | ReplicasLogged | PeerWaits | ValuesHeld | PeerPrinted | SystemObserved | PropertyViolated | CheckJudged | OperationBehind | LogLine | CheckOutgrown | DefectFound)[];
   tick?: number | null;
   key?: string;
   transaction?: number;
@@ -1742,7 +1742,7 @@ export interface ExplanationStep {
   part: "cause" | "effect" | "missing" | "root";
   text: string;
   messages: readonly MessageRef[];
-  fact: FaultActive | FaultOver | PeersChanged | LineApplied | NoFaultYet | IncidentOrigin | OperationOtherwise | OperationsUnchanged | PropertyOtherwise | ViolatedAnyway | ListOtherwise | CheckOtherwise | MaybeLuck | WithMoreTime | WithDisks | StillInForce | LongOver | CauseUnknown | FailsAnyway | ClientAsked | ClientGot | WrongResult | CoordinatorLost | NeverWritten | KeyInTheWay | KeyHolders | CopiesChanged | CopiesNow | NoCopySent | CopiesRestored | RoundBegan | ReplicasReplied | ReplicasDown | RoundHindered | ReplicasSilent | RepliesUseless | RoundTally | RefusalDecided | NoTimeLeft | OperationSlow | WriteState | ReplicasEmpty | StoreWaits | WriteStored | WriteMissed | WriteLost | CopyObtained | DecidedEarly | LastHeartbeat | NoHeartbeat | MemberSilent | MemberDetected | DetectionJudged | LastNews | NoNews | ListChanged | ListState | ListSeen | MembersNoticed | MessageCarried | MessageMoved | MessageHindered | TargetDown | TargetReacted | ListUpdated | ReplyDecided | MessagesMissed | HandlerRan | StepsOmitted | TrailEnded | PeerAnswered | NoResult | ReplicasLogged | PeerWaits | ValuesHeld | PeerPrinted | SystemObserved | PropertyViolated | CheckJudged | OperationBehind | LogLine | CheckOutgrown | DefectFound | null;
+  fact: FaultActive | FaultOver | PeersChanged | LineApplied | NoFaultYet | IncidentOrigin | OperationOtherwise | OperationsUnchanged | PropertyOtherwise | ViolatedAnyway | ListOtherwise | CheckOtherwise | MaybeLuck | WithMoreTime | WithDisks | StillInForce | LongOver | CauseUnknown | FailsAnyway | ClientAsked | ClientGot | WrongResult | CoordinatorLost | NeverWritten | KeyInTheWay | KeyHolders | CopiesChanged | CopiesNow | NoCopySent | CopiesRestored | RoundBegan | ReplicasReplied | ReplicasDown | RoundHindered | ReplicasSilent | RepliesUseless | RoundTally | RefusalDecided | NoTimeLeft | OperationSlow | WriteState | ReplicasEmpty | StoreWaits | WriteStored | WriteMissed | WriteLost | HoldersUnlisted | CopyObtained | DecidedEarly | LastHeartbeat | NoHeartbeat | MemberSilent | MemberDetected | DetectionJudged | LastNews | NoNews | ListChanged | ListState | ListSeen | MembersNoticed | MessageCarried | MessageMoved | MessageHindered | TargetDown | TargetReacted | ListUpdated | ReplyDecided | MessagesMissed | HandlerRan | StepsOmitted | TrailEnded | PeerAnswered | NoResult | ReplicasLogged | PeerWaits | ValuesHeld | PeerPrinted | SystemObserved | PropertyViolated | CheckJudged | OperationBehind | LogLine | CheckOutgrown | DefectFound | null;
   suspect: string;
 }
 
@@ -2288,6 +2288,17 @@ export interface WriteLost {
   value: string | null;
   how: "crashed" | "dropped" | "higher" | "left" | "lower";
   by: string | null;
+}
+
+/** A coordinator listed none of the `holders` of `value`; `down`: those that had crashed. */
+export interface HoldersUnlisted {
+  kind: "holders-unlisted";
+  tick: number;
+  peers: readonly number[];
+  key: string;
+  value: string | null;
+  holders: readonly number[];
+  down: readonly number[];
 }
 
 /** Peers stored `value`, for the `cause` of `CopyStored`: from peer `source`, or `writer`. */

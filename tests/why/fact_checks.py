@@ -529,6 +529,19 @@ def _(fact, run, refs=()):
         assert run.of(kind.get(fact.how, e.CopyStored), peer=peer, tick=fact.tick, **by)
 
 
+@of(store.HoldersUnlisted)
+def _(fact, run, refs=()):
+    [coordinator], held = fact.peers, run.copies(fact.key, fact.tick)
+    assert [peer for peer in fact.holders if not run.is_up(peer, fact.tick)] == [*fact.down]
+    for peer in fact.holders:
+        assert not run.lists(coordinator, peer, fact.tick)
+        stored = run.of(e.CopyStored, peer=peer, key=fact.key)
+        last = [one for one in stored if one.tick <= fact.tick][-1]
+        assert last.value == fact.value
+    copy = last.version, last.value
+    assert all(p in fact.holders for p, one in held.items() if (one.version, one.value) == copy)
+
+
 @of(store.CopyObtained)
 def _(fact, run, refs=()):
     for peer in fact.peers:

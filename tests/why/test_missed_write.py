@@ -1,9 +1,11 @@
 """Why an answer was wrong."""
 
+import pytest
 from tests.history.runs import STALE_READ, run_of
 from tests.why.judge import root_lines
 
 from ringscope.why.operation import WhyOperation
+from ringscope.why.violation import WhyProperty
 
 
 def test_a_stale_read_is_followed_back_to_the_fault() -> None:
@@ -43,3 +45,31 @@ def test_a_store_that_does_not_ask_its_replicas_is_found_out() -> None:
     text = "MAX_NNB: 3\nTICKS: 60\nSTORE: CASE-1\nAT 20 CREATE tea hot\nAT 30 DELETE tea\n"
     told = WhyOperation(3).answer(run_of(f"{text}AT 40 UPDATE tea cold VIA 1\n"))
     assert "Peer 1 decided with 0 of the 2 replies that it needed." in repr(told)
+
+
+ALONE_WITH_A_NEWCOMER = {
+    "behind a partition": (
+        "AT 50 PARTITION 2-4\nAT 100 UPDATE tea cold VIA 2\n",
+        "Peer 1 had gone on without peers 2, 3 and 4, which alone had 'cold'. The store does not",
+    ),
+    "while all holders are down": (
+        "AT 60 FAIL 2\nAT 60 FAIL 3\nAT 60 FAIL 4\n",
+        "Peer 1 had gone on without peers 2, 3 and 4, which alone had 'hot' on their disks.",
+    ),
+}
+
+
+@pytest.mark.parametrize("case", ALONE_WITH_A_NEWCOMER)
+def test_a_survivor_that_went_on_with_a_newcomer_is_explained(case: str) -> None:
+    lines, note = ALONE_WITH_A_NEWCOMER[case]
+    head = "MAX_NNB: 4\nTICKS: 220\nAT 30 CREATE tea hot\n"
+    rerun = run_of(f"{head}{lines}AT 120 JOIN 5\nAT 200 READ tea VIA 1\n")
+    for question in WhyOperation(2 + lines.count("UPDATE")), WhyProperty("consistency"):
+        told = question.answer(rerun)
+        assert told.notes[0].startswith(note)
+        missed = [step.text for step in told.steps if "missed" in step.text]
+        assert [text.split(" missed")[0] for text in missed] == ["Peer 1"]
+
+
+def test_a_holder_that_is_listed_is_not_said_to_be_given_up() -> None:
+    assert "gone on without" not in repr(WhyOperation(3).answer(run_of(STALE_READ)))

@@ -310,7 +310,7 @@ def test_only_the_last_crash_before_a_restart_is_a_root_cause() -> None:
     assert sorted(roots(explanation)) == [
         f"Peer {peer} crashed at tick 90 (AT 90 FAIL {peer})." for peer in sorted(TEA)
     ]
-    assert "Peers 2, 4 and 5 lost 'hot' by crashing at tick 90." in missing(explanation)
+    assert "Peers 2, 4 and 5 crashed with 'hot' at tick 90." in missing(explanation)
 
 
 def test_a_partition_explains_replicas_without_a_copy() -> None:

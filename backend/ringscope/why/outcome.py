@@ -136,6 +136,10 @@ class ExplainedOutcome(ABC):
         luck = doubts(self._found, self._ended.tick, self._ended.transaction)
         return [*self._lasting(), *luck, *self._needed_disks[1], *self.cures()]
 
+    def left_out(self) -> list[AnyFact]:
+        """Return which peers a wrong answer has left out, if that is known."""
+        return []
+
     def cures(self) -> list[AnyFact]:
         """Return what would let a client get an answer."""
         return [*self._with_more_time()] if self._is_calm_timeout else []

@@ -138,6 +138,8 @@ class TracedOperation:
 
     copies: by tick, the copies of its key after that tick by peer, from the tick before its start.
     copies_at_start: those of the peers that ran when it started; a crash in that tick may be first.
+    disks_at_start, listed: of the built-in store after that tick, the copies of crashed peers, and
+    the members that the coordinator listed.
     """
 
     def __init__(self, run: TracedRun, started: OperationStarted) -> None:
@@ -145,6 +147,8 @@ class TracedOperation:
         self.ended: OperationEnded | None = None
         self.copies: dict[int, Mapping[int, Copy]] = {}
         self.copies_at_start: Mapping[int, Copy] = {}
+        self.disks_at_start: Mapping[int, Copy] = {}
+        self.listed: frozenset[int] = frozenset()
         self._rounds = RoundTracker(started)
 
     @property
@@ -198,6 +202,13 @@ class TracedOperation:
             self.copies_at_start = {peer: copy for peer, copy in held if peer not in crashed}
         if tick.number >= self.started.tick and not self.run.has_handlers:
             self._rounds.on_tick(tick)
+            if tick.number == self.started.tick:
+                self._note_group(tick.cluster)
+
+    def _note_group(self, cluster: Cluster) -> None:
+        key, ring = self.started.key, cluster.store_node(self.started.coordinator).stabiliser.ring
+        self.disks_at_start = {p: disk[key] for p, disk in cluster.disks.items() if key in disk}
+        self.listed = ring.listed if ring else frozenset()
 
 
 def _find(rerun: Rerun, transactions: Sequence[int]) -> Iterator[OperationStarted]:

@@ -181,7 +181,7 @@ class ExplainedViolation:
         outcome = outcome_of(traced, self.causes, is_stuck=self._name == "progress")
         steps = without_roots(outcome.between())
         if outcome.wrong:
-            return _Subject(steps, [outcome.summary()], [outcome.effect()])
+            return _Subject(steps, [outcome.summary()], [outcome.effect()], outcome.left_out())
         return _Subject(steps, ends=[outcome.summary()], notes=outcome.cures())
 
     def _pair(self) -> tuple[int, int] | None:

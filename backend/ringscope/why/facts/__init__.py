@@ -65,6 +65,7 @@ AnyFact: TypeAlias = (
     | store.WriteStored
     | store.WriteMissed
     | store.WriteLost
+    | store.HoldersUnlisted
     | store.CopyObtained
     | store.DecidedEarly
     | membership.LastHeartbeat

@@ -392,11 +392,30 @@ class WriteLost(Fact, frozen=True):
     def text(self) -> str:
         name = name_copy(self.value)
         did = {
-            "crashed": f"lost {name} by crashing",
+            "crashed": f"crashed with {name}",
             "left": f"lost {name} by leaving",
             "dropped": f"handed the key over and dropped {name}",
         }.get(self.how, f"replaced {name} by {name_copy(self.by)} of a {self.how} version")
         return f"{self.who} {did} at tick {self.tick}."
+
+
+class HoldersUnlisted(Fact, frozen=True):
+    """A coordinator listed none of the `holders` of `value`; `down`: those that had crashed."""
+
+    key: str
+    value: str | None
+    holders: Sequence[int]
+    down: Sequence[int]
+
+    @property
+    def text(self) -> str:
+        disks = verb(len(self.down), " on its disk", " on their disks")
+        where = disks if self.down == self.holders else ""
+        return (
+            f"{self.who} had gone on without {peer_set(self.holders)}, which alone had "
+            f"{name_copy(self.value)}{where}. The store does not wait for peers that it takes for "
+            "dead, or a last survivor could never serve again."
+        )
 
 
 class CopyObtained(Fact, frozen=True):

@@ -26,6 +26,7 @@ from ringscope.why.explanation import ExplanationStep, Part, new_step
 from ringscope.why.facts.store import (
     CopyObtained,
     DecidedEarly,
+    HoldersUnlisted,
     WriteLost,
     WriteMissed,
     WriteStored,
@@ -91,6 +92,16 @@ class MissedWrite:
             messages = {one.id: one for link in alike for one in link.messages}
             part: Part = "cause" if isinstance(fact, CopyObtained) else "missing"
             yield new_step(fact, part, messages.values())
+
+    def unlisted_holders(self) -> Iterator[HoldersUnlisted]:
+        """Yield that the coordinator listed none of the peers with the write, if that is so."""
+        traced, started = self._traced, self._traced.started
+        copies = {**traced.copies[started.tick], **traced.disks_at_start}
+        holders = sorted(peer for peer, copy in copies.items() if copy == self._copy)
+        if holders and traced.listed and traced.listed.isdisjoint(holders):
+            down = [peer for peer in holders if peer in traced.disks_at_start]
+            about = started.key, self._copy.value, holders, down
+            yield HoldersUnlisted(started.tick, (started.coordinator,), *about)
 
     def _chain(self) -> Iterator[_Link]:
         """Yield why the replicas that replied lacked the write, and what became of its holders."""
@@ -173,7 +184,7 @@ class MissedWrite:
             for message, content in self._messages
             if isinstance(content, WriteRequest) and content.does and content.copy == self._copy
         ]
-        if not sent:
+        if not sent or not self._causes.last(peer, sent[0].tick, *STARTS):
             return
         first, writer = sent[0].tick, self._writer
         missed = partial(
@@ -183,7 +194,7 @@ class MissedWrite:
         arrivals = [one.arrival for one in own if one.arrival is not None and one.arrival <= until]
         if not own:
             replicas = tuple(sorted({one.target for one in sent}))
-            fact = missed(until, "not-sent", writer.coordinator, replicas)
+            fact = missed(first, "not-sent", writer.coordinator, replicas)
         elif until <= first and not own[0].is_lost:
             fact = missed(until, "not-yet")
         elif not arrivals:

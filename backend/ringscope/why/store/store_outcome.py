@@ -122,7 +122,11 @@ class StoreOutcome(ExplainedOutcome):
 
     def notes(self) -> list[AnyFact]:
         """Return also whether a write without success can take effect."""
-        return [*self._write_state(), *super().notes()]
+        return [*self.left_out(), *self._write_state(), *super().notes()]
+
+    def left_out(self) -> list[AnyFact]:
+        """Return that the store had gone on without the holders of a write that it missed."""
+        return [*self._missed.unlisted_holders()] if self._missed else []
 
     def cures(self) -> list[AnyFact]:
         """Return also for whom the store waited, and what ends that."""
