@@ -23,7 +23,7 @@ STALE = (
 
 
 def scenario_of(lines):
-    return parse_scenario("TICKS: 250\nRULES: 8\n" + lines.replace("; ", "\n"), "made up")
+    return parse_scenario("TICKS: 250\n" + lines.replace("; ", "\n"), "made up", rules=8)
 
 
 def violation(lines, *promised):
@@ -158,6 +158,15 @@ REVIVED = "MAX_NNB: 5; SEED: 425; AT 17 CREATE coffee old VIA 1; AT 20 PARTITION
 REVIVED += "; AT 20 DELETE coffee VIA 1; AT 39 DELETE coffee VIA 4; AT 39 READ coffee VIA 1"
 REVIVED += "; AT 55 DELETE coffee VIA 1"
 
+#: Peers 2 and 3 restart out of the reach of peer 1, and go on.
+APART = (
+    "RULES: 10; MAX_NNB: 3; AT 20 CREATE tea hot; AT 40 FAIL 2; AT 40 FAIL 3; "
+    "AT 40 CUT BETWEEN 2,3 AND OTHERS UNTIL 170; AT 70 RESTART 2 KEEP; AT 70 RESTART 3 KEEP; "
+    "AT 120 UPDATE tea cold VIA 2"
+)
+GROWN = f"{APART}; AT 130 JOIN 4"
+#: Peer 3 comes over to peer 1.
+CROSSED = APART.replace("170", "130") + "; AT 130 CUT BETWEEN 2 AND OTHERS; AT 130 FAIL 3"
 #: An excuse, a run and a violation that it covers, then a similar pair that it does not cover.
 BORDERS = [
     ("split", SPLIT, wrong("coffee", 90), SPLIT, wrong("tea", 90)),
@@ -177,6 +186,13 @@ BORDERS = [
     ("lost-replicas", BACK, wrong("tea", 44), BACK, wrong("tea", 55)),
     ("lost-replicas", DOWN, wrong("tea", 42), OUTAGE, wrong("tea", 42)),
     ("lost-replicas", OUTAGE, about("durability", "tea", 40), OUTAGE, wrong("tea", 50)),
+    ("second-quorum", GROWN, wrong("tea", 150), APART, wrong("tea", 150)),
+    ("second-quorum", GROWN, wrong("tea", 135), GROWN, wrong("tea", 129)),
+    ("second-quorum", GROWN, wrong("tea", 160), GROWN, wrong("tea", 240)),
+    ("second-quorum", GROWN, wrong("tea", 150), GROWN, wrong("coffee", 150)),
+    ("second-quorum", GROWN, wrong("tea", 150), GROWN.replace(": 10", ": 9"), wrong("tea", 150)),
+    ("second-quorum", f"{CROSSED}; AT 131 RESTART 3", wrong("tea", 170),
+     f"{CROSSED}; AT 131 RESTART 3 KEEP", wrong("tea", 170)),
     ("all-leaving", f"{LEAVING}; AT 40 LEAVE 2", wrong("tea", 99), LEAVING, wrong("tea", 99)),
     ("quorum-gap", RACED, wrong("tea", 47), RACED.replace("UM: 1", "UM: 2"), wrong("tea", 47)),
     ("quorum-gap", RACED, wrong("tea", 47), RACED, wrong("coffee", 47)),

@@ -171,8 +171,7 @@ class Story:
         if not down or len(running) < 2:
             return not down and bool(running)
         first = [peer for peer in running if peer <= self.size]
-        witnesses = [peer for peer in first if not self.ticks_of("wipe", peers=[peer])]
-        if any(not self.past[peer] for peer in running) and len(witnesses) >= 2:
+        if any(not self.past[peer] for peer in running):
             return True
         if self.ticks_of("wipe"):
             return False

@@ -115,6 +115,7 @@ class Judge:
         self.keys: dict[str, Key] = defaultdict(Key)
         self._running: dict[int, int] = {}  # since when; without leavers
         self._admitted: set[int] = set()  # by the founder, or by a peer that was
+        self._empty: set[int] = set()  # they last started without a disk, in a store in use
         self._versions: dict[int, tuple[int, int, int]] = {}  # by transaction
         self._leaving: set[int] = set()
         self._crashed: dict[int, int] = {}  # since when; without those that are forgotten
@@ -140,13 +141,18 @@ class Judge:
             case events.PeerStarted(peer=peer):
                 is_first = not now or admitted.isdisjoint(running)
                 running[peer] = now
+                is_empty = self.keys and not event.keeps_store
+                (self._empty.add if is_empty else self._empty.discard)(peer)
                 self._crashed.pop(peer, None)
                 (admitted.add if event.starts_group and is_first else admitted.discard)(peer)
                 return bool(self.keys)
             case events.MembersJoined():
                 pairs = zip(event.observers, event.members, strict=True)
                 is_gone = admitted.isdisjoint(running)
-                admitted.update([a for a, b in pairs if b in admitted or (is_gone and a != b)])
+                new = {a for a, b in pairs if b in admitted or (is_gone and a != b)} - admitted
+                if self._splits_group(new):
+                    self.void = min(self.void, now)
+                admitted |= new
                 return bool(self.keys)
             case events.MembersRemoved():
                 for one, other in zip(event.observers, event.members, strict=True):
@@ -168,6 +174,14 @@ class Judge:
             case _:
                 return False
         return True
+
+    def _splits_group(self, new: set[int]) -> bool:
+        """Return whether empty peers make a quorum with a survivor, and a fault hides others."""
+        inside = self._admitted & self._running.keys()
+        is_quorum_now = 0 < len(inside) < self._quorum(min) <= len(inside | new)
+        outside = self._running.keys() - inside - new - self._empty
+        has_price = self.scenario.rules >= 10 and is_quorum_now and new <= self._empty
+        return has_price and bool(outside and self._faults)
 
     def _on_stop(self, event: events.AnyEvent) -> None:
         now, peer, running = event.tick, event.peer, self._running

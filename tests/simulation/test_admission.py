@@ -2,6 +2,8 @@
 
 import pytest
 
+from models.judge import Judge
+from ringscope.hunting.guarantees import first_violation
 from simulation.test_availability import progress
 from simulation.test_changes import results, scenario
 from simulation.test_terms import LEFT_ALONE
@@ -49,3 +51,33 @@ def behind_a_cut(back, **settings):
 def test_a_survivor_behind_a_cut_serves_its_old_value_with_newcomers_until_the_cut_heals(back):
     assert results(behind_a_cut(back)) == ["a", "b", "a", "b"]
     assert results(behind_a_cut(back, rules=9)) == ["a", "b", "timeout", "b"]
+
+
+@pytest.mark.parametrize("back", [41, 45, 90])
+def test_that_stale_read_violates_consistency_but_no_guarantee(back):
+    played = behind_a_cut(back)
+    wrong = first_violation(played, played.seed, ["consistency"])
+    assert (wrong.tick, wrong.excuse_name) == (202, "second-quorum")
+    assert first_violation(played, played.seed) is None
+    assert 140 < Judge(played).void < 150
+
+
+def test_a_key_is_reported_missing_while_all_its_holders_are_down_and_is_back_with_one_of_them():
+    lines = ["30 CREATE tea hot", *(f"60 FAIL {peer}" for peer in (2, 3, 4)), "100 JOIN 5"]
+    played = scenario(4, *lines, "130 READ tea", "150 RESTART 3 KEEP", "180 READ tea")
+    assert results(played) == ["hot", "failure", "hot"]
+    wrong = first_violation(played, played.seed, ["consistency"])
+    assert (wrong.tick, wrong.excuse_name) == (132, "lost-replicas")
+
+
+@pytest.mark.parametrize("comer", [["JOIN 4"], ["FAIL 3", "RESTART 3"]])
+@pytest.mark.parametrize("paused", [45, 75])
+@pytest.mark.parametrize("tick", [140, 169, 171])
+def test_a_survivor_that_was_only_paused_serves_no_old_value_with_a_newcomer(comer, paused, tick):
+    lines = ["20 CREATE k a", "46 FAIL 2", "46 FAIL 3", f"{paused} PAUSE 1 UNTIL 170"]
+    lines += [f"{paused + 2} RESTART {peer} KEEP" for peer in (2, 3)] + ["125 UPDATE k b VIA 2"]
+    lines += [f"{tick + later} {line}" for later, line in enumerate(comer)]
+    lines += [f"{read} READ k VIA 1" for read in range(170, 220, 2)]
+    _, written, *reads = results(scenario(3, *lines, ticks=235))
+    assert written == reads[-1] == "b"
+    assert "a" not in reads

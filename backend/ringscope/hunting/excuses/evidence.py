@@ -110,6 +110,10 @@ class Group:
             self._ring = Ring(sorted(self.members), *self._placement)
         return self._ring.replicas(key) if self.members else ()
 
+    def listed_by(self, observer: int) -> set[int]:
+        """Return the peers on the list of `observer`."""
+        return self._lists[observer]
+
     def is_taken_for_dead(self, peer: int) -> bool:
         """Return whether the split keeps `peer`, a live member, off the list of another one.
 
@@ -119,11 +123,11 @@ class Group:
         if not self.is_split or peer not in self.members:
             return False
         return any(peer == other for _, other in self._removed) or any(
-            peer not in self._lists[observer] and self._are_parted(observer, peer)
+            peer not in self._lists[observer] and self.are_parted(observer, peer)
             for observer in self.members - {peer}
         )
 
-    def _are_parted(self, one: int, other: int) -> bool:
+    def are_parted(self, one: int, other: int) -> bool:
         """Return whether a fault has been between two peers since the later one started."""
         since = max(self.presence.lives[peer].started for peer in (one, other))
         obstacles = self._faults.obstacles
@@ -134,7 +138,7 @@ class Group:
         if observer in self._outsiders or peer not in self.members:
             return False
         is_settled = self.presence.lives[peer].started < now - self._scenario.t_cleanup
-        return is_settled or self._are_parted(observer, peer)
+        return is_settled or self.are_parted(observer, peer)
 
     def on_event(self, event: AnyEvent) -> None:
         """Record `event`."""

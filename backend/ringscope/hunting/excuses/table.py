@@ -18,8 +18,10 @@ from ringscope.hunting.excuses import key_risks
 from ringscope.hunting.excuses.course import CourseLimits
 from ringscope.hunting.excuses.evidence import Evidence
 from ringscope.hunting.excuses.replica_risks import QuorumsMissed, Turnover
+from ringscope.hunting.excuses.second_quorum import SecondQuorum
 from ringscope.hunting.excuses.silences import Silences
 from ringscope.hunting.violation import Violation
+from ringscope.scenario.rules import WITNESSES
 
 #: Properties that the store guarantees for its operations.
 STORE_PROPERTIES = ("consistency", "durability")
@@ -66,6 +68,10 @@ def _lost_holders(
     risk = run.show(kind(run.scenario, broken.key), broken.tick)
     has_disk = run.scenario.capabilities.relies_on_disk and broken.property == "consistency"
     return None if has_disk and not risk.has_lost_disk else risk.since_for(run.asked_at(broken))
+
+
+def _second_quorum(run: Evidence, broken: Violation) -> int | None:
+    return _risk(SecondQuorum, run, broken) if run.scenario.rules > WITNESSES else None
 
 
 def _quorum_gap(run: Evidence, broken: Violation) -> int | None:
@@ -163,6 +169,11 @@ EXCUSES = {excuse.name: excuse for excuse in (
         "lost-replicas", STORE_PROPERTIES, "all replicas that had the key had crashed",
         "All replicas that had {key} had crashed by tick {since}.",
         _lost_replicas, is_of_key=True,
+    ),
+    Excuse(
+        "second-quorum", STORE_PROPERTIES, "a cut-off survivor had gone on with a newcomer",
+        "A survivor had gone on with a newcomer since tick {since}, cut off from holders of {key}.",
+        _second_quorum, is_of_key=True,
     ),
     Excuse(
         "all-leaving", STORE_PROPERTIES, "the last members had left",

@@ -9,7 +9,7 @@ class StoreProfile(SearchProfile):
     unfit_classes = ("swarm",)
     excuses = (
         "active-fault", "no-member", "silence", "not-promised", "split", "lost-replicas",
-        "all-leaving", "quorum-gap",
+        "second-quorum", "all-leaving", "quorum-gap",
     )  # fmt: skip
     is_unknown_code = False
     runs_in_any_group = True
