@@ -1120,7 +1120,8 @@ export interface EventuallyChanged {
  * `operations`, `messages`: the kinds that it handles. `uses_ring`: it places keys on the ring.
  * `lists`: who keeps the member lists, the node or a protocol beneath it; null: there are none.
  * `gossip`: the kinds of its own messages in the membership layer.
- * `source`, `title`: as in `PeerWords`. `shows_variables`, `writes_log`: as in `Capabilities`.
+ * `source`, `title`: as in `PeerWords`. `shows_variables`, `writes_log`, `uses_disk`: as in
+ * `Capabilities`.
  * `tick_ms`: the milliseconds of a tick on the clocks of an ordinary program; else null.
  * `can_be_graded`: some of the course's scenarios apply to it.
  */
@@ -1140,6 +1141,7 @@ export interface NodeInfo {
   writes_log: boolean;
   tick_ms: number | null;
   can_be_graded: boolean;
+  uses_disk: boolean;
 }
 
 /**

@@ -28,11 +28,15 @@ describe("actions of a peer", () => {
     [{ state: "member" as const }, ["FAIL 3", "PAUSE 3", "CUT BETWEEN 3 AND OTHERS", "LEAVE 3"]],
     [{ state: "member" as const, pace: 0 }, ["FAIL 3", "RESUME 3", "CUT BETWEEN 3 AND OTHERS", "LEAVE 3"]],
     [{ state: "joining" as const }, ["FAIL 3", "PAUSE 3", "CUT BETWEEN 3 AND OTHERS"]],
-    [{ state: "failed" as const }, ["RESTART 3"]],
+    [{ state: "failed" as const }, ["RESTART 3 KEEP", "RESTART 3"]],
     [{ state: "left" as const }, ["JOIN 3"]],
     [{ state: "waiting" as const }, []],
   ])("%o", (state, lines) => {
-    expect(peerActions(peer(3, state)).map(({ line }) => line)).toEqual(lines);
+    expect(peerActions(peer(3, state), true).map(({ line }) => line)).toEqual(lines);
+  });
+
+  it("have one restart if there is no disk to lose", () => {
+    expect(peerActions(peer(3, { state: "failed" }), false)).toEqual([{ name: "Restart", line: "RESTART 3 KEEP" }]);
   });
 
   it("are disabled when the run has broken", () => {

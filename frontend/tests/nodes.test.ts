@@ -24,6 +24,7 @@ const node: NodeInfo = {
   shows_variables: true,
   writes_log: false,
   can_be_graded: false,
+  uses_disk: false,
   tick_ms: null,
 };
 /** Values of peer 1 from the ticks 0, 10, 20, … on. */

@@ -63,7 +63,7 @@ def test_a_finished_run_is_summed_up_zoomed_and_goes_on(open_page: OpenPage, pos
     assert peer.locator(".target").evaluate(DIAMETER) >= 340
 
     page.get_by_role("button", name="More faults", exact=True).click()
-    page.locator("[data-fault=restart-memory-lost]").click()
+    page.locator("[data-fault=restart-memory-kept]").click()
     page.locator("[data-form]").get_by_label("Peer", exact=True).fill("8")
     expect_state(page, "paused")
     page.locator("[data-form]").get_by_role("button", name="Inject").click()

@@ -110,7 +110,8 @@ def test_a_restart_says_whether_the_store_has_survived() -> None:
         ("CUT FROM 3 TO 4 UNTIL 200", "One-way cut"),
         ("CUT BETWEEN 3 AND 4", "Cut link"),
         ("DROP 0.2", "Loss"),
-        ("RESTART 5 KEEP", "Restart, memory kept"),
+        ("RESTART 5 KEEP", "Restart"),
+        ("RESTART 5", "Restart without disk"),
     ],
 )
 def test_its_name_follows_from_how_it_is_written(line: str, name: str) -> None:

@@ -14,6 +14,9 @@ from ringscope.emulnet.effect import FaultImpact
 from ringscope.faults.fault import Fault, FaultVariant, NetworkFault, Peers
 from ringscope.faults.registry import VERBS, all_faults, parse_action, usage
 
+#: By title: the names of forms that were released with another title.
+_NAMES = {"Restart": "restart-memory-kept", "Restart without disk": "restart-memory-lost"}
+
 
 class FaultForm(msgspec.Struct, frozen=True):
     """The form of a fault.  Its line is `words`, its `fields`, then `last_words`.
@@ -65,7 +68,8 @@ def _forms(fault: type[Fault]) -> Iterator[FaultForm]:
         for field in fault.parameters()
         if any(vars(line)[field.name] != field.default for line in lines) and field.is_optional
     }
-    for variant in (first, *fault.variants):
+    # A search for a verb should find the form of that name first.
+    for variant in sorted((first, *fault.variants), key=lambda one: one.title != fault.__name__):
         line = _read(variant)
         asked: list[FaultField] = []
         last_words = []
@@ -76,8 +80,9 @@ def _forms(fault: type[Fault]) -> Iterator[FaultForm]:
                 asked += field.kind.form_fields(field.name, value if is_said else None, not is_said)
             if is_said and field.kind.input_kind is None and field.keyword:
                 last_words.append(field.keyword)
+        name = _NAMES.get(variant.title) or re.sub("[^a-z]+", "-", variant.title.lower())
         yield FaultForm(
-            re.sub("[^a-z]+", "-", variant.title.lower()), variant.title, fault.on, fault.verb(),
+            name, variant.title, fault.on, fault.verb(),
             asked, variant.paragraph, variant.demo, _does(line), fault.ended_by,
             " ".join(last_words), variant.paragraph.partition(" Watch ")[0],
         )  # fmt: skip

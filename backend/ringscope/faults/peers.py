@@ -137,16 +137,19 @@ class Restart(Fault):
     peer: Peer
     keep: Annotated[Flag, "The store of the crashed peer survived."] = False
 
-    title, demo, does = "Restart, memory lost", "amnesia", "starts"
-    deed, offer = "restarted", "Restart peer {peer}"
+    title, demo, does = "Restart without disk", "amnesia", "starts"
+    deed = "restarted"
     variants = (
         FaultVariant(
-            "Restart, memory kept", "RESTART 3 KEEP", "kept-disk",
+            "Restart", "RESTART 3 KEEP", "kept-disk",
             "A crashed peer starts again with the store that it had, and has to join. It stands "
             "for a process whose disk survived. Watch stale copies being replaced by newer "
             "versions, and keys that only this peer still had coming back.",
         ),
     )  # fmt: skip
+
+    def button_label(self) -> str:
+        return f"Restart peer {self.peer}{'' if self.keep else ' without disk'}"
 
     def apply(self, cluster: FaultContext) -> str | None:
         return cluster.start_or_join(self.peer, self.keep)

@@ -15,7 +15,7 @@
   let list: HTMLElement | undefined = $state();
   let field: HTMLElement | undefined = $state();
 
-  const offered = $derived(palette.faults.filter((fault) => isOffered(fault, run.node !== null, run.has.ring)));
+  const offered = $derived(palette.faults.filter((fault) => isOffered(fault, run)));
   const common = $derived(offered.filter(({ name }) => COMMON_FAULTS.includes(name)));
   const hits = $derived(all ? filterFaults(offered, words) : common);
   const groups = $derived(

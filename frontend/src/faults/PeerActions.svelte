@@ -9,12 +9,12 @@
 
   let { run, view }: { run: Run; view: PeerView } = $props();
 
-  const actions = $derived(peerActions(view, run.node !== null));
+  const actions = $derived(peerActions(view, run.hasDisks));
   /** Faults of a peer or its links. Choosing one opens its form with the peer filled in. */
   const others = $derived(
     palette.faults.filter(
       (fault) =>
-        isOffered(fault, run.node !== null, true) &&
+        isOffered(fault, run) &&
         fault.fields.some(({ kind, optional }) => kind === "peer" || (kind === "peers" && !optional)),
     ),
   );

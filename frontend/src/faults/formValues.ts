@@ -19,15 +19,24 @@ export interface FormContext {
 export const COMMON_FAULTS: readonly string[] = [
   "crash",
   "crash-of-replicas",
-  "restart-memory-lost",
+  "restart-memory-kept",
   "slow-peer",
   "split-in-halves",
   "loss",
 ];
 
+/** What decides which faults a run can have. */
+interface Offering {
+  readonly node: object | null;
+  readonly has: { readonly ring: boolean };
+  readonly hasDisks: boolean;
+}
+
 /** Whether a run can have a fault: only the built-in store forgets peers, and only a ring has replicas of keys. */
-export const isOffered = ({ words, fields }: FaultForm, hasNode: boolean, hasRing: boolean): boolean =>
-  words === "FORGET" ? !hasNode : hasRing || !fields.some(({ kind }) => kind === "key");
+export function isOffered({ name, words, fields }: FaultForm, { node, has, hasDisks }: Offering): boolean {
+  if (name === "restart-memory-lost") return hasDisks;
+  return words === "FORGET" ? !node : has.ring || !fields.some(({ kind }) => kind === "key");
+}
 
 /** Return the faults whose texts contain all words. */
 export function filterFaults(faults: readonly FaultForm[], words: string): FaultForm[] {

@@ -14,11 +14,15 @@ export function readOnlyReason(info: Pick<RunInfo, "state" | "origin"> | null): 
   return info ? null : "The run is not loaded yet.";
 }
 
-/** Return the actions that are possible for a peer, the most common first. `keepsDisk`: at a restart. */
-export function peerActions(view: PeerView, keepsDisk = false): PeerAction[] {
+/** Return the actions that are possible for a peer, the most common first. `hasDisk`: it has one to lose. */
+export function peerActions(view: PeerView, hasDisk: boolean): PeerAction[] {
   const { peer, state, pace } = view;
   if (state === "left") return [{ name: "Join again", line: `JOIN ${peer}` }];
-  if (state === "failed") return [{ name: "Restart", line: `RESTART ${peer}${keepsDisk ? " KEEP" : ""}` }];
+  if (state === "failed")
+    return [
+      { name: "Restart", line: `RESTART ${peer} KEEP` },
+      ...(hasDisk ? [{ name: "Restart without disk", line: `RESTART ${peer}` }] : []),
+    ];
   if (!isUp(view)) return [];
   return [
     { name: "Crash", line: `FAIL ${peer}` },

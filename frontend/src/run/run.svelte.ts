@@ -122,6 +122,8 @@ export class Run extends Cursor {
   readonly end = $derived(this.model.live?.tick ?? 0);
   /** The snapshot changes without the user's doing, so screen readers should not announce each change. */
   readonly isMoving = $derived.by(() => isMoving(this.situationIn(this.model)));
+  /** Whether peers have a disk to lose. The built-in store writes nothing before the first operation. */
+  readonly hasDisks: boolean = $derived.by(() => this.node?.uses_disk ?? this.operations.length > 0);
   /** As of the cursor. The quorum of a user's node is not known, whatever the scenario says. */
   readonly operations: OperationView[] = $derived(
     operationsAt(this.model.operations, this.shown?.tick ?? 0).map((one) => (this.node ? { ...one, quorum: 0 } : one)),

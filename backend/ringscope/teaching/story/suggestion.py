@@ -41,4 +41,4 @@ def _actions(story: StoryContext, time: int) -> tuple[str, ...]:
     # The scenario's own lines should find their peers as they expect them.
     needed = {peer for change in run.changes if change.tick >= time for peer in change.peers}
     peers = sorted(run.members(time), key=lambda peer: (peer in holders, peer not in needed))
-    return (f"FAIL {peers[-1]}", f"RESTART {peers[-1]}") if peers else ()
+    return (f"FAIL {peers[-1]}", f"RESTART {peers[-1]} KEEP") if peers else ()
