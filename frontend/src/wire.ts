@@ -78,10 +78,10 @@ export interface Control {
   value?: number | null;
 }
 
-/** Inject an action into the next tick of a run. */
+/** Inject an action into the next tick of a run; of several, all or none. */
 export interface Act {
   run: string;
-  line: string;
+  line: string | readonly string[];
 }
 
 /** Undo the last injected action; 409 if none is pending. */
@@ -3107,11 +3107,16 @@ export interface ReplicaAnswer {
   ok: boolean;
 }
 
-/** An action that ends a wait or shortens it; `risk`: what may be lost by it, if anything. */
+/**
+ * The actions `lines`, which together end a wait; `line` is the first of them.
+ *
+ * risk: what may be lost by them, if anything.
+ */
 export interface Cure {
   title: string;
   line: string;
   risk: string;
+  lines: readonly string[];
 }
 
 /** A message that a step is about: its id as in `MessageWindow`, and its two ends. */
@@ -3539,15 +3544,15 @@ export interface SetSpeedBody {
   speed: number;
 }
 
-/** Inject an action into the next tick of a run. */
+/** Inject an action into the next tick of a run; of several, all or none. */
 export interface ActBody {
-  line: string;
+  line: string | readonly string[];
 }
 
 /** Start a run that equals another one up to `tick`, and then gets another action. */
 export interface BranchBody {
   tick: number;
-  line?: string;
+  line?: string | readonly string[];
   label?: string;
   ticks?: number;
 }

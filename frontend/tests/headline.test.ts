@@ -104,8 +104,22 @@ describe("the headline", () => {
     expect(texts({ shown, operations: [{ ...timedOut, ended: 45 }] })[0]).toBe("The read of a timed out at tick 45.");
   });
 
+  it("says that a key waits for the removal of its crashed replicas, if the others are no quorum", () => {
+    const failed = { state: "failed" as const, since: 45, known_by: 3 };
+    const shown = snapshot(51, { peers: [peer(1), peer(2, failed), peer(3, failed), peer(4), peer(5)] });
+    const after = (replicas: number[]) => operation(1, { replicas, ended: 14, outcome: "success" });
+    const down = "Peers 2 and 3 are down; no peer has noticed.";
+    expect(texts({ shown, operations: [after([3, 1, 2])] })).toContain(
+      `${down} The key a waits until they are removed.`,
+    );
+    expect(texts({ shown, operations: [after([3, 4, 5])] })).toContain(down);
+    expect(texts({ shown, operations: [operation(1, { started: 46 })] })[0]).toBe(
+      "A client has waited 4 ticks to read a. Peers 2 and 3 are down.",
+    );
+  });
+
   it("names first whom the store waits for, since that is why clients get no answer", () => {
-    const cures = [{ title: "Restart peer 3", line: "RESTART 3 KEEP", risk: "" }];
+    const cures = [{ title: "Restart peer 3", line: "RESTART 3 KEEP", risk: "", lines: ["RESTART 3 KEEP"] }];
     const wait = change("progress", {
       tick: 40,
       standing: "open",

@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
+import pytest
 from playwright.sync_api import Page, expect
 from tests.browser.conftest import LONG
 from tests.browser.workbench import (
@@ -287,16 +288,55 @@ def test_the_page_outlasts_a_lost_connection_and_a_deleted_run(
     expect(page.get_by_role("link", name="Choose a scenario or another run")).to_be_visible()
 
 
-def test_a_store_that_waits_names_the_peers_and_is_cured_by_clicks(
-    open_page: OpenPage, run_at: RunAt
+def timeline(peers: int, *lines: str) -> str:
+    return f"MAX_NNB: {peers}\nTICKS: 600\n" + "".join(f"AT {line}\n" for line in lines)
+
+
+OUTAGE = timeline(
+    5,
+    "20 CREATE tea green",
+    *(f"40 FAIL {peer}" for peer in range(1, 6)),
+    *(f"45 RESTART {peer} KEEP" for peer in (1, 2, 3)),
+)
+
+
+@pytest.mark.parametrize("back", ["", "?tick=79"], ids=["now", "in a branch"])
+def test_a_store_that_waits_names_the_peers_and_is_cured_by_one_click(
+    page: Page, run_at: RunAt, back: str
 ) -> None:
-    lines = ["20 CREATE tea green", *(f"40 FAIL {peer}" for peer in range(1, 6))]
-    lines += [f"45 RESTART {peer} KEEP" for peer in (1, 2, 3)]
-    text = "MAX_NNB: 5\nTICKS: 600\n" + "".join(f"AT {line}\n" for line in lines)
-    page = open_page(run_at(90, text, "outage"))
+    visit(page, run_at(90, OUTAGE, "outage") + back)
     expect(status(page)).to_contain_text("The store waits for peers 4 and 5, which may have newer")
-    page.get_by_role("button", name="Go on without peer 4").click()
-    expect(status(page)).to_contain_text("The writes that only peer 4 has are lost.")
-    page.get_by_role("button", name="Go on anyway").click()
-    page.get_by_role("button", name="Restart peer 5").click()
+    page.get_by_role("button", name="Restart peers 4 and 5").click()
     expect(page.locator("[data-property=progress]")).to_contain_text("holds")
+    tick = 80 if back else 90
+    assert injected(page) == [f"AT {tick} RESTART 4 KEEP", f"AT {tick} RESTART 5 KEEP"]
+
+
+def test_going_on_without_the_awaited_peers_first_says_what_it_risks(
+    page: Page, run_at: RunAt
+) -> None:
+    visit(page, run_at(90, OUTAGE, "outage"))
+    page.get_by_role("button", name="Go on without peers 4 and 5").click()
+    expect(status(page)).to_contain_text("The writes that only peers 4 and 5 have are lost.")
+    assert injected(page) == []
+    page.get_by_role("button", name="Go on anyway").click()
+    expect(page.locator("[data-property=progress]")).to_contain_text("holds")
+
+
+@pytest.mark.parametrize(
+    ("first", "choices", "choice", "line"),
+    [
+        ("20 CREATE tea green", 2, "Restart", "RESTART 3 KEEP"),
+        ("20 CREATE tea green", 2, "Restart without disk", "RESTART 3"),
+        ("20 SKEW 1 5", 1, "Restart", "RESTART 3 KEEP"),
+    ],
+)
+def test_restart_keeps_the_disk_and_losing_it_is_a_second_choice_if_there_is_a_store(
+    page: Page, run_at: RunAt, first: str, choices: int, choice: str, line: str
+) -> None:
+    visit(page, run_at(50, timeline(4, first, "40 FAIL 3")))
+    page.locator('[data-peer="3"]').click()
+    expect(action(page, "Restart")).to_have_count(choices)
+    action(page, choice).first.click()
+    expect(page.locator('[data-peer="3"]')).to_have_attribute("data-status", "alive")
+    assert injected(page) == [f"AT 50 {line}"]

@@ -1,31 +1,46 @@
 """Waits: for whom the store waits, and what a person can do about it."""
 
-from collections.abc import Sequence
-from typing import Literal, NamedTuple
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, Literal, NamedTuple
 
 import msgspec
 
 from ringscope.events import AnyEvent, PeerFailed, PeerLeaving, WaitChanged, WaitReason
+from ringscope.faults.network import Cut, Split
+from ringscope.faults.peers import Pause
 from ringscope.history.presence import Presence
-from ringscope.phrasing import peer_set, pronoun, verb
+from ringscope.phrasing import name_peers, peer_set, pronoun, verb
 from ringscope.scenario import Scenario
+
+if TYPE_CHECKING:
+    from ringscope.history.properties.obstacles import Obstacle
+
+#: In larger groups it takes too long to find out whether cuts have left any peer a quorum.
+_MAX_COMPARED = 20
 
 
 class Cure(msgspec.Struct, frozen=True, gc=False):
-    """An action that ends a wait or shortens it; `risk`: what may be lost by it, if anything."""
+    """The actions `lines`, which together end a wait; `line` is the first of them.
+
+    risk: what may be lost by them, if anything.
+    """
 
     title: str
     line: str
     risk: str = ""
+    lines: tuple[str, ...] = ()
 
 
 class Wait(NamedTuple):
     """The store answers some clients only when it hears from the peers `awaited`.
 
-    reason: as in `WaitChanged`, or `quorum` if too few peers run.
-    down: those of them that have crashed; can_forget: whether the rules have `FORGET`.
+    reason: as in `WaitChanged`, or `quorum` if too few peers run or reach each other.
+    down: the crashed peers that have to come back or be forgotten.  After an outage these are all,
+    since the disk of an awaited peer may show that another one has served later.
+    can_forget: whether the store can go on without them.
     wiped: peers that are back without their disks, and so cannot stand in for the awaited.
     ends_at: the tick in which the store goes on without the awaited; None: it does not by itself.
+    paused: peers that have to resume; is_cut: other faults are in the way.
     """
 
     awaited: Sequence[int]
@@ -34,6 +49,8 @@ class Wait(NamedTuple):
     can_forget: bool
     wiped: Sequence[int] = ()
     ends_at: int | None = None
+    paused: Sequence[int] = ()
+    is_cut: bool = False
 
     @property
     def statement(self) -> str:
@@ -41,7 +58,7 @@ class Wait(NamedTuple):
         why = {
             "outage": ", which may have newer copies",
             "hand-over": " to hand keys over",
-            "quorum": ": too few peers are left for a quorum",
+            "quorum": f": too few peers are {'in reach' if self.is_cut else 'left'} for a quorum",
         }
         text = f"The store waits for {peer_set(self.awaited)}{why[self.reason]}"
         if not self.wiped:
@@ -51,32 +68,54 @@ class Wait(NamedTuple):
 
     @property
     def cures(self) -> tuple[Cure, ...]:
-        """What helps, the harmless first; for one peer at a time."""
+        """What ends the wait, the harmless first."""
         if self.ends_at is not None:
             return ()
-        if not self.down:
-            return (Cure("Heal the network", "HEAL"),)
-        peer = self.down[0]
-        restart = Cure(f"Restart peer {peer}", f"RESTART {peer} KEEP")
-        risk = f"The writes that only peer {peer} has are lost."
-        forget = Cure(f"Go on without peer {peer}", f"FORGET {peer}", risk)
-        return (restart, forget) if self.can_forget else (restart,)
+        steps = self._steps(name_peers)
+        title = " and ".join(words for words, _ in steps).capitalize()
+        lines = tuple(line for _, some in steps for line in some)
+        harmless = Cure(title, lines[0], lines=lines)
+        if not (lines := self._forgetting):
+            return (harmless,)
+        whom = name_peers(self.down)
+        risk = f"The writes that only {whom} {verb(len(self.down), 'has', 'have')} are lost."
+        return harmless, Cure(f"Go on without {whom}", lines[0], risk, lines)
 
     @property
     def advice(self) -> str:
         """The `cures` in a sentence."""
-        lines, down = [one.line for one in self.cures], self.down
         if self.ends_at is not None:
             return f"No cure is needed: the store goes on by itself at tick {self.ends_at}."
-        if not down:
-            return f"Heal the network ({lines[0]}), so that the messages get through."
-        them, more = pronoun(down), verb(len(down), "", " and so on")
-        whom = peer_set(down) if len(down) < len(self.awaited) or self.wiped else them
-        text = f"Restart {whom} ({lines[0]}{more})"
-        if not self.can_forget:
-            return f"{text}."
-        lose = f"lose the writes that only {verb(len(down), 'it has', 'they have')}"
-        return f"{text}, or go on without {them} ({lines[1]}{more}) and {lose}."
+        steps = [f"{words} ({_abridge(lines)})" for words, lines in self._steps(self._refer_to)]
+        text = " and ".join(steps)
+        if lines := self._forgetting:
+            lose = f"lose the writes that only {verb(len(lines), 'it has', 'they have')}"
+            text += f", or go on without {pronoun(self.down)} ({_abridge(lines)}) and {lose}"
+        return f"{text[0].upper()}{text[1:]}."
+
+    def _steps(self, name: Callable[[Sequence[int]], str]) -> list[tuple[str, list[str]]]:
+        """Return the parts of the harmless cure, each in words and in lines."""
+        steps = []
+        if self.is_cut:  # `HEAL` also ends pauses
+            steps.append(("heal the network", ["HEAL"]))
+        elif self.paused:
+            steps.append((f"resume {name(self.paused)}", [f"RESUME {p}" for p in self.paused]))
+        if self.down:
+            steps.append((f"restart {name(self.down)}", [f"RESTART {p} KEEP" for p in self.down]))
+        return steps
+
+    @property
+    def _forgetting(self) -> tuple[str, ...]:
+        """The lines that go on without the crashed peers; none if that would not end the wait."""
+        is_enough = self.can_forget and not (self.paused or self.is_cut)
+        return tuple(f"FORGET {peer}" for peer in self.down if is_enough)
+
+    def _refer_to(self, peers: Sequence[int]) -> str:
+        return pronoun(peers) if [*peers] == [*self.awaited] and not self.wiped else peer_set(peers)
+
+
+def _abridge(lines: Sequence[str]) -> str:
+    return verb(len(lines), lines[0], f"{lines[0]} and so on")
 
 
 class WaitTracker:
@@ -106,22 +145,51 @@ class WaitTracker:
         """Return a quorum of the scenario, or the size of the roster if that is less."""
         return min(wanted, len(self.roster))
 
-    def wait(self, is_hindered: bool) -> Wait | None:
-        """Return the wait of the store; `is_hindered`: whether a fault stops messages."""
-        scenario, staying = self._scenario, len(self.roster - self.crashed)
-        if self.crashed and staying < self.quorum(max(scenario.read_quorum, scenario.write_quorum)):
-            return self.wait_for(sorted(self.crashed), "quorum")
+    def wait(self, obstacles: Sequence["Obstacle"]) -> Wait | None:
+        """Return the wait of the store; `obstacles`: those of the run so far."""
+        scenario, active = self._scenario, [one for one in obstacles if one.incident.ended is None]
+        # A fault with an end needs no cure.
+        endless = [one for one in active if one.incident.fault and one.incident.fault.until is None]
+        paused = {one.incident.peer for one in endless if isinstance(one.incident.fault, Pause)}
+        cuts = [one for one in endless if isinstance(one.incident.fault, Cut | Split)]
+        side = _largest_side(self.roster - self.crashed - paused, cuts)
+        if len(side) < self.quorum(max(scenario.read_quorum, scenario.write_quorum)):
+            return self.wait_for(sorted(self.roster - side), "quorum", active)
+        reports = (one for one in self._reported.values() if one.peer not in paused)
         # A peer that waits after an outage hands nothing over, so it knows the deeper reason.
-        for one in sorted(self._reported.values(), key=lambda one: one.reason != "outage"):
+        for one in sorted(reports, key=lambda one: one.reason != "outage"):
             # A peer that has just restarted, or been forgotten, is awaited only for a few ticks.
-            awaited = [
-                p for p in one.awaited if p in (self.roster if is_hindered else self.crashed)
-            ]
+            awaited = [p for p in one.awaited if p in (self.roster if active else self.crashed)]
             if awaited:
-                return self.wait_for(awaited, one.reason)._replace(wiped=one.wiped)
+                return self.wait_for(awaited, one.reason, active)._replace(wiped=one.wiped)
         return None
 
-    def wait_for(self, awaited: Sequence[int], reason: WaitReason | Literal["quorum"]) -> Wait:
-        """Return the wait for these peers."""
-        down = [peer for peer in awaited if peer in self.crashed]
-        return Wait(awaited, reason, down, self._scenario.rules > 7)
+    def wait_for(
+        self,
+        awaited: Sequence[int],
+        reason: WaitReason | Literal["quorum"],
+        obstacles: Sequence["Obstacle"] = (),
+    ) -> Wait:
+        """Return the wait for these peers, among active `obstacles`."""
+        down = self.crashed.intersection(awaited) if reason == "hand-over" else self.crashed
+        faults = [one.incident.fault for one in obstacles]
+        paused = {one.peer for one in faults if isinstance(one, Pause)}
+        # Loss and delay are in the way only if they have kept a running peer from being heard.
+        is_unheard = not (self.crashed | paused).issuperset(awaited)
+        is_cut = any(
+            not isinstance(fault, Pause) and (is_unheard or not (one.loss or one.delay))
+            for one, fault in zip(obstacles, faults, strict=True)
+        )
+        can_forget = self._scenario.rules > 7 and bool(self.running)
+        return Wait(awaited, reason, sorted(down), can_forget, paused=sorted(paused), is_cut=is_cut)
+
+
+def _largest_side(peers: set[int], cuts: Sequence["Obstacle"]) -> set[int]:
+    """Return the most of these `peers` that one of them can reach, itself included."""
+    if not cuts or len(peers) > _MAX_COMPARED:
+        return peers
+    sides = (
+        {p for p in peers if p == one or not any(cut.is_between(one, p) for cut in cuts)}
+        for one in sorted(peers)
+    )
+    return max(sides, key=len, default=peers)

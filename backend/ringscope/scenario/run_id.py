@@ -5,7 +5,7 @@ whatever was clicked, can be written as one valid `.conf` with the same id.
 """
 
 from base64 import urlsafe_b64encode
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import fields
 from functools import lru_cache
@@ -35,16 +35,24 @@ def parse_injected(line: str, tick: int, scenario: Scenario, done: Sequence[Acti
     of the scenario's file.  Lines of the scenario that come later are no reason, see
     `TimelineValidator`.
     """
+    return next(parse_all_injected([line], tick, scenario, done))
+
+
+def parse_all_injected(
+    lines: Iterable[str], tick: int, scenario: Scenario, done: Sequence[Action]
+) -> Iterator[Action]:
+    """Yield `parse_injected` of each line, as it follows those before it."""
     cluster = scenario.validator()
-    lines = [*scenario.lines, *(INJECTED_LINE for _ in done)]
-    before = zip([*scenario.timeline, *done], lines, strict=True)
+    origins = [*scenario.lines, *(INJECTED_LINE for _ in done)]
+    before = zip([*scenario.timeline, *done], origins, strict=True)
     for earlier, at_line in sorted(before, key=lambda pair: pair[0].tick):
         if earlier.tick <= tick:
             with suppress(ScenarioError):  # valid in an earlier release, and it has taken effect
                 validate(cluster, earlier, at_line)
-    action = parse_action(line, tick, cluster.peers, scenario.ticks, scenario.workload)
-    validate(cluster, action, INJECTED_LINE)
-    return action
+    for line in lines:
+        action = parse_action(line, tick, cluster.peers, scenario.ticks, scenario.workload)
+        validate(cluster, action, INJECTED_LINE)
+        yield action
 
 
 def run_id(scenario: Scenario, seed: int, by_hand: Iterable[Action] = ()) -> str:

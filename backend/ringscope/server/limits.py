@@ -9,7 +9,7 @@ from ringscope.faults.peers import Join
 from ringscope.faults.registry import VERBS
 from ringscope.intake.values import RANGE_SIGN, normalize
 from ringscope.scenario import MAX_FILE, Scenario, ScenarioError
-from ringscope.scenario.run_id import parse_injected
+from ringscope.scenario.run_id import parse_all_injected
 from ringscope.server.problems import invalid, too_many
 from ringscope.simulation.inputs import RunInputs
 
@@ -180,20 +180,21 @@ class ServerLimits:
                 "too-large",
             )
 
-    def parse_action(self, inputs: RunInputs, line: str, tick: int) -> Action:
-        """Return the action `line`, to be injected at `tick`, the next one that is computed.
+    def parse_actions(self, inputs: RunInputs, line: str | list[str], tick: int) -> list[Action]:
+        """Return the actions of one line or several, for `tick`, the next one that is computed.
 
-        Raises `ProblemError` if the run with this action could not be written as a `.conf`.
+        Raises `ProblemError` if the run with these actions could not be written as a `.conf`.
         """
-        if len(inputs.lines) >= self.actions:
+        lines = [line] if isinstance(line, str) else line
+        if len(inputs.lines) + len(lines) > self.actions:
             raise too_many(f"a run takes at most {self.actions} injected actions", "too-large")
         try:
-            action = parse_injected(line, tick, inputs.scenario, inputs.actions)
+            actions = [*parse_all_injected(lines, tick, inputs.scenario, inputs.actions)]
         except ScenarioError as error:
             raise invalid(str(error), "invalid-action") from None
-        if isinstance(action, Join) and action.peer > self.peers:
+        if any(isinstance(one, Join) and one.peer > self.peers for one in actions):
             raise too_many(f"a run on this server takes at most {self.peers} peers", "too-large")
-        size = len(inputs.conf.encode()) + len(str(action).encode())
+        size = len(inputs.conf.encode()) + len("\n".join(map(str, actions)).encode())
         if size + _COMMENT_BYTES > MAX_FILE:
             raise too_many(f"the run would take more than {MAX_FILE} bytes as a .conf", "too-large")
-        return action
+        return actions

@@ -95,15 +95,13 @@ export function headlines(input: HeadlineInput): Headline[] {
     ...falseInvariant(wrong("invariant")),
     ...lostKeys(input, wrong("durability")),
     // A log may lack answers.
-    ...(input.shown.unknown.length
-      ? []
-      : waiting(input.operations, now, input.node ? NODE_WAITING_TICKS : WAITING_TICKS)),
+    ...(input.shown.unknown.length ? [] : waiting(input, now, input.node ? NODE_WAITING_TICKS : WAITING_TICKS)),
     ...clients.filter(isNews),
     ...split(input.shown, rows.get("agreement")),
     ...falseRemovals.filter(isNews),
     ...(roles?.tone === "doubtful" ? [roles] : []),
     ...expected.filter(isNews),
-    ...down(input.shown.peers),
+    ...down(input.shown.peers, wait.length ? undefined : stalledKey(input)),
     ...input.shown.faults
       .toSorted((a, b) => cutsLinks(b) - cutsLinks(a))
       .map(({ says, since }): Headline => ({ text: sentence(says), tone: "doubtful", tick: since })),
@@ -236,13 +234,34 @@ function contradiction(consistency: PropertyRow | null): Headline[] {
   ];
 }
 
-function waiting(operations: readonly OperationView[], now: number, usual: number): Headline[] {
+/** The crashed replicas of an operation, if the others are too few for its quorum. */
+function lackedReplicas({ replicas, quorum }: OperationView, peers: readonly PeerView[]): PeerView[] {
+  const crashed = replicas.flatMap((one) => (peers[one - 1]?.state === "failed" ? [peers[one - 1]!] : []));
+  return replicas.length - crashed.length < quorum ? crashed.sort((a, b) => a.peer - b.peer) : [];
+}
+
+/** A key that has no quorum until its crashed replicas are removed. */
+function stalledKey({ shown: { peers }, operations }: HeadlineInput): string | undefined {
+  if (!peers.some(({ state, known_by }) => state === "failed" && known_by)) return undefined;
+  // The replicas of an operation are still those of its key if no peer has started since, and none is removed.
+  const lastStart = Math.max(...peers.filter(isUp).map(({ since }) => since));
+  return operations.findLast((one) => {
+    const lacked = one.started > lastStart ? lackedReplicas(one, peers) : [];
+    return lacked.length > 0 && lacked.every(({ known_by }) => known_by);
+  })?.key;
+}
+
+function waiting({ shown, operations }: HeadlineInput, now: number, usual: number): Headline[] {
   const open = operations.filter(({ ended, started }) => ended === null && now - started > usual);
   if (!open.length) return [];
   const [first] = open as [OperationView];
   const { key, started } = first;
   const subject = open.length > 1 ? `${open.length} clients wait, the first for` : "A client has waited";
-  return [{ text: `${subject} ${now - started} ticks to ${requestOf(first)}.`, tone: "doubtful", tick: started, key }];
+  const lacked = lackedReplicas(first, shown.peers);
+  const cause = lacked.length ? ` ${named(lacked)} down.` : "";
+  return [
+    { text: `${subject} ${now - started} ticks to ${requestOf(first)}.${cause}`, tone: "doubtful", tick: started, key },
+  ];
 }
 
 /** The last operation without an answer. */
@@ -305,8 +324,8 @@ function takenForDead(accuracy: PropertyRow | null): Headline[] {
   return [{ text, tone: "bad", tick, why: `removed=${peer}&by=${by}&tick=${tick + 1}`, covers: ["accuracy"] }];
 }
 
-/** Crashed peers that live members still list. */
-function down(peers: readonly PeerView[]): Headline[] {
+/** Crashed peers that live members still list. `stalled`: a key that waits for their removal. */
+function down(peers: readonly PeerView[], stalled: string | undefined): Headline[] {
   const some = peers.filter(({ state, known_by }) => state === "failed" && known_by > 0);
   if (!some.length) return [];
   const members = others(some[0]!, peers);
@@ -315,7 +334,10 @@ function down(peers: readonly PeerView[]): Headline[] {
   const noticed =
     Math.max(...aware) <= 0 ? "no peer has noticed" : Math.min(...aware) >= members ? "all have noticed" : part;
   const tick = Math.max(...some.map(({ since }) => since));
-  return [{ text: `${named(some)} down; ${noticed}.`, tone: "doubtful", tick, covers: ["completeness", "agreement"] }];
+  const waits = stalled ? ` The key ${stalled} waits until ${some.length > 1 ? "they are" : "it is"} removed.` : "";
+  return [
+    { text: `${named(some)} down; ${noticed}.${waits}`, tone: "doubtful", tick, covers: ["completeness", "agreement"] },
+  ];
 }
 
 /** Crashed peers that no live member lists. */

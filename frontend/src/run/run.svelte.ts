@@ -581,10 +581,14 @@ export class Run extends Cursor {
   /**
    * Inject an action at the cursor, and let time run, so that it shows at once. Returns whether it was accepted.
    *
-   * `line`: a timeline line without `AT <tick>`. A run that stood still stops again when the consequences are over.
+   * `line`: a timeline line without `AT <tick>`, or several for one tick.
+   * A run that stood still stops again when the consequences are over.
    * `onRejected` tells of a line that the server does not accept; by default a toast does.
    */
-  async act(line: string, onRejected = (problem: Problem) => this.showRejection(problem)): Promise<boolean> {
+  async act(
+    line: string | readonly string[],
+    onRejected = (problem: Problem) => this.showRejection(problem),
+  ): Promise<boolean> {
     this.rejection = null;
     if (this.disabledReason) {
       this.showRejection(problem(409, "Not done", this.disabledReason));

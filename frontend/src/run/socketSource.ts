@@ -82,7 +82,7 @@ export class SocketSource implements RunSource {
     return this.send((done) => this.socket.timeout(TIMEOUT).emit("control", { run: this.run, command, value }, done));
   }
 
-  act(line: string): Promise<RunInfo | Problem> {
+  act(line: string | readonly string[]): Promise<RunInfo | Problem> {
     return this.send((done) => this.socket.timeout(TIMEOUT).emit("act", { run: this.run, line }, done));
   }
 

@@ -44,7 +44,7 @@ export interface RunSource {
   /** Load the story. `onStory` receives it several times, each time with more detail. */
   story(onStory: (story: Lesson) => void, signal: AbortSignal): Promise<void>;
   control(command: Control["command"], value?: number | null): Promise<RunInfo | Problem>;
-  act(line: string): Promise<RunInfo | Problem>;
+  act(line: string | readonly string[]): Promise<RunInfo | Problem>;
   /** Undo the last injected action, if it is pending. */
   undo(): Promise<RunInfo | Problem>;
   branch(branch: BranchBody): Promise<RunInfo>;

@@ -7,9 +7,12 @@
   let asked: string | null = $state(null);
   const risky = $derived(cures.find(({ line }) => line === asked));
 
-  function choose({ line, risk }: Cure) {
+  function choose({ line, lines, risk }: Cure) {
     asked = risk && asked !== line ? line : null;
-    if (asked === null) void run.act(line);
+    if (asked !== null) return;
+    // A story suggests the same lines, one by one.
+    run.focus.suggestions = run.focus.suggestions.filter((one) => !cures[0]!.lines.includes(one.line));
+    void run.act(lines);
   }
 </script>
 
@@ -19,7 +22,7 @@
     <button
       class="small"
       class:primary={!cure.risk}
-      title="AT {run.cursor} {cure.line}"
+      title={cure.lines.map((line) => `AT ${run.cursor} ${line}`).join("\n")}
       onclick={(event) => event.detail < 2 && choose(cure)}
     >
       {risky ? "Go on anyway" : cure.title}

@@ -38,6 +38,19 @@ def parent(client: FlaskClient) -> Json:
     return dict(read(client, f"/api/runs/{run['id']}"))
 
 
+@pytest.mark.parametrize(
+    ("door", "more", "status"), [("actions", {}, 200), ("branches", {"tick": 30}, 201)]
+)
+def test_of_several_lines_all_are_injected_or_none(
+    client: FlaskClient, parent: Json, door: str, more: Json, status: int
+) -> None:
+    path, runs = f"/api/runs/{parent['id']}/{door}", read(client, "/api/runs")
+    post(client, path, {"line": ["RESTART 2 KEEP", "RESTART 2 KEEP"], **more}, 422)
+    assert read(client, "/api/runs") == runs
+    run = post(client, path, {"line": ["RESTART 2 KEEP", "RESTART 3 KEEP"], **more}, status)
+    assert run["actions"][2:] == ["AT 30 RESTART 2 KEEP", "AT 30 RESTART 3 KEEP"]
+
+
 def test_a_branch_equals_its_parent_up_to_its_tick(client: FlaskClient, parent: Json) -> None:
     answer = client.post(
         f"/api/runs/{parent['id']}/branches", json={"tick": 20, "label": "what if"}

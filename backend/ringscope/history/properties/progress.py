@@ -150,7 +150,7 @@ class Progress(Property):
 
     def _find_wait(self) -> Wait | None:
         peers = self._peers
-        wait = peers.wait(any(one.incident.ended is None for one in self.context.obstacles))
+        wait = peers.wait(self.context.obstacles)
         if wait is None and self._is_silent and peers.crashed:  # rules 7 report no waits
             return peers.wait_for(sorted(peers.crashed), "outage")
         return wait

@@ -48,9 +48,8 @@ def renew(server: Services, run: RunId) -> RunInfo:
     inputs = server.library.run_inputs(text, scenario.name, seed)
     for action in old.inputs.actions:
         with suppress(ProblemError):  # the scenario has changed, and has no place for it
-            inputs = inputs.with_action(
-                server.limits.parse_action(inputs, action.text, action.tick)
-            )
+            [again] = server.limits.parse_actions(inputs, action.text, action.tick)
+            inputs = inputs.with_action(again)
     new = new_run(
         inputs, min(old.tick, inputs.ticks), old.speed, label=old.label, of_lesson=old.of_lesson
     )

@@ -32,6 +32,7 @@ Speed = Annotated[float, Meta(description="ticks per second; 0: as fast as it go
 ActionLine = Annotated[
     str, Meta(max_length=20_000, description="a timeline line without its AT, e.g. FAIL 3")
 ]
+ActionLines = ActionLine | Annotated[list[ActionLine], Meta(description="several, for one tick")]
 Label = Annotated[str, Meta(max_length=MAX_LABEL, description="what to call this run")]
 
 
@@ -162,8 +163,8 @@ def _whole(value: float) -> int:
 
 @event("act", open_to="owner")
 @rest("POST /api/runs/<run>/actions", open_to="owner")
-def act(server: Services, run: RunId, line: ActionLine) -> RunInfo:
-    """Inject an action into the next tick of a run."""
+def act(server: Services, run: RunId, line: ActionLines) -> RunInfo:
+    """Inject an action into the next tick of a run; of several, all or none."""
     session = server.runs.find(run)
     server.runs.act(session, line)
     return session.info()
@@ -186,7 +187,7 @@ def branch(
     server: Services,
     run: RunId,
     tick: Annotated[int, Meta(ge=0, description="number of ticks that both runs share")],
-    line: ActionLine = "",
+    line: ActionLines = "",
     label: Label = "",
     ticks: Annotated[int, Meta(ge=0, description="its least length, to go on past the end")] = 0,
 ) -> RunInfo:

@@ -160,7 +160,7 @@ class RunManager:
         self,
         run: str,
         tick: int,
-        line: str = "",
+        line: str | list[str] = "",
         label: str = "",
         client: str = "",
         owner: str = "",
@@ -187,7 +187,7 @@ class RunManager:
             owner=owner, of_lesson=False,
         )  # fmt: skip
         if line:
-            self._limits.parse_action(stored.inputs, line, tick)  # or an invalid one leaves a run
+            self._limits.parse_actions(stored.inputs, line, tick)  # or an invalid one leaves a run
         session = self._create(stored, client)
         if line:
             self.act(session, line)
@@ -210,8 +210,8 @@ class RunManager:
         self._sessions.make_room_to_advance(session)
         session.step(ticks)
 
-    def act(self, session: Session, line: str) -> None:
-        """Inject the action `line`."""
+    def act(self, session: Session, line: str | list[str]) -> None:
+        """Inject one action or several."""
         session.act(line, self._limits)
 
     def delete(self, run: str) -> None:

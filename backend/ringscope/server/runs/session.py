@@ -259,13 +259,13 @@ class Session:
         self._pacer.restart(self._runtime.now(), check_speed(speed))
         self._listener.on_change(self)
 
-    def act(self, line: str, limits: ServerLimits) -> None:
-        """Inject the action `line` into the next tick; raises `ProblemError` if it is not valid."""
+    def act(self, line: str | list[str], limits: ServerLimits) -> None:
+        """Inject actions into the next tick; raises `ProblemError` unless all are valid."""
         self._check_can_advance()
-        action = limits.parse_action(self.inputs, line, self.tick)
-        self._listener.on_action(self, len(self.inputs.lines), str(action))
-        self.inputs = self.inputs.with_action(action)
-        self._pending_lines.append(str(action))
+        for action in limits.parse_actions(self.inputs, line, self.tick):
+            self._listener.on_action(self, len(self.inputs.lines), str(action))
+            self.inputs = self.inputs.with_action(action)
+            self._pending_lines.append(str(action))
         self._listener.on_change(self)
 
     def undo(self) -> None:

@@ -18,7 +18,7 @@ def wait_scenes(story: StoryContext) -> Iterator[Scene]:
     changes = _progress(run)
     for change, after in zip(changes, [*changes[1:], None], strict=False):
         if change.cures and (after is None or after.tick - change.tick >= _LASTING_TICKS):
-            cure = (change.cures[0].line,)
+            cure = change.cures[0].lines
             yield Scene(change.tick, change.tick, change.brief, change.advice, 3, suggest=cure)
     for tick, forgotten in groupby(run.forgotten, key=lambda one: one[0]):
         peers = [peer for _, peer in forgotten]

@@ -238,17 +238,17 @@ def _find_wait(cluster: Cluster, replicas: Sequence[int], quorum: int) -> Wait |
     nodes = [cluster.store_node(peer) for peer in replicas]
     wiped: list[int] = []
     ends_at = None
+    roster = nodes[0].hand_over.recovery.roster.peers if nodes else ()
+    down = [peer for peer in sorted(roster) if cluster.state_of(peer) == "failed"]
     if is_short := len(replicas) < quorum:
-        roster = nodes[0].hand_over.recovery.roster.peers
-        awaited = [peer for peer in sorted(roster) if cluster.state_of(peer) == "failed"]
+        awaited = down
     else:
         waits = [wait for node in nodes if (wait := node.hand_over.outage_wait()).missing]
         awaited = sorted({peer for wait in waits for peer in wait.missing})
         ends_at = min((wait.ends_at for wait in waits if wait.ends_at is not None), default=None)
         if ends_at is None:
             wiped = sorted({peer for wait in waits for peer in wait.wiped})
-    down = [peer for peer in awaited if cluster.state_of(peer) == "failed"]
-    if not down:
+    if {*down}.isdisjoint(awaited):
         return None
     can_forget = cluster.scenario.rules > 7
     return Wait(awaited, "quorum" if is_short else "outage", down, can_forget, wiped, ends_at)
