@@ -38,6 +38,7 @@
     <button
       class="bare"
       class:crash={name === "Crash"}
+      class:restart={name === "Restart"}
       disabled={run.disabledReason !== null}
       title={titleOf(line)}
       onclick={() => void run.act(line)}
@@ -66,6 +67,9 @@
   }
   .crash:enabled {
     color: var(--failed);
+  }
+  .crash:enabled,
+  .restart:enabled {
     font-weight: 700;
   }
   .actions > select {
