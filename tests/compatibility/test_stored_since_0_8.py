@@ -60,9 +60,15 @@ def test_a_lecture_keeps_its_votes_and_each_phone_its_score(release, folder):
         )
 
 
+def played_lesson(release):
+    """Return the stored lesson.  Its `RESTART 6` is as ever, but the button names the loss."""
+    text = json.dumps(release.expected["lesson"]["played"])
+    return json.loads(text.replace('"Restart peer 6"', '"Restart peer 6 without disk"'))
+
+
 @since_0_8
 def test_a_shared_lesson_has_its_address_and_its_scenes(release, folder):
-    code, then = release.expected["lesson"]["code"], release.expected["lesson"]["played"]
+    code, then = release.expected["lesson"]["code"], played_lesson(release)
     with application(Config(folder)) as client:
         assert as_then(client.get(f"/api/lessons/{code}").json, then) == then
         assert code in [one["code"] for one in client.get("/api/shared-lessons").json]
@@ -115,7 +121,7 @@ def test_a_link_of_the_static_site_is_the_same_run_on_a_server(release, kind, tm
 
 @since_0_8
 def test_a_link_of_the_static_site_is_the_same_lesson_on_a_server(release, tmp_path):
-    shared, then = unpacked(release.links["lesson"]["link"]), release.expected["lesson"]["played"]
+    shared, then = unpacked(release.links["lesson"]["link"]), played_lesson(release)
     with application(Config(tmp_path)) as client:
         lesson = client.post("/api/lessons", json={"text": shared["toml"], "name": "coffee"}).json
     assert as_then(lesson["steps"], then["steps"]) == then["steps"]

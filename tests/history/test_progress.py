@@ -8,6 +8,7 @@ from ringscope.protocol.store.coordinator import Coordinator
 from ringscope.scenario import parse_scenario
 
 BURST = "AT 20 CREATE tea a VIA 1\n" + "AT 30 UPDATE tea b VIA 1\n" * 6
+PAUSED = "AT 99 PAUSE 2\nAT 99 PAUSE 3"
 ALONE = "AT 20 FAIL 2\nAT 20 FAIL 3\nAT 9 READ x VIA 1"
 #: Each peer has a cut link, so none can relay all hand-overs.
 SEVERED = "AT 20 JOIN 4\nAT 25 CUT FROM 2 TO 4\nAT 25 CUT FROM 1 TO 3"
@@ -48,7 +49,7 @@ def test_but_not_in_a_jam() -> None:
         ("AT 99 CUT FROM 1 TO 2,3 UNTIL 105", "AT 99 CUT FROM 1 TO 2 UNTIL 105"),
         ("AT 99 DROP 0.1 FROM 2,3 TO 1", "AT 99 DROP 0.1 BETWEEN 2 AND 3"),
         ("AT 90 DELAY 4 UNTIL 98", "AT 90 DELAY 4 UNTIL 95"),
-        ("AT 99 PAUSE 2\nAT 99 PAUSE 3", "AT 99 PAUSE 2"),
+        (PAUSED, "AT 99 PAUSE 2"),
         ("AT 99 SLOW 1 EVERY 2", "AT 99 SKEW 1 BY -20"),
         ("AT 96 FLAP 1 DOWN 3 UP 3", "AT 96 DUPLICATE 0.5"),
         ("AT 95 FAIL 3", "AT 20 FAIL 3"),
@@ -78,5 +79,5 @@ def test_what_is_a_reason_and_what_is_none(
     )
     excused = progress(f"{reason}\nAT 100 CREATE tea a VIA 1")
     assert excused.violated_at is None
-    assert (excused.kind == "wait") == (reason in (ALONE, OUTAGE))  # for crashed peers
+    assert (excused.kind == "wait") == (reason in (ALONE, PAUSED, OUTAGE))
     assert progress(f"{no_reason}\nAT 100 CREATE tea a VIA 1").standing == "violated"

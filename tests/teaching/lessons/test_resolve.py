@@ -108,7 +108,7 @@ def test_a_suggested_crash_has_the_effect_that_the_lesson_promises(name: str, la
 
 def test_a_suggestion_that_is_no_action_is_refused() -> None:
     text = lesson_files()["crash"].read_text(encoding="utf-8").replace("RESTART 4", "RESTART 44")
-    with pytest.raises(LessonError, match="step 2: cannot suggest 'RESTART 44'"):
+    with pytest.raises(LessonError, match="step 2: cannot suggest 'RESTART 44 KEEP'"):
         resolve.resolve_lesson(parse_lesson(text, "crash"))
 
 
