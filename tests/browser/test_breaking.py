@@ -328,7 +328,7 @@ def test_going_on_without_the_awaited_peers_first_says_what_it_risks(
     [
         ("20 CREATE tea green", 2, "Restart", "RESTART 3 KEEP"),
         ("20 CREATE tea green", 2, "Restart without disk", "RESTART 3"),
-        ("20 SKEW 1 5", 1, "Restart", "RESTART 3 KEEP"),
+        ("20 JOIN 5", 1, "Restart", "RESTART 3 KEEP"),
     ],
 )
 def test_restart_keeps_the_disk_and_losing_it_is_a_second_choice_if_there_is_a_store(

@@ -149,7 +149,9 @@ class WaitTracker:
         """Return the wait of the store; `obstacles`: those of the run so far."""
         scenario, active = self._scenario, [one for one in obstacles if one.incident.ended is None]
         # A fault with an end needs no cure.
-        endless = [one for one in active if one.incident.fault and one.incident.fault.until is None]
+        endless = [
+            one for one in active if one.incident.fault and one.incident.fault.end_tick is None
+        ]
         paused = {one.incident.peer for one in endless if isinstance(one.incident.fault, Pause)}
         cuts = [one for one in endless if isinstance(one.incident.fault, Cut | Split)]
         side = _largest_side(self.roster - self.crashed - paused, cuts)
