@@ -1,6 +1,7 @@
 """Waits: for whom the store waits, and what a person can do about it."""
 
 from collections.abc import Callable, Sequence
+from itertools import islice
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
 import msgspec
@@ -154,8 +155,9 @@ class WaitTracker:
         ]
         paused = {one.incident.peer for one in endless if isinstance(one.incident.fault, Pause)}
         cuts = [one for one in endless if isinstance(one.incident.fault, Cut | Split)]
-        side = _largest_side(self.roster - self.crashed - paused, cuts)
-        if len(side) < self.quorum(max(scenario.read_quorum, scenario.write_quorum)):
+        needed = self.quorum(max(scenario.read_quorum, scenario.write_quorum))
+        side = _largest_side(self.roster - self.crashed - paused, cuts, needed)
+        if len(side) < needed:
             return self.wait_for(sorted(self.roster - side), "quorum", active)
         reports = (one for one in self._reported.values() if one.peer not in paused)
         # A peer that waits after an outage hands nothing over, so it knows the deeper reason.
@@ -186,12 +188,14 @@ class WaitTracker:
         return Wait(awaited, reason, sorted(down), can_forget, paused=sorted(paused), is_cut=is_cut)
 
 
-def _largest_side(peers: set[int], cuts: Sequence["Obstacle"]) -> set[int]:
-    """Return the most of these `peers` that one of them can reach, itself included."""
+def _largest_side(peers: set[int], cuts: Sequence["Obstacle"], enough: int) -> set[int]:
+    """Return the most `peers` that one of them can reach, itself included, or `enough` of them."""
     if not cuts or len(peers) > _MAX_COMPARED:
         return peers
-    sides = (
-        {p for p in peers if p == one or not any(cut.is_between(one, p) for cut in cuts)}
-        for one in sorted(peers)
-    )
-    return max(sides, key=len, default=peers)
+    largest: set[int] = set()
+    for one in sorted(peers):
+        reached = (p for p in peers if p == one or not any(c.is_between(one, p) for c in cuts))
+        largest = max(largest, set(islice(reached, enough)), key=len)
+        if len(largest) == enough:
+            break
+    return largest
