@@ -29,6 +29,15 @@ def test_a_last_peer_goes_on_with_any_second_one(lines, by_rules_9):
         assert standing == ("open" if answer == "timeout" else "holds")
 
 
+@pytest.mark.parametrize(("outage", "answer"), [(42, "timeout"), (110, "a")])
+def test_after_an_outage_it_does_so_if_it_has_served_since_a_peer_was_forgotten(outage, answer):
+    lines = ["20 CREATE k a", "40 FAIL 3", "41 FORGET 3", f"{outage} FAIL 1", f"{outage} FAIL 2"]
+    played = scenario(3, *lines, "120 RESTART 1 KEEP", "130 JOIN 4", "180 READ k")
+    assert results(played) == ["a", answer]
+    assert results(played.with_(rules=9)) == ["a", "timeout"]
+    assert first_violation(played, played.seed) is None
+
+
 def test_by_rules_9_the_last_of_two_peers_goes_on_with_a_newcomer():
     played = scenario(2, "20 CREATE k a", "40 FAIL 2", "100 JOIN 3", "130 READ k", rules=9)
     assert results(played) == ["a", "a"]

@@ -183,7 +183,8 @@ class OutageRecovery:
         wiped = sorted(peer for peer, view in views.items() if view.is_wiped)
         was_forgotten = any(view.ring and not was_admitted(view) for view in views.values())
         is_known = has_served and not (wiped or was_forgotten)
-        lacks_no_write = self._lacks_no_write(ring, len(wiped), last, current)
+        needed = self._count_needed(views.values())
+        lacks_no_write = self._lacks_no_write(ring, len(wiped), last, current, needed)
         return Findings(self._may_have_served(ring, last, is_known), lacks_no_write, wiped)
 
     def _last_members(self, views: Collection[GroupView], since: int) -> tuple[set[int], bool]:
@@ -212,8 +213,16 @@ class OutageRecovery:
         roster = self.roster.peers
         return sorted((last if is_known and last <= roster else roster) - ring.listed)
 
+    def _count_needed(self, views: Collection[GroupView]) -> int:
+        """Return how many members must have served: a quorum, or all that have been in the group.
+
+        Say peers 1 and 2 have long been the whole roster, and after an outage peer 1 meets the
+        newcomer 4.  Peer 4 has never served, and need not have.
+        """
+        return max(1, min(self.roster.smallest_group, sum(bool(view.ring) for view in views)))
+
     def _lacks_no_write(
-        self, ring: Ring, wiped: int, last: set[int], views: Mapping[int, GroupView]
+        self, ring: Ring, wiped: int, last: set[int], views: Mapping[int, GroupView], needed: int
     ) -> bool:
         """Return whether every confirmed write is on the disk of a member of `ring`.
 
@@ -222,13 +231,14 @@ class OutageRecovery:
 
         A holder that is struck off the roster is not counted as missing.  If peer 2 is forgotten at
         tick 50, only peer 1 has that write until a new replica is handed the key.  So the `last`
-        members must have served all their ranges since tick 50, and so must a quorum.
+        members must have served all their ranges since tick 50, and so must `needed` members.
         """
         roster = self.roster
         unaccounted = roster.count_absent(ring) + wiped
         whole_at = {peer: view.whole_at for peer, view in views.items()}
         whole = {peer for peer in ring.members if whole_at.get(peer, -1) > roster.thinned}
-        return unaccounted < roster.smallest_group <= len(whole) and last & ring.listed <= whole
+        have_served = len(whole) >= needed and last & ring.listed <= whole
+        return have_served and unaccounted < roster.smallest_group <= len(ring.members)
 
 
 def was_admitted(view: GroupView) -> bool:

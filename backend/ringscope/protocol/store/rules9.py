@@ -2,9 +2,12 @@
 
 A sponsor is not enough to admit a peer.  That also takes a quorum of *witnesses*: peers that would
 have heard of a later term.  So a peer that is left alone never goes on with a newcomer or an empty
-disk, not even if the others have really crashed.
+disk, not even if the others have really crashed.  Nor does it after an outage, once any peer has
+left or been forgotten.
 """
 # ruff: noqa: D102 (the base classes say what these methods do)
+
+from collections.abc import Collection
 
 from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.hand_over import HandOver
@@ -48,6 +51,9 @@ class OutageRecovery9(OutageRecovery):
     @property
     def _has_left_nobody_behind(self) -> bool:
         return self._has_sponsor or super()._has_left_nobody_behind
+
+    def _count_needed(self, views: Collection[GroupView]) -> int:
+        return self.roster.smallest_group
 
     def _may_have_served(self, ring: Ring, last: set[int], is_known: bool) -> list[int]:
         return super()._may_have_served(ring, last, is_known and not self._has_sponsor)
