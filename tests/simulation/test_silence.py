@@ -1,0 +1,55 @@
+"""Silence is measured like wrong answers: no rules may buy safety with it unnoticed."""
+
+from functools import cache
+
+import pytest
+
+from models.clicks import Story, measure
+from ringscope.hunting.guarantees import first_violation
+from ringscope.scenario.rules import NEWEST_RULES, RULES
+
+SEEDS = range(300)
+#: The share of answered operations by which rules may lag: a new term takes some ticks.
+TOLERANCE = 0.005
+
+
+@cache
+def measured(rules):
+    return measure(SEEDS, rules)
+
+
+def answered_share(rules):
+    sums, _ = measured(rules)
+    return sums["answers"] / sums["operations"]
+
+
+def test_the_first_stories_are_answered():
+    sums, silent = measure(range(30), NEWEST_RULES)
+    assert (silent, sums["answered"] > 20) == ([], True)
+
+
+@pytest.mark.slow
+def test_no_story_ends_in_silence_but_for_the_exception():
+    sums, silent = measured(NEWEST_RULES)
+    assert silent == []
+    assert 0 < sums["exception"] < 0.2 * len(SEEDS)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("rules", [one for one in RULES if one >= 10])
+def test_later_rules_answer_as_much_as_any_since_rules_8(rules):
+    assert answered_share(rules) >= max(map(answered_share, range(8, rules))) - TOLERANCE
+
+
+@pytest.mark.slow
+def test_both_measures_would_have_caught_rules_9():
+    assert len(measured(9)[1]) > 10
+    assert answered_share(9) < answered_share(8) - TOLERANCE
+
+
+@pytest.mark.release
+def test_no_further_story_ends_in_silence_or_breaks_a_guarantee():
+    seeds = range(len(SEEDS), 1000)
+    assert measure(seeds, NEWEST_RULES)[1] == []
+    for scenario in (Story(seed).scenario(NEWEST_RULES) for seed in seeds):
+        assert first_violation(scenario, scenario.seed) is None, scenario.text
