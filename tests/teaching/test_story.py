@@ -882,8 +882,8 @@ def test_a_story_can_be_edited_as_a_lesson(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("lines", "tick", "actions"),
     [
-        ("", 35, ("FAIL 8", "RESTART 8")),
-        ("AT 40 FAIL 2\nAT 50 FAIL 7\nAT 50 FAIL 8\n", 51, ("FAIL 4", "RESTART 4")),
+        ("", 35, ("FAIL 8", "RESTART 8 KEEP")),
+        ("AT 40 FAIL 2\nAT 50 FAIL 7\nAT 50 FAIL 8\n", 51, ("FAIL 4", "RESTART 4 KEEP")),
         ("AT 50 PARTITION 1-4 | 5-8\n", 51, ("HEAL",)),
     ],
 )
