@@ -190,8 +190,8 @@ def test_a_scenario_is_replaced_by_another_run_of_it_only(shell: Shell) -> None:
 
 @pytest.mark.slow
 def test_a_search_replaces_neither_another_finding_nor_a_file_of_the_user(shell: Shell) -> None:
-    search = "hunt --promise durability --schedules 20 --jobs 1 --out found --faults fail_half"
-    command = [word.replace("_", " ") for word in search.split()]
+    search = "hunt --promise durability --schedules 20 --jobs 1 --out found --faults stranded"
+    command = search.split()
     assert shell(*command) == 1
     [finding] = Path("found").iterdir()
     found = finding.read_text()

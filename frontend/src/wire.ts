@@ -63,7 +63,7 @@ export type Lane = "failure" | "detection" | "operation" | "unserved" | "network
 
 export type MarkKind = "" | "crashed" | "restarted" | "restarted-with-disk" | "joined" | "leaving" | "forgotten" | "suspected" | "wrongly-suspected" | "removed" | "wrongly-removed" | "fault-began" | "fault-ended" | "started" | "failure" | "timeout" | "lost" | "rejected" | "exception" | "role" | "said" | "said-no-more" | "wait" | "violated" | "never-struck" | "outside";
 
-export type VerdictKind = "" | "outside" | "unchecked" | "misplaced" | "lost-write" | "wrong-answer" | "too-hard" | "workload-error" | "unlisted" | "still-listed" | "no-group" | "outsider" | "different-lists" | "removed-alive" | "timeout" | "never-answered" | "waiting-client" | "wait" | "exception" | "false-claim" | "copies-differ";
+export type VerdictKind = "" | "outside" | "unchecked" | "misplaced" | "missing-write" | "lost-write" | "wrong-answer" | "too-hard" | "workload-error" | "unlisted" | "still-listed" | "no-group" | "outsider" | "different-lists" | "removed-alive" | "timeout" | "never-answered" | "waiting-client" | "wait" | "exception" | "false-claim" | "copies-differ";
 
 export type PropertyStatus = "holds" | "open" | "violated";
 

@@ -9,7 +9,7 @@ from tests.cli.conftest import Invoke
 
 from ringscope.cli.group import FAILED, PASSED
 
-ALL_HOLDERS = ("hunt", "--jobs", "1", "--schedules", "16", "--faults", "fail half")
+ALL_HOLDERS = ("hunt", "--jobs", "1", "--schedules", "16", "--faults", "stranded")
 
 
 @pytest.mark.slow

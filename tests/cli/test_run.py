@@ -11,6 +11,9 @@ from ringscope.cli.run import FILES, first_difference
 from ringscope.events import TickEnded
 from ringscope.history.properties import PROPERTIES
 
+#: The only holder of the key comes back without its disk.
+GONE = "MAX_NNB: 1\nTICKS: 150\nAT 40 CREATE k v\nAT 60 FAIL 1\nAT 70 RESTART 1\n"
+
 
 def test_run_leaves_the_four_files(invoke: Invoke, small: Path, tmp_path: Path) -> None:
     result = invoke("run", str(small))
@@ -128,15 +131,13 @@ def test_run_says_which_properties_hold(invoke: Invoke, small: Path) -> None:
 
 def test_run_exits_with_1_if_a_property_is_violated(invoke: Invoke, tmp_path: Path) -> None:
     conf = tmp_path / "gone.conf"
-    conf.write_text(
-        "MAX_NNB: 5\nTICKS: 150\nAT 40 CREATE k v\nAT 60 FAIL REPLICAS 3 k\n", encoding="utf-8"
-    )
+    conf.write_text(GONE, encoding="utf-8")
     result = invoke("run", str(conf), "--properties", "--json")
     assert result.exit_code == 1
     [judged] = json.loads(result.stdout)
     found = {one["name"]: one for one in judged["properties"]}
     assert judged["name"] == "gone"
-    assert (found["durability"]["standing"], found["durability"]["violated_at"]) == ("violated", 60)
+    assert (found["durability"]["standing"], found["durability"]["violated_at"]) == ("violated", 70)
     assert found["completeness"]["violated_at"] is None
 
 
@@ -153,7 +154,7 @@ def test_many_seeds_say_how_many_runs_kept_each_property(
     assert not (tmp_path / "runs").exists()
 
     conf = tmp_path / "gone.conf"
-    conf.write_text("MAX_NNB: 5\nTICKS: 150\nAT 40 CREATE k v\nAT 60 FAIL REPLICAS 3 k\n")
+    conf.write_text(GONE)
     result = invoke("run", str(conf), "--properties", "--seeds", "4-5")
     assert result.exit_code == 1
     assert "0/2 = 0.0%" in result.output

@@ -259,7 +259,7 @@ def test_durability_does_not_overlook_a_write_that_was_never_stored(then, expect
         def update(self, client, key, value):
             self.reply(client)
 
-    assert status("durability", f"20 CREATE k v VIA 1; {then}", Careless, ticks=30) == expected
+    assert status("durability", f"20 CREATE k v VIA 1; {then}", Careless, ticks=90) == expected
 
 
 @pytest.mark.parametrize(("at_replicas", "expected"), [(False, "not checked"), (True, "holds")])

@@ -315,12 +315,6 @@ def test_member_lists_have_until_their_deadline():
     assert verdicts("10 DROP 0.2 UNTIL 25; 25 FAIL 2", Stale)["completeness"].violated_at == tick
 
 
-@pytest.mark.parametrize(("last", "expected"), [("DELETE k", "holds"), ("UPDATE k w", "violated")])
-def test_a_key_without_any_copy_is_lost_unless_it_was_deleted(last, expected):
-    timeline = f"20 CREATE k v; 30 {last}; 40 FAIL 1; 40 FAIL 2; 40 FAIL 3"
-    assert status("durability", timeline, ticks=50) == expected
-
-
 @pytest.fixture
 def deaf_store(monkeypatch):
     """A store whose coordinators hear no reply about the key `deaf`."""

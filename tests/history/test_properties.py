@@ -8,8 +8,6 @@ from hypothesis import strategies as st
 
 from ringscope.events import (
     AnyEvent,
-    OperationEnded,
-    OperationStarted,
     PeerFailed,
     RunStarted,
     TickEnded,
@@ -49,9 +47,7 @@ class MonitoredCluster:
         self.marks: list[Mark] = []
         self.copies = CopyTracker(self.membership, self.scenario.placement)
         self.monitor = PropertyMonitor(self.membership, self.copies, self.marks)
-        self.begun: dict[int, OperationStarted] = {}
-        self.acknowledged: dict[str, tuple[tuple[int, int, int], bool]] = {}
-        self.ever_lost = self.ever_wrong = False
+        self.ever_wrong = False
 
     def step(self) -> None:
         before = [set(self.listed(peer)) for peer in range(1, self.cluster.size + 1)]
@@ -59,19 +55,7 @@ class MonitoredCluster:
             self.membership.on_event(event)
             self.copies.on_event(event)
             self.monitor.on_event(event)
-            self.record(event)
-        self.ever_lost |= any(map(self.is_lost, self.acknowledged))
         self.ever_wrong |= any(self.wrong_removals(before))
-
-    def record(self, event: AnyEvent) -> None:
-        if isinstance(event, OperationStarted) and event.kind != "read":
-            self.begun[event.transaction] = event
-        elif isinstance(event, OperationEnded) and event.transaction in self.begun:
-            start = self.begun[event.transaction]
-            version = (start.tick, start.transaction, start.coordinator)
-            if event.outcome == "success":
-                write = (version, start.kind != "delete")
-                self.acknowledged[event.key] = max(write, self.acknowledged.get(event.key, write))
 
     def listed(self, peer: int) -> list[int]:
         seen = self.cluster.group.last_seen[peer - 1]
@@ -95,12 +79,6 @@ class MonitoredCluster:
             sorted(key.holders) == sorted(ring.replicas(key.key)) and not key.stale
             for key in self.cluster.snapshot(ages=False).keys or ()
         )
-
-    def is_lost(self, key: str) -> bool:
-        copies = [node.replica.copies.get(key) for node in self.cluster.nodes]
-        newest = max((copy.version for copy in copies if copy), default=None)
-        version, exists = self.acknowledged[key]
-        return exists if newest is None else newest < version
 
     def wrong_removals(self, before: list[set[int]]) -> Iterator[bool]:
         cluster, now = self.cluster, self.cluster.tick - 1
@@ -159,7 +137,6 @@ def test_verdicts_agree_with_the_state_of_the_cluster(
         assert is_true["completeness"] == monitored.complete(), tick
         assert is_true["agreement"] == monitored.agreed(), tick
         assert is_true["replicas"] == monitored.placed(), tick
-        assert (standing("durability") == "violated") == monitored.ever_lost, tick
         assert (standing("accuracy") == "violated") == monitored.ever_wrong, tick
 
 
@@ -201,7 +178,7 @@ VIOLATED: dict[str, set[str]] = {
     "churn": set(),
     "double-booking": {"accuracy", "agreement", "completeness"},
     "fanout-one": set(),
-    "large-group": {"durability"},
+    "large-group": set(),
     "lossy-writes": set(),
     "partition": {"accuracy", "agreement", "completeness", "consistency"},
     "small-group": set(),
@@ -216,7 +193,8 @@ def test_other_shipped_scenarios_violate_what_they_demonstrate_and_recover(name:
     found = summarize_properties(history_of(scenario).properties)
     assert {one.name for one in found if one.violated_at is not None} == VIOLATED[name]
     others = [one for one in found if one.violated_at is None]
-    assert all(one.standing == "holds" or one.is_unchecked for one in others)
+    undecided = [one.name for one in others if one.standing != "holds" and not one.is_unchecked]
+    assert undecided == (["durability"] if name == "large-group" else [])  # its victims stay down
 
 
 SETTLED = "MAX_NNB: 10\nTICKS: 400\nSEED: 3\nAT 50 CREATE k v VIA 1\n"
@@ -237,25 +215,6 @@ def test_a_crash_leaves_the_lists_open_until_it_is_detected() -> None:
     assert (decided, "holds") in later
     assert decided <= 101 + recovery_limits(parse_scenario(text, "x")).members
     assert any("lists peer 4, which is down" in c.text for c in changes(text))
-
-
-def test_a_write_is_lost_when_all_its_replicas_crash_in_one_tick() -> None:
-    text = f"{SETTLED}AT 100 FAIL REPLICAS 3 k\n"
-    durability = judged(text)["durability"]
-    assert (durability.standing, durability.violated_at, durability.kept) == (
-        "violated",
-        100,
-        False,
-    )
-    assert "key k that was acknowledged at tick 54 since tick 100" in durability.text
-
-
-def test_a_write_that_returns_from_a_disk_still_counts_as_lost() -> None:
-    three = "MAX_NNB: 3\nTICKS: 300\nAT 50 CREATE k v VIA 1\n"
-    down = "".join(f"AT 100 FAIL {peer}\n" for peer in (1, 2, 3))
-    durability = judged(f"{three}{down}AT 150 RESTART 1\nAT 160 RESTART 2 KEEP\n")["durability"]
-    assert durability.standing == "violated"
-    assert "from tick 100 to 160, when it was found again" in durability.text
 
 
 def test_an_overwritten_value_is_not_lost() -> None:
@@ -363,7 +322,7 @@ def test_a_run_can_be_judged_without_a_history() -> None:
     run(scenario, 7, [builder], crashes)
     found = judge_run(scenario, 7, crashes)
     assert found == summarize_properties(builder.full().properties)
-    assert [one.name for one in found if not one.kept] == ["durability"]
+    assert [one.name for one in found if one.passed is None and one.checked] == ["durability"]
 
 
 def test_a_log_without_a_scenario_is_not_judged() -> None:

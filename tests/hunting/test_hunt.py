@@ -22,8 +22,8 @@ from ringscope.hunting.shrink import ShrinkState
 from ringscope.scenario import ScenarioError, parse_scenario
 from ringscope.scenario.run_id import run_id
 
-#: Half of the group crashes at once, and so do, now and then, all who hold a key.
-LOSSES = RandomSchedules(quiet_scenario(), faults=["fail half"])
+#: Peers restart without their disks, and so do, now and then, all who hold a key.
+LOSSES = RandomSchedules(quiet_scenario(), faults=["stranded"])
 
 
 @pytest.fixture(scope="module")
@@ -38,13 +38,13 @@ def test_a_finding_is_small_and_reads_as_a_sentence(loss: Finding) -> None:
     create, *crashes = [action.text for action in scenario.timeline]
     assert create.split()[0] == "CREATE"
     assert create.split()[2] == "old"
-    assert 1 <= len(crashes) <= 3
-    assert all(words.startswith("FAIL ") for words in crashes)
+    assert 2 <= len(crashes) <= 6
+    assert {words.split()[0] for words in crashes} == {"FAIL", "RESTART"}
     assert scenario.peers <= 4
 
 
 def test_it_says_what_is_wrong_and_shows_it_when_run(loss: Finding) -> None:
-    assert loss.conf.startswith(f"# Durability is violated at tick {loss.broken.tick}. No running")
+    assert loss.conf.startswith(f"# Durability is violated at tick {loss.broken.tick}. The write")
     scenario = parse_scenario(loss.conf, "loss")
     assert run_id(scenario, scenario.seed) == loss.run
     [durability] = [one for one in judge_run(scenario) if one.name == "durability"]
@@ -89,7 +89,7 @@ def test_a_first_finding_waits_for_few_other_schedules(monkeypatch: pytest.Monke
 
 def test_the_store_promises_nothing_about_a_key_whose_holders_all_crash() -> None:
     *_, tried = search(LOSSES, schedules=16)
-    assert tried.schedules == {"fail half": 16}
+    assert tried.schedules == {"stranded": 16}
     assert (tried.broken, tried.findings) == ({}, [])
 
 
@@ -108,7 +108,7 @@ def test_nor_about_a_value_that_was_read_but_never_confirmed() -> None:
 def test_without_findings_it_only_counts(loss: Finding) -> None:
     *_, tried = search(LOSSES, findings=0, promise=["durability"], schedules=16)
     assert tried.findings == []
-    assert tried.broken["fail half", "durability"][0] == loss.schedule
+    assert tried.broken["stranded", "durability"][0] == loss.schedule
 
 
 def test_a_bug_can_be_planted() -> None:
@@ -134,7 +134,7 @@ def test_it_ends_in_time() -> None:
 @pytest.mark.parametrize("promise", ["durability", ["Durability"], "replicas, DURABILITY"])
 def test_a_promise_is_read_as_in_the_shell(promise: str | list[str]) -> None:
     *_, tried = search(LOSSES, findings=0, promise=promise, schedules=8)
-    assert ("fail half", "durability") in tried.broken
+    assert ("stranded", "durability") in tried.broken
 
 
 @pytest.mark.parametrize("faults", ["loss,crash", "Loss, CRASH,", ["LOSS", "crash"]])
@@ -193,7 +193,7 @@ def test_ctrl_c_during_shrinking_keeps_the_smallest_run_so_far(
 
     monkeypatch.setattr(ShrinkState, "take_step", until_ctrl_c)
     start = parse_scenario("# AT rest\nMAX_NNB: 10\nTICKS: 200\nSEED: 7\n", "start")
-    findings = rs.hunt(start, faults="fail half", promise="durability", findings=2)
+    findings = rs.hunt(start, faults="stranded", promise="durability", findings=2)
     finding = next(findings)
     with pytest.raises(KeyboardInterrupt) as stop:
         next(findings)

@@ -31,10 +31,10 @@ def test_a_found_failure_is_told_as_one(tmp_path: Path) -> None:
 
 
 def test_a_failure_that_no_client_sees_is_told_too() -> None:
-    text = "MAX_NNB: 6\nTICKS: 60\nAT 20 CREATE tea hot\nAT 30 FAIL REPLICAS 3 tea\n"
+    text = "MAX_NNB: 1\nTICKS: 60\nAT 20 CREATE tea hot\nAT 30 FAIL 1\nAT 40 RESTART 1\n"
     *_, story = build_story(run_of(text))
     [wrong] = [step for step in story.steps if step.wrong]
-    assert wrong.tick == 31
+    assert wrong.tick == 41
     assert "The property durability is violated for `tea`." in wrong.text
 
 

@@ -30,6 +30,7 @@ from ringscope.why.facts.otherwise import PropertyOtherwise, ViolatedAnyway
 from ringscope.why.facts.verdicts import PropertyViolated
 from ringscope.why.key_copies import KeyCopies
 from ringscope.why.listing import Listing
+from ringscope.why.lost_write import lost_write_steps
 from ringscope.why.minimal_causes import Actions, Causes, all_causes
 from ringscope.why.nodes.claim_story import claim_steps, error_steps
 from ringscope.why.nodes.counterexample import Counterexample, find_counterexample
@@ -162,6 +163,8 @@ class ExplainedViolation:
         if pair := self._pair():
             listing = Listing(rerun, *pair, tick)
             return _Subject(listing.between(), [listing.state, *listing.trail_end()])
+        if verdict.key and verdict.kind == "lost-write":
+            return _Subject(lost_write_steps(rerun, verdict.key, tick, self._incidents))
         if verdict.key:
             copies = KeyCopies(rerun, verdict.key, tick)
             return _Subject(copies.between(), ends=[copies.now])
@@ -244,9 +247,12 @@ class ExplainedViolation:
     def _happens_without(self, until: int, actions: Actions) -> bool:
         """A property that stays open, as when a peer does not come back, has not been kept.
 
-        One with nothing to check, as when the read is never answered, has not been violated.
+        One with nothing to check, as when the read is never answered, has not been violated.  Nor
+        is a write lost that the disk of a crashed peer has.
         """
         change, _ = self._judge(self._rerun.spans_without(actions, 0, until))
+        if change and change.kind == "missing-write" and change.peers:
+            return False
         return change is None or (change.standing != "holds" and change.kind != "unchecked")
 
 

@@ -131,10 +131,11 @@ CREATE = "MAX_NNB: 10\nCRUD_TEST: CREATE\nKEYS: 20\nTICKS: 200\n"
     [
         (CREATE, "passed"),
         (CREATE + "AT 150 FAIL 1\n", "passed"),
-        (CREATE + "".join(f"AT 150 FAIL {peer}\n" for peer in range(1, 9)), "failed"),
+        (CREATE + "".join(f"AT 150 FAIL {peer}\n" for peer in range(1, 9)), "undecided"),
         (CREATE + "AT 195 FAIL 1\n", "undecided"),
         ("MAX_NNB: 5\nTICKS: 90\nAT 40 CREATE a b\nAT 60 READ a\n", "passed"),
-        ("MAX_NNB: 5\nTICKS: 90\nAT 40 CREATE a b\nAT 50 FAIL REPLICAS 3 a\n", "failed"),
+        ("MAX_NNB: 5\nTICKS: 90\nAT 40 CREATE a b\nAT 50 FAIL REPLICAS 3 a\n", "undecided"),
+        ("MAX_NNB: 1\nTICKS: 90\nAT 40 CREATE a b\nAT 50 FAIL 1\nAT 60 RESTART 1\n", "failed"),
     ],
 )
 def test_json_junit_and_shell_give_one_verdict(api, tmp_path, text, verdict):

@@ -117,8 +117,8 @@ def test_a_request_can_wait_for_the_end(one_job: FlaskClient) -> None:
     assert (answer.json["state"], len(answer.json["reports"])) == ("done", 3)  # type: ignore[index]
 
 
-#: All three replicas of a key crash at once, so what was written is lost.
-LOSS = "MAX_NNB: 10\nTICKS: 120\nAT 60 CREATE milk fresh\nAT 80 FAIL REPLICAS 3 milk\n"
+#: The only holder of a key comes back without its disk, so what was written is lost.
+LOSS = "MAX_NNB: 1\nTICKS: 120\nAT 60 CREATE milk fresh\nAT 80 FAIL 1\nAT 90 RESTART 1\n"
 
 
 def test_scenarios_without_a_course_test_are_graded_by_the_properties(client: FlaskClient) -> None:

@@ -70,7 +70,7 @@ def test_a_search_reports_its_progress_and_can_be_cancelled(client: FlaskClient)
 
 def test_cancelling_keeps_the_run_that_is_being_shrunk() -> None:
     first = Hunt("job", "running", "quiet")
-    task = hunt_failures(first, "MAX_NNB: 10\nTICKS: 200\n", 0, ["fail half"], ["durability"], 60)
+    task = hunt_failures(first, "MAX_NNB: 10\nTICKS: 200\n", 0, ["stranded"], ["durability"], 60)
     jobs = HuntJobs(Mock(), ServerLimits(), Mock(now=monotonic, spawn=lambda follow: follow()))
 
     def cancelled_while_shrinking() -> Iterator[Hunt]:

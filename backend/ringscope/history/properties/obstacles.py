@@ -1,12 +1,13 @@
 """Obstacles: what the faults of a run do to messages, as far as deadlines depend on it."""
 
+from collections.abc import Sequence
 from functools import lru_cache
 from math import inf
 from typing import NamedTuple
 
 import numpy as np
 
-from ringscope.emulnet.effect import LOST
+from ringscope.emulnet.effect import LOST, Effect
 from ringscope.emulnet.fates import applies_to_link, compile_effects
 from ringscope.faults.fault import NetworkFault, Peers, SpeedFault
 from ringscope.history.incidents import Incident
@@ -58,9 +59,46 @@ def find_obstacle(incident: Incident, now: int | None = None) -> Obstacle | None
         return Obstacle(incident, now, max(fault.pace - 1, 0))
     if not isinstance(fault, NetworkFault):
         return None
-    peers = np.arange(1, max((1, *fault.peers, *incident.live)) + 1)
-    effect = fault.effect(Peers(peers, np.array(incident.live)))
+    effect = _effect(fault, incident.live)
     if effect.does == "alters":
         return None
     is_lossy = effect.fate == LOST and effect.probability < 1
     return Obstacle(incident, now, effect.late[1], effect.probability if is_lossy else 0.0)
+
+
+def last_arrival(faults: Sequence[Incident], sent: float) -> float:
+    """Return the tick by which all messages sent up to tick `sent` are handled, or lost.
+
+    faults: in the order in which they began.  The tick is infinite while one holds messages back.
+    """
+    delays: list[tuple[int, float, Effect]] = []
+    waits: list[tuple[int, float, float]] = []
+    for one in faults:
+        fault, ended = one.fault, inf if one.ended is None else one.ended
+        if isinstance(fault, SpeedFault):
+            waits.append((one.began, ended, fault.pace - 1 if fault.pace else inf))
+        elif isinstance(fault, NetworkFault):
+            effect = _effect(fault, one.live)
+            if effect.clogged:
+                waits.append((one.began, ended, inf))
+            if effect.late[1]:
+                delays.append((one.began, ended, effect))
+
+    def delay_at(tick: float) -> int:
+        active = [effect for began, ended, effect in delays if began <= tick < ended]
+        of_copy = max((one.late[1] for one in active if one.copies), default=0)
+        return of_copy + sum(one.late[1] for one in active if not one.copies)
+
+    # A message from the last tick of a delay may arrive after all later ones.
+    ticks = [sent, *(min(sent, ended - 1) for _, ended, _ in delays)]
+    due = max(tick + 1 + delay_at(tick) for tick in ticks)
+    for began, ended, wait in waits:
+        if began <= due < ended:
+            due = ended if wait == inf else due + wait
+    return due
+
+
+@lru_cache(maxsize=1024)
+def _effect(fault: NetworkFault, live: tuple[int, ...]) -> Effect:
+    peers = np.arange(1, max((1, *fault.peers, *live)) + 1)
+    return fault.effect(Peers(peers, np.array(live)))

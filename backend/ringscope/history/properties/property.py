@@ -45,6 +45,7 @@ VerdictKind: TypeAlias = Literal[
     "outside",  # the run has left the assumptions of the peers
     "unchecked",  # open, because the run has not put the property to the test
     "misplaced",
+    "missing-write",  # whose disks have it; none: it may yet come back without them
     "lost-write",
     "wrong-answer",  # who gave it
     "too-hard",
@@ -265,7 +266,7 @@ class Property:
     events: types that it receives.  It is judged after each tick with such an event, and also after
     tick `open_until` if it `looks_again`, or is open for another reason than being unchecked.
     unit: what its `cases` are.  needs_sense: it is not checked while `answers_are_empty`.
-    cures: if its last verdict is that the store waits for peers, what ends that.
+    cures: if its last verdict waits for peers, what ends that.
     """
 
     name: ClassVar[str]

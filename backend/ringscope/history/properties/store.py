@@ -1,7 +1,8 @@
 """Properties of the store."""
 
 from collections.abc import Sequence
-from typing import Any, NamedTuple
+from math import inf
+from typing import Any
 
 from ringscope import phrasing
 from ringscope.actions.operations import OPERATIONS
@@ -13,8 +14,8 @@ from ringscope.events import (
     OperationEnded,
     OperationStarted,
 )
-from ringscope.history.copies import CopyState
 from ringscope.history.properties.linearizability import LinearizabilityMonitor
+from ringscope.history.properties.missing_writes import MissingWrite, MissingWriteTracker
 from ringscope.history.properties.order_search import SearchLimitError
 from ringscope.history.properties.property import (
     DISTURBANCES,
@@ -26,8 +27,7 @@ from ringscope.history.properties.property import (
     unchecked,
 )
 from ringscope.history.properties.single_copy import Call
-from ringscope.history.properties.unstored import UnstoredWrites
-from ringscope.protocol.store.messages import Version
+from ringscope.history.waits import Cure
 from ringscope.scenario import Scenario
 
 #: Sentences name at most this many peers or faults.
@@ -115,87 +115,80 @@ class Replicas(LivenessProperty):
         return f"{text}{phrasing.peer_list(stale, _NAMED)} still {have} an old copy"
 
 
-class _Loss(NamedTuple):
-    """A lost write.
-
-    acknowledged: when the client was told that it had succeeded.
-    since, until: from when to when no running peer had it; `until` is None while that lasts.
-    found: it came back; otherwise it was overwritten by a newer write.
-    """
-
-    version: Version
-    acknowledged: int
-    since: int
-    until: int | None = None
-    found: bool = False
-
-
 class Durability(Property):
     """No acknowledged write is ever lost.
 
-    A running peer has that version or a newer one.  A delete is lost only if an older value is
-    back: a key without any copy is deleted.
+    It holds while a running peer has each write, or one that may follow it; see `missing_writes`.
+    It is open while only crashed peers have one, or a message may, and violated after that.  A
+    delete is lost only if an older value is back: a key without any copy is deleted.
     """
 
-    events = (OperationStarted, OperationEnded, *_MOVES)
+    events = (OperationStarted, OperationEnded, CopyStored, CopyDropped, *DISTURBANCES)
     unit = "write"
 
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
-        self._writes: dict[int, CopyState] = {}  # not ended yet, by transaction
-        self._acknowledged: dict[str, tuple[CopyState, int]] = {}  # newest of each key, and when
-        self._fresh: dict[str, None] = {}  # keys of writes acknowledged in this tick
-        self._losses: dict[str, _Loss] = {}
-        self._count = 0  # of acknowledged writes
-        self._unstored = UnstoredWrites()
-        self._infers_copies = not context.scenario.capabilities.has_versions
+        self._writes = MissingWriteTracker(context)
 
     def on_event(self, event: AnyEvent) -> None:
-        if self._infers_copies:
-            self._unstored.on_event(event)
-        if isinstance(event, CopyStored):
-            if event.cause == "write":
-                self._writes[event.version[1]] = (event.version, event.value is not None)
-        elif isinstance(event, OperationEnded) and event.transaction in self._writes:
-            write = self._writes.pop(event.transaction), event.tick
-            if event.outcome == "success":
-                self._acknowledged[event.key] = max(write, self._acknowledged.get(event.key, write))
-                self._fresh[event.key] = None
-                self._count += 1
+        self._writes.handlers[type(event)](event)
 
     def judge(self, now: int) -> Verdict:
-        for key in dict.fromkeys([*self.context.changed_keys, *self._fresh]):
-            if key in self._acknowledged:
-                self._check(now, key, *self._acknowledged[key])
-        self._fresh = {}
-        if (early := self._unstored.first) and not self._losses:
+        writes, self.cures = self._writes, ()
+        writes.update(now)
+        self.looks_again = bool(writes.in_doubt)
+        if writes.in_doubt or writes.on_disks:
+            self.open_until = int(min(writes.next_loss - 1, self.context.scenario.ticks))
+        if writes.lost:
+            return self._judge_lost(next(iter(writes.lost.values())))
+        if writes.in_doubt:
+            return self._judge_in_doubt(next(iter(writes.in_doubt.values())))
+        if writes.on_disks:
+            return self._judge_on_disks(next(iter(writes.on_disks.values())))
+        if early := writes.unstored:
             write = f"A write to key {early.key} was acknowledged at tick {early.tick}"
             return unchecked(f"{write}, when no peer had it in its store, so it may be lost.")
-        if not self._count:
+        if not writes.count:
             return unchecked("No write has been stored and acknowledged.")
-        if not self._losses:
-            text = "A running peer has every acknowledged write."
-            return holds(self._count, f"{text} {phrasing.were_checked(self._count, 'write')}")
-        key, loss = next(iter(self._losses.items()))
-        write = f"the write to key {key} that was acknowledged at tick {loss.acknowledged}"
-        more = f" {len(self._losses)} keys lost one." if len(self._losses) > 1 else ""
-        if loss.until is None:
-            text = f"No running peer has had {write} since tick {loss.since}.{more}"
-            return Verdict("violated", text, key, "lost-write")
-        end = f"{loss.until}, when it was {'found again' if loss.found else 'overwritten'}"
-        text = f"No running peer had {write} from tick {loss.since} to {end}.{more}"
-        return Verdict("violated", text, key, "lost-write")
+        text = "A running peer has every acknowledged write."
+        return holds(writes.count, f"{text} {phrasing.were_checked(writes.count, 'write')}")
 
     def cases(self, now: int) -> int:
-        return self._count
+        return self._writes.count
 
-    def _check(self, now: int, key: str, acknowledged: CopyState, tick: int) -> None:
-        newest, loss = self.context.copies.newest(key), self._losses.get(key)
-        if newest is not None and newest >= acknowledged:
-            if loss is not None and loss.until is None:
-                self._losses[key] = loss._replace(until=now, found=newest[0] == loss.version)
-        elif loss is None and (newest is not None or acknowledged[1]):
-            self._losses[key] = _Loss(acknowledged[0], tick, now)
+    def _judge_lost(self, lost: MissingWrite) -> Verdict:
+        keys = len(self._writes.lost)
+        text = f"The {_name(lost)} is lost: no peer has had it since tick {lost.gone}."
+        more = f" {keys} keys lost one." if keys > 1 else ""
+        return Verdict("violated", f"{text}{more}", lost.key, "lost-write")
+
+    def _judge_in_doubt(self, missing: MissingWrite) -> Verdict:
+        hope = "a message may still bring it back"
+        if self._writes.may_hide:
+            hope = "a peer may have it elsewhere, such as in a log"
+        elif self._writes.next_loss == inf:
+            hope += " when the faults are over"
+        text = f"The {_name(missing)} has been in no store since tick {missing.gone}, but {hope}."
+        return Verdict("open", text, missing.key, "missing-write")
+
+    def _judge_on_disks(self, missing: MissingWrite) -> Verdict:
+        peers, keys = missing.disks, len(self._writes.on_disks)
+        self.cures = (Cure(f"Restart peer {peers[0]}", f"RESTART {peers[0]} KEEP"),)
+        disks = phrasing.verb(len(peers), "disk", "disks")
+        brief = (
+            f"Only the {disks} of crashed {phrasing.peer_list(peers, _NAMED)} can bring back the "
+        )
+        brief += f"{_name(missing)}{f' ({keys} keys lack one)' if keys > 1 else ''}."
+        whom = phrasing.verb(len(peers), "that peer", "one of them")
+        advice = f"Restart {whom} with its disk ({self.cures[0].line})."
+        text = f"{brief} {advice}"
+        return Verdict(
+            "open", text, missing.key, "missing-write", peers, brief=brief, advice=advice
+        )
+
+
+def _name(missing: MissingWrite) -> str:
+    return f"write to key {missing.key} that was acknowledged at tick {missing.write.ended}"
 
 
 def describe_quorum_gap(scenario: Scenario) -> str:

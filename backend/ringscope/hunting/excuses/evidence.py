@@ -17,6 +17,7 @@ from ringscope.events import (
     PeerLeft,
     PeerStarted,
 )
+from ringscope.history.properties.missing_writes import find_lost_write
 from ringscope.history.properties.property import DISTURBANCES, Disturbances
 from ringscope.hunting.violation import Violation
 from ringscope.protocol.ring import Ring
@@ -52,18 +53,26 @@ class Evidence:
         """The group at the end of the run."""
         return self.show(Group(self.scenario))
 
-    def asked_at(self, broken: Violation) -> int:
-        """Return when the oldest operation began that was answered at a violation of its key.
+    def critical_ticks(self, broken: Violation) -> tuple[int, int]:
+        """Return the first and the last tick in which a risk of its key can have caused `broken`.
 
-        An answer is only as good as the key was while the client waited for it.
+        An answer is only as good as the key was while the client waited for it.  A write is lost
+        between leaving the running peers and leaving the last disk, however late that is certain.
         """
+        if broken.kind == "lost-write" and broken.key:
+            lost = find_lost_write(self.scenario, self.events, broken.key)
+            return self._asked_at(broken.key, lost.since), lost.gone or lost.since
+        return self._asked_at(broken.key, broken.tick), broken.tick
+
+    def _asked_at(self, key: str | None, tick: int) -> int:
+        """Return when the oldest operation on `key` began that was answered in `tick`."""
         ended = {
             one.transaction
             for one in self.events
-            if type(one) is OperationEnded and (one.tick, one.key) == (broken.tick, broken.key)
+            if type(one) is OperationEnded and (one.tick, one.key) == (tick, key)
         }
         starts = (one for one in self.events if type(one) is OperationStarted)
-        return next((one.tick for one in starts if one.transaction in ended), broken.tick)
+        return next((one.tick for one in starts if one.transaction in ended), tick)
 
 
 class Group:

@@ -52,22 +52,17 @@ class Excuse(NamedTuple):
 
 
 def _risk(kind: type[key_risks.KeyRisk], run: Evidence, broken: Violation) -> int | None:
-    risk = run.show(kind(run.scenario, broken.key), broken.tick)
-    return risk.since_for(run.asked_at(broken))
-
-
-def _lost_replicas(run: Evidence, broken: Violation) -> int | None:
-    # Durability counts the copies of running peers, so no disk can keep it.
-    kind = key_risks.GivenUp if broken.property == "consistency" else key_risks.Vanished
-    return _risk(kind, run, broken)
+    first, last = run.critical_ticks(broken)
+    return run.show(kind(run.scenario, broken.key), last).since_for(first)
 
 
 def _lost_holders(
     kind: type[key_risks.HoldersCrashed], run: Evidence, broken: Violation
 ) -> int | None:
-    risk = run.show(kind(run.scenario, broken.key), broken.tick)
-    has_disk = run.scenario.capabilities.relies_on_disk and broken.property == "consistency"
-    return None if has_disk and not risk.has_lost_disk else risk.since_for(run.asked_at(broken))
+    first, last = run.critical_ticks(broken)
+    risk = run.show(kind(run.scenario, broken.key), last)
+    has_disk = run.scenario.capabilities.relies_on_disk and not risk.has_lost_disk
+    return None if has_disk else risk.since_for(first)
 
 
 def _second_quorum(run: Evidence, broken: Violation) -> int | None:
@@ -168,7 +163,7 @@ EXCUSES = {excuse.name: excuse for excuse in (
     Excuse(
         "lost-replicas", STORE_PROPERTIES, "all replicas that had the key had crashed",
         "All replicas that had {key} had crashed by tick {since}.",
-        _lost_replicas, is_of_key=True,
+        partial(_risk, key_risks.GivenUp), is_of_key=True,
     ),
     Excuse(
         "second-quorum", STORE_PROPERTIES, "a cut-off survivor had gone on with a newcomer",
@@ -191,7 +186,7 @@ EXCUSES = {excuse.name: excuse for excuse in (
         partial(_lost_holders, key_risks.NewestCrashed), is_of_key=True,
     ),
     Excuse(
-        "lost-holders", STORE_PROPERTIES, "all peers that had the key had crashed",
+        "lost-holders", ["consistency"], "all peers that had the key had crashed",
         "All peers that had {key} had crashed by tick {since}.",
         partial(_lost_holders, key_risks.HoldersCrashed), is_of_key=True,
     ),

@@ -1,0 +1,62 @@
+"""How an acknowledged write was lost: who stored it, and what took it from each of them."""
+
+from collections.abc import Iterator
+
+from ringscope.events import CopyDropped, CopyStored, OperationStarted
+from ringscope.history.incidents import ABSENCES, STARTS, Incident
+from ringscope.history.properties.missing_writes import find_lost_write
+from ringscope.simulation.rerun import Rerun
+from ringscope.why.causes import CauseTracker, incident_steps, merged
+from ringscope.why.explanation import ExplanationStep, in_order, new_step
+from ringscope.why.facts.clients import ClientAsked, CopiesChanged
+from ringscope.why.facts.store import WriteLost
+
+#: Steps about its copies, besides the first.
+_CHANGES = 6
+
+
+def lost_write_steps(
+    rerun: Rerun, key: str, last: int, incidents: CauseTracker
+) -> list[ExplanationStep]:
+    """Return the story of the write of `key` that is lost after tick `last`."""
+    events = [event for span in rerun.spans(last + 1) for event in span.events]
+    lost = find_lost_write(rerun.scenario, events, key)
+    number, gone = lost.write.transaction, lost.gone or last
+    one = next(e for e in events if isinstance(e, OperationStarted) and e.transaction == number)
+    asked = ClientAsked(one.tick, (one.coordinator,), number, one.kind, key, one.request)
+    changes = [e for e in events if isinstance(e, CopyStored | CopyDropped) and e.key == key]
+    stored = [e for e in changes if isinstance(e, CopyStored)]
+    values = {e.value for e in stored if e.cause == "write" and e.version[1] == number}
+    copies = [e for e in stored if e.value in values and one.tick <= e.tick <= gone]
+    facts: list[CopiesChanged | WriteLost] = []
+    stops: list[Incident] = []
+    for copy in copies:
+        facts.append(CopiesChanged(copy.tick, (copy.peer,), key, copy.value))
+        later = changes[changes.index(copy) + 1 :]
+        change = next((e for e in later if e.peer == copy.peer and e.tick <= gone), None)
+        if absence := [*_absence(copy, change.tick if change else gone, incidents)]:
+            stops += absence
+        elif change and (loss := _loss(copy, change)):
+            facts.append(loss)
+    told = sorted(merged(facts), key=lambda fact: fact.tick)
+    steps = map(new_step, [asked, *told[:1], *told[1:][-_CHANGES:]])
+    return in_order(steps, incident_steps(stops, "cause"))
+
+
+def _absence(copy: CopyStored, until: int, incidents: CauseTracker) -> Iterator[Incident]:
+    """Yield the crash or leave of the peer that has `copy`, and its return, up to tick `until`."""
+    stop = incidents.last(copy.peer, until, *ABSENCES)
+    if stop and stop.began >= copy.tick + (copy.cause == "disk"):
+        yield stop
+        if (back := incidents.last(copy.peer, until, *STARTS)) and back.began == stop.ended:
+            yield back
+
+
+def _loss(copy: CopyStored, change: CopyStored | CopyDropped) -> WriteLost | None:
+    """Return what the next `change` at its peer did to `copy`; None if it has kept the value."""
+    subject = change.tick, (copy.peer,), copy.key, copy.value
+    if isinstance(change, CopyDropped):
+        return WriteLost(*subject, "dropped")
+    if change.value == copy.value:
+        return None
+    return WriteLost(*subject, "higher" if change.version > copy.version else "lower", change.value)
