@@ -111,8 +111,13 @@ class CopyTracker:
             self._changed |= dict.fromkeys(self.held)
 
     def _stored(self, event: CopyStored) -> None:
-        self._replace(event.peer, event.key, (event.version, event.value is not None))
-        self._keys[event.peer][event.key] = None
+        peer, key, copy = event.peer, event.key, (event.version, event.value is not None)
+        before = self.held[key].get(peer) if self._holders.get(key) else None
+        if before and before[1] and copy[1] and before < copy:  # most writes: no count changes
+            self.held[key][peer], self._changed[key] = copy, None
+        else:
+            self._replace(peer, key, copy)
+            self._keys[peer][key] = None
 
     def _emptied(self, event: PeerFailed | PeerLeft | PeerStarted) -> None:
         for key in self._keys.pop(event.peer, ()):
