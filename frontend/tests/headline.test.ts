@@ -118,6 +118,14 @@ describe("the headline", () => {
     );
   });
 
+  it("adds to a timeout the value that it needs, if that is known", () => {
+    const progress = change("progress", { tick: 47, needed_timeout: 12, advice: "Write OPERATION_TIMEOUT: 12." });
+    const timedOut = operation(7, { started: 35, ended: 45, outcome: "timeout" });
+    expect(texts({ operations: [timedOut], properties: [...ALL_HOLD, progress] })).toEqual([
+      "The read of a timed out at tick 45. Write OPERATION_TIMEOUT: 12.",
+    ]);
+  });
+
   it("names first whom the store waits for, since that is why clients get no answer", () => {
     const cures = [{ title: "Restart peer 3", line: "RESTART 3 KEEP", risk: "", lines: ["RESTART 3 KEEP"] }];
     const wait = change("progress", {

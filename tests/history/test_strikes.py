@@ -72,6 +72,9 @@ SENT = "20 BROADCAST 7 VIA 1"
         (None, "20 FAIL RANDOM; 20 FAIL RANDOM", "30 CHURN EVERY 5", "10 CHURN EVERY 2 UNTIL 11"),
         (None, "20 FAIL 1; 20 FAIL 2", "30 PARTITION HALVES", "10 PARTITION HALVES"),
         (None, "20 FAIL 1; 20 FAIL 2", "30 FAIL REPLICAS 1 k", "30 FAIL RANDOM"),
+        (None, "20 FAIL 1; 20 DELAY 1 UNTIL 25", "25 HEAL", "24 HEAL"),
+        (None, "20 DELAY 1", "30 HEAL PARTITION", "30 HEAL"),
+        (None, "20 DROP 0.1 UNTIL 28", "30 DROP 0", "30 DROP 0.5"),
     ],
 )  # fmt: skip
 def test_each_fault_without_an_effect_is_named(node, rest, missing, striking):
@@ -79,6 +82,11 @@ def test_each_fault_without_an_effect_is_named(node, rest, missing, striking):
     assert found.is_unchecked
     assert f"AT {missing.split(';')[0]} never struck" in found.text
     assert "faults" not in verdicts(f"{striking}; {rest}", node, ticks=50)
+
+
+def test_an_operation_that_no_peer_could_take_is_named():
+    assert "AT 0 READ k VIA 2 never began" in verdicts("0 READ k VIA 2", None)["faults"].text
+    assert "faults" not in verdicts("3 READ k VIA 2", None)
 
 
 def test_a_wrong_clock_strikes_only_code_that_looks_at_the_time():

@@ -88,7 +88,7 @@ def test_a_timeout_that_is_too_short_is_named():
             self.after(14, self.reply, client)
 
     answer = rs.run("MAX_NNB: 2\nTICKS: 40\nAT 5 READ k", node=Leisurely).why(1).notes[-1]
-    assert answer.endswith("OPERATION_TIMEOUT: 20 rather than 10 it gets an answer after 14 ticks.")
+    assert answer.endswith("OPERATION_TIMEOUT: 14 rather than 10 it gets an answer after 14 ticks.")
 
 
 def test_a_crash_that_only_changes_the_coordinator_is_no_root():

@@ -45,6 +45,9 @@ if TYPE_CHECKING:
     from ringscope.simulation.play import EventObserver
     from ringscope.simulation.run_name import RunName
 
+#: Without a fault, a peer is a member so many ticks after its start.
+_JOIN_TICKS = 3
+
 
 class JudgedRun(msgspec.Struct, frozen=True):
     """The verdicts on a run and on each of its properties; `run`: its id."""
@@ -100,11 +103,9 @@ def run(
     complete recording, to OUT/SCENARIO.
     """
     from ringscope.exports.run_folder import write_run
-    from ringscope.faults.fault import Fault
     from ringscope.history.node_errors import NodeErrors
     from ringscope.history.observations import Observations
     from ringscope.phrasing import capitalize, name_peers, with_seconds
-    from ringscope.scenario.course_driver import course_timeline
     from ringscope.simulation.determinism import check_played
 
     if in_json and not properties:
@@ -135,9 +136,7 @@ def run(
         errors, seen, tick_ms = NodeErrors(), Observations(), scenario.capabilities.tick_ms
         monitor, judges = None, list["EventObserver"]()
         # Importing the properties takes a tenth of a short run.
-        may_miss = any(isinstance(one, Fault) for one in scenario.timeline)
-        may_miss |= any(one.tick >= scenario.ticks for one in course_timeline(scenario, used))
-        if properties or scenario.code or may_miss:
+        if properties or scenario.code or _may_need_remark(scenario, used):
             from ringscope.history import properties as checks
 
             monitor, judges = checks.new_monitor(scenario)
@@ -165,6 +164,9 @@ def run(
         for remark in checks.summarize_properties(monitor.changes) if monitor else ():
             if not properties and remark.name in ("assumptions", "faults"):
                 click.secho(remark.text, fg="yellow", err=True)
+        short = [one for one in monitor.changes if one.needed_timeout] if monitor else []
+        if short and not properties:
+            click.secho(short[-1].advice, fg="yellow", err=True)
         if monitor and properties:
             found = checks.summarize_properties(monitor.changes)
             judged.append(JudgedRun(scenario.name, used, which, found, judge.verdict(found)))
@@ -181,6 +183,22 @@ def run(
         context.exit(FAILED)
     if judged:
         context.exit(exit_code_of(_of_properties(judged)))
+
+
+def _may_need_remark(scenario: "Scenario", seed: int) -> bool:
+    """Return whether a line may come to nothing, or an operation may lack time for its rounds."""
+    from ringscope.faults.fault import Fault
+    from ringscope.scenario.course_driver import course_timeline
+    from ringscope.scenario.settings import ScenarioSettings
+
+    joined = scenario.start_tick(scenario.peers) + _JOIN_TICKS
+    return (
+        any(isinstance(one, Fault) or one.tick < joined for one in scenario.timeline)
+        or (scenario.has_course_schedule and bool(scenario.timeline))
+        or (scenario.drop_messages and not scenario.drop_probability)
+        or any(one.tick >= scenario.ticks for one in course_timeline(scenario, seed))
+        or scenario.operation_timeout < ScenarioSettings.operation_timeout
+    )
 
 
 def _of_properties(runs: Sequence[JudgedRun]) -> GradingVerdict:

@@ -139,7 +139,7 @@ class Alternatives:
         self, rerun: Rerun, calls: CallTracker, wanted: Collection[RequestId], max_work: float
     ) -> None:
         self._rerun, self._own_calls, self._wanted = rerun, calls, sorted(wanted, key=_tick)
-        self._work_left = max_work
+        self._work_left = self._work_for_timeouts = max_work
         shared = rerun.cache.alternatives
         #: By what is missing or changed.
         self._known: dict[object, CallTracker] = {} if shared is None else shared
@@ -153,8 +153,15 @@ class Alternatives:
         return self._calls(actions, wanted, lambda: rerun.ticks_without(actions, rerun.until))
 
     def with_timeout(self, ticks: int, wanted: RequestId) -> CallTracker:
-        """Return, like `without`, the calls of the run with another `OPERATION_TIMEOUT`."""
-        return self._calls(ticks, wanted, lambda: self._rerun.ticks_with_timeout(ticks))
+        """Return, like `without`, the calls of the run with another `OPERATION_TIMEOUT`.
+
+        These runs only give advice, so they take no work from those that prove causes.
+        """
+        for_causes, self._work_left = self._work_left, self._work_for_timeouts
+        try:
+            return self._calls(ticks, wanted, lambda: self._rerun.ticks_with_timeout(ticks))
+        finally:
+            self._work_left, self._work_for_timeouts = for_causes, self._work_left
 
     def with_disks(self, restarts: Actions, wanted: RequestId) -> CallTracker:
         """Return, like `without`, the calls of the run in which these restarts have `KEEP`."""

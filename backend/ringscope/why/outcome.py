@@ -1,7 +1,7 @@
 """The outcome of an operation and its root causes, which are found alike for any protocol."""
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import cache, cached_property, partial
 from typing import NamedTuple
 
@@ -10,8 +10,9 @@ from ringscope.actions.param_types import MAX_TICKS
 from ringscope.faults.fault import Fault
 from ringscope.history.incidents import ABSENCES, Incident
 from ringscope.history.properties.calm import recovery_ticks
+from ringscope.history.properties.obstacles import find_obstacle
 from ringscope.history.properties.single_copy import Call
-from ringscope.why.alternatives import CallTracker
+from ringscope.why.alternatives import CallTracker, WorkLimitError
 from ringscope.why.causes import doubts, incident_steps, is_left_to_chance, lines_of, lost_disk
 from ringscope.why.explanation import ExplanationStep, in_order, new_step
 from ringscope.why.facts import AnyFact
@@ -142,7 +143,8 @@ class ExplainedOutcome(ABC):
 
     def cures(self) -> list[AnyFact]:
         """Return what would let a client get an answer."""
-        return [*self._with_more_time()] if self._is_calm_timeout else []
+        is_delayed = self._ended.outcome == "timeout" and _delay_of(self._faults) > 0
+        return [*self._with_more_time()] if self._is_calm_timeout or is_delayed else []
 
     # --- root causes -----------------------------------------------------------------------------
 
@@ -279,11 +281,23 @@ class ExplainedOutcome(ABC):
         return needed, [fact]
 
     def _with_more_time(self) -> Iterator[AnyFact]:
+        """Yield a timeout with which it gets an answer: the ticks that it takes, if these do."""
         timeout = self._run.timeout
-        longer = min(2 * timeout, MAX_TICKS)
-        other = self._run.alternatives.with_timeout(longer, self._id).find(self._id)
-        if other and other.answered and (took := (other.ended or 0) - other.started) > timeout:
-            yield WithMoreTime(self._ended.tick, (), self._ended.transaction, timeout, longer, took)
+        in_force = self._traced.incidents.faults_during(self._started, self._ended.tick)
+        longer = min(timeout * (2 + _delay_of({*in_force, *self._faults})), MAX_TICKS)
+        if (took := self._ticks_with(longer)) <= timeout:
+            return
+        if took < longer and self._ticks_with(took) == took:
+            longer = took
+        yield WithMoreTime(self._ended.tick, (), self._ended.transaction, timeout, longer, took)
+
+    def _ticks_with(self, timeout: int) -> int:
+        """Return the ticks until its answer under this timeout; 0 if none is known."""
+        try:
+            other = self._run.alternatives.with_timeout(timeout, self._id).find(self._id)
+        except WorkLimitError:
+            return 0
+        return (other.ended or 0) - other.started if other and other.answered else 0
 
     def _without_faults(self) -> Iterator[AnyFact]:
         """Yield how it would have ended without the faults."""
@@ -297,3 +311,8 @@ class ExplainedOutcome(ABC):
         else:
             took = other.ended - other.started if ended.outcome == "success" else None
             yield OperationOtherwise(*about, took=took)
+
+
+def _delay_of(incidents: Iterable[Incident]) -> int:
+    """Return the most ticks that these add to a message."""
+    return sum(found.delay for one in incidents if (found := find_obstacle(one)))

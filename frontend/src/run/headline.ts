@@ -75,12 +75,13 @@ export function headlines(input: HeadlineInput): Headline[] {
     text: `${one.text} The course's test expects that.`,
     tone: "doubtful",
   }));
+  const moreTime = rows.get("progress")?.moreTime;
   const clients = [
     ...contradiction(wrong("consistency")),
     ...unanswered(
       input.operations.filter((one) => !isExpected(one)),
       input.ungradedFrom,
-    ),
+    ).map((one) => (moreTime ? { ...one, text: `${one.text} ${moreTime}` } : one)),
   ];
   const isNews = ({ tick }: Headline) => now - tick! <= RECENT_TICKS;
   const roles = rolesOf(input);

@@ -231,6 +231,8 @@ export interface PropertyRow {
   readonly key: string | null;
   /** If the store waits for peers: what ends that. */
   readonly cures: readonly Cure[];
+  /** If operations had no time for their rounds: the sentence that names the timeout they need. Else empty. */
+  readonly moreTime: string;
   /** It was violated earlier and no longer is. */
   readonly before: boolean;
   /** It is open only because the run has not put it to the test: nothing is amiss, and nothing is shown. */
@@ -278,6 +280,7 @@ export function propertiesAt(changes: readonly PropertyChange[], tick: number, w
         changedAt,
         key,
         cures: last.cures,
+        moreTime: last.needed_timeout ? last.advice : "",
         before,
         isUntested,
         kind: last.kind,

@@ -137,7 +137,7 @@ function blemish(
       why: `operation=${first.transaction}`,
     };
   const hasMissed = rows.some(({ name, isUntested }) => name === "faults" && isUntested);
-  return doubt(grade, rows) ?? (hasMissed ? { text: "a fault never struck", tone: "doubtful" } : null);
+  return doubt(grade, rows) ?? (hasMissed ? { text: "a line had no effect", tone: "doubtful" } : null);
 }
 
 /**

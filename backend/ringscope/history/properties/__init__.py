@@ -99,8 +99,9 @@ class PropertyChange(msgspec.Struct, frozen=True, gc=False):
     kind: what is wrong or undecided.  peers, transaction: those that it is about.
     claim: the author's claim that is false.  place: the `file:line` of an exception.
     brief: a shorter sentence, if `text` quotes an exception or gives `advice`; else empty.
-    advice: the `cures` in a sentence.
+    advice: the `cures`, or else the `needed_timeout`, in a sentence.
     checked: how many cases it rests on; 0 if its kind is `unchecked`, None if it is no property.
+    needed_timeout: the `OPERATION_TIMEOUT` for operations that had no time for their rounds.
     """
 
     tick: int
@@ -117,6 +118,7 @@ class PropertyChange(msgspec.Struct, frozen=True, gc=False):
     brief: str = ""
     advice: str = ""
     checked: int | None = None
+    needed_timeout: int | None = None
 
 
 #: A count is a change once it has grown by one part in so many, or a long run would have one in
@@ -315,7 +317,7 @@ class PropertyMonitor:
         """Return whether a verdict only counts other cases than the last, and need be no change."""
         if not (last.checked and verdict.checked and last.standing == verdict.standing == "holds"):
             return False
-        return (
+        return last.advice == verdict.advice and (
             not self._counts_along or 0 < (verdict.checked - last.checked) * _STEPS < last.checked
         )
 
@@ -361,7 +363,7 @@ class PropertySummary(msgspec.Struct, frozen=True):
     violated_at: tick of its first violation.
     kept: whether it is not violated at the end.  Durability, consistency, accuracy and progress
     stay violated once they are; the others may recover.
-    kind, key, peers, transaction, claim, place, checked: as in `PropertyChange`.
+    kind, key, peers, transaction, claim, place, checked, needed_timeout: as in `PropertyChange`.
     """
 
     name: str
@@ -376,6 +378,7 @@ class PropertySummary(msgspec.Struct, frozen=True):
     claim: str = ""
     place: str = ""
     checked: int | None = None
+    needed_timeout: int | None = None
 
     @builtins.property
     def passed(self) -> bool | None:
@@ -413,6 +416,7 @@ def summarize_properties(changes: Sequence[PropertyChange]) -> list[PropertySumm
         PropertySummary(
             name, one.standing, one.text, first.get(name), one.standing != "violated", one.kind,
             one.key, one.peers, one.transaction, one.claim, one.place, one.checked,
+            one.needed_timeout,
         )
         for name, one in last.items()
     ]  # fmt: skip

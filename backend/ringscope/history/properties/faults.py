@@ -1,12 +1,17 @@
-"""Faults that never struck: a run with one has not tested what its author thinks."""
+"""Faults that never struck, and operations that never began.
+
+A run with one has not tested what its author thinks.
+"""
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
 from ringscope.actions.action import Action
+from ringscope.actions.operations import ClientOperation
 from ringscope.events import ActionRejected
 from ringscope.faults.fault import Fault, SpeedFault
 from ringscope.faults.messages import MessageFault
+from ringscope.faults.network import Heal, HealOnly
 from ringscope.faults.peers import Churn, Skew
 from ringscope.history.properties.property import Disturbances, Verdict, unchecked
 from ringscope.phrasing import join_words, pluralize
@@ -14,7 +19,7 @@ from ringscope.scenario.course_driver import course_timeline
 
 #: The name of the verdict.  It is no property: only a run with such a fault has it, at its end.
 NAME = "faults"
-RULE = "Each fault of the run takes effect."
+RULE = "Each fault and operation of the run takes effect."
 #: The most lines that are quoted for one reason, and the most reasons.
 _NAMED = 6
 
@@ -28,10 +33,15 @@ def judge_faults(
         by_reason[reason].append(fault)
     if not by_reason:
         return None
-    parts = [f"{join_words(some, _NAMED)} never struck. {why}" for why, some in by_reason.items()]
+    parts = [f"{_name(some)}. {why}" for why, some in by_reason.items()]
     if more := sum(map(len, [*by_reason.values()][_NAMED:])):
         parts[_NAMED:] = [f"{pluralize(more, 'more fault')} never struck."]
     return unchecked(" ".join(parts))
+
+
+def _name(actions: Sequence[Action]) -> str:
+    never = "never struck" if isinstance(actions[0], Fault) else "never began"
+    return f"{join_words(actions, _NAMED)} {never}"
 
 
 def _misses(
@@ -53,6 +63,28 @@ def _misses(
         elif isinstance(one.fault, Churn) and one.fault not in causes:
             yield one.fault, "There were no two live members."
     scenario = run.scenario
-    for action in course_timeline(scenario, seed) if scenario.has_course_schedule else ():
+    of_course = course_timeline(scenario, seed) if scenario.has_course_schedule else []
+    for action in of_course:
         if isinstance(action, Fault) and action.tick >= scenario.ticks:
             yield action, "The course's test has that fault after the last tick; raise TICKS."
+    written = [*scenario.timeline, *(one for one in of_course if one.tick < scenario.ticks)]
+    yield from _idle_lines(run, written)
+    lines = {*scenario.timeline} if rejected else ()
+    for refusal in rejected:
+        # The scenario has a note on an operation without a handler.
+        line, handles = refusal.action, scenario.capabilities.handles
+        if isinstance(line, ClientOperation) and line in lines and handles(line.kind):
+            yield line, refusal.reason
+
+
+def _idle_lines(run: Disturbances, written: Sequence[Action]) -> Iterator[tuple[Action, str]]:
+    """Yield the lines that can only end other faults, and have ended none."""
+    faults = run.incidents.faults
+    cut_short = {one.ended for one in faults if one.fault and one.ended != one.fault.end_tick}
+    has_churn = any(isinstance(one.fault, Churn) for one in faults)  # HEAL cancels its restart
+    for action in (one for one in written if one.tick not in cut_short):
+        if isinstance(action, Heal | HealOnly) and not has_churn:
+            yield action, "No fault that it ends was in force; a crashed peer needs RESTART."
+        elif 0 in (getattr(action, "probability", 1), getattr(action, "chance", 1)):
+            setting = "" if action in run.scenario.timeline else "; set MSG_DROP_PROB"
+            yield action, f"Its probability is 0{setting}."

@@ -27,6 +27,7 @@ from ringscope.history.properties.property import (
     holds,
     unchecked,
 )
+from ringscope.history.properties.short_timeouts import ShortTimeouts
 from ringscope.history.waits import Wait, WaitTracker
 from ringscope.protocol.store.replica import LEASE_TICKS
 
@@ -67,6 +68,7 @@ class Progress(Property):
         self._peers = WaitTracker(context.scenario, context.presence)
         self._roster_size = len(context.presence.roster)
         self._outages = Outages(context, self._had_time)
+        self._short = ShortTimeouts(context, self._is_served)
         self._wait: Wait | None = None
         self._is_silent = False  # the last operation timed out after an outage
         self._answers = self._timeouts = 0
@@ -81,6 +83,7 @@ class Progress(Property):
             if OPERATIONS[event.kind].writes:
                 self._recent_writers(event.key, event.tick).append(event)
                 self._written[event.key] = event.tick
+                self._short.on_writer(event)
         elif type(event) is OperationEnded:
             self._on_end(event)
         else:
@@ -90,6 +93,7 @@ class Progress(Property):
         started = self._pending.pop(event.transaction, None)
         if started and event.outcome == "timeout":
             self._timed_out.append(started)
+            self._short.on_timeout(started)
             self._timeouts += 1
         elif event.outcome != "lost":
             self._answers += 1
@@ -127,9 +131,13 @@ class Progress(Property):
             self._has_news, self._wait = False, self._find_wait()
         wait = self._wait
         self.cures = wait.cures if wait else ()
+        self._short.update(now)
+        due = self._short.due
+        self.looks_again = due is not None
+        self.open_until = self.context.scenario.ticks if due is None else due - 1
         if wait is None:
-            return self._violation or self._judge_sound()
-        self.open_until, text = self.context.scenario.ticks, f"{wait.statement} {wait.advice}"
+            return self._violation or self._with_needed_timeout(self._judge_sound())
+        text = f"{wait.statement} {wait.advice}"
         verdict = Verdict("open", text, kind="wait", peers=tuple(wait.awaited))
         if broken := self._violation:
             verdict = broken._replace(text=f"{text} {broken.text}")
@@ -147,6 +155,14 @@ class Progress(Property):
         answered = f"{self._answers:,} {phrasing.verb(self._answers, 'was', 'were')} answered"
         counts = f"{answered}, and {excused}" if self._timeouts else answered
         return holds(self._answers, f"No operation has timed out without a reason. {counts}.")
+
+    def _with_needed_timeout(self, verdict: Verdict) -> Verdict:
+        if not (advice := self._short.advice):
+            return verdict
+        text = f"{verdict.text} {advice}"
+        return verdict._replace(
+            text=text, brief=verdict.text, advice=advice, needed_timeout=self._short.needed
+        )
 
     def _find_wait(self) -> Wait | None:
         peers = self._peers
@@ -213,10 +229,27 @@ class Progress(Property):
 
     def _is_settled(self, tick: int) -> bool:
         """Return whether all lists are right, and the last hand-over had its time before `tick`."""
-        context, rings = self.context, self.context.membership.rings()
-        if context.membership.leaving.any() or {*rings.numbers} != {rings.expected}:
+        running = self.context.presence.running
+        return self._are_lists_right() and self._had_time(self._changed, tick, running)
+
+    def _are_lists_right(self) -> bool:
+        membership, rings = self.context.membership, self.context.membership.rings()
+        return not membership.leaving.any() and {*rings.numbers} == {rings.expected}
+
+    def _is_served(self, tick: int) -> bool:
+        """Return whether the store is settled since `tick`, and waits for no peer.
+
+        Unlike for `_is_settled`, a delay only stretches the time of a hand-over.
+        """
+        if self._wait or self._outages.may_wait or not self._are_lists_right():
             return False
-        return self._had_time(self._changed, tick, context.presence.running)
+        context, since = self.context, self._changed
+        if len(context.membership.rings().members) < len(context.presence.running):
+            return False
+        if since is None:
+            return True
+        last = max([since, *(one.cleared for one in context.obstacles if not one.delay)])
+        return last < tick and context.deadline(int(last), context.limits.handover) <= tick
 
     def _had_time(self, since: int | None, tick: int, running: Collection[int]) -> bool:
         """Return whether a hand-over (None: none) among these peers had its time before `tick`.

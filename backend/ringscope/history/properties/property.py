@@ -76,9 +76,11 @@ class Verdict(NamedTuple):
     claim: the sentence of the author's claim that is false, as in `Claim.text`.
     place: the `file:line` of an exception.
     brief: a shorter sentence, if `text` quotes an exception or gives `advice`; else empty.
-    advice: if the store waits for peers, what ends that, in a sentence.
+    advice: what ends a wait of the store for peers, or else the `needed_timeout`, in a sentence.
     checked: how many cases, such as answers or lists, it rests on; 0 if it is `unchecked`.
     None: the monitor asks `Property.cases`.
+    needed_timeout: the `OPERATION_TIMEOUT` that leaves time for the rounds of operations which
+    have timed out for want of it; see `ShortTimeouts`.
     """
 
     standing: PropertyStatus
@@ -92,6 +94,7 @@ class Verdict(NamedTuple):
     brief: str = ""
     advice: str = ""
     checked: int | None = None
+    needed_timeout: int | None = None
 
     def with_deadline(self, now: int, deadline: int) -> "Verdict":
         """Return the verdict after tick `now` on this problem, which may last until `deadline`."""

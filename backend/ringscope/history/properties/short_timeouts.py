@@ -1,0 +1,149 @@
+"""Operations on the store whose `OPERATION_TIMEOUT` left no time for their rounds.
+
+The time that is needed is derived, and not tried out, so that a run knows it while it plays.  It is
+named only for an operation that nothing but delays could have held up in all that time.
+"""
+
+from collections.abc import Callable, Iterator, Sequence
+from heapq import heappop, heappush
+from math import inf
+
+from ringscope.actions.operations import OPERATIONS
+from ringscope.events import OperationStarted
+from ringscope.faults.fault import SpeedFault
+from ringscope.faults.messages import MessageFault
+from ringscope.history.properties.obstacles import Obstacle, find_obstacle
+from ringscope.history.properties.property import PropertyContext
+from ringscope.phrasing import pluralize
+
+#: A query, another one if a version was too old or a promise is left, and the write or repair.
+_MOST_ROUNDS = 3
+
+
+class ShortTimeouts:
+    """Finds the timeout that leaves the operations which timed out the time for their rounds.
+
+    That is enough for an operation that has its key to itself.  For rivals no time is known to be:
+    a lease is over before a late write arrives, so a newer writer may reject that for good.
+
+    is_served: returns whether the store has had no reason to wait since a tick.
+    needed: that timeout; None: none of them is known to have lacked only time.
+    """
+
+    def __init__(self, context: PropertyContext, is_served: Callable[[int], bool]) -> None:
+        self.needed: int | None = None
+        self._context, self._is_served = context, is_served
+        self._writers: dict[str, tuple[OperationStarted, ...]] = {}  # the last two, by key
+        self._watched: list[tuple[int, int, OperationStarted]] = []  # a heap, by `due`
+        self._found: list[Obstacle | None] = []  # by fault
+        self._count, self._has_rivals = 0, False
+
+    def on_writer(self, operation: OperationStarted) -> None:
+        """Note the start of an operation that writes."""
+        self._writers[operation.key] = (*self._writers.get(operation.key, ())[-1:], operation)
+
+    def on_timeout(self, operation: OperationStarted) -> None:
+        """Watch an operation until the time is over that it would have needed."""
+        heappush(self._watched, (0, operation.transaction, operation))
+
+    @property
+    def due(self) -> int | None:
+        """The tick after which `update` has to be called next, if any."""
+        return self._watched[0][0] if self._watched else None
+
+    def update(self, now: int) -> None:
+        """Decide on the operations whose time is over after tick `now`."""
+        while self._watched and self._watched[0][0] <= now:
+            _, transaction, operation = heappop(self._watched)
+            if later := self._decide(operation, now):
+                heappush(self._watched, (later, transaction, operation))
+
+    @property
+    def advice(self) -> str:
+        """A sentence that names `needed`; empty if there is none."""
+        if self.needed is None:
+            return ""
+        timeout = self._context.scenario.operation_timeout
+        more = ", and leave more time between the writes of a key" if self._has_rivals else ""
+        return (
+            f"The rounds of {pluralize(self._count, 'operation')} can take {self.needed} ticks, "
+            f"but had only {timeout}; write OPERATION_TIMEOUT: {self.needed}{more}."
+        )
+
+    def _decide(self, operation: OperationStarted, now: int) -> int | None:
+        """Count an operation if it lacked time, or return the tick that will tell."""
+        scenario, writers = self._context.scenario, self._writers.get(operation.key, ())
+        has_rival = any(self._is_rival(one, operation) for one in writers if one is not operation)
+        rounds = OPERATIONS[operation.kind].rounds
+        end = self._end(operation, _MOST_ROUNDS if self._has_past and not has_rival else rounds)
+        if end == inf or (needed := int(end) - operation.tick) <= scenario.operation_timeout:
+            return None
+        if now < (due := min(int(end), scenario.ticks - 1)):
+            return due
+        if self._is_served(operation.tick):
+            self.needed, self._count = max(self.needed or 0, needed), self._count + 1
+            self._has_rivals |= has_rival
+        return None
+
+    def _is_rival(self, writer: OperationStarted, operation: OperationStarted) -> bool:
+        """Return whether a message of `writer` may arrive after the start of `operation`."""
+        return operation.tick < self._end(writer, _MOST_ROUNDS, awaits_all=True) < inf
+
+    def _end(self, operation: OperationStarted, rounds: int, awaits_all: bool = False) -> float:
+        """Return the tick by which so many rounds are over; infinite if a quorum may stay silent.
+
+        awaits_all: a round lasts until all replicas that can be reached have replied.
+        """
+        obstacles = [one for one in self._obstacles() if one.cleared > operation.tick]
+        first, coordinator = operation.tick, operation.coordinator
+        slow = [one for one in obstacles if isinstance(one.incident.fault, SpeedFault)]
+        links = {
+            peer: [x for x in obstacles if x not in slow and x.is_between(coordinator, peer)]
+            for peer in operation.replicas
+        }
+
+        def turn(peer: int, tick: float) -> float:
+            return _after([one for one in slow if one.incident.peer == peer], first, tick)
+
+        def reply(replica: int, sent: float) -> float:
+            answered = turn(replica, _after(links[replica], first, sent) + 1)
+            return turn(coordinator, _after(links[replica], first, answered) + 1)
+
+        tick = turn(coordinator, first)
+        for _ in range(rounds):
+            replies = sorted(end for peer in links if (end := reply(peer, tick)) < inf)
+            if len(replies) < (1 if awaits_all else operation.quorum):
+                return inf
+            tick = replies[-1 if awaits_all else operation.quorum - 1]
+        return tick
+
+    def _obstacles(self) -> Iterator[Obstacle]:
+        """Yield those of the store, even if they have met no message: with more time they may."""
+        kinds = self._context.scenario.capabilities.messages or ()
+        for one in self._context.incidents.faults[len(self._found) :]:
+            meets_store = not isinstance(one.fault, MessageFault) or one.fault.message in kinds
+            self._found.append(find_obstacle(one) if meets_store else None)
+        return filter(None, self._found)
+
+    @property
+    def _has_past(self) -> bool:
+        """Whether anything but delays has happened, which may have left versions to overcome."""
+        delays = {one.incident for one in self._obstacles() if one.delay}
+        return any(
+            one not in delays and not (one.kind == "joined" and one.action is None)
+            for one in self._context.incidents.all
+        )
+
+
+def _after(obstacles: Sequence[Obstacle], first: int, last: float) -> float:
+    """Return the tick by which they let go what meets them between two ticks; infinite: never."""
+    met = [one for one in obstacles if one.began <= last]
+    if last == inf or not all(one.delay for one in met):
+        return inf if met else last
+    ends = (one.incident.ended for one in met)
+    # What meets a long delay in its last tick may be later than what comes after it.
+    moments = [last, *(end - 1 for end in ends if end is not None and first < end <= last)]
+    return max(
+        tick + sum(one.delay for one in met if one.incident.is_active(int(tick), int(tick)))
+        for tick in moments
+    )

@@ -1,0 +1,109 @@
+"""If a delay leaves an operation no time for its rounds, the timeout that it needs is named."""
+
+import pytest
+from click.testing import CliRunner
+
+import ringscope as rs
+from ringscope.cli import main
+from ringscope.history.properties import judge_run
+from ringscope.scenario import parse_scenario
+from ringscope.simulation.inputs import RunInputs
+from ringscope.why.facts.otherwise import WithMoreTime
+from ringscope.why.queries import WhyOperation
+
+WRITES = "30 CREATE tea hot; 60 UPDATE tea cold; 90 READ tea"
+#: Each kind, allowed and refused, far enough apart for the longest delay.
+EVERY_KIND = "; ".join(
+    f"{100 + 100 * place} {one}"
+    for place, one in enumerate(
+        ["CREATE k a", "READ k", "UPDATE k b", "CREATE k c", "DELETE k", "READ k", "UPDATE k d"]
+    )
+)
+
+
+def conf(lines: str, settings: str = "TICKS: 150") -> str:
+    return f"MAX_NNB: 5\n{settings}\n" + "".join(f"AT {one}\n" for one in lines.split("; "))
+
+
+def progress(text: str):
+    return next(one for one in judge_run(parse_scenario(text, "delay")) if one.name == "progress")
+
+
+def more_time(text: str) -> list[WithMoreTime]:
+    facts = WhyOperation(1).answer(RunInputs.of(rs.load(text)).rerun()).facts
+    return [one for one in facts if isinstance(one, WithMoreTime)]
+
+
+def timeouts(text: str, **values: object) -> int:
+    return [*rs.run(text, **values).operations["outcome"]].count("timeout")
+
+
+@pytest.mark.parametrize("delay", [2, 3, 5, 8])
+def test_under_an_even_delay_the_value_is_the_least_that_does(delay):
+    text = conf(f"25 DELAY {delay}; 30 CREATE tea hot")
+    needed = progress(text).needed_timeout
+    assert [one.longer for one in more_time(text)] == [needed]
+    assert [timeouts(text, operation_timeout=needed - less) for less in (0, 1)] == [0, 1]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("before", ["", "; 5 FAIL 5; 10 RESTART 5", "; 5 SKEW 2 BY -50"])
+@pytest.mark.parametrize(
+    "delays",
+    [
+        "DELAY 2", "DELAY 7", "DELAY 1-6", "DELAY 1; 55 DELAY 1", "DELAY 4 FROM 1,2,3,4 TO ALL",
+        "DELAY MESSAGES write BY 9", "SLOW 1 EVERY 7; 55 SLOW 2 EVERY 7; 55 SLOW 4 EVERY 8",
+        "DELAY 2-3; 55 SLOW 3 EVERY 4",
+    ],
+)  # fmt: skip
+def test_with_the_named_value_every_operation_is_answered(delays, before):
+    text = conf(f"55 {delays}{before}; {EVERY_KIND}", "TICKS: 790")
+    assert timeouts(text) > 0
+    assert timeouts(text, operation_timeout=progress(text).needed_timeout) == 0
+
+
+def test_a_read_of_a_quiet_key_needs_one_round_under_the_delay_of_its_time():
+    steps = "30 CREATE tea hot; 50 DELAY 5 UNTIL 80; 60 READ tea; 80 DELAY 12 UNTIL 99"
+    assert progress(conf(steps)).needed_timeout == 12
+
+
+def test_a_timeout_that_is_too_short_for_a_sound_network_is_named():
+    assert progress(conf(WRITES, "TICKS: 150\nOPERATION_TIMEOUT: 3")).needed_timeout == 4
+
+
+def test_rivals_are_promised_nothing_by_the_value_alone():
+    assert "between the writes" in progress(conf(f"25 DELAY 3; 32 DELETE tea; {WRITES}")).text
+    assert "between the writes" not in progress(conf(f"25 DELAY 3; {WRITES}")).text
+
+
+@pytest.mark.parametrize(
+    "faults",
+    [
+        "25 CUT BETWEEN 1 AND OTHERS",
+        "25 DELAY 2; 25 CUT BETWEEN 1 AND OTHERS",
+        "25 DELAY 4; 41 CUT BETWEEN 1 AND OTHERS",  # after the timeout, and before the answer
+        "25 DELAY 2; 29 FAIL 2; 29 FAIL 3; 29 FAIL 4; 29 FAIL 5",
+        "25 DELAY 4; 41 FAIL 1",
+        "25 DELAY 2; 25 DROP MESSAGES write",
+        "25 DELAY 4; 25 DROP MESSAGES write",  # which has met no message in the time that it had
+    ],
+)
+def test_nothing_is_named_where_more_time_would_not_help(faults):
+    text = conf(f"{faults}; 30 CREATE tea hot VIA 1")
+    assert timeouts(text) == 1
+    assert (progress(text).needed_timeout, more_time(text)) == (None, [])
+
+
+def test_for_a_node_only_a_run_with_that_value_names_one():
+    text = conf("25 DELAY 6; 30 CREATE tea hot", "TICKS: 150\nNODE: store")
+    [fact] = more_time(text)
+    assert progress(text).needed_timeout is None
+    assert (timeouts(text), timeouts(text, operation_timeout=fact.longer)) == (1, 0)
+
+
+@pytest.mark.parametrize("options", [[], ["--properties", "--json"]])
+def test_run_names_it_once(options, tmp_path):
+    (path := tmp_path / "delay.conf").write_text(conf(f"25 DELAY 2; {WRITES}"))
+    result = CliRunner().invoke(main, ["run", str(path), "--out", str(tmp_path), *options])
+    assert ('"needed_timeout": 12' in result.stdout) == bool(options)
+    assert result.stderr.count("write OPERATION_TIMEOUT: 12.") == (not options)
