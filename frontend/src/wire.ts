@@ -29,7 +29,7 @@ export const PROPERTIES: readonly (readonly [string, string])[] = [
   ["agreement", "All live members have the same ring."],
   ["progress", "An operation whose quorum can be reached gets an answer in time."],
   ["assumptions", "The run stays within what the node assumes."],
-  ["faults", "Each fault of the run takes effect."],
+  ["faults", "Each fault and operation of the run takes effect."],
 ];
 
 /** Those that users' nodes have besides, or instead of one with the same name. */
@@ -132,7 +132,8 @@ export interface Frame {
  *
  * `scenario`: its text, and `conf`: the whole run as one `.conf`, with its seed and the injected
  * actions. These two and `faults` are empty in lists of runs, which would be too long with them.
- * `tested_key`: the key that the scenario uses most; null also in lists.
+ * `tested_key`: the key that the scenario uses most; null also in lists. `notes`: on the words of
+ * the scenario that have no effect; empty in lists.
  *
  * `id` is an address on this server. `run_id` identifies the run anywhere: it is a hash of
  * scenario, seed, actions and engine. `parent`: the run that it branched off after `forked_at`
@@ -181,6 +182,7 @@ export interface RunInfo {
   faults: readonly ActionInfo[];
   tested_key: string | null;
   of_lesson: boolean;
+  notes: readonly string[];
 }
 
 /**
@@ -231,7 +233,8 @@ export interface Health {
 
 /**
  * A scenario. `shipped`: it comes with Ringscope or from a served file, so no client can
- * change it. `summary`: its first comment, or a sentence made from its settings.
+ * change it. `summary`: its first comment, or a sentence made from its settings. `notes`: as in
+ * `CheckedConf`, and only in the answer to an upload.
  */
 export interface ScenarioInfo {
   name: string;
@@ -239,15 +242,22 @@ export interface ScenarioInfo {
   shipped: boolean;
   summary: string;
   group: ScenarioGroup;
+  notes: readonly string[];
 }
 
-/** The result of checking a `.conf`: its errors, or else the run that it describes. */
+/**
+ * The result of checking a `.conf`: its errors, or else the run that it describes.
+ *
+ * `notes`: what was assumed in reading it, and its words that have no effect. Each continues the
+ * name of the file.
+ */
 export interface CheckedConf {
   problems: readonly ConfProblem[];
   run_id: string;
   peers: number;
   ticks: number;
   seed: number;
+  notes: readonly string[];
 }
 
 /**
@@ -408,10 +418,16 @@ export interface DebugCommand {
   command: string | null;
 }
 
-/** The runs that were measured since the last report. `error`: why no more will follow. */
+/**
+ * The runs that were measured since the last report. `error`: why no more will follow.
+ *
+ * `notes`: sentences on words of the scenario and varied settings that have no effect. A report
+ * that has them comes before all runs.
+ */
 export interface ExperimentProgress {
   runs: readonly MeasuredRun[];
   error: string | null;
+  notes: readonly string[];
 }
 
 /**
@@ -1643,8 +1659,9 @@ export interface Series {
  * kind: what is wrong or undecided.  peers, transaction: those that it is about.
  * claim: the author's claim that is false.  place: the `file:line` of an exception.
  * brief: a shorter sentence, if `text` quotes an exception or gives `advice`; else empty.
- * advice: the `cures` in a sentence.
+ * advice: the `cures`, or else the `needed_timeout`, in a sentence.
  * checked: how many cases it rests on; 0 if its kind is `unchecked`, None if it is no property.
+ * needed_timeout: the `OPERATION_TIMEOUT` for operations that had no time for their rounds.
  */
 export interface PropertyChange {
   tick: number;
@@ -1661,6 +1678,7 @@ export interface PropertyChange {
   brief: string;
   advice: string;
   checked: number | null;
+  needed_timeout: number | null;
 }
 
 /** The value of an attribute from the end of `tick` on; null also while its peer is down. */

@@ -122,6 +122,7 @@ export const mark = (tick: number, over: Partial<Mark> = {}): Mark => ({
 /** The further fields of a `PropertyChange` that is about nothing in particular. */
 export const NO_SUBJECTS = {
   cures: [],
+  needed_timeout: null,
   kind: "" as const,
   peers: [],
   transaction: null,
@@ -176,6 +177,7 @@ export const info = (over: Partial<RunInfo> = {}): RunInfo => ({
   store: "SOUND",
   label: "",
   of_lesson: false,
+  notes: [],
   ...over,
 });
 

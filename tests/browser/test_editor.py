@@ -102,6 +102,11 @@ def test_a_problem_has_a_link_to_its_line(page: Page, text: Locator) -> None:
     expect_text(page, "not edited")
 
 
+def test_a_word_without_an_effect_is_named_below_the_text(page: Page, text: Locator) -> None:
+    append(page, text, "AT 140 READ tea ALL")
+    expect(page.locator(".verdict")).to_contain_text("Line 8: 'ALL' after the key of a read")
+
+
 def test_verbs_are_completed_and_explained(page: Page, text: Locator) -> None:
     text.focus()
     page.keyboard.press("ControlOrMeta+End")

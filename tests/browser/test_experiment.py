@@ -36,6 +36,17 @@ def test_ready_questions_are_answered_with_one_click(open_page: OpenPage) -> Non
 
 
 @pytest.mark.usefixtures("patience")
+def test_a_setting_that_is_varied_in_vain_is_named(open_page: OpenPage) -> None:
+    page = open_page("/experiment")
+    page.get_by_label("Vary").select_option("KEYS")
+    page.get_by_label("Values").fill("5, 10")
+    page.get_by_role("combobox", name="Scenario").select_option("crash")
+    page.get_by_label("Seeds").fill("1")
+    page.keyboard.press("Enter")
+    expect(page.get_by_role("region", name="Results")).to_contain_text("only with a CRUD_TEST")
+
+
+@pytest.mark.usefixtures("patience")
 def test_a_point_opens_the_run_that_was_measured(
     open_page: OpenPage, run_at: RunAt, address: str
 ) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import logging
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cached_property
 from html import escape
@@ -96,23 +96,34 @@ def load(scenario: ScenarioSource, timeline: str = "", **values: object) -> Scen
     `node` takes a class or a `.py`, too.
     Raises `ScenarioError` for values that no `.conf` could have.
     """
-    is_parsed = isinstance(scenario, Scenario)
+    loaded, notes = load_quietly(scenario, timeline, values)
+    NotedText(loaded.text, notes).reported(loaded.name)
+    check_determinism(loaded)
+    return loaded
+
+
+def load_quietly(
+    scenario: ScenarioSource, timeline: str, values: Mapping[str, object]
+) -> tuple[Scenario, tuple[str, ...]]:
+    """Return the scenario of `load` unchecked, with those of its notes that are news."""
+    known, values = scenario.notes if isinstance(scenario, Scenario) else (), dict(values)
     is_text = isinstance(scenario, str) and _TEXT.search(scenario)
     named: dict[str, Any] = {one: values.pop(one) for one in _OF_NAME if values.get(one)}
     source = ConfText("scenario", str(scenario)) if is_text else scenario
     name = RunName.parse(source, named.pop("node", None), **named)
     for remark in filter(None, (one.remark for one in name.files)):
         logging.getLogger("ringscope.intake").warning("%s", remark)
-    scenario = name.scenario
-    if not is_parsed:
-        NotedText(scenario.text, scenario.notes).reported(scenario.name)
+    scenario = typed = name.scenario
     if values:
         scenario = scenario.with_(**values)  # type: ignore[arg-type]
     if timeline:
         text = with_final_newline(plain_text(scenario.text)) + with_final_newline(timeline)
         scenario = parse_scenario(text, scenario.name, rules=scenario.rules)
-    check_determinism(scenario)
-    return scenario
+    # What was assumed about the spelling shows only in the first reading.
+    notes = dict.fromkeys(
+        (*(one for one in typed.notes if one not in typed.idle_words), *scenario.notes)
+    )
+    return scenario, tuple(one for one in notes if one not in known)
 
 
 def run(scenario: ScenarioSource, timeline: str = "", **values: object) -> Run:

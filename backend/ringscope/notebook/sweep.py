@@ -14,15 +14,17 @@ from ringscope.course.campaign import grade_seed, scenarios_to_grade
 from ringscope.course.verdict import all_checks
 from ringscope.events import to_json_value
 from ringscope.history.measures import Measure, Numbers
+from ringscope.intake import NotedText
 from ringscope.intake.values import UnreadableError, read_choice, read_range, read_whole
 from ringscope.notebook.fingerprint import fingerprint
-from ringscope.notebook.run import CHECKS, ScenarioSource, check_row, load
+from ringscope.notebook.run import CHECKS, ScenarioSource, check_row, load, load_quietly
 from ringscope.notebook.tables import table
 from ringscope.output import check_output
 from ringscope.parallel.map import map_parallel
-from ringscope.runs.sweep import combinations, measure_run, merge_columns
-from ringscope.scenario import COURSE_SCENARIOS, ScenarioError, shipped
+from ringscope.runs.sweep import combinations, measure_run, merge_columns, note_varied
+from ringscope.scenario import COURSE_SCENARIOS, Scenario, ScenarioError, shipped
 from ringscope.scenario.settings import MAX_SEED
+from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.inputs import RunInputs
 
 Item = TypeVar("Item")
@@ -133,16 +135,21 @@ def sweep_rows(
         if seeds is not DEFAULT_SEEDS:
             raise ScenarioError("give either seed or seeds, not both")
         several = _distinct(given_seed) if _is_several(given_seed) else [given_seed]
-        base = load(scenario)
+        base, _ = load_quietly(scenario, "", {})
         seeds = [base.with_(seed=one).seed for one in several]
     lists = {name: _distinct(value) for name, value in values.items() if _is_several(value)}
     if empty := [name for name, some in lists.items() if not some]:
         raise ScenarioError(f"{empty[0]} has no value to try; give at least one")
     labels = _labels([one for one in lists.get("node", ()) if isinstance(one, type)])
     chosen, runs, given = read_seeds(seeds), list[RunInputs](), list[dict[str, object]]()
+    told = {*scenario.notes} if isinstance(scenario, Scenario) else set()
     for tried in combinations(lists):
         combined: dict[str, Any] = values | tried
-        varied = load(scenario, **combined)
+        varied, notes = load_quietly(scenario, combined.pop("timeline", ""), combined)
+        news = (one for one in (*notes, *note_varied(varied, lists)) if one not in told)
+        NotedText(varied.text, notes := tuple(dict.fromkeys(news))).reported(varied.name)
+        told.update(notes)
+        check_determinism(varied)
         if isinstance(node := tried.get("node"), type):
             tried["node"] = labels[node]
         runs += [RunInputs.of(varied, seed) for seed in chosen]

@@ -98,7 +98,8 @@ class RunInfo(msgspec.Struct, frozen=True):
 
     `scenario`: its text, and `conf`: the whole run as one `.conf`, with its seed and the injected
     actions. These two and `faults` are empty in lists of runs, which would be too long with them.
-    `tested_key`: the key that the scenario uses most; null also in lists.
+    `tested_key`: the key that the scenario uses most; null also in lists. `notes`: on the words of
+    the scenario that have no effect; empty in lists.
 
     `id` is an address on this server. `run_id` identifies the run anywhere: it is a hash of
     scenario, seed, actions and engine. `parent`: the run that it branched off after `forked_at`
@@ -147,6 +148,7 @@ class RunInfo(msgspec.Struct, frozen=True):
     faults: Sequence[ActionInfo] = ()
     tested_key: str | None = None
     of_lesson: bool = False
+    notes: Sequence[str] = ()
 
 
 def run_info(
@@ -175,9 +177,10 @@ def run_info(
         node, injected = _node_info(inputs.scenario), inputs.actions
         timeline = inputs.scenario.timeline if with_text else ()
         tested_key = inputs.tested_key if with_text else None
+        notes = inputs.scenario.idle_words if with_text else ()
     except ScenarioError:  # opening the run reports it
         settings, run_id, conf, node = ScenarioSettings(), "", "", None
-        injected, timeline, tested_key = (), (), None
+        injected, timeline, tested_key, notes = (), (), None, ()
     return RunInfo(
         id=id,
         name=inputs.name,
@@ -209,6 +212,7 @@ def run_info(
         injected=[action_info(action) for action in injected],
         faults=[action_info(action) for action in timeline if isinstance(action, Fault)],
         tested_key=tested_key,
+        notes=notes,
     )
 
 

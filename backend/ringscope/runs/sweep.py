@@ -1,7 +1,7 @@
 """The runs of a sweep: which there are, and their numbers. For library, command line and server."""
 
 import logging
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import cache
 from itertools import product
 from typing import TypeVar
@@ -9,6 +9,8 @@ from typing import TypeVar
 from ringscope.history.measures import Measure, Numbers
 from ringscope.history.node_errors import NodeErrors
 from ringscope.nodes.values import describe
+from ringscope.scenario import Scenario
+from ringscope.scenario.settings import SETTINGS
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import deferred_gc
 from ringscope.user_classes import own_members
@@ -19,6 +21,11 @@ T = TypeVar("T")
 def combinations(values: Mapping[str, Sequence[T]]) -> list[dict[str, T]]:
     """Return every way to choose one value for each name; the last name varies fastest."""
     return [dict(zip(values, chosen, strict=True)) for chosen in product(*values.values())]
+
+
+def note_varied(variant: Scenario, fields: Collection[str]) -> list[str]:
+    """Return the notes on those of the varied `fields` that a `variant` does not read."""
+    return variant.note_settings([one.name for one in SETTINGS.values() if one.field in fields])
 
 
 def measure_run(measures: Sequence[type[Measure]], run: RunInputs) -> Numbers:

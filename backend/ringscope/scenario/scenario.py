@@ -41,6 +41,7 @@ from ringscope.scenario.conf_syntax import (
     with_timeline,
     with_value,
 )
+from ringscope.scenario.idle_words import IdleWords, is_level
 from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.scenario.settings import (
     MAX_NODE_PEERS,
@@ -68,7 +69,8 @@ class Scenario(ScenarioSettings):
     """One validated scenario: the `text` of a `.conf`, and its content.
 
     It is created from its text only, so that both always agree; to vary it, see `with_`.
-    text: afterwards in the plain spelling; notes: what was assumed in reading it.
+    text: afterwards in the plain spelling.
+    notes: what was assumed in reading it, and then the notes on its `idle_words`.
     lines: by action of the `timeline`, its line in the text.
     code: of its `node`.  A `NODE` without a digest gets one in `text`, so that it stays that code.
     source: name of the text in errors, `<name>.conf` if None.
@@ -84,6 +86,7 @@ class Scenario(ScenarioSettings):
     lines: tuple[int, ...] = field(default=(), init=False)
     code: NodeCode | None = field(default=None, init=False, repr=False, compare=False)
     notes: tuple[str, ...] = field(default=(), init=False, repr=False, compare=False)
+    idle_words: tuple[str, ...] = field(default=(), init=False, repr=False, compare=False)
 
     def __post_init__(self, source: str | None, default_rules: int) -> None:
         vars(self)["rules"] = default_rules
@@ -173,6 +176,14 @@ class Scenario(ScenarioSettings):
         """What the clients of its node ask; None: the operations of the store."""
         return self.capabilities.workload
 
+    def note_settings(self, names: Iterable[str]) -> list[str]:
+        """Return a note for each of these settings that is not read, whatever its value."""
+        return self._words.note_settings(names)
+
+    @property
+    def _words(self) -> IdleWords:
+        return IdleWords(self, self.capabilities, self.code, self.timeline, self.lines)
+
     # --- the schedule of the course ------------------------------------------------------------
 
     def start_tick(self, peer: int) -> int:
@@ -219,7 +230,8 @@ class Scenario(ScenarioSettings):
         complaints, typed = ErrorCollector(source, keep=True), self.text
         with suppress(ScenarioError):  # one too many
             self._read(complaints)
-        vars(self)["notes"] = tuple(note for _, note in sorted(complaints.notes.items())[:_LISTED])
+        assumed = [note for _, note in sorted(complaints.notes.items())]
+        vars(self)["notes"] = (*assumed[:_LISTED], *self.idle_words[:_LISTED])
         if complaints.errors and (what := code_in(typed)):
             return [ScenarioError(what).with_location(source)]
         return sorted(complaints.errors, key=lambda error: error.line or MAX_FILE)
@@ -282,6 +294,8 @@ class Scenario(ScenarioSettings):
         vars(self)["timeline"] = tuple(action for action, _ in placed)
         vars(self)["lines"] = tuple(line for _, line in placed)
         _note_similar_keys(placed, complaints)
+        given = [entry.key for entry in found if entry.key]
+        vars(self)["idle_words"] = tuple(self._words.note_all(given, complaints.notes))
         return None
 
 
@@ -462,8 +476,14 @@ def _note_similar_keys(placed: Sequence[tuple[Action, int]], complaints: ErrorCo
         key = vars(action).get("key")
         if key and key not in exact and (other := similar.get(letters(key))):
             complaints.note(f"the key {shown(key)} is never created; {shown(other)} is", line)
-        elif key and key not in exact and isinstance(action, Read | Delete) and action.value:
-            complaints.note(f'the key is {shown(key)}; write one with blanks as "my key"', line)
+        elif key not in exact and isinstance(action, Read | Delete) and _may_be_key(action.value):
+            complaints.note(
+                f'the key is {shown(action.key)}; write one with blanks as "my key"', line
+            )
+
+
+def _may_be_key(word: str | None) -> bool:
+    return bool(word and not is_level(word))
 
 
 def _timeline(

@@ -84,13 +84,15 @@ ScenarioGroup = Literal["course", "ours", "fault", "uploaded", "node", "served"]
 
 class ScenarioInfo(msgspec.Struct, frozen=True):
     """A scenario. `shipped`: it comes with Ringscope or from a served file, so no client can
-    change it. `summary`: its first comment, or a sentence made from its settings."""
+    change it. `summary`: its first comment, or a sentence made from its settings. `notes`: as in
+    `CheckedConf`, and only in the answer to an upload."""
 
     name: str
     text: str
     shipped: bool
     summary: str
     group: ScenarioGroup
+    notes: Sequence[str] = ()
 
 
 class ServedFile(msgspec.Struct, frozen=True):
@@ -303,13 +305,18 @@ class StateHash(msgspec.Struct, frozen=True):
 
 
 class CheckedConf(msgspec.Struct, frozen=True):
-    """The result of checking a `.conf`: its errors, or else the run that it describes."""
+    """The result of checking a `.conf`: its errors, or else the run that it describes.
+
+    `notes`: what was assumed in reading it, and its words that have no effect. Each continues the
+    name of the file.
+    """
 
     problems: Sequence[ConfProblem]
     run_id: str = ""
     peers: int = 0
     ticks: int = 0
     seed: int = 0
+    notes: Sequence[str] = ()
 
 
 class Done(msgspec.Struct, frozen=True):

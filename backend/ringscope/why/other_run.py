@@ -35,8 +35,9 @@ def conf_without(inputs: RunInputs, lines: Collection[str]) -> str:
         if len(test) > _MAX_SPELLED or (scenario.crud_test and scenario.capabilities.is_remote):
             return ""
         keeps_loss = not any(isinstance(one, Drop) and str(one) in lines for one in test)
+        of_loss = () if keeps_loss else ("DROP_MSG", "MSG_DROP_PROB")
         actions[:0] = [one for one in test if not isinstance(one, Drop)]
-        for key in ("CRUD_TEST", "SINGLE_FAILURE", *([] if keeps_loss else ["DROP_MSG"])):
+        for key in ("CRUD_TEST", "KEYS", "SINGLE_FAILURE", *of_loss):
             text = with_value(text, key, None)
         text = with_value(text, "TICKS", str(scenario.ticks))
     if not lines:

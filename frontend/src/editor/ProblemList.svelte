@@ -1,6 +1,6 @@
 <script lang="ts">
-  /** Result of the parser: problems with their lines, or the size and run id of the scenario. */
-  import { plural } from "../run/phrasing";
+  /** Result of the parser: problems with their lines, or the size, run id and notes of the scenario. */
+  import { noteSentence, plural } from "../run/phrasing";
   import type { Checker } from "./checker.svelte";
   import type { Draft } from "./draft.svelte";
 
@@ -32,6 +32,9 @@
         ? `, run ${result.run_id}`
         : ""}.
     </p>
+    <ul class="notes">
+      {#each result.notes as note (note)}<li>{noteSentence(note)}</li>{/each}
+    </ul>
   {:else}
     <p class="quiet">Checking …</p>
   {/if}
@@ -55,6 +58,9 @@
     border-left: 3px solid var(--failed);
     margin-bottom: 0.25rem;
     overflow-wrap: anywhere;
+  }
+  .notes li {
+    border-color: var(--suspect);
   }
   .link {
     font-size: inherit;

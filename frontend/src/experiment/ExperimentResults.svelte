@@ -65,6 +65,7 @@
 
 <section class="stack" aria-label="Results">
   {#if error}<p class="notice bad wrap" role="alert">{error}</p>{/if}
+  {#each experiment.notes as note (note)}<p class="notice doubtful wrap">{note}.</p>{/each}
   {#if runs.length || !error}
     <div class="apart">
       <h2 aria-live="polite" aria-busy={isRunning}>

@@ -25,6 +25,8 @@ export class Experiment {
   isRunning = $state(true);
   /** Why it was refused, or ended early. */
   error = $state("");
+  /** Sentences on words and varied settings that have no effect. */
+  notes: readonly string[] = $state.raw([]);
   /** The measures that *Every run* draws; empty: not chosen yet. */
   readonly axes = $state({ x: "", y: "" });
   readonly measures = $derived(Object.keys(this.runs[0]?.numbers ?? {}));
@@ -65,7 +67,10 @@ export class Experiment {
     try {
       await runExperiment(
         { ...others, vary },
-        ({ runs, error }) => ([this.runs, this.error] = [[...this.runs, ...runs], error ?? ""]),
+        ({ runs, error, notes }) => {
+          [this.runs, this.error] = [[...this.runs, ...runs], error ?? ""];
+          if (notes.length) this.notes = notes;
+        },
         this.abort.signal,
       );
     } catch (error) {

@@ -193,3 +193,6 @@ export function announce(marks: readonly Mark[]): string {
   ];
   return `Up to tick ${relevant.at(-1)!.tick}: ${parts.join(", ")}.`;
 }
+
+/** Return a note of the server, which continues the name of a file, as a sentence of its own. */
+export const noteSentence = (note: string): string => `${note.startsWith("line ") ? capitalize(note) : `It ${note}`}.`;

@@ -2,6 +2,7 @@
 import { showToast } from "../ui/toasts.svelte";
 import type { RecognizedFile } from "../wire";
 import { ApiError, inputsOf, problem, recognizeFile } from "./api";
+import { noteSentence } from "./phrasing";
 
 /** Opens files as what they are: scenarios, lessons, logs, programs. The application provides it, since it knows all pages. */
 export const fileOpener: { open: (files: readonly File[]) => void } = { open: () => {} };
@@ -32,7 +33,7 @@ export async function readFile(file: File, ...kinds: RecognizedFile["kind"][]): 
     throw new ApiError(problem(0, "Not read", `It is no ${kinds[0]}. Drop it on the page to open it as what it is.`));
   if (file.size > HEAD) read = await recognizeFile(read.kind === "recording" ? await onlyInputs(file) : file);
   if (read.error) throw new ApiError(problem(0, "Not read", read.error));
-  for (const note of read.notes) showToast(`It ${note}.`, file.name);
+  for (const note of read.notes) showToast(noteSentence(note), file.name);
   return read;
 }
 

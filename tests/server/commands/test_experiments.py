@@ -36,6 +36,14 @@ def test_it_has_the_rows_of_the_sweep_seed_by_seed(shared_client: FlaskClient) -
     assert found == sorted(rows, key=lambda row: row[2])
 
 
+def test_a_setting_that_is_varied_in_vain_is_named_before_any_run(
+    shared_client: FlaskClient,
+) -> None:
+    first, *others = lines(shared_client, {"MSG_DROP_PROB": ["0", "0.1"], "FANOUT": ["1", "2"]}, 1)
+    assert first["notes"] == ["unnamed sets MSG_DROP_PROB, which counts only with DROP_MSG: 1"]
+    assert (first["runs"], [line for line in others if line["notes"]]) == ([], [])
+
+
 @pytest.mark.parametrize(
     ("vary", "seeds", "says"),
     [

@@ -28,7 +28,7 @@ def test_a_valid_scenario_has_the_run_id_of_its_run(client: FlaskClient) -> None
     run = client.post("/api/runs", json={"text": text, "paused": True}).json
     assert run is not None
     assert checked == {
-        "problems": [], "run_id": run["run_id"], "peers": 4, "ticks": 60, "seed": 9,
+        "problems": [], "run_id": run["run_id"], "peers": 4, "ticks": 60, "seed": 9, "notes": [],
     }  # fmt: skip
 
 
@@ -147,3 +147,12 @@ def test_errors_in_a_lesson_have_their_line(client: FlaskClient) -> None:
     )
     assert answer.status_code == 422
     assert "mine.toml: line 2 cannot be read" in answer.get_json()["detail"]
+
+
+@pytest.mark.parametrize("path", ["scenarios", "scenarios/check", "runs"])
+def test_a_scenario_that_is_sent_gets_its_notes(client: FlaskClient, path: str) -> None:
+    def notes(line: str) -> list[str]:
+        answer = client.post(f"/api/{path}", json={"name": "mine", "text": f"MAX_NNB: 5\n{line}"})
+        return [note[:13] for note in answer.json["notes"]]
+
+    assert (notes("AT 40 READ tea ALL"), notes("AT 40 READ tea")) == (["line 2: 'ALL'"], [])

@@ -7,7 +7,7 @@ not reach may still run in another scenario, so there a mention counts.
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from copy import deepcopy
-from inspect import iscoroutine, signature
+from inspect import getattr_static, iscoroutine, signature
 from random import Random
 from types import FrameType
 from typing import Any, NamedTuple
@@ -31,6 +31,7 @@ class FeatureUse(NamedTuple):
     keeps_members: it sets `members` itself; uses_members: it reads them, or `replicas`.
     uses_ring: it calls `replicas`; uses_disk: it reads or sets `disk`.
     are_observed: False if these are only what release 0.8 assumed from the names in its code.
+    leaves_suspicion: its `members` have ticks and it sets no `suspects`, so `T_FAIL` decides these.
     """
 
     keeps_members: bool
@@ -38,13 +39,15 @@ class FeatureUse(NamedTuple):
     uses_ring: bool
     uses_disk: bool
     are_observed: bool = True
+    leaves_suspicion: bool = False
 
     @classmethod
     def of(cls, uses: Iterable[str], are_observed: bool = True) -> "FeatureUse":
         """Return the features of a node with these `uses`; see `Mentions.uses`."""
         found = {*uses}
         reads = not found.isdisjoint(("members", "replicas"))
-        return cls("members=" in found, reads, "replicas" in found, "disk" in found, are_observed)
+        used = "members=" in found, reads, "replicas" in found, "disk" in found
+        return cls(*used, are_observed, "ages" in found)
 
 
 def features_of(
@@ -80,7 +83,7 @@ def features_of(
 class _Trial:
     """Peers on a perfect network, whose clients try each operation, and of which one crashes.
 
-    uses: what they have done; see `Mentions.uses`.
+    uses: what they have done; see `Mentions.uses`, and `ages` for `leaves_suspicion`.
     """
 
     def __init__(self, members: Mapping[str, Any], operations: Iterable[str], keeps: bool) -> None:
@@ -110,7 +113,17 @@ class _Trial:
                 for method, arguments in runner.due():
                     self._call(method, *arguments)
                 self._call(runner.handler("tick"))
+            if self._keeps and self._shows_ages(peers[1].node):
+                self.uses.add("ages")
         self._call(peers[1].handler("leave"))
+
+    def _shows_ages(self, node: Node) -> bool:
+        """Look at a node without running its code, and without a use that counts as its own."""
+        is_own = "members" in self.members
+        members = getattr_static(node, "members") if is_own else vars(Node)["members"].__get__(node)
+        has_ticks = isinstance(members, dict) and int in map(type, dict.values(members))
+        may_have_ticks = has_ticks or isinstance(members, property)
+        return may_have_ticks and getattr_static(node, "suspects", None) is None
 
     def _watched(self, name: str) -> property:
         slot = vars(Node)[name]

@@ -156,7 +156,9 @@ class NodeCode:
     @cached_property
     def assumed_features(self) -> FeatureUse:
         """The `features` that release 0.8 took it to have."""
-        return FeatureUse.of(self._mentions.uses(), are_observed=False)
+        named = FeatureUse.of(uses := self._mentions.uses(), are_observed=False)
+        may_leave = "members=" in uses and not self._mentions.has_name("suspects")
+        return named._replace(leaves_suspicion=may_leave)
 
     habits = property(attrgetter("features"))  # its name in release 0.9
     keeps_members = property(attrgetter("features.keeps_members"))

@@ -26,6 +26,9 @@ def cpp_capabilities(code: NodeCode, membership: str, rules: int) -> Capabilitie
         source=f"{code.name}/",
         title=f"C++ in {code.name}/",
     )
+    unread = {**offered.unread, "KEEP": "has no hash table"}
+    if offered.operations:
+        del unread["KEEP"]
     return offered._replace(
         kind="C++",
         words=words,
@@ -40,4 +43,5 @@ def cpp_capabilities(code: NodeCode, membership: str, rules: int) -> Capabilitie
         make_error=cast("CppCode", code).make_error,
         may_borrow_lists=bool(offered.operations),
         gossip=offered.gossip if membership == "NODE" else (),
+        unread=unread,
     )

@@ -83,6 +83,8 @@ class Capabilities(NamedTuple):
     tick_ms: the milliseconds that a tick has on their clocks; None: their clocks count ticks.
     has_course_points: the course's scenarios and points apply to them.
     make_error: returns why the course cannot build their code, which plays here; "" if it can.
+    unread: the settings that they never read, each with a clause on what it still decides, if
+    anything; and `KEEP`, with the reason, if no restart gives them anything back.
     """
 
     name: str
@@ -125,6 +127,7 @@ class Capabilities(NamedTuple):
     tick_ms: int | None = None
     has_course_points: bool = True
     make_error: Callable[[], str] = str
+    unread: Mapping[str, str] = {}
 
     @property
     def has_clients(self) -> bool:

@@ -51,7 +51,31 @@ def python_capabilities(code: NodeCode, membership: str, rules: int) -> Capabili
         may_block=code.workload is not None and code.workload.cls not in WORKLOADS.values(),
         reads_clock=_may_read_clock(code),
         shows_variables=True,
+        unread=_unread(code, features, membership),
     )
+
+
+def _unread(code: NodeCode, features: FeatureUse, membership: str) -> dict[str, str]:
+    """Return `Capabilities.unread`: no setting is passed to a node, but some steer its host."""
+    has_protocol, has_clients = membership != "NODE", bool(code.operations)
+    is_read = {
+        "FANOUT": has_protocol,
+        "T_FAIL": has_protocol or features.leaves_suspicion,
+        "T_CLEANUP": has_protocol,
+        "REPLICAS": features.uses_ring,
+        "VIRTUAL_NODES": features.uses_ring,
+        "READ_QUORUM": False,
+        "WRITE_QUORUM": False,
+        "OPERATION_TIMEOUT": has_clients,
+        "KEYS": "create" in code.operations,
+        "KEEP": features.uses_disk,
+    }
+    deadlines = "it only sets the deadlines of the properties and of LEAVE"
+    clauses = {
+        "T_CLEANUP": deadlines if features.keeps_members else "",
+        "KEEP": "never uses self.disk",
+    }
+    return {word: clauses.get(word, "") for word in is_read if not is_read[word]}
 
 
 def _may_read_clock(code: NodeCode) -> bool:

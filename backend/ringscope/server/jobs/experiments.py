@@ -6,7 +6,8 @@ from typing import Any
 import msgspec
 
 from ringscope.history.measures import COMPARED, staleness
-from ringscope.runs.sweep import combinations, measure_run
+from ringscope.intake import NotedText
+from ringscope.runs.sweep import combinations, measure_run, note_varied
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.settings import SETTINGS
 from ringscope.server.jobs.task import TaskContext, task
@@ -29,10 +30,15 @@ class MeasuredRun(msgspec.Struct, frozen=True):
 
 
 class ExperimentProgress(msgspec.Struct, frozen=True):
-    """The runs that were measured since the last report. `error`: why no more will follow."""
+    """The runs that were measured since the last report. `error`: why no more will follow.
+
+    `notes`: sentences on words of the scenario and varied settings that have no effect. A report
+    that has them comes before all runs.
+    """
 
     runs: Sequence[MeasuredRun]
     error: str | None = None
+    notes: Sequence[str] = ()
 
 
 @task("experiments")
@@ -47,6 +53,10 @@ def measure_experiment(
     """Check all combinations, then measure them seed by seed, so that all curves grow together."""
     scenario = parse_scenario(text, name)
     variants = [(one, _varied(scenario, one, limits)) for one in combinations(vary)]
+    fields = [SETTINGS[setting].field for setting in vary]
+    notes = (note for _, one in variants for note in (*one.idle_words, *note_varied(one, fields)))
+    if sentences := NotedText(text, tuple(dict.fromkeys(notes))).sentences(name):
+        yield ExperimentProgress([], notes=sentences)
     runs, reported = list[MeasuredRun](), context.now()
     for seed in range(1, seeds + 1):
         for values, variant in variants:

@@ -111,13 +111,13 @@ class ScenarioLibrary:
         if text == self._shipped.get(name):
             self._storage.delete_scenario(name)
             return self._info(name, text, True)
-        self.check(text, name)
+        notes = self.check(text, name).notes
         if name not in stored and len(stored) >= self._limits.stored_scenarios:
             raise too_many(
                 f"{len(stored)} scenarios are stored, which is the most; delete one first"
             )
         self._storage.save_scenario(name, text)
-        return self._info(name, text, False)
+        return replace(self._info(name, text, False), notes=notes)
 
     def delete(self, name: str) -> None:
         """Delete an uploaded scenario; raises `ProblemError` for a shipped or unknown one."""
@@ -200,7 +200,7 @@ class ScenarioLibrary:
             return CheckedConf([ConfProblem(None, error.problem.detail)])
         with self._yielding():
             run = run_id(scenario, scenario.seed)
-        return CheckedConf((), run, scenario.peers, scenario.ticks, scenario.seed)
+        return CheckedConf((), run, scenario.peers, scenario.ticks, scenario.seed, scenario.notes)
 
     @contextmanager
     def _yielding(self) -> Iterator[None]:

@@ -1,0 +1,145 @@
+"""Words of a scenario that are accepted, and do not do what they seem to: a note names each.
+
+These are the ones that show before a run.  The verdict `faults` names those that only a run shows.
+"""
+
+import re
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from functools import lru_cache
+from posixpath import basename
+from string import punctuation
+from typing import NamedTuple
+
+from ringscope.actions.action import Action
+from ringscope.actions.operations import ClientOperation, Delete, Read
+from ringscope.faults.peers import FailBystander, FailReplicas, Restart
+from ringscope.intake.values import shown
+from ringscope.nodes.assumptions import ASSUMPTION_NAMES
+from ringscope.nodes.loading.code import NodeCode
+from ringscope.phrasing import join_words
+from ringscope.scenario.capabilities import Capabilities
+from ringscope.scenario.settings import SETTINGS, ScenarioSettings
+
+#: Levels of consistency, as clients of Cassandra, Riak and MongoDB name them.
+_LEVEL = re.compile(
+    r"(?i)((CL|CONSISTENCY|LEVEL|[RW])[=:]\w+"
+    r"|((LOCAL|EACH)_)?(ONE|TWO|THREE|ANY|ALL|QUORUM|MAJORITY|SERIAL))"
+)
+#: The values that the course's driver logs beside a key; Ringscope spells its tests out with them.
+_OF_THE_DRIVER = re.compile(r"value\d+")
+#: The course's files have this `MSG_DROP_PROB` even with `DROP_MSG: 0`.
+_USUAL_LOSS = 0.1
+#: What code calls its own constant for a setting, besides the name of that.
+_CONSTANTS = {
+    "T_FAIL": ("TFAIL",),
+    "T_CLEANUP": ("TCLEANUP", "TREMOVE", "T_REMOVE"),
+    "READ_QUORUM": ("QUORUM",),
+    "WRITE_QUORUM": ("QUORUM",),
+}
+
+
+class IdleWords(NamedTuple):
+    """The parts of a `Scenario` that decide which of its words are idle."""
+
+    settings: ScenarioSettings
+    offered: Capabilities
+    code: NodeCode | None
+    timeline: Sequence[Action]
+    lines: Sequence[int]
+
+    def note_settings(self, names: Iterable[str]) -> list[str]:
+        """Return a note for each of these settings that is not read, whatever its value."""
+        unread = self._unread_settings()
+        return [f"sets {name}, {unread[name]}" for name in names if name in unread]
+
+    def note_all(self, given: Collection[str], noted: Collection[int]) -> list[str]:
+        """Return the notes on a scenario; each continues the name of its file.
+
+        given: the settings in its text.  noted: the lines that have a note already.
+        """
+        first: dict[str, int] = {}
+        for line, action in zip(self.lines, self.timeline, strict=True):
+            if sentence := self._describe_action(action, line in noted):
+                first.setdefault(sentence, line)
+        chosen = (name for name in given if self._is_chosen(name, given))
+        return [*self.note_settings(chosen), *(f"line {n}: {text}" for text, n in first.items())]
+
+    def _describe_action(self, action: Action, is_noted: bool) -> str:
+        offered, replicas = self.offered, self.settings.replicas
+        if isinstance(action, Restart) and action.keep and "KEEP" in offered.unread:
+            return f"KEEP keeps nothing, since {offered.name} {offered.unread['KEEP']}"
+        if isinstance(action, ClientOperation) and not offered.handles(action.kind):
+            kind = action.kind
+            return f"{offered.name} has no handler {kind}, so no {kind.upper()} takes place"
+        if isinstance(action, FailReplicas) and action.count > replicas:
+            return f"a key has only {replicas} REPLICAS, so fewer than {action.count} crash"
+        if not isinstance(action, Read | Delete) or not action.value:
+            return ""
+        logged = f"{shown(action.value)} after the key of a {action.kind} is only logged"
+        if not is_level(action.value):
+            return "" if is_noted or _OF_THE_DRIVER.fullmatch(action.value) else logged
+        quorum = "WRITE_QUORUM" if action.writes else "READ_QUORUM"
+        if quorum in offered.unread:
+            return f"{logged}; the code of {offered.name} decides how many replicas it needs"
+        return f"{logged}; the setting {quorum} decides how many replicas it needs"
+
+    def _is_chosen(self, name: str, given: Collection[str]) -> bool:
+        """Return whether the writer of a file expects the peers to follow its value."""
+        field, offered = SETTINGS[name].field, self.offered
+        usual = [getattr(ScenarioSettings, field), dict(offered.default_settings).get(name)]
+        if name.endswith("_QUORUM"):
+            usual.append(self.settings.replicas // 2 + 1)
+        if name == "MSG_DROP_PROB" and "DROP_MSG" in given:
+            usual.append(_USUAL_LOSS)
+        if (value := getattr(self.settings, field)) in usual:
+            return False
+        is_raised = name == "T_CLEANUP" and value > ScenarioSettings.t_cleanup
+        if is_raised and offered.unread.get(name) and "T_FAIL" not in given:
+            # That is the way to give a slow node more time, and misleads only beside a namesake.
+            is_nodes_own = f"{name}: {value}\n" in (getattr(self.code, "scenario", None) or "")
+            return bool(_find_constant(self.code, (name,))) and not is_nodes_own
+        return True
+
+    def _unread_settings(self) -> Mapping[str, str]:
+        """Return by setting that the peers do not follow the rest of its note."""
+        offered, unread = self.offered, dict[str, str]()
+        for name in filter(SETTINGS.__contains__, offered.unread):
+            own = _find_constant(self.code, (name, *_CONSTANTS.get(name, ())))
+            parts = f"which {offered.name} never reads", offered.unread[name], own
+            unread[name] = "; ".join(filter(None, parts))
+        aims_at_replicas = self.settings.crud_test in ("READ", "UPDATE") or any(
+            isinstance(one, FailReplicas | FailBystander) for one in self.timeline
+        )
+        if aims_at_replicas:  # then these choose who crashes
+            for name in "REPLICAS", "VIRTUAL_NODES", "KEYS":
+                unread.pop(name, None)
+        if self.settings.membership == "ALL_TO_ALL":
+            unread["FANOUT"] = "which only gossip reads, and not MEMBERSHIP: ALL_TO_ALL"
+        if self.settings.crud_test is None:
+            unread["KEYS"] = "which counts only with a CRUD_TEST"
+        if not self.settings.drop_messages:
+            unread["MSG_DROP_PROB"] = "which counts only with DROP_MSG: 1"
+        allowed, declared = (self.settings.allow or "").split(","), offered.assumptions.declared
+        others = [one for one in allowed if one and one not in declared]
+        if not declared:
+            unread["ALLOW"] = f"but {offered.name} has no assumptions to drop"
+        elif others and len(allowed) < len(ASSUMPTION_NAMES):  # all of them stand for ALL
+            unread["ALLOW"] = f"but {offered.name} assumes nothing about {join_words(others)}"
+        return unread
+
+
+def is_level(word: str) -> bool:
+    """Return whether a word after a key looks like a level of consistency."""
+    return bool(_LEVEL.fullmatch(word.strip(punctuation)))
+
+
+@lru_cache(maxsize=64)
+def _find_constant(code: NodeCode | None, names: tuple[str, ...]) -> str:
+    """Return a clause on where the code defines one of these names; empty if nowhere."""
+    for name in names:
+        definition = rf"^[ \t]*(#define\s+{name}\b|[\w \t]*?(self\.)?\b{name}\s*(:[^=\n]+)?=(?!=))"
+        for path, text in getattr(code, "texts", {}).items():
+            if name in text and (found := re.search(definition, text, re.MULTILINE)):
+                line = text.count("\n", 0, found.end()) + 1
+                return f"{basename(path)}:{line} has its own {name}"
+    return ""

@@ -1,0 +1,194 @@
+"""A word that does not do what it seems to gets one note through every door, and no other."""
+
+import pytest
+from click.testing import CliRunner
+
+import ringscope as rs
+from ringscope.cli import main
+from ringscope.scenario import ScenarioError, load_scenario, parse_scenario, shipped
+from ringscope.scenario.course_driver import course_timeline
+from ringscope.scenario.recorded import load_run
+from ringscope.scenario.with_node import parse_with_node
+from ringscope.simulation.inputs import RunInputs
+from ringscope.testcases import COURSE_SCENARIOS, NODES_DIR
+from ringscope.why.other_run import conf_without
+
+TEA = "MAX_NNB: 5\nTICKS: 60\nAT 30 CREATE tea hot\n"
+
+
+def notes(lines: str, node: str = "") -> tuple[str, ...]:
+    head = f"MAX_NNB: 5\nNODE: {node}\n" if node else TEA
+    return parse_scenario(head + lines.replace("; ", "\n"), "mine").notes
+
+
+# --- lines ----------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("word", ["ALL", "one", "Quorum", "LOCAL_QUORUM", "R=1", "(all)"])
+@pytest.mark.parametrize(("verb", "setting"), [("READ", "READ_QUORUM"), ("DELETE", "WRITE_QUORUM")])
+@pytest.mark.parametrize("key", ["tea", "never-created"])
+def test_a_level_after_a_key_is_named_with_the_setting(word, verb, setting, key):
+    [note] = notes(f"AT 40 {verb} {key} {word} VIA 2; AT 50 {verb} {key} {word}")
+    assert note.startswith(f"line 4: '{word}' after the key")
+    assert setting in note
+
+
+def test_a_node_is_not_sent_to_a_setting_that_it_never_reads():
+    [note] = notes("AT 40 READ tea ALL", "store")
+    assert "the code of store decides" in note
+
+
+def test_a_level_after_a_value_is_refused_and_as_a_value_it_is_one():
+    with pytest.raises(ScenarioError, match="complete before 'ALL'"):
+        notes("AT 40 UPDATE tea cold ALL")
+    assert notes("AT 40 UPDATE tea ALL") == ()
+
+
+@pytest.mark.parametrize(
+    ("line", "said"),
+    [("READ tea hot", "only logged"), ("READ tea @3", "VIA 3"), ("READ green tea", "with blanks")],
+)
+def test_any_other_word_after_a_key_gets_one_note(line, said):
+    [note] = notes(f"AT 40 {line}")
+    assert said in note
+
+
+def test_a_note_on_the_spelling_hides_none_on_a_word():
+    assert "READ_QUORUM" in notes("AT 40 READ tea, ALL; " + "AT 41 UPDATE tea = a; " * 30)[-1]
+
+
+@pytest.mark.parametrize(("node", "is_noted"), [("gossip", True), ("raft", False), ("", False)])
+def test_keep_is_named_if_the_peers_have_no_disk(node, is_noted):
+    twice = "AT 40 FAIL 2; AT 41 RESTART 2 KEEP; AT 42 FAIL 2; AT 43 RESTART 2 KEEP"
+    assert ["KEEP keeps nothing" in one for one in notes(twice, node)] == [True] * is_noted
+
+
+def test_more_replicas_than_a_key_has_are_named():
+    assert [len(notes(f"AT 40 FAIL REPLICAS {count} tea")) for count in (3, 4)] == [0, 1]
+
+
+def test_an_operation_without_a_handler_is_named_once():
+    run = rs.run("MAX_NNB: 5\nTICKS: 40\nAT 20 READ a\nAT 30 READ b", node="gossip")
+    assert run.scenario.notes == ("line 3: gossip has no handler read, so no READ takes place",)
+    assert "never began" not in repr(run)
+
+
+# --- settings; `test_unread_settings` shows that these notes are true -----------------------------
+
+
+@pytest.mark.parametrize(
+    ("lines", "node", "said"),
+    [
+        ("T_FAIL: 5", "gossip", "which gossip never reads; gossip.py:20 has its own T_FAIL"),
+        ("T_CLEANUP: 50", "gossip", "deadlines of the properties"),
+        ("T_CLEANUP: 15", "swim", "deadlines of the properties"),
+        ("READ_QUORUM: 3", "store", "store.py:25 has its own QUORUM"),
+        ("FANOUT: 2; MEMBERSHIP: ALL_TO_ALL", "", "only gossip reads"),
+        ("MSG_DROP_PROB: 0.1", "", "only with DROP_MSG: 1"),
+        ("DROP_MSG: 0; MSG_DROP_PROB: 0.3", "", "only with DROP_MSG: 1"),
+        ("KEYS: 5", "", "only with a CRUD_TEST"),
+        ("ALLOW: loss", "", "no assumptions to drop"),
+        ("REPLICAS: 5; READ_QUORUM: 3", "raft", "sets REPLICAS, which raft never reads"),
+    ],
+)
+def test_a_setting_that_is_not_read_is_named(lines, node, said):
+    [note] = notes(lines, node)
+    assert said in note
+
+
+class Careful(rs.Node):
+    assumes = rs.Assumptions(loss=False)
+
+    def start(self):
+        self.members = {self.id}
+
+
+@pytest.mark.parametrize(
+    ("values", "said"),
+    [
+        ({"allow": "loss"}, []),
+        ({"allow": "all"}, []),
+        ({"allow": "loss,skew"}, ["sets ALLOW, but Careful assumes nothing about skew"]),
+        ({"fanout": 3, "t_fail": 10, "replicas": 3, "read_quorum": 2, "keys": 100}, []),
+        ({"t_cleanup": 60}, []),  # the manual's way to give it more time
+    ],
+)
+def test_defaults_and_what_steers_the_verdict_get_no_note(values, said):
+    assert [*rs.load("MAX_NNB: 5\n", node=Careful, **values).notes] == said
+
+
+# --- texts of Ringscope and of the course ---------------------------------------------------------
+
+
+@pytest.mark.slow
+def test_nothing_that_is_shipped_has_an_idle_word():
+    paths = [*shipped().values(), *(one for one in NODES_DIR.rglob("*.py") if "@" not in one.name)]
+    for scenario in map(load_run, paths):
+        assert parse_scenario(RunInputs.of(scenario).conf, "exported").idle_words == (), (
+            scenario.name
+        )
+
+
+@pytest.mark.parametrize("node", ["gossip", "store"])
+@pytest.mark.parametrize("name", COURSE_SCENARIOS)
+def test_the_files_of_the_course_get_no_note_with_any_node(name, node):
+    code = rs.load(node).code
+    assert parse_with_node(shipped()[name].read_text(), name, name, code).notes == ()
+
+
+@pytest.mark.parametrize(
+    ("name", "line"), [("read", "AT 285 FAIL BYSTANDER"), ("msgdropsinglefailure", "AT 51 DROP")]
+)
+def test_a_test_of_the_course_that_is_spelled_out_gets_no_note(name, line):
+    scenario = load_scenario(shipped()[name]).with_(keys=5)
+    lines = [one for one in map(str, course_timeline(scenario, 425)) if one.startswith(line)]
+    conf = conf_without(RunInputs.of(scenario), lines)
+    assert parse_scenario(conf, name).idle_words == ()
+
+
+# --- doors; those of the server are in its tests --------------------------------------------------
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "command",
+    [
+        "run",
+        "grade",
+        "why --removed 3 --by 1",
+        "hunt --schedules 1 --jobs 1",
+        "sweep --measure detection --seeds 1-1 --vary FANOUT=1,2",
+    ],
+)
+def test_each_command_prints_a_note_once(command, tmp_path, monkeypatch, caplog):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "mine.conf").write_text("MAX_NNB: 4\nTICKS: 120\nFANOUT: 1\nAT 20 FAIL 3\n")
+    verb, *options = command.split()
+    result = CliRunner().invoke(main, [verb, "mine.conf", "--node", "gossip", *options])
+    assert (result.stderr + caplog.text).count("mine sets FANOUT, which gossip never reads") == 1
+
+
+def test_the_library_notes_values_and_lines_that_it_is_given(caplog):
+    scenario = rs.load(TEA, "AT 40 READ tea ALL", keys=5)
+    assert [one.split()[3] for one in caplog.messages] == ["which", "'ALL'"]
+    caplog.clear()
+    rs.load(scenario, seed=2)
+    assert caplog.messages == []
+
+
+def test_a_sweep_notes_what_it_varies_in_vain_before_any_run(caplog):
+    class Stopping(rs.Measure):
+        def on_event(self, event):
+            raise InterruptedError
+
+    with pytest.raises(InterruptedError):
+        rs.sweep(
+            "MAX_NNB: 3\nTICKS: 5\n",
+            Stopping,
+            node=Careful,
+            t_cleanup=[20, 30],
+            peers=[2, 3],
+            seeds=[1],
+        )
+    [note] = caplog.messages
+    assert "sets T_CLEANUP, which Careful never reads" in note
