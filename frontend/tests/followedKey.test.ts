@@ -48,7 +48,7 @@ describe("the followed key", () => {
     const peers = [1, 2, 3].map((one) => peer(one, { state: "failed" }));
     const empty = snapshot(30, { peers, keys: [], key_count: 0 });
     expect(states(followKey("a", empty, [CREATE])!)).toEqual(["1 gone v", "2 gone v", "3 gone v"]);
-    expect(followKey("a", empty, [CREATE])!.fate).toBe("lost");
+    expect(followKey("a", empty, [CREATE])!.fate).toBe("missing");
     expect(followKey("a", empty, [CREATE, done(2, "delete")])!.fate).toBe("deleted");
     expect(followKey("a", empty, [done(1, "create", { outcome: "timeout" })])).toBeNull();
     expect(followKey("a", { ...empty, key_count: 900 }, [CREATE])).toBeNull();

@@ -51,11 +51,20 @@ describe("the headline", () => {
     expect(
       texts({ shown, properties: [...ALL_HOLD, lost], operations: [written, operation(2, { started: 44 })] }),
     ).toEqual([
-      "1 key lost: no running peer has a copy.",
+      "No copy is left.",
       "A client has waited 6 ticks to read a.",
       "Peer 3 is down; no peer has noticed.",
       "30 % of the messages are lost.",
       "1 key has too few copies.",
+    ]);
+  });
+
+  it("offers the restart that brings back a write which only a disk has", () => {
+    const cures = [{ title: "Restart peer 3", line: "RESTART 3 KEEP", risk: "", lines: ["RESTART 3 KEEP"] }];
+    const open = change("durability", { tick: 45, standing: "open", brief: "Only a disk has it.", cures });
+    const nothing = { keys: [], operations: [], marks: [], node: null, role: undefined };
+    expect(headlines({ ...nothing, shown: snapshot(51), properties: [...ALL_HOLD, open] })).toMatchObject([
+      { text: "Only a disk has it.", tone: "doubtful", cures },
     ]);
   });
 

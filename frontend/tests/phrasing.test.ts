@@ -125,7 +125,7 @@ it("explains why a key has no copy", () => {
     operation(i + 1, { kind, key: "milk", outcome: "success" }),
   );
   expect(describeAbsence("milk", none, [])).toBe("Not stored at tick 41.");
-  expect(describeAbsence("milk", none, [created!])).toMatch("Lost: at tick 41 no running peer has a copy");
+  expect(describeAbsence("milk", none, [created!])).toMatch("Missing: at tick 41 no running peer has a copy");
   expect(describeAbsence("milk", none, [created!, deleted!])).toMatch("Deleted");
   expect(describeAbsence("milk", snapshot(42, { key_count: 900 }), [created!]), "not all are shown").toBe(
     "Not shown at tick 41: only 1 of 900 keys are.",

@@ -45,7 +45,7 @@ def test_a_key_is_seen_to_lack_a_copy_to_be_repaired_and_to_be_lost(page, run_at
             break
     expect(page.locator('[data-repair="4"]')).to_have_text("black")
     page.keyboard.press("End")
-    expect(caption).to_contain_text("lost")
+    expect(caption).to_contain_text("missing")
     expect(copies(page, "newest")).to_have_count(0)
 
 

@@ -269,7 +269,7 @@ def missing(case: Case, _: str, n: str | None = None) -> bool:
     return bool(ring.members) and (lost == 0 if n is None else lost <= number(n))
 
 
-@sentence(r"N keys? (?:is|are) lost: no running peer has a copy any more\.")
+@sentence(r"N keys? (?:is|are) missing: no running peer has a copy any more\.")
 def keys_lost(case: Case, n: str) -> bool:
     saved = {e.key for e in case.events if isinstance(e, CopyStored) and e.value is not None}
     return 0 < number(n) <= sum(not case.now.copies[key] for key in saved)

@@ -538,8 +538,8 @@ BUGS: dict[str, Bug] = {
         "After an outage the store waits even for a single peer.",
         "progress",
         OutageRecovery._lacks_no_write,
-        "return unaccounted <",
-        "return False and unaccounted <",
+        "return have_served and",
+        "return False and",
         faults="outage",
     ),
     "empty-disks-count": bug(

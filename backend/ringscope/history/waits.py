@@ -31,6 +31,11 @@ class Cure(msgspec.Struct, frozen=True, gc=False):
     risk: str = ""
     lines: tuple[str, ...] = ()
 
+    @classmethod
+    def of(cls, title: str, lines: Sequence[str], risk: str = "") -> "Cure":
+        """Return the cure that consists of `lines`."""
+        return cls(title, lines[0], risk, tuple(lines))
+
 
 class Wait(NamedTuple):
     """The store answers some clients only when it hears from the peers `awaited`.
@@ -74,13 +79,12 @@ class Wait(NamedTuple):
             return ()
         steps = self._steps(name_peers)
         title = " and ".join(words for words, _ in steps).capitalize()
-        lines = tuple(line for _, some in steps for line in some)
-        harmless = Cure(title, lines[0], lines=lines)
+        harmless = Cure.of(title, [line for _, some in steps for line in some])
         if not (lines := self._forgetting):
             return (harmless,)
         whom = name_peers(self.down)
         risk = f"The writes that only {whom} {verb(len(self.down), 'has', 'have')} are lost."
-        return harmless, Cure(f"Go on without {whom}", lines[0], risk, lines)
+        return harmless, Cure.of(f"Go on without {whom}", lines, risk)
 
     @property
     def advice(self) -> str:

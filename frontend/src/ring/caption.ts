@@ -76,7 +76,7 @@ export function keyCaption(followed: FollowedKey): Caption {
     tone,
     seats: [],
   });
-  if (fate === "lost") return caption("bad", "lost", "no running peer", "has a copy");
+  if (fate === "missing") return caption("bad", "missing", "no running peer", "has a copy");
   if (fate === "deleted") return caption("plain", "deleted");
   const held = copies.filter(({ state }) => state === "newest" || state === "stale");
   if (repairs.length) {

@@ -15,8 +15,8 @@ export interface Copy {
 
 export interface FollowedKey {
   readonly key: string;
-  /** `lost`: its storage was confirmed to a client, and no running peer has a copy. */
-  readonly fate: "stored" | "lost" | "deleted";
+  /** `missing`: its storage was confirmed to a client, and no running peer has a copy. */
+  readonly fate: "stored" | "missing" | "deleted";
   /** The newest value in the whole group; null: there is none. */
   readonly value: string | null;
   /** On the ring, from 0 to 1; null: not known. */
@@ -58,8 +58,8 @@ export function followKey(name: string, shown: Snapshot, operations: readonly Op
   const absent = { key: name, value: null, position: null, replicas: [], repairs: [], writtenTo: [] };
   if (meaningOf(write).deletes) return { ...absent, fate: "deleted", copies: [] };
   // Without a crashed holder, a node may just keep its values where Ringscope does not look.
-  const isLost = confirmedKeys(own).has(name) && crashed.length > 0;
-  return isLost ? { ...absent, fate: "lost", copies: crashed } : null;
+  const isMissing = confirmedKeys(own).has(name) && crashed.length > 0;
+  return isMissing ? { ...absent, fate: "missing", copies: crashed } : null;
 }
 
 function copiesOf({ value, replicas, holders, stale, stale_values }: KeyView, isKnown: boolean): Copy[] {

@@ -13,7 +13,7 @@ import type {
 import { NOT_LISTED } from "../wire";
 import { isUnanswered, endingOf, OUTCOME_WORDS, requestOf } from "./operations";
 import { leadersOf, peersByValue, termOf } from "./attributes";
-import { confirmedKeys, propertiesAt, type PropertyRow } from "./history";
+import { propertiesAt, type PropertyRow } from "./history";
 import { conceptsOf } from "./node";
 import { ageOf, blockOf, isUp, others } from "./peers";
 import { capitalize, joinWords, plural } from "./phrasing";
@@ -94,7 +94,7 @@ export function headlines(input: HeadlineInput): Headline[] {
   const found = [
     ...errors(input.marks, now),
     ...falseInvariant(wrong("invariant")),
-    ...lostKeys(input, wrong("durability")),
+    ...missingWrite(rows.get("durability")),
     // A log may lack answers.
     ...(input.shown.unknown.length ? [] : waiting(input, now, input.node ? NODE_WAITING_TICKS : WAITING_TICKS)),
     ...clients.filter(isNews),
@@ -198,13 +198,12 @@ function rolesOf({ shown, role }: HeadlineInput): Headline | null {
 
 // --- the store ---
 
-/** Keys confirmed to a client of which no running peer has a copy. */
-function lostKeys({ shown, keys, operations }: HeadlineInput, durability: PropertyRow | null): Headline[] {
-  if (!durability) return [];
-  const stored = new Set(keys.map(({ key }) => key));
-  const lost = keys.length < shown.key_count ? [] : [...confirmedKeys(operations)].filter((key) => !stored.has(key));
-  const text = lost.length ? `${plural(lost.length, "key")} lost: no running peer has a copy.` : durability.text;
-  return [{ text, tone: "bad", tick: durability.changedAt - 1, key: durability.key, covers: ["durability"] }];
+/** A write that is lost, or that only crashed peers have. */
+function missingWrite(durability: PropertyRow | undefined): Headline[] {
+  if (durability?.standing !== "violated" && !durability?.cures.length) return [];
+  const { text, brief, cures, changedAt, key } = durability;
+  const about = { tick: changedAt - 1, key, covers: ["durability"] };
+  return [cures.length ? { ...about, text: brief, tone: "doubtful", cures } : { ...about, text, tone: "bad" }];
 }
 
 /** The peers that the store waits for. */

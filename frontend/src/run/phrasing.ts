@@ -155,7 +155,7 @@ export function describeAbsence(name: string, shown: Snapshot, operations: reado
   if (listed < shown.key_count) return `Not shown ${at}: only ${listed} of ${plural(shown.key_count, "key")} are.`;
   if (shown.unknown.includes("keys")) return `No peer had confirmed it ${at}.`;
   if (confirmedKeys(operations).has(name))
-    return `Lost: ${at} no running peer has a copy, although its storage was confirmed to a client.`;
+    return `Missing: ${at} no running peer has a copy, although its storage was confirmed to a client.`;
   const deleted = operations.some((one) => one.key === name && meaningOf(one).deletes && one.outcome === "success");
   return deleted ? `Deleted: ${at} no running peer has a copy.` : `Not stored ${at}.`;
 }

@@ -185,7 +185,7 @@ export function verdictOf(
 export function withVerdict(verdict: Headline | null, lines: readonly Headline[]): readonly Headline[] {
   if (!verdict) return lines;
   const isMistake = ({ covers, cures }: Headline) =>
-    cures !== undefined || covers?.some((name) => name === "code" || name === "invariant");
+    cures ? !covers?.includes("durability") : covers?.some((name) => name === "code" || name === "invariant");
   const rest = lines.filter(
     (one) => !isMistake(one) && one.tone !== "good" && (one.why === undefined || one.why !== verdict.why),
   );

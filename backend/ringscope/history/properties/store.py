@@ -173,7 +173,7 @@ class Durability(Property):
 
     def _judge_on_disks(self, missing: MissingWrite) -> Verdict:
         peers, keys = missing.disks, len(self._writes.on_disks)
-        self.cures = (Cure(f"Restart peer {peers[0]}", f"RESTART {peers[0]} KEEP"),)
+        self.cures = (Cure.of(f"Restart peer {peers[0]}", [f"RESTART {peers[0]} KEEP"]),)
         disks = phrasing.verb(len(peers), "disk", "disks")
         brief = (
             f"Only the {disks} of crashed {phrasing.peer_list(peers, _NAMED)} can bring back the "

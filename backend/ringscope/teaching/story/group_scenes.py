@@ -87,7 +87,7 @@ def closing_scene(story: StoryContext) -> Scene:
         notes.append(wait)
     elif lost:
         keys = capitalize(count(lost, "key is", "keys are"))
-        notes.append(f"{keys} lost: no running peer has a copy any more.")
+        notes.append(f"{keys} missing: no running peer has a copy any more.")
     elif copies:
         some = capitalize(count(missing, "copy is", "copies are")) if missing else "No copy is"
         notes.append(f"{some} missing.")
