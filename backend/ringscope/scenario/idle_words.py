@@ -137,7 +137,7 @@ def is_level(word: str) -> bool:
 def _find_constant(code: NodeCode | None, names: tuple[str, ...]) -> str:
     """Return a clause on where the code defines one of these names; empty if nowhere."""
     for name in names:
-        definition = rf"^[ \t]*(#define\s+{name}\b|[\w \t]*?(self\.)?\b{name}\s*(:[^=\n]+)?=(?!=))"
+        definition = rf"^([ \t]*#define\s+{name}\b|[\w \t]*?(self\.)?\b{name}\s*(:[^=\n]+)?=(?!=))"
         for path, text in getattr(code, "texts", {}).items():
             if name in text and (found := re.search(definition, text, re.MULTILINE)):
                 line = text.count("\n", 0, found.end()) + 1
