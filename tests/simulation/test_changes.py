@@ -272,3 +272,8 @@ def test_reads_of_one_replica_do_not_go_back_in_time():
     weak = scenario(3, *lines, read_quorum=1, write_quorum=3)
     assert results(weak.with_(rules=6))[2:] == ["new", "old"]
     assert "old" not in results(weak)[2:]
+
+
+def test_a_copy_is_not_dropped_on_the_word_of_the_old_replicas():
+    assert results(load("dropped-in-a-crowd")) == ["old", "old"]
+    assert results(load("dropped-in-a-crowd", rules=9)) == ["old", "failure"]

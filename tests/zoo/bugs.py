@@ -347,7 +347,7 @@ BUGS: dict[str, Bug] = {
         "A peer that is no replica any more keeps its copy.",
         "replicas",
         Stabiliser.on_offer_reply,
-        "if not self._belongs(key):",
+        "if not self._belongs(key) and self._are_offers_current:",
         "if False:",
         faults="members",
     ),

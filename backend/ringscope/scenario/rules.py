@@ -16,8 +16,9 @@ RULES: dict[int, str] = {
     9: "A peer of the store knows only the roster, its disk and its messages.  Peers that go on "
     "without a missing one begin a new term, and a repair lets a write arrive that is on its way "
     "(`store.rules8` has the store before).  The clocks of C++ advance within a tick.",
-    10: "One peer of the store that knows the group admits a newcomer or an empty disk "
-    "(`store.rules9` has the store before).",
+    10: "One peer of the store that knows the group admits a newcomer or an empty disk, and a "
+    "copy is dropped only on the word of its present replicas (`store.rules9` has the store "
+    "before).",
 }
 OLDEST_RULES, NEWEST_RULES = min(RULES), max(RULES)
 #: From these rules on it is observed what a user's node does, and one that shares state is refused.

@@ -35,10 +35,10 @@ from ringscope.protocol.store.replica import LEASE_TICKS, Lease, Replica
 from ringscope.protocol.store.roster import PeerRoster
 from ringscope.protocol.store.rules7 import KeyValueNode7
 from ringscope.protocol.store.rules8 import Coordinator8
+from ringscope.protocol.store.rules9 import Stabiliser9
 from ringscope.protocol.store.stabilisation import (
     OFFER_RETRY_TICKS,
     UNDECIDED_TICKS,
-    Stabiliser,
     without,
 )
 
@@ -126,7 +126,7 @@ class Coordinator6(Coordinator8):
             self._restart(operation, operation.request.version, now)
 
 
-class Stabiliser6(Stabiliser):
+class Stabiliser6(Stabiliser9):
     """Also decides when this peer may answer.
 
     is_late: other peers used the store before this one started, so it lacks all their copies.

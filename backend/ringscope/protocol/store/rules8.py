@@ -37,6 +37,8 @@ from ringscope.protocol.store.node import KeyValueNode
 from ringscope.protocol.store.recovery import Findings, OutageRecovery, OutageWait
 from ringscope.protocol.store.replica import Replica
 from ringscope.protocol.store.roster import PeerRoster
+from ringscope.protocol.store.rules9 import Stabiliser9
+from ringscope.protocol.store.stabilisation import Stabiliser
 
 #: Ticks beyond `T_CLEANUP` from the last heartbeat of a peer until it is removed.
 _REMOVAL_TICKS = 2
@@ -221,6 +223,7 @@ class KeyValueNode8(KeyValueNode):
 
     make_replica: type[Replica] = Replica8
     make_coordinator: type[Coordinator] = Coordinator8
+    make_stabiliser: type[Stabiliser] = Stabiliser9
     make_hand_over: type[HandOver] = HandOver8
     make_recovery = OutageRecovery8
 

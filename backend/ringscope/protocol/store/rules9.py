@@ -15,6 +15,15 @@ from ringscope.protocol.store.messages import GroupView, HandOverReply, SavedMem
 from ringscope.protocol.store.node import KeyValueNode
 from ringscope.protocol.store.recovery import OutageRecovery, was_admitted
 from ringscope.protocol.store.roster import PeerRoster
+from ringscope.protocol.store.stabilisation import Stabiliser
+
+
+class Stabiliser9(Stabiliser):
+    """In the tick in which its ring changes, it may drop a copy on the word of the old replicas."""
+
+    _are_offers_current = True
+
+    __slots__ = ()
 
 
 class OutageRecovery9(OutageRecovery):
@@ -71,8 +80,9 @@ class HandOver9(HandOver):
 
 
 class KeyValueNode9(KeyValueNode):
-    """Has the hand-over and the recovery of rules 9."""
+    """Has the stabiliser, the hand-over and the recovery of rules 9."""
 
+    make_stabiliser: type[Stabiliser] = Stabiliser9
     make_hand_over: type[HandOver] = HandOver9
     make_recovery: type[OutageRecovery] = OutageRecovery9
 

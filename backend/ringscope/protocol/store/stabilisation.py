@@ -181,13 +181,22 @@ class Stabiliser:
                 missing[key] = without(waiting, source)
                 continue
             del missing[key]
-            if not self._belongs(key):
+            if not self._belongs(key) and self._are_offers_current:
                 dropped.append(key)
                 self._replica.drop(key)
         wanted = tuple((key, copies[key]) for key in reply.wanted if key in copies)
         if wanted:
             send(source, Transfer(wanted, self.round))
         return dropped
+
+    @property
+    def _are_offers_current(self) -> bool:
+        """Whether `_missing` is about the present ring, which it is not in the tick of a change.
+
+        Say peers 2 and 5 are the replicas of a key and confirm each other's copies, just when six
+        newcomers take the key from them.  Neither confirmation says that a newcomer has it.
+        """
+        return self.ring is self._offered_ring
 
     def on_transfer(
         self, source: int, transfer: Transfer, now: int, send: SendMessage
