@@ -167,6 +167,12 @@ APART = (
 GROWN = f"{APART}; AT 130 JOIN 4"
 #: Peer 3 comes over to peer 1.
 CROSSED = APART.replace("170", "130") + "; AT 130 CUT BETWEEN 2 AND OTHERS; AT 130 FAIL 3"
+#: The holders of a tombstone crash, and the survivor repairs its old copy with an empty disk.
+REPAIRED = (
+    "RULES: 10; MAX_NNB: 3; AT 12 CREATE tea old VIA 2; AT 12 FAIL 3; AT 14 RESTART 3; "
+    "AT 14 FAIL 1; AT 14 DELETE tea VIA 2; AT 15 RESTART 1; AT 15 UPDATE tea new VIA 2; "
+    "AT 21 FAIL 1; AT 23 FAIL 2; AT 23 RESTART 2"
+)
 #: An excuse, a run and a violation that it covers, then a similar pair that it does not cover.
 BORDERS = [
     ("split", SPLIT, wrong("coffee", 90), SPLIT, wrong("tea", 90)),
@@ -186,6 +192,8 @@ BORDERS = [
     ("lost-replicas", BACK, wrong("tea", 44), BACK, wrong("tea", 55)),
     ("lost-replicas", DOWN, wrong("tea", 42), OUTAGE, wrong("tea", 42)),
     ("lost-replicas", OUTAGE, about("durability", "tea", 40), OUTAGE, wrong("tea", 50)),
+    ("lost-replicas", REPAIRED, wrong("tea", 90),
+     f"{REPAIRED}; AT 60 UPDATE tea b", wrong("tea", 90)),
     ("second-quorum", GROWN, wrong("tea", 150), APART, wrong("tea", 150)),
     ("second-quorum", GROWN, wrong("tea", 135), GROWN, wrong("tea", 129)),
     ("second-quorum", GROWN, wrong("tea", 160), GROWN, wrong("tea", 240)),

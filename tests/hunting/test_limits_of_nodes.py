@@ -130,7 +130,7 @@ def test_a_finding_names_the_command_that_explains_it(monkeypatch, tmp_path):
     (tmp_path / "ids.py").write_text(SERVER.replace("self.disk", "self.__dict__"))
     said = CliRunner().invoke(main, "hunt ids.py --jobs 1").output
     [command] = [line.partition("ringscope ")[2] for line in said.splitlines() if "Ask why" in line]
-    assert CliRunner().invoke(main, command).output.startswith("Why is the property consistency")
+    assert CliRunner().invoke(main, command).stdout.startswith("Why is the property consistency")
 
 
 def test_why_consistency_is_violated_shows_the_handlers_behind_the_wrong_answer():

@@ -250,6 +250,8 @@ class GivenUp(KeyRisk):
                 self._awaited.discard(peer)
             case OperationEnded(outcome="success" | "failure"):
                 self._answered = event.tick
+            case CopyStored(cause="repair") if self.since is not None and self._calm_since is None:
+                self._needs_write = True  # an old value has got a version above the one given up
             case _:
                 pass
 
