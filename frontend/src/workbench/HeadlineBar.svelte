@@ -29,7 +29,8 @@
   ]);
   const isPassed = $derived(lines[0]!.tone === "good" && (verdict !== null || run.hasPassed));
   const suggestion = $derived(run.focus.suggestions[0]);
-  const cures = $derived(lines.find((one) => one.cures)?.cures);
+  // A wait of the store outranks a suggestion; a write that is only on a disk does not.
+  const cures = $derived(lines.find((one) => one.cures && !(suggestion && one.covers?.includes("durability")))?.cures);
   const VERDICTS = { good: "passed", doubtful: "pending", plain: "pending", bad: "failed" } as const;
   const WORDS = { good: "well", doubtful: "attention", plain: "note", bad: "problem" };
 
