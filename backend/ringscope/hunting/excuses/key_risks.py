@@ -202,6 +202,47 @@ class Split(KeyRisk):
         return None if self.group.has_lowered_quorum else super().since_for(asked)
 
 
+class SecondQuorum(KeyRisk):
+    """Only newcomers or empty disks give a peer a quorum, and a fault hides a holder of the key.
+
+    Say peers 2 and 3 crash, and restart behind a cut.  Peer 1 has rightly removed them, so this is
+    no `Split`.  If it then admits peer 4, it serves without them, and they may serve without it.
+    A peer that has answered a client about the key counts as a holder.
+    """
+
+    def __init__(self, scenario: Scenario, key: str | None) -> None:
+        super().__init__(scenario, key)
+        self._quorum = min(scenario.read_quorum, scenario.write_quorum)
+        self._answerers: set[int] = set()
+
+    def observe(self, event: AnyEvent) -> None:
+        """See `KeyRisk.observe`."""
+        if isinstance(event, OperationEnded) and event.outcome in ("success", "failure"):
+            self._answerers.add(event.coordinator)
+
+    def has_cause(self) -> bool:
+        """See `KeyRisk.has_cause`."""
+        group, running = self.group, self.group.presence.running
+        holders = running & {*self.copies.held, *self._answerers}
+        return any(
+            group.are_parted(peer, holder) and self._needs_strangers(peer, holder)
+            for peer in running
+            for holder in holders - group.listed_by(peer) - {peer}
+        )
+
+    def _needs_strangers(self, peer: int, holder: int) -> bool:
+        """Return whether `peer` has a quorum only with strangers that started after `holder`."""
+        group, lives = self.group, self.group.presence.lives
+        side = {peer} | (group.listed_by(peer) & group.presence.running)
+        strangers = {
+            one
+            for one in side
+            if (lives[one].origin == "new" or lives[one].has_lost_disk)
+            and lives[one].started >= lives[holder].started
+        }
+        return peer not in strangers and len(side - strangers) < self._quorum <= len(side)
+
+
 class Deserted(KeyRisk):
     """The last members leave, so nobody can take the key over."""
 
@@ -210,16 +251,8 @@ class Deserted(KeyRisk):
         return self.is_used and self.group.is_deserted
 
 
-class Vanished(KeyRisk):
-    """No running peer has the version that a client has seen, because its holders have crashed."""
-
-    def has_cause(self) -> bool:
-        """See `KeyRisk.has_cause`."""
-        return self.copies.has_vanished
-
-
 class GivenUp(KeyRisk):
-    """Like `Vanished`, unless the version is on a disk that the store waits for.
+    """The holders of the version that a client has seen are down, and the store waits for none.
 
     After an outage of all peers it waits for those that crashed within the last `T_FAIL` ticks,
     since nobody has had the time to suspect them.

@@ -18,7 +18,6 @@ from ringscope.hunting.excuses import key_risks
 from ringscope.hunting.excuses.course import CourseLimits
 from ringscope.hunting.excuses.evidence import Evidence
 from ringscope.hunting.excuses.replica_risks import QuorumsMissed, Turnover
-from ringscope.hunting.excuses.second_quorum import SecondQuorum
 from ringscope.hunting.excuses.silences import Silences
 from ringscope.hunting.violation import Violation
 from ringscope.scenario.rules import WITNESSES
@@ -66,7 +65,7 @@ def _lost_holders(
 
 
 def _second_quorum(run: Evidence, broken: Violation) -> int | None:
-    return _risk(SecondQuorum, run, broken) if run.scenario.rules > WITNESSES else None
+    return _risk(key_risks.SecondQuorum, run, broken) if run.scenario.rules > WITNESSES else None
 
 
 def _quorum_gap(run: Evidence, broken: Violation) -> int | None:
@@ -90,7 +89,7 @@ def _hinders(incident: Incident, run: Evidence, broken: Violation) -> bool:
     # Two lists differ because of a third peer, which the verdict does not name.
     subjects = {*broken.peers} if broken.kind != "different-lists" else set()
     if broken.key is not None:
-        held = run.show(key_risks.Vanished(run.scenario, broken.key)).copies.held
+        held = run.show(key_risks.GivenUp(run.scenario, broken.key)).copies.held
         subjects = {*held, *run.group.replicas(broken.key)}
     if not subjects:
         return True
