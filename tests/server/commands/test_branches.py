@@ -46,6 +46,7 @@ def test_of_several_lines_all_are_injected_or_none(
 ) -> None:
     path, runs = f"/api/runs/{parent['id']}/{door}", read(client, "/api/runs")
     post(client, path, {"line": ["RESTART 2 KEEP", "RESTART 2 KEEP"], **more}, 422)
+    post(client, path, {"line": [], **more}, 400)
     assert read(client, "/api/runs") == runs
     run = post(client, path, {"line": ["RESTART 2 KEEP", "RESTART 3 KEEP"], **more}, status)
     assert run["actions"][2:] == ["AT 30 RESTART 2 KEEP", "AT 30 RESTART 3 KEEP"]

@@ -32,7 +32,10 @@ Speed = Annotated[float, Meta(description="ticks per second; 0: as fast as it go
 ActionLine = Annotated[
     str, Meta(max_length=20_000, description="a timeline line without its AT, e.g. FAIL 3")
 ]
-ActionLines = ActionLine | Annotated[list[ActionLine], Meta(description="several, for one tick")]
+ActionLines = (
+    ActionLine
+    | Annotated[list[ActionLine], Meta(min_length=1, description="several, for one tick")]
+)
 Label = Annotated[str, Meta(max_length=MAX_LABEL, description="what to call this run")]
 
 
