@@ -637,6 +637,7 @@ export interface MessageWindow {
 /**
  * Answer to a *why* question, in a sentence or two and as steps in order of time.
  *
+ * headline: the answer in about 20 words, cause first.  `answer` is exact, and has the proof.
  * faults: for a message, lines that lose, delay and duplicate it in the tick of the first step.
  * notes: sentences to follow the steps, such as a cure, or what to mend.
  * facts: what `answer` and then `notes` say, as kinds and subjects.
@@ -656,6 +657,7 @@ export interface Explanation {
   transaction?: number;
   without?: readonly string[];
   other_run?: string;
+  headline?: string;
 }
 
 /** `difference`: the first one between two plays, in a sentence; null: there is none. */

@@ -65,6 +65,7 @@ class ExplanationStep(msgspec.Struct, frozen=True):
 class Explanation(msgspec.Struct, frozen=True, omit_defaults=True):
     """Answer to a *why* question, in a sentence or two and as steps in order of time.
 
+    headline: the answer in about 20 words, cause first.  `answer` is exact, and has the proof.
     faults: for a message, lines that lose, delay and duplicate it in the tick of the first step.
     notes: sentences to follow the steps, such as a cure, or what to mend.
     facts: what `answer` and then `notes` say, as kinds and subjects.
@@ -84,6 +85,7 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True):
     transaction: int = 0
     without: Sequence[str] = ()
     other_run: str = ""
+    headline: str = ""
 
     def legend(self) -> list[str]:
         """Return what the sign of a suspect means, if there is one."""
@@ -176,4 +178,5 @@ def new_explanation(
         key or "",
         transaction,
         tuple(map(str, without)),
+        headline=answer[0].text,
     )
