@@ -224,9 +224,12 @@ def _(fact, run, refs=()):
         if fact.name:
             found = without.violation(fact.name)
             assert found is None or found.tick - 1 > fact.tick
+        elif fact.peers:
+            assert without.lists(*fact.peers, fact.tick)
         else:
-            own = run.ended[fact.transaction]
-            assert ends_better(own, run.end_in(without, fact.transaction))
+            own, other = run.ended[fact.transaction], run.end_in(without, fact.transaction)
+            is_waiting = other is None and len(without.started) > len(without.ended)
+            assert is_waiting or ends_better(own, other)
 
 
 def ends_better(own, other):

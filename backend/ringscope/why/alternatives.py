@@ -3,6 +3,7 @@
 from bisect import bisect_left
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterable, Sequence
+from math import inf
 from typing import NamedTuple
 
 from ringscope.actions.operations import OPERATIONS, ClientOperation
@@ -140,6 +141,7 @@ class Alternatives:
     ) -> None:
         self._rerun, self._own_calls, self._wanted = rerun, calls, sorted(wanted, key=_tick)
         self._work_left = self._work_for_timeouts = max_work
+        self.is_limited = max_work < inf
         shared = rerun.cache.alternatives
         #: By what is missing or changed.
         self._known: dict[object, CallTracker] = {} if shared is None else shared

@@ -6,6 +6,7 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
+from ringscope.actions.action import Action
 from ringscope.emulnet.by_kind import Hits
 from ringscope.emulnet.fates import CLOGS, FATE, MOST, CompiledEffects, applies_to_message
 from ringscope.events import MembershipEvent
@@ -15,13 +16,13 @@ from ringscope.faults.peers import FailReplicas, Restart
 from ringscope.history.incidents import STARTS, Incident, IncidentTracker
 from ringscope.history.message_tracker import TracedMessage
 from ringscope.history.properties.obstacles import find_obstacle
-from ringscope.simulation.rerun import ComputedTick
+from ringscope.simulation.rerun import ComputedTick, Rerun
 from ringscope.why.explanation import ExplanationStep, Part, new_step
 from ringscope.why.facts.fact import Fact, Fates
 from ringscope.why.facts.incidents import FaultActive, PeersChanged
 from ringscope.why.facts.membership import MembersNoticed, Notice
 from ringscope.why.facts.otherwise import MaybeLuck
-from ringscope.why.minimal_causes import Causes, actions_of
+from ringscope.why.minimal_causes import Causes, actions_of, all_do
 
 _Fact = TypeVar("_Fact", bound=Fact)
 
@@ -81,10 +82,12 @@ def lines_of(causes: Iterable[Incident]) -> tuple[str, ...]:
     return tuple(map(str, actions_of(causes)))
 
 
-def doubts(causes: Causes, tick: int, transaction: int = 0, name: str = "") -> list[MaybeLuck]:
+def doubts(
+    causes: Causes, tick: int, transaction: int = 0, name: str = "", pair: Sequence[int] = ()
+) -> list[MaybeLuck]:
     """Return the doubtful causes of an effect in `tick` as a fact, if there are any."""
     lines = tuple(map(str, causes.doubtful))
-    return [MaybeLuck(tick, (), lines, bool(causes.roots), transaction, name)] if lines else []
+    return [MaybeLuck(tick, pair, lines, bool(causes.roots), transaction, name)] if lines else []
 
 
 def noticed(
@@ -112,6 +115,12 @@ def disturbances(incidents: IncidentTracker, until: int) -> list[Incident]:
 
 
 # --- candidates -----------------------------------------------------------------------------------
+
+
+def endings(rerun: Rerun, until: int) -> list[Action]:
+    """Return the actions up to tick `until` that end something, such as `HEAL` and `RESUME`."""
+    actions = dict.fromkeys([*rerun.scenario.timeline, *rerun.injected])
+    return [one for one in actions if one.tick <= until and all_do([one], "ends")]
 
 
 def blocks_turns(incident: Incident, peer: int) -> bool:

@@ -10,7 +10,7 @@ from ringscope.history.message_tracker import MessageTracker, TracedMessage, on_
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.scenario import Scenario
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
-from ringscope.why.causes import blocks_turns, incident_steps, lines_of
+from ringscope.why.causes import blocks_turns, doubts, incident_steps, lines_of
 from ringscope.why.explanation import (
     Explanation,
     ExplanationStep,
@@ -23,7 +23,7 @@ from ringscope.why.facts.membership import DetectionVerb as DetectionVerb
 from ringscope.why.facts.membership import LastHeartbeat, MemberDetected, MemberSilent, NoHeartbeat
 from ringscope.why.found_detection import FoundDetection, ToldDetection
 from ringscope.why.heartbeats import HeartbeatHistory
-from ringscope.why.minimal_causes import minimal_causes
+from ringscope.why.minimal_causes import Causes, minimal_causes
 from ringscope.why.nodes.node_detection import NodeDetection
 
 
@@ -44,11 +44,12 @@ class WhyDetection(msgspec.Struct, frozen=True, tag=True):
             raise QueryError(f"no peer ever {self.verb}s itself")
         scenario = rerun.scenario
         kind = NodeDetection if scenario.membership == "NODE" else _HeartbeatDetection
-        answer, steps, roots = kind(
+        answer, steps, found = kind(
             rerun, scenario, self.verb, self.observer, self.member, self.before, causes
         ).explain()
         question = f"Why did peer {self.observer} {self.verb} peer {self.member}?"
-        return new_explanation(rerun, question, answer, steps, without=lines_of(roots))
+        luck = doubts(found, steps[-1].tick, pair=(self.observer, self.member))
+        return new_explanation(rerun, question, answer, steps, luck, without=lines_of(found.roots))
 
 
 class _HeartbeatDetection(FoundDetection):
@@ -124,13 +125,15 @@ class _HeartbeatDetection(FoundDetection):
         [root] = incident_steps([leaving], "root" if roots else "cause")
         about = self._tick, (self._observer,), self._verb, self._member
         effect = new_step(MemberDetected(*about), "effect", goodbyes)
-        return ToldDetection([MemberDetected(*about, by_goodbye=True)], [root, effect], roots)
+        answer = MemberDetected(*about, by_goodbye=True)
+        return ToldDetection([answer], [root, effect], Causes(roots, []))
 
     # --- no newer heartbeat came -----------------------------------------------------------------
 
     def _explain_silence(self) -> ToldDetection:
         """Return answer and steps: the last heartbeat that arrived, and why no newer one did."""
-        causes = proven = self._causes()
+        found = self._causes()
+        causes = proven = found.roots
         roots = list(incident_steps(causes))
         down = self._incidents.absence(self._member, self._tick)
         if not causes and down:
@@ -142,9 +145,9 @@ class _HeartbeatDetection(FoundDetection):
         about = self._tick, (self._observer,), self._member, self._last_news, lines_of(proven)
         answer = MemberSilent(*about), self._verdict(causes, self._reached)
         effect = new_step(self._detected(self._verb, self._tick), "effect")
-        return ToldDetection(answer, [*in_order(steps, self._suspicion()), effect], proven)
+        return ToldDetection(answer, [*in_order(steps, self._suspicion()), effect], found)
 
-    def _causes(self) -> list[Incident]:
+    def _causes(self) -> Causes:
         """Return why the member was down, or why its heartbeats did not arrive.
 
         Counted are faults that kept heartbeats from the observer, or from peers that could have

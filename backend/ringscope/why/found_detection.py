@@ -8,19 +8,19 @@ from ringscope.events import MembersRemoved, MembersSuspected
 from ringscope.history.incidents import STARTS, Incident
 from ringscope.scenario import Scenario
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
-from ringscope.why.causes import CauseTracker, change_fact, lines_of
+from ringscope.why.causes import CauseTracker, change_fact, endings, lines_of
 from ringscope.why.explanation import ExplanationStep
 from ringscope.why.facts import AnyFact
 from ringscope.why.facts.membership import DetectionJudged, DetectionVerb
-from ringscope.why.minimal_causes import Actions, minimal_causes
+from ringscope.why.minimal_causes import Actions, Causes, actions_of, all_causes, minimal_causes
 
 
 class ToldDetection(NamedTuple):
-    """The parts of the explanation of a detection; `roots`: its proven causes."""
+    """The parts of the explanation of a detection; `causes`: those that are proven."""
 
     answer: Sequence[AnyFact]
     steps: Sequence[ExplanationStep]
-    roots: Sequence[Incident]
+    causes: Causes
 
 
 class FoundDetection:
@@ -93,12 +93,20 @@ class FoundDetection:
         is_back = start is not None and start.kind == "returned" and start.began > since
         return judged(None, back=start.began if start and is_back else None)
 
-    def _needed(self, near: Iterable[Incident]) -> list[Incident]:
+    def _needed(self, near: Iterable[Incident]) -> Causes:
         """Return the causes without which it does not happen; near: those that its trace shows."""
         every = self._incidents.until(self._tick)
         if self._given:
-            return [one for one in every if one.action and one.action in self._given]
-        return minimal_causes(self._happens_without, dict.fromkeys(near), every)
+            return Causes([one for one in every if one.action and one.action in self._given], [])
+        near = [*dict.fromkeys(near)]
+        if self._incidents.absence(self._member, self._tick):
+            # A member that is down is detected sooner or later; other lines only shift the tick.
+            return Causes(minimal_causes(self._happens_without, near, every), [])
+        # Any line changes whom the peers draw for their gossip, so only the trace rules out luck.
+        shown, ends = {*actions_of(near)}, endings(self._rerun, self._tick)
+        return all_causes(
+            self._happens_without, near, (), every, lambda some, _: not some <= shown, ends
+        )
 
     def _happens_without(self, actions: Actions) -> bool:
         """Return whether the observer has the same view of the member without these actions."""

@@ -5,6 +5,7 @@ from functools import cache
 from typing import NamedTuple, TypeAlias, TypeVar
 
 from ringscope.actions.action import Action
+from ringscope.faults.fault import Fault, FaultImpact
 from ringscope.history.incidents import Incident
 
 Actions: TypeAlias = frozenset[Action]
@@ -32,6 +33,7 @@ def all_causes(
     in_force: Sequence[Incident],
     every: Sequence[Incident],
     is_luck: Callable[[Actions, Sequence[Incident]], bool] = lambda *_: False,
+    endings: Iterable[Action] = (),
 ) -> Causes:
     """Return the `minimal_causes`, and every other one that the effect needs.
 
@@ -39,6 +41,7 @@ def all_causes(
     the cut that blocks it.  So each action is left out alone, and those `in_force` also together.
 
     is_luck: gets actions that prevent the effect, and the causes so far.
+    endings: actions such as `HEAL`, which begin no incident, and so can only be doubtful.
     """
     happens = cache(lambda missing: not missing or happens_without(missing))
     first = minimal_causes(happens, near, every)
@@ -48,7 +51,7 @@ def all_causes(
     lasting = actions_of(in_force)
     if found.union(*more).isdisjoint(lasting) and (together := _fewest(happens, lasting)):
         more.append(together)  # each of them is enough for the effect
-    doubtful: list[Action] = []
+    doubtful = [*_needed(happens, [*endings])]
     for some in more:
         if not is_luck(some, first) and not happens(found | some):
             found |= some
@@ -110,6 +113,11 @@ def minimal_actions(happens_without: Callable[[Actions], bool], actions: list[Ac
     if found and len(actions) <= _FEW:
         return _with_substitutes(happens, found, actions, actions)
     return found
+
+
+def all_do(actions: Iterable[Action], *impacts: FaultImpact) -> bool:
+    """Return whether each action is a fault with one of these impacts."""
+    return all(isinstance(one, Fault) and one.does in impacts for one in actions)
 
 
 def actions_of(causes: Iterable[Incident]) -> list[Action]:

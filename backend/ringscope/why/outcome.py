@@ -7,13 +7,19 @@ from typing import NamedTuple
 
 from ringscope.actions.operations import OPERATIONS
 from ringscope.actions.param_types import MAX_TICKS
-from ringscope.faults.fault import Fault
 from ringscope.history.incidents import ABSENCES, Incident
 from ringscope.history.properties.calm import recovery_ticks
 from ringscope.history.properties.obstacles import find_obstacle
 from ringscope.history.properties.single_copy import Call
 from ringscope.why.alternatives import CallTracker, WorkLimitError
-from ringscope.why.causes import doubts, incident_steps, is_left_to_chance, lines_of, lost_disk
+from ringscope.why.causes import (
+    doubts,
+    endings,
+    incident_steps,
+    is_left_to_chance,
+    lines_of,
+    lost_disk,
+)
 from ringscope.why.explanation import ExplanationStep, in_order, new_step
 from ringscope.why.facts import AnyFact
 from ringscope.why.facts.clients import ClientGot, CoordinatorLost, WrongResult
@@ -30,6 +36,7 @@ from ringscope.why.minimal_causes import (
     Causes,
     actions_of,
     all_causes,
+    all_do,
     fewest,
     minimal_causes,
 )
@@ -159,13 +166,15 @@ class ExplainedOutcome(ABC):
             return self._given or Causes([], [])
         first, last = self._started, self._ended.tick
         near, every = self._suspects(), self._traced.incidents.until(last)
-        # Most refusals are no fault's doing, and would each cost a run for every action.
+        # Most refusals are no fault's doing, and would each cost one of the shared runs per action.
         happens = cache(self._is_as_bad_without)
         is_refusal = self._ended.outcome == "failure" and not self.wrong
-        if is_refusal and not minimal_causes(happens, near, every):
+        is_rushed = is_refusal and self._run.alternatives.is_limited
+        if is_rushed and not minimal_causes(happens, near, every):
             return Causes([], [])
         in_force = [one for one in every if one.is_active(first, last)]
-        return all_causes(happens, near, in_force, every, partial(self._may_be_luck, near))
+        is_luck, ends = partial(self._may_be_luck, near), endings(self._run.rerun, last)
+        return all_causes(happens, near, in_force, every, is_luck, ends)
 
     @property
     def _faults(self) -> list[Incident]:
@@ -197,17 +206,18 @@ class ExplainedOutcome(ABC):
 
     def _is_as_bad_without(self, actions: Actions) -> bool:
         """Return whether it ends no better without these actions, or does not start at all."""
-        # No answer is no wrong one, so a fault without which it times out is needed, too.  But a
-        # restart is no fault, although a peer that stays down cannot answer.
-        are_starts = all(isinstance(one, Fault) and one.does == "starts" for one in actions)
-        return self._is_as_bad(self._run.alternatives.without(actions, self._id), not are_starts)
+        # No answer is no wrong one, so a fault is needed, too, if without it the operation times
+        # out, or still waits when the run ends.  But a restart is no fault, although a peer that
+        # stays down cannot answer.
+        calls = self._run.alternatives.without(actions, self._id)
+        return self._is_as_bad(calls, silence_is_better=not all_do(actions, "starts"))
 
     def _is_as_bad(self, calls: CallTracker, silence_is_better: bool = False) -> bool:
         other, ended = calls.find(self._id), self._ended
         if other is None:
             return True
         if self.wrong:
-            is_silent = silence_is_better and other.outcome in ("timeout", "lost")
+            is_silent = silence_is_better and not other.answered
             return not (is_silent or calls.checked_answers(ended.key).is_right(other))
         if ended.outcome == "lost":
             return other.outcome == "lost"

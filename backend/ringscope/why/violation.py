@@ -14,7 +14,14 @@ from ringscope.history.incidents import ABSENCES, STARTS
 from ringscope.history.properties import PropertyChange, new_monitor, properties_of
 from ringscope.simulation.play import EventDispatcher
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
-from ringscope.why.causes import CauseTracker, disturbances, doubts, incident_steps, lines_of
+from ringscope.why.causes import (
+    CauseTracker,
+    disturbances,
+    doubts,
+    endings,
+    incident_steps,
+    lines_of,
+)
 from ringscope.why.detection import WhyDetection
 from ringscope.why.explanation import (
     Explanation,
@@ -31,7 +38,7 @@ from ringscope.why.facts.verdicts import PropertyViolated
 from ringscope.why.key_copies import KeyCopies
 from ringscope.why.listing import Listing
 from ringscope.why.lost_write import lost_write_steps
-from ringscope.why.minimal_causes import Actions, Causes, all_causes
+from ringscope.why.minimal_causes import Actions, Causes, all_causes, all_do
 from ringscope.why.nodes.claim_story import claim_steps, error_steps
 from ringscope.why.nodes.counterexample import Counterexample, find_counterexample
 from ringscope.why.operation import outcome_of
@@ -114,7 +121,8 @@ class ExplainedViolation:
         actions = [*rerun.scenario.timeline, *rerun.injected]
         later = (one.tick for one in actions if isinstance(one, Fault) and one.tick > self.tick)
         for until in dict.fromkeys([rerun.until, min([rerun.until, *later])]):
-            causes = all_causes(partial(self._happens_without, until), (), in_force, every)
+            happens = partial(self._happens_without, until)
+            causes = all_causes(happens, (), in_force, every, endings=endings(rerun, self.tick))
             if causes.roots:
                 break
         return causes, until
@@ -245,7 +253,8 @@ class ExplainedViolation:
         return last, ()
 
     def _happens_without(self, until: int, actions: Actions) -> bool:
-        """A property that stays open, as when a peer does not come back, has not been kept.
+        """A property that stays open since a peer or a link does not come back has not been kept.
+        But a fault is needed if without it alone the run ends before the property is violated.
 
         One with nothing to check, as when the read is never answered, has not been violated.  Nor
         is a write lost that the disk of a crashed peer has.
@@ -253,6 +262,13 @@ class ExplainedViolation:
         change, _ = self._judge(self._rerun.spans_without(actions, 0, until))
         if change and change.kind == "missing-write" and change.peers:
             return False
+        if (
+            change
+            and change.standing == "open"
+            and len(actions) == 1
+            and change.kind != "unchecked"
+        ):
+            return all_do(actions, "starts", "ends")
         return change is None or (change.standing != "holds" and change.kind != "unchecked")
 
 

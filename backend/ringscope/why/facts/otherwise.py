@@ -122,7 +122,8 @@ class CheckOtherwise(Fact, frozen=True):
 class MaybeLuck(Fact, frozen=True):
     """It ends better without any one of `lines`, but maybe only since chance falls otherwise.
 
-    It is the operation `transaction`, or else the property `name`.
+    It is the operation `transaction`, the property `name`, or else a detection: then its peers
+    are the observer and the member.
     """
 
     lines: Sequence[str]

@@ -47,13 +47,14 @@ class NodeDetection(FoundDetection):
         stops = [stop] if stop and stop.is_active(first, tick) else []
         faults = incidents.faults_during(news.tick, tick)
         stalls = [one for one in faults if any(blocks_turns(one, peer) for peer in pair)]
-        causes = self._needed([*stops, *stalls, *missing.incidents])
+        found = self._needed([*stops, *stalls, *missing.incidents])
+        causes = found.roots
         reasons = [*incident_steps(causes)] or [*incident_steps(stops, "cause")]
         chain = call_steps([*decisive.chain(first)][::-1]) if decisive else []
         plain = MemberDetected(tick, (self._observer,), self._verb, self._member)
         answer = self._how(plain, decisive, handlers), self._verdict(causes or stops, first, causes)
         steps = in_order(reasons, [news], missing.steps(), chain)
-        return ToldDetection(answer, [*steps, new_step(plain, "effect")], causes)
+        return ToldDetection(answer, [*steps, new_step(plain, "effect")], found)
 
     def _concerns_member(self, message: SentMessage) -> bool:
         """Return whether the member sent it, or the observer to the member."""
