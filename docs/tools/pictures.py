@@ -101,7 +101,7 @@ class Studio:
 
     def await_why(self) -> None:
         """Wait until an explanation has its steps and its pictures."""
-        expect(self.page.get_by_role("list", name="Steps").locator("li").first).to_be_visible()
+        expect(self.page.locator("#why-steps li").first).to_be_attached()
         expect(self.page.get_by_text("Playing it…")).to_have_count(0)
 
     def look(self, still_ms: int = 1000) -> Image.Image:

@@ -10,6 +10,7 @@ from tests.browser.test_access import serious_in_both_themes
 from tests.browser.workbench import (
     expect_text,
     expect_tick,
+    open_steps,
     option,
     part,
     status,
@@ -93,7 +94,7 @@ def test_the_headline_explains_why_the_read_failed(page: Page, read: str) -> Non
     status(page).get_by_role("button", name=re.compile("^Why.* The read of .* timed out")).click()
     expect(explanation(page)).to_be_focused()
     expect(explanation(page)).to_contain_text("a quorum is 2")
-    expect(explanation(page).get_by_text("root cause").first).to_be_visible()
+    expect(open_steps(page).get_by_text("root cause").first).to_be_visible()
     expect(page).to_have_url(re.compile("why=operation%3D103"))
     # The cursor moves to the deciding moment, and a step shows the replicas that were queried.
     happened = page.locator("[data-what-happened]")
@@ -132,7 +133,7 @@ def test_a_suspicion_has_an_explanation(page: Page, read: str) -> None:
     page.get_by_role("button", name="Why does peer 8 suspect peer 2?").click()
     panel = page.get_by_role("dialog", name=re.compile("suspect peer 2"))
     expect(panel).to_contain_text("heartbeat")
-    expect(panel.get_by_text("root cause")).to_be_visible()
+    expect(open_steps(page).get_by_text("root cause")).to_be_visible()
 
 
 def test_a_cell_of_the_matrix_has_an_explanation(page: Page, read: str) -> None:

@@ -5,7 +5,15 @@ import re
 import pytest
 from playwright.sync_api import Page, expect
 from tests.browser.test_main_job import findings
-from tests.browser.workbench import expect_state, expect_text, expect_tick, injected, status, visit
+from tests.browser.workbench import (
+    expect_state,
+    expect_text,
+    expect_tick,
+    injected,
+    open_steps,
+    status,
+    visit,
+)
 
 COFFEE = "MAX_NNB: 10\nTICKS: 300\nAT 60 CREATE coffee black\n"
 SPLIT = f"""{COFFEE}AT 100 PARTITION 1-5 | 6-10 UNTIL 180
@@ -79,7 +87,7 @@ def test_why_takes_the_stage_beside_the_run_without_the_cause(page, split):
     expect_tick(page, 200)
     expect(opener).to_be_focused()
     opener.press("Enter")
-    page.locator("li.root").first.get_by_role("button").first.click()
+    open_steps(page).locator("li.root").first.get_by_role("button").first.click()
     expect(other).to_contain_text("tick 100")
     page.keyboard.press("Escape")
     expect_tick(page, 200)
@@ -90,13 +98,40 @@ def test_why_takes_the_stage_beside_the_run_without_the_cause(page, split):
     expect(page.locator("[data-copy]")).to_have_text(["white"] * 3)
 
 
+def test_why_shows_its_headline_and_pictures_and_folds_the_proof_and_the_steps(page, split):
+    told = page.request.get(page.url.replace("/nowhere", f"/api{split}/why?operation=3")).json()
+    visit(page, f"{split}?why=operation%3D3")
+    why = page.locator("[aria-labelledby=why-title]")
+    expect(why.get_by_role("status").first).to_have_text(told["headline"])
+    expect(why.locator("[data-other-run] [data-caption]")).to_be_in_viewport()
+    proof, steps = (
+        why.get_by_text(told["answer"]),
+        why.locator("ol > li:visible"),
+    )
+    expect(proof).to_be_hidden()
+    expect(steps).to_have_count(0)
+    page.keyboard.press("ArrowUp")
+    expect(proof).to_be_visible()
+    expect(steps).to_have_count(len(told["steps"]))
+    expect(why.locator("[aria-current=step]")).to_be_focused()
+
+
+def test_an_explanation_without_a_headline_shows_its_answer_and_notes_are_not_folded(page, split):
+    told = {"question": "Why?", "answer": "Because.", "steps": [], "notes": ["Mend it."]}
+    page.route("**/why?*", lambda route: route.fulfill(json=told))
+    visit(page, f"{split}?why=operation%3D3")
+    expect(page.get_by_text("Because.")).to_be_visible()
+    expect(page.get_by_text("Mend it.")).to_be_in_viewport()
+
+
 @pytest.mark.parametrize("size", [(1280, 720), (390, 844)])
 def test_each_step_of_a_short_explanation_is_shown_whole(open_page, split, size):
     viewport = dict(zip(("width", "height"), size, strict=True))
     page = open_page(f"{split}?why=violated%3Dconsistency", viewport=viewport)
     expect(page.locator("[data-other-run] [data-caption]")).to_be_attached()
-    steps = page.get_by_role("list", name="Steps")
+    steps = open_steps(page)
     expect(steps).to_have_attribute("data-fold", re.compile("whole|tight"))
+    steps.scroll_into_view_if_needed()
     expect(steps.locator("[aria-current=step]")).to_be_in_viewport(ratio=1)
 
 

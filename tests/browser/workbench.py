@@ -62,6 +62,12 @@ def open_branches(page: Page) -> None:
     page.get_by_role("button", name=re.compile(r"^Branches \d"), expanded=False).click()
 
 
+def open_steps(page: Page) -> Locator:
+    """Unfold the steps of the explanation on the stage, and return their list."""
+    page.get_by_role("button", name=re.compile(r"^\d+ steps?$"), expanded=False).click()
+    return page.get_by_role("list", name="Steps")
+
+
 def expect_text(
     page: Page, text: str | re.Pattern[str], exact: bool = False, timeout: float | None = None
 ) -> None:

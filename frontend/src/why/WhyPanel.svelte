@@ -1,9 +1,10 @@
 <script lang="ts">
-  /** The explanation: a sentence, and the steps from the root cause to the effect; on the stage, with their pictures. */
+  /** The explanation: a headline, on the stage its pictures, and the steps from the root cause to the effect. */
   import { onDestroy, tick, untrack } from "svelte";
   import DebugHere from "../cpp/DebugHere.svelte";
   import { atTurn } from "../cpp/looks";
   import { sentIn } from "../run/messages";
+  import { plural } from "../run/phrasing";
   import type { Run } from "../run/run.svelte";
   import { takeFocus } from "../ui/focus";
   import Icon from "../ui/Icon.svelte";
@@ -17,7 +18,7 @@
   /** `isStage`: it has the whole page; otherwise it is a column beside a diagram. */
   let { run, isStage = false, onclose }: { run: Run; isStage?: boolean; onclose: () => void } = $props();
 
-  /** A longer answer is set in smaller letters. In characters. */
+  /** A longer headline is set in smaller letters. In characters. */
   const LONG = 150;
 
   /** How much of the steps that are not open is shown: the first of these with which the whole chain is in sight. */
@@ -33,6 +34,11 @@
   /** The id of the message that the question is about; it goes into a command, so only if it is one. */
   const message = $derived(/^message=(\d+[ms]\d+(\+\d+)?)$/.exec(run.focus.why ?? "")?.[1]);
   const steps = $derived(why.answer?.steps ?? []);
+  /** The explanations in a run that an earlier release has saved have no headline. */
+  const headline = $derived(why.answer?.headline || why.answer?.answer || "");
+  let isUnfolded = $state(false);
+  /** A diagram refers to the steps by their numbers, so beside it they are never folded. */
+  const hasSteps = $derived(isUnfolded || !isStage);
 
   $effect(() => {
     const question = run.focus.why;
@@ -53,9 +59,9 @@
   });
   // The open step stays in sight, also when the picture arrives and takes its room.
   $effect(() => {
-    void [roomWidth, roomHeight, steps, run.shown?.tick];
+    void [roomWidth, roomHeight, steps, hasSteps, run.shown?.tick];
     const list = panel?.querySelector("ol");
-    if (!list) return;
+    if (!list || !hasSteps) return;
     FOLDS.find((fold) => ((list.dataset["fold"] = fold), list.scrollHeight <= list.clientHeight));
     const chosen = run.step === null ? null : list.children[run.step];
     if (list.scrollHeight > list.clientHeight) chosen?.scrollIntoView({ block: "nearest" });
@@ -92,6 +98,7 @@
     if (!direction && event.key !== "Escape") return;
     event.preventDefault();
     if (!direction) return onclose();
+    isUnfolded = true;
     run.openStep(Math.min(steps.length - 1, Math.max(0, (run.step ?? -direction) + direction)));
     void tick().then(() => panel?.querySelector<HTMLElement>(".chosen .step")?.focus());
   }
@@ -113,6 +120,7 @@
 <div
   class="panel"
   class:stage={isStage}
+  class:unfolded={hasSteps}
   role="dialog"
   aria-modal="false"
   aria-labelledby="why-title"
@@ -138,60 +146,75 @@
         {#if seconds > 1}<span aria-hidden="true">{seconds} s</span>{/if}
       </p>
     {:else}
-      <p class="answer sentence" class:notice={!isStage} class:long={why.answer.answer.length > LONG} role="status">
-        <Sentence text={why.answer.answer} />
+      <p class="answer sentence" class:notice={!isStage} class:long={headline.length > LONG} role="status">
+        <Sentence text={headline} />
       </p>
     {/if}
   </div>
+  {#if isStage}<div class="pictures"><WhyPictures {run} explanation={why.answer} /></div>{/if}
   <div class="steps stack" bind:clientWidth={roomWidth} bind:clientHeight={roomHeight}>
     {#if !why.answer}
-      {#each why.problem ? [] : ["2.5rem", "1rem", "1rem"] as height, i (i)}<div
+      {#each why.problem || !hasSteps ? [] : ["2.5rem", "1rem", "1rem"] as height, i (i)}<div
           class="skeleton"
           style:height
         ></div>{/each}
     {:else}
       <MessageFaults {run} explanation={why.answer} />
       {#if message}<DebugHere {run} options="--message {message}" label="Debug this message" />{/if}
-      <ol aria-label="Steps. The arrow keys up and down walk through them.">
-        {#each steps as step, i (i)}
-          <li class={step.part} class:chosen={run.step === i} class:suspect={step.suspect}>
-            <span class="number" aria-hidden="true">{i + 1}</span>
-            <div>
-              <button
-                class="bare step"
-                aria-current={run.step === i ? "step" : undefined}
-                onclick={() => run.openStep(i)}
-              >
-                <span class="small quiet">
-                  tick {step.tick}
-                  {#if PART_LABELS[step.part]}<strong class="pill">{PART_LABELS[step.part]}</strong>{/if}
-                  {#if step.suspect}<strong class="pill unusual" title="Look here first; the fault may be elsewhere">
-                      unusual
-                    </strong>{/if}
-                </span><br />
-                <span class="text"><Sentence text={step.text} /></span>
-                {#if step.suspect}<code class="place small">{step.suspect}</code>{/if}
-              </button>
-              {#if run.step === i && step.peers[0]}
-                <DebugHere {run} options={atTurn(step.tick, step.peers[0])} label="Debug peer {step.peers[0]} here" />
-              {/if}
-              {#if isStage && run.step !== i}
-                <!-- Only the open step offers its messages. -->
-              {:else if step.messages.length === 1}
-                {@render follow(step.messages[0]!, "Follow this message")}
-              {:else if step.messages.length}
-                <details class="small">
-                  <summary>{step.messages.length} messages to follow</summary>
-                  {#each step.messages as message (message.id)}{@render follow(
-                      message,
-                      `tick ${sentIn(message.id)}`,
-                    )}{/each}
-                </details>
-              {/if}
-            </div>
-          </li>
-        {/each}
-      </ol>
+      {#if isStage}
+        <button
+          class="link fold"
+          aria-expanded={hasSteps}
+          aria-controls="why-steps"
+          onclick={() => (isUnfolded = !isUnfolded)}
+        >
+          <span aria-hidden="true">{hasSteps ? "▾" : "▸"}</span>
+          {plural(steps.length, "step")}
+        </button>
+      {/if}
+      <div id="why-steps" class="account" hidden={!hasSteps}>
+        {#if why.answer.answer !== headline}<p class="exact small quiet"><Sentence text={why.answer.answer} /></p>{/if}
+        <ol aria-label="Steps. The arrow keys up and down walk through them.">
+          {#each steps as step, i (i)}
+            <li class={step.part} class:chosen={run.step === i} class:suspect={step.suspect}>
+              <span class="number" aria-hidden="true">{i + 1}</span>
+              <div>
+                <button
+                  class="bare step"
+                  aria-current={run.step === i ? "step" : undefined}
+                  onclick={() => run.openStep(i)}
+                >
+                  <span class="small quiet">
+                    tick {step.tick}
+                    {#if PART_LABELS[step.part]}<strong class="pill">{PART_LABELS[step.part]}</strong>{/if}
+                    {#if step.suspect}<strong class="pill unusual" title="Look here first; the fault may be elsewhere">
+                        unusual
+                      </strong>{/if}
+                  </span><br />
+                  <span class="text"><Sentence text={step.text} /></span>
+                  {#if step.suspect}<code class="place small">{step.suspect}</code>{/if}
+                </button>
+                {#if run.step === i && step.peers[0]}
+                  <DebugHere {run} options={atTurn(step.tick, step.peers[0])} label="Debug peer {step.peers[0]} here" />
+                {/if}
+                {#if isStage && run.step !== i}
+                  <!-- Only the open step offers its messages. -->
+                {:else if step.messages.length === 1}
+                  {@render follow(step.messages[0]!, "Follow this message")}
+                {:else if step.messages.length}
+                  <details class="small">
+                    <summary>{step.messages.length} messages to follow</summary>
+                    {#each step.messages as message (message.id)}{@render follow(
+                        message,
+                        `tick ${sentIn(message.id)}`,
+                      )}{/each}
+                  </details>
+                {/if}
+              </div>
+            </li>
+          {/each}
+        </ol>
+      </div>
       {#if why.answer.notes?.length}
         <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
         <div class="notes notice small" role="note" tabindex="0">
@@ -200,7 +223,6 @@
       {/if}
     {/if}
   </div>
-  {#if isStage}<div class="pictures"><WhyPictures {run} explanation={why.answer} /></div>{/if}
 </div>
 
 <style>
@@ -309,7 +331,7 @@
   }
 
   .stage {
-    grid-template: "top top" auto "steps pictures" minmax(0, 1fr) / clamp(16rem, 30%, 34rem) minmax(0, 1fr);
+    grid-template: "top" auto "pictures" minmax(0, 1fr) "steps" auto / minmax(0, 1fr);
     padding: 0.625rem 1rem 0.75rem;
     overflow: hidden;
     background: var(--ground);
@@ -348,6 +370,17 @@
     grid-area: steps;
     min-height: 0;
   }
+  .account:not([hidden]) {
+    display: flex;
+    flex-direction: column;
+    gap: 0.5rem;
+    min-height: 0;
+  }
+  .fold {
+    flex: none;
+    align-self: start;
+    font-weight: 600;
+  }
   .stage ol,
   .stage .notes {
     overflow: hidden auto;
@@ -362,7 +395,7 @@
   }
   .stage .notes {
     flex: none;
-    max-height: 40%;
+    max-height: 22vh;
   }
   .stage li {
     padding-bottom: 0.375rem;
@@ -388,9 +421,13 @@
   .stage :global([data-fold="one-line"]) {
     --lines: 1;
   }
-  /* One ring leaves room for whole sentences. */
   @media (min-width: 761px) {
-    .stage:not(:has(:global([data-other-run], [data-side]))) {
+    /* A step changes the pictures, so they stay in sight beside it. */
+    .stage.unfolded {
+      grid-template: "top top" auto "steps pictures" minmax(0, 1fr) / clamp(16rem, 38%, 38rem) minmax(0, 1fr);
+    }
+    /* One ring leaves room for whole sentences. */
+    .stage.unfolded:not(:has(:global([data-other-run], [data-side]))) {
       grid-template-columns: clamp(16rem, 44%, 50rem) minmax(0, 1fr);
     }
   }
@@ -404,7 +441,7 @@
       border-bottom: 1px solid var(--line-strong);
     }
     .stage {
-      grid-template: "top" "steps" "pictures" / minmax(0, 1fr);
+      grid-template: "top" "pictures" "steps" / minmax(0, 1fr);
       padding-inline: 0.5rem;
     }
     .stage .answer {
@@ -413,7 +450,7 @@
     .stage .top > button {
       grid-area: 1 / 2;
     }
-    /* The steps lie side by side, each of them whole, so that the picture stays in sight below. */
+    /* The steps lie side by side, each of them whole, so that a picture stays in sight above. */
     .stage ol {
       display: flex;
       gap: 0.5rem;

@@ -52,9 +52,6 @@
     transition: opacity 0.2s 0.2s;
   }
   .two {
-    grid-template-columns: minmax(0, 4fr) minmax(0, 3fr);
-  }
-  .two.tall {
     grid-template-columns: repeat(2, minmax(0, 1fr));
   }
   .two:has(:global([data-what-happened] [data-side])) {
@@ -84,7 +81,6 @@
   @media (max-width: 760px) {
     .pictures,
     .tall,
-    .two.tall,
     .two,
     .two:has(:global([data-what-happened] [data-side])) {
       grid-template: none / minmax(0, 1fr);
