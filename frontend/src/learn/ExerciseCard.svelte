@@ -48,7 +48,7 @@
       {/each}
     </nav>
   </div>
-  <div class="stack body" bind:this={body} onscroll={() => (view.scroll = body.scrollTop)}>
+  <div class="stack body" bind:this={body} onscroll={({ currentTarget }) => (view.scroll = currentTarget.scrollTop)}>
     <h3>{step.title}</h3>
     <Prose text={player.done && isLast ? exercise.outlook : step.text} />
     <p><strong>Goal:</strong> {step.goal}</p>

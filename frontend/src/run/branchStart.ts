@@ -22,8 +22,9 @@ export function modelOfBranch(
   return {
     ...emptyModel(info.id),
     info,
-    live,
-    grade,
+    // The cursor may have moved on while the branch was made.
+    live: live && live.tick <= fork ? live : null,
+    grade: grade && grade.tick <= fork ? grade : null,
     marks: shared(parent.marks),
     properties: shared(parent.properties),
     operations: operationsAt(parent.operations, fork),

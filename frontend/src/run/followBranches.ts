@@ -10,7 +10,7 @@ export function followBranches(run: Run): void {
     const back = run.routeAt(run.cursor);
     // A guest sees the same story in a run of their own; going back would only make another.
     if (focus.story != null) return router.replace(runRoute(branch.id, focus));
-    router.go(runRoute(branch.id, { ...back, tick: null, story: null, ...focus }));
+    router.go({ ...run.routeIn(branch.id, null), story: null, ...focus });
     // A branch with an action tells of itself: its aftermath is on the ring.
     if (focus.suggestions || branch.injected.some(({ tick }) => tick === branch.forked_at)) return;
     showToast(branchName(branch), `New branch at tick ${branch.forked_at}`, "good", {

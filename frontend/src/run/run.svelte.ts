@@ -332,6 +332,12 @@ export class Run extends Cursor {
     return runRoute(this.id, { ...this.focus, observer: this.observer, tick });
   }
 
+  /** Return the route to the same view of another run, which may lack what a question or an operation's number means. */
+  routeIn(other: string, tick: number | null): RunRoute {
+    const selection = this.selection?.type === "key" ? { ...this.selection, operation: null } : this.selection;
+    return { ...this.routeAt(tick), run: other, why: null, selection };
+  }
+
   get selection(): Selection | null {
     return this.focus.selection;
   }
@@ -625,7 +631,7 @@ export class Run extends Cursor {
 
   /** Play a branch in which `line` takes effect at an earlier `tick`. */
   actAt(tick: number, line: string): Promise<RunInfo | null> {
-    return this.openBranch({ tick, line, ticks: this.lengthOfBranch(tick) }, { why: null }, "playsOut");
+    return this.openBranch({ tick, line, ticks: this.lengthOfBranch(tick) }, {}, "playsOut");
   }
 
   /**
@@ -672,7 +678,7 @@ export class Run extends Cursor {
   /** Open a paused branch at snapshot `tick`, in which the workbench suggests actions. */
   async tryAt(tick: number, suggestions: readonly Suggestion[]): Promise<RunInfo | null> {
     if (tick > this.end) await this.pauseAt(tick);
-    return this.openBranch({ tick, ticks: tick + MORE_TICKS }, { suggestions, why: null, tab: null });
+    return this.openBranch({ tick, ticks: tick + MORE_TICKS }, { suggestions, tab: null });
   }
 
   /** How the run can be made to fail; null: it has not passed, or no way is known. */

@@ -13,7 +13,7 @@
       status = "Copied";
     } catch {
       status = "Press Ctrl+C"; // the text is selected
-      field.focus();
+      field?.focus();
     }
   }
 

@@ -20,7 +20,7 @@
     onchoose: (name: Name) => void;
   } = $props();
 
-  let list: HTMLElement;
+  let list: HTMLElement | undefined;
 
   async function moveByKey(event: KeyboardEvent) {
     const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
@@ -30,7 +30,7 @@
     const at = tabs.findIndex(([name]) => name === chosen);
     onchoose(tabs[(at + step + tabs.length) % tabs.length]![0]);
     await tick();
-    list.querySelector<HTMLElement>("[aria-selected=true]")?.focus();
+    list?.querySelector<HTMLElement>("[aria-selected=true]")?.focus();
   }
 </script>
 

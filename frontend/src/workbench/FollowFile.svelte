@@ -7,7 +7,7 @@
   /** Plays a run anew when one of its files is saved, and opens it at the same tick. */
   import { onDestroy, untrack } from "svelte";
   import { router } from "../routing/router.svelte";
-  import { IS_LOCALHOST, IS_SITE, runRoute } from "../routing/routes";
+  import { IS_LOCALHOST, IS_SITE } from "../routing/routes";
   import { ApiError, renewRun } from "../run/api";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import { plural } from "../run/phrasing";
@@ -54,7 +54,7 @@
         showToast(`The new scenario has no place for ${plural(dropped, "injected action")}.`, "Played anew", "bad");
       else showToast(files.map(({ file }) => file).join(", "), "Played anew");
       renewed = { run: id, versions: asked };
-      router.go(runRoute(id, run.routeAt(run.model.pastTick)));
+      router.go(run.routeIn(id, run.model.pastTick));
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       if (request === requests) refusal = error.message;

@@ -172,7 +172,7 @@
     data-picture="history"
     bind:this={scroller}
     bind:clientWidth={width}
-    onscroll={() => (left = scroller!.scrollLeft)}
+    onscroll={({ currentTarget }) => (left = currentTarget.scrollLeft)}
   >
     <div class="names small" bind:clientWidth={names}>
       {#each scene.lanes as { peer, rows } (peer)}

@@ -37,7 +37,7 @@
   });
 
   /** Return the route to the same tick of another branch, or to its end if that is earlier. */
-  const routeTo = (row: BranchRow) => runRoute(row.run.id, run.routeAt(run.cursor < row.to ? run.cursor : null));
+  const routeTo = (row: BranchRow) => run.routeIn(row.run.id, run.cursor < row.to ? run.cursor : null);
 
   function toggle() {
     shown = !shown;
@@ -85,7 +85,7 @@
   }
 
   async function remove(row: BranchRow) {
-    const back = run.routeAt(run.cursor);
+    const back = run.routeIn(run.id, run.cursor);
     const deleted = await attempt(async () => {
       const details = await readRun(row.run.id);
       await deleteRun(row.run.id);
