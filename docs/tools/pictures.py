@@ -217,8 +217,8 @@ def first_ten_minutes(studio: Studio) -> None:
         studio.crash(studio.button("Crash"), replica)
     page.keyboard.press("Escape")
     studio.play_to(176)
-    failed = page.locator("[data-verdict=failed]", has_text="Read a key").first
-    failed.get_by_role("button", name="Why?").click()
+    expect(page.locator("[data-verdict=failed]", has_text="Read a key").first).to_be_visible()
+    page.get_by_role("region", name="Status").get_by_role("button", name="Why?").click()
     studio.await_why()
     studio.save("why")
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { feedEvents, feedLines } from "../src/views/events/feed";
+import { feedEvents, feedLines, newestLines } from "../src/views/events/feed";
 import type { Mark, OperationView } from "../src/wire";
 import { mark, operation } from "./fixtures";
 
@@ -91,4 +91,20 @@ it("an exception is only mentioned", () => {
 it("a fail that a student's code has logged is not called a timeout", () => {
   const logged = operation(1, { ended: 15, outcome: "timeout", logged: "fail" });
   expect(lines([], [logged])).toEqual(["15 bad: Read of a is logged as a fail"]);
+});
+
+it("a wait of the store is dated, and left to the headline", () => {
+  const wait = mark(60, { kind: "wait", detail: "progress", text: "The store waits for peers 2 and 3. Restart them." });
+  expect(lines([wait], [])[0]).toMatch(/: The store waits for peers$/);
+});
+
+it("the newest operation stays among the few lines, however much has happened since", () => {
+  const ticks = (ended: number) => {
+    const read = operation(1, { ended, outcome: "success" });
+    const marks = [20, 40, 60].map((tick, i) => crash(tick, i + 1));
+    const events = feedEvents(marks, [read], [], { expected: new Set(), wrong: new Set() });
+    return newestLines(feedLines(events, events.length, 30), 2).map(({ tick }) => tick);
+  };
+  expect(ticks(12)).toEqual([60, 12]);
+  expect(ticks(70)).toEqual([70, 60]);
 });

@@ -38,13 +38,12 @@ def drops_a_conf_and_sees_it_pass(page: Page, hurry: bool = True) -> None:
         page.get_by_role("application", name="Membership matrix"),
         page.get_by_role("region", name="Events").get_by_role("listitem").first,
         page.get_by_label("Operation to send"),
-        page.get_by_role("region", name="Operations").locator("tbody tr").first,
-        *page.locator("[data-verdict=passed]").all(),
+        page.locator("[data-transaction]").first,
+        page.get_by_role("button", name="6 checks passed"),
     )
-    assert len(in_sight) == 5 + 6
     for part in in_sight:
         expect(part).to_be_in_viewport(ratio=0.99)
-    expect(page.get_by_role("region", name="Events")).to_contain_text("100 creates succeed")
+    expect(page.get_by_role("region", name="Events")).to_contain_text("Read of banut succeeds")
 
 
 def crashes_two_replicas_and_asks_why(page: Page) -> None:
@@ -62,7 +61,7 @@ def crashes_two_replicas_and_asks_why(page: Page) -> None:
         re.compile(r"You crashed peers 8 and 10 in ticks 140 to 14\d: .*no answer.* failed")
     )
     expect(page.get_by_role("region", name="Status")).to_have_attribute("data-tone", "bad")
-    failed.get_by_role("button", name="Why?").click()
+    page.get_by_role("region", name="Status").get_by_role("button", name="Why?").click()
     why = page.get_by_role("dialog", name="Why did “Read a key” fail?")
     expect(why.locator("li.root")).to_contain_text(["(AT 140 FAIL 8)", "FAIL 10)"])
     expect(why.locator("[data-what-happened] [data-caption]")).to_contain_text(

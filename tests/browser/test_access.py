@@ -16,6 +16,7 @@ from tests.browser.workbench import (
     open_branches,
     option,
     status,
+    unfold_checks,
     view_field,
     visit,
 )
@@ -80,6 +81,7 @@ def serious_in_both_themes(page: Page, where: str = "html") -> list[str]:
 def test_axe_finds_nothing_serious(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(f"{run_at(240, TROUBLED, 'troubled')}?tick=191&peer=4")
     expect(action(page, "Crash")).to_be_visible()
+    unfold_checks(page)
     page.locator("[data-check]").first.click()
     assert serious_in_both_themes(page) == []
     option(page, "View", "Show as").click()
@@ -89,7 +91,7 @@ def test_axe_finds_nothing_serious(open_page: OpenPage, run_at: RunAt) -> None:
     assert serious_in_both_themes(page, "#view") == []
     option(page, "View", "Show as").click()
     assert serious_in_both_themes(page, "#view") == []
-    for name in "Events", "Grade", "Guarantees", "Operations":
+    for name in "Events", "Grade":
         page.get_by_role("button", name=f"Enlarge {name}").click()
         expect(page.get_by_role("tabpanel", name=name)).to_be_visible()
         assert serious_in_both_themes(page, "#view") == []
@@ -277,10 +279,12 @@ def test_the_theme_is_kept(open_page: OpenPage) -> None:
     page = open_page("/", color_scheme="light")
     background = "getComputedStyle(document.body).backgroundColor"
     light = page.evaluate(background)
+    page.get_by_role("button", name="Help").click()
     for name in ("system", "light"):
         page.get_by_role("button", name=f"Theme: {name}. Change it").click()
     dark = page.evaluate(background)
     assert dark != light
     page.reload()
+    page.get_by_role("button", name="Help").click()
     expect(page.get_by_role("button", name="Theme: dark. Change it")).to_be_visible()
     assert page.evaluate(background) == dark

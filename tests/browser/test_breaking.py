@@ -13,7 +13,6 @@ from tests.browser.workbench import (
     action,
     expect_state,
     expect_text,
-    expect_tick,
     injected,
     open_branches,
     open_scenario,
@@ -144,20 +143,18 @@ def test_a_click_on_the_rim_selects_the_key_there(page: Page, run_at: RunAt) -> 
 
 def test_an_operation_is_sent(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(120, LONG, "long"))
-    operations, field = part(page, "operations"), page.get_by_label("Operation to send")
+    operations, field = part(page, "events"), page.get_by_label("Operation to send")
     field.fill("make tea")
     field.press("Enter")
     expect(operations.get_by_role("alert")).to_contain_text("Begin with create, read, update")
     field.fill('create "my key" "my value" via 4')
     page.get_by_role("button", name="Send", exact=True).click()
-    row = operations.get_by_role("row", name=re.compile("my key"))
-    expect(row).to_contain_text("success")
+    row = operations.get_by_role("listitem").filter(has_text="my key")
+    expect(row).to_contain_text("succeeds")
     expect(field).to_have_value("")
     expect_state(page, "paused")
     assert injected(page) == ['AT 120 CREATE "my key" "my value" VIA 4']
-    row.get_by_role("button", name=re.compile("^create")).click()
-    expect_tick(page, 120)
-    page.keyboard.press("End")
+    row.get_by_role("button", name=re.compile(r"^\d+ Create")).click()
     expect(selected(page)).to_contain_text("my value")
 
 

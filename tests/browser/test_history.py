@@ -54,7 +54,7 @@ def test_an_operation_is_selected_everywhere(page: Page, split: str) -> None:
     expect(page).to_have_url(re.compile(r"tick=182&key=colour&tab=history"))
     bar(page, "update blue").click()
     expect(page).to_have_url(re.compile(r"key=colour&operation=4"))
-    expect(page.locator(".operations tr.chosen")).to_have_count(1)
+    expect(page.locator("[data-transaction].chosen")).to_have_count(1)
     expect(page.get_by_role("heading", name="Key colour")).to_be_visible()
     expect_text(page, "Linearizable up to here")
     page.get_by_role("button", name=re.compile("^Go to tick")).click()

@@ -59,7 +59,7 @@ def test_a_branch_is_created_compared_and_shared_by_keyboard(
     page.keyboard.press("Enter")
     dialog = page.get_by_role("dialog", name=re.compile("^Share tick"))
     expect(dialog).to_be_visible()
-    tab_to(page, dialog.get_by_role("button", name="Copy the link to this tick"))
+    tab_to(page, dialog.get_by_role("button", name="Copy the link that contains the run"))
     page.keyboard.press("Escape")
     expect(dialog).to_have_count(0)
     expect(share).to_be_focused()

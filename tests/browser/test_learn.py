@@ -6,7 +6,7 @@ from pathlib import Path
 
 from playwright.sync_api import Page, expect
 from tests.browser.test_access import serious
-from tests.browser.workbench import expect_text
+from tests.browser.workbench import expect_text, open_share
 
 OpenPage = Callable[..., Page]
 
@@ -150,7 +150,7 @@ def test_a_custom_story_is_a_file_and_a_link(
     open_page: OpenPage, run_at: Callable[..., str], address: str, tmp_path: Path
 ) -> None:
     page = open_page(f"{run_at(0, SMALL, 'small')}?story=1", **STILL)
-    page.get_by_role("button", name="Share").click()
+    open_share(page)
     with page.expect_download() as download:
         page.get_by_role("link", name="lesson.toml").click()
     text = download.value.path().read_text(encoding="utf-8")

@@ -93,9 +93,9 @@ def test_two_clicks_fail_a_check_and_why_names_them(open_page, post):
 def test_each_line_leads_to_its_tick_and_each_part_can_be_enlarged(open_page, post):
     run = post("/runs", {"scenario": "read", "tick": 260, "paused": True})["id"]
     page = open_page(f"/runs/{run}", color_scheme="dark", **STILL)
-    expect(page.locator("[data-total]")).to_have_text("12 points so far, 28 to come")
+    expect(page.locator("[data-total]")).to_have_text("12 points so far")
     assert findings(page) == []
-    for part in "Membership", "Grade", "Guarantees", "Operations", "Events":
+    for part in "Membership", "Grade", "Events":
         page.get_by_role("button", name=f"Enlarge {part}").click()
         expect(page.get_by_role("tabpanel", name=part)).to_be_visible()
         assert findings(page) == []
@@ -133,7 +133,7 @@ def test_a_rewound_run_is_broken_by_one_click_and_undone_by_another(open_page, r
     field.press("Enter")
     expect(page.get_by_role("region", name="Events")).to_contain_text("Create of tea succeeds")
     expect_text(page, "paused", exact=True)
-    expect(page.get_by_title("tea = green tea")).to_be_visible()
+    expect(page.get_by_title("green tea, sent through peer 2")).to_be_visible()
 
 
 @pytest.mark.slow

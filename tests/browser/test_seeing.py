@@ -4,6 +4,7 @@ import re
 
 import pytest
 from playwright.sync_api import Page, expect
+from tests.browser.in_sight import expect_little_in_sight
 from tests.browser.test_main_job import findings
 from tests.browser.workbench import (
     expect_state,
@@ -156,11 +157,18 @@ def test_a_run_that_has_passed_is_made_to_fail_by_two_clicks_and_stops_there(pag
     expect(page.locator("[data-score]")).to_contain_text("at the end")
     page.get_by_label("Speed").select_option("normal")
     page.get_by_role("button", name="Crash 2 of the 3 replicas of banut").click()
-    expect_text(page, "Time stopped at the failed check.")
-    expect(status(page)).to_contain_text("“Read a key”")
-    expect(page.locator("[data-caption=bad]")).to_contain_text("at tick 160")
-    told = r"You crashed 2 of the replicas of banut at tick 145: .* 1 check failed, for 3 points"
+    expect_text(page, "Time stopped at the failure.")
+    expect_tick(page, 160)
+    expect(page.locator("[data-caption=bad]")).to_contain_text("1 answered, 2 needed")
+    expect(page.locator("[data-part=grade]")).to_contain_text(re.compile("looks ahead.*Read a key"))
+    told = r"You crashed 2 of the replicas of banut at tick 145: .* 1 check will fail, for 3 poi"
     expect(page.locator("[data-aftermath]")).to_contain_text(re.compile(told))
+    expect_little_in_sight(page)
+
+    page.keyboard.press("ArrowLeft")
+    expect(page.locator("[data-total]")).to_have_text("40 points to be won")
+    expect(page.locator("[data-part=events]")).to_contain_text("Read of banut waits")
+    expect(status(page)).not_to_contain_text("fail")
 
 
 def test_the_last_button_of_the_player_leads_to_the_verdict(page, post):

@@ -45,6 +45,10 @@ def test_a_link_opens_the_same_tick_and_finds_its_run_or_starts_it(
     expect_tick(page, 105)
     page.get_by_role("button", name="Share", exact=True).click()
     expect(page.get_by_role("dialog", name="Share tick 105 of story")).to_be_visible()
+    expect(page.get_by_role("dialog").get_by_role("textbox")).to_have_count(1)
+    usual = page.get_by_role("dialog").get_by_role("link")
+    expect(usual).to_have_text(["run.conf", "run.html", "dbg.log"])
+    page.get_by_text("More links and files").click()
     assert link(page, "^Link to this tick") == f"{address}{run}?tick=105&peer=3"
     page.get_by_role("button", name="Copy the link to this tick").click()
     expect_text(page, "Copied", exact=True)
@@ -120,7 +124,7 @@ def test_a_saved_run_shows_the_run_without_the_cause(open_page: OpenPage, tmp_pa
     (file := tmp_path / "run.html").write_text(whole_page(RunInputs("x", text, 1)), "utf-8")
     page = open_page()
     page.goto(file.as_uri())
-    page.locator("tr.why button").click()
+    page.locator("[data-transaction][data-tone=bad]").get_by_role("button", name="Why?").click()
     expect(page.locator("[data-what-happened] [data-caption=bad]")).to_contain_text("no answer")
     expect(page.locator("[data-other-run] [data-caption=good]")).to_contain_text("✓ one")
     expect(page.get_by_role("button", name="Open this run")).to_have_count(0)
@@ -156,7 +160,7 @@ def test_a_saved_run_opens_without_a_network(browser: Browser, saved: str, tmp_p
     expect(
         page.get_by_role("figure", name="Messages per tick").get_by_text("received")
     ).to_be_visible()
-    expect(page.locator(".operations tbody tr")).to_have_count(2)
+    expect(page.locator("[data-transaction]")).to_have_count(2)
     expect(page.get_by_role("heading", name="Guarantees")).to_be_visible()
     page.locator("body").press("Home")
     expect_tick(page, 0)

@@ -10,9 +10,11 @@ from tests.browser.workbench import (
     expect_state,
     expect_text,
     expect_tick,
+    open_share,
     option,
     part,
     status,
+    unfold_checks,
     view_field,
     visit,
 )
@@ -65,13 +67,14 @@ def test_a_finished_run_can_be_rewound_or_run_again(page: Page, run_at: RunAt) -
     page.locator("body").press("End")
     option(page, "Time", "Run again").click()
     expect(page).not_to_have_url(re.compile(re.escape(before.split("?")[0])))
-    page.get_by_role("button", name="Share", exact=True).click()
+    open_share(page)
     expect(page.get_by_label("Seed", exact=True)).to_have_value("7")
 
 
 def test_a_check_explains_itself_and_moves_the_cursor(page: Page, run_at: RunAt) -> None:
     run = run_at(300, READ, "read")
     visit(page, run)
+    unfold_checks(page)
     check = page.locator('[data-check="read.3.1"]')
     expect(check).to_contain_text("9/9")
     check.click()
@@ -93,6 +96,9 @@ def test_a_check_explains_itself_and_moves_the_cursor(page: Page, run_at: RunAt)
 def test_an_undecided_check_has_not_passed(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(120, READ, "read"))
     undecided = page.locator("li.pending", has=page.locator("[data-check]"))
+    expect(part(page, "grade")).to_contain_text("6 checks to come")
+    expect(undecided).to_have_count(0)
+    unfold_checks(page)
     expect(undecided).to_have_count(6)
     expect(page.locator("[data-total]")).to_have_text("40 points to be won")
     expect(page.locator("[data-score]")).to_have_count(0)

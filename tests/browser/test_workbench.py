@@ -3,8 +3,18 @@
 from collections.abc import Callable
 from typing import Any
 
+import pytest
 from playwright.sync_api import Page, expect
-from tests.browser.workbench import action, expect_state, expect_text, part, status
+from tests.browser.in_sight import expect_little_in_sight
+from tests.browser.workbench import (
+    action,
+    expect_state,
+    expect_text,
+    expect_tick,
+    part,
+    status,
+    visit,
+)
 
 OpenPage = Callable[..., Page]
 Post = Callable[[str, dict[str, Any]], dict[str, Any]]
@@ -26,8 +36,8 @@ def test_a_finished_run_is_summed_up_zoomed_and_goes_on(open_page: OpenPage, pos
     )
     peer = page.locator('[data-peer="8"]')
     expect(status(page)).to_contain_text("well: Passed: 40 of 40 points.")
-    expect(part(page, "operations").get_by_title("2 failed as expected")).to_be_visible()
-    for name in "members", "events", "grade", "guarantees", "operations":
+    expect(part(page, "events")).to_contain_text("is refused, as expected")
+    for name in "members", "events", "grade":
         expect(part(page, name)).to_be_in_viewport(ratio=0.99)
 
     page.keyboard.press("c")
@@ -70,3 +80,53 @@ def test_a_finished_run_is_summed_up_zoomed_and_goes_on(open_page: OpenPage, pos
     expect(peer).to_have_attribute("data-status", "alive")
     page.go_back()
     expect(status(page)).to_contain_text("Passed: 40 of 40")
+
+
+def read_at(post: Post, tick: int) -> str:
+    return "/runs/" + post("/runs", {"scenario": "read", "paused": True, "tick": tick + 1})["id"]
+
+
+@pytest.mark.parametrize("tick", [160, 236, 699])
+def test_little_is_in_sight(page: Page, post: Post, tick: int) -> None:
+    visit(page, read_at(post, tick))
+    expect(page.locator("[data-total]")).to_be_visible()
+    expect(part(page, "events")).to_contain_text("Read of banut")
+    expect_little_in_sight(page)
+
+
+def test_a_cell_of_a_notebook_has_room_for_all_parts(page: Page, post: Post) -> None:
+    page.set_viewport_size({"width": 900, "height": 640})
+    visit(page, read_at(post, 236))
+    for name in "members", "events", "grade":
+        expect(part(page, name)).to_be_in_viewport(ratio=0.99)
+
+
+@pytest.mark.parametrize(
+    ("tab", "key", "title", "text"),
+    [("operations", "o", "Events", "Read of banut"), ("guarantees", "u", "Grade", "Durability")],
+)
+def test_operations_and_guarantees_keep_their_addresses_and_keys(
+    page: Page, post: Post, tab: str, key: str, title: str, text: str
+) -> None:
+    visit(page, f"{read_at(post, 236)}?tick=160&tab={tab}")
+    expect_tick(page, 160)
+    view = page.get_by_role("tabpanel", name=title)
+    expect(view).to_contain_text(text)
+    page.keyboard.press("r")
+    expect(view).to_have_count(0)
+    page.keyboard.press(key)
+    expect(view).to_contain_text(text)
+
+
+def test_a_filter_lists_the_operations_of_a_crowd_one_by_one(page: Page, post: Post) -> None:
+    visit(page, f"{read_at(post, 160)}?tab=operations&find=create")
+    expect(page.locator("[data-transaction]")).to_have_count(100)
+
+
+def test_the_network_cannot_be_split_before_it_has_two_members(page: Page, post: Post) -> None:
+    visit(page, f"{read_at(post, 20)}?tick=0")
+    split = page.get_by_role("button", name="Split network")
+    expect(split).to_be_disabled()
+    expect(split).to_have_attribute("title", "This needs 2 live members, and the group has 1.")
+    page.keyboard.press("End")
+    expect(split).to_be_enabled()

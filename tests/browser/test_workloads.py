@@ -15,15 +15,13 @@ def test_a_counter_is_added_to_and_read(
 ) -> None:
     page = open_page(run_at(50, COUNTER, "counter"))
     field = page.get_by_label("Operation to send")
-    expect(field).to_have_attribute("placeholder", "add 1")
+    expect(field).to_have_attribute("placeholder", "add 1 ↵")
     field.fill("create tea hot")
     field.press("Enter")
     expect(page.get_by_role("alert")).to_contain_text("Begin with add or read")
     field.fill("add 4 via 3")
     field.press("Enter")
-    expect(
-        part(page, "operations").get_by_role("button", name="add 4 at tick 50").first
-    ).to_be_visible()
+    expect(part(page, "events").get_by_title("through peer 3 at tick 50").first).to_be_visible()
     assert injected(page) == ["AT 50 ADD 4 VIA 3"]
     page.get_by_role("tab", name="History").click()
     expect(page.locator(".history")).to_contain_text("No read was due")

@@ -26,8 +26,19 @@ def status(page: Page) -> Locator:
 
 
 def part(page: Page, name: str) -> Locator:
-    """Return a part beside the ring: members, events, grade, guarantees or operations."""
+    """Return a part beside the ring: members, events, grade, or guarantees in its place."""
     return page.locator(f"[data-part={name}]")
+
+
+def unfold_checks(page: Page) -> None:
+    """List the checks that have not failed, too."""
+    part(page, "grade").get_by_role("button", name=re.compile(r"^\d+ checks? ")).click()
+
+
+def open_share(page: Page) -> None:
+    """Open *Share*, and what it folds."""
+    page.get_by_role("button", name="Share", exact=True).click()
+    page.get_by_text("More links and files").click()
 
 
 def selected(page: Page) -> Locator:

@@ -1,5 +1,6 @@
 <script lang="ts">
   /** The common faults, one click each, and the way to all others. */
+  import { plural } from "../run/phrasing";
   import { splitOf } from "../run/split";
   import type { Run } from "../run/run.svelte";
   import Icon from "../ui/Icon.svelte";
@@ -12,19 +13,25 @@
   const lasting = $derived([
     {
       line: "PARTITION HALVES",
+      fewest: 2,
       start: "Split network",
       end: "Heal the split",
       active: splitOf(run.faults, run.size)?.fault,
     },
     {
       line: "DROP 0.3",
+      fewest: 0,
       start: "Lose messages",
       end: "Stop the loss",
       active: run.faults.find(({ does }) => does === "loses"),
     },
   ]);
   const endsOthers = (one: FaultView) => run.faults.some((other) => other !== one && other.ends === one.ends);
-  const isDisabled = $derived(run.disabledReason !== null);
+  const members = $derived(run.shown!.peers.filter(({ state }) => state === "member").length);
+  /** Why a fault that needs `fewest` live members cannot begin at the cursor; null: it can. */
+  const obstacle = (fewest: number): string | null =>
+    run.disabledReason ??
+    (members < fewest ? `This needs ${plural(fewest, "live member")}, and the group has ${members}.` : null);
 
   function crash() {
     const victim = chooseVictim(run.shown!.peers, run.keys, run.selection, run.followedKey ?? undefined);
@@ -34,17 +41,18 @@
 
 <div class="row small" role="group" aria-label="Break it">
   <button
-    disabled={isDisabled || !run.shown!.peers.some(({ state }) => state === "member")}
-    title="The selected peer, else a replica of the key that the ring follows"
+    disabled={obstacle(1) !== null}
+    title={obstacle(1) ?? "The selected peer, else a replica of the key that the ring follows"}
     onclick={crash}
   >
     Crash a peer
   </button>
-  {#each lasting as { line, start, end, active } (line)}
+  {#each lasting as { line, fewest, start, end, active } (line)}
+    {@const reason = obstacle(active ? 0 : fewest)}
     <button
       class:active
-      disabled={isDisabled}
-      title="Adds {active?.ends ?? line}"
+      disabled={reason !== null}
+      title={reason ?? `Adds ${active?.ends ?? line}`}
       onclick={() => run.act(active?.ends ?? line)}
     >
       {!active ? start : endsOthers(active) ? "End all faults" : end}

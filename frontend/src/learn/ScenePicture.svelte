@@ -6,9 +6,9 @@
   import { groupsOf } from "../run/split";
   import { propertiesAt, statusOf } from "../run/history";
   import { viewIn } from "../views";
+  import Events from "../views/events/Events.svelte";
   import Grade from "../views/grade/Grade.svelte";
-  import Properties from "../views/guarantees/Properties.svelte";
-  import Operations from "../views/operations/Operations.svelte";
+  import Properties from "../views/grade/Properties.svelte";
   import WhyPanel from "../why/WhyPanel.svelte";
   import SelectionPanel from "../workbench/selection/SelectionPanel.svelte";
   import Timeline from "../workbench/timeline/Timeline.svelte";
@@ -90,11 +90,11 @@
       {#if panels.includes("faults")}<h2>Faults</h2>
         <FaultPalette {run} />{/if}
       {#if panels.includes("operations")}<h2>Operations</h2>
-        <Operations {run} hasField={false} />{/if}
+        <Events {run} onlyOperations />{/if}
       {#if panels.includes("properties")}<h2>Guarantees</h2>
         <Properties {run} />{/if}
       {#if panels.includes("grade")}<h2>Grade</h2>
-        <Grade {run} />{/if}
+        <Grade {run} hasGuarantees={false} />{/if}
     </div>
   {/if}
   {#if panels.includes("timeline")}<div class="view below" data-own-keys><Timeline {run} /></div>{/if}

@@ -22,8 +22,12 @@
   /** Between the discs of a very small ring, there is room for the main words only. */
   const inside = $derived(2 * (frame.radius - frame.disc));
   const isTight = $derived(inside < 9.5 * em);
-  const caption = $derived(isTight ? { ...whole, subject: "", details: [] } : whole);
   const room = $derived(isTight ? Math.max(6.5 * em, inside) : Math.max(10.5 * em, 1.7 * frame.rim));
+  /** A detail that is too long is broken at its commas, so that no number is cut off. */
+  const details = $derived(
+    whole.details.flatMap((one) => (fitText(one, room, em).text === one ? one : one.split(/(?<=,) /))),
+  );
+  const caption = $derived(isTight ? { ...whole, subject: "", details: [] } : { ...whole, details });
   const large = $derived(Math.max(1.25 * em, Math.min(2 * em, frame.radius / 7)));
   /** Heights of the rows, and where the first begins. */
   const seatRow = $derived(caption.seats.length && frame.radius > 6.75 * em ? 2.2 * em : 0);

@@ -56,8 +56,8 @@ export interface AftermathInput {
   readonly properties: readonly PropertyChange[];
   /** The run (b) beside the same run without the intervention (a); null: not known. */
   readonly comparison: Pick<Comparison, "operations" | "checks" | "marks_a" | "marks_b"> | null;
-  /** The checks that have failed, and whether more may; null: the intervention cannot change a grade. */
-  readonly grade: { readonly failed: readonly Check[]; readonly isFinal: boolean } | null;
+  /** The checks that have failed, whether more may, and whether that is after the cursor; null: the intervention cannot change a grade. */
+  readonly grade: { readonly failed: readonly Check[]; readonly isFinal: boolean; readonly isAhead?: boolean } | null;
 }
 
 const VIOLATIONS: Readonly<Record<string, string>> = {
@@ -128,7 +128,10 @@ export function describeAftermath(input: AftermathInput): { text: string; isBad:
   // How the group recovered would bury the harm.
   const facts = isBad ? harmed : recovery(input);
   const points = lost.reduce((sum, check) => sum + check.max - check.points, 0);
-  if (lost.length) facts.push(`${plural(lost.length, "check")} failed, for ${plural(points, "point")}`);
+  if (lost.length)
+    facts.push(
+      `${plural(lost.length, "check")} ${grade?.isAhead ? "will fail" : "failed"}, for ${plural(points, "point")}`,
+    );
   else if (comparison && grade?.isFinal) facts.push("that cost no points");
   else if (comparison && grade)
     facts.push(isBad ? "the checks have yet to judge that" : "that has cost no points so far");

@@ -146,7 +146,7 @@ const voteAction = (operation: OperationView): string => (meaningOf(operation).w
 
 /** Say how far an operation that still waits has come with `yes` votes. The replies to a write's query round are no votes. */
 export const quorumSoFar = (operation: OperationView, yes: number): string =>
-  `${Math.min(yes, operation.quorum)} ${meaningOf(operation).writes ? "stored it" : "answered"}, ${operation.quorum} needed`;
+  `${yes} ${meaningOf(operation).writes ? "stored it" : "answered"}, ${operation.quorum} needed`;
 
 /** Say in a few words why an operation had no success. */
 export function failureReason(operation: OperationView): string {

@@ -1,4 +1,4 @@
-/** What a run has come to: its points, operations and properties in a few words each. */
+/** What a run has come to: its points and properties in a few words each. */
 import type { Check, OperationView, RunGrade, RunVerdict } from "../wire";
 import type { Headline } from "./headline";
 import type { PropertyRow } from "./history";
@@ -27,24 +27,6 @@ export function scoreOf(grade: RunGrade | null): { won: number; lost: number; op
   return { won, lost: max - won - open, open, max };
 }
 
-export function operationsResult(operations: readonly OperationView[], { expected, wrong }: Judged): Headline | null {
-  const counts = { "found wrong": 0, unanswered: 0, succeeded: 0, refused: 0, "failed as expected": 0, open: 0 };
-  const WORDS = { success: "succeeded", failure: "refused", timeout: "unanswered", lost: "unanswered" } as const;
-  for (const { transaction, outcome } of operations)
-    counts[
-      !outcome
-        ? "open"
-        : wrong.has(transaction)
-          ? "found wrong"
-          : expected.has(transaction)
-            ? "failed as expected"
-            : WORDS[outcome]
-    ]++;
-  const parts = Object.entries(counts).flatMap(([word, count]) => (count ? `${count} ${word}` : []));
-  const tone = counts["found wrong"] || counts.unanswered ? "bad" : "good";
-  return parts[0] ? { text: parts.join(", "), brief: parts[0], tone } : null;
-}
-
 const isViolated = ({ standing, before }: PropertyRow): boolean => standing === "violated" || before;
 
 const isUndecided = ({ standing, isUntested }: PropertyRow): boolean => standing === "open" && !isUntested;
@@ -56,8 +38,7 @@ export function propertiesResult(rows: readonly PropertyRow[]): Headline | null 
   if (outside) return { text: "outside the node's assumptions", tone: "doubtful", tick: outside.changedAt - 1 };
   if (open.length) return { text: `${open.length} not decided yet`, tone: "doubtful" };
   const untested = rows.filter(({ isUntested }) => isUntested).length;
-  const brief = `${untested} not checked`;
-  if (untested) return { text: `${brief}, ${rows.length - untested} hold`, brief, tone: "plain" };
+  if (untested) return { text: `${untested} not checked, ${rows.length - untested} hold`, tone: "plain" };
   return rows.length ? { text: "all hold", tone: "good" } : null;
 }
 
@@ -67,15 +48,29 @@ export const checksOf = (grade: RunGrade | null): Check[] => (grade ? [...grade.
 export const whyCheck = ({ id }: Check, end: number | null = null): string =>
   `check=${id}${end === null ? "" : `&tick=${end}`}`;
 
-/** Return the headline about the checks that have failed so far; null: none has. */
-export function failedChecks(grade: RunGrade | null): Headline | null {
+/** Return the tick of the first failed check from `since` on, or the end of the operation that it is about; null: none. */
+export function failureSince(
+  since: number,
+  grade: RunGrade | null,
+  operations: readonly OperationView[],
+): number | null {
+  const ticks = checksOf(grade).flatMap(({ passed, tick }) =>
+    passed === false && tick !== null && tick >= since ? tick : [],
+  );
+  if (!ticks.length) return null;
+  const tick = Math.min(...ticks);
+  return operations.find((one) => hasFailed(one) && one.started <= tick && tick <= one.ended!)?.ended ?? tick;
+}
+
+/** Return the headline about the checks that have failed so far; null: none has. `isAhead`: after the cursor. */
+export function failedChecks(grade: RunGrade | null, isAhead = false): Headline | null {
   const failed = checksOf(grade).filter(({ passed }) => passed === false);
   const [first] = failed;
   if (!first) return null;
   const which =
     failed.length > 1
-      ? `${failed.length} checks have failed, first “${first.title}”`
-      : `The check “${first.title}” has failed`;
+      ? `${failed.length} checks ${isAhead ? "will fail" : "have failed"}, first “${first.title}”`
+      : `The check “${first.title}” ${isAhead ? "will fail" : "has failed"}`;
   return {
     text: `${which}: ${plural(scoreOf(grade)!.lost, "point")} lost.`,
     tone: "bad",

@@ -1,6 +1,14 @@
 /** The open run: its model, drawn at most once per animation frame, and the actions of the user. */
 import { untrack } from "svelte";
-import { type Focus, DEFAULT_FOCUS, type RunRoute, runRoute, type Selection, type Suggestion } from "../routing/routes";
+import {
+  type Focus,
+  DEFAULT_FOCUS,
+  type RunRoute,
+  runRoute,
+  type Selection,
+  snapshotAfter,
+  type Suggestion,
+} from "../routing/routes";
 import { showToast } from "../ui/toasts.svelte";
 import type {
   ActionInfo,
@@ -31,7 +39,7 @@ import { type Headline, headlines } from "./headline";
 import { type MarkKind, operationIn, operationsAt, propertiesAt, ticksOf } from "./history";
 import { LatestQuery } from "./latestQuery.svelte";
 import { cellTable, type Concepts, conceptsOf, restrictTo, withAttributes, withLooks } from "./node";
-import { AFTERGLOW, hasFailed } from "./operations";
+import { AFTERGLOW } from "./operations";
 import { blockOf, type PeerAppearance, peerAppearances } from "./peers";
 import {
   actsInBranch,
@@ -44,7 +52,7 @@ import {
   transition,
   UNTOUCHED,
 } from "./playback";
-import { checksOf, expectedFailures, failedChecks, passedChecks, scoreOf, verdictOf, withVerdict } from "./results";
+import { expectedFailures, failedChecks, failureSince, passedChecks, scoreOf, verdictOf, withVerdict } from "./results";
 import type { OpenSource, RunSource, Topic } from "./source";
 import { RunStory } from "./runStory.svelte";
 import { servedFiles } from "./servedFiles.svelte";
@@ -57,6 +65,7 @@ const NO_FAULTS: readonly FaultView[] = [];
 const MAX_LABEL_LENGTH = 80;
 /** Ticks that a person gets to try things out, also past the end of a run. */
 const MORE_TICKS = 500;
+const HAS_TEST = /^\s*(CRUD_TEST|SINGLE_FAILURE)/m;
 /** Topics that are not available for the replay of a log. */
 const SIMULATED_ONLY: readonly Topic[] = ["messages", "why", "consistency"];
 
@@ -70,9 +79,6 @@ const REACTION_MS = 1200;
 
 const isInconsistent = ({ properties }: RunModel): boolean =>
   properties.some(({ name, standing }) => name === "consistency" && standing === "violated");
-
-const hasFailedSince = (grade: RunGrade | null, since: number): boolean =>
-  checksOf(grade).some(({ passed, tick }) => passed === false && tick !== null && tick >= since);
 
 export class Run extends Cursor {
   model: RunModel = $state.raw(emptyModel(""));
@@ -140,10 +146,14 @@ export class Run extends Cursor {
   /** The grade at the cursor, or the last one received; see its `tick`. */
   readonly grade: RunGrade | null = $derived.by(() => {
     if (this.keptGrade && this.cursor >= this.keptGrade.tick) return this.keptGrade;
-    return this.inPast && !this.isReplay ? (this.grades.answer ?? this.model.grade) : this.model.grade;
+    return this.inPast && !this.isReplay && !this.isAtFailedCheck
+      ? (this.grades.answer ?? this.model.grade)
+      : this.model.grade;
   });
   /** The rubrics have checks for its scenario; those of lessons and of nodes rarely do. */
   readonly isGraded = $derived(scoreOf(this.grade) !== null);
+  /** It has a grade, or a note on why not. */
+  readonly hasTest = $derived(this.isReplay || this.isGraded || HAS_TEST.test(this.info?.scenario ?? ""));
   /** The verdicts of the properties at the cursor. */
   readonly verdicts = $derived(propertiesAt(this.properties, this.shown?.tick ?? 0, this.node?.workload?.rule));
   /** All operations and the grade of the whole run, whatever the cursor shows. */
@@ -195,7 +205,8 @@ export class Run extends Cursor {
     const hasPassed =
       this.grade && this.grade.tick <= this.cursor && this.headlines.every(({ tone }) => tone !== "bad");
     return withVerdict(
-      failedChecks(this.grade) ?? (hasPassed ? passedChecks(this.grade, whose) : null),
+      failedChecks(this.grade, this.isAtFailedCheck && this.inPast) ??
+        (hasPassed ? passedChecks(this.grade, whose) : null),
       this.headlines,
     );
   });
@@ -203,17 +214,12 @@ export class Run extends Cursor {
   readonly hasPassed = $derived(
     this.status[0]?.tone === "good" && (this.hasEnded || (this.grade !== this.keptGrade && !!passedChecks(this.grade))),
   );
-  /** Time has stopped because an action made a check fail. */
-  readonly isAtFailedCheck = $derived.by(() => {
-    const since = this.info?.injected.at(-1)?.tick ?? Infinity;
-    return this.isAtRest && !this.inPast && !this.keptGrade && hasFailedSince(this.grade, since);
-  });
+  /** The snapshot to which the cursor went when an action made a check fail. */
+  private failureShown: number | null = $state(null);
+  /** Time has stopped there. The course may decide the check later, so the grade looks ahead. */
+  readonly isAtFailedCheck: boolean = $derived.by(() => this.isAtRest && this.cursor === this.failureShown);
   /** The operation that is under way at the cursor, or has just ended. */
   readonly currentOperation: OperationView | null = $derived.by(() => {
-    // The course decides a check when it sends its next operation, whose success would belie the headline.
-    const failed =
-      this.isAtFailedCheck && this.operations.findLast((one) => hasFailed(one) && !this.expected.has(one.transaction));
-    if (failed) return failed;
     const recent = this.operations.filter(({ ended }) => ended === null || this.tick - ended <= AFTERGLOW);
     if (recent.length > FEW_OPERATIONS) return null;
     return recent.findLast(({ key }) => key === this.followedKey) ?? recent[0] ?? null;
@@ -477,6 +483,7 @@ export class Run extends Cursor {
 
   /** In the past, replay; at the end, pause or resume the run, or go on past its end. */
   override togglePlay(): void {
+    if (this.isAtFailedCheck && !this.hasJustStopped) this.goToEnd();
     void this.handle({ type: "toggle" });
   }
 
@@ -643,9 +650,21 @@ export class Run extends Cursor {
     if (!live || !info) return false;
     if (!is_fault)
       return live.tick > tick + 1 && operations.every(({ started, ended }) => started < tick || ended !== null);
-    if (!this.keptGrade && grade && grade.tick <= live.tick && hasFailedSince(grade, tick)) return true;
+    if (!this.keptGrade && grade && grade.tick <= live.tick && failureSince(tick, grade, operations) !== null)
+      return true;
     const awaitsChecks = !this.keptGrade && (scoreOf(grade)?.open ?? 0) > 0;
     return !awaitsChecks && settledAt(tick, properties, patienceOf(info), live.tick) !== null;
+  }
+
+  /** Pause, and show the tick at which a check has failed, if one has. */
+  private async stopAfter({ tick, is_fault }: ActionInfo): Promise<void> {
+    const { grade, operations, info, pastTick } = this.next;
+    const failure = is_fault && !this.keptGrade ? failureSince(tick, grade, operations) : null;
+    if (info?.state !== "running") return;
+    await this.handle({ type: "playedOut" });
+    this.failureShown = failure === null ? null : snapshotAfter(failure);
+    // A cursor that a person has placed stays there.
+    if (this.failureShown !== null && pastTick === null && this.next.pastTick === null) this.seek(this.failureShown);
   }
 
   /** Undo the last injected action: remove it if it is pending, else create a branch without it. */
@@ -746,7 +765,7 @@ export class Run extends Cursor {
       this.histories.request(`tick=${this.next.live!.tick}`);
     const { awaited } = this.playback;
     if (awaited && (message.type === "frame" || message.type === "grade") && this.isPlayedOut(awaited))
-      void this.handle({ type: "playedOut" });
+      void this.stopAfter(awaited);
     if (this.next.missed) void this.source.watch();
     if (message.type === "linked" && message.link === "live") void this.load();
     if (message.type === "frame" && this.next.pastTick !== null && !this.next.past) void this.fetchPast();

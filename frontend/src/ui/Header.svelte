@@ -1,11 +1,9 @@
 <script lang="ts">
-  /** Top bar of every page: link to the start page, title, theme and help. */
+  /** Top bar of every page: link to the start page, title and help. */
   import type { Snippet } from "svelte";
   import { START } from "../routing/routes";
   import { link } from "../routing/router.svelte";
   import Help, { type KeyHelp } from "./Help.svelte";
-  import Icon from "./Icon.svelte";
-  import { colours } from "./theme.svelte";
 
   let {
     home = true,
@@ -20,7 +18,6 @@
     children?: Snippet;
     tools?: Snippet;
   } = $props();
-  const ICONS = { system: "system", light: "sun", dark: "moon" } as const;
 </script>
 
 {#snippet brand()}
@@ -40,14 +37,6 @@
   {@render children?.()}
   <div class="tools">
     {@render tools?.()}
-    <button
-      class="bare"
-      aria-label="Theme: {colours.theme}. Change it"
-      title="Theme: {colours.theme}"
-      onclick={() => colours.next()}
-    >
-      <Icon name={ICONS[colours.theme]} />
-    </button>
     <Help {keys} />
   </div>
 </header>

@@ -18,7 +18,7 @@
     ["Enter on a peer", "its actions"],
     ["Ctrl Z", "undo"],
     ["r  a  m  h  c", "ring, attributes of a node, messages, history of a key, counts"],
-    ["l  e  g  o  u  t", "enlarge membership, events, grade, operations, guarantees, output"],
+    ["l  e  g  t", "enlarge membership, events and operations (also o), grade and guarantees (also u), output"],
     ["Esc", "close, clear the selection"],
   ];
   const GLOSSARY: readonly (readonly [string, string])[] = [
@@ -72,10 +72,12 @@
 </script>
 
 <script lang="ts">
-  /** Help: keyboard shortcuts and glossary, opened with `?`. */
+  /** Help: theme, keyboard shortcuts and glossary, opened with `?`. */
   import { IS_SITE, ROOT } from "../routing/routes";
+  import Icon from "./Icon.svelte";
   import { isTyping } from "./keyboard";
   import Modal from "./Modal.svelte";
+  import { colours } from "./theme.svelte";
 
   let {
     keys = KEYS,
@@ -84,6 +86,7 @@
     keys?: KeyHelp | undefined;
   } = $props();
   let open = $state(false);
+  const ICONS = { system: "system", light: "sun", dark: "moon" } as const;
 
   function openOnKey(event: KeyboardEvent) {
     if (event.key !== "?" || isTyping(event)) return;
@@ -96,13 +99,18 @@
 <button
   class="bare"
   aria-label="Help: keyboard and glossary"
-  title="Keyboard and glossary (?)"
+  title="Keyboard, glossary and theme (?)"
   onclick={() => (open = true)}
 >
   ?
 </button>
 {#if open}
   <Modal title="Keyboard and glossary" width="52rem" onclose={() => (open = false)}>
+    <p>
+      <button class="small" aria-label="Theme: {colours.theme}. Change it" onclick={() => colours.next()}>
+        <Icon name={ICONS[colours.theme]} /> Theme: {colours.theme}
+      </button>
+    </p>
     <dl class="keys">
       {#each [...keys, ["?", "this help"]] as [names, meaning] (names)}
         <dt><kbd>{names}</kbd></dt>

@@ -4,7 +4,6 @@
     pause: "M4 3h3v10H4zM9 3h3v10H9z",
     back: "M11 3.5v9L5 8z",
     forward: "M5 3.5v9L11 8z",
-    start: "M4 3h1.6v10H4zM12.5 3.5v9L6.5 8z",
     end: "M10.4 3H12v10h-1.6zM3.5 3.5v9l6-4.5z",
     previous: "M3.5 5l3 3-3 3-3-3zM15 3.5v9L8 8z",
     next: "M12.5 5l3 3-3 3-3-3zM1 3.5v9L8 8z",

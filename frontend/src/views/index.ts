@@ -7,11 +7,9 @@ import Attributes from "./attributes/Attributes.svelte";
 import Counts from "./counts/Counts.svelte";
 import Events from "./events/Events.svelte";
 import Grade from "./grade/Grade.svelte";
-import Properties from "./guarantees/Properties.svelte";
 import HistoryView from "./history/HistoryView.svelte";
 import Members from "./members/Members.svelte";
 import Messages from "./messages/Messages.svelte";
-import Operations from "./operations/Operations.svelte";
 import Output from "./output/Output.svelte";
 import RingView from "./ring/RingView.svelte";
 
@@ -20,6 +18,8 @@ export interface View {
   readonly title: string;
   /** Keyboard shortcut. */
   readonly key: string;
+  /** Name and shortcut of what it shows besides; they open it, too. */
+  readonly includes?: Pick<View, "name" | "key">;
   /** Shows the run as a diagram, or as tables if `run.focus.table` is set. */
   readonly View: Component<{ run: Run }>;
   /** It stands beside the ring, small, and is a tab only while it is enlarged. */
@@ -38,8 +38,6 @@ export interface View {
 
 const MATRIX = "Rows are observers, columns members; ticks since the last heartbeat.";
 const LIST = { isPart: true, isList: true };
-/** A scenario with a test of the course has a grade, or a note on why not. */
-const HAS_TEST = /^\s*(CRUD_TEST|SINGLE_FAILURE)/m;
 
 export const VIEWS: readonly View[] = [
   { name: "ring", title: "Ring", key: "r", View: RingView },
@@ -63,18 +61,18 @@ export const VIEWS: readonly View[] = [
     canSort: (run) => blockOf(run.shown!) === 1,
     caption: MATRIX,
   },
-  { name: "events", title: "Events", key: "e", View: Events, ...LIST },
+  { name: "events", title: "Events", key: "e", includes: { name: "operations", key: "o" }, View: Events, ...LIST },
   {
     name: "grade",
     title: "Grade",
     key: "g",
+    includes: { name: "guarantees", key: "u" },
     View: Grade,
     ...LIST,
-    fits: (run) => run.isReplay || run.isGraded || HAS_TEST.test(run.info!.scenario),
+    fits: (run) => run.hasTest,
   },
-  { name: "operations", title: "Operations", key: "o", View: Operations, ...LIST, fits: (run) => run.has.clients },
+  { name: "guarantees", title: "Guarantees", key: "u", View: Grade, ...LIST, fits: (run) => !run.hasTest },
   { name: "output", title: "Output", key: "t", View: Output, ...LIST, fits: (run) => run.output.length > 0 },
-  { name: "guarantees", title: "Guarantees", key: "u", View: Properties, ...LIST, fits: (run) => !run.isReplay },
 ];
 
 /** The views that a run offers. */
@@ -82,4 +80,5 @@ export const viewsOf = (run: Run): readonly View[] =>
   VIEWS.filter(({ topic, fits }) => (!topic || run.canAnswer(topic)) && (!fits || fits(run)));
 
 /** The open view; default: the ring. */
-export const viewIn = (run: Run): View => viewsOf(run).find(({ name }) => name === run.focus.tab) ?? VIEWS[0]!;
+export const viewIn = (run: Run): View =>
+  viewsOf(run).find(({ name, includes }) => name === run.focus.tab || includes?.name === run.focus.tab) ?? VIEWS[0]!;

@@ -1,6 +1,7 @@
 <script lang="ts">
-  /** The most serious headline of the run, and pending injected actions. */
-  import { tick } from "svelte";
+  /** The most serious headline of the run, what a person's faults have done, and pending injected actions. */
+  import { tick, untrack } from "svelte";
+  import { followAftermath } from "../faults/followAftermath.svelte";
   import type { Headline } from "../run/headline";
   import type { Run } from "../run/run.svelte";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
@@ -27,6 +28,9 @@
     })),
     ...withVerdict(verdict, run.status),
   ]);
+  const aftermath = $derived.by(followAftermath(untrack(() => run)));
+  /** Where both tell of one failed check, the sentence that has the cause is the headline. The final verdict stays. */
+  const isCause = $derived(aftermath?.why !== undefined && aftermath.why === lines[0]!.why && !run.hasEnded);
   const isPassed = $derived(lines[0]!.tone === "good" && (verdict !== null || run.hasPassed));
   const suggestion = $derived(run.focus.suggestions[0]);
   // A wait of the store outranks a suggestion; a write that is only on a disk does not.
@@ -55,20 +59,40 @@
   }
 </script>
 
-{#snippet line(one: Headline)}
+{#snippet line(one: Headline, told: typeof aftermath = null)}
   <Verdict state={VERDICTS[one.tone]} word={WORDS[one.tone]} />
-  <span class="text" class:error={one.covers?.includes("code")} title={one.text}>
-    <Sentence text={(isToldElsewhere && one.brief) || one.text} />
-  </span>
+  <div class="words">
+    {#if !(told && isCause)}
+      <span class="text" class:error={one.covers?.includes("code")} title={one.text}>
+        <Sentence text={(isToldElsewhere && one.brief) || one.text} />
+      </span>
+    {/if}
+    {#if told}
+      <p
+        class={isCause ? "text" : "small"}
+        aria-live={run.isMoving ? "off" : "polite"}
+        data-aftermath={told.isOver ? "over" : "lasts"}
+      >
+        <Sentence text={told.text} />
+      </p>
+    {/if}
+  </div>
   {#if explains(one) || one.tick !== undefined || one.key}
     {@const word = explains(one) ? "Why?" : "Show"}
-    <button class="why small" aria-label="{word} {one.text}" onclick={() => show(one)}>{word}</button>
+    <button class="why small" aria-label="{word} {told && isCause ? told.text : one.text}" onclick={() => show(one)}>
+      {word}
+    </button>
   {/if}
 {/snippet}
 
 <section class="status {lines[0]!.tone}" class:passed={isPassed} data-tone={lines[0]!.tone} aria-label="Status">
   <div class="line first">
-    {@render line(lines[0]!)}
+    {@render line(lines[0]!, aftermath)}
+    {#if aftermath && run.isSimulated && !run.pendingActions.length}
+      <button class="link undo" title="Go back to before the last action (Ctrl Z)" onclick={() => run.undo()}>
+        Undo
+      </button>
+    {/if}
     {#if lines.length > 1}
       <button class="link more" aria-expanded={open} onclick={() => (open = !open)}>
         {isPassed ? plural(lines.length - 1, "note") : `and ${lines.length - 1} more`}
@@ -149,7 +173,11 @@
   .first {
     flex: 1;
   }
-  .first > .text {
+  .words {
+    min-width: 0;
+    line-height: 1.2;
+  }
+  .first .text {
     font-size: 1rem;
     font-weight: 600;
     line-height: 1.2;
@@ -195,22 +223,23 @@
     .first {
       display: grid;
       flex-basis: 100%;
-      grid-template: 1fr auto / auto minmax(0, 1fr) auto;
+      grid-template: 1fr auto auto / auto minmax(0, 1fr) auto;
       gap: 0 0.5rem;
       min-height: 3.375rem;
     }
     .first > :global(.sign),
-    .first > .text {
-      grid-row: span 2;
+    .words {
+      grid-row: span 3;
     }
-    .first > .text {
+    .first .text {
       font-size: var(--body);
     }
     .first > button {
       grid-column: 3;
       justify-self: end;
     }
-    .more {
+    .more,
+    .undo {
       min-height: 1.5rem;
       font-size: var(--small);
     }

@@ -2,20 +2,16 @@
   /** Layout of the workbench: the view in the middle, the parts on both sides, the timeline below. */
   import { type Snippet, untrack } from "svelte";
   import ActiveFaults from "../faults/ActiveFaults.svelte";
-  import Aftermath from "../faults/Aftermath.svelte";
   import FaultBar from "../faults/FaultBar.svelte";
   import FaultPalette from "../faults/FaultPalette.svelte";
   import type { Headline } from "../run/headline";
-  import { operationsResult, propertiesResult } from "../run/results";
   import type { Run } from "../run/run.svelte";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import SidePanel from "../ui/SidePanel.svelte";
   import { viewIn } from "../views";
   import Events from "../views/events/Events.svelte";
   import Grade from "../views/grade/Grade.svelte";
-  import Properties from "../views/guarantees/Properties.svelte";
   import Members from "../views/members/Members.svelte";
-  import Operations from "../views/operations/Operations.svelte";
   import Output from "../views/output/Output.svelte";
   import WhyPanel from "../why/WhyPanel.svelte";
   import HeadlineBar from "./HeadlineBar.svelte";
@@ -64,8 +60,6 @@
   $effect(() => document.documentElement.style.setProperty("--below", `${below}px`));
 </script>
 
-{#snippet guarantees()}<Properties {run} compact />{/snippet}
-
 <div class="page" translate="no">
   <div>
     <RunHeader {run} />
@@ -98,7 +92,6 @@
           <ViewTabs {run}>
             {#if run.isSimulated}<FaultBar {run} />{/if}
           </ViewTabs>
-          <div class="aftermath"><Aftermath {run} /></div>
         {:else}
           <div class="blank" aria-hidden="true"></div>
         {/if}
@@ -106,34 +99,12 @@
       <div class="sides" aria-busy={!ready}>
         <div class="side right">
           {#if ready}
-            <Part
-              {run}
-              name="grade"
-              summary={{
-                text: run.inPast && !run.isReplay ? `as of tick ${run.tick}` : "the course's checks",
-                tone: "plain",
-              }}
-            >
+            <Part {run} name="grade" summary={run.isAtFailedCheck && run.inPast ? "looks ahead" : ""}>
               <Grade {run} compact />
             </Part>
-            <Part
-              {run}
-              name="guarantees"
-              summary={propertiesResult(run.verdicts)}
-              children={run.isGraded && run.has.clients ? undefined : guarantees}
-            />
-            <Part {run} name="operations" summary={operationsResult(run.operations, run)}>
-              <Operations {run} compact />
-            </Part>
-            <Part
-              {run}
-              name="output"
-              summary={{
-                text:
-                  run.selection?.type === "peer" ? `what peer ${run.selection.peer} prints` : "what the peers print",
-                tone: "plain",
-              }}
-            >
+            <Part {run} name="guarantees"><Grade {run} compact /></Part>
+            <Part {run} name="events"><Events {run} compact /></Part>
+            <Part {run} name="output" summary={run.selection?.type === "peer" ? `of peer ${run.selection.peer}` : ""}>
               <Output {run} compact />
             </Part>
           {/if}
@@ -146,8 +117,7 @@
               </div>
             {/if}
             {#if run.isSimulated}<ActiveFaults {run} />{/if}
-            <Part {run} name="events"><Events {run} compact /></Part>
-            <Part {run} name="members" summary={{ text: "who hears whom", tone: "plain" }}>
+            <Part {run} name="members" summary="who hears whom">
               <Members {run} compact />
             </Part>
           {/if}
@@ -185,14 +155,6 @@
     position: relative;
     grid-area: centre;
   }
-  /* Over the legend, so that the ring does not move under the pointer. */
-  .aftermath {
-    position: absolute;
-    inset: auto 0.5rem 0.25rem;
-  }
-  .aftermath > :global(*) {
-    min-height: 2.625rem;
-  }
   .card,
   .panel,
   .sides {
@@ -225,9 +187,6 @@
   }
   .side > :global([data-part="members"].open) {
     height: 17rem;
-  }
-  .side > :global(:is([data-part="events"], [data-part="operations"])) {
-    max-height: 15rem;
   }
   .status {
     min-height: 2.75rem;
@@ -273,6 +232,20 @@
     }
   }
 
+  /* The parts share the height of their one column, so that each is in sight. */
+  @media (min-width: 761px) {
+    @container page (width < 68rem) {
+      .desk:not(.guided) .side > :global(.open) {
+        flex: 0 1 auto;
+        min-height: 7.5rem;
+      }
+      .desk:not(.guided) .side > :global([data-part="members"].open) {
+        flex-shrink: 3;
+        min-height: 11rem;
+      }
+    }
+  }
+
   /* Three columns: everything is in sight. */
   @container page (min-width: 68rem) {
     .desk,
@@ -313,7 +286,7 @@
       min-height: 6rem;
       max-height: none;
     }
-    .desk:not(.guided) .side > :global(:is([data-part="events"], [data-part="operations"], [data-part="output"]).open) {
+    .desk:not(.guided) .side > :global([data-part="output"].open) {
       flex: 1 1 0;
       min-height: 8.5rem;
     }
@@ -333,9 +306,6 @@
     .desk:not(.guided) .selected.inspected {
       flex: none;
       order: -3;
-    }
-    .desk:not(.guided) .left:has(.selected) > :global([data-part="events"].open) {
-      min-height: 4rem;
     }
   }
 
@@ -370,10 +340,6 @@
     }
     .asking .sides {
       display: flex;
-    }
-    .aftermath {
-      position: static;
-      margin: 0 0.5rem 0.25rem;
     }
     /* A list that scrolls by itself would swallow the swipe that is meant for the page. */
     .side :global(.body) {

@@ -1,7 +1,6 @@
 <script lang="ts">
   /** A part beside the ring: its title, a few words on its state, and a button that enlarges it into the middle. */
   import type { Snippet } from "svelte";
-  import type { Headline } from "../run/headline";
   import type { Run } from "../run/run.svelte";
   import Icon from "../ui/Icon.svelte";
   import { viewIn, viewsOf } from "../views";
@@ -9,15 +8,14 @@
   let {
     run,
     name,
-    summary = null,
+    summary = "",
     children,
   }: {
     run: Run;
     /** Of its view. */
     name: string;
-    summary?: Pick<Headline, "text" | "brief" | "tone"> | null;
-    /** undefined: only the title has room. */
-    children?: Snippet | undefined;
+    summary?: string;
+    children: Snippet;
   } = $props();
 
   const view = $derived(viewsOf(run).find((one) => one.name === name));
@@ -30,12 +28,10 @@
 </script>
 
 {#if view}
-  <section class:open={children && !isLarge} aria-label={view.title} data-part={name}>
+  <section class:open={!isLarge} aria-label={view.title} data-part={name}>
     <div class="head">
       <h2>{view.title}</h2>
-      <span class="small one-line {summary?.tone === 'bad' ? 'bad' : 'quiet'}" title={summary?.text}>
-        {summary?.brief ?? summary?.text}
-      </span>
+      <span class="small one-line quiet">{summary}</span>
       <button
         class="bare small"
         aria-label="{isLarge ? 'Shrink' : 'Enlarge'} {view.title}"
@@ -45,7 +41,7 @@
         <Icon name={isLarge ? "shrink" : "enlarge"} size={0.875} />
       </button>
     </div>
-    {#if children && !isLarge}<div class="body">{@render children()}</div>{/if}
+    {#if !isLarge}<div class="body">{@render children()}</div>{/if}
   </section>
 {/if}
 

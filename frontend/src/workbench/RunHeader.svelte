@@ -65,7 +65,8 @@
         </span>
       </div>
       {#if !(state === "finished" && run.inPast && !run.isReplay)}<span class="pill small {state}">{word}</span>{/if}
-      {#if score && !score.open}
+      <!-- At the end, headline and grade have the score. -->
+      {#if score && !score.open && (isAhead || run.keptGrade || run.focus.why !== null || run.focus.story !== null)}
         <button
           class="score"
           class:full={!isAhead && !score.lost && run.properties.every(({ standing }) => standing !== "violated")}

@@ -27,6 +27,7 @@
     ["shiviz.log", `for ShiViz: the causal order of only the last ${SHIVIZ_TICKS} ticks`],
     ["trace.json", "for Perfetto and Chrome: one track per peer"],
   ] as const;
+  const USUAL = ["run.conf", "run.html", "dbg.log"];
   const files = $derived(run.isReplay ? FILES.filter(([name]) => name === "dbg.log") : FILES);
 
   async function linkTo({ name, conf, run_id }: RunInfo, here: RunRoute): Promise<string | null> {
@@ -47,57 +48,80 @@
   const kilobytes = (size: number) => `${(size / 1000).toFixed(1)} kB`;
 </script>
 
+{#snippet serverLink(here: string)}
+  {#if !IS_SITE}
+    <CopyField
+      label="Link to this tick, for users of this server"
+      what="link to this tick"
+      text={here}
+      hint={IS_LOCALHOST ? "This server runs on your own machine; others cannot reach it." : ""}
+    />
+  {/if}
+{/snippet}
+
+{#snippet packedLink(info: RunInfo, route: RunRoute)}
+  {#await linkTo(info, route) then packed}
+    {#if packed && packed.length <= MAX_LINK_LENGTH}
+      <CopyField
+        label="Link that contains the run, for any Ringscope ({kilobytes(packed.length)})"
+        what="link that contains the run"
+        text={packed}
+        hint="{IS_SITE && run.node
+          ? 'It carries the code of your node. '
+          : ''}It works on every Ringscope server{run.node
+          ? ` that has this version of ${run.node.source}`
+          : ''}: put that server's address in front of /play."
+      />
+    {:else if packed}
+      <p class="quiet small">
+        The run is too long for a link that contains it: {kilobytes(packed.length)} of at most {kilobytes(
+          MAX_LINK_LENGTH,
+        )}. Share its run.conf{run.node ? ` and ${run.node.source}` : ""} instead.
+      </p>
+    {/if}
+  {/await}
+{/snippet}
+
+{#snippet list(some: readonly (typeof FILES)[number][], route: RunRoute)}
+  <ul>
+    {#each some as [name, meaning] (name)}
+      <li>
+        <a href={addressOf(name, route)} download="{run.info!.name}-{name}">{name}</a>
+        <span class="quiet small">{meaning}</span>
+      </li>
+    {/each}
+  </ul>
+{/snippet}
+
 <button class="bare" aria-label="Share" title="Share this tick" onclick={() => (route = run.routeAt(run.cursor))}>
   <Icon name="share" />
 </button>
 {#if route && run.info}
   {@const here = location.origin + formatUrl(route)}
   <Modal title="Share tick {lastTickOf(route.tick ?? 0)} of {run.info.name}" onclose={() => (route = null)}>
-    {#if !IS_SITE}
-      <CopyField
-        label="Link to this tick, for users of this server"
-        what="link to this tick"
-        text={here}
-        hint={IS_LOCALHOST ? "This server runs on your own machine; others cannot reach it." : ""}
-      />
-    {/if}
-    {#await linkTo(run.info, route) then packed}
-      {#if packed && packed.length <= MAX_LINK_LENGTH}
-        <CopyField
-          label="Link that contains the run, for any Ringscope ({kilobytes(packed.length)})"
-          what="link that contains the run"
-          text={packed}
-          hint="{IS_SITE && run.node
-            ? 'It carries the code of your node. '
-            : ''}It works on every Ringscope server{run.node
-            ? ` that has this version of ${run.node.source}`
-            : ''}: put that server's address in front of /play."
-        />
-      {:else if packed}
-        <p class="quiet small">
-          The run is too long for a link that contains it: {kilobytes(packed.length)} of at most {kilobytes(
-            MAX_LINK_LENGTH,
-          )}. Share its run.conf{run.node ? ` and ${run.node.source}` : ""} instead.
-        </p>
-      {/if}
-    {/await}
-    {#if run.info.run_id}
-      <CopyField
-        label="Run id: identical runs have the same one on every machine"
-        what="run id"
-        text={run.info.run_id}
-      />
-      <CopyField label="Seed" what="seed" text={String(run.info.seed)} />
-    {/if}
-    <h3>Files of the whole run</h3>
-    <ul>
-      {#each files as [name, meaning] (name)}
-        <li>
-          <a href={addressOf(name, route)} download="{run.info.name}-{name}">{name}</a>
-          <span class="quiet small">{meaning}</span>
-        </li>
-      {/each}
-    </ul>
+    {#if run.info.conf}{@render packedLink(run.info, route)}{:else}{@render serverLink(here)}{/if}
+    {@render list(
+      files.filter(([name]) => USUAL.includes(name)),
+      route,
+    )}
+    {#if !run.isReplay}<details>
+        <summary class="more">More links and files</summary>
+        <div class="stack">
+          {#if run.info.conf}{@render serverLink(here)}{/if}
+          {#if run.info.run_id}
+            <CopyField
+              label="Run id: identical runs have the same one on every machine"
+              what="run id"
+              text={run.info.run_id}
+            />
+            <CopyField label="Seed" what="seed" text={String(run.info.seed)} />
+          {/if}
+          {@render list(
+            files.filter(([name]) => !USUAL.includes(name)),
+            route,
+          )}
+        </div>
+      </details>{/if}
   </Modal>
 {/if}
 

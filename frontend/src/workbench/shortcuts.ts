@@ -28,8 +28,8 @@ export function handleRunKey(run: Run, event: KeyboardEvent): void {
   }
   const digit = /^Digit([1-9])$/.exec(event.code)?.[1];
   const kind = digit && MARK_KINDS[Number(digit)]?.[0];
-  const views = viewsOf(run).map(
-    ({ key, name }) => [key, () => (run.focus.tab = name === "ring" ? null : name)] as const,
+  const views = viewsOf(run).flatMap(({ key, name, includes }) =>
+    [key, includes?.key ?? key].map((one) => [one, () => (run.focus.tab = name === "ring" ? null : name)] as const),
   );
   runShortcut(event, {
     ...timeKeys(run, event),

@@ -1,36 +1,104 @@
 <script lang="ts">
-  /** The feed of events up to the cursor. Each line leads to its tick, and to its explanation. */
+  /** Events and operations up to the cursor. Each line leads to its tick, and to its explanation. */
+  import { describeVotes, failureReason, matches, votes } from "../../run/history";
+  import { answerOf, hasFailed, meaningOf } from "../../run/operations";
   import type { Run } from "../../run/run.svelte";
   import Sentence from "../../ui/Sentence.svelte";
   import WhyButton from "../../why/WhyButton.svelte";
-  import { feedEvents, feedLines } from "./feed";
+  import type { OperationView } from "../../wire";
+  import { type FeedLine, feedEvents, feedLines, newestLines, ofOperation } from "./feed";
+  import OperationField from "./OperationField.svelte";
 
-  let { run, compact = false }: { run: Run; compact?: boolean } = $props();
+  /** `onlyOperations`: for a lesson, which has no field to send one. */
+  let {
+    run,
+    compact = false,
+    onlyOperations = false,
+  }: { run: Run; compact?: boolean; onlyOperations?: boolean } = $props();
 
-  /** Beside its button, a longer text would become a narrow tower. In characters. */
-  const LONG = 45;
+  /** Lines that are shown beside the ring, lines among which they are chosen, and lines of the enlarged list. */
+  const [FEW, RECENT, MOST] = [6, 30, 500];
+  const VOTE_SYMBOLS = { yes: "●", no: "✕", waiting: "○" };
 
-  const most = $derived(compact ? 30 : 500);
-  const events = $derived(feedEvents(run.marks, run.allOperations, run.properties, run));
-  const count = $derived(events.findLastIndex(({ tick }) => tick < run.shown!.tick) + 1);
-  const lines = $derived(feedLines(events, count, most));
+  const words = $derived(compact ? "" : run.focus.words.trim());
+  const events = $derived(
+    onlyOperations
+      ? feedEvents([], run.allOperations, [], run)
+      : feedEvents(run.marks, run.allOperations, run.properties, run),
+  );
+  const lines = $derived.by(() => {
+    const chosen = (test: (one: OperationView) => boolean) =>
+      run.operations.filter(test).map((one) => ofOperation(one, run));
+    const newestFirst = (all: FeedLine[]) => all.sort((a, b) => b.tick - a.tick);
+    if (words) return newestFirst(chosen((one) => matches(one, words)).reverse()).slice(0, MOST);
+    const waiting = chosen(({ ended }) => ended === null);
+    const count = events.findLastIndex(({ tick }) => tick < run.shown!.tick) + 1;
+    const most = compact ? RECENT : MOST;
+    const all = newestFirst([...feedLines(waiting, waiting.length, most), ...feedLines(events, count, most)]);
+    return newestLines(all, compact ? FEW : MOST);
+  });
+
+  /** Such as "through peer 3: 1 answered, 2 needed". */
+  function detailsOf(operation: OperationView): string {
+    const written = meaningOf(operation).stores ? `${operation.value}, ` : "";
+    const reason = hasFailed(operation) ? `: ${failureReason(run.node ? { ...operation, quorum: 0 } : operation)}` : "";
+    return `${written}sent through peer ${operation.coordinator} at tick ${operation.started}${reason}`;
+  }
+
+  function show(tick: number, operation: OperationView | undefined) {
+    if (operation) run.selectKey(operation.key, operation.transaction);
+    run.goToMark(tick);
+  }
 </script>
 
-<ol class:compact aria-label="Events, the newest first">
-  {#each lines as { tick, text, tone, why }, i (i)}
-    <li class="small" class:long={text.length > LONG} data-tone={tone}>
-      <button class="link" title="{text}. Go to tick {tick}." onclick={() => run.goToMark(tick)}>
-        <span class="tick">{tick}</span><i aria-hidden="true"></i><span class="wrap text"><Sentence {text} /></span>
-      </button>
-      {#if why}<WhyButton {run} question={why} about={text} quiet={tone !== "bad"} />{/if}
-    </li>
-  {:else}
-    <li class="quiet small">Nothing has happened yet.</li>
-  {/each}
-  {#if lines.length === most}<li class="quiet small">
-      {compact ? "Enlarge this part" : "Go back in time"} for earlier events.
-    </li>{/if}
-</ol>
+<div class="stack" class:compact>
+  {#if run.has.clients && run.isSimulated && !onlyOperations}<OperationField {run} />{/if}
+  {#if !compact && (run.allOperations.length || words)}
+    <input
+      class="small"
+      type="search"
+      placeholder="List single operations: read, peer3 …"
+      aria-label="Filter operations"
+      bind:value={run.focus.words}
+    />
+  {/if}
+  <ol aria-label="Events, the newest first">
+    {#each lines as line, i (i)}
+      {@const { tick, text, tone, why } = line}
+      {@const operation = line.isCrowd ? undefined : line.operation}
+      <li
+        class="small"
+        class:chosen={operation && operation.transaction === run.operation?.transaction}
+        data-tone={tone}
+        data-transaction={line.operation?.transaction}
+      >
+        <button
+          class="link"
+          title="{text}{operation ? `; ${detailsOf(operation)}` : ''}. Go to tick {tick}."
+          onclick={() => show(tick, operation)}
+        >
+          <span class="tick">{tick}</span><i aria-hidden="true"></i>
+          <span class="wrap text">
+            <Sentence {text} />{#if operation && answerOf(operation)}: <span class="mono">{operation.value}</span>{/if}
+            {#if operation && !compact}<span class="quiet">· {detailsOf(operation)}</span>{/if}
+          </span>
+          {#if operation && run.has.ring}
+            {@const said = describeVotes(run.node ? { ...operation, quorum: 0 } : operation)}
+            <span class="pips quiet" role="img" title={said} aria-label={said}>
+              {votes(operation)
+                .map((vote) => VOTE_SYMBOLS[vote])
+                .join("")}
+            </span>
+          {/if}
+        </button>
+        {#if why}<WhyButton {run} question={why} about={text} quiet={compact || tone !== "bad"} />{/if}
+      </li>
+    {:else}
+      <li class="quiet small">{words ? "No operation matches." : "Nothing has happened yet."}</li>
+    {/each}
+    {#if lines.length === MOST}<li class="quiet small">Go back in time for earlier events.</li>{/if}
+  </ol>
+</div>
 
 <style>
   li {
@@ -38,22 +106,24 @@
     gap: 0.25rem;
     align-items: start;
   }
-  .compact .long[data-tone="bad"] {
-    display: grid;
-    gap: 0;
-    padding-bottom: 0.25rem;
+  .compact {
+    --gap: 0.375rem;
   }
-  .compact .long[data-tone="bad"] > :global(:not(.link)) {
-    justify-self: end;
+  .chosen {
+    background: var(--accent-soft);
   }
-  ol:not(.compact) li {
+  .pips {
+    letter-spacing: 0.1em;
+    white-space: nowrap;
+  }
+  div:not(.compact) li {
     padding-block: 0.25rem;
     border-bottom: 1px solid var(--line);
   }
   .link {
     display: grid;
     flex: 1;
-    grid-template-columns: minmax(3ch, auto) 0.5rem minmax(0, 1fr);
+    grid-template-columns: minmax(3ch, auto) 0.5rem minmax(0, 1fr) auto;
     gap: 0.375rem;
     align-items: start;
     justify-content: start;
@@ -62,17 +132,17 @@
     color: var(--text);
     line-height: 1.125rem;
   }
-  /* A line about nothing that went wrong offers its explanation only to whoever points at it, and keeps the room. */
+  /* The headline has the Why? that matters now. A line offers its own to whoever points at it. */
   @media (hover: hover) {
     li {
       position: relative;
     }
-    .compact li > :global(.quiet) {
+    .compact li > :global(button.quiet) {
       position: absolute;
       inset: 0 0 auto auto;
       box-shadow: -0.375rem 0 0.25rem var(--surface);
     }
-    li:not(:hover, :focus-within) > :global(.quiet) {
+    li:not(:hover, :focus-within) > :global(button.quiet) {
       opacity: 0;
     }
   }

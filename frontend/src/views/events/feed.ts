@@ -12,6 +12,9 @@ export interface FeedLine {
   readonly tone: "good" | "fault" | "doubtful" | "bad" | "plain";
   /** Its question for *Why?*; empty: there is none. */
   readonly why: string;
+  /** The operation that it tells of; in a crowd the first. */
+  readonly operation?: OperationView;
+  readonly isCrowd?: boolean;
 }
 
 /** One event. Those of one `kind` that follow closely become one line, which `many` words, if they are at least `least`. */
@@ -54,6 +57,12 @@ const CROWDS: Partial<Record<MarkKind, Wording>> = {
   removed: (peers) => `all have removed ${peers}`,
 };
 
+/** The headline tells of a wait in full, with its cure. The list only dates it. By the name of the property. */
+const WAITS: Readonly<Record<string, string>> = {
+  progress: "The store waits for peers",
+  durability: "Only crashed peers have a write",
+};
+
 const withoutStop = (text: string): string => (text.endsWith(".") ? text.slice(0, -1) : text);
 
 function ofMark({ tick, lane, kind, detail, injected, count, peer, text, brief, why }: Mark): FeedEvent {
@@ -64,7 +73,7 @@ function ofMark({ tick, lane, kind, detail, injected, count, peer, text, brief, 
   if (!crowd)
     return {
       ...common,
-      text: withoutStop((kind !== "wait" && brief) || text),
+      text: (kind === "wait" && WAITS[detail]) || withoutStop(brief || text),
       least: lane === "said" ? 6 : 3,
       many: (all) => `${all[0]!.text}, and ${all.length - 1} more like it`,
     };
@@ -75,18 +84,21 @@ function ofMark({ tick, lane, kind, detail, injected, count, peer, text, brief, 
   return { ...common, text: many([common]), least: 2, many };
 }
 
-function ofOperation(operation: OperationView, { expected, wrong }: Judged): FeedEvent {
-  const { transaction, kind, key, request, ended } = operation;
-  const end = wrong.has(transaction) ? "wrong" : endingOf(operation);
-  const aside = end !== "wrong" && expected.has(transaction) ? ", as expected" : "";
-  const tone = end === "success" ? "good" : aside || end === "failure" ? "plain" : "bad";
+/** An operation stands at the tick of its end, and at that of its start while it waits. */
+export function ofOperation(operation: OperationView, { expected, wrong }: Judged): FeedEvent {
+  const { transaction, kind, key, request, started, ended } = operation;
+  const end = ended === null ? "waiting" : wrong.has(transaction) ? "wrong" : endingOf(operation);
+  const words = end === "waiting" ? { one: "waits", many: "wait" } : OUTCOME_WORDS[end];
+  const aside = end !== "wrong" && end !== "waiting" && expected.has(transaction) ? ", as expected" : "";
+  const tone = end === "success" ? "good" : aside || end === "failure" || end === "waiting" ? "plain" : "bad";
   const many = (all: readonly FeedEvent[]) =>
-    `${all.length.toLocaleString("en")} ${all.every(({ subject }) => subject === kind) ? kind : "operation"}s ${OUTCOME_WORDS[end].many}`;
+    `${all.length.toLocaleString("en")} ${all.every(({ subject }) => subject === kind) ? kind : "operation"}s ${words.many}${aside}`;
   return {
-    tick: ended!,
-    text: `${request ? `“${request}”` : `${capitalize(kind)} of ${key}`} ${OUTCOME_WORDS[end].one}${aside}`,
+    tick: ended ?? started,
+    text: `${request ? `“${request}”` : `${capitalize(kind)} of ${key}`} ${words.one}${aside}`,
+    operation,
     tone,
-    why: whyOperation(transaction),
+    why: ended === null ? "" : whyOperation(transaction),
     kind: end + aside,
     subject: kind,
     least: 3,
@@ -158,8 +170,15 @@ export function feedLines(events: readonly FeedEvent[], count: number, most: num
   const lineOf = (crowd: FeedEvent[]): FeedLine => ({
     ...crowd.at(-1)!,
     tick: crowd[0]!.tick,
+    isCrowd: true,
     text: crowd.at(-1)!.many(crowd.toReversed()),
   });
   const lines = crowds.flatMap((crowd) => (crowd.length >= crowd[0]!.least ? [lineOf(crowd)] : crowd));
   return lines.sort((a, b) => b.tick - a.tick).slice(0, most);
+}
+
+/** Return the first `most` lines. The newest operation is always among them, in place of the last. */
+export function newestLines(lines: readonly FeedLine[], most: number): FeedLine[] {
+  const at = lines.findIndex(({ operation }) => operation);
+  return at < most ? lines.slice(0, most) : [...lines.slice(0, most - 1), lines[at]!];
 }

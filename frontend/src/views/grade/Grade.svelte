@@ -1,17 +1,24 @@
 <script lang="ts">
-  /** Points of the run at the cursor. Each check leads to the tick that decided it, and to *Why?*. */
+  /** Points and guarantees of the run at the cursor. Each check leads to the tick that decided it, and to *Why?*. */
   import { ASSIGNMENTS, ASSIGNMENT_IDS } from "../../run/submissions";
-  import { checksOf, scoreOf, whyCheck } from "../../run/results";
+  import { checksOf, propertiesResult, scoreOf, whyCheck } from "../../run/results";
   import type { Run } from "../../run/run.svelte";
   import LostPointsPanel from "../../ui/LostPointsPanel.svelte";
   import Prose from "../../ui/Prose.svelte";
   import VerdictRow from "../../ui/VerdictRow.svelte";
-  import { verdict } from "../../run/phrasing";
+  import { plural, verdict } from "../../run/phrasing";
   import WhyButton from "../../why/WhyButton.svelte";
   import type { Check } from "../../wire";
+  import Properties from "./Properties.svelte";
 
-  let { run, compact = false }: { run: Run; compact?: boolean } = $props();
+  let {
+    run,
+    compact = false,
+    hasGuarantees = true,
+  }: { run: Run; compact?: boolean; hasGuarantees?: boolean } = $props();
 
+  /** Beside the ring, only failed checks are listed until a person asks for the others. */
+  let isUnfolded = $state(false);
   /** Open checks, as they were when opened: they lead to an earlier tick, where they would be undecided. */
   let opened: Readonly<Record<string, Check>> = $state.raw({});
 
@@ -23,10 +30,18 @@
   const asOf = $derived.by(() => {
     if (run.isReplay) return "Whole log";
     if (grade && grade === run.keptGrade) return `Final since tick ${grade.tick - 1}; later ticks do not count`;
+    if (run.inPast && run.isAtFailedCheck) return `Looks ahead to tick ${grade!.tick - 1}`;
     if (run.inPast) return grade?.tick === run.cursor ? `As of tick ${run.tick}` : "Live run";
     return score?.open ? "So far" : "Final";
   });
   const isUndecided = $derived(checksOf(grade).every(({ passed }) => passed === null));
+  const folded = $derived.by(() => {
+    const [passed, open] = [true, null].map((state) => checksOf(grade).filter(({ passed }) => passed === state).length);
+    if (!passed) return open ? `${plural(open, "check")} to come` : "";
+    return `${plural(passed, "check")} passed${open ? `, ${open} to come` : ""}`;
+  });
+  const isListed = ({ id, passed }: Check) => !compact || isUnfolded || passed === false || id in opened;
+  const guarantees = $derived(propertiesResult(run.verdicts));
   const dueText = ({ tick }: Check) => (tick === null || tick >= run.info!.ticks - 1 ? "at the end" : `by ${tick}`);
 
   function toggle(check: Check) {
@@ -41,16 +56,15 @@
     <div class="skeleton" aria-hidden="true"></div>
     <p class="visually-hidden">Loading the grade…</p>
   {:else if !score}
-    <p class="quiet small">
-      <Prose plain text={grade.note || "The official rubrics have no checks for this scenario."} />
-    </p>
+    {#if run.hasTest}<p class="quiet small">
+        <Prose plain text={grade.note || "The official rubrics have no checks for this scenario."} />
+      </p>{/if}
   {:else}
     <p class="total" data-total>
       {#if isUndecided}
         <b class="quiet">{score.max}</b> points to be won
       {:else if score.open}
-        <b>{score.won}</b> points so far, {#if score.lost}<span class="bad">{score.lost} lost</span>,{/if}
-        {score.open} to come
+        <b>{score.won}</b> points so far{#if score.lost}, <span class="bad">{score.lost} lost</span>{/if}
       {:else}
         <b class={score.lost ? "bad" : "good"}>{score.won}</b> of {score.max} points
       {/if}
@@ -62,11 +76,11 @@
     </div>
     {#if !compact}<p class="quiet small">Official rubric. {asOf}. <Prose plain text={grade.note} /></p>{/if}
     {#each sections as { kind, checks, total, max } (kind)}
-      {#if sections.length > 1}<h3 class="small">
+      {#if sections.length > 1 && checks.some(isListed)}<h3 class="small">
           {ASSIGNMENTS[kind]} <span class="quiet">{total} / {max}</span>
         </h3>{/if}
       <ul>
-        {#each checks as atCursor (atCursor.id)}
+        {#each checks.filter(isListed) as atCursor (atCursor.id)}
           {@const shown = opened[atCursor.id]}
           {@const check = shown && atCursor.passed === null ? shown : atCursor}
           <VerdictRow
@@ -87,7 +101,7 @@
                 <span class="small side"><strong>{check.points}</strong><span class="quiet">/{check.max}</span></span>
               {/if}
             {/snippet}
-            {#if check.passed === false || shown}
+            {#if shown || (check.passed === false && !(compact && run.status[0]?.why === whyCheck(check)))}
               <div class="ask">
                 <WhyButton {run} question={whyCheck(check, run.keptGrade?.tick)} about={check.title} />
               </div>
@@ -97,6 +111,19 @@
         {/each}
       </ul>
     {/each}
+    {#if compact && folded}
+      <button class="link small fold" aria-expanded={isUnfolded} onclick={() => (isUnfolded = !isUnfolded)}>
+        {folded}
+      </button>
+    {/if}
+  {/if}
+  {#if grade && hasGuarantees && !run.isReplay}
+    {#if run.hasTest && guarantees}
+      <svelte:element this={compact ? "p" : "h3"} class:small={compact} data-guarantees>
+        Guarantees: <span class={guarantees.tone === "bad" ? "bad" : "quiet"}>{guarantees.text}</span>
+      </svelte:element>
+    {/if}
+    {#if !(compact && score && run.has.clients)}<Properties {run} {compact} />{/if}
   {/if}
 </div>
 
@@ -132,6 +159,11 @@
   .total b:not(.good, .bad, .quiet) {
     color: var(--text);
   }
+  .fold {
+    justify-self: start;
+    min-height: 1.5rem;
+    padding: 0;
+  }
   .side {
     white-space: nowrap;
   }
@@ -157,7 +189,7 @@
     border: 1px solid var(--line-strong);
   }
   .skeleton {
-    height: 14rem;
+    height: 6rem;
   }
   .story {
     --gap: 0.25rem;

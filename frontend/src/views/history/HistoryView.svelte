@@ -101,7 +101,7 @@
       <p><strong>No operations yet.</strong></p>
       <p class="quiet">
         {run.isSimulated
-          ? "Wait for the scenario's operations, or inject one under Operations."
+          ? "Wait for the scenario's operations, or send one under Events."
           : "There are no operations in this run."}
       </p>
     </div>

@@ -17,7 +17,7 @@
     playing?: boolean;
     /** Label of the play button. */
     play?: string;
-    /** Name of the marks that the outer buttons jump to; without it they lead to the start and the end. */
+    /** Name of the marks that the outer buttons jump to; without it one leads to the end. */
     mark?: string;
     /** Milliseconds of a tick on the clocks of an ordinary program, whose time is then shown in seconds. */
     tickMs?: number | null;
@@ -35,8 +35,6 @@
   <div class="buttons">
     {#if mark}
       {@render button("previous", `Previous ${mark}`, "p", () => time.toMark(-1), true)}
-    {:else}
-      {@render button("start", "To the start", "Home", () => time.goTo(0), true)}
     {/if}
     {@render button("back", "One tick back", "←", () => time.move(-1))}
     <button

@@ -133,13 +133,15 @@
         Each step moves the cursor. Esc leads back.
       {:else if run.isHeld}
         Time stands still while you choose.
+      {:else if run.isAtFailedCheck}
+        Time stopped at the failure. Press play to go on.
       {:else if run.inPast}
         {#if !run.disabledReason && !run.playing}<span data-banner="past">The past: acting starts a branch.</span>{/if}
         {#if isUnfinished}<button class="link" title="End" onclick={() => run.goToEnd()}>Back to live</button>{/if}
       {:else if run.isOver}
         <span data-finished>The scenario ends here. Play or act to go on.</span>
       {:else if run.isAtRest}
-        {run.isAtFailedCheck ? "Time stopped at the failed check." : "Your action has played out."} Press play to go on.
+        Your action has played out. Press play to go on.
       {:else if run.keptGrade && run.isGraded}
         The graded part ended at tick {run.keptGrade.tick - 1}.
       {:else if run.isSimulated && !run.disabledReason && !run.info!.actions.length}
@@ -173,7 +175,7 @@
     padding-inline: 0.25rem;
     border-color: var(--line);
   }
-  @media (max-width: 1000px) {
+  @media (max-width: 880px) {
     .timeline {
       grid-template-columns: minmax(0, 1fr);
       padding-inline: 0.5rem;

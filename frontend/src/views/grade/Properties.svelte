@@ -18,6 +18,8 @@
     if (name === "consistency" && run.canAnswer(name)) run.focus.tab = "history";
   }
 
+  const isInHeadline = ({ text, brief }: PropertyRow) => [text, brief].includes(run.status[0]?.text ?? "");
+
   const where = (row: PropertyRow) =>
     row.standing === "violated" || row.before
       ? `Go to its first violation, tick ${row.changedAt}`
@@ -33,7 +35,7 @@
         state={ruling}
         word={status}
         name={row.title}
-        text={compact && row.standing !== "violated" && !row.cures.length
+        text={compact && (row.standing !== "violated" || isInHeadline(row))
           ? ""
           : `${(compact && row.brief) || row.text}${row.before ? ` It was violated before, first at tick ${row.changedAt}.` : ""}`}
         lines={compact ? 4 : 9}

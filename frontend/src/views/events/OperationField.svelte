@@ -31,7 +31,7 @@
     class="small"
     aria-label="Operation to send"
     title="{forms ? `${forms.join(', ')}. ` : ''}Add “via 3” to choose the peer, and quotes around words with blanks"
-    placeholder={example}
+    placeholder="{example} ↵"
     maxlength="2000"
     autocomplete="off"
     autocapitalize="none"
@@ -40,17 +40,21 @@
     disabled={run.disabledReason !== null}
     bind:value={text}
   />
-  <button class="primary" disabled={run.disabledReason !== null}>Send</button>
+  {#if text}<button class="primary">Send</button>{/if}
   {#if mistake}<p class="bad small" role="alert">{mistake}</p>{/if}
 </form>
 
 <style>
   form {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr) auto;
+    display: flex;
+    flex-wrap: wrap;
     gap: 0.25rem 0.375rem;
   }
+  input {
+    flex: 1;
+    min-width: 0;
+  }
   p {
-    grid-column: 1 / -1;
+    flex-basis: 100%;
   }
 </style>
