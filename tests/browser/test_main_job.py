@@ -122,7 +122,7 @@ def test_a_rewound_run_is_broken_by_one_click_and_undone_by_another(open_page, r
     page.get_by_role("button", name="Crash a peer").click()
     aftermath = page.locator("[data-aftermath=over]")
     expect(aftermath).to_contain_text("You crashed peer 3 at tick 51: all had removed it")
-    aftermath.get_by_role("button", name="Undo").click()
+    status(page).get_by_role("button", name="Undo").click()
     expect(page.locator('[data-peer="3"]')).to_have_attribute("data-status", "alive")
 
     field = page.get_by_label("Operation to send")

@@ -118,13 +118,14 @@ def test_from_one_answer_to_the_next_the_keyboard_goes_along(page: Page, read: s
 
 def test_failed_operations_have_an_explanation(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=240")
-    row = page.locator("tr.failed.why")
+    page.keyboard.press("e")
+    row = page.locator("[data-transaction]", has_text="times out")
     expect(row).to_have_count(1)
     expect(row).to_contain_text("1 answered, 2 needed")
     row.get_by_role("button", name=re.compile("^Why did it time out")).click()
     expect(explanation(page)).to_contain_text("timed out")
     page.get_by_role("button", name="Close the explanation").click()
-    page.get_by_role("button", name=re.compile("^success.* at tick 150")).click()
+    page.get_by_role("button", name=re.compile(r"^Why\? ?Read of banut succeeds")).last.click()
     expect(explanation(page)).to_contain_text("quorum")
 
 

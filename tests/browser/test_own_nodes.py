@@ -59,7 +59,7 @@ def test_raft_is_watched_explained_and_saved(
     expect(page.get_by_role("button", name="Back")).to_be_enabled()  # not at the opening scene
     page.keyboard.press("w")
     page.keyboard.press("End")
-    page.locator("tr.why button").click()
+    page.get_by_role("button", name=re.compile("^Why (did|was) it")).click()
     expect(page.locator("[aria-labelledby=why-title]")).to_contain_text("AT 70 FAIL")
 
     page.get_by_role("button", name="Share", exact=True).click()

@@ -77,7 +77,7 @@ def test_each_side_of_a_split_has_its_own_ring_and_healing_joins_them(page, spli
 
 def test_why_takes_the_stage_beside_the_run_without_the_cause(page, split):
     visit(page, f"{split}?tick=200")
-    opener = page.locator("tr.why button")
+    opener = page.get_by_role("button", name=re.compile("^Why (did|was) it"))
     opener.press("Enter")
     happened, other = page.locator("[data-what-happened]"), page.locator("[data-other-run]")
     expect(happened.locator("[data-caption=wrong]")).to_contain_text("✕ black")
@@ -140,7 +140,7 @@ def test_time_stands_still_for_as_long_as_why_is_open(page, post):
     text = COFFEE.replace("300", "10000")
     run = post("/runs", {"text": text, "tick": 70, "speed": 1})["id"]
     visit(page, f"/runs/{run}")
-    page.get_by_role("button", name=re.compile("^success")).click()
+    page.get_by_role("button", name=re.compile(r"^Why\? ?Create of")).click()
     expect_state(page, "paused")
     page.keyboard.press("Escape")
     expect_state(page, "running")

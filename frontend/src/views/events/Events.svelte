@@ -1,7 +1,7 @@
 <script lang="ts">
   /** Events and operations up to the cursor. Each line leads to its tick, and to its explanation. */
   import { describeVotes, failureReason, matches, votes } from "../../run/history";
-  import { answerOf, hasFailed, meaningOf } from "../../run/operations";
+  import { answerOf, endingOf, hasFailed, meaningOf, OUTCOME_WORDS } from "../../run/operations";
   import type { Run } from "../../run/run.svelte";
   import Sentence from "../../ui/Sentence.svelte";
   import WhyButton from "../../why/WhyButton.svelte";
@@ -91,7 +91,12 @@
             </span>
           {/if}
         </button>
-        {#if why}<WhyButton {run} question={why} about={text} quiet={compact || tone !== "bad"} />{/if}
+        {#if why && operation && hasFailed(operation)}
+          {@const label = `${OUTCOME_WORDS[endingOf(operation)].question} ${text}`}
+          <WhyButton {run} question={why} {label} quiet={compact} />
+        {:else if why}
+          <WhyButton {run} question={why} about={text} quiet={compact || tone !== "bad"} />
+        {/if}
       </li>
     {:else}
       <li class="quiet small">{words ? "No operation matches." : "Nothing has happened yet."}</li>

@@ -119,7 +119,7 @@
   {/if}
   {#if grade && hasGuarantees && !run.isReplay}
     {#if run.hasTest && guarantees}
-      <svelte:element this={compact ? "p" : "h3"} class:small={compact} data-guarantees>
+      <svelte:element this={compact ? "p" : "h2"} class:small={compact} data-guarantees>
         Guarantees: <span class={guarantees.tone === "bad" ? "bad" : "quiet"}>{guarantees.text}</span>
       </svelte:element>
     {/if}
