@@ -841,13 +841,10 @@ def _(fact, run, refs=()):
 
 
 def is_unusual(reason, fact, run, call):
-    trigger, field, since = fact.trigger, fact.unusual.field, fact.unusual.since
+    trigger, field = fact.trigger, fact.unusual.field
     if reason == "stale":
         own = value_at(call.before, field)
         return field in call.fields and own is not ABSENT and call.fields[field] < own
-    if reason == "first":
-        earlier = [c for some in run.calls.values() for c in some if since <= c.tick < call.tick]
-        return (call.name, call.lines) not in [(one.name, one.lines) for one in earlier]
     if reason == "lowers":
         old, new = (value_at(one, fact.unusual.place) for one in (call.before, call.after))
         return ABSENT not in (old, new) and new < old
@@ -856,11 +853,6 @@ def is_unusual(reason, fact, run, call):
         "restart": trigger.is_restart,
         "forgets": trigger.is_restart and lost,
         "copy": trigger.is_copy,
-        "late": trigger.sent is not None and trigger.sent < fact.tick - 1,
-        "loses": any(one.how != "changed" and one.name == fact.unusual.place for one in lost),
-        "timer-ends": not call.sender and not call.timers,
-        "silent": not fact.sendings,
-        "near": True,  # it says "may"
     }[reason]
 
 

@@ -15,7 +15,7 @@ from ringscope.simulation.inputs import RunInputs
 from ringscope.why.facts.code import HandlerRan, PeerWaits, Sending, StateChange, Trigger
 from ringscope.why.facts.messages import MessagesMissed
 from ringscope.why.nodes.state import differences
-from ringscope.why.nodes.story import STEPS, SUSPECTS
+from ringscope.why.nodes.story import STEPS
 from ringscope.why.queries import WhyOperation, WhyProperty
 from ringscope.why.remarks import violation_remarks
 
@@ -55,10 +55,10 @@ def test_a_late_copy_that_wipes_a_log_is_a_suspect_after_the_write(query):
     before = [step.fact for step in calls(told) if step.tick < wipe.tick]
     assert any(one.answers for one in before)
     assert any(change.new == wipe.fact.changes[0].old for one in before for change in one.changes)
-    assert wipe.fact.unusual.reasons == ("copy", "loses")
+    assert wipe.fact.unusual.reasons == ("copy",)
     assert DUPLICATE in told.without
     assert len(calls(told)) <= STEPS
-    assert sum(bool(step.suspect) for step in told.steps) == SUSPECTS
+    assert [step for step in told.steps if step.suspect] == [wipe]
 
 
 class Turnstile(rs.Node):
@@ -164,7 +164,7 @@ def test_a_compaction_is_no_loss_a_reload_no_write_and_the_missed_message_is_a_s
     told = WhyProperty("invariant").answer(run.rerun())
     by_tick = {step.tick: step.fact for step in calls(told)}
     assert [one.name for one in by_tick[10].changes] == ["log", "offset"]
-    assert "loses" not in (by_tick[10].unusual.reasons if by_tick[10].unusual else ())
+    assert by_tick[10].unusual is None
     assert (by_tick[14].trigger.is_restart, by_tick[14].changes) == (True, ())
     [missed] = (step.fact for step in told.steps if isinstance(step.fact, MessagesMissed))
     assert (missed.names, by_tick[12].sendings[0].name) == (("news",), "news")
@@ -281,7 +281,7 @@ def test_a_finding_without_any_answer_keeps_the_peers_that_show_why():
     found = next(hunt(RandomSchedules(inputs_of(Deaf).scenario)))
     assert found.broken.kind == "never-answered"
     assert "MAX_NNB: 3\n" in found.conf
-    assert "on_yes" in found.conf
+    assert "handled yes" in found.conf
 
 
 LOG = "[(1, 'tea'), (2, 'milk')]"

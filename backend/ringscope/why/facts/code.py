@@ -36,32 +36,14 @@ _AFTER_RESTART: dict[ChangeKind, str] = _CHANGES | {
     "cut": "lost {old} from {place}",
 }
 
-Oddity: TypeAlias = Literal[
-    "restart",
-    "forgets",
-    "copy",
-    "late",
-    "stale",
-    "loses",
-    "lowers",
-    "timer-ends",
-    "silent",
-    "first",
-    "near",
-]
+Oddity: TypeAlias = Literal["restart", "forgets", "copy", "stale", "lowers"]
 
 _ODDITIES: dict[Oddity, str] = {
     "restart": "it is a restart",
     "forgets": "the peer comes back with less than it had",
     "copy": "it acts on a repeated message",
-    "late": "it acts on a late message",
     "stale": "it acts on a message whose {field} is below its own",
-    "loses": "it takes something out of {place}",
     "lowers": "it lowers {place}",
-    "timer-ends": "it is a timer that sets no further one",
-    "silent": "it sends nothing while something is awaited",
-    "first": "no call of an earlier tick{since} took this way through the code",
-    "near": "the violation may depend on it",
 }
 
 
@@ -98,8 +80,8 @@ def _change_clauses(
 class Unusual(msgspec.Struct, frozen=True):
     """Why a call is a suspect.
 
-    field: the one of its message that is stale.  place: the variable that loses something.
-    since: the first tick whose calls were compared.
+    field: the one of its message that is stale.  place: the entry whose version it lowers.
+    since: always 0; programs of release 0.10 may read it.
     """
 
     reasons: tuple[Oddity, ...]
@@ -110,9 +92,9 @@ class Unusual(msgspec.Struct, frozen=True):
     @property
     def text(self) -> str:
         """The reasons in a sentence."""
-        since = f", from {self.since} on," if self.since else ""
-        words = {"field": self.field, "place": self.place, "since": since}
-        clauses = (_ODDITIES[one].format_map(words) for one in self.reasons)
+        clauses = (
+            _ODDITIES[one].format(field=self.field, place=self.place) for one in self.reasons
+        )
         return f"Suspect, since {', and '.join(clauses)}."
 
 

@@ -23,9 +23,9 @@ from ringscope.why.nodes.code_lines import CodeLine
 from ringscope.why.nodes.handler_calls import HandlerCall, HandlerTracker, SentMessage
 from ringscope.why.nodes.handler_steps import call_fact, group_step
 from ringscope.why.nodes.state import is_double, show
-from ringscope.why.nodes.suspects import Ranking, compaction, losses, stem
+from ringscope.why.nodes.suspects import Ranking, compaction, losses, stem, unusual
 
-#: The steps about calls in a story, and those of them that are marked as suspects.
+#: The steps about calls in a story, and those of them that may be marked as suspects.
 STEPS, SUSPECTS = 12, 3
 #: A story looks back so many ticks times peers, but at least `_MIN_TICKS`.
 _PEER_TICKS, _MIN_TICKS = 4_000, 40
@@ -122,7 +122,7 @@ class Story:
             if (suspect or call.handled) and all(_kept(one) == kept for one in alike):
                 fact = replace(fact, kept=kept)
             if suspect:
-                fact = replace(_with_timers(fact, suspect), unusual=self._ranking.unusual(suspect))
+                fact = replace(_with_timers(fact, suspect), unusual=unusual(suspect))
             place = place_of(suspect) if suspect and fact.unusual else ""
             steps.append(group_step(alike, fact, place))
         return steps

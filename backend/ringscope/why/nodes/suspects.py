@@ -31,8 +31,6 @@ WEIGHTS = {
     "same-handler": -0.4,
     "new-lines": 0.5,
 }
-#: Reasons that are given for one suspect.
-_REASONS = 2
 #: A loss counts less if more calls than these take its way through the code: it is housekeeping.
 _ROUTINE = 4
 
@@ -105,6 +103,27 @@ def _given(call: HandlerCall) -> dict[str, object]:
     return call.handled[2].fields() if call.handled else dict(call.arguments)
 
 
+def unusual(call: HandlerCall) -> Unusual | None:
+    """Return why a call that ranks high is marked as a suspect; None if it is not.
+
+    Each reason points at the faulty line of planted bugs more often than not.  A late message, a
+    loss, a rare way through the code or mere dependence does not, so these only choose the steps.
+    """
+    acts = _acts(call)
+    field = _stale_field(call) if acts else ""
+    # Only a version in a dict counts: a lower plain number is mostly the id of another peer.
+    lowered = (one for one in losses(call) if one.how == "changed" and one.entry)
+    place = "" if call.is_restart else next((one.name + one.entry for one in lowered), "")
+    found: dict[Oddity, object] = {
+        "forgets" if losses(call) else "restart": call.is_restart,
+        "copy": acts and call.is_repeated,
+        "stale": field,
+        "lowers": place,
+    }
+    reasons = tuple(one for one, applies in found.items() if applies)
+    return Unusual(reasons, field, place) if reasons else None
+
+
 class Ranking:
     """Scores `calls`, which are in order; the other parameters are those of `Story`."""
 
@@ -119,20 +138,13 @@ class Ranking:
         self._written, self._is_stuck = written, is_stuck
         self._paths = {one: (one.name, frozenset(one.lines)) for one in calls}
         self._counts = Counter(self._paths.values())
-        self._firsts = {path: one.tick for one, path in reversed(self._paths.items())}
-        self._has_all_lines = all(one.is_complete for one in calls)
-        self._since = calls[0].tick if calls else 0
         self._writers: dict[HandlerCall, dict[str, HandlerCall]] = {}
         self._distances = self._slice(calls, symptoms)
         self._end = calls[-1].tick if calls else 0
-        self.traits = {
-            one: self._traits(one)
-            for one in calls
-            if (one.name != "start" or one.is_restart) and one not in aside
-        }
         self._scores = {
-            call: sum(WEIGHTS[name] * value for name, value in traits.items())
-            for call, traits in self.traits.items()
+            call: sum(WEIGHTS[name] * value for name, value in self._traits(call).items())
+            for call in calls
+            if (call.name != "start" or call.is_restart) and call not in aside
         }
         self._told: list[HandlerCall] = []
 
@@ -142,34 +154,6 @@ class Ranking:
         while len(found) < most and (best := self._best(self._scores, found)):
             found.append(best)
         return found
-
-    def unusual(self, call: HandlerCall) -> Unusual | None:
-        """Return the weightiest reasons for which a call ranks high; None if it has none."""
-        traits, path = self.traits[call], self._paths[call]
-        # Calls that change nothing are recorded only if they are for a message or a client.
-        is_first = self._firsts[path] == call.tick and bool(call.handled or call.transaction)
-        # A lower number may be another peer's, so what is gone weighs more.
-        gone = [] if call.is_restart else losses(call)
-        lost = min(gone, key=lambda one: one.how == "changed", default=None)
-        found: dict[Oddity, object] = {
-            "restart": call.is_restart and not traits["loses"],
-            "forgets": call.is_restart and traits["loses"],
-            "copy": traits["odd"] and call.is_repeated,
-            "late": traits["odd"] and not call.is_repeated,
-            "stale": traits["stale"],
-            "loses": lost and lost.how != "changed",
-            "lowers": lost and lost.how == "changed",
-            "timer-ends": traits["timer-ends"],
-            "silent": traits["idle-stuck"],
-            "first": is_first and self._has_all_lines,
-        }
-        reasons = [one for one, applies in found.items() if applies][:_REASONS]
-        if not reasons:
-            return Unusual(("near",)) if traits["near"] else None
-        field = _stale_field(call) if "stale" in reasons else ""
-        place = lost.name if lost and {"loses", "lowers"} & {*reasons} else ""
-        place += lost.entry if lost and "lowers" in reasons else ""
-        return Unusual(tuple(reasons), field, place, self._since if "first" in reasons else 0)
 
     def count_as_told(self, call: HandlerCall) -> None:
         """Let calls like this one count less from now on."""
