@@ -234,7 +234,9 @@ def search(doors: Doors) -> None:
     options = [*doors.peers.search.split(), "--schedules", 40, "--operations", 6, "--jobs", 1]
     result = doors.shell("hunt", *options, "--out", "my finds")
     assert result.exit_code == 1, result.output
-    packed = re.search(r"/play#(\S+)", result.stdout)[1]
+    assert "/play#" not in result.stdout
+    link = json.loads(doors.shell("hunt", *options, "--out", "my finds", "--json").stdout)["link"]
+    packed = link.partition("/play#")[2]
     shared = json.loads(zlib.decompress(urlsafe_b64decode(packed + "=="), -zlib.MAX_WBITS))
     found, whole = rs.load(shared["conf"]), doors.run.scenario
     for field in "node", "membership", "rules":

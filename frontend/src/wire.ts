@@ -1465,6 +1465,7 @@ export interface MarkSheet {
  * actions: the lines of its timeline.
  * needs: the names of the assumptions that would rule it out, or that the search has dropped.
  * advice: sentences on what the peers may not be written for, and lines of code that say so.
+ * summary: `conf` for one screen; its head begins with the cause, and has no steps.
  */
 export interface Finding {
   broken: Violation;
@@ -1476,6 +1477,7 @@ export interface Finding {
   actions: readonly string[];
   needs: readonly string[];
   advice: readonly string[];
+  summary: string;
 }
 
 /** Something that a node assumes, as a clause in `text`; `is_dropped`: in this search. */
@@ -3224,11 +3226,11 @@ export interface Answering {
 /**
  * Why a call is a suspect.
  *
- * field: the one of its message that is stale.  place: the variable that loses something.
- * since: the first tick whose calls were compared.
+ * field: the one of its message that is stale.  place: the entry whose version it lowers.
+ * since: always 0; programs of release 0.10 may read it.
  */
 export interface Unusual {
-  reasons: readonly ("copy" | "first" | "forgets" | "late" | "loses" | "lowers" | "near" | "restart" | "silent" | "stale" | "timer-ends")[];
+  reasons: readonly ("copy" | "forgets" | "lowers" | "restart" | "stale")[];
   field: string;
   place: string;
   since: number;

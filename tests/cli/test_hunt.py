@@ -7,7 +7,10 @@ from pathlib import Path
 import pytest
 from tests.cli.conftest import Invoke
 
+import ringscope as rs
 from ringscope.cli.group import FAILED, PASSED
+from ringscope.simulation.inputs import RunInputs
+from ringscope.why.queries import WhyProperty
 
 ALL_HOLDERS = ("hunt", "--jobs", "1", "--schedules", "16", "--faults", "stranded")
 
@@ -22,6 +25,20 @@ def test_a_finding_is_told_and_left_as_a_file(invoke: Invoke) -> None:
     assert found["link"].startswith("http://127.0.0.1:5000/play#")
     assert "16 schedules" not in result.stdout  # that is for people
     assert invoke("run", found["file"], "--properties").exit_code == FAILED
+
+
+@pytest.mark.slow
+def test_the_screen_has_the_headline_and_the_lines_and_the_file_has_the_steps(
+    invoke: Invoke,
+) -> None:
+    shown = invoke(*ALL_HOLDERS, "--promise", "durability").stdout.partition("Written to")[0]
+    [file] = Path("findings").iterdir()
+    found, conf = rs.run(file), file.read_text()
+    headline = WhyProperty("durability").answer(RunInputs.of(found.scenario).rerun()).headline
+    assert " ".join(shown.replace("# ", "").split()).startswith(headline)
+    assert len(shown.split()) <= 150
+    assert conf[conf.index("MAX_NNB") :] in shown
+    assert ("# Tick " in conf, "# Tick " in shown) == (True, False)
 
 
 def test_ctrl_c_during_shrinking_saves_the_finding(

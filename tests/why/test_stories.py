@@ -17,7 +17,7 @@ from ringscope.why.facts.messages import MessagesMissed
 from ringscope.why.nodes.state import differences
 from ringscope.why.nodes.story import STEPS
 from ringscope.why.queries import WhyOperation, WhyProperty
-from ringscope.why.remarks import violation_remarks
+from ringscope.why.remarks import explain_violation
 
 #: Viewstamped Replication, in which a backup takes the log of any `start_view` of its own view.
 VIEWSTAMPED = (Path(__file__).with_name("cases") / "viewstamped.py").read_text("utf-8")
@@ -89,7 +89,8 @@ def test_a_restart_shows_what_it_forgot_and_not_what_its_tick_did_later():
 
 
 def test_a_finding_of_an_invariant_carries_its_values_and_steps():
-    remarks = violation_remarks(inputs_of(Turnstile, "20 FAIL 2", "29 RESTART 2"), "invariant")
+    run = inputs_of(Turnstile, "20 FAIL 2", "29 RESTART 2")
+    remarks = explain_violation(run, "invariant").steps
     assert "> Tick 29: Peers 1 and 2 have state = 'held'." in remarks
     assert any("Peer 2 ran start after the restart: lost 0 from entered" in one for one in remarks)
 

@@ -79,7 +79,7 @@ def _quiet_scenario() -> "list[Scenario]":
     help="List every line of a node that was never reached, and every condition that never "
     'changed; with --json in a last object, {"coverage": ...}.',
 )
-@click.option("--json", "as_json", is_flag=True, help="Print one JSON object per finding.")
+@click.option("--json", "as_json", is_flag=True, help="Print each finding as JSON, with a link.")
 @jobs_option
 @click.pass_context
 def hunt(
@@ -169,16 +169,15 @@ def _report(finding: "Finding", out: Path, as_json: bool, searched: "RunName") -
     out.mkdir(parents=True, exist_ok=True)
     path = _writable(out, name, finding.conf)
     path.write_text(finding.conf, encoding="utf-8")
-    link = SERVER + run_link(name, finding.conf, finding.broken.tick, finding.run)
     if as_json:
+        link = SERVER + run_link(name, finding.conf, finding.broken.tick, finding.run)
         fields = msgspec.to_builtins(finding) | {"file": str(path), "link": link}
         click.echo(msgspec.json.encode(fields))
         return
-    click.echo(finding.conf)
+    click.echo(finding.summary)
     # The file has all of the name but the code.
     found = replace(searched.with_source(look_up(path)), membership=None, rules=None)
     click.echo(f"Written to {path}; see it with {found.command('run', '--properties')}")
-    click.echo(f"or, on a running server: {link}")
     click.echo(f"Ask why with {found.command('why', '--violated', finding.broken.property)}\n")
 
 

@@ -14,6 +14,7 @@ from ringscope.hunting.violation import Violation
 from ringscope.scenario import Scenario
 from ringscope.scenario.conf_syntax import with_value
 from ringscope.scenario.run_id import run_id
+from ringscope.why.remarks import Remarks
 
 #: Columns of a remark.
 _WIDTH = 98
@@ -29,6 +30,7 @@ class Finding(msgspec.Struct, frozen=True):
     actions: the lines of its timeline.
     needs: the names of the assumptions that would rule it out, or that the search has dropped.
     advice: sentences on what the peers may not be written for, and lines of code that say so.
+    summary: `conf` for one screen; its head begins with the cause, and has no steps.
     """
 
     broken: Violation
@@ -40,6 +42,7 @@ class Finding(msgspec.Struct, frozen=True):
     actions: Sequence[str] = ()
     needs: Sequence[str] = ()
     advice: Sequence[str] = ()
+    summary: str = ""
 
 
 def make_finding(
@@ -59,21 +62,26 @@ def make_finding(
     advice = [] if is_cut_short else [*profile.advise(seed, broken)]
     advice += describe_needs(scenario, needs)
     violated = f"{broken.property.capitalize()} is violated at tick {broken.tick}."
-    remark = [
-        broken.text if broken.property in ALWAYS_COUNTED else f"{violated} {broken.text}",
-        broken.excuse and f"No guarantee covers this: {broken.excuse}",
-        *([_CUT_SHORT] if is_cut_short else profile.explain(seed, broken)),
-        *advice,
-        scenario.capabilities.words.replay,
-    ]
-    wrapped = partial(wrap, width=_WIDTH, break_on_hyphens=profile.breaks_on_hyphens)
-    lines = [f"# {line}\n" for text in remark for line in wrapped(text)]
+    is_own = broken.property in ALWAYS_COUNTED
+    verdict = broken.text if is_own else f"{violated} {broken.text}"
+    excuse = broken.excuse and f"No guarantee covers this: {broken.excuse}"
+    told = Remarks(judged=[_CUT_SHORT]) if is_cut_short else profile.explain(seed, broken)
     rules, at, timeline = scenario.text.partition("AT ")
     rules = with_value(with_value(rules, "SEED", str(seed)), "RULES", str(scenario.rules))
-    conf = f"{''.join(lines)}{rules}\n{at}{timeline}"
+    wrapped = partial(wrap, width=_WIDTH, break_on_hyphens=profile.breaks_on_hyphens)
+
+    def with_head(*remarks: str) -> str:
+        head = "".join(f"# {line}\n" for text in remarks for line in wrapped(text))
+        return f"{head}{rules}\n{at}{timeline}"
+
+    replay = scenario.capabilities.words.replay
+    conf = with_head(verdict, excuse, *told.steps, *told.judged, *advice, replay)
+    # The headline replaces the verdict, unless that quotes the author's claim or exception.
+    brief = violated if told.headline and not is_own else verdict
+    summary = with_head(*dict.fromkeys([told.headline, brief]), excuse, *told.judged, *advice)
     keys = {action.key for action in scenario.timeline if isinstance(action, ClientOperation)}
     key = keys.pop() if len(keys) == 1 else ""
     actions, names = [*map(str, scenario.timeline)], [one.name for one in needs]
     return Finding(
-        broken, conf, run_id(scenario, seed), key, schedule, faults, actions, names, advice
+        broken, conf, run_id(scenario, seed), key, schedule, faults, actions, names, advice, summary
     )

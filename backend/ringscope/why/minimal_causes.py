@@ -5,7 +5,8 @@ from functools import cache
 from typing import NamedTuple, TypeAlias, TypeVar
 
 from ringscope.actions.action import Action
-from ringscope.faults.fault import Fault, FaultImpact
+from ringscope.emulnet.effect import FaultImpact
+from ringscope.faults.fault import Fault
 from ringscope.history.incidents import Incident
 
 Actions: TypeAlias = frozenset[Action]

@@ -1,5 +1,8 @@
 """The explanation of a violation as the remarks at the head of a finding."""
 
+from collections.abc import Sequence
+from typing import NamedTuple
+
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import QueryError
 from ringscope.why.facts.verdicts import PropertyViolated
@@ -7,19 +10,31 @@ from ringscope.why.programs import with_output
 from ringscope.why.violation import WhyProperty
 
 
-def violation_remarks(inputs: RunInputs, name: str) -> list[str]:
-    """Return why the property `name` is violated, a remark for each step.
+class Remarks(NamedTuple):
+    """What a finding says about its violation.
 
-    The finding has the verdict and the lines of the root causes, so neither is said again.
+    headline: that of its explanation, if it has one.  steps: these are only in its file.
+    judged: what follows for the author of the code.
+    """
+
+    headline: str = ""
+    steps: Sequence[str] = ()
+    judged: Sequence[str] = ()
+
+
+def explain_violation(inputs: RunInputs, name: str) -> Remarks:
+    """Return why the property `name` is violated, with a remark for each step.
+
+    The finding has the verdict and the lines of the root causes, so no step says them again.
     """
     try:
         rerun = inputs.rerun(checkpoints=False)
         told = with_output(WhyProperty(name).answer(rerun), rerun)
     except QueryError:  # the search also judges what no property of the run states
-        return []
+        return Remarks()
     steps = [
         f"{one.sign} Tick {one.tick}: {one.text}{one.place}".lstrip()
         for one in told.steps
         if one.part != "root" and not isinstance(one.fact, PropertyViolated)
     ]
-    return [*steps, *told.legend(), *told.notes]
+    return Remarks(told.headline, [*steps, *told.legend(), *told.notes])

@@ -11,6 +11,7 @@ from ringscope.hunting.profiles.python import RELIED_ON
 from ringscope.hunting.values import RandBelow
 from ringscope.hunting.violation import Violation
 from ringscope.scenario import Scenario
+from ringscope.why.remarks import Remarks
 
 
 class CppProfile(SearchProfile):
@@ -53,9 +54,10 @@ class CppProfile(SearchProfile):
         """Return False if shrinking would bring two operations closer than the course's are."""
         return not assignment.is_contended(variant) or assignment.is_contended(self.scenario)
 
-    def explain(self, seed: int, broken: Violation) -> Iterable[str]:
+    def explain(self, seed: int, broken: Violation) -> Remarks:
         """Return what the student's functions did, and whether the assignment forbids it."""
         judged = judge_finding(self.scenario, seed, broken.property, broken.tick, broken.excuse)
+        told = super().explain(seed, broken)
         # For a wrong answer, `judge_finding` names the functions itself.
-        steps = () if broken.property == "consistency" else super().explain(seed, broken)
-        return [*steps, *judged]
+        steps = () if broken.property == "consistency" else told.steps
+        return Remarks(told.headline, steps, [*judged])

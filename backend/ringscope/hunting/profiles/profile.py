@@ -11,7 +11,7 @@ from ringscope.hunting.violation import Violation
 from ringscope.nodes.branches.gaps import CodeCoverage
 from ringscope.scenario import Scenario
 from ringscope.simulation.inputs import RunInputs
-from ringscope.why.remarks import violation_remarks
+from ringscope.why.remarks import Remarks, explain_violation
 
 
 class SearchProfile:
@@ -104,9 +104,9 @@ class SearchProfile:
         """Return whether `variant` asks no more of the peers than the scenario does."""
         return True
 
-    def explain(self, seed: int, broken: Violation) -> Iterable[str]:
-        """Return sentences on how a run of the scenario came to violate a property."""
-        return violation_remarks(RunInputs.of(self.scenario, seed), broken.property)
+    def explain(self, seed: int, broken: Violation) -> Remarks:
+        """Return how a run of the scenario came to violate a property."""
+        return explain_violation(RunInputs.of(self.scenario, seed), broken.property)
 
     def needs(self, seed: int, broken: Violation) -> list[Need]:
         """Return what happens in a finding that the peers' author could rule out."""
