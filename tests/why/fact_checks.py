@@ -7,7 +7,7 @@ what, and who sent nothing.
 
 import json
 import re
-from collections import Counter
+from collections import Counter, defaultdict
 from functools import singledispatch
 
 from tests.why.played import NEVER
@@ -983,7 +983,21 @@ def _(fact, run, refs=()):
 
 @of(verdicts.CheckOutgrown)
 def _(fact, run, refs=()):
-    assert run.other(tuple(fact.lines)).checks[fact.check].passed
+    without = run.other(tuple(fact.lines))
+    assert without.checks[fact.check].passed
+
+    def answered(played):
+        peers = defaultdict(set)
+        for one in played.of(e.ReplicaAnswered):
+            if played.started[one.transaction].kind == fact.operation:
+                peers[one.transaction].add(one.peer)
+        return peers.values()
+
+    if fact.how == "count":
+        assert {*fact.peers} in answered(run)
+        assert fact.usual in {*map(len, answered(without))} - {len(fact.peers)}
+    if fact.how == "quorum":
+        assert any({*fact.peers} <= some for some in answered(run))
     assert all(one.tick - 1 > fact.tick for one in map(run.violation, fact.properties) if one)
 
 

@@ -43,7 +43,7 @@ def test_it_names_the_clicks_that_cost_the_points_and_no_others():
     behind, otherwise = found.facts
     assert (behind.asked, behind.detail.replied, behind.detail.quorum) == ("read banut", (5,), 2)
     assert otherwise.lines == found.without == TWO_REPLICAS
-    assert "got no reply from peers 8 and 10: they were down" in repr(found)
+    assert "got no reply from peers 8 and 10: they were down" in found.in_full()
     assert (found.tick, found.key, found.steps[-1].fact.lost) == (160, "banut", 3)
     assert [step.tick for step in found.steps] == sorted(step.tick for step in found.steps)
     assert found.steps[-1].tick == found.tick
@@ -87,7 +87,7 @@ def test_a_python_node_is_led_from_its_check_to_the_mechanism_and_the_defect(
     assert not [*false_facts(found, run, Counter())]
     if found.key:
         assert any(isinstance(step.fact, PeersChanged) for step in found.steps)
-        assert {*re.findall(r"key='(\w+)'", repr(found))} == {found.key}
+        assert {*re.findall(r"key='(\w+)'", found.in_full())} == {found.key}
 
 
 def test_lines_of_the_scenario_are_causes_too():

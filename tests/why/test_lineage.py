@@ -86,30 +86,30 @@ def test_watching_changes_no_event():
 def test_a_success_says_who_answered_and_how_it_came_to_that(node):
     why = WhyOperation(1).answer(played(node))
     assert "Peer 1 answered at tick 12, when it handled written(client=1) from peer 2" in why.answer
-    assert "stored 'old' for key tea and sent written(client=1) to peer 1" in repr(why)
+    assert "stored 'old' for key tea and sent written(client=1) to peer 1" in why.in_full()
 
 
 @pytest.mark.parametrize("node", [Backup, Batching])
 def test_only_the_fault_that_mattered_is_a_root(node):
     why = WhyOperation(1).answer(played(node, "AT 5 FAIL 3\nAT 5 CUT FROM 2 TO 1"))
     assert roots(why) == ["AT 5 CUT FROM 2 TO 1"]
-    assert "from peer 2 to peer 1 (written) was cut off" in repr(why)
+    assert "from peer 2 to peer 1 (written) was cut off" in why.in_full()
     assert why.answer.endswith("Without AT 5 CUT FROM 2 TO 1 it would have succeeded at tick 12.")
 
 
 @pytest.mark.parametrize("via", [1, 2])
 def test_an_exception_is_named_and_no_fault_is_blamed(via):
     why = WhyOperation(2).answer(played(Backup, f"AT 5 FAIL 3\nAT 20 UPDATE tea poison VIA {via}"))
-    assert repr(why).count("Peer 2 crashed at tick 21 in on_write") == 1
-    assert "ValueError: cannot stand it" in repr(why)
+    assert why.in_full().count("Peer 2 crashed at tick 21 in on_write") == 1
+    assert "ValueError: cannot stand it" in why.in_full()
     assert roots(why) == []
 
 
 def test_a_wrong_answer_shows_the_write_that_was_missed():
     why = WhyOperation(3).answer(played(Backup, STALE))
     assert "wrong answer" in why.question
-    assert "1 message of operation 2 from peer 1 to peer 3 (write) was cut off" in repr(why)
-    assert "stored 'new' for key tea" in repr(why)
+    assert "1 message of operation 2 from peer 1 to peer 3 (write) was cut off" in why.in_full()
+    assert "stored 'new' for key tea" in why.in_full()
     assert "Peer 3 answered “read tea” with 'old' at tick 30" in why.answer
     assert roots(why) == ["AT 20 CUT FROM 1 TO 3"]
 

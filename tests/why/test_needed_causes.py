@@ -79,7 +79,7 @@ def test_all_crashes_that_lose_a_log_are_named_and_the_crashed_hold_nothing():
     scenario = parse_with_node(text + "AT 22 READ coffee VIA 3", "", "", from_source("a", source))
     told = WhyOperation(2).answer(RunInputs.of(scenario).rerun())
     assert root_lines(told) == {"AT 22 FAIL 1", "AT 22 FAIL 3", "AT 22 FAIL 4"}
-    assert re.search("ran start after the restart.*lost .*'old'", repr(told))
+    assert re.search("ran start after the restart.*lost .*'old'", told.in_full())
 
 
 def test_a_timeout_that_is_too_short_is_named():
@@ -103,4 +103,6 @@ def test_a_crash_that_only_changes_the_coordinator_is_no_root():
     runs = (rs.run(f"{text}{seed}", node=Echo) for seed in range(30))
     told = [run.why(1) for run in runs if run.history.operations[0].outcome == "timeout"]
     assert {line for one in told for line in root_lines(one)} == {"AT 4 CUT FROM 3 TO 1"}
-    assert any("also ends better without AT 3 FAIL 2, maybe by luck" in repr(one) for one in told)
+    assert any(
+        "also ends better without AT 3 FAIL 2, maybe by luck" in one.in_full() for one in told
+    )

@@ -395,7 +395,7 @@ def test_a_delete_is_named_when_all_its_tombstones_are_gone() -> None:
     text = "MAX_NNB: 10\nTICKS: 300\nAT 60 CREATE k a VIA 1\nAT 80 DELETE k VIA 1\n"
     rerun = run_of(f"{text}AT 120 FAIL REPLICAS 3 k\nAT 200 READ k VIA 1\n")
     assert WhyOperation(3).answer(rerun).answer == (
-        "It failed at tick 202, since key k did not exist after operation 2."
+        "It failed at tick 202, since operation 2 had deleted key k."
     )
     decided = operation.outcome_causes(rerun, [3])[3].decided
     assert decided == ["The key did not exist, because a client had deleted it."]

@@ -61,8 +61,10 @@ def test_two_holders_of_a_lock_are_shown_with_how_they_got_it(source):
     assert "is false at tick 59. " in told.answer
     assert values(told) == "Peers 3 and 4 have role = 'holder'."
     assert root_lines(told) == {"AT 58 FAIL 1", "AT 58 RESTART 1 KEEP"}
-    assert re.search(r"52  Peer 4 ran give_up.*changed role from 'holder' to 'waiting'", repr(told))
-    assert "changed owner from None to (4, 1, 6) and" in repr(told)
+    assert re.search(
+        r"52  Peer 4 ran give_up.*changed role from 'holder' to 'waiting'", told.in_full()
+    )
+    assert "changed owner from None to (4, 1, 6) and" in told.in_full()
     scenes = story(rerun)
     of_4 = [
         (tick, m[1]) for tick, text in scenes if (m := re.match(r"Peer 4 now has `(.*?)`", text))
@@ -204,7 +206,7 @@ def test_what_random_violations_blame_is_true_and_complete_by_replay():
 
         assert are_causes(root_lines(told), holds_without), told
         for line in (str(one) for one in run.scenario.timeline if one.tick <= tick):
-            assert line in repr(told) or not holds_without({line}), (line, told)
+            assert line in told.in_full() or not holds_without({line}), (line, told)
         judged += 1
     assert judged >= 10
 

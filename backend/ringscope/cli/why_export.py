@@ -78,6 +78,7 @@ def _load_run(name: "RunName") -> "RunInputs":
     help="Explain the crashes, starts and faults of this tick, and what came of them.",
 )
 @click.option("--failed", is_flag=True, help="Explain every operation without success.")
+@click.option("--full", is_flag=True, help="Print the proof, every step, and its messages.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per explanation.")
 def why(
     name: "RunName",
@@ -93,13 +94,14 @@ def why(
     check: str | None,
     incident: int | None,
     failed: bool,
+    full: bool,
     as_json: bool,
 ) -> None:
     """Run a scenario and explain why something happened, step by step.
 
     Steps are marked with * (root cause: without it, this does not happen), x (it should have
-    happened), ? (your code did something unusual) and > (the event in question).  In brackets are
-    messages that --message explains.
+    happened), ? (your code did something unusual) and > (the event in question).  With --full, in
+    brackets are messages that --message explains.
 
     \b
     ringscope why read --failed
@@ -179,7 +181,7 @@ def why(
             if as_json:
                 click.echo(msgspec.json.encode(answer))
             else:
-                click.echo(("\n" if number else "") + str(answer))
+                click.echo(("\n" if number else "") + (answer.in_full() if full else str(answer)))
     except QueryError as error:
         raise BadInput(str(error)) from None
 

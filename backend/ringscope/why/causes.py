@@ -17,6 +17,7 @@ from ringscope.history.incidents import STARTS, Incident, IncidentTracker
 from ringscope.history.message_tracker import TracedMessage
 from ringscope.history.properties.obstacles import find_obstacle
 from ringscope.simulation.rerun import ComputedTick, Rerun
+from ringscope.why.deeds import deed_before_peers, deed_of
 from ringscope.why.explanation import ExplanationStep, Part, new_step
 from ringscope.why.facts.fact import Fact, Fates
 from ringscope.why.facts.incidents import FaultActive, PeersChanged
@@ -32,7 +33,8 @@ def fault_fact(incident: Incident) -> FaultActive:
     fault = incident.fault
     assert fault is not None
     peers = () if incident.peer is None else (incident.peer,)
-    return FaultActive(incident.began, peers, str(fault), fault.format_sentence(fault.says))
+    says, named = fault.format_sentence(fault.says), fault.peers if deed_before_peers(fault) else ()
+    return FaultActive(incident.began, peers, str(fault), says, deed_of(fault), tuple(named))
 
 
 def change_fact(incident: Incident) -> PeersChanged:

@@ -1,6 +1,6 @@
 """Why a check of the course failed: the operation or list behind it, and its cause."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterator, Sequence
 from contextlib import suppress
 from functools import cache
 from itertools import takewhile
@@ -16,11 +16,13 @@ from ringscope.exports.debug_log import DebugLog
 from ringscope.history.incidents import ABSENCES, IncidentTracker
 from ringscope.history.operations import OperationTracker, OperationView
 from ringscope.history.properties import judge_run
+from ringscope.scenario.course_driver import INVALID_KEY
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventDispatcher
 from ringscope.simulation.rerun import QueryError, Rerun
 from ringscope.why.causes import incident_steps
 from ringscope.why.check_subjects import Pair, PairTracker, needs_success, operation_behind
+from ringscope.why.deeds import deed_of
 from ringscope.why.detection import WhyDetection
 from ringscope.why.explanation import (
     Explanation,
@@ -43,8 +45,9 @@ from ringscope.why.facts.verdicts import (
 )
 from ringscope.why.key_copies import KeyCopies
 from ringscope.why.listing import Listing
-from ringscope.why.minimal_causes import Actions, Causes, minimal_actions
-from ringscope.why.operation import outcome_of
+from ringscope.why.minimal_causes import Actions, Causes, minimal_actions, takes_all
+from ringscope.why.misfit import misfit
+from ringscope.why.operation import outcome_of, running_operation
 from ringscope.why.traced_operation import TracedRun
 
 #: Returns the defects of the peers' code that cost a run the points of the check with this id.
@@ -62,17 +65,21 @@ class _GradedRun:
 
     def __init__(self, rerun: Rerun, is_final: bool) -> None:
         self.rerun, self._is_final = rerun, is_final
-        self._events = [event for span in rerun.spans() for event in span.events]
+        self.events = [event for span in rerun.spans() for event in span.events]
         self.incidents, self.operations = IncidentTracker(), OperationTracker()
         self.pairs = PairTracker(self.incidents)
-        EventDispatcher([self.incidents, self.operations, self.pairs]).dispatch(self._events)
-        self.checks = self._graded(self._events)
+        EventDispatcher([self.incidents, self.operations, self.pairs]).dispatch(self.events)
+        self.checks = self._graded(self.events)
 
-    def checks_without(self, actions: Actions) -> dict[str, Check]:
-        """Return the checks of the run without `actions`, which is played from a checkpoint on."""
+    def events_without(self, actions: Actions) -> list[AnyEvent]:
+        """Return the events of the run without `actions`, which is played from a checkpoint on."""
         until = self.rerun.until
         later = [e for span in self.rerun.spans_without(actions, until, until) for e in span.events]
-        return self._graded([*takewhile(lambda e: e.tick < later[0].tick, self._events), *later])
+        return [*takewhile(lambda e: e.tick < later[0].tick, self.events), *later]
+
+    def checks_without(self, actions: Actions) -> dict[str, Check]:
+        """Return the checks of the run without `actions`."""
+        return self._graded(self.events_without(actions))
 
     def _graded(self, events: Sequence[AnyEvent]) -> dict[str, Check]:
         scenario, until = self.rerun.scenario, self.rerun.until
@@ -129,17 +136,26 @@ def explain_check(
             causes = minimal_actions(fails_without, suspects)
     lines = tuple(str(one) for one in written + clicks if one in causes or not causes)
     chain = _chain(inputs, run, check, bool(causes))
+    outgrown = CheckOutgrown(tick, (), check.id, lines, chain.right)
+    if chain.right:
+        outgrown, more = misfit(outgrown, chain.operation, run.events, run.events_without(causes))
+        if outgrown.how == "quorum" and chain.operation:
+            more += _last_stops(run, chain.operation.started, causes)
+        chain = chain._replace(steps=[*more, *chain.steps])
     steps = in_order(_root_steps(run, causes), chain.steps if any(chain) else _log(check))
     one = chain.operation
     # The grader names the tick of a log line, but a timeout is certain only at its end.
     tick = max([tick, *(step.tick for step in steps), one.ended or 0 if one else 0])
-    needed = one.kind if one and one.outcome != "success" and needs_success(check) else ""
-    verdict = CheckJudged(tick, (), check.id, check.reason, check.max - check.points, needed)
+    has_to_fail = bool(one and one.outcome == "success" and not needs_success(check))
+    is_missed = one and one.outcome != "success" and needs_success(check)
+    needed = one.kind if one and (is_missed or has_to_fail) else ""
+    lost = check.max - check.points
+    verdict = CheckJudged(tick, (), check.id, check.reason, lost, needed, has_to_fail)
     what: list[AnyFact] = [*chain.summary] or [CheckJudged(tick, (), check.id, check.reason)]
     notes: list[AnyFact] = []
     why: AnyFact = CheckOtherwise(tick, (), lines, check.id)
     if chain.right:
-        what = [CheckOutgrown(tick, (), check.id, lines, chain.right)]
+        what = [replace(outgrown, tick=tick)]
     elif not causes:
         is_searched = len(lines) <= _MAX_ACTIONS
         why = (
@@ -164,6 +180,7 @@ def explain_check(
         key=one.key if one else None,
         transaction=one.transaction if one else 0,
         without=lines if causes else (),
+        takes_all=takes_all(fails_without, causes),
     )
 
 
@@ -171,7 +188,8 @@ def _root_steps(run: _GradedRun, causes: Actions) -> Iterator[ExplanationStep]:
     incidents = [one for one in run.incidents.all if one.action in causes]
     yield from incident_steps(incidents)
     for action in sorted(causes - {one.action for one in incidents}, key=str):
-        fact = LineApplied(action.tick, (), str(action), isinstance(action, ClientOperation))
+        is_operation = isinstance(action, ClientOperation)
+        fact = LineApplied(action.tick, (), str(action), is_operation, deed_of(action))
         yield new_step(fact, "root")
 
 
@@ -179,7 +197,7 @@ def _chain(inputs: RunInputs, run: _GradedRun, check: Check, has_causes: bool) -
     """Return the operation or the pair of peers behind a lost check, with its mechanism."""
     rerun = run.rerun
     if one := operation_behind(check, rerun.scenario, run.operations.operations.values()):
-        return _operation_chain(run, one, has_causes) if one.outcome else _Chain()
+        return _operation_chain(run, one, has_causes)
     if has_causes:
         judged = judge_run(inputs.scenario, inputs.seed, inputs.actions)
         if {one.name for one in judged if one.standing == "holds"}.issuperset(_OF_LISTS):
@@ -193,19 +211,30 @@ def _chain(inputs: RunInputs, run: _GradedRun, check: Check, has_causes: bool) -
 def _operation_chain(run: _GradedRun, one: OperationView, has_causes: bool) -> _Chain:
     rerun = run.rerun
     [traced] = TracedRun(rerun, [one.transaction]).traced
-    outcome, started = outcome_of(traced, Causes([], [])), traced.started
+    started = traced.started
+    if one.outcome is None:
+        waits, steps = running_operation(traced)
+        behind = OperationBehind(waits.tick, waits.peers, one.transaction, started.asked, waits)
+        return _Chain([behind], without_roots(steps), (), one)
+    outcome = outcome_of(traced, Causes([], []))
     detail, steps = outcome.summary(), without_roots(outcome.between())
     summary = OperationBehind(detail.tick, detail.peers, one.transaction, started.asked, detail)
     is_answered = one.outcome in ("success", "failure")
     if traced.run.has_handlers and traced.copies_at_start and (outcome.wrong or not is_answered):
         steps += KeyCopies(rerun, one.key, one.started - 1).repair_steps()
     if not has_causes:  # then the test's own crashes are what the code did not withstand
-        stops = [each for each in run.incidents.until(one.started) if each.kind in ABSENCES]
-        steps[:0] = incident_steps(stops[-_LISTED:], "cause")
+        steps[:0] = _last_stops(run, one.started)
     calls = traced.run.calls
-    is_right = has_causes and is_answered and traced.run.is_linearizable
+    # Of a key that should exist, a refusal is the news, even if it is the right answer.
+    is_expected = one.outcome == "success" or (is_answered and one.key == INVALID_KEY)
+    is_right = has_causes and is_expected and traced.run.is_linearizable
     is_right = is_right and not any(calls.checked_answers(key).wrong for key in calls.calls)
     return _Chain([summary], steps, ["consistency"] if is_right else (), one)
+
+
+def _last_stops(run: _GradedRun, tick: int, but: Container[object] = ()) -> list[ExplanationStep]:
+    stops = [one for one in run.incidents.until(tick) if one.kind in ABSENCES]
+    return [*incident_steps([one for one in stops if one.action not in but][-_LISTED:], "cause")]
 
 
 def _pair_chain(rerun: Rerun, pair: Pair) -> _Chain:

@@ -34,7 +34,12 @@ def operation_behind(
 
 def needs_success(check: Check) -> bool:
     """Return whether the operation behind a check has to succeed; otherwise it has to fail."""
-    return not _is_about_invalid_key(check) and not check.id.endswith(".3.1")
+    return not _is_about_invalid_key(check) and not has_to_fail_by_crashes(check.id)
+
+
+def has_to_fail_by_crashes(check_id: str) -> bool:
+    """Return whether the test crashes replicas so that the operation of a check has no quorum."""
+    return check_id.endswith(".3.1")
 
 
 def _is_about_invalid_key(check: Check) -> bool:

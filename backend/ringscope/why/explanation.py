@@ -13,6 +13,7 @@ from ringscope.simulation.rerun import Rerun
 from ringscope.why.deeds import deed_of
 from ringscope.why.facts import AnyFact
 from ringscope.why.facts.fact import Fact
+from ringscope.why.facts.headline import Headline
 from ringscope.why.facts.incidents import IncidentOrigin, PeersChanged
 
 Part: TypeAlias = Literal["root", "cause", "missing", "effect"]
@@ -21,6 +22,10 @@ _Fact = TypeVar("_Fact", bound=Fact)
 #: A step refers to at most this many messages; its text contains the total.
 MESSAGES_LISTED = 50
 _SIGNS = {"root": "*", "cause": " ", "missing": "x", "effect": ">"}
+#: A printed explanation has at most so many words, besides the line that tells of the rest.
+SCREEN_WORDS = 150
+#: What is printed first if not all fits: steps by their sign, and notes.
+_WEIGHTS, _NOTE_WEIGHT = {"*": 6, ">": 5, "?": 3, "x": 2, " ": 1}, 4
 
 
 class MessageRef(msgspec.Struct, frozen=True):
@@ -61,6 +66,11 @@ class ExplanationStep(msgspec.Struct, frozen=True):
         """Where a suspect is, to follow its text."""
         return f" ({self.suspect})" if self.suspect else ""
 
+    @property
+    def line(self) -> str:
+        """It as a line of a text."""
+        return f"{self.sign} tick {self.tick:>4}  {self.text}{self.place}"
+
 
 class Explanation(msgspec.Struct, frozen=True, omit_defaults=True):
     """Answer to a *why* question, in a sentence or two and as steps in order of time.
@@ -92,19 +102,41 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True):
         legend = "A step with ? is unusual: look there first. The fault may be elsewhere."
         return [legend] if any(step.suspect for step in self.steps) else []
 
-    def __repr__(self) -> str:
-        """Return it as lines; a step ends with the ids of its first messages."""
-        lines = [self.question, self.answer]
+    def in_full(self) -> str:
+        """Return all of it as lines; a step ends with the ids of its first messages."""
+        lines = [self.question, *dict.fromkeys(filter(None, (self.headline, self.answer)))]
         for step in self.steps:
             ids = [message.id for message in step.messages]
             more = f" and {len(ids) - 4} more" if len(ids) > 4 else ""
             named = f"{phrasing.verb(len(ids), 'message', 'messages')} {' '.join(ids[:4])}"
-            messages = f"  [{named}{more}]" if ids else ""
-            lines.append(f"{step.sign} tick {step.tick:>4}  {step.text}{step.place}{messages}")
+            lines.append(step.line + (f"  [{named}{more}]" if ids else ""))
         return "\n".join([*lines, *self.legend(), *self.notes])
+
+    def __repr__(self) -> str:
+        """Return the headline, and the weightiest steps and notes that fit one screen with it."""
+        head = [self.question, self.headline or self.answer]
+        lines = [*(step.line for step in self.steps), *self.notes]
+        weights = [_WEIGHTS[step.sign] for step in self.steps]
+        weights += [_NOTE_WEIGHT] * len(self.notes)
+        room, kept = SCREEN_WORDS - words_in(" ".join([*head, *self.legend()])), set()
+        # Of equal weights the later says more: a step nearer to the effect, or a cure.
+        for at in sorted(range(len(lines)), key=lambda at: (weights[at], at), reverse=True):
+            if (words := words_in(lines[at])) <= room:
+                room -= words
+                kept.add(at)
+        shown = [line for at, line in enumerate(lines) if at in kept]
+        has_suspect = any(step.suspect for at, step in enumerate(self.steps) if at in kept)
+        left = phrasing.pluralize(len(lines) - len(kept), "more line")
+        more = [f"({left} with --full, or .in_full() in Python)"] * (len(kept) < len(lines))
+        return "\n".join([*head, *shown, *self.legend() * has_suspect, *more])
 
     def _repr_html_(self) -> str:
         return phrasing.pre_html(repr(self))
+
+
+def words_in(text: str) -> int:
+    """Return the number of words in a text; bare numbers and signs are none."""
+    return sum(any(map(str.isalpha, one)) for one in text.split())
 
 
 def new_step(
@@ -161,12 +193,24 @@ def new_explanation(
     transaction: int = 0,
     without: Iterable[object] = (),
     faults: Sequence[str] = (),
+    takes_all: bool = False,
 ) -> Explanation:
-    """Return the explanation made of these facts; tick: by default that of the last step."""
+    """Return the explanation made of these facts; tick: by default that of the last step.
+
+    takes_all: as in `Headline`.
+    """
     if injected := {str(one): one for one in rerun.injected}:
         answer, notes = ([_as_deeds(one, injected) for one in some] for some in (answer, notes))
         facts = [(one, _as_deeds(one.fact, injected)) for one in steps if one.fact]
         steps = [replace(one, fact=fact, text=fact.text) for one, fact in facts]
+    headline = Headline(
+        (*answer, *notes),
+        [one.fact for one in steps if one.fact and one.part == "root"],
+        [one.fact for one in steps if one.fact],
+        injected,
+        rerun.cache.operations.get(transaction),
+        takes_all,
+    )
     return Explanation(
         question,
         " ".join(fact.text for fact in answer),
@@ -178,5 +222,5 @@ def new_explanation(
         key or "",
         transaction,
         tuple(map(str, without)),
-        headline=answer[0].text,
+        headline=headline.text,
     )

@@ -1,6 +1,6 @@
 """Which causes matter: found by running the scenario again without some of them."""
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import cache
 from typing import NamedTuple, TypeAlias, TypeVar
 
@@ -119,6 +119,11 @@ def minimal_actions(happens_without: Callable[[Actions], bool], actions: list[Ac
 def all_do(actions: Iterable[Action], *impacts: FaultImpact) -> bool:
     """Return whether each action is a fault with one of these impacts."""
     return all(isinstance(one, Fault) and one.does in impacts for one in actions)
+
+
+def takes_all(happens_without: Callable[[Actions], bool], causes: Collection[Action]) -> bool:
+    """Return whether there are a few `causes`, and the effect needs every single one."""
+    return 1 < len(causes) <= _FEW and not any(happens_without(Actions([one])) for one in causes)
 
 
 def actions_of(causes: Iterable[Incident]) -> list[Action]:

@@ -10,7 +10,8 @@ from ringscope.phrasing import OUTCOME_WORDS
 from ringscope.simulation.rerun import Rerun
 from ringscope.why.alternatives import OPERATION_TICKS, WorkLimitError
 from ringscope.why.causes import lines_of
-from ringscope.why.explanation import Explanation, new_explanation
+from ringscope.why.explanation import Explanation, ExplanationStep, new_explanation
+from ringscope.why.facts.verdicts import OutcomeFact
 from ringscope.why.minimal_causes import Causes
 from ringscope.why.nodes import node_outcome
 from ringscope.why.nodes.handler_calls import has_handlers
@@ -77,8 +78,7 @@ def _explanation(traced: TracedOperation) -> Explanation:
     number, key = started.transaction, started.key
     operation = f"operation {number} ({started.asked} through peer {started.coordinator})"
     if ended is None:
-        explainer = node_outcome if traced.run.has_handlers else store_outcome
-        fact, steps = explainer.running_operation(traced)
+        fact, steps = running_operation(traced)
         question = f"Why has {operation} not ended?"
         return new_explanation(
             traced.run.rerun, question, [fact], steps, key=key, transaction=number
@@ -94,8 +94,16 @@ def _explanation(traced: TracedOperation) -> Explanation:
     told = outcome.answer(), outcome.steps(), outcome.notes()
     without = lines_of(outcome.causes.faults)
     return new_explanation(
-        traced.run.rerun, question, *told, key=key, transaction=number, without=without
-    )
+        traced.run.rerun, question, *told,
+        key=key, transaction=number, without=without, takes_all=outcome.takes_all,
+    )  # fmt: skip
+
+
+def running_operation(traced: TracedOperation) -> tuple[OutcomeFact, list[ExplanationStep]]:
+    """Return what an operation that has not ended is waiting for, and its steps so far."""
+    if traced.run.has_handlers:
+        return node_outcome.running_operation(traced)
+    return store_outcome.running_operation(traced)
 
 
 def outcome_of(

@@ -39,6 +39,7 @@ from ringscope.why.minimal_causes import (
     all_do,
     fewest,
     minimal_causes,
+    takes_all,
 )
 from ringscope.why.results import shown_result
 from ringscope.why.traced_operation import TracedOperation
@@ -233,6 +234,11 @@ class ExplainedOutcome(ABC):
         if actions := Actions(actions_of(self._faults)):
             other = self._run.alternatives.without(actions, self._id).find(self._id)
         return OutcomeCauses(self._faults, self._decided(), other, self._long_over)
+
+    @property
+    def takes_all(self) -> bool:
+        """Whether it has several root causes, and ends better without any one of them."""
+        return takes_all(self._is_as_bad_without, actions_of(self._faults))
 
     @cached_property
     def _long_over(self) -> int | None:

@@ -40,6 +40,7 @@ def with_output(told: Explanation, rerun: Rerun) -> Explanation:
     ]
     return replace(
         told,
+        headline=with_seconds(told.headline, tick_ms),
         answer=with_seconds(told.answer, tick_ms),
         steps=[_timed(one, tick_ms) for one in reversed(steps)],
         notes=[with_seconds(one, tick_ms) for one in (*told.notes, *(x.text for x in seen))],

@@ -38,7 +38,7 @@ from ringscope.why.facts.verdicts import PropertyViolated
 from ringscope.why.key_copies import KeyCopies
 from ringscope.why.listing import Listing
 from ringscope.why.lost_write import lost_write_steps
-from ringscope.why.minimal_causes import Actions, Causes, all_causes, all_do
+from ringscope.why.minimal_causes import Actions, Causes, actions_of, all_causes, all_do, takes_all
 from ringscope.why.nodes.claim_story import claim_steps, error_steps
 from ringscope.why.nodes.counterexample import Counterexample, find_counterexample
 from ringscope.why.operation import outcome_of
@@ -130,7 +130,10 @@ class ExplainedViolation:
     def explanation(self) -> Explanation:
         """Return the answer to `WhyProperty`."""
         roots, verdict = self.causes.roots, self._verdict
-        violated = PropertyViolated(self.tick, verdict.peers, self._name, verdict.text)
+        violated = PropertyViolated(
+            self.tick, verdict.peers, self._name, verdict.text,
+            verdict.kind, verdict.key or "", verdict.claim, verdict.place,
+        )  # fmt: skip
         subject = _Subject()
         with suppress(QueryError):  # the verdict is about peers or copies that are gone
             subject = self._subject()
@@ -153,6 +156,7 @@ class ExplainedViolation:
             key=self._verdict.key,
             transaction=self._transaction,
             without=lines_of(roots),
+            takes_all=takes_all(partial(self._happens_without, self._search[1]), actions_of(roots)),
         )
 
     def _subject(self) -> _Subject:

@@ -87,12 +87,16 @@ class WrongResult(Fact, frozen=True):
     reason: str
 
     @property
-    def text(self) -> str:
+    def deed(self) -> str:
+        """What its peer did."""
         asked = f"“{self.asked}”"
-        did = f"answered {asked} with {self.got}" if self.got else f"confirmed {asked}"
         if self.outcome == "failure":
-            did = f"answered that the key {self.refusal}" if self.refusal else f"refused {asked}"
-        return f"{self.who} {did} at tick {self.tick}, which is wrong: {self.reason}"
+            return f"answered that the key {self.refusal}" if self.refusal else f"refused {asked}"
+        return f"answered {asked} with {self.got}" if self.got else f"confirmed {asked}"
+
+    @property
+    def text(self) -> str:
+        return f"{self.who} {self.deed} at tick {self.tick}, which is wrong: {self.reason}"
 
 
 class CoordinatorLost(Fact, frozen=True):

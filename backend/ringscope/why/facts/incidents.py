@@ -19,10 +19,15 @@ _VERBS: dict[PeerChange, str] = {
 
 
 class FaultActive(Fact, frozen=True):
-    """The lasting fault of `line` began; `says`: what it does, in the words of its class."""
+    """The lasting fault of `line` began; `says`: what it does, in the words of its class.
+
+    deed: what somebody does by adding the line, as in `split the network`; named: its peers.
+    """
 
     line: str
     says: str
+    deed: str = ""
+    named: Sequence[int] = ()
 
     @property
     def clause(self) -> str:
@@ -62,20 +67,28 @@ class PeersChanged(Fact, frozen=True):
     is_injected: bool = False
 
     @property
+    def verb(self) -> str:
+        """What they did."""
+        return _VERBS[self.change]
+
+    @property
+    def disk(self) -> str:
+        """Words to follow `verb` if they lost their disks."""
+        return f" without {verb(len(self.peers), 'its disk', 'their disks')}" * self.lost_disk
+
+    @property
     def clause(self) -> str:
         """The fact as a part of a sentence."""
         by = f" ({self.line})" if self.line else ""
         if self.error:
             by = f" in {self.handler} ({self.error})"
-        disk = f" without {verb(len(self.peers), 'its disk', 'their disks')}"
-        did = _VERBS[self.change] + (disk if self.lost_disk else "")
         peers = peer_list(self.peers)
         if self.replicas_of:
             some = count(len(self.peers), "replica") if len(self.peers) > 1 else "a replica"
             peers += f", {some} of {self.replicas_of},"
         if self.is_injected and self.change == "crashed":
             return f"you crashed {peers} at tick {self.tick}{by}"
-        return f"{peers} {did} at tick {self.tick}{by}"
+        return f"{peers} {self.verb}{self.disk} at tick {self.tick}{by}"
 
     @property
     def text(self) -> str:
@@ -83,10 +96,14 @@ class PeersChanged(Fact, frozen=True):
 
 
 class LineApplied(Fact, frozen=True):
-    """The run has the action of `line`, which is no fault; `is_operation`: it is a client's."""
+    """The run has the action of `line`, which is no fault; `is_operation`: it is a client's.
+
+    deed: as in `FaultActive`.
+    """
 
     line: str
     is_operation: bool
+    deed: str = ""
 
     @property
     def text(self) -> str:

@@ -252,6 +252,8 @@ class RefusalDecided(Fact, frozen=True):
     def text(self) -> str:
         state = {"absent": "did not exist", "exists": "existed", "differs": "had another value"}
         why = f"key {self.key} {state[self.state]} after operation {self.writer}"
+        if self.writer and self.state == "absent":
+            why = f"operation {self.writer} had deleted key {self.key}"
         if not self.writer:
             why = f"by a quorum of replies key {self.key} {state[self.state]}"
         return f"It failed at tick {self.tick}, since {why}."

@@ -1,9 +1,9 @@
 """Facts about properties and the course's checks, whose words come from those who judge them."""
 
 from collections.abc import Sequence
-from typing import TypeAlias
+from typing import Literal, TypeAlias
 
-from ringscope.phrasing import pluralize
+from ringscope.phrasing import peer_list, pluralize
 from ringscope.why.facts.clients import CoordinatorLost, WrongResult
 from ringscope.why.facts.code import NoResult, PeerAnswered, ReplicasLogged
 from ringscope.why.facts.fact import Fact
@@ -24,10 +24,17 @@ OutcomeFact: TypeAlias = (
 
 
 class PropertyViolated(Fact, frozen=True):
-    """The property `name` was violated; `statement`: the verdict, unless another fact has it."""
+    """The property `name` was violated; `statement`: the verdict, unless another fact has it.
+
+    how, key, claim, place: `kind` and the other fields of that verdict.
+    """
 
     name: str
     statement: str = ""
+    how: str = ""
+    key: str = ""
+    claim: str = ""
+    place: str = ""
 
     @property
     def text(self) -> str:
@@ -38,17 +45,21 @@ class CheckJudged(Fact, frozen=True):
     """The grader's `reason` for its verdict on `check`; `lost`: the points that this cost.
 
     `needed`: the kind of the operation that had to succeed and did not, if that says it all.
+    `has_to_fail`: that operation succeeded, but had to fail.
     """
 
     check: str
     reason: str
     lost: int = 0
     needed: str = ""
+    has_to_fail: bool = False
 
     @property
     def text(self) -> str:
         lost = f" That cost {pluralize(self.lost, 'point')}." if self.lost else ""
         plain = f"The check needs this {self.needed} to succeed."
+        if self.has_to_fail:
+            plain = f"The {self.needed} succeeded, but the test needs it to fail."
         return (plain if self.needed else self.reason) + lost
 
 
@@ -77,15 +88,37 @@ class LogLine(Fact, frozen=True):
 
 
 class CheckOutgrown(Fact, frozen=True):
-    """The `properties` that a check is about hold so far; it fails only because of `lines`."""
+    """The `properties` that a check is about hold so far; it fails only because of `lines`.
+
+    how: what the test did not reckon with: other `joins` or `removals`; a `quorum` for an
+    `operation` that is to fail, where `peers` are the replicas that it has only because of `lines`;
+    or another `count` of replicas that logged it, which are `peers`, than the `usual` one.
+    Empty: something else in the log.
+    """
 
     check: str
     lines: Sequence[str]
     properties: Sequence[str]
+    how: Literal["", "joins", "removals", "quorum", "count"] = ""
+    operation: str = ""
+    usual: int = 0
+
+    @property
+    def clause(self) -> str:
+        """What the test did not reckon with."""
+        if self.how == "quorum":
+            new = f"{peer_list(self.peers)} took over the key, and " if self.peers else ""
+            return f"{new}the {self.operation} that the test needs to fail still had a quorum"
+        if self.how == "count":
+            logged = pluralize(len(self.peers), "replica")
+            return f"{logged} logged the {self.operation}, and the test counts on {self.usual}"
+        if self.how:
+            return f"the peers rightly logged other {self.how} than the test counts on"
+        return "the log has other lines than the test counts on"
 
     @property
     def text(self) -> str:
-        return "The protocol did right, but the course's test no longer fits this run."
+        return f"The protocol did right, but {self.clause}."
 
 
 class DefectFound(Fact, frozen=True):

@@ -10,7 +10,6 @@ from ringscope.history.incidents import ABSENCES, Incident
 from ringscope.phrasing import capitalize, peer_set
 from ringscope.why.causes import incident_steps, merged
 from ringscope.why.explanation import ExplanationStep, Part, in_order, new_step
-from ringscope.why.facts import AnyFact
 from ringscope.why.facts.clients import (
     ClientAsked,
     CopiesChanged,
@@ -38,7 +37,7 @@ from ringscope.why.traced_operation import TracedOperation
 _MAX_MISSING, _MAX_COPIES = 2, 6
 
 
-def running_operation(traced: TracedOperation) -> tuple[AnyFact, list[ExplanationStep]]:
+def running_operation(traced: TracedOperation) -> tuple[OutcomeFact, list[ExplanationStep]]:
     """Return what an operation that has not ended is waiting for, and its steps so far."""
     return _no_result(traced), _lineage_steps(traced, "cause")
 

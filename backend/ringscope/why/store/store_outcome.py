@@ -30,7 +30,7 @@ from ringscope.why.store.rounds import ROUND_TICKS
 from ringscope.why.traced_operation import TracedOperation
 
 
-def running_operation(traced: TracedOperation) -> tuple[AnyFact, list[ExplanationStep]]:
+def running_operation(traced: TracedOperation) -> tuple[OutcomeFact, list[ExplanationStep]]:
     """Return what an operation that has not ended is waiting for, and its steps so far."""
     return tally(traced), round_steps(traced, "root")
 

@@ -1,0 +1,304 @@
+"""The headline of an explanation: its cause, then its effect, each tick and peer at most once."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple, TypeVar
+
+from msgspec.structs import replace
+
+from ringscope.actions.operations import OPERATIONS
+from ringscope.events import OperationStarted
+from ringscope.phrasing import (
+    capitalize,
+    count,
+    join_words,
+    name_peers,
+    number_word,
+    pluralize,
+    verb,
+)
+from ringscope.why.facts.clients import CoordinatorLost, KeyInTheWay, NeverWritten, WrongResult
+from ringscope.why.facts.code import NoResult, PeerAnswered, ReplicasLogged, Trigger
+from ringscope.why.facts.fact import Fact
+from ringscope.why.facts.incidents import FaultActive, LineApplied, NoFaultYet, PeersChanged
+from ringscope.why.facts.membership import DetectionJudged, ListState, MemberDetected, MemberSilent
+from ringscope.why.facts.otherwise import FailsAnyway, LongOver, ViolatedAnyway, WithMoreTime
+from ringscope.why.facts.store import (
+    NoTimeLeft,
+    OperationSlow,
+    RefusalDecided,
+    RoundTally,
+    StoreWaits,
+    WriteMissed,
+)
+from ringscope.why.facts.verdicts import (
+    CheckJudged,
+    CheckOutgrown,
+    DefectFound,
+    OperationBehind,
+    PropertyViolated,
+)
+
+_Fact = TypeVar("_Fact", bound=Fact)
+
+#: Causes that a headline names; it counts the others.
+_NAMED = 3
+_DONE_TO_PEERS = {"returned": "restarted", "leaving": "sent away", "left": "sent away"}
+_VIOLATIONS = {
+    "lost-write": "a confirmed write of {key} was lost",
+    "misplaced": "{key} is not at its replicas",
+    "different-lists": "the member lists never came to agree",
+    "no-group": "the peers never formed a group",
+}
+
+
+class Headline(NamedTuple):
+    """What a headline is made of.
+
+    said: the facts of the answer, and then of the notes.  roots, steps: those of the steps.
+    injected: the lines that the reader added.  operation: the one that it is about, if any.
+    takes_all: without any one of the roots, the effect does not happen.
+    """
+
+    said: Sequence[Fact]
+    roots: Sequence[Fact]
+    steps: Sequence[Fact]
+    injected: Mapping[str, object]
+    operation: OperationStarted | None = None
+    takes_all: bool = False
+
+    @property
+    def text(self) -> str:
+        """The sentence; that of the first fact, if that is neither a cause nor an effect."""
+        first = self.said[0]
+        effect = self._effect(first.detail if isinstance(first, OperationBehind) else first)
+        if not effect:
+            return first.text
+        if cause := self._faults():
+            return f"{capitalize(cause)}, so {effect}."
+        if defect := self._find(DefectFound):
+            return f"{defect.title}: {effect}."
+        if cause := self._other_cause():
+            return f"{capitalize(cause)}, so {effect}."
+        if self._find(NoFaultYet) or self._find(ViolatedAnyway) or self._find(FailsAnyway):
+            return f"With no fault of the scenario to blame, {effect}."
+        return f"{capitalize(effect)}."
+
+    def _find(self, kind: type[_Fact]) -> _Fact | None:
+        return next((one for one in (*self.said, *self.steps) if isinstance(one, kind)), None)
+
+    # --- the cause -------------------------------------------------------------------------------
+
+    @property
+    def _incidents(self) -> list[PeersChanged | FaultActive | LineApplied]:
+        kinds = PeersChanged | FaultActive | LineApplied
+        return [one for one in self.roots if isinstance(one, kinds)]
+
+    def _faults(self) -> str:
+        """Return, for example, `you split the network, and peer 3 crashed (it takes both)`."""
+        yours = [one for one in self._incidents if one.line in self.injected]
+        others = [one for one in self._incidents if one not in yours]
+        changes = [one for one in others if isinstance(one, PeersChanged)]
+        parts = {
+            "you ": [*self._deeds(yours)],
+            "the scenario ": [*self._deeds([one for one in others if one not in changes])],
+            "": [
+                f"{peers} {join_words(one.verb + one.disk for one in some)}"
+                for peers, some in self._by_peers(changes).items()
+            ],
+        }
+        clauses, room = [], _NAMED
+        for subject, some in parts.items():
+            if some and room > 0:
+                clauses.append(subject + join_words(some[:room]))
+            room -= len(some)
+        text = ", and ".join(clauses) + (f", with {pluralize(-room, 'more cause')}" * (room < 0))
+        text += " long before" if text and self._find(LongOver) else ""
+        if self.takes_all and (lines := len({one.line for one in self._incidents})) > 1:
+            text += " (it takes both)" if lines == 2 else f" (it takes all {number_word(lines)})"
+        return text
+
+    def _deeds(self, facts: Sequence[PeersChanged | FaultActive | LineApplied]) -> Iterator[str]:
+        changes = [one for one in facts if isinstance(one, PeersChanged)]
+        for peers, some in self._by_peers(changes).items():
+            did = join_words(_DONE_TO_PEERS.get(one.change, one.verb) for one in some)
+            yield f"{did} {peers}{some[-1].disk}"
+        yield from dict.fromkeys(one.deed for one in facts if not isinstance(one, PeersChanged))
+
+    def _by_peers(self, facts: Sequence[PeersChanged]) -> dict[str, list[PeersChanged]]:
+        """Return, by the name of all peers that it befell, one fact for each kind of change."""
+        found: dict[str, list[PeersChanged]] = {}
+        for change in dict.fromkeys(one.change for one in facts):
+            alike = [one for one in facts if one.change == change]
+            peers = sorted({peer for one in alike for peer in one.peers})
+            told = replace(alike[0], peers=peers, lost_disk=all(one.lost_disk for one in alike))
+            found.setdefault(self._name(peers), []).append(told)
+        return found
+
+    def _name(self, peers: Sequence[int]) -> str:
+        """Return peers as replicas where these are the point, and else by their numbers."""
+        asked = self.operation
+        if asked and {*peers} <= {*asked.replicas} and not self._find(CoordinatorLost):
+            replicas = count(len(asked.replicas), "replica")
+            return f"{number_word(len(peers))} of {asked.key}'s {replicas}"
+        return name_peers(peers)
+
+    def _other_cause(self) -> str:
+        """Return what an exception, clients or a setting have done to an operation."""
+        if not self.operation:
+            return ""
+        for one in self.steps:
+            if isinstance(one, PeersChanged) and one.error:
+                return f"{name_peers(one.peers)} raised an exception in {one.handler}"
+        if (earlier := self._find(KeyInTheWay)) and earlier.writer:
+            did = OPERATIONS[earlier.operation].participle
+            return f"operation {earlier.writer} {did} {earlier.key} at tick {earlier.tick}"
+        if never := self._find(NeverWritten):
+            return f"no client ever wrote {never.key}"
+        if short := self._find(WithMoreTime):
+            return f"OPERATION_TIMEOUT: {short.timeout} is too short"
+        return ""
+
+    # --- the effect ------------------------------------------------------------------------------
+
+    @property
+    def _named(self) -> set[int]:
+        """The peers that the cause is about."""
+        faults = (one.named for one in self._incidents if isinstance(one, FaultActive))
+        return {
+            peer for some in (*faults, *(one.peers for one in self._incidents)) for peer in some
+        }
+
+    @property
+    def _are_stops(self) -> bool:
+        changes = [getattr(one, "change", "") for one in self._incidents]
+        return bool(changes) and {*changes} <= {"crashed", "leaving", "left"}
+
+    def _peer(self, peer: int) -> str:
+        """Return `it` for the only peer that the cause is about."""
+        return "it" if self._named == {peer} and not self.operation else f"peer {peer}"
+
+    @property
+    def _asked(self) -> str:
+        asked = self.operation
+        if asked is None:
+            return "the operation"
+        return f"“{asked.request}”" if asked.request else f"the {asked.kind}"
+
+    def _effect(self, fact: Fact) -> str:
+        """Return a clause that can follow `so`; empty if `fact` is no effect."""
+        match fact:
+            case CheckOutgrown(how="removals") if self._are_stops:
+                them = verb(len(self._named), "it", "them")
+                return (
+                    f"the others rightly removed {them}, but the test allows only its own crashes"
+                )
+            case CheckOutgrown():
+                return fact.clause
+            case CheckJudged() if self._incidents:
+                return "the log has other lines than the test counts on"
+            case PropertyViolated():
+                return self._violation(fact)
+            case ListState():
+                return self._listing(fact)
+            case DetectionJudged() | MemberDetected() | MemberSilent():
+                judged = self._find(DetectionJudged)
+                return self._detection(is_wrong=bool(judged and judged.down is None))
+        return self._outcome(fact)
+
+    def _listing(self, fact: ListState) -> str:
+        member = self._peer(fact.member)
+        lists = f"lists {member}" if fact.is_listed else f"does not list {member}"
+        if fact.undid is not None:
+            lists = f"{'added' if fact.is_listed else 'removed'} {member} again"
+        since = "since" if fact.is_listed == fact.is_up else "although"
+        state = "up" if fact.is_up else "down"
+        return f"{self._peer(fact.peers[0])} {lists}, {since} that peer is {state}"
+
+    def _detection(self, is_wrong: bool) -> str:
+        """Return the last suspicion or removal of the steps; empty if they have none."""
+        found = [one for one in (*self.steps, *self.said) if isinstance(one, MemberDetected)]
+        if not found:
+            return ""
+        last, how = found[-1], ""
+        if last.by_goodbye:
+            how = " on its goodbye"
+        elif last.since is not None:
+            how = f" after {pluralize(last.tick - last.since, 'tick')} without a new heartbeat"
+        elif last.place:
+            how = f" in {last.place}"
+        did = "wrongly " * is_wrong + ("suspected" if last.verb == "suspect" else "removed")
+        return f"{self._peer(last.peers[0])} {did} {self._peer(last.member)}{how}"
+
+    def _violation(self, fact: PropertyViolated) -> str:
+        if fact.how == "removed-alive" and (removal := self._detection(is_wrong=True)):
+            return removal
+        if fact.claim:
+            became = "became false" if fact.name == "invariant" else "never came true"
+            return f"“{fact.claim}” {became}"
+        if fact.how == "exception":
+            return f"the code of peer {fact.peers[0]} raised an exception in {fact.place}"
+        if self.operation and (outcome := self._outcome(self.steps[-1])):
+            return outcome
+        return _VIOLATIONS.get(fact.how, f"{fact.name} was violated").format(key=fact.key)
+
+    def _outcome(self, fact: Fact) -> str:
+        """Return how an operation ended."""
+        asked = self._asked
+        match fact:
+            case RoundTally():
+                return self._tally(fact)
+            case ReplicasLogged():
+                agreed = pluralize(len(fact.agreed), "replica")
+                return f"{agreed} reported success for {asked}, which needed {fact.quorum}"
+            case WrongResult():
+                missed = "a replica missed a write, and " if self._find(WriteMissed) else ""
+                return f"{missed}peer {fact.peers[0]} wrongly {fact.deed}"
+            case RefusalDecided():
+                if self._incidents and self._find(NeverWritten):
+                    return f"{fact.key} was never written, and {asked} found nothing"
+                if fact.state == "absent":
+                    return f"{asked} found nothing"
+                return f"{asked} found {'the key' if fact.state == 'exists' else 'another value'}"
+            case CoordinatorLost():
+                return f"{asked} lost its coordinator and got no answer"
+            case NoTimeLeft():
+                return f"{asked} had no time left for its last round"
+            case OperationSlow():
+                return f"{asked} took {fact.took} ticks rather than {fact.usual}"
+            case PeerAnswered():
+                did = {"success": "answered", "failure": "refused"}.get(fact.outcome, "gave up")
+                return f"peer {fact.peers[0]} {did} {asked} {_when(fact.trigger)}"
+            case NoResult():
+                end = f"{asked} {'got no answer' if fact.is_over else 'has no answer yet'}"
+                if (
+                    fact.trigger
+                    and fact.sent_nothing
+                    and not (self._incidents or self._other_cause())
+                ):
+                    return f"peer {fact.peers[0]} sent nothing {_when(fact.trigger)}, and {end}"
+                return end
+        return ""
+
+    def _tally(self, fact: RoundTally) -> str:
+        asked, replies = self._asked, len(fact.replied)
+        noun = "answer" if fact.round == "query" else "confirmation"
+        got = pluralize(replies, noun) if replies else f"no {noun}"
+        if fact.outcome is None:
+            return f"{asked} has not ended: it has {got} and needs {fact.quorum}"
+        if (waits := self._find(StoreWaits)) and waits.peers:
+            whom, awaited = name_peers(waits.peers), {*waits.peers}
+            if awaited == self._named:
+                whom = verb(len(awaited), "it", "them")
+            elif awaited < self._named:
+                whom = f"{number_word(len(awaited))} of them"
+            return f"the store waited for {whom}, and {asked} timed out"
+        tally = f"{asked} got {got} and needed {fact.quorum}"
+        if fact.outcome == "timeout":
+            return tally
+        if fact.outcome == "success" and replies >= fact.quorum:
+            return f"{tally}, so it succeeded"
+        return f"{tally}, yet it counts as {'a success' if fact.outcome == 'success' else 'failed'}"
+
+
+def _when(trigger: Trigger) -> str:
+    return f"on the message {trigger.name}" if trigger.sender else f"in {trigger.handler}"

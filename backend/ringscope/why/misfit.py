@@ -1,0 +1,43 @@
+"""Why the course's test does not fit a run in which the protocol did right."""
+
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from ringscope.events import AnyEvent, CopyStored
+from ringscope.history.operations import OperationTracker, OperationView
+from ringscope.simulation.play import EventDispatcher
+from ringscope.why.causes import merged
+from ringscope.why.check_subjects import has_to_fail_by_crashes
+from ringscope.why.explanation import ExplanationStep, new_step
+from ringscope.why.facts.clients import CopiesChanged
+from ringscope.why.facts.verdicts import CheckOutgrown
+
+
+def misfit(
+    fact: CheckOutgrown,
+    one: OperationView | None,
+    events: Sequence[AnyEvent],
+    without: Sequence[AnyEvent],
+) -> tuple[CheckOutgrown, list[ExplanationStep]]:
+    """Return `fact` with what the test did not reckon with, and steps that show it.
+
+    one: the operation behind its check.  without: the events of the run in which that passes.
+    """
+    if one is None:
+        return replace(fact, how="joins" if fact.check.endswith(".join") else "removals"), []
+    fact, answered = replace(fact, operation=one.kind), {each.peer for each in one.answers}
+    others = OperationTracker()
+    EventDispatcher([others]).dispatch(without)
+    same = (e for e in others.operations.values() if (e.started, e.key) == (one.started, one.key))
+    if (usual := next(same, None)) is None:
+        return fact, []
+    if has_to_fail_by_crashes(fact.check):
+        new = sorted(answered - {*usual.replicas})
+        stored = [e for e in events if isinstance(e, CopyStored) and e.key == one.key]
+        first = {e.peer: e for e in reversed(stored) if e.peer in new and e.tick < one.started}
+        copies = merged(CopiesChanged(e.tick, (e.peer,), e.key, e.value) for e in first.values())
+        return replace(fact, how="quorum", peers=new), [*map(new_step, copies)]
+    if len(answered) != (count := len({each.peer for each in usual.answers})):
+        return replace(fact, how="count", peers=sorted(answered), usual=count), []
+    return fact, []

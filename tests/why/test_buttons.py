@@ -1,0 +1,92 @@
+"""Whatever a fault button costs in a course's scenario, *Why?* names click and mechanism."""
+
+import random
+from pathlib import Path
+
+import pytest
+from tests.why.played import Played
+from tests.why.program_checks import check
+
+from ringscope.simulation.inputs import RunInputs
+from ringscope.why.check import explain_check
+from ringscope.why.explanation import SCREEN_WORDS, words_in
+from ringscope.why.facts.verdicts import CheckJudged, CheckOutgrown
+
+COURSE = [
+    "singlefailure",
+    "multifailure",
+    "msgdropsinglefailure",
+    "create",
+    "delete",
+    "read",
+    "update",
+]
+#: The line of each button on the page, and how a headline begins that blames it.
+BUTTONS = {
+    "FAIL {}": "You crashed ",
+    "PARTITION HALVES": "You split the network, so ",
+    "DROP 0.3": "You let messages get lost, so ",
+    "PAUSE {}": "You paused peer {}, so ",
+    "CUT BETWEEN {} AND OTHERS": "You cut off peer {}, so ",
+    "LEAVE {}": "You sent away ",
+}
+TICKS = ((10, 100), (100, 150), (150, 290))
+
+
+def course_run(name, *lines):
+    text = (Path(__file__).parents[2] / "testcases" / f"{name}.conf").read_text()
+    return RunInputs(name, text, 425, lines)
+
+
+def lost_checks(played):
+    inputs, lost = played.inputs, [one.id for one in played.checks.values() if not one.passed]
+    return [explain_check(inputs, one, inputs.ticks) for one in lost]
+
+
+def names_a_mechanism(told):
+    first = told.facts[0]
+    return first.how if isinstance(first, CheckOutgrown) else not isinstance(first, CheckJudged)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", [0])
+@pytest.mark.parametrize("name", COURSE)
+def test_each_button_at_several_ticks_is_named_with_its_mechanism(name, seed):
+    draw, explained = random.Random(f"{name} {seed}"), 0
+    assert lost_checks(Played(course_run(name))) == []  # which proves that the click is the cause
+    for button, deed in BUTTONS.items():
+        for span in TICKS:
+            peer = draw.randint(1, 10)
+            line = f"AT {draw.randrange(*span)} {button.format(peer)}"
+            played = Played(course_run(name, line))
+            for told in lost_checks(played):
+                explained += 1
+                assert told.without == (line,)
+                assert told.headline.startswith(deed.format(peer)), (line, told.headline)
+                assert names_a_mechanism(told), (line, told.question)
+                check(told.facts[0], played)
+                assert len(told.headline.split()) <= 28, told.headline
+                assert words_in(repr(told)) <= SCREEN_WORDS + 10
+    assert explained
+
+
+def test_a_split_that_saves_the_read_which_has_to_fail_names_the_new_replica_and_its_copy():
+    inputs = course_run("read", "AT 158 PARTITION HALVES")
+    told = explain_check(inputs, "read.3.1", 320)
+    assert told.headline == (
+        "You split the network, so peer 6 took over the key, and the read that the test needs to "
+        "fail still had a quorum."
+    )
+    assert "tick  183  Peer 6 stored 'value96' for key banut." in repr(told)
+    assert told.steps[-1].text.startswith("The read succeeded, but the test needs it to fail.")
+
+
+def test_clicks_that_are_needed_together_are_said_to_be_and_others_are_not():
+    def headline(*lines):
+        return explain_check(course_run("read", *lines), "read.1", 200).headline
+
+    assert headline("AT 140 FAIL 8", "AT 144 FAIL 10") == (
+        "You crashed two of banut's three replicas (it takes both), so the read got 1 answer and "
+        "needed 2."
+    )
+    assert "it takes" not in headline("AT 140 FAIL 8", "AT 142 FAIL 5", "AT 144 FAIL 10")
