@@ -1770,13 +1770,19 @@ export interface ExplanationStep {
   suspect: string;
 }
 
-/** The lasting fault of `line` began; `says`: what it does, in the words of its class. */
+/**
+ * The lasting fault of `line` began; `says`: what it does, in the words of its class.
+ *
+ * deed: what somebody does by adding the line, as in `split the network`; named: its peers.
+ */
 export interface FaultActive {
   kind: "fault-active";
   tick: number;
   peers: readonly number[];
   line: string;
   says: string;
+  deed: string;
+  named: readonly number[];
 }
 
 /** A lasting fault ended. */
@@ -1808,13 +1814,18 @@ export interface PeersChanged {
   is_injected: boolean;
 }
 
-/** The run has the action of `line`, which is no fault; `is_operation`: it is a client's. */
+/**
+ * The run has the action of `line`, which is no fault; `is_operation`: it is a client's.
+ *
+ * deed: as in `FaultActive`.
+ */
 export interface LineApplied {
   kind: "line-applied";
   tick: number;
   peers: readonly number[];
   line: string;
   is_operation: boolean;
+  deed: string;
 }
 
 /** Up to this tick no fault was active, and no peer crashed or left. */
@@ -2738,19 +2749,28 @@ export interface SystemObserved {
   sentence: string;
 }
 
-/** The property `name` was violated; `statement`: the verdict, unless another fact has it. */
+/**
+ * The property `name` was violated; `statement`: the verdict, unless another fact has it.
+ *
+ * how, key, claim, place: `kind` and the other fields of that verdict.
+ */
 export interface PropertyViolated {
   kind: "property-violated";
   tick: number;
   peers: readonly number[];
   name: string;
   statement: string;
+  how: string;
+  key: string;
+  claim: string;
+  place: string;
 }
 
 /**
  * The grader's `reason` for its verdict on `check`; `lost`: the points that this cost.
  *
  * `needed`: the kind of the operation that had to succeed and did not, if that says it all.
+ * `has_to_fail`: that operation succeeded, but had to fail.
  */
 export interface CheckJudged {
   kind: "check-judged";
@@ -2760,6 +2780,7 @@ export interface CheckJudged {
   reason: string;
   lost: number;
   needed: string;
+  has_to_fail: boolean;
 }
 
 /** A check counts the operation `transaction`, shown as `asked`; `detail`: how that ended. */
@@ -2781,7 +2802,14 @@ export interface LogLine {
   content: string;
 }
 
-/** The `properties` that a check is about hold so far; it fails only because of `lines`. */
+/**
+ * The `properties` that a check is about hold so far; it fails only because of `lines`.
+ *
+ * how: what the test did not reckon with: other `joins` or `removals`; a `quorum` for an
+ * `operation` that is to fail, where `peers` are the replicas that it has only because of `lines`;
+ * or another `count` of replicas that logged it, which are `peers`, than the `usual` one.
+ * Empty: something else in the log.
+ */
 export interface CheckOutgrown {
   kind: "check-outgrown";
   tick: number;
@@ -2789,6 +2817,9 @@ export interface CheckOutgrown {
   check: string;
   lines: readonly string[];
   properties: readonly string[];
+  how: "" | "count" | "joins" | "quorum" | "removals";
+  operation: string;
+  usual: number;
 }
 
 /** What the grader makes of the lost points of `check`: a defect's `title`, and its `advice`. */

@@ -57,7 +57,7 @@ def test_a_cut_that_still_blocks_a_hand_over_is_named():
 
 @pytest.mark.slow
 def test_a_crash_that_is_long_over_is_not_blamed_alone():
-    answer = repr(WhyOperation(36).answer(case("calm-read-times-out")))
+    answer = WhyOperation(36).answer(case("calm-read-times-out")).in_full()
     assert "all that had been over since tick 157" in answer
     assert "after 4 ticks, too late for OPERATION_TIMEOUT" in answer
     assert "A replica declined the repair" in answer

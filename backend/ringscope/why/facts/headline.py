@@ -234,7 +234,7 @@ class Headline(NamedTuple):
             return removal
         if fact.claim:
             became = "became false" if fact.name == "invariant" else "never came true"
-            return f"“{fact.claim}” {became}"
+            return f"“{fact.claim.removesuffix('.')}” {became}"
         if fact.how == "exception":
             return f"the code of peer {fact.peers[0]} raised an exception in {fact.place}"
         if self.operation and (outcome := self._outcome(self.steps[-1])):
