@@ -60,6 +60,8 @@
   $effect(() => document.documentElement.style.setProperty("--below", `${below}px`));
 </script>
 
+{#snippet events()}<Part {run} name="events"><Events {run} compact /></Part>{/snippet}
+
 <div class="page" translate="no">
   <div>
     <RunHeader {run} />
@@ -103,7 +105,7 @@
               <Grade {run} compact />
             </Part>
             <Part {run} name="guarantees"><Grade {run} compact /></Part>
-            <Part {run} name="events"><Events {run} compact /></Part>
+            {#if run.has.lists}{@render events()}{/if}
             <Part {run} name="output" summary={run.selection?.type === "peer" ? `of peer ${run.selection.peer}` : ""}>
               <Output {run} compact />
             </Part>
@@ -117,6 +119,8 @@
               </div>
             {/if}
             {#if run.isSimulated}<ActiveFaults {run} />{/if}
+            <!-- Without member lists, this column would be empty. -->
+            {#if !run.has.lists}{@render events()}{/if}
             <Part {run} name="members" summary="who hears whom">
               <Members {run} compact />
             </Part>
