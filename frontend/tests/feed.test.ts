@@ -106,5 +106,6 @@ it("the newest operation stays among the few lines, however much has happened si
     return newestLines(feedLines(events, events.length, 30), 2).map(({ tick }) => tick);
   };
   expect(ticks(12)).toEqual([60, 12]);
+  expect(ticks(30)).toEqual([60, 30]);
   expect(ticks(70)).toEqual([70, 60]);
 });

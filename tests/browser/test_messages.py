@@ -117,8 +117,7 @@ def test_from_one_answer_to_the_next_the_keyboard_goes_along(page: Page, read: s
 
 
 def test_failed_operations_have_an_explanation(page: Page, read: str) -> None:
-    visit(page, f"{read}?tick=240")
-    page.keyboard.press("e")
+    visit(page, f"{read}?tick=240&tab=events")
     row = page.locator("[data-transaction]", has_text="times out")
     expect(row).to_have_count(1)
     expect(row).to_contain_text("1 answered, 2 needed")

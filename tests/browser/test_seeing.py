@@ -77,7 +77,7 @@ def test_each_side_of_a_split_has_its_own_ring_and_healing_joins_them(page, spli
 
 def test_why_takes_the_stage_beside_the_run_without_the_cause(page, split):
     visit(page, f"{split}?tick=200")
-    opener = page.get_by_role("button", name=re.compile("^Why (did|was) it"))
+    opener = page.locator("[data-transaction][data-tone=bad]").get_by_role("button", name="Why?")
     opener.press("Enter")
     happened, other = page.locator("[data-what-happened]"), page.locator("[data-other-run]")
     expect(happened.locator("[data-caption=wrong]")).to_contain_text("✕ black")

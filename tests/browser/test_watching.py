@@ -53,7 +53,8 @@ def test_a_scenario_is_started_played_and_graded(open_page: OpenPage) -> None:
     page.get_by_label("Speed").select_option("0")
     expect_state(page, "finished")
     expect_snapshot(page, 699)
-    expect(page.get_by_role("button", name="40/40 points")).to_be_visible()
+    expect(page.locator("[data-total]")).to_have_text("40 of 40 points")
+    unfold_checks(page)
     expect(part(page, "grade").get_by_text("Read a key that does not exist")).to_be_visible()
 
 
@@ -241,4 +242,4 @@ def test_a_partition_fits_the_page_and_its_wrong_answer_is_named(
     page = open_page(f"/runs/{run['id']}", viewport={"width": 1120, "height": 800})
     expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "330")
     assert page.evaluate("document.documentElement.scrollWidth") == 1120
-    expect(page.locator("tr.failed .outcome").first).to_have_text("wrong")
+    expect(part(page, "events")).to_contain_text("gets a wrong answer")

@@ -45,6 +45,9 @@
     return `${written}sent through peer ${operation.coordinator} at tick ${operation.started}${reason}`;
   }
 
+  /** The line of an operation keeps its element, and so the focus, while newer lines come and go. */
+  const keyOf = ({ operation }: FeedLine, place: number) => (operation ? `operation ${operation.transaction}` : place);
+
   function show(tick: number, operation: OperationView | undefined) {
     if (operation) run.selectKey(operation.key, operation.transaction);
     run.goToMark(tick);
@@ -63,8 +66,9 @@
     />
   {/if}
   <ol aria-label="Events, the newest first">
-    {#each lines as line, i (i)}
+    {#each lines as line, i (keyOf(line, i))}
       {@const { tick, text, tone, why } = line}
+      {@const isQuiet = tone !== "bad" || (compact && run.status[0]?.why !== undefined)}
       {@const operation = line.isCrowd ? undefined : line.operation}
       <li
         class="small"
@@ -93,9 +97,9 @@
         </button>
         {#if why && operation && hasFailed(operation)}
           {@const label = `${OUTCOME_WORDS[endingOf(operation)].question} ${text}`}
-          <WhyButton {run} question={why} {label} quiet={compact} />
+          <WhyButton {run} question={why} {label} quiet={compact && isQuiet} />
         {:else if why}
-          <WhyButton {run} question={why} about={text} quiet={compact || tone !== "bad"} />
+          <WhyButton {run} question={why} about={text} quiet={isQuiet} />
         {/if}
       </li>
     {:else}

@@ -177,8 +177,10 @@ export function feedLines(events: readonly FeedEvent[], count: number, most: num
   return lines.sort((a, b) => b.tick - a.tick).slice(0, most);
 }
 
-/** Return the first `most` lines. The newest operation is always among them, in place of the last. */
+/** Return the first `most` lines. The newest operation and the newest that went wrong take the place of the last ones. */
 export function newestLines(lines: readonly FeedLine[], most: number): FeedLine[] {
-  const at = lines.findIndex(({ operation }) => operation);
-  return at < most ? lines.slice(0, most) : [...lines.slice(0, most - 1), lines[at]!];
+  const operations = lines.filter(({ operation }) => operation);
+  const kept = new Set([...operations.slice(0, 1), ...operations.filter(({ tone }) => tone === "bad").slice(0, 1)]);
+  for (const line of lines) if (kept.size < most) kept.add(line);
+  return lines.filter((line) => kept.has(line));
 }
