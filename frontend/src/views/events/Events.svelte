@@ -45,8 +45,15 @@
     return `${written}sent through peer ${operation.coordinator} at tick ${operation.started}${reason}`;
   }
 
-  /** The line of an operation keeps its element, and so the focus, while newer lines come and go. */
-  const keyOf = ({ operation }: FeedLine, place: number) => (operation ? `operation ${operation.transaction}` : place);
+  /** A line keeps its element, and so the focus, while others come and go. Equal lines are numbered. */
+  const keys = $derived.by(() => {
+    const seen = new Map<string, number>();
+    return lines.map(({ tick, text, operation }) => {
+      const name = operation ? `operation ${operation.transaction}` : `${tick} ${text}`;
+      seen.set(name, (seen.get(name) ?? 0) + 1);
+      return `${name} ${seen.get(name)}`;
+    });
+  });
 
   function show(tick: number, operation: OperationView | undefined) {
     if (operation) run.selectKey(operation.key, operation.transaction);
@@ -66,7 +73,7 @@
     />
   {/if}
   <ol aria-label="Events, the newest first">
-    {#each lines as line, i (keyOf(line, i))}
+    {#each lines as line, i (keys[i])}
       {@const { tick, text, tone, why } = line}
       {@const isQuiet = tone !== "bad" || (compact && run.status[0]?.why !== undefined)}
       {@const operation = line.isCrowd ? undefined : line.operation}
