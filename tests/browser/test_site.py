@@ -148,9 +148,10 @@ def plays_a_scenario_before_the_engine(page: Page, address: str) -> None:
 def asks_why_and_crashes_a_peer(page: Page) -> str:
     page.keyboard.press("w")
     page.get_by_role("slider", name="Tick").press("End")
+    press(page, "Enlarge Events")
     page.get_by_role("button", name="Why did it time out?").click()
     expect(page.locator("[aria-labelledby=why-title]")).to_contain_text("FAIL")
-    for key in ("Escape", "End"):
+    for key in ("Escape", "r", "End"):
         page.keyboard.press(key)
     press(page, "Crash a peer")
     expect(page).not_to_have_url(re.compile("demo-"))
