@@ -201,7 +201,9 @@ def why(doors: Doors) -> None:
     query = "&".join(f"{name}={one}" for name, one in doors.question.items())
     served = doors.rest(f"runs/{doors.played()['id']}/why?{query}")
     named = {"what" if name == "operation" else name: one for name, one in doors.question.items()}
-    steps = [step.text for step in doors.run.why(**named).steps]
+    explanation = doors.run.why(**named)
+    assert "What happened" in explanation._repr_html_()
+    steps = [step.text for step in explanation.steps]
     assert steps
     assert steps == [one["text"] for one in told["steps"]] == [s["text"] for s in served["steps"]]
 

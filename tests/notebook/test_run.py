@@ -4,9 +4,13 @@ import pickle
 import re
 import subprocess
 import sys
+from base64 import b64decode
+from html import escape
 from inspect import signature
 from pathlib import Path
+from xml.etree import ElementTree
 
+import msgspec
 import pandas as pd
 import pytest
 
@@ -89,6 +93,37 @@ def test_a_moment_can_be_looked_at(run: rs.Run) -> None:
     assert "Picture of scenario after 30 ticks" in repr(picture)
     with pytest.raises(ValueError, match="60 ticks"):
         run.at(61)
+
+
+def pictures_in(html: str) -> list[str]:
+    """Return the words of each picture; that fails unless it is valid XML."""
+    found = re.findall('base64,([^"]*)', html)
+    return [" ".join(ElementTree.fromstring(b64decode(one)).itertext()) for one in found]
+
+
+def test_an_explanation_is_drawn_as_a_headline_two_pictures_and_folded_steps() -> None:
+    lines = "AT 20 CREATE <b> <i>\nAT 30 FAIL REPLICAS 2 <b>\nAT 32 READ <b>\n"
+    why = rs.run("MAX_NNB: 4\nTICKS: 50\n" + lines).why(2)
+    html = why._repr_html_()
+    shown, folded = html.split("<details>")
+    assert f"<strong>{escape(why.headline)}</strong>" in shown
+    happened, without = pictures_in(shown)
+    assert re.search("read <b> no answer .* 1 of 3 replicas.* tick 42 2 crashed", happened)
+    assert re.search("read <b> <i> .* 3 of 3 replicas.* Without the cause · tick 42$", without)
+    assert escape(why.answer) in folded
+    assert folded.count("<li>") == len(why.steps)
+    assert not re.search("<b>|<i>|<script|<iframe", html)
+
+
+def test_an_explanation_without_a_cause_has_one_picture(run: rs.Run) -> None:
+    assert len(pictures_in(run.why(1)._repr_html_())) == 1
+
+
+def test_the_pictures_are_no_part_of_the_value_of_an_explanation(run: rs.Run) -> None:
+    why = run.why(2)
+    copy = pickle.loads(pickle.dumps(why))
+    assert (copy, msgspec.json.encode(copy)) == (why, msgspec.json.encode(why))
+    assert pictures_in(copy._repr_html_()) == []
 
 
 def test_it_says_why(run: rs.Run) -> None:

@@ -6,15 +6,20 @@ from math import cos, pi, sin
 from textwrap import wrap
 
 from ringscope.emulnet.effect import CUT, LOST
+from ringscope.history.operations import OperationView
 from ringscope.history.plots import AMBER, BLUE, GREY, RED, TEAL
+from ringscope.phrasing import blank_unprintable
 from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
 
 #: Lengths in pixels: the side of the picture, and the radii of the circles of peers and of keys.
 SIDE, PEERS, KEYS = 360, 160, 124
 #: A number fits into a disc with this radius.
 _NUMBERED = 9
-#: Letters in a line.
-_LINE = 54
+#: Letters in a line below the ring, in its middle, and beside a peer.
+_LINE, _MIDDLE, _LABEL = 54, 26, 12
+#: So many peers have room for a label each.
+_LABELLED = 9
+_ENDINGS = {None: "waiting", "timeout": "no answer", "failure": "failed"}
 _TURN = 2 * pi
 
 
@@ -32,21 +37,23 @@ class SvgPicture:
         return self.svg
 
 
-def ring(snapshot: Snapshot, title: str) -> SvgPicture:
+def ring(snapshot: Snapshot, title: str, operation: OperationView | None = None) -> SvgPicture:
     """Draw a snapshot: peers as discs, keys as strokes inside, lost messages as dashed lines.
 
     Peers are teal, amber if suspected by others, red if crashed, grey if not running.  A key is red
     if a live peer of its replica set lacks it.  The text below counts them and names the active
-    faults.
+    faults.  An `operation` is told in the middle, with a line to each of its replicas.
     """
     told = [title, _unwell(snapshot), *(fault.says for fault in snapshot.faults[:4])]
     if len(snapshot.faults) > 4:
         told.append(f"and {len(snapshot.faults) - 4} more faults")
     lines = [line for text in told for line in wrap(text, _LINE)]
+    labels = _labels_of(snapshot)
     angles = spread_angles(
         [peer.position * _TURN for peer in snapshot.peers],
-        (2 * _radius(snapshot.peers) + 3) / PEERS,
+        _TURN / _LABELLED if labels else (2 * _radius(snapshot.peers) + 3) / PEERS,
     )
+    inside = _operation(operation, angles) if operation else _lost(snapshot, angles)
     height = SIDE + 18 * len(lines)
     return SvgPicture(
         title,
@@ -55,7 +62,8 @@ def ring(snapshot: Snapshot, title: str) -> SvgPicture:
         f'text-anchor="middle" role="img" aria-label="{escape(title)}">'
         f'<circle cx="{SIDE / 2}" cy="{SIDE / 2}" r="{KEYS}" fill="none" stroke="{GREY}" '
         'stroke-opacity="0.5"/>'
-        + "".join([*_keys(snapshot), *_lost(snapshot, angles), *_peers(snapshot.peers, angles)])
+        + "".join([*_keys(snapshot), *inside, *_labels(labels, angles)])
+        + "".join(_peers(snapshot.peers, angles))
         + "".join(
             f'<text x="{SIDE / 2}" y="{SIDE + 14 + 18 * i}" fill="{GREY}">{escape(line)}</text>'
             for i, line in enumerate(lines)
@@ -98,6 +106,51 @@ def _peers(peers: Sequence[PeerView], angles: Sequence[float]) -> Iterator[str]:
         if radius >= _NUMBERED:
             ink = "white" if there else colour
             yield f'<text x="{x}" y="{y + 4.5}" fill="{ink}">{peer.peer}</text>'
+
+
+def _labels_of(snapshot: Snapshot) -> dict[int, str]:
+    """Return by index of a peer the first line of what the look of a user's node says."""
+    looks = snapshot.looks if len(snapshot.peers) <= _LABELLED else ()
+    return {i: look.label[0] for i, look in enumerate(looks) if look.label}
+
+
+def _labels(labels: dict[int, str], angles: Sequence[float]) -> Iterator[str]:
+    for i, label in labels.items():
+        x, y = _at(angles[i], KEYS - 14)
+        yield f'<text x="{x}" y="{y}" fill="{GREY}">{_cut(label, _LABEL)}</text>'
+
+
+def _operation(operation: OperationView, angles: Sequence[float]) -> Iterator[str]:
+    end = operation.ended
+    heard = {one.peer for one in operation.answers if end is None or one.tick < end}
+    x, y = _at(angles[operation.coordinator - 1], PEERS)
+    for replica in operation.replicas:
+        if replica != operation.coordinator:
+            far_x, far_y = _at(angles[replica - 1], PEERS)
+            ink = f'"{TEAL}"' if replica in heard else f'"{GREY}" stroke-dasharray="2 4"'
+            yield f'<path d="M{x} {y}L{far_x} {far_y}" stroke-opacity="0.6" stroke={ink}/>'
+    outcome = operation.outcome
+    result = _ENDINGS.get(outcome, outcome or "")
+    # The value of an operation that has failed may be the one that it was to write.
+    if operation.value and outcome == "success":
+        result = operation.value
+    count = f"{len(heard)} of {len(operation.replicas)} replicas answered"
+    lines = [
+        (operation.asked, 13, BLUE),
+        (result, 17, BLUE if outcome in (None, "success") else RED),
+        (f"through peer {operation.coordinator}", 13, GREY),
+        (count if heard and operation.replicas else "", 13, GREY),
+    ]
+    for i, (text, size, ink) in enumerate(lines):
+        yield (
+            f'<text x="{SIDE / 2}" y="{SIDE / 2 + 21 * (i - 1)}" font-size="{size}" fill="{ink}">'
+            f"{_cut(text, _MIDDLE)}</text>"
+        )
+
+
+def _cut(text: str, letters: int) -> str:
+    """Return a user's text for the picture; a control character would make it invalid XML."""
+    return escape(blank_unprintable(text if len(text) <= letters else f"{text[: letters - 1]}…"))
 
 
 def _keys(snapshot: Snapshot) -> Iterator[str]:

@@ -6,7 +6,7 @@ import logging
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cached_property, partial
 from html import escape
 from operator import index
 from os import PathLike
@@ -51,6 +51,7 @@ from ringscope.notebook.iframe import iframe_html
 from ringscope.notebook.memory_warning import warn_of_memory
 from ringscope.notebook.ring_svg import SvgPicture, ring
 from ringscope.notebook.tables import table, table_of
+from ringscope.notebook.why_figures import figures_html
 from ringscope.output import check_output
 from ringscope.runs.engine import RunEngine, is_graded_live
 from ringscope.scenario import Scenario, parse_scenario
@@ -365,7 +366,8 @@ class Run:
         if check is not None:
             from ringscope.grader import causes_of_check  # slow to import, and seldom needed
 
-            return explain_check(self._inputs, check, self.scenario.ticks, advise=causes_of_check)
+            ticks = self.scenario.ticks
+            return self._drawn(explain_check(self._inputs, check, ticks, advise=causes_of_check))
         if isinstance(what, str):
             return self._answer(WhyMessage(what))
         if what is not None:  # a number from a table is numpy's, and no `int`
@@ -379,7 +381,10 @@ class Run:
         return self._answer(WhyDetection("remove", by, removed, before))
 
     def _answer(self, query: Any) -> Explanation:
-        return with_output(query.answer(self._rerun), self._rerun)
+        return self._drawn(with_output(query.answer(self._rerun), self._rerun))
+
+    def _drawn(self, explanation: Explanation) -> Explanation:
+        return explanation.with_figures(partial(figures_html, inputs=self._inputs))
 
     def branch(self, tick: int, *actions: str) -> Run:
         """Return the run that equals this one up to `tick`, and then has these `actions` too."""

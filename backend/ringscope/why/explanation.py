@@ -1,6 +1,7 @@
 """Explanations: an answer, and the steps that led to an effect, from its root causes on."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from html import escape
 from typing import Literal, TypeAlias, TypeVar
 
 import msgspec
@@ -72,7 +73,7 @@ class ExplanationStep(msgspec.Struct, frozen=True):
         return f"{self.sign} tick {self.tick:>4}  {self.text}{self.place}"
 
 
-class Explanation(msgspec.Struct, frozen=True, omit_defaults=True):
+class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
     """Answer to a *why* question, in a sentence or two and as steps in order of time.
 
     headline: the answer in about 20 words, cause first.  `answer` is exact, and has the proof.
@@ -130,8 +131,32 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True):
         more = [f"({left} with --full, or .in_full() in Python)"] * (len(kept) < len(lines))
         return "\n".join([*head, *shown, *self.legend() * has_suspect, *more])
 
+    def with_figures(self, draw: Callable[["Explanation"], str]) -> "Explanation":
+        """Return a copy that a notebook shows with the HTML of `draw`, which is no field of it."""
+        drawn = replace(self)
+        vars(drawn)["draw"] = draw
+        return drawn
+
     def _repr_html_(self) -> str:
-        return phrasing.pre_html(repr(self))
+        """Return it as on the page: the headline, the pictures, and the steps, folded."""
+        headline, draw = self.headline or self.answer, vars(self).get("draw")
+        exact = f"<p>{escape(self.answer)}</p>" if self.answer != headline else ""
+        # Without these classes, Jupyter takes what is between two dollar signs for a formula.
+        return (
+            f'<div class="tex2jax_ignore mathjax_ignore"><p>{escape(self.question)}</p>'
+            f'<p style="font-size: 1.3em"><strong>{escape(headline)}</strong></p>'
+            + (draw(self) if draw else "")
+            + f"<details><summary>{phrasing.pluralize(len(self.steps), 'step')}</summary>{exact}"
+            + f"<ol>{''.join(map(_step_html, self.steps))}</ol></details>"
+            + "".join(f"<p>{escape(note)}</p>" for note in self.notes)
+            + "</div>"
+        )
+
+
+def _step_html(step: ExplanationStep) -> str:
+    part = {"root": ", <strong>root cause</strong>", "effect": ", the effect"}.get(step.part, "")
+    unusual = f" <strong>Unusual:</strong> {escape(step.suspect)}" if step.suspect else ""
+    return f"<li>Tick {step.tick}{part}: {escape(step.text)}{unusual}</li>"
 
 
 def words_in(text: str) -> int:

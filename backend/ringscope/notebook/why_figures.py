@@ -1,0 +1,68 @@
+"""The pictures of an explanation: its deciding tick, and the same tick without its causes."""
+
+from base64 import b64encode
+from contextlib import closing
+from html import escape
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from ringscope.history.operations import OperationTracker, OperationView
+from ringscope.notebook.ring_svg import ring
+from ringscope.runs.engine import RunEngine
+from ringscope.scenario import parse_scenario
+from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.snapshot import Snapshot
+from ringscope.why.explanation import Explanation
+from ringscope.why.other_run import conf_without
+
+
+class _Moment(NamedTuple):
+    snapshot: Snapshot
+    operations: dict[int, OperationView]
+
+
+def figures_html(explanation: Explanation, inputs: RunInputs) -> str:
+    """Return the pictures of an explanation of the run `inputs`, side by side.
+
+    They are images, since Jupyter removes SVG elements from the notebooks of other people.
+    """
+    if explanation.tick is None:
+        return ""
+    snapshot, operations = _play(inputs, explanation.tick + 1, explanation.transaction)
+    operation = operations.get(explanation.transaction)
+    figures = [_figure("What happened", snapshot, explanation.key, operation)]
+    if conf := conf_without(inputs, explanation.without):
+        scenario = parse_scenario(conf, inputs.name, rules=inputs.scenario.rules)
+        other, others = _play(RunInputs.of(scenario), snapshot.tick)
+        # Its number differs if the cause is another operation.
+        twins = (
+            one
+            for one in others.values()
+            if operation and (one.started, one.asked) == (operation.started, operation.asked)
+        )
+        figures.append(_figure("Without the cause", other, explanation.key, next(twins, None)))
+    return f"<div>{''.join(figures)}</div>"
+
+
+def _play(inputs: RunInputs, ticks: int, transaction: int = 0) -> _Moment:
+    """Return the run after `ticks` ticks, or later if that operation has not ended by then."""
+    tracker = OperationTracker()
+    engine = RunEngine(inputs, "", also=[tracker])
+    with closing(cluster := engine.cluster):
+        for tick in range(inputs.ticks):
+            awaited = tracker.operations.get(transaction)
+            is_over = tick >= ticks and (awaited is None or awaited.outcome is not None)
+            if is_over or engine.advance(tick + 1):
+                break
+        return _Moment(cluster.snapshot(), tracker.operations)
+
+
+def _figure(name: str, snapshot: Snapshot, key: str, operation: OperationView | None) -> str:
+    keys = [one for one in snapshot.keys or () if one.key == key]
+    picture = ring(replace(snapshot, keys=keys), f"{name} · tick {snapshot.tick - 1}", operation)
+    data = b64encode(picture.svg.encode()).decode()
+    return (
+        f'<img alt="{escape(picture.title)}" src="data:image/svg+xml;base64,{data}" '
+        'style="display: inline-block; vertical-align: top; max-width: 100%; margin: 0 1em 0 0">'
+    )
