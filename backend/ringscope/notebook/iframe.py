@@ -3,7 +3,7 @@
 from html import escape
 
 #: Pixels that a dashboard is high in a notebook.
-_HEIGHT = 720
+_HEIGHT = 780
 #: Jupyter removes frames from notebooks of other people; then this remains.
 _UNTRUSTED = "Trust this notebook, or run this cell again, to see the dashboard."
 #: Tells the page in the frame whether the notebook is dark, that is, has light text.

@@ -18,6 +18,8 @@ class FailureSearch {
   private text = "";
   private seed = 0;
   private requests = 0;
+  /** The job that was cancelled last; it counts as running until the server has answered. */
+  private cancelled = "";
 
   readonly running = $derived(this.latest?.state === "running");
 
@@ -49,7 +51,9 @@ class FailureSearch {
   /** Cancel the search; its findings stay. */
   async stop(): Promise<void> {
     const job = this.running && this.latest?.job;
-    if (job) await this.follow(() => endHunt(job).then(() => readHunt(job)));
+    if (!job || job === this.cancelled) return;
+    this.cancelled = job;
+    await this.follow(() => endHunt(job).then(() => readHunt(job)));
   }
 
   private async follow(first: () => Promise<Hunt>): Promise<void> {

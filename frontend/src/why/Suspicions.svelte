@@ -4,7 +4,7 @@
   import type { Run } from "../run/run.svelte";
   import { plural } from "../run/phrasing";
   import { NOT_LISTED } from "../wire";
-  import { whyRemoved, whySuspected } from "./questions";
+  import { whySuspected, whyUnlisted } from "./questions";
   import WhyButton from "./WhyButton.svelte";
 
   let { run, peer }: { run: Run; peer: number } = $props();
@@ -25,13 +25,13 @@
     {
       words: "Suspected by",
       verb: "suspect",
-      ask: whySuspected,
+      ask: (by: number) => whySuspected(peer, by, shown.tick),
       some: ages.filter(({ age }) => age !== NOT_LISTED && age > run.info!.t_fail),
     },
     {
       words: "Removed by",
       verb: "no longer list",
-      ask: whyRemoved,
+      ask: (by: number) => whyUnlisted(peer, by, shown),
       some: ages.filter(({ age }) => age === NOT_LISTED),
     },
   ]);
@@ -42,12 +42,7 @@
     <div class="row small">
       <span>{words} {some.length} of {observers.length}. <strong>Why?</strong> Peer</span>
       {#each some.slice(0, MAX_SHOWN) as { by } (by)}
-        <WhyButton
-          {run}
-          question={ask(peer, by, shown.tick)}
-          text={String(by)}
-          label="Why does peer {by} {verb} peer {peer}?"
-        />
+        <WhyButton {run} question={ask(by)} text={String(by)} label="Why does peer {by} {verb} peer {peer}?" />
       {/each}
       {#if some.length > MAX_SHOWN}<span class="quiet">and {plural(some.length - MAX_SHOWN, "other")}</span>{/if}
     </div>

@@ -4,7 +4,7 @@
   import type { Run } from "../../run/run.svelte";
   import Table, { type Column } from "../../ui/Table.svelte";
   import { explainAge } from "../../run/phrasing";
-  import { whyRemoved, whySuspected } from "../../why/questions";
+  import { whySuspected, whyUnlisted } from "../../why/questions";
   import WhyButton from "../../why/WhyButton.svelte";
   import { NOT_LISTED } from "../../wire";
   import { zoneOf } from "./matrixImage";
@@ -33,7 +33,8 @@
     if (!chosen || chosen[0] === chosen[1]) return null;
     const age = ageOf(shown, ...chosen);
     const [observer, member] = chosen;
-    if (age === NOT_LISTED) return whyRemoved(member, observer, shown.tick);
+    if (shown.peers[observer - 1]?.state !== "member") return null;
+    if (age === NOT_LISTED) return whyUnlisted(member, observer, shown);
     return age > limits.t_fail ? whySuspected(member, observer, shown.tick) : null;
   });
 
