@@ -2,6 +2,7 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Container, Iterable, Iterator, Sequence
+from math import inf
 from typing import TypeVar
 
 from msgspec.structs import replace
@@ -119,10 +120,10 @@ def disturbances(incidents: IncidentTracker, until: int) -> list[Incident]:
 # --- candidates -----------------------------------------------------------------------------------
 
 
-def endings(rerun: Rerun, until: int) -> list[Action]:
+def endings(rerun: Rerun, until: float = inf) -> list[Action]:
     """Return the actions up to tick `until` that end something, such as `HEAL` and `RESUME`."""
-    actions = dict.fromkeys([*rerun.scenario.timeline, *rerun.injected])
-    return [one for one in actions if one.tick <= until and all_do([one], "ends")]
+    actions = [*rerun.scenario.timeline, *rerun.injected]
+    return [*dict.fromkeys(one for one in actions if one.tick <= until and all_do([one], "ends"))]
 
 
 def blocks_turns(incident: Incident, peer: int) -> bool:

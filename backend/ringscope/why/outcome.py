@@ -12,14 +12,7 @@ from ringscope.history.properties.calm import recovery_ticks
 from ringscope.history.properties.obstacles import find_obstacle
 from ringscope.history.properties.single_copy import Call
 from ringscope.why.alternatives import CallTracker, WorkLimitError
-from ringscope.why.causes import (
-    doubts,
-    endings,
-    incident_steps,
-    is_left_to_chance,
-    lines_of,
-    lost_disk,
-)
+from ringscope.why.causes import doubts, incident_steps, is_left_to_chance, lines_of, lost_disk
 from ringscope.why.explanation import ExplanationStep, in_order, new_step
 from ringscope.why.facts import AnyFact
 from ringscope.why.facts.clients import ClientGot, CoordinatorLost, WrongResult
@@ -174,8 +167,8 @@ class ExplainedOutcome(ABC):
         if is_rushed and not minimal_causes(happens, near, every):
             return Causes([], [])
         in_force = [one for one in every if one.is_active(first, last)]
-        is_luck, ends = partial(self._may_be_luck, near), endings(self._run.rerun, last)
-        return all_causes(happens, near, in_force, every, is_luck, ends)
+        ends = [one for one in self._run.endings if one.tick <= last]
+        return all_causes(happens, near, in_force, every, partial(self._may_be_luck, near), ends)
 
     @property
     def _faults(self) -> list[Incident]:

@@ -22,7 +22,7 @@ from ringscope.protocol.store.messages import Copy, Version
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
 from ringscope.why.alternatives import Alternatives, CallTracker
-from ringscope.why.causes import CauseTracker
+from ringscope.why.causes import CauseTracker, endings
 from ringscope.why.nodes.handler_calls import HandlerTracker, Lineage, has_handlers, operation_ticks
 from ringscope.why.nodes.story import record_story, story_ticks
 from ringscope.why.store.rounds import Round, RoundTracker
@@ -41,6 +41,7 @@ class TracedRun:
 
     traced: these operations; raises `QueryError` if one does not exist.
     stored, dropped: by key, the copies that peers stored and removed.
+    endings: its actions that end a fault.
     has_handlers: its peers run users' code; only then `handlers` has their calls.
     is_linearizable: it is meant to be, or has a workload, so an answer can be wrong.
     max_work: as for `Alternatives`.
@@ -53,6 +54,7 @@ class TracedRun:
         self.has_handlers = has_handlers(scenario)
         self.is_linearizable = any(one.name == Consistency.name for one in properties_of(scenario))
         self.incidents, self.calls = CauseTracker(), CallTracker(scenario)
+        self.endings = endings(rerun)
         self.stored: dict[str, list[CopyStored]] = defaultdict(list)
         self.dropped: dict[str, list[CopyDropped]] = defaultdict(list)
         # What clients' writes stored, by key and version, by key and value, and by key for creates.

@@ -179,10 +179,7 @@ class Headline(NamedTuple):
 
     @property
     def _asked(self) -> str:
-        asked = self.operation
-        if asked is None:
-            return "the operation"
-        return f"“{asked.request}”" if asked.request else f"the {asked.kind}"
+        return f"the {self.operation.kind if self.operation else 'operation'}"
 
     def _effect(self, fact: Fact) -> str:
         """Return a clause that can follow `so`; empty if `fact` is no effect."""
