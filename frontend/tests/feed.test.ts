@@ -93,6 +93,12 @@ it("a fail that a student's code has logged is not called a timeout", () => {
   expect(lines([], [logged])).toEqual(["15 bad: Read of a is logged as a fail"]);
 });
 
+it("a violation is dated, and left to the guarantees", () => {
+  const text = "Accuracy is violated. Peer 1 removed peer 2.";
+  const violated = mark(61, { kind: "violated", lane: "property", detail: "accuracy", text });
+  expect(lines([violated], [])).toEqual(["61 bad: Accuracy is violated"]);
+});
+
 it("a wait of the store is dated, and left to the headline", () => {
   const wait = mark(60, { kind: "wait", detail: "progress", text: "The store waits for peers 2 and 3. Restart them." });
   expect(lines([wait], [])[0]).toMatch(/: The store waits for peers$/);

@@ -70,10 +70,12 @@ function ofMark({ tick, lane, kind, detail, injected, count, peer, text, brief, 
   const variant = lane === "said" ? detail.replaceAll(/\d+/g, "#") : detail;
   const common = { tick, why, subject: peer, tone: TONES[lane], kind: [kind, variant, injected, count > 1].join() };
   const crowd = count > 1 ? undefined : CROWDS[kind];
+  // The guarantees tell of a violation, and the list only dates it.
+  const dated = kind === "violated" ? `${capitalize(detail)} is violated` : kind === "wait" && WAITS[detail];
   if (!crowd)
     return {
       ...common,
-      text: (kind === "wait" && WAITS[detail]) || withoutStop(brief || text),
+      text: dated || withoutStop(brief || text),
       least: lane === "said" ? 6 : 3,
       many: (all) => `${all[0]!.text}, and ${all.length - 1} more like it`,
     };
