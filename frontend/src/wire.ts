@@ -2032,6 +2032,7 @@ export interface ClientGot {
  *
  * asked, got: the request and the result as they are shown.
  * refusal: what a refusal says of the key.
+ * after: the kind of the last write among the `others` that was confirmed before it began.
  */
 export interface WrongResult {
   kind: "wrong-result";
@@ -2044,6 +2045,7 @@ export interface WrongResult {
   refusal: string;
   others: readonly number[];
   reason: string;
+  after: string;
 }
 
 /** The peer that a client had asked stopped before it answered. */

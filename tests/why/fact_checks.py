@@ -306,6 +306,9 @@ def _(fact, run, refs=()):
         run.ended[number].tick for number in beside if number in run.ended
     )
     assert all(run.started[one].key == key for one in fact.others)
+    began, ends = run.started[fact.transaction].tick, map(run.ended.get, fact.others)
+    confirmed = {one.kind for one in ends if one and one.outcome == "success" and one.tick < began}
+    assert fact.after in {"", *confirmed}
 
 
 @of(clients.CoordinatorLost)

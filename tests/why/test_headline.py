@@ -39,6 +39,13 @@ def told(text, query, *clicks):
             WhyProperty("accuracy"),
             "The scenario paused peer 3, so peer",
         ),
+        (
+            f"{TEN}AT 40 CREATE k v\nAT 45 PARTITION 1-5 UNTIL 119\nAT 90 DELETE k VIA 6\n"
+            "AT 100 READ k VIA 1",
+            WhyOperation(3),
+            "The scenario split the network, so a replica missed a delete, and peer 1 wrongly "
+            "answered “read k” with 'v'.",
+        ),
     ],
 )
 def test_the_cause_comes_first(text, query, headline):

@@ -62,8 +62,7 @@ def make_finding(
     advice = [] if is_cut_short else [*profile.advise(seed, broken)]
     advice += describe_needs(scenario, needs)
     violated = f"{broken.property.capitalize()} is violated at tick {broken.tick}."
-    is_own = broken.property in ALWAYS_COUNTED
-    verdict = broken.text if is_own else f"{violated} {broken.text}"
+    verdict = broken.text if broken.property in ALWAYS_COUNTED else f"{violated} {broken.text}"
     excuse = broken.excuse and f"No guarantee covers this: {broken.excuse}"
     told = Remarks(judged=[_CUT_SHORT]) if is_cut_short else profile.explain(seed, broken)
     rules, at, timeline = scenario.text.partition("AT ")
@@ -76,9 +75,7 @@ def make_finding(
 
     replay = scenario.capabilities.words.replay
     conf = with_head(verdict, excuse, *told.steps, *told.judged, *advice, replay)
-    # The headline replaces the verdict, unless that quotes the author's claim or exception.
-    brief = violated if told.headline and not is_own else verdict
-    summary = with_head(*dict.fromkeys([told.headline, brief]), excuse, *told.judged, *advice)
+    summary = with_head(*dict.fromkeys([told.headline, verdict]), excuse, *told.judged, *advice)
     keys = {action.key for action in scenario.timeline if isinstance(action, ClientOperation)}
     key = keys.pop() if len(keys) == 1 else ""
     actions, names = [*map(str, scenario.timeline)], [one.name for one in needs]

@@ -102,6 +102,11 @@ class ExplainedOutcome(ABC):
             return CoordinatorLost(ended.tick, (ended.coordinator,), ended.transaction)
         if wrong is None:
             return self._mechanism()
+        confirmed = [
+            one.kind
+            for one in wrong.others
+            if one.outcome == "success" and not one.observes and (one.ended or 0) < self._started
+        ]
         return WrongResult(
             ended.tick,
             (self._answerer(),),
@@ -112,6 +117,7 @@ class ExplainedOutcome(ABC):
             "" if wrong.call.of_workload else OPERATIONS[ended.kind].refusal,
             [one.transaction for one in wrong.others],
             wrong.contradiction("'"),
+            confirmed[-1] if confirmed else "",
         )
 
     def answer(self) -> list[AnyFact]:

@@ -76,6 +76,7 @@ class WrongResult(Fact, frozen=True):
 
     asked, got: the request and the result as they are shown.
     refusal: what a refusal says of the key.
+    after: the kind of the last write among the `others` that was confirmed before it began.
     """
 
     transaction: int
@@ -85,6 +86,7 @@ class WrongResult(Fact, frozen=True):
     refusal: str
     others: Sequence[int]
     reason: str
+    after: str = ""
 
     @property
     def deed(self) -> str:

@@ -93,11 +93,15 @@ class Headline(NamedTuple):
         kinds = PeersChanged | FaultActive | LineApplied
         return [one for one in self.roots if isinstance(one, kinds)]
 
+    @property
+    def _changes(self) -> list[PeersChanged]:
+        return [one for one in self.roots if isinstance(one, PeersChanged)]
+
     def _faults(self) -> str:
         """Return, for example, `you split the network, and peer 3 crashed (it takes both)`."""
         yours = [one for one in self._incidents if one.line in self.injected]
         others = [one for one in self._incidents if one not in yours]
-        changes = [one for one in others if isinstance(one, PeersChanged)]
+        changes = [one for one in self._changes if one not in yours]
         parts = {
             "you ": [*self._deeds(yours)],
             "the scenario ": [*self._deeds([one for one in others if one not in changes])],
@@ -113,7 +117,10 @@ class Headline(NamedTuple):
             room -= len(some)
         text = ", and ".join(clauses) + (f", with {pluralize(-room, 'more cause')}" * (room < 0))
         text += " long before" if text and self._find(LongOver) else ""
-        if self.takes_all and (lines := len({one.line for one in self._incidents})) > 1:
+        # That a peer's return needs its crash goes without saying.
+        is_one_peer = len(self._named) == 1 and len(self._changes) == len(self._incidents)
+        lines = len({one.line for one in self._incidents})
+        if self.takes_all and lines > 1 and not is_one_peer:
             text += " (it takes both)" if lines == 2 else f" (it takes all {number_word(lines)})"
         return text
 
@@ -209,7 +216,8 @@ class Headline(NamedTuple):
             lists = f"{'added' if fact.is_listed else 'removed'} {member} again"
         since = "since" if fact.is_listed == fact.is_up else "although"
         state = "up" if fact.is_up else "down"
-        return f"{self._peer(fact.peers[0])} {lists}, {since} that peer is {state}"
+        who = "it" if member == "it" else "that peer"
+        return f"{self._peer(fact.peers[0])} {lists}, {since} {who} is {state}"
 
     def _detection(self, is_wrong: bool) -> str:
         """Return the last suspicion or removal of the steps; empty if they have none."""
@@ -248,8 +256,11 @@ class Headline(NamedTuple):
                 agreed = pluralize(len(fact.agreed), "replica")
                 return f"{agreed} reported success for {asked}, which needed {fact.quorum}"
             case WrongResult():
-                missed = "a replica missed a write, and " if self._find(WriteMissed) else ""
-                return f"{missed}peer {fact.peers[0]} wrongly {fact.deed}"
+                did = f"peer {fact.peers[0]} wrongly {fact.deed}"
+                if missed := self._find(WriteMissed):
+                    write = "delete" if missed.value is None else "write"
+                    return f"a replica missed a {write}, and {did}"
+                return f"{did} after a confirmed {fact.after}" if fact.after else did
             case RefusalDecided():
                 if self._incidents and self._find(NeverWritten):
                     return f"{fact.key} was never written, and {asked} found nothing"
