@@ -124,11 +124,14 @@ def _operation(operation: OperationView, angles: Sequence[float]) -> Iterator[st
     end = operation.ended
     heard = {one.peer for one in operation.answers if end is None or one.tick < end}
     x, y = _at(angles[operation.coordinator - 1], PEERS)
+    # A line through the words in the middle would seem to strike them out.
+    outside = f"M0 0H{SIDE}V{SIDE}H0ZM{SIDE / 2 - 85} {SIDE / 2 - 36}h170v84h-170Z"
+    yield f'<clipPath id="outside"><path clip-rule="evenodd" d="{outside}"/></clipPath>'
     for replica in operation.replicas:
         if replica != operation.coordinator:
             far_x, far_y = _at(angles[replica - 1], PEERS)
             ink = f'"{TEAL}"' if replica in heard else f'"{GREY}" stroke-dasharray="2 4"'
-            yield f'<path d="M{x} {y}L{far_x} {far_y}" stroke-opacity="0.6" stroke={ink}/>'
+            yield f'<path d="M{x} {y}L{far_x} {far_y}" clip-path="url(#outside)" stroke={ink}/>'
     outcome = operation.outcome
     result = _ENDINGS.get(outcome, outcome or "")
     # The value of an operation that has failed may be the one that it was to write.
@@ -171,10 +174,11 @@ def _lacks_copies(key: KeyView) -> bool:
 def _unwell(snapshot: Snapshot) -> str:
     """Return how many peers and keys are red or amber; empty if none."""
     peers, keys = snapshot.peers, snapshot.keys or ()
+    lacking = f"of {len(keys)} keys lack a copy" if len(keys) > 1 else "key lacks a copy"
     counts = {
         "crashed": sum(peer.state == "failed" for peer in peers),
         "suspected": sum(peer.state != "failed" and peer.suspected_by > 0 for peer in peers),
-        f"of {len(keys)} keys lack a copy": sum(map(_lacks_copies, keys)),
+        lacking: sum(map(_lacks_copies, keys)),
     }
     return ", ".join(f"{count} {what}" for what, count in counts.items() if count)
 
