@@ -9,7 +9,7 @@ from random import Random
 
 import pytest
 from playwright.sync_api import Page, Response, expect
-from tests.browser.workbench import expect_tick
+from tests.browser.workbench import expect_tick, open_branches, open_scenario
 
 SEED, MOVES = map(int, os.environ.get("RINGSCOPE_CLICKS", "1:60").split(":"))
 
@@ -95,6 +95,41 @@ def test_undo_closes_an_explanation_of_what_it_takes_back(open_page, post, run_a
     expect_tick(page, 29)
     expect(why).to_have_count(0)
     assert refusals == []
+
+
+def test_a_search_that_is_closed_before_it_has_begun_does_not_block_the_next(open_page, run_at):
+    page = open_page(run_at(10, "MAX_NNB: 3\nTICKS: 60\nNODE: counter\n"))
+    open_scenario(page)
+    refusals, find = refusals_of(page), page.get_by_role("button", name="Find a failure").first
+    # Between the steps of this script the page is drawn, but no answer of the server arrives.
+    find.evaluate("""async find => {
+        const close = () => document.querySelector("dialog").dispatchEvent(new Event("cancel"));
+        for (const move of [() => find.click(), close, () => find.click()]) {
+            move();
+            for (let step = 0; step < 20; step++) await null;
+        }
+    }""")
+    page.get_by_role("dialog").get_by_role("button", name="Stop").click()
+    expect(page.get_by_role("button", name="Search again")).to_be_visible()
+    assert refusals == []
+
+
+def test_a_branch_that_is_being_deleted_is_not_branched_from(open_page, run_at):
+    page = open_page(run_at(30, "MAX_NNB: 3\nTICKS: 200\n"))
+    expect_tick(page, 29)
+    parent = page.url.partition("?")[0]
+    page.keyboard.press("Shift+B")
+    open_branches(page)
+    asked = []
+    page.on("request", lambda request: asked.append(request.method))
+    page.get_by_role("button", name="Delete").evaluate("""button => {
+        button.click();
+        const press = { key: "B", shiftKey: true, bubbles: true };
+        button.dispatchEvent(new KeyboardEvent("keydown", press));
+    }""")
+    expect(page).to_have_url(re.compile(parent))
+    assert "DELETE" in asked
+    assert "POST" not in asked
 
 
 def test_a_diagram_may_be_closed_before_it_learns_that_it_has_scrolled(open_page, run_at):

@@ -18,8 +18,10 @@ class FailureSearch {
   private text = "";
   private seed = 0;
   private requests = 0;
-  /** The job that was cancelled last; it counts as running until the server has answered. */
-  private cancelled = "";
+  /** The job that has to end before another can start; empty: none. */
+  private job = "";
+  /** The server runs one search at a time, so a start or a stop waits for the one before it. */
+  private turn: Promise<unknown> = Promise.resolve();
 
   readonly running = $derived(this.latest?.state === "running");
 
@@ -30,14 +32,19 @@ class FailureSearch {
 
   /** Start a search with new schedules. `strict`: for violated guarantees only. */
   async start(name: string, text: string, strict: boolean): Promise<void> {
-    await this.stop();
     if (text !== this.text) [this.seed, this.assumptions] = [0, []];
     this.text = text;
     this.latest = this.problem = null;
     const allow = this.assumptions.length
       ? this.assumptions.filter((one) => one.is_dropped).map((one) => one.name)
       : null;
-    await this.follow(() => startHunt({ name, text, seed: ++this.seed, allow, ...(strict ? {} : ANY_FAILURE) }));
+    const body = { name, text, seed: ++this.seed, allow, ...(strict ? {} : ANY_FAILURE) };
+    await this.follow(async () => {
+      await this.cancel();
+      const hunt = await startHunt(body);
+      this.job = hunt.job;
+      return hunt;
+    });
   }
 
   /** Drop an assumption of the node, or take it up again, and search anew. */
@@ -50,23 +57,32 @@ class FailureSearch {
 
   /** Cancel the search; its findings stay. */
   async stop(): Promise<void> {
-    const job = this.running && this.latest?.job;
-    if (!job || job === this.cancelled) return;
-    this.cancelled = job;
-    await this.follow(() => endHunt(job).then(() => readHunt(job)));
+    await this.follow(async () => {
+      const job = (await this.cancel()) || this.latest?.job;
+      return job && (this.running || !this.latest) ? readHunt(job) : null;
+    });
   }
 
-  private async follow(first: () => Promise<Hunt>): Promise<void> {
+  /** End the job that runs, and return it. It may have ended by itself since the last poll. */
+  private async cancel(): Promise<string> {
+    const job = this.job;
+    this.job = "";
+    if (job && (await readHunt(job)).state === "running") await endHunt(job);
+    return job;
+  }
+
+  private async follow(first: () => Promise<Hunt | null>): Promise<void> {
     const request = ++this.requests;
+    const begun = this.turn.then(first);
+    this.turn = begun.catch(() => null);
     try {
-      for (let ask = first; ; ask = () => readHunt(this.latest!.job)) {
-        const hunt = await ask();
-        if (request !== this.requests) return;
+      let hunt = await begun;
+      while (hunt && request === this.requests) {
         this.latest = hunt;
         if (!this.assumptions.length) this.assumptions = hunt.assumptions;
-        if (hunt.state !== "running") return;
+        if (hunt.state !== "running") return void (this.job = "");
         await new Promise((go) => setTimeout(go, POLL_INTERVAL));
-        if (request !== this.requests) return;
+        if (request === this.requests) hunt = await readHunt(hunt.job);
       }
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;

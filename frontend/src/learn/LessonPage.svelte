@@ -11,7 +11,9 @@
   import LessonStage from "./LessonStage.svelte";
   import { saveProgress, readProgress } from "./progress";
 
-  let { name }: { name: string } = $props();
+  const props: { name: string } = $props();
+  /** The route may be another one by the time the lesson has loaded. */
+  const name = untrack(() => props.name);
 
   let lesson = $state.raw<Lesson | null>(null);
   let exercise = $state.raw<Exercise | null>(null);

@@ -272,7 +272,8 @@ export class Run extends Cursor {
   private askedAt: number | null | undefined;
   /** The key that was selected before the peer: whoever crashes its replicas one by one wants to see it again. */
   private keyBefore: Selection | null = $state.raw(null);
-  private isBranching = false;
+  /** Whether a branch is being opened, or this run deleted; a second click meanwhile does nothing. */
+  isLeaving = false;
   private pace = $state(NORMAL);
   /** Number of speed changes that the server has not answered yet. */
   private pendingSpeeds = 0;
@@ -727,8 +728,8 @@ export class Run extends Cursor {
     then: "waits" | "plays" | "playsOut" = "waits",
     onRejected = (problem: Problem) => this.showRejection(problem),
   ): Promise<RunInfo | null> {
-    if (this.isBranching) return null; // a double click
-    this.isBranching = true;
+    if (this.isLeaving) return null;
+    this.isLeaving = true;
     try {
       const branch = await this.source.branch(wanted);
       // At full speed the new ticks would be over before they are seen.
@@ -747,7 +748,7 @@ export class Run extends Cursor {
       onRejected(error.problem);
       return null;
     } finally {
-      this.isBranching = false;
+      this.isLeaving = false;
     }
   }
 

@@ -85,13 +85,15 @@
   }
 
   async function remove(row: BranchRow) {
+    if (run.isLeaving) return;
     const back = run.routeIn(run.id, run.cursor);
+    run.isLeaving = row.run.id === run.id;
     const deleted = await attempt(async () => {
       const details = await readRun(row.run.id);
       await deleteRun(row.run.id);
       return details;
     });
-    if (!deleted) return;
+    if (!deleted) return void (run.isLeaving = false);
     const { name, conf, tick, parent, forked_at, label } = deleted;
     showToast(branchName(deleted), "Deleted the branch", "good", {
       name: "Undo",
