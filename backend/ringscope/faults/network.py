@@ -76,7 +76,7 @@ class Cut(NetworkFault):
     until: Until = None
 
     title, demo = "One-way cut", "one-way-cut"
-    deed = "cut links"
+    deed = "cut the links{links}"
     says, ended = "no message gets through{links}", "Messages get through{links} again."
     variants = (
         FaultVariant(
@@ -272,7 +272,7 @@ class Clog(NetworkFault):
     until: Until = None
 
     title, demo = "Clogged link", "clogged-link"
-    deed = "clogged links"
+    deed = "clogged the links{links}"
     says = "messages{links} are held back"
     ended = "Messages{links} are no longer held back; all of them arrive now."
 

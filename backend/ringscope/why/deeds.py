@@ -19,4 +19,4 @@ def deed_of(action: Action, is_undone: bool = False) -> str:
         return f"sent {action.text}"
     if deed := deed_before_peers(action):
         return f"{(is_undone and action.undone) or deed} {name_peers(action.peers)}"
-    return action.deed.format_map(vars(action)) or f"injected {action.text}"
+    return action.format_sentence(action.deed) or f"injected {action.text}"
