@@ -131,7 +131,7 @@ describe("the aftermath", () => {
       ],
     };
     expect(told({ intervention, marks: [], properties: [] }).text).toBe(
-      "You crashed peers 2 and 4 and ended the faults in ticks 100 to 110: that cost no answer and no guarantee.",
+      "You crashed peers 2 and 4 and ended the faults at ticks 100, 105 and 110: that cost no answer and no guarantee.",
     );
   });
 });

@@ -3,6 +3,7 @@ import { continuedRun } from "../src/run/family";
 import type { Headline } from "../src/run/headline";
 import type { PropertyRow } from "../src/run/history";
 import { expectedFailures, failedChecks, failureSince, verdictOf, withVerdict } from "../src/run/results";
+import { whyViolated } from "../src/why/questions";
 import type { RunGrade, RunInfo } from "../src/wire";
 import { operation } from "./fixtures";
 
@@ -51,6 +52,13 @@ it("a failure is expected only where the rubric asks for it", () => {
 
 const ending = (outcome: string, grade = UNGRADED) =>
   ({ ...grade, verdict: { outcome, check: { title: "Build of mp2" } } }) as RunGrade;
+
+it("a verdict of violation can be asked why", () => {
+  const ask = (outcome: string, standing: string) =>
+    verdictOf(ending(outcome), READS, { expected: new Set([3]), wrong: new Set() }, [row("consistency", standing)]).why;
+  expect(ask("failed", "violated")).toEqual(whyViolated("consistency"));
+  expect(ask("passed", "holds")).toBeUndefined();
+});
 
 it("the headline begins with the server's verdict, and gives its reason", () => {
   const violated = [row("consistency", "violated")];

@@ -58,7 +58,7 @@ def crashes_two_replicas_and_asks_why(page: Page) -> None:
     failed = page.locator("[data-verdict=failed]", has_text="Read a key").first
     expect(failed).to_be_in_viewport(ratio=0.99)
     expect(page.locator("[data-aftermath]")).to_contain_text(
-        re.compile(r"You crashed peers 8 and 10 in ticks 140 to 14\d: .*no answer.* fail")
+        re.compile(r"You crashed peers 8 and 10 at ticks 140 and 14\d: .*no answer.* fail")
     )
     expect(page.get_by_role("region", name="Status")).to_have_attribute("data-tone", "bad")
     page.get_by_role("region", name="Status").get_by_role("button", name="Why?").click()

@@ -70,6 +70,9 @@ export function followAftermath(run: Run): () => Aftermath | null {
       comparison,
       grade,
     });
+    // Below a final verdict of failure, that the last fault did no harm would seem to clear the earlier ones, too.
+    const hasEarlier = run.info!.injected.some(({ tick, is_fault }) => is_fault && tick < intervention.first);
+    if (!isBad && hasEarlier && run.hasEnded && run.status[0]?.tone === "bad") return null;
     const [lost] = checksLost({ comparison, grade });
     const aside = isAfterGrade && run.isGraded ? " The grade was final before that." : "";
     return { text: text + aside, isBad, isOver, why: lost && whyCheck(lost, run.keptGrade?.tick) };

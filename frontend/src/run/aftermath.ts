@@ -123,6 +123,11 @@ function harm({ operations, marks_a, marks_b }: NonNullable<AftermathInput["comp
 export function describeAftermath(input: AftermathInput): { text: string; isBad: boolean } {
   const { intervention, comparison, grade, isOver } = input;
   const { first, last, faults } = intervention;
+  const ticks = [...new Set(faults.map(({ tick }) => String(tick)))];
+  const when =
+    ticks.length > MAX_DEEDS
+      ? `between ticks ${first} and ${last}`
+      : `at tick${ticks.length > 1 ? "s" : ""} ${joinWords(ticks)}`;
   const [harmed, lost] = [comparison ? harm(comparison) : [], checksLost(input)];
   const isBad = lost.length + harmed.length > 0;
   // How the group recovered would bury the harm.
@@ -137,7 +142,7 @@ export function describeAftermath(input: AftermathInput): { text: string; isBad:
     facts.push(isBad ? "the checks have yet to judge that" : "that has cost no points so far");
   else if (comparison && isOver && !isBad) facts.push("that cost no answer and no guarantee");
 
-  const deed = `You ${describeDeeds(faults)} ${first === last ? `at tick ${first}` : `in ticks ${first} to ${last}`}`;
+  const deed = `You ${describeDeeds(faults)} ${when}`;
   const list = facts.length > 2 ? `${facts.slice(0, -1).join(", ")}, and ${facts.at(-1)}` : facts.join(", and ");
   return { text: list ? `${deed}: ${list}.` : `${deed}.`, isBad };
 }

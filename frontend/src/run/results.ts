@@ -1,4 +1,5 @@
 /** What a run has come to: its points and properties in a few words each. */
+import { whyViolated } from "../why/questions";
 import type { Check, OperationView, RunGrade, RunVerdict } from "../wire";
 import type { Headline } from "./headline";
 import type { PropertyRow } from "./history";
@@ -96,8 +97,9 @@ function were(some: readonly PropertyRow[]): string {
 function violation(violated: readonly PropertyRow[]): Headline | null {
   if (!violated.length) return null;
   // Clients feel a wrong answer or a lost key; the other violations only lead to these.
-  const { changedAt, key, name } = violated.find(({ key }) => key !== null) ?? violated[0]!;
-  return { text: `${were(violated)} violated`, tone: "bad", tick: changedAt - 1, key, covers: [name] };
+  const { changedAt, key, name, standing } = violated.find(({ key }) => key !== null) ?? violated[0]!;
+  const asks = standing === "violated" && name !== "code" ? { why: whyViolated(name) } : {};
+  return { text: `${were(violated)} violated`, tone: "bad", tick: changedAt - 1, key, covers: [name], ...asks };
 }
 
 /** Return the clause about properties that are open, or had to be checked; null: there are none. */

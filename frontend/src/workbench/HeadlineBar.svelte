@@ -88,7 +88,7 @@
 <section class="status {lines[0]!.tone}" class:passed={isPassed} data-tone={lines[0]!.tone} aria-label="Status">
   <div class="line first">
     {@render line(lines[0]!, aftermath)}
-    {#if aftermath && run.isSimulated && !run.pendingActions.length}
+    {#if (aftermath || (run.hasEnded && run.info!.injected.some((one) => one.is_fault))) && run.isSimulated && !run.pendingActions.length}
       <button class="link undo" title="Go back to before the last action (Ctrl Z)" onclick={() => run.undo()}>
         Undo
       </button>
