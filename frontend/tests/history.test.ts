@@ -142,7 +142,7 @@ describe("the texts of a history", () => {
     expect(words({ outcome: "success" })).toBe("read → v");
     expect(words({ outcome: "failure" })).toBe("read: no such key");
     expect(words({ kind: "create", outcome: "failure" })).toBe("create v: exists");
-    expect(words({ kind: "update", outcome: "timeout" })).toBe("update v: no answer");
+    expect(words({ kind: "update", outcome: "timeout" })).toBe("update v: timed out");
     expect(words({ kind: "delete", outcome: "success" })).toBe("delete");
     expect(words({})).toBe("read …");
   });

@@ -1,6 +1,15 @@
 import { describe, expect, it } from "vitest";
 import { lossBands, lostPoints, type MarkKind, nextSnapshot, previousSnapshot, ticksOf } from "../src/run/history";
-import { asOf, BULK, groupOperations, matches, operationsAt, votes, failureReason } from "../src/run/history";
+import {
+  asOf,
+  BULK,
+  groupOperations,
+  matches,
+  operationsAt,
+  votes,
+  votesMislead,
+  failureReason,
+} from "../src/run/history";
 import { lanePaths, marksNear } from "../src/workbench/timeline/lanes";
 import { roundNumbers } from "../src/ui/axis";
 import { check, mark, operation, section } from "./fixtures";
@@ -25,6 +34,15 @@ describe("operations at a tick", () => {
   it("have one vote per replica", () => {
     expect(votes(done)).toEqual(["yes", "waiting", "no"]);
     expect(votes({ ...done, ended: done.answers[0]!.tick })).toEqual(["waiting", "waiting", "waiting"]);
+  });
+
+  it("show no votes that would seem to deny a timeout", () => {
+    const timedOut = { ...done, outcome: "timeout" as const };
+    expect(votesMislead(done)).toBe(false);
+    expect(votesMislead(timedOut)).toBe(true);
+    expect(votesMislead({ ...timedOut, answers: done.answers.slice(1) })).toBe(false);
+    expect(votesMislead({ ...timedOut, kind: "read", answers: [] })).toBe(false);
+    expect(votesMislead({ ...timedOut, kind: "update", answers: [] })).toBe(true);
   });
 
   it("say why they had no success", () => {

@@ -42,7 +42,7 @@ def test_a_lesson_to_its_end_then_a_branch_and_back(open_page: OpenPage) -> None
     reason = page.get_by_role("main").get_by_role("status")
     expect(reason).to_contain_text("Wrong. One answer is not enough")
     expect(page.get_by_role("button", name="(right)")).to_contain_text("It times out")
-    expect(page.locator(".result")).to_have_text("no answer")  # the run has played first
+    expect(page.locator(".result")).to_have_text("timed out")  # the run has played first
     assert serious(page) == []
 
     go_on(page, "The read times out.")

@@ -114,7 +114,7 @@ def test_the_run_plays_before_a_guess_is_marked(open_page: OpenPage, run_at: Run
     page.keyboard.press("1")
     seen = page.wait_for_function("""() => document.querySelector(".quiz .right")
         && [document.querySelector(".result")?.textContent]""")
-    assert seen.json_value() == ["no answer"]
+    assert seen.json_value() == ["timed out"]
 
 
 @pytest.mark.parametrize(

@@ -19,7 +19,7 @@ _NUMBERED = 9
 _LINE, _MIDDLE, _LABEL = 54, 26, 12
 #: So many peers have room for a label each.
 _LABELLED = 9
-_ENDINGS = {None: "waiting", "timeout": "no answer", "failure": "failed"}
+_ENDINGS = {None: "waiting", "timeout": "timed out", "failure": "failed"}
 _TURN = 2 * pi
 
 

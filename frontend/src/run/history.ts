@@ -139,6 +139,12 @@ export function votes({ replicas, answers, ended }: OperationView): Vote[] {
   });
 }
 
+/** Return whether the votes would mislead: a quorum has answered too late, or a write has not got past its query round. */
+export function votesMislead(operation: OperationView): boolean {
+  const heard = votes(operation).filter((vote) => vote !== "waiting").length;
+  return operation.outcome === "timeout" && (heard ? heard >= operation.quorum : meaningOf(operation).writes);
+}
+
 const VOTE_TEXTS: Readonly<Record<Vote, string>> = { yes: "yes", no: "no", waiting: "not known" };
 
 /** What a replica that votes yes did for an operation. */

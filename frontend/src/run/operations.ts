@@ -55,7 +55,7 @@ export const OUTCOME_WORDS: Readonly<Record<Ending, OutcomeWords>> = {
     one: "times out",
     many: "time out",
     past: "timed out",
-    label: "no answer",
+    label: "timed out",
     because: "no answer came",
     question: "Why did it time out?",
   },

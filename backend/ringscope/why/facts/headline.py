@@ -290,7 +290,7 @@ class Headline(NamedTuple):
     def _tally(self, fact: RoundTally) -> str:
         asked, replies = self._asked, len(fact.replied)
         noun = "answer" if fact.round == "query" else "confirmation"
-        got = pluralize(replies, noun) if replies else f"no {noun}"
+        got = pluralize(replies, noun)
         if fact.outcome is None:
             return f"{asked} has not ended: it has {got} and needs {fact.quorum}"
         if (waits := self._find(StoreWaits)) and waits.peers:

@@ -1,6 +1,6 @@
 <script lang="ts">
   /** Events and operations up to the cursor. Each line leads to its tick, and to its explanation. */
-  import { describeVotes, failureReason, matches, votes } from "../../run/history";
+  import { describeVotes, failureReason, matches, votes, votesMislead } from "../../run/history";
   import { answerOf, endingOf, hasFailed, meaningOf, OUTCOME_WORDS } from "../../run/operations";
   import type { Run } from "../../run/run.svelte";
   import Sentence from "../../ui/Sentence.svelte";
@@ -93,7 +93,7 @@
             <Sentence {text} />{#if operation && answerOf(operation)}: <span class="mono">{operation.value}</span>{/if}
             {#if operation && !compact}<span class="quiet">· {detailsOf(operation)}</span>{/if}
           </span>
-          {#if operation && run.has.ring}
+          {#if operation && run.has.ring && !votesMislead(operation)}
             {@const said = describeVotes(run.node ? { ...operation, quorum: 0 } : operation)}
             <span class="pips quiet" role="img" title={said} aria-label={said}>
               {votes(operation)
