@@ -290,6 +290,9 @@
       min-height: 6rem;
       max-height: none;
     }
+    .desk:not(.guided) .side > :global([data-part="grade"].open) {
+      min-height: 8.5rem; /* down to the line about the guarantees */
+    }
     .desk:not(.guided) .side > :global([data-part="output"].open) {
       flex: 1 1 0;
       min-height: 8.5rem;
