@@ -1,15 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { lossBands, lostPoints, type MarkKind, nextSnapshot, previousSnapshot, ticksOf } from "../src/run/history";
-import {
-  asOf,
-  BULK,
-  groupOperations,
-  matches,
-  operationsAt,
-  votes,
-  votesMislead,
-  failureReason,
-} from "../src/run/history";
+import { asOf, matches, operationsAt, votes, votesMislead, failureReason } from "../src/run/history";
 import { lanePaths, marksNear } from "../src/workbench/timeline/lanes";
 import { roundNumbers } from "../src/ui/axis";
 import { check, mark, operation, section } from "./fixtures";
@@ -60,14 +51,6 @@ describe("operations at a tick", () => {
       "the key exists already",
       "3 of 3 refused it",
     ]);
-  });
-
-  it("are listed newest first, in batches", () => {
-    const bulk = Array.from({ length: BULK }, (_, i) => operation(i, { kind: "create", started: 5 }));
-    const rows = groupOperations([...bulk, operation(99, { started: 9 })]);
-    expect(rows).toHaveLength(2);
-    expect(rows[0]).toMatchObject({ transaction: 99 });
-    expect(rows[1]).toMatchObject({ kind: "create", tick: 5 });
   });
 
   it("are found by words in any order", () => {

@@ -1,6 +1,6 @@
 /** The key that the ring follows: which one it is, and what each peer has of it. */
 import type { KeyView, OperationView, Repair, Snapshot } from "../wire";
-import { confirmedKeys, groupOperations } from "./history";
+import { confirmedKeys } from "./history";
 import { meaningOf } from "./operations";
 import { isUp } from "./peers";
 import type { Side } from "./split";
@@ -28,14 +28,24 @@ export interface FollowedKey {
   readonly writtenTo: readonly number[];
 }
 
+/** So many operations of one kind in one tick are a batch. */
+const BATCH = 8;
+
 /**
  * Return the key to follow unless a person picks one: the last that a client has used, else the one that the scenario
  * tests. A batch of operations, or an operation on a key that never existed, does not draw the eye away.
  */
 export function usualKey(operations: readonly OperationView[], tested: string | null): string | null {
   const stored = new Set(operations.flatMap((one) => (meaningOf(one).needs_key ? [] : one.key)));
-  const last = groupOperations(operations).find((row) => "key" in row && stored.has(row.key));
-  return last ? (last as OperationView).key : tested;
+  for (let end = operations.length; end > 0;) {
+    const { started, kind } = operations[end - 1]!;
+    let first = end - 1;
+    while (operations[first - 1]?.started === started && operations[first - 1]!.kind === kind) first--;
+    const last = end - first < BATCH && operations.slice(first, end).findLast(({ key }) => stored.has(key));
+    if (last) return last.key;
+    end = first;
+  }
+  return tested;
 }
 
 /** Return what `shown` tells about a key; null: nothing, as before it is created. */

@@ -181,36 +181,6 @@ export function describeVotes(operation: OperationView): string {
   return `${yes} of ${cast.length} ${voteAction(operation)}${operation.quorum ? ` (quorum ${operation.quorum})` : ""}: ${each.join(", ")}`;
 }
 
-export interface OperationBatch {
-  readonly tick: number;
-  readonly kind: OperationView["kind"];
-  readonly operations: readonly OperationView[];
-}
-
-/** Operations of one kind and tick are shown as one row from this number on. */
-export const BULK = 8;
-
-/** Return rows, the newest first; `BULK` or more operations of one kind and tick form one batch. */
-export function groupOperations(operations: readonly OperationView[]): (OperationView | OperationBatch)[] {
-  const rows: (OperationView | OperationBatch)[] = [];
-  let at = 0;
-  while (at < operations.length) {
-    const first = operations[at]!;
-    let end = at + 1;
-    while (
-      end < operations.length &&
-      operations[end]!.started === first.started &&
-      operations[end]!.kind === first.kind
-    )
-      end++;
-    const run = operations.slice(at, end);
-    if (run.length >= BULK) rows.push({ tick: first.started, kind: first.kind, operations: run });
-    else rows.push(...run);
-    at = end;
-  }
-  return rows.reverse();
-}
-
 export function matches(operation: OperationView, words: string): boolean {
   const text =
     `${operation.transaction} ${requestOf(operation)} peer${operation.coordinator} ${operation.outcome ?? "running"}`.toLowerCase();
