@@ -31,6 +31,7 @@ from ringscope.why.facts.store import (
     WriteMissed,
 )
 from ringscope.why.facts.verdicts import (
+    OTHER_LINES,
     CheckJudged,
     CheckOutgrown,
     DefectFound,
@@ -199,7 +200,7 @@ class Headline(NamedTuple):
             case CheckOutgrown():
                 return fact.clause
             case CheckJudged() if self._incidents:
-                return "the log has other lines than the test counts on"
+                return OTHER_LINES
             case PropertyViolated():
                 return self._violation(fact)
             case ListState():

@@ -22,6 +22,9 @@ OutcomeFact: TypeAlias = (
     | RoundTally
 )
 
+#: All that is known of a failed check whose mechanism was not found.
+OTHER_LINES = "the log has other lines than the test counts on"
+
 
 class PropertyViolated(Fact, frozen=True):
     """The property `name` was violated; `statement`: the verdict, unless another fact has it.
@@ -114,7 +117,7 @@ class CheckOutgrown(Fact, frozen=True):
             return f"{logged} logged the {self.operation}, and the test counts on {self.usual}"
         if self.how:
             return f"the peers rightly logged other {self.how} than the test counts on"
-        return "the log has other lines than the test counts on"
+        return OTHER_LINES
 
     @property
     def text(self) -> str:
