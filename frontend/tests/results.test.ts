@@ -3,7 +3,7 @@ import { continuedRun } from "../src/run/family";
 import type { Headline } from "../src/run/headline";
 import type { PropertyRow } from "../src/run/history";
 import { expectedFailures, failedChecks, failureSince, verdictOf, withVerdict } from "../src/run/results";
-import { whyViolated } from "../src/why/questions";
+import { whyViolated } from "../src/run/questions";
 import type { RunGrade, RunInfo } from "../src/wire";
 import { operation } from "./fixtures";
 

@@ -25,7 +25,7 @@ import {
   describeFate,
   paceIntervals,
 } from "../src/views/messages/messageTexts";
-import { whyOperation } from "../src/why/questions";
+import { whyOperation } from "../src/run/questions";
 import { operationIn } from "../src/run/history";
 import type { MessageWindow } from "../src/wire";
 import { action, mark, messages, operation, step } from "./fixtures";

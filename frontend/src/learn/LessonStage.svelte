@@ -7,7 +7,7 @@
   import { followBranches } from "../run/followBranches";
   import { openRun } from "../run/socketSource";
   import { hasFailed, OUTCOME_WORDS } from "../run/operations";
-  import { whyOperation } from "../why/questions";
+  import { whyOperation } from "../run/questions";
   import WhyButton from "../why/WhyButton.svelte";
   import type { Finding, Highlight, Lesson, LessonInfo, LessonStep } from "../wire";
   import EditableStory from "./EditableStory.svelte";

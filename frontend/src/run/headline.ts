@@ -17,6 +17,7 @@ import { propertiesAt, type PropertyRow } from "./history";
 import { conceptsOf } from "./node";
 import { ageOf, blockOf, isUp, others } from "./peers";
 import { capitalize, joinWords, plural } from "./phrasing";
+import { whyViolated } from "./questions";
 
 /** What is known at one snapshot. */
 export interface HeadlineInput {
@@ -134,7 +135,7 @@ export function headlines(input: HeadlineInput): Headline[] {
       tone: standing === "open" ? "doubtful" : "bad",
       tick: changedAt - 1,
       key,
-      ...(standing === "violated" && { why: `violated=${name}` }),
+      ...(standing === "violated" && { why: whyViolated(name) }),
     }));
   // What was violated outranks what is merely under way.
   const all = [
@@ -179,7 +180,7 @@ const errors = (marks: readonly Mark[], now: number): Headline[] =>
 
 const falseInvariant = (row: PropertyRow | null): Headline[] =>
   row
-    ? [{ text: row.text, tone: "bad", tick: row.changedAt - 1, covers: ["invariant"], why: "violated=invariant" }]
+    ? [{ text: row.text, tone: "bad", tick: row.changedAt - 1, covers: ["invariant"], why: whyViolated("invariant") }]
     : [];
 
 /** Who leads, else how many peers have each role. */

@@ -1,10 +1,10 @@
 /** What a run has come to: its points and properties in a few words each. */
-import { whyViolated } from "../why/questions";
 import type { Check, OperationView, RunGrade, RunVerdict } from "../wire";
 import type { Headline } from "./headline";
 import type { PropertyRow } from "./history";
 import { hasFailed } from "./operations";
 import { capitalize, joinWords, plural } from "./phrasing";
+import { whyViolated } from "./questions";
 
 /** Transactions whose outcome would mislead: failures that the course's test asks for, and wrong answers. */
 export interface Judged {

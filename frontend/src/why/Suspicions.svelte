@@ -4,7 +4,7 @@
   import type { Run } from "../run/run.svelte";
   import { plural } from "../run/phrasing";
   import { NOT_LISTED } from "../wire";
-  import { whySuspected, whyUnlisted } from "./questions";
+  import { whySuspected, whyUnlisted } from "../run/questions";
   import WhyButton from "./WhyButton.svelte";
 
   let { run, peer }: { run: Run; peer: number } = $props();

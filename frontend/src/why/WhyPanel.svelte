@@ -11,7 +11,7 @@
   import Sentence from "../ui/Sentence.svelte";
   import type { MessageRef } from "../wire";
   import MessageFaults from "./MessageFaults.svelte";
-  import { whyMessage } from "./questions";
+  import { whyMessage } from "../run/questions";
   import { decidingMoment } from "./subjects";
   import WhyPictures from "./WhyPictures.svelte";
 

@@ -2,7 +2,7 @@
 import { endingOf, OUTCOME_WORDS } from "../../run/operations";
 import { capitalize, namePeers } from "../../run/phrasing";
 import type { Judged } from "../../run/results";
-import { whyOperation } from "../../why/questions";
+import { whyOperation } from "../../run/questions";
 import type { Lane, Mark, MarkKind, OperationView, PropertyChange } from "../../wire";
 
 export interface FeedLine {

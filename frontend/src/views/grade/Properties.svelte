@@ -3,7 +3,7 @@
   import { type PropertyRow, statusOf } from "../../run/history";
   import type { Run } from "../../run/run.svelte";
   import VerdictRow from "../../ui/VerdictRow.svelte";
-  import { whyViolated } from "../../why/questions";
+  import { whyViolated } from "../../run/questions";
   import WhyButton from "../../why/WhyButton.svelte";
 
   let { run, compact = false }: { run: Run; compact?: boolean } = $props();

@@ -6,7 +6,7 @@
   import type { Run } from "../../run/run.svelte";
   import { outcomeText, plural } from "../../run/phrasing";
   import Table, { type Column } from "../../ui/Table.svelte";
-  import { whyOperation } from "../../why/questions";
+  import { whyOperation } from "../../run/questions";
   import WhyButton from "../../why/WhyButton.svelte";
   import { answerOf, meaningOf } from "../../run/operations";
   import { type KeyVerdict, type OperationView } from "../../wire";

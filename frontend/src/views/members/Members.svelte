@@ -4,7 +4,7 @@
   import type { Run } from "../../run/run.svelte";
   import Table, { type Column } from "../../ui/Table.svelte";
   import { explainAge } from "../../run/phrasing";
-  import { whySuspected, whyUnlisted } from "../../why/questions";
+  import { whySuspected, whyUnlisted } from "../../run/questions";
   import WhyButton from "../../why/WhyButton.svelte";
   import { NOT_LISTED } from "../../wire";
   import { zoneOf } from "./matrixImage";

@@ -7,7 +7,7 @@
   import { scale } from "../../ui/theme.svelte";
   import Table, { type Column } from "../../ui/Table.svelte";
   import { plural } from "../../run/phrasing";
-  import { whyMessage } from "../../why/questions";
+  import { whyMessage } from "../../run/questions";
   import MessageDiagram from "./MessageDiagram.svelte";
   import {
     ALL,

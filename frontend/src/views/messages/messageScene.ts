@@ -2,7 +2,7 @@
 import { requestOf } from "../../run/operations";
 import type { Judged } from "../../run/results";
 import { type MessageFate, fateOf, HELD, isCopy, isGossip, sentIn, type MessageRole, roleOf } from "../../run/messages";
-import { whyMessage, whyOperation, whyRemoved, whySuspected } from "../../why/questions";
+import { whyMessage, whyOperation, whyRemoved, whySuspected } from "../../run/questions";
 import type {
   MessageWindow,
   MembershipChange,
