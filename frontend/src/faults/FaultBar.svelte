@@ -33,7 +33,15 @@
     run.disabledReason ??
     (members < fewest ? `This needs ${plural(fewest, "live member")}, and the group has ${members}.` : null);
 
-  function crash() {
+  async function toggle(index: number) {
+    const clicked = lasting[index]!.active?.ends;
+    await run.catchUp();
+    const { line, fewest, active } = lasting[index]!;
+    if (active?.ends === clicked && !obstacle(active ? 0 : fewest)) void run.act(clicked ?? line);
+  }
+
+  async function crash() {
+    await run.catchUp();
     const victim = chooseVictim(run.shown!.peers, run.keys, run.selection, run.followedKey ?? undefined);
     if (victim !== null) void run.act(`FAIL ${victim}`);
   }
@@ -47,13 +55,13 @@
   >
     Crash a peer
   </button>
-  {#each lasting as { line, fewest, start, end, active } (line)}
+  {#each lasting as { line, fewest, start, end, active }, index (line)}
     {@const reason = obstacle(active ? 0 : fewest)}
     <button
       class:active
       disabled={reason !== null}
       title={reason ?? `Adds ${active?.ends ?? line}`}
-      onclick={() => run.act(active?.ends ?? line)}
+      onclick={() => toggle(index)}
     >
       {!active ? start : endsOthers(active) ? "End all faults" : end}
     </button>

@@ -272,8 +272,7 @@ export class Run extends Cursor {
   private askedAt: number | null | undefined;
   /** The key that was selected before the peer: whoever crashes its replicas one by one wants to see it again. */
   private keyBefore: Selection | null = $state.raw(null);
-  /** Whether a branch is being opened, or this run deleted; a second click meanwhile does nothing. */
-  isLeaving = false;
+  private isBranching = false;
   private pace = $state(NORMAL);
   /** Number of speed changes that the server has not answered yet. */
   private pendingSpeeds = 0;
@@ -582,6 +581,12 @@ export class Run extends Cursor {
     this.seeking = false;
   }
 
+  /** Wait until the snapshot at the cursor is shown; after a move, the one from before stays for a moment. */
+  async catchUp(): Promise<void> {
+    while (this.seeking && !this.playing) await new Promise(requestAnimationFrame);
+    this.model = this.next;
+  }
+
   // --- actions ---
 
   async control(control: Control, value: number | null = null): Promise<void> {
@@ -728,8 +733,8 @@ export class Run extends Cursor {
     then: "waits" | "plays" | "playsOut" = "waits",
     onRejected = (problem: Problem) => this.showRejection(problem),
   ): Promise<RunInfo | null> {
-    if (this.isLeaving) return null;
-    this.isLeaving = true;
+    if (this.isBranching) return null; // a double click
+    this.isBranching = true;
     try {
       const branch = await this.source.branch(wanted);
       // At full speed the new ticks would be over before they are seen.
@@ -748,7 +753,7 @@ export class Run extends Cursor {
       onRejected(error.problem);
       return null;
     } finally {
-      this.isLeaving = false;
+      this.isBranching = false;
     }
   }
 
