@@ -60,6 +60,8 @@ def move(page: Page, chance: Random) -> str:
     """Press a key or click a control, and say which."""
     is_key, key = chance.random() < 0.3, chance.choice(KEYS)
     draws = [chance.random(), chance.uniform(0.2, 0.8), chance.choice(PREFERRED)]
+    if page.evaluate("document.activeElement.matches('textarea, [contenteditable]')"):
+        key = "Escape"  # others would change a text, which the server may rightly refuse
     if is_key or not (control := page.evaluate(FIND_CONTROL, draws)):
         page.keyboard.press(key)
         return f"press {key}"
@@ -130,6 +132,34 @@ def test_a_branch_that_is_being_deleted_is_not_branched_from(open_page, run_at):
     expect(page).to_have_url(re.compile(parent))
     assert "DELETE" in asked
     assert "POST" not in asked
+
+
+def test_a_deleted_branch_leads_to_a_tick_that_its_parent_has(open_page, run_at):
+    parent = run_at(30, "MAX_NNB: 3\nTICKS: 200\n")
+    page = open_page(parent)
+    expect_tick(page, 29)
+    page.keyboard.press("Shift+B")
+    open_branches(page)
+    page.get_by_role("button", name="Skip to the end").click()
+    expect_tick(page, 199)
+    refusals = refusals_of(page)
+    with page.expect_response(re.compile(f"{parent}/grade$")):
+        page.get_by_role("button", name="Delete").click()
+    expect_tick(page, 29)
+    assert refusals == []
+
+
+def test_a_fault_is_chosen_for_the_cursor_and_not_for_the_picture_before_it(open_page, run_at):
+    run = run_at(60, "MAX_NNB: 10\nTICKS: 200\n")
+    page = open_page(f"{run}?peer=10")  # it has not started at tick 0
+    expect_tick(page, 59)
+    refusals = refusals_of(page)
+    page.get_by_role("button", name="Crash a peer").evaluate("""button => {
+        button.dispatchEvent(new KeyboardEvent("keydown", { key: "Home", bubbles: true }));
+        button.click();
+    }""")
+    expect(page.locator("[data-aftermath]")).to_contain_text("You crashed")
+    assert refusals == []
 
 
 def test_a_diagram_may_be_closed_before_it_learns_that_it_has_scrolled(open_page, run_at):

@@ -56,8 +56,14 @@ async function call<T>(path: string, init: RequestInit = {}): Promise<T> {
   return (await answer.json().catch(() => null)) as T; // the body may be empty
 }
 
+/** By the id of a run, whether this page has deleted it. The run stays open until then, and goes on asking. */
+const deletions = new Map<string, Promise<boolean>>();
+
 /** Return a successful response; raises `ApiError` for others. */
 export async function fetchResponse(path: string, init: RequestInit = {}): Promise<Response> {
+  const deletion = deletions.get(/^\/runs\/(\w+)/.exec(path)?.[1] ?? "");
+  if (deletion && init.method !== "DELETE" && (await deletion))
+    throw new ApiError(problem(404, "No such run", "You have deleted this run."));
   const headers = { ...init.headers, ...credentials() };
   let answer: Response;
   try {
@@ -184,7 +190,14 @@ export const resumeRun = (id: string): Promise<RunInfo> => post(runAt(id, "resum
 export const stepRun = (id: string, ticks: number): Promise<RunInfo> => post(runAt(id, "step"), { ticks });
 export const setSpeed = (id: string, speed: number): Promise<RunInfo> => post(runAt(id, "speed"), { speed });
 export const labelRun = (id: string, label: string): Promise<RunInfo> => send("PATCH", runAt(id), { label });
-export const deleteRun = (id: string): Promise<null> => call(runAt(id), { method: "DELETE" });
+/** Delete a run, and return what it takes to start it again. */
+export function deleteRun(id: string): Promise<RunInfo> {
+  const deleted = readRun(id).then((info) => call(runAt(id), { method: "DELETE" }).then(() => info));
+  const earlier = deletions.get(id) ?? false;
+  const isGone = deleted.then(() => true).catch(() => earlier);
+  deletions.set(id, isGone);
+  return deleted;
+}
 export const compareRuns = (a: string, b: string): Promise<Comparison> =>
   call(runAt(a, `compare/${encodeURIComponent(b)}`));
 /** Fetch one topic about a run. */

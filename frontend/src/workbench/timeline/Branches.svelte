@@ -3,7 +3,7 @@
   import { tick } from "svelte";
   import { runRoute, START, formatUrl } from "../../routing/routes";
   import { follow, router } from "../../routing/router.svelte";
-  import { deleteRun, labelRun, readRun, ApiError, startRun } from "../../run/api";
+  import { deleteRun, labelRun, ApiError, startRun } from "../../run/api";
   import type { Run } from "../../run/run.svelte";
   import Icon from "../../ui/Icon.svelte";
   import { showToast } from "../../ui/toasts.svelte";
@@ -85,15 +85,9 @@
   }
 
   async function remove(row: BranchRow) {
-    if (run.isLeaving) return;
     const back = run.routeIn(run.id, run.cursor);
-    run.isLeaving = row.run.id === run.id;
-    const deleted = await attempt(async () => {
-      const details = await readRun(row.run.id);
-      await deleteRun(row.run.id);
-      return details;
-    });
-    if (!deleted) return void (run.isLeaving = false);
+    const deleted = await attempt(() => deleteRun(row.run.id));
+    if (!deleted) return;
     const { name, conf, tick, parent, forked_at, label } = deleted;
     showToast(branchName(deleted), "Deleted the branch", "good", {
       name: "Undo",
@@ -103,8 +97,8 @@
           router.go(runRoute(again.id, back));
         }),
     });
-    if (row === own || row.run.id === run.id)
-      router.go(row.run.parent === null ? START : runRoute(row.run.parent, back));
+    const above = rows.find((one) => one.run.id === parent);
+    if (row.run.id === run.id) router.go(above ? routeTo(above) : START);
     else await run.loadFamily();
   }
 </script>
