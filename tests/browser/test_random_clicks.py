@@ -162,6 +162,17 @@ def test_a_fault_is_chosen_for_the_cursor_and_not_for_the_picture_before_it(open
     assert refusals == []
 
 
+def test_the_key_that_crashes_says_so_if_its_peer_is_not_running(open_page, run_at):
+    run = run_at(60, "MAX_NNB: 10\nTICKS: 200\n")
+    page = open_page(f"{run}?peer=10")
+    expect_tick(page, 59)
+    refusals = refusals_of(page)
+    page.keyboard.press("Home")
+    page.keyboard.press("f")
+    expect(page.get_by_text("Peer 10 is not running at tick 0.")).to_be_visible()
+    assert refusals == []
+
+
 def test_a_diagram_may_be_closed_before_it_learns_that_it_has_scrolled(open_page, run_at):
     text, tick = RUNS["history"]
     page = open_page(f"{run_at(tick, text)}?tab=history")

@@ -1,7 +1,9 @@
 /** Keyboard shortcuts of runs. */
 import { inField, isTyping } from "../ui/keyboard";
+import { showToast } from "../ui/toasts.svelte";
 import type { Cursor } from "../run/cursor.svelte";
 import { MARK_KINDS } from "../run/history";
+import { isUp } from "../run/peers";
 import type { Run } from "../run/run.svelte";
 import { viewsOf } from "../views";
 
@@ -37,10 +39,17 @@ export function handleRunKey(run: Run, event: KeyboardEvent): void {
     B: () => run.disabledReason === null && void run.branch(),
     "+": () => run.changeSpeed(1),
     "-": () => run.changeSpeed(-1),
-    f: () => run.selection?.type === "peer" && void run.act(`FAIL ${run.selection.peer}`),
+    f: () => run.selection?.type === "peer" && void crash(run, run.selection.peer),
     Escape: () => (run.focus.why === null ? run.selectPeer(null) : run.closeWhy()),
     ...(kind ? { [event.key]: () => run.toMark(event.shiftKey ? -1 : 1, kind) } : {}),
   });
+}
+
+async function crash(run: Run, peer: number): Promise<void> {
+  await run.catchUp();
+  const view = run.shown?.peers[peer - 1];
+  if (view && isUp(view)) await run.act(`FAIL ${peer}`);
+  else showToast(`Peer ${peer} is not running at tick ${run.tick}.`, "Not done", "bad");
 }
 
 /** Handle the shortcuts that move a cursor. */
