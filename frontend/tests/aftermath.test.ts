@@ -94,6 +94,20 @@ describe("the aftermath", () => {
     });
   });
 
+  it("looks ahead to a check, but not to harm that the pictures do not show yet", () => {
+    const comparison = {
+      operations: [111, 125].map((ended) => ({ a: null, b: { ...timedOut, ended } })),
+      checks: [{ section: "mp2", check: "read.1", a: 9, b: 0, most: 9 }],
+      marks_a: [],
+      marks_b: [violation(112, "accuracy")],
+    };
+    const at = (aheadOf: number) => told({ comparison, grade: { failed, isFinal: false }, aheadOf }).text;
+    expect(at(112)).toBe(
+      "You crashed peer 7 at tick 100: 1 operation got no answer, and 1 check will fail, for 9 points.",
+    );
+    expect(at(113)).toContain("live peers were taken for dead");
+  });
+
   it("does not call a timeout free of cost while the checks are open", () => {
     const comparison = { ...SAME, operations: [{ a: { ...timedOut, outcome: "success" as const }, b: timedOut }] };
     expect(told({ comparison, grade: { failed: [], isFinal: false } }).text).toBe(

@@ -28,11 +28,7 @@ export function followAftermath(run: Run): () => Aftermath | null {
   const settled = $derived(intervention && settledAt(intervention.last, run.properties, patience, now));
   const grade = $derived(
     run.isGraded && !isAfterGrade
-      ? {
-          failed: checksOf(run.grade).filter(({ passed }) => passed === false),
-          isFinal: !scoreOf(run.grade)?.open,
-          isAhead: run.isAtFailedCheck && run.inPast,
-        }
+      ? { failed: checksOf(run.grade).filter(({ passed }) => passed === false), isFinal: !scoreOf(run.grade)?.open }
       : null,
   );
   /** Changes whenever something goes wrong, which may be due to the faults. */
@@ -69,6 +65,7 @@ export function followAftermath(run: Run): () => Aftermath | null {
       properties,
       comparison,
       grade,
+      aheadOf: run.isAtFailedCheck && run.inPast ? now : undefined,
     });
     // Below a final verdict of failure, that the last fault did no harm would seem to clear the earlier ones, too.
     const hasEarlier = run.info!.injected.some(({ tick, is_fault }) => is_fault && tick < intervention.first);

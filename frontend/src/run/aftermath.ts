@@ -56,8 +56,10 @@ export interface AftermathInput {
   readonly properties: readonly PropertyChange[];
   /** The run (b) beside the same run without the intervention (a); null: not known. */
   readonly comparison: Pick<Comparison, "operations" | "checks" | "marks_a" | "marks_b"> | null;
-  /** The checks that have failed, whether more may, and whether that is after the cursor; null: the intervention cannot change a grade. */
-  readonly grade: { readonly failed: readonly Check[]; readonly isFinal: boolean; readonly isAhead?: boolean } | null;
+  /** The checks that have failed, and whether more may; null: the intervention cannot change a grade. */
+  readonly grade: { readonly failed: readonly Check[]; readonly isFinal: boolean } | null;
+  /** The snapshot at the cursor, if comparison and grade look ahead of it. */
+  readonly aheadOf?: number | undefined;
 }
 
 const VIOLATIONS: Readonly<Record<string, string>> = {
@@ -106,13 +108,19 @@ function recovery({ intervention: { first, last }, until, marks, properties }: A
   return facts;
 }
 
-/** What clients and guarantees have suffered, and would not have without the faults. */
-function harm({ operations, marks_a, marks_b }: NonNullable<AftermathInput["comparison"]>): string[] {
+/** What clients and guarantees have suffered before a snapshot, and would not have without the faults. */
+function harm(
+  { operations, marks_a, marks_b }: NonNullable<AftermathInput["comparison"]>,
+  before = Infinity,
+): string[] {
   const violatedIn = (marks: readonly Mark[]) =>
     marks.flatMap(({ kind, detail }) => (kind === "violated" ? detail : []));
-  const violated = [...new Set(violatedIn(marks_b))].filter((name) => !violatedIn(marks_a).includes(name));
+  const past = marks_b.filter(({ tick }) => tick < before);
+  const violated = [...new Set(violatedIn(past))].filter((name) => !violatedIn(marks_a).includes(name));
   const felt = violated.flatMap((name) => VIOLATIONS[name] ?? []);
-  const unanswered = operations.filter(({ a, b }) => b && isUnanswered(b) && !(a && isUnanswered(a)));
+  const unanswered = operations.filter(
+    ({ a, b }) => b && isUnanswered(b) && b.ended! < before && !(a && isUnanswered(a)),
+  );
   return [
     ...(felt.length ? felt : violated.map((name) => `${name} was violated`)),
     ...(unanswered.length ? [`${plural(unanswered.length, "operation")} got no answer`] : []),
@@ -121,22 +129,20 @@ function harm({ operations, marks_a, marks_b }: NonNullable<AftermathInput["comp
 
 /** Return the sentence. It blames the faults only for what does not happen without them. */
 export function describeAftermath(input: AftermathInput): { text: string; isBad: boolean } {
-  const { intervention, comparison, grade, isOver } = input;
+  const { intervention, comparison, grade, isOver, aheadOf } = input;
   const { first, last, faults } = intervention;
   const ticks = [...new Set(faults.map(({ tick }) => String(tick)))];
   const when =
     ticks.length > MAX_DEEDS
       ? `between ticks ${first} and ${last}`
       : `at tick${ticks.length > 1 ? "s" : ""} ${joinWords(ticks)}`;
-  const [harmed, lost] = [comparison ? harm(comparison) : [], checksLost(input)];
+  const [harmed, lost] = [comparison ? harm(comparison, aheadOf) : [], checksLost(input)];
   const isBad = lost.length + harmed.length > 0;
   // How the group recovered would bury the harm.
   const facts = isBad ? harmed : recovery(input);
   const points = lost.reduce((sum, check) => sum + check.max - check.points, 0);
   if (lost.length)
-    facts.push(
-      `${plural(lost.length, "check")} ${grade?.isAhead ? "will fail" : "failed"}, for ${plural(points, "point")}`,
-    );
+    facts.push(`${plural(lost.length, "check")} ${aheadOf ? "will fail" : "failed"}, for ${plural(points, "point")}`);
   else if (comparison && grade?.isFinal) facts.push("that cost no points");
   else if (comparison && grade)
     facts.push(isBad ? "the checks have yet to judge that" : "that has cost no points so far");
