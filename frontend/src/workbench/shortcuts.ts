@@ -48,7 +48,7 @@ export function handleRunKey(run: Run, event: KeyboardEvent): void {
 async function crash(run: Run, peer: number): Promise<void> {
   await run.catchUp();
   const view = run.shown?.peers[peer - 1];
-  if (view && isUp(view)) await run.act(`FAIL ${peer}`);
+  if (run.disabledReason || (view && isUp(view))) await run.act(`FAIL ${peer}`);
   else showToast(`Peer ${peer} is not running at tick ${run.tick}.`, "Not done", "bad");
 }
 
