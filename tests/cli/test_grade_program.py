@@ -230,6 +230,20 @@ def test_a_download_becomes_a_grade_book_and_only_changes_are_regraded(invoke: I
     assert "grades.csv: exists already" in invoke("class", "--runs", "1").output
 
 
+@pytest.mark.slow
+@needs_make
+def test_the_results_of_unchanged_submissions_may_be_read_at_once(invoke: Invoke) -> None:
+    for number in range(6):
+        hand_in(f"student{number}")
+    invoke("class", "--runs", "1")
+    # Only the first reading in a process is at risk, and only if the threads take turns within it.
+    again = "import sys; from ringscope.cli import main; sys.setswitchinterval(1e-6); main()"
+    command = [sys.executable, "-c", again, "grade-program", "class", "--runs", "1"]
+    for _ in range(5):
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
+        assert "6 unchanged" in done.stdout + done.stderr, done.returncode
+
+
 @needs_make
 def test_a_solution_in_the_skeleton_is_not_graded_for_a_student(invoke: Invoke) -> None:
     hand_in("staff")

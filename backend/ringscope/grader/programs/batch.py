@@ -81,6 +81,8 @@ BUILD_MEMORY, BUILD_PROCESSES = 2048, 128
 BUILD_SPACE, RUN_SPACE = 1024, 64
 #: The remaining runs of a scenario are skipped after this number of stopped ones.
 MAX_STOPPED = 2
+#: Made here, since msgspec crashes if two threads decode a class for the first time at once.
+_decode_results = msgspec.json.Decoder(list[ProgramResults]).decode
 _LACKS: Mapping[Assignment, str] = {
     "mp1": "the assignment is MP1, and the node does not set self.members",
     "mp2": "the assignment is MP2, and the node handles none of create, read, update and delete",
@@ -285,7 +287,7 @@ class Batch:
         stored = results / self._key(submission, work) if results else None
         if stored and not self._options.keep:
             with suppress(OSError, msgspec.DecodeError):
-                found = msgspec.json.decode(stored.read_bytes(), type=list[ProgramResults])
+                found = _decode_results(stored.read_bytes())
                 if all(self._may_skip(one.runs, one.skipped) for one in found if one.skipped):
                     self.unchanged.append(submission.name)
                     return found

@@ -59,6 +59,10 @@ class _Entry:
         return int(found[1], base) if found else None
 
 
+#: Made here, since msgspec crashes if two threads decode a class for the first time at once.
+_decode_layouts = msgspec.json.Decoder(list[Layout]).decode
+
+
 def message_layouts(
     sources: NodeSources, unit: str, flags: Sequence[str], kinds: Collection[str]
 ) -> list[Layout]:
@@ -66,7 +70,7 @@ def message_layouts(
     compiler, texts = find_compiler(), sources.modules
     read = sorted((one, texts[one]) for one in included(unit, texts, texts.__getitem__))
     if known := cache.recall(*(inputs := ("layouts", compiler, flags, read, sorted(kinds)))):
-        return msgspec.json.decode(known, type=list[Layout])
+        return _decode_layouts(known)
     words = [*flags, *variable_flags(compiler), "-fno-eliminate-unused-debug-types"]
     words += [*include_flags(sources), "-include", str(DRIVER / "prelude.h"), *compiler.flags]
     with suppress(OSError, CompilerError), ScratchFolder() as folder:
