@@ -231,7 +231,7 @@ _HANDLERS: dict[int, Callable[..., None]] = {
     wire.LISTED: CppPeer._on_listed,
     wire.JOINED: CppPeer._on_joined,
     wire.PRINTED: CppPeer._on_printed,
-    wire.ANSWER: lambda peer, numbers: None,
+    **dict.fromkeys((wire.ANSWER, wire.VARIABLES, wire.RING), lambda peer, numbers: None),
     wire.CRASHED: CppPeer._on_crashed,
 }
 

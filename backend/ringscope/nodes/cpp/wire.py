@@ -24,7 +24,7 @@ FUNCTIONS = (
     CLIENT_CREATE, CLIENT_READ, CLIENT_UPDATE, CLIENT_DELETE,
     FIND_NODES, CRASH, PLACE_KEY, PLACE_PEER,
     TAKE_MEMBERS,  # its argument has the peers for `memberList`, four bytes each
-    SHOW_MEMBER,  # answers `inGroup`, `heartbeat`, and each entry's id, heartbeat and timestamp
+    SHOW_MEMBER,  # answers as `VARIABLES` does
     CAN_TAKE_MEMBERS,  # answers whether `Member` has all that `WITHOUT_MP1` needs
 ) = range(len(FUNCTIONS))  # fmt: skip
 #: The course's operations, in the order of their steps and of their numbers in a `RESULT`.
@@ -43,11 +43,15 @@ KINDS = ("create", "read", "update", "delete")
     PRINTED,  # text
     ANSWER,  # numbers
     CRASHED,  # the reason and its stack; without a reason, samples of a call that never returns
-) = range(12)
+    VARIABLES,  # `inGroup`, `heartbeat`, and id, heartbeat and timestamp of each entry
+    RING,  # the peers in its `ring`; both are reported when they have changed
+) = range(14)
 
 #: Options: messages get lost; report also messages without effect; `LISTED`; `PRINTED`; peers get
 #: no `MP1Node`; clocks advance within a tick.
 IS_LOSSY, TELLS_ALL, TELLS_LISTS, TELLS_PRINTS, WITHOUT_MP1, HAS_FINE_CLOCK = 1, 2, 4, 8, 16, 32
+#: An option: report `VARIABLES` and `RING`.
+TELLS_VARIABLES = 64
 #: The course's two networks.
 MP1, MP2 = 0, 1
 #: The most bytes of a message that they take.

@@ -26,8 +26,8 @@ using namespace ringscope;
 int ringscope_tick, ringscope_peer, ringscope_message;
 
 namespace {
-enum Record { CALL, SENT, REFUSED, TEXT, MEMBER, RESULT, STORED, LISTED, JOINED, PRINTED, ANSWER, CRASHED };
-enum Option { IS_LOSSY = 1, TELLS_ALL = 2, TELLS_LISTS = 4, TELLS_PRINTS = 8, WITHOUT_MP1 = 16, HAS_FINE_CLOCK = 32 };
+enum Record { CALL, SENT, REFUSED, TEXT, MEMBER, RESULT, STORED, LISTED, JOINED, PRINTED, ANSWER, CRASHED, VARIABLES, RING };
+enum Option { IS_LOSSY = 1, TELLS_ALL = 2, TELLS_LISTS = 4, TELLS_PRINTS = 8, WITHOUT_MP1 = 16, HAS_FINE_CLOCK = 32, TELLS_VARIABLES = 64 };
 // The limits of the course's network: bytes of a message, and messages under way.
 const int MAX_PAYLOAD = 3983, MAX_SENT = 30000;
 const size_t ROOM = 1 << 28;  // for a request, and for an answer
@@ -46,6 +46,7 @@ struct Slot {
   Inbox inboxes[2];
   Table *told_table;
   std::vector<long> *told_list;
+  uint64_t told_variables, told_ring;  // hashes
 };
 struct Mark { char *end; int records; bool is_told; };  // a place in the answer
 struct Stack { uint32_t frames[FRAMES]; int depth; };
@@ -176,11 +177,32 @@ void tell_prints() {
   printed_size = 0;
 }
 
+void tell_numbers(Record kind, int (*read)(Peer *, long *, int), uint64_t &told) {
+  static long numbers[2 + 3 * 100];
+  const int count = read(slots[call.peer].peer, numbers, sizeof numbers / sizeof *numbers);
+  uint64_t hash = count + 1;
+  for (int i = 0; i < count; i++) hash = (hash ^ numbers[i]) * 0x9e3779b97f4a7c15, hash ^= hash >> 29;
+  if (hash == told) return;
+  told = hash, record(kind, 1), put_array(count);
+  for (int i = 0; i < count; i++) put_number(numbers[i]);
+}
+
+// A run that is watched must go as the graded one.  So this uses no heap, and leaves a gap on the
+// stack, where the student's uninitialised variables will be.
+__attribute__((noinline)) void tell_variables() {
+  char gap[1 << 15];
+  __asm__ volatile("" : : "r"(gap) : "memory");
+  if (!(options & TELLS_VARIABLES) || call.step == Step::receiveMp1 || call.step == Step::receiveMp2) return;
+  tell_numbers(VARIABLES, variables, slots[call.peer].told_variables);
+  tell_numbers(RING, ring, slots[call.peer].told_ring);
+}
+
 // Reports what has changed in the current peer; is_last: the call has returned.
 void tell_changes(bool is_last) {
   Slot &slot = slots[call.peer];
   Writing writing;
   tell_prints();
+  tell_variables();
   if (call.step == Step::nodeStart || call.step == Step::nodeLoop) {
     if (!slot.has_joined && is_in_group(slot.peer)) slot.has_joined = true, record(JOINED, 0);
     if (options & TELLS_LISTS && member_list(slot.peer) != *slot.told_list)

@@ -110,11 +110,14 @@ void take_members(Peer *peer, const char *numbers, int count) {
   StandIn<Member>::fill(*peer->member, numbers, count);
 }
 
-static std::vector<long> variables_of(Member &member) {
-  std::vector<long> numbers = {member.inGroup ? 1 : 0, ringscope::heartbeat_of(member, 0)};
-  for (auto &entry : member.memberList)
-    numbers.insert(numbers.end(), {(long)entry.id, ringscope::heartbeat_of(entry, 0), ringscope::timestamp_of(entry, 0)});
-  return numbers;
+int variables(Peer *peer, long *numbers, int room) {
+  long *next = numbers;
+  *next++ = peer->member->inGroup ? 1 : 0, *next++ = ringscope::heartbeat_of(*peer->member, 0);
+  for (auto &entry : peer->member->memberList) {
+    if (next + 3 > numbers + room) break;
+    *next++ = entry.id, *next++ = ringscope::heartbeat_of(entry, 0), *next++ = ringscope::timestamp_of(entry, 0);
+  }
+  return next - numbers;
 }
 
 std::vector<long> run(Peer *peer, Step step, const char *key, const char *value) {
@@ -126,7 +129,10 @@ std::vector<long> run(Peer *peer, Step step, const char *key, const char *value)
     case Step::receiveMp1: peer->mp1->recvLoop(); break;
     case Step::nodeLoop: peer->mp1->nodeLoop(); break;
     case Step::finishUpThisNode: peer->mp1->finishUpThisNode(); break;
-    case Step::showMember: answer = ringscope::variables_of(*peer->member); break;
+    case Step::showMember:
+      answer.resize(2 + 3 * peer->member->memberList.size());
+      ringscope::variables(peer, answer.data(), answer.size());
+      break;
     case Step::canTakeMembers: answer = {StandIn<Member>::fits}; break;
     case Step::crash: peer->member->bFailed = true; break;
 #if RINGSCOPE_STORE
@@ -157,6 +163,17 @@ template <class P> static auto table_of(P *peer, int)
 }
 template <class P> static Table *table_of(P *, long) { return 0; }
 Table *table(Peer *peer) { return table_of(peer, 0); }
+
+// The template's `ring`, likewise.
+template <class P> static auto ring_of(P *peer, long *numbers, int room, int)
+    -> decltype(int(peer->mp2->ring.begin()->nodeAddress.addr[0])) {
+  int count = 0;
+  for (auto &node : peer->mp2->ring)
+    if (count < room) numbers[count++] = *(const int *)node.nodeAddress.addr;
+  return count;
+}
+template <class P> static int ring_of(P *, long *, int, long) { return -1; }
+int ring(Peer *peer, long *numbers, int room) { return ringscope::ring_of(peer, numbers, room, 0); }
 }  // namespace ringscope
 
 EmulNet::EmulNet(Params *p) { par = p; }

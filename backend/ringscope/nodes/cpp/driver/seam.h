@@ -23,6 +23,9 @@ bool is_in_group(Peer *peer);
 // Gives it this `memberList` in place of MP1's: `count` numbers of peers.
 void take_members(Peer *peer, const char *numbers, int count);
 std::vector<long> member_list(Peer *peer);
+// These fill `numbers`, which has `room` for so many, and return their count.  They use no heap.
+int variables(Peer *peer, long *numbers, int room);  // as `wire.py` says of `VARIABLES`
+int ring(Peer *peer, long *numbers, int room);       // -1 if it cannot be found
 Table *table(Peer *peer);  // null if it cannot be found
 
 // --- driver.cpp
