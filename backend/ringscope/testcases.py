@@ -26,10 +26,10 @@ TESTCASES_DIR = next(
     for folder in (Path(__file__).with_name("testcases"), Path(__file__).parents[2] / "testcases")
     if folder.is_dir()
 )
-#: The file by which a folder of C++ is recognised.
-CPP_MAIN = "MP1Node.cpp"
-#: Files that show a folder to be meant as one, although it cannot play without `CPP_MAIN`.
-CPP_STORE, _IN_C = "MP2Node.cpp", "mp1_node.c"
+#: The files by which a folder of C++ is recognised: that of MP1, and that of MP2.
+CPP_FILES = CPP_MAIN, CPP_STORE = "MP1Node.cpp", "MP2Node.cpp"
+#: It shows a folder to be meant as a solution, although that cannot play.
+_IN_C = "mp1_node.c"
 _CPP_ENDINGS = (".cpp", ".cc", ".cxx", ".c", ".h", ".hpp")
 #: The examples of nodes.
 NODES_DIR = TESTCASES_DIR / "nodes"
@@ -63,7 +63,7 @@ def is_solution(path: Path) -> bool:
     if path.suffix.lower() == ".zip":
         return True
     with suppress(OSError, ValueError):
-        return path.is_dir() and any(any(_below(path, one)) for one in (CPP_MAIN, CPP_STORE, _IN_C))
+        return path.is_dir() and any(any(_below(path, one)) for one in (*CPP_FILES, _IN_C))
     return False
 
 
@@ -71,27 +71,31 @@ def _below(folder: Path, name: str) -> Iterator[Path]:
     return (one for depth in range(3) for one in folder.glob(f"{'*/' * depth}{name}"))
 
 
-def solutions_among(paths: Iterable[str]) -> list[list[str]]:
+def solutions_among(paths: Iterable[str], needs_mp1: bool = True) -> list[list[str]]:
     """Return for MP1 and for MP2 the folders with a solution of it, from the paths of all files.
 
-    Only the least deep ones count, and none that lies within another.
+    Only the least deep ones count, and none that lies within another.  A store without an MP1
+    counts if there is no other store, unless the caller `needs_mp1` and some folder has one.
     """
     files = {*map(PurePosixPath, paths)}
     homes = {one.parent for one in files if one.name == CPP_MAIN}
     homes = {one for one in homes if homes.isdisjoint(one.parents)}
+    stores = {one.parent for one in files if one.name == CPP_STORE}
+    if homes.isdisjoint(stores) and not (needs_mp1 and homes):
+        homes |= stores
     found = []
     for has_store in False, True:
-        own = [one for one in homes if (one / CPP_STORE in files) == has_store]
+        own = [one for one in homes if (one in stores) == has_store]
         depth = min((len(one.parts) for one in own), default=0)
         found.append(sorted("/".join(one.parts) for one in own if len(one.parts) == depth))
     return found
 
 
-def assignments_in(path: Path) -> list[Path]:
+def assignments_in(path: Path, needs_mp1: bool = True) -> list[Path]:
     """Return the folders of MP1 and MP2 if `path` is a repository with one of each, else itself."""
     with suppress(OSError, ValueError):
-        files = (one for name in (CPP_MAIN, CPP_STORE) for one in _below(path, name))
-        found = solutions_among(one.relative_to(path).as_posix() for one in files)
+        files = (one for name in CPP_FILES for one in _below(path, name))
+        found = solutions_among((one.relative_to(path).as_posix() for one in files), needs_mp1)
         if [*map(len, found)] == [1, 1]:
             return [path / one for [one] in found]
     return [path]
@@ -110,7 +114,7 @@ class Named(NamedTuple):
 
     def each_assignment(self, has_mp1: bool = True) -> "list[Named]":
         """Return the folders of MP1 and MP2 if it is a repository with both, else itself."""
-        found = assignments_in(self.path)
+        found = assignments_in(self.path, has_mp1)
         if len(found) == 1:
             return [self]
         return [look_up(one)._replace(remark=self.remark) for one in found[0 if has_mp1 else 1 :]]
@@ -165,7 +169,7 @@ def _word_for(path: Path) -> str:
 
 def _has_sources(folder: Path) -> bool:
     places = (folder, folder / "src")
-    return any((one / name).exists() for one in places for name in (CPP_MAIN, CPP_STORE, _IN_C))
+    return any((one / name).exists() for one in places for name in (*CPP_FILES, _IN_C))
 
 
 def _course_first(name: str) -> tuple[int, str]:

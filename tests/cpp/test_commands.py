@@ -133,9 +133,7 @@ def test_a_server_builds_at_each_save_and_keeps_old_versions(tmp_path: Path) -> 
 
 
 def test_a_server_plays_and_grades_a_store_on_a_built_in_membership(tmp_path: Path) -> None:
-    folder = edited(tmp_path / "mine")
-    for name in "MP1Node.cpp", "MP1Node.h":
-        shutil.copy(SOLUTION.with_name("blank") / name, folder)
+    folder = _without_mp1(tmp_path / "mine")
     with application(Config(tmp_path / "instance", files=(folder,), membership="gossip")) as client:
         files = client.application.extensions["ringscope"].files
         assert files.scenarios[folder].membership == "GOSSIP"
@@ -153,6 +151,45 @@ def test_a_server_may_start_a_process_while_it_compiles(tmp_path: Path) -> None:
         edited(folder, old="ring.clear();", new="ring.clear(); // saved")
         files.refresh()
         assert served == [first] != [files.find_code("mine")]
+
+
+def _without_mp1(folder: Path) -> Path:
+    for file in edited(folder).glob("MP1Node.*"):
+        file.unlink()
+    return folder
+
+
+@pytest.mark.slow
+def test_a_store_needs_no_mp1_on_a_built_in_membership(invoke: Invoke, tmp_path: Path) -> None:
+    store = _without_mp1(tmp_path / "repo/mp2")
+    for file in edited(tmp_path / "repo/mp1").glob("MP2Node.*"):
+        file.unlink()
+    for named in store, store.parent:
+        result = invoke("grade", str(named), "--membership", "gossip")
+        assert result.exit_code == 0
+        assert "earns 90 of 90" in result.stdout
+        assert "Mend next" not in result.stdout
+    run = rs.run("MAX_NNB: 4\nTICKS: 60\nMEMBERSHIP: GOSSIP\nAT 55 CREATE tea green", node=store)
+    assert [*run.operations["outcome"]] == ["success"]
+    report = json.loads(invoke("grade", str(store.parent), "--json", "--jobs", "1").stdout)
+    assert (report["mp1"]["total"], report["mp2"]["max"]) == (90, 0)
+
+
+@pytest.mark.parametrize("command", ["run", "grade", "hunt"])
+def test_a_store_without_an_mp1_is_told_what_to_add(invoke: Invoke, tmp_path, command) -> None:
+    result = invoke(command, str(_without_mp1(tmp_path / "mine")))
+    assert result.exit_code == 2
+    assert re.search("no MP1Node.cpp; copy .* add --membership gossip", result.stderr)
+
+
+@pytest.mark.parametrize("node", ["MP1Node", "MP2Node"])
+def test_a_file_that_was_copied_alone_is_told_what_it_lacks(invoke: Invoke, node: str) -> None:
+    Path("mine").mkdir()
+    shutil.copy(SOLUTION / f"{node}.cpp", "mine")
+    for named in "mine", f"mine/{node}.cpp":
+        result = invoke("run", named)
+        assert result.exit_code == 2
+        assert f"only {node}.cpp; add {node}.h and the course's framework" in result.stderr
 
 
 def test_a_server_runs_no_folder_that_a_client_names(tmp_path: Path, monkeypatch) -> None:

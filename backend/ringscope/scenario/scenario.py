@@ -223,6 +223,14 @@ class Scenario(ScenarioSettings):
     extended, expected = with_actions, validator
     delay, has_schedule = schedule_delay, has_course_schedule
 
+    def check_code(self) -> None:
+        """Raise `ScenarioError` if its peers lack code that it would call.
+
+        Parsing does not, since a setting that is changed afterwards may be the cure.
+        """
+        if missing := self.capabilities.missing_code:
+            raise ScenarioError(missing)
+
     # --- reading -------------------------------------------------------------------------------
 
     def _errors(self, source: str) -> list[ScenarioError]:

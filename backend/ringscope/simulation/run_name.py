@@ -77,6 +77,7 @@ class RunName:
                     scenario = scenario.with_(**values)
                 except ScenarioError as error:  # its line is in no file of the user's
                     raise ScenarioError(error.reason) from None
+        scenario.check_code()
         return scenario
 
     @cached_property

@@ -122,7 +122,8 @@ class _Build:
         headers = [one for one in texts if basename(one) in ("MP1Node.h", "MP2Node.h")]
         usual = flags.get(store) or next(iter(flags.values()), [])
         more = "-fno-access-control", f"-DRINGSCOPE_STORE={store in texts:d}"
-        objects.append(self._unit(DRIVER / "glue.cpp", headers, usual, *more))
+        has_mp1 = f"-DRINGSCOPE_MP1={self._sources.main != store:d}"
+        objects.append(self._unit(DRIVER / "glue.cpp", headers, usual, *more, has_mp1))
         driver = Job(
             self._entry([self._ours[one] for one in _OF_DRIVER], bool(self._home)) / "driver.o",
             [*command, *_FOR_LINES, *self._debugging, *self._compiler.flags, "-O1", "-std=c++11",

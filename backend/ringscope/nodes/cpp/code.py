@@ -51,6 +51,7 @@ class CppCode(NodeCode):
     """The files of a solution; they are built when `program` is first needed.
 
     names: for each of the two networks, the names of its messages by their numbers.
+    has_mp1: False for a store that needs a built-in membership.
     logs_members: it calls `logNodeAdd` and `logNodeRemove`.
     """
 
@@ -60,7 +61,7 @@ class CppCode(NodeCode):
         texts = {basename(path): text for path, text in sorted(sources.modules.items())}
         has_store = "MP2Node.cpp" in texts
         super().__init__(reference, Node, sources, _STORE if has_store else _DETECTOR)
-        self.source, self._sources = None, sources
+        self.source, self._sources, self.has_mp1 = None, sources, "MP1Node.cpp" in texts
         self._built: Built | None = None
         self._review = once(lambda: review(sources, self.built()))
         question = CAN_TAKE_MEMBERS, 1, 0, ()

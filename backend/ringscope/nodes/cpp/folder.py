@@ -8,9 +8,10 @@ from posixpath import basename, dirname, join, normpath, splitext
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.intake import IntakeError, UserFile, decode, open_tree, upwards
-from ringscope.nodes.cpp.text import without_comments
+from ringscope.nodes.cpp.text import FRAMEWORK, without_comments
 from ringscope.nodes.loading.sources import NodeSources
-from ringscope.testcases import CPP_MAIN, CPP_STORE, solutions_among
+from ringscope.phrasing import join_words
+from ringscope.testcases import CPP_FILES, CPP_MAIN, CPP_STORE, solutions_among
 
 #: The framework's files whose place the driver takes.
 REPLACED = ("Application", "EmulNet", "Log")
@@ -21,6 +22,7 @@ _UNITS = (".cpp", ".cc", ".cxx")
 BUILD_FILES = ("GNUmakefile", "makefile", "Makefile", "CMakeLists.txt")
 _MAKE_INCLUDE = re.compile(r"^-?include[ \t]+(\S+)", re.MULTILINE)
 _INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*["<]([^">\n]+)[">]', re.MULTILINE)
+_NODES = ("MP1Node.", "MP2Node.")
 _MAIN = re.compile(r"\bint\s+main\s*\(")
 
 
@@ -52,7 +54,8 @@ def read_solution(path: Path, looked_at: set[Path]) -> NodeSources:
     recipe = without_remarks("".join(map(read, recipes)))
     if join(home, CPP_STORE) in files and is_for_mp1(recipe):
         driver = (join(home, f"Application{ending}") for ending in (".h", ".cpp"))
-        if any("MP2Node" in without_comments(read(one)) for one in driver if one in files):
+        texts_of_driver = (without_comments(read(one)) for one in driver if one in files)
+        if main.endswith(CPP_STORE) or any("MP2Node" in text for text in texts_of_driver):
             recipe = ""  # MP2 was copied over MP1, and would else be graded as MP1
     units = [
         name
@@ -61,11 +64,26 @@ def read_solution(path: Path, looked_at: set[Path]) -> NodeSources:
         if not _MAIN.search(without_comments(read(name)))
     ]
     needed = {one for unit in (main, *units) for one in included(unit, files, read)}
+    if all(basename(one).startswith(_NODES) for one in needed):
+        _check_includes(path, {one: texts[one] for one in sorted(needed)})
     top = dirname(recipes[0]) if recipes else home
     needed.update(recipes)
     top = next(one for one in upwards(top) if all(one in upwards(name) for name in needed))
     start = len(top) + bool(top)  # a zip of the folder has the same digest
     return NodeSources(main[start:], {name[start:]: texts[name] for name in needed})
+
+
+def _check_includes(path: Path, texts: Mapping[str, str]) -> None:
+    """Raise `ScenarioError` if files that were copied out of their framework need it."""
+    there = [*map(basename, texts)]
+    missing = {*map(basename, _INCLUDE.findall("\n".join(texts.values())))} - {*there}
+    own = sorted(one for one in missing if one.startswith(_NODES))
+    if own or any(FRAMEWORK.fullmatch(splitext(one)[0]) for one in missing):
+        lacking = join_words([*own, "the course's framework"])
+        raise ScenarioError(
+            f"{path}: has only {join_words(there)}; add {lacking}, or name the assignment's whole "
+            "folder"
+        )
 
 
 def included(unit: str, files: Mapping[str, object], read: Callable[[str], str]) -> Iterator[str]:
@@ -108,12 +126,8 @@ def _main_file(path: Path, files: Mapping[str, UserFile]) -> str:
             "one, or use `ringscope grade-program` for a class"
         )
     if found := stores or detectors:
-        return join(found[0], CPP_MAIN)
-    names = {*map(basename, files)}
-    if CPP_STORE in names:
-        advice = "copy your MP1Node files and the course's framework beside it"
-        raise ScenarioError(f"{path}: has {CPP_STORE}, but no {CPP_MAIN}; {advice}")
-    if any(name.endswith(".c") for name in names):
+        return next(filter(files.__contains__, (join(found[0], name) for name in CPP_FILES)))
+    if any(name.endswith(".c") for name in files):
         raise ScenarioError(
             f"{path}: is written for the course's old framework in C, which cannot run live; "
             "`ringscope grade-program` grades it"

@@ -25,7 +25,7 @@ from ringscope.nodes.loading.code import (
 )
 from ringscope.nodes.loading.folder import NodeFolder
 from ringscope.nodes.loading.sources import NodeSources, is_packed, may_hide_files
-from ringscope.testcases import CPP_MAIN, NODES_DIR, is_solution
+from ringscope.testcases import CPP_FILES, NODES_DIR, is_solution
 
 #: Lists folders like `PATH`; worker processes inherit it.
 FOLDERS_VARIABLE = "RINGSCOPE_NODES"
@@ -83,7 +83,7 @@ def load_node(path: Path, looked_at: set[Path] | None = None) -> NodeCode:
 
 def _from_text(name: str, text: str) -> NodeCode:
     """Return the node that has this `NodeSources.text`, in whichever language."""
-    if is_packed(text) and (sources := NodeSources.of(name, text)).main.endswith(CPP_MAIN):
+    if is_packed(text) and (sources := NodeSources.of(name, text)).main.endswith(CPP_FILES):
         from ringscope.nodes.cpp.code import from_sources
 
         return from_sources(name, sources)

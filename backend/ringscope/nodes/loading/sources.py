@@ -10,7 +10,7 @@ from pathlib import Path
 import msgspec
 
 from ringscope.actions.line_parser import ScenarioError
-from ringscope.testcases import CPP_MAIN
+from ringscope.testcases import CPP_FILES
 
 _HEADER = "# The files of a node of Ringscope\n"
 
@@ -70,7 +70,7 @@ class NodeSources(msgspec.Struct, frozen=True, omit_defaults=True):
     @property
     def text(self) -> str:
         """All of it."""
-        if self.is_one_file and not self.main.endswith(CPP_MAIN):  # a plain text is Python
+        if self.is_one_file and not self.main.endswith(CPP_FILES):  # a plain text is Python
             return self.modules[self.main]
         return _HEADER + msgspec.json.encode(self, order="sorted").decode() + "\n"
 

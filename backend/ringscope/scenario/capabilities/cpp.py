@@ -11,11 +11,16 @@ if TYPE_CHECKING:
 
 #: The course's driver begins with the store so many ticks after it has started the last peer.
 _STORE_DELAY = 51
+_NO_MP1 = (
+    "{}/ has MP2Node.cpp, but no MP1Node.cpp; copy your MP1Node files beside it, or play it on a "
+    "built-in membership: add --membership gossip, or the line MEMBERSHIP: GOSSIP to the scenario"
+)
 
 
 def cpp_capabilities(code: NodeCode, membership: str, rules: int) -> Capabilities:
     """Return what a folder of C++ offers, as its differences from a class in Python."""
     offered = python_capabilities(code, membership, rules)
+    lacks_mp1 = membership == "NODE" and not cast("CppCode", code).has_mp1
     of_store = ["replicas", "consistency", "progress"] if offered.operations else []
     words = offered.words._replace(
         no_answer="No peer logged a success or a failure for it",
@@ -42,6 +47,7 @@ def cpp_capabilities(code: NodeCode, membership: str, rules: int) -> Capabilitie
         is_remote=True,
         make_error=cast("CppCode", code).make_error,
         may_borrow_lists=bool(offered.operations),
+        missing_code=_NO_MP1.format(code.name) if lacks_mp1 else "",
         gossip=offered.gossip if membership == "NODE" else (),
         unread=unread,
     )

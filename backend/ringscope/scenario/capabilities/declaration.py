@@ -77,6 +77,7 @@ class Capabilities(NamedTuple):
     is_graded_as_both: if they have lists and a store, the tests of MP1 grade them besides MP2's.
     writes_log: they write the lines of dbg.log about members and results themselves.
     may_borrow_lists: a membership protocol of Ringscope may take the place of their own.
+    missing_code: what to add, if they lack code that this scenario would call; else "".
     is_remote: they live in another process, which a tick has to wait for.
     default_settings: keys of a `.conf`, each with the value that it has for them unless it is set.
     settle_ticks: their group has no fault to bear before this tick, since it is still forming.
@@ -122,6 +123,7 @@ class Capabilities(NamedTuple):
     writes_log: bool = False
     is_remote: bool = False
     may_borrow_lists: bool = False
+    missing_code: str = ""
     default_settings: Sequence[tuple[str, int]] = ()
     settle_ticks: int = 0
     tick_ms: int | None = None

@@ -87,6 +87,7 @@ class CppHost(CourseHost[CppPeer]):
         if code.operations:
             actions = (*course_driver.course_timeline(scenario, seed), *scenario.timeline)
             code.prepare([one.key for one in actions if isinstance(one, ClientOperation)])
+        scenario.check_code()
         if self._options & wire.WITHOUT_MP1:
             code.check_takes_members()
 

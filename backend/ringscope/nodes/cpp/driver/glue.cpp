@@ -1,17 +1,30 @@
 // Takes the place of Application.cpp, EmulNet.cpp and Log.cpp.  It is compiled against the student's
-// headers, with -fno-access-control; RINGSCOPE_STORE says whether there is an MP2Node.
+// headers, with -fno-access-control; RINGSCOPE_MP1 and RINGSCOPE_STORE say which nodes there are.
 //
 // A student's framework may be smaller than the course's.  So whatever only some feature needs is
 // used in a template, beside an overload for a framework that lacks it.  Calls of these name our
 // namespace, or they could find a function of the student's.
 #include "seam.h"
 
+#if RINGSCOPE_MP1
 #include "MP1Node.h"
+#endif
 #if RINGSCOPE_STORE
 #include "MP2Node.h"
 #endif
 
 namespace ringscope {
+#if !RINGSCOPE_MP1
+// Such a store only plays on a built-in membership, so none of this is called.
+struct MP1Node {
+  MP1Node(Member *, Params *, EmulNet *, Log *, Address *) {}
+  void nodeStart(char *, short) {}
+  void recvLoop() {}
+  void nodeLoop() {}
+  void finishUpThisNode() {}
+};
+#endif
+
 static Params *params;
 static EmulNet *networks[2];
 static Log *logger;
