@@ -61,6 +61,11 @@ _RULES = (
         help="The assignment's own files; only MP1Node and MP2Node (.cpp, .h) are the student's.",
     ),
     click.option(
+        "--staff-mp1",
+        type=click.Path(exists=True, path_type=Path),
+        help="Your finished MP1. A store that loses points runs on it, too; the better counts.",
+    ),
+    click.option(
         "--tests",
         type=click.Path(exists=True, dir_okay=False, path_type=Path),
         help="TOML file with the course's own scenarios and their points.",
@@ -103,14 +108,24 @@ def _rules_options(command: Callable[..., None]) -> Callable[..., None]:
 
 
 def _batch_options(
-    kind: Any, count: Any, edition: Any, tests: Path | None, keep: Path | None = None, **rest: Any
+    kind: Any,
+    count: Any,
+    edition: Any,
+    tests: Path | None,
+    staff_mp1: Path | None,
+    keep: Path | None = None,
+    **rest: Any,
 ) -> "BatchOptions":
-    from ringscope.grader import BatchOptions, OwnTests, read_own_tests
+    from ringscope.grader import BatchOptions, OwnTests, read_own_tests, read_staff_mp1
 
+    if read_staff_mp1(staff_mp1) and _assignments(kind, rest["skeleton"]) == ["mp1"]:
+        raise BadInput("--staff-mp1 is for the stores of MP2, and only MP1 is graded; leave it out")
     options = BatchOptions.of(None if kind in ("auto", "both") else kind, keep=keep, **rest)
     own = read_own_tests(tests) if tests else OwnTests()
     secrets = [tests, *(tests.parent / test.conf for test in own.test)] if tests else []
-    return options._replace(counted=count, edition=edition, tests=own, secrets=tuple(secrets))
+    return options._replace(
+        counted=count, edition=edition, tests=own, secrets=tuple(secrets), staff_mp1=staff_mp1
+    )
 
 
 def _assignments(kind: Any, skeleton: Path | None) -> "list[Assignment]":
@@ -248,13 +263,15 @@ def grade_program(
 
 
 def _check_kept_logs(submissions: "Sequence[Submission]", options: "BatchOptions") -> None:
+    from ringscope.grader import name_with_staff_mp1
     from ringscope.scenario import COURSE_SCENARIOS
 
     if options.keep is not None:
         options.keep.mkdir(parents=True, exist_ok=True)
         scenarios = [*COURSE_SCENARIOS, *(test.name for test in options.tests.test)]
-        for submission, scenario in product(submissions, scenarios):
-            check_output(options.keep / submission.name / f"{scenario}.log", "log")
+        names = [one.name for one in submissions]
+        for name, scenario in product([*names, *map(name_with_staff_mp1, names)], scenarios):
+            check_output(options.keep / name / f"{scenario}.log", "log")
 
 
 def _grade(
@@ -339,20 +356,19 @@ def autograder(context: click.Context, /, platform: str, out: Path, **rules: Any
 
     It runs grade-program with these options.
     """
-    from ringscope.grader import PLATFORMS, autograder_zip, read_skeleton
+    from ringscope.grader import PLATFORMS, autograder_zip, read_skeleton, read_staff_mp1
 
     check_output(out, "autograder")
     place = PLATFORMS[platform]
-    passed_on = sorted(rules.keys() - {"skeleton", "tests"})
+    passed_on = sorted(rules.keys() - {"skeleton", "staff_mp1", "tests"})
     with _refusing():
         options = _batch_options(**{name: rules[name] for name in rules.keys() - {"language"}})
         kinds = _assignments(rules["kind"], options.skeleton)
         if context.get_parameter_source("seconds") is ParameterSource.DEFAULT:
             rules["seconds"] = place.time_per_run(options, kinds or ["mp1", "mp2"])
         words = [f"--{'time' if name == 'seconds' else name}={rules[name]}" for name in passed_on]
-        out.write_bytes(
-            autograder_zip(place, words, read_skeleton(options.skeleton), options.tests)
-        )
+        skeleton, staff_mp1 = read_skeleton(options.skeleton), read_staff_mp1(options.staff_mp1)
+        out.write_bytes(autograder_zip(place, words, skeleton, options.tests, staff_mp1))
     click.echo(f"Wrote {out}. {place.next_step}")
     if not kinds:
         click.echo("A student may solve either assignment; --kind names the one that counts.")
@@ -360,3 +376,11 @@ def autograder(context: click.Context, /, platform: str, out: Path, **rules: Any
         click.echo("Students hand in their whole folder; --skeleton fixes the framework's files.")
     elif place.is_public:
         click.echo("Students can read the skeleton, so it must hold no solution.")
+    if staff_mp1 and place.is_public:
+        click.secho(
+            "Warning: students can read the staff's MP1 in this package. Unless you mean to "
+            "publish it, leave out --staff-mp1 here, and give it to grade-program for the final "
+            "grades.",
+            fg="yellow",
+            err=True,
+        )

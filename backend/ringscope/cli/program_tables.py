@@ -78,7 +78,8 @@ def _verdict(grade: "ProgramGrade") -> str:
     colour = COLOURS[grade.verdict]
     points = f"{_points(grade)} of {grade.max} points"
     runs = pluralize(len(grade.totals), "run") if grade.scenarios else "the logs"
-    return f"[{colour}]{grade.verdict}[/{colour}], {points} in {runs}"
+    on = ", on the staff's MP1" if grade.staff_mp1 else ", without an MP1" * grade.lacks_mp1
+    return f"[{colour}]{grade.verdict}[/{colour}], {points} in {runs}{on}"
 
 
 def _scenario_table(scenarios: "Sequence[ScenarioRates]") -> Table:

@@ -47,6 +47,7 @@ if TYPE_CHECKING:
         Spread,
     )
     from ringscope.grader.programs.sandbox import remove
+    from ringscope.grader.programs.staff_mp1 import name_with_staff_mp1, read_staff_mp1
     from ringscope.grader.programs.submissions import (
         FoundClass,
         Language,
@@ -151,11 +152,13 @@ __all__ = [
     "kind_title",
     "log_path",
     "logged_run",
+    "name_with_staff_mp1",
     "outcome",
     "platform_tables",
     "read_corrections",
     "read_own_tests",
     "read_skeleton",
+    "read_staff_mp1",
     "remove",
     "rubrics_of",
     "scenario_assignment",
@@ -184,9 +187,9 @@ _MODULES = (
     "standing", "at_once", "causes.summary", "logs.grade", "logs.log_sets", "logs.logged_run",
     "logs.replay", "inventory", "programs.batch", "programs.janitor", "programs.mishaps",
     "programs.own_tests", "programs.program_grade", "programs.sandbox", "programs.submissions",
-    "programs.visible", "reports.book_folder", "reports.corrections", "reports.formats",
-    "reports.grade_book", "reports.logs_in_book", "reports.mark_sheet", "reports.platform_tables",
-    "reports.platforms", "autograder",
+    "programs.staff_mp1", "programs.visible", "reports.book_folder", "reports.corrections",
+    "reports.formats", "reports.grade_book", "reports.logs_in_book", "reports.mark_sheet",
+    "reports.platform_tables", "reports.platforms", "autograder",
 )  # fmt: skip
 
 if not TYPE_CHECKING:

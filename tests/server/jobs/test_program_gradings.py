@@ -173,3 +173,17 @@ def test_a_server_removes_the_uploads_that_it_left_when_killed(
         (tmp_path / name).mkdir()
     with application(config):
         assert [path.name for path in tmp_path.glob("ringscope-*")] == ["ringscope-of-another"]
+
+
+@needs_make
+@pytest.mark.slow
+def test_a_store_without_an_mp1_gets_that_of_the_staff(client: FlaskClient) -> None:
+    own = {name: text for name, text in CLASS.items() if name.startswith("Ann")}
+    own["Ann/Makefile"] = MAKEFILE.replace("all:", "all: MP1Node.cpp")
+    address, staff = "/api/grade-program?runs=1&wait=60", {"MP1Node.cpp": "", "MP1Node.h": ""}
+    done = client.post(address, data=form(file=own, staff_mp1=staff)).json
+    assert [(one["points"], one["staff_mp1"]) for one in done["book"]["grades"]] == [(40, True)]
+    [shown] = client.get(f"/api/grade-log/{done['job']}").json["sets"]
+    assert shown["logs"]
+    refused = client.post(address, data=form(file=own, staff_mp1={"MP1Node.cpp": ""}))
+    assert (refused.status_code, "has no MP1Node.h" in refused.text) == (422, True)

@@ -19,7 +19,7 @@ from ringscope.grader.programs.batch import MAX_STOPPED, WALL_FACTOR, BatchOptio
 from ringscope.grader.programs.node_python import copy_ringscope
 from ringscope.grader.programs.own_tests import OwnTests
 from ringscope.grader.programs.run_grade import program_tests
-from ringscope.grader.programs.submissions import Skeleton
+from ringscope.grader.programs.submissions import Files, Skeleton
 from ringscope.grader.programs.workspace import write_files
 from ringscope.intake import IntakeError
 
@@ -84,7 +84,11 @@ PLATFORMS = {
 
 
 def autograder_zip(
-    platform: Platform, options: Sequence[str], skeleton: Skeleton, tests: OwnTests
+    platform: Platform,
+    options: Sequence[str],
+    skeleton: Skeleton,
+    tests: OwnTests,
+    staff_mp1: Files | None = None,
 ) -> bytes:
     """Return the package.  `options`: for `grade-program`.  Raises `IntakeError`."""
     if platform.is_public and any(test.hidden for test in tests.test):
@@ -105,6 +109,9 @@ def autograder_zip(
             write_files(files, folder / "skeleton" / (kind or "any"))
         if skeleton:
             words += ' --skeleton "$here/skeleton"'
+        if staff_mp1:
+            write_files(staff_mp1, folder / "staff-mp1")
+            words += ' --staff-mp1 "$here/staff-mp1"'
         if tests.test:
             (folder / "tests.toml").write_bytes(_toml(tests))
             words += ' --tests "$here/tests.toml"'

@@ -23,6 +23,7 @@ REMARK = Defect("", "")
 # --- the program ----------------------------------------------------------------------------------
 
 NOT_BUILT = Defect("not-built", "The program was not built")
+NO_MP1 = Defect("no-mp1", "The store has no MP1")
 MAKE_FAILS = Defect("make-fails", "`make` fails")
 MAY_NOT_BUILD = Defect("may-not-build", "It may not build when it is handed in")
 MAY_DIFFER = Defect("may-differ", "It may behave differently when it is handed in")
@@ -149,6 +150,7 @@ class Need(NamedTuple):
 
 
 A_PROGRAM = Need("a program", NOT_BUILT)
+AN_MP1 = Need("an MP1 for the store", NO_MP1)
 A_LOG = Need("a log", NO_LOG, "unseen-stop")
 A_READABLE_LOG = Need("a log that can be graded")
 NO_CRASH = Need("a run without a crash", CRASHES, "crash")

@@ -60,7 +60,15 @@ from ringscope.grader.programs.sandbox import (
     new_sandbox,
     remove,
 )
-from ringscope.grader.programs.submissions import Files, Submission, read_skeleton
+from ringscope.grader.programs.staff_mp1 import (
+    better_grade,
+    explained,
+    home_of_mp1,
+    is_blank,
+    read_staff_mp1,
+    with_staff_mp1,
+)
+from ringscope.grader.programs.submissions import SOLUTION, Files, Submission, read_skeleton
 from ringscope.grader.programs.toolchain import compiler_in, has_compiled, with_compiler
 from ringscope.grader.programs.workspace import (
     files_to_build,
@@ -100,6 +108,7 @@ class BatchOptions(NamedTuple):
     logs: folder for the logs of all runs, see `log_path`; or None.
     all_runs: False: leave out the runs that cannot change the points.
     secrets: further files and folders that programs must not see.
+    staff_mp1: folder or archive with the MP1 on which a store that loses points runs again.
     """
 
     kind: Assignment | None
@@ -115,6 +124,7 @@ class BatchOptions(NamedTuple):
     logs: Path | None = None
     all_runs: bool = True
     secrets: tuple[Path, ...] = ()
+    staff_mp1: Path | None = None
 
     @classmethod
     def of(
@@ -184,12 +194,16 @@ class Batch:
     ) -> None:
         self._submissions, self._options, self._jobs, self._wait = submissions, options, jobs, wait
         self._skeleton = read_skeleton(options.skeleton)
+        self._staff_mp1 = read_staff_mp1(options.staff_mp1)
         self.unchanged: list[str] = []
+        self._recalled: set[Path] = set()  # the folders of submissions with remembered results
+        self._played: set[Path] = set()  # and of those whose programs have run
         self._python: list[str] = []
         self._python_lock = Lock()
         self.base = Path(tempfile.mkdtemp(prefix="ringscope-"))
         own = options.skeleton, options.keep, options.results, options.logs, self.base.parent
         secrets = {*options.secrets, *filter(None, own), *(one.folder for one in submissions)}
+        secrets.update([home_of_mp1(options.staff_mp1)] if options.staff_mp1 else [])
         try:
             check_room(self.base)
             self._janitor = Janitor(self.base)
@@ -228,9 +242,20 @@ class Batch:
             remove(self.base)
 
     def _grade(self, number: int) -> list[ProgramGrade]:
-        submission, options = self._submissions[number], self._options
-        submission = submission._replace(kind=options.kind or submission.kind)
+        submission = self._submissions[number]
+        submission = submission._replace(kind=self._options.kind or submission.kind)
         folder = self.base / str(number)
+        grades = self._grades_of(submission, folder)
+        has_store = submission.kind == "mp2" and SOLUTION["mp2"] in submission.files
+        if self._staff_mp1 and has_store and grades[0].points < grades[0].max:
+            lent = self._grades_of(with_staff_mp1(submission, self._staff_mp1), folder)
+            grades = [better_grade(grades[0], lent[0], self._staff_mp1)]
+        if folder in self._recalled and folder not in self._played:
+            self.unchanged.append(submission.name)
+        return grades
+
+    def _grades_of(self, submission: Submission, folder: Path) -> list[ProgramGrade]:
+        options = self._options
         try:
             try:
                 found = self._attempt(submission, folder)
@@ -274,12 +299,18 @@ class Batch:
         self._doubts[folder].append(why)
 
     def _results(self, submission: Submission, folder: Path) -> list[ProgramResults]:
-        """Return the remembered results of a submission, or else new ones."""
         if submission.problem:
             raise IntakeError(submission.problem)
-        files = submission.files
-        if not submission.is_node:
-            files = files_to_build(files, submission.kind, self._skeleton)
+        if submission.is_node:
+            return self._results_with(submission.files, submission, folder)
+        files = files_to_build(submission.files, submission.kind, self._skeleton)
+        [found] = self._results_with(files, submission, folder)
+        return [explained(submission, files, found) if submission.kind == "mp2" else found]
+
+    def _results_with(
+        self, files: Files, submission: Submission, folder: Path
+    ) -> list[ProgramResults]:
+        """Return the remembered results of a submission with these files, or else new ones."""
         work = new_sandbox(folder / "build")
         folder.chmod(0o711)
         write_files(files, work)
@@ -289,12 +320,14 @@ class Batch:
             with suppress(OSError, msgspec.DecodeError):
                 found = _decode_results(stored.read_bytes())
                 if all(self._may_skip(one.runs, one.skipped) for one in found if one.skipped):
-                    self.unchanged.append(submission.name)
+                    self._recalled.add(folder)
                     return found
         if submission.is_node:
             found = self._try_node(submission, folder)
         else:
             found = [self._try_program(submission, files, folder)]
+        if any(one.runs for one in found):
+            self._played.add(folder)
         # What did not build may build on a mended machine, and trying costs little.
         is_certain = all(one.build.built for one in found) and not self._doubts.get(folder)
         if stored and is_certain and not self._sandboxes.stopped:
@@ -327,7 +360,8 @@ class Batch:
             return msgspec.structs.replace(self._unbuilt(submission, built), notes=notes)
         (runs, skipped), crashes = self._run_tests(submission, folder), {}
         scenarios = (test.scenario for test in self._tests(submission) if test.own is None)
-        if crashed := [one for one in scenarios if any(run.crashed for run in runs[one.name])]:
+        crashed = [one for one in scenarios if any(run.crashed for run in runs[one.name])]
+        if crashed and not (submission.kind == "mp2" and is_blank(files)):
             write_files(files, sources := new_sandbox(folder / "sources"))
             install_scenarios(sources, crashed)
             limits = options.build_limits, options.limits
@@ -344,6 +378,7 @@ class Batch:
                     *limits,
                     self._sanitized,
                     self._compiler,
+                    submission.lent,
                 )
             crashes = {name: site.text for name, site in sites.items()}
         return ProgramResults(submission.kind, built, runs, crashes, notes=notes, skipped=skipped)

@@ -115,6 +115,7 @@ def find_crash(
     limits: SandboxLimits,
     objects: ObjectCache | None = None,
     compiler: Compiler | None = None,
+    lent: Sequence[str] = (),
 ) -> dict[str, CrashReport]:
     """Build `sources` again in the new folder `sandbox`; return where each scenario crashes.
 
@@ -122,12 +123,13 @@ def find_crash(
     that crashed.  One is left out if no line of the student is found: the build may fail, and a
     crash may depend on the seed.
     objects: a cache for such builds only.  compiler: None for that of the live peers.
+    lent: files that are not the student's.
     """
     found: dict[str, CrashReport] = {}
     with suppress(OSError, IntakeError, ScenarioError):
         work, printed = new_sandbox(sandbox), sandbox.with_suffix(".txt")
         copy_tree(sources, work, (".o",))
-        code = _own_code(work)  # before a Makefile can replace files with links
+        code = _own_code(work, lent)  # before a Makefile can replace files with links
         sanitizing = with_compiler(run, compiler or find_compiler(), _SANITIZERS)
         if not build(sandbox, sanitizing, build_limits, objects).built:
             return {}
@@ -148,13 +150,14 @@ def find_crash(
     return found
 
 
-def _own_code(work: Path) -> dict[str, bytes]:
+def _own_code(work: Path, lent: Sequence[str]) -> dict[str, bytes]:
     return {
         path.name: path.read_bytes()
         for path in work.rglob("*")
         if path.suffix in (".cpp", ".cc", ".c", ".h", ".hpp")
         and path.is_file()
         and not FRAMEWORK.fullmatch(path.stem)
+        and path.relative_to(work).as_posix() not in lent
         and (path.parent == work or not (work / path.name).exists())
     }
 

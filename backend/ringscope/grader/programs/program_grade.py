@@ -91,6 +91,7 @@ class ProgramResults(msgspec.Struct, frozen=True):
     crashes: by scenario, a sentence about the line at which it crashes.
     unbuilt: its checks if it was not built.
     skipped: runs of each scenario that were left out, since the points were certain.
+    lacks_mp1: it is a store, and its MP1 is missing or the blank template.
     """
 
     kind: Assignment | None
@@ -100,6 +101,7 @@ class ProgramResults(msgspec.Struct, frozen=True):
     unbuilt: Sequence[Check] = ()
     notes: Sequence[str] = ()
     skipped: int = 0
+    lacks_mp1: bool = False
 
 
 class GradedPerson(msgspec.Struct, frozen=True):
@@ -121,6 +123,8 @@ class ProgramGrade(msgspec.Struct, frozen=True):
     doubt: why the grader's machine may have cost points, although it tried twice; else "".
     live: if C++ has lost points, the command that shows such a scenario, in its folder.
     built_with: the compiler of C++, as in `g++ 12.2.0`; "" if none was used.
+    lacks_mp1: it is a store that ran without an MP1, or on the blank template.
+    staff_mp1: it is a store, and the points are those that it earned on the staff's MP1.
     """
 
     path: str
@@ -151,6 +155,8 @@ class ProgramGrade(msgspec.Struct, frozen=True):
     doubt: str = ""
     live: str = ""
     built_with: str = ""
+    lacks_mp1: bool = False
+    staff_mp1: bool = False
 
 
 def summarize_submission(
@@ -219,14 +225,19 @@ def summarize_submission(
         ),
         doubt=doubt,
         built_with=built.compiler,
-        live=_live_command(submission, scenarios),
+        live=_live_command(submission, scenarios, found.lacks_mp1),
+        lacks_mp1=found.lacks_mp1,
+        staff_mp1=bool(submission.lent),
     )
 
 
-def _live_command(submission: Submission, scenarios: Sequence[ScenarioRates]) -> str:
+def _live_command(
+    submission: Submission, scenarios: Sequence[ScenarioRates], lacks_mp1: bool
+) -> str:
     losing = [one.name for one in scenarios if one.points.min < one.max]
     shown = next((name for name in losing if name in COURSE_SCENARIOS), None)
-    return f"ringscope serve . {shown}" if shown and not submission.is_node else ""
+    lists = " --membership gossip" if lacks_mp1 or submission.lent else ""
+    return f"ringscope serve . {shown}{lists}" if shown and not submission.is_node else ""
 
 
 def are_points_certain(results: Runs, done: int, planned: int, count: CountedRun) -> bool:

@@ -57,6 +57,7 @@ class Submission(NamedTuple):
     kind: the assignment, if files or skeleton show it.
     is_node: its first file is a node in Python, which needs the others.
     problem: why it cannot be built, "" if that is not known yet.
+    lent: those of its files that are the staff's, and that no report may quote.
     """
 
     name: str
@@ -67,6 +68,7 @@ class Submission(NamedTuple):
     is_node: bool = False
     notes: tuple[str, ...] = ()
     problem: str = ""
+    lent: tuple[str, ...] = ()
 
 
 class FoundClass(NamedTuple):

@@ -2,7 +2,7 @@
 
 import os
 import stat
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from posixpath import basename
 
@@ -57,8 +57,13 @@ def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> F
     extra = {name: one for name, one in extra.items() if basename(name) not in map(basename, given)}
     extra |= {name: own[name] for name in SUBMITTED_FILES if name in own}
     roots = extra.keys() & SUBMITTED_FILES
-    needed = {one for root in roots for one in included(root, extra, lambda it: _text(extra[it]))}
+    needed = {one for root in roots for one in included_files(root, extra)}
     return files | {name: own[name] for name in sorted(needed)}
+
+
+def included_files(root: str, files: Files) -> Iterator[str]:
+    """Yield `root` and those of `files` that it includes."""
+    return included(root, files, lambda name: source_text(files[name]))
 
 
 def skeleton_notes(own: Files, files: Files, is_built: bool) -> list[str]:
@@ -77,12 +82,14 @@ def skeleton_notes(own: Files, files: Files, is_built: bool) -> list[str]:
             f"{join_words(left_out, _NAMED)}."
         )
     others = (name for name in sources if files.get(name, own[name]) is not own[name])
-    if changed := [one for one in others if _text(own[one]).split() != _text(files[one]).split()]:
+    changed = [n for n in others if source_text(own[n]).split() != source_text(files[n]).split()]
+    if changed:
         notes.append(f"Replaced by the skeleton's, which differ: {join_words(changed, _NAMED)}.")
     return [*map(blank_unprintable, notes)]
 
 
-def _text(file: UserFile) -> str:
+def source_text(file: UserFile) -> str:
+    """Return the text of a file of C++."""
     with file.open() as opened:
         return opened.read().decode("utf-8-sig", "replace")
 

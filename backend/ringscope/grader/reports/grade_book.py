@@ -64,6 +64,11 @@ class StudentRow(NamedTuple):
         return any(grade.is_late for grade in self.grades.values())
 
     @property
+    def has_staff_mp1(self) -> bool:
+        """Whether the student's store was graded on the staff's MP1."""
+        return any(grade.staff_mp1 for grade in self.grades.values())
+
+    @property
     def sets(self) -> list[GradedLogSet]:
         """The runs that count, as graded logs."""
         return [
@@ -83,6 +88,7 @@ class GradeBook(msgspec.Struct, frozen=True):
 
     `similar`: solutions of different students that share most of their code.
     `inventory`, `roster`, `choices`: of a class, for its staff.
+    `has_staff_mp1`: the staff have named an MP1 for the stores.
     """
 
     edition: EditionName
@@ -93,6 +99,7 @@ class GradeBook(msgspec.Struct, frozen=True):
     inventory: Inventory | None = None
     roster: Roster | None = None
     choices: StaffChoices = StaffChoices()
+    has_staff_mp1: bool = False
 
     @classmethod
     def of(
@@ -103,7 +110,8 @@ class GradeBook(msgspec.Struct, frozen=True):
     ) -> "GradeBook":
         """Return the book of a batch."""
         similar = [*_similar(submissions, options)] if len(submissions) > 1 else []
-        return cls(options.edition, options.runs, options.counted, grades, similar)
+        book = cls(options.edition, options.runs, options.counted, grades, similar)
+        return replace(book, has_staff_mp1=options.staff_mp1 is not None)
 
     def of_class(self, found: FoundClass, choices: StaffChoices | None = None) -> "GradeBook":
         """Return the book with the account of its class; a lone submission needs none."""
@@ -121,6 +129,15 @@ class GradeBook(msgspec.Struct, frozen=True):
         if len(sheet.maxima) > 1:
             remarks.append(
                 f"Both assignments count, so full marks are {sum(sheet.maxima.values())}."
+            )
+        rows = self.graded_rows
+        if lent := [row.label for row in rows if row.has_staff_mp1]:
+            remarks.append(f"Graded on the staff's MP1: {'; '.join(lent)}.")
+        lacking = [row.label for row in rows if any(one.lacks_mp1 for one in row.grades.values())]
+        if lacking and not self.has_staff_mp1:
+            remarks.append(
+                f"Stores without an MP1: {'; '.join(lacking)}. To grade them on yours, name it "
+                "with --staff-mp1."
             )
         return remarks + sheet.remarks
 
@@ -294,9 +311,11 @@ def _write_csv(book: GradeBook, out: TextIO) -> None:
     maxima, ordered = book.maxima, sorted(book.grades, key=lambda grade: grade.kind or "")
     checks = list(dict.fromkeys(check.id for grade in ordered for check in grade.checks))
     table = csv.writer(out, lineterminator="\n")
-    table.writerow(
-        ["student", "id", "late", "total", "max", *maxima, "counted", "error", "notes", *checks]
-    )
+    lent = ["staff_mp1"] if book.has_staff_mp1 else []
+    table.writerow([
+        "student", "id", "late", "total", "max", *maxima, "counted", *lent, "error", "notes",
+        *checks,
+    ])  # fmt: skip
     for row in book.rows:
         grades = row.grades.values()
         points = {check.id: check.points for grade in grades for check in grade.checks}
@@ -305,6 +324,7 @@ def _write_csv(book: GradeBook, out: TextIO) -> None:
             row.points, sum(maxima.values()) or row.first.max,
             *(row.grades[kind].points if kind in row.grades else "" for kind in maxima),
             f"{book.counted} of {book.runs}",
+            *("yes" * row.has_staff_mp1 for _ in lent),
             csv_cell("; ".join(one.problem for one in row.sets if one.problem)),
             csv_cell(" ".join(note for grade in grades for note in grade.notes)),
             *(points.get(check, "") for check in checks),
@@ -318,6 +338,11 @@ def _write_json(book: GradeBook, out: TextIO) -> None:
     out.writelines(msgspec.json.encode(grade).decode() + "\n" for grade in grades)
 
 
+def _write_gradescope(book: GradeBook, out: TextIO) -> None:
+    is_lent = any(row.has_staff_mp1 for row in book.rows)
+    write_gradescope(book.sets, out, book.rules, extra={"staff_mp1": True} if is_lent else None)
+
+
 #: Every format of a grade book by name.
 BOOK_FORMATS: dict[str, Callable[[GradeBook, TextIO], None]] = {
     "json": _write_json,
@@ -328,7 +353,7 @@ BOOK_FORMATS: dict[str, Callable[[GradeBook, TextIO], None]] = {
     "html": lambda book, out: write_html(book.sets, out, "grade_book.html", book=book),
     "junit": lambda book, out: write_junit(book.sets, out, "grade-program"),
     "markdown": lambda book, out: write_markdown(book.sets, out),
-    "gradescope": lambda book, out: write_gradescope(book.sets, out, book.rules),
+    "gradescope": _write_gradescope,
     "prairielearn": lambda book, out: write_prairielearn(
         book.without_secrets().sets, out, book.rules
     ),

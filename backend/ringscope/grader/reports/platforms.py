@@ -1,7 +1,7 @@
 """The grade of one student as Gradescope, PrairieLearn and GitHub Actions read it."""
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from posixpath import commonpath
 from typing import TextIO
@@ -19,10 +19,16 @@ from ringscope.phrasing import escape_unprintable
 GRADESCOPE_FILE = "results.json"
 
 
-def write_gradescope(grades: Iterable[GradedLogSet], out: TextIO, *remarks: str) -> None:
+def write_gradescope(
+    grades: Iterable[GradedLogSet],
+    out: TextIO,
+    *remarks: str,
+    extra: Mapping[str, object] | None = None,
+) -> None:
     """Write the results of one submission; several are an error.
 
     If both rubrics were graded, the official points count and the strict checks have no weight.
+    extra: further fields for its `extra_data`.
     """
     sets = list(grades)
     tests = [
@@ -41,6 +47,7 @@ def write_gradescope(grades: Iterable[GradedLogSet], out: TextIO, *remarks: str)
         "extra_data": {
             "path": [escape_unprintable(grade.path) for grade in sets],
             "max_score": sum(grade.section.max for grade in sets),
+            **(extra or {}),
         },
     }
     _write_results(results, out)

@@ -76,12 +76,12 @@ def lost_parts(sources: NodeSources) -> Iterator[Diagnostic]:
     submitted = {path: texts[path] for path in sorted(texts) if basename(path) in SUBMITTED_FILES}
     needed = {one for path in submitted for one in included(path, texts, texts.__getitem__)}
     for path in sorted(needed.union(units_of(sources)) - {*submitted}):
-        if not _is_of_course(path):
+        if not is_of_course(path):
             text = f"This file is not handed in: {_SUBMITS}. Move its code into them."
             yield Diagnostic(path, 1, "hand-in", text)
     code = {path: without_comments(text) for path, text in submitted.items()}
     own = {name for text in code.values() for name in _declared(text)}
-    for header in sorted(one for one in needed if _is_of_course(one)):
+    for header in sorted(one for one in needed if is_of_course(one)):
         for name, use in _declared(without_comments(texts[header])).items():
             if name in _NAMES or name in own:
                 continue
@@ -117,7 +117,7 @@ def with_course_includes(sources: NodeSources) -> NodeSources:
 
     if not _has_framework(texts := sources.modules):
         return sources
-    changed = {path: original(texts[path]) for path in texts if _is_of_course(path)}
+    changed = {path: original(texts[path]) for path in texts if is_of_course(path)}
     if changed.items() <= texts.items():
         return sources
     # An added header may stand in place of one of the course's, as <cstring> for <string.h>.
@@ -132,7 +132,8 @@ def _has_framework(texts: Mapping[str, str]) -> bool:
     return _LIST_OF_HEADERS in map(basename, texts)
 
 
-def _is_of_course(path: str) -> bool:
+def is_of_course(path: str) -> bool:
+    """Return whether a file belongs to the course's framework."""
     name = basename(path)
     is_listed = name in (_LIST_OF_HEADERS, "common.h", *BUILD_FILES)
     return is_listed or bool(FRAMEWORK.fullmatch(splitext(name)[0]))

@@ -238,7 +238,7 @@ LOGS = Upload(
 
 
 def _programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
-    """Read submissions, a skeleton, tests and a roster."""
+    """Read submissions, a skeleton, the staff's MP1, tests and a roster."""
     if not limits.grades_programs:
         raise invalid(
             "this server builds no programs; run `ringscope grade-program FOLDER` on your own "
@@ -249,9 +249,9 @@ def _programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
     fields = PROGRAMS.files, *PROGRAMS.optional
     if request.form or PROGRAMS.files not in request.files or request.files.keys() - fields:
         raise bad_request(
-            "send a form with files in the fields `file`, and perhaps `skeleton`, `tests`, "
-            "`roster` and `corrections`, as curl does with -F file=@NAME; options belong in the "
-            "query"
+            "send a form with files in the fields `file`, and perhaps `skeleton`, `staff_mp1`, "
+            "`tests`, `roster` and `corrections`, as curl does with -F file=@NAME; options belong "
+            "in the query"
         )
     sent = request.files.getlist
     return {
@@ -263,5 +263,5 @@ PROGRAMS = Upload(
     _programs,
     ("kind", "runs", "count", "edition", "student", "wait", "language", "logs", "column"),
     ("multipart/form-data",),
-    optional=("skeleton", "tests", *_TABLES),
+    optional=("skeleton", "staff_mp1", "tests", *_TABLES),
 )

@@ -26,6 +26,7 @@ from ringscope.grader import (
     class_in,
     counting_logs,
     log_path,
+    name_with_staff_mp1,
     read_own_tests,
     read_skeleton,
 )
@@ -130,7 +131,7 @@ def _read(
         return uploaded_tree(files, zip_limits(limits))
 
     private, rules = Path(tempfile.mkdtemp()), upload.rules
-    for field in "skeleton", "tests":
+    for field in "skeleton", "staff_mp1", "tests":
         tree(field).write(private / field)
     skeleton = private / "skeleton" if upload.files["skeleton"] else None
     name, *more = upload.files["file"]
@@ -151,6 +152,8 @@ def _read(
     roster, choices = uploaded_tables(upload.files, chosen)
     options = BatchOptions.of(rules.kind, rules.runs or 5, skeleton, None)
     all_runs = rules.runs is not None or found.students == 1
+    if upload.files["staff_mp1"]:
+        options = options._replace(staff_mp1=private / "staff_mp1")
     options = options._replace(
         counted=rules.count, edition=rules.edition, tests=tests, all_runs=all_runs
     )
@@ -176,6 +179,7 @@ def _counted_runs(book: GradeBook, logs: Path) -> Iterator[tuple[LogSet, GradedL
     for row in book.without_secrets().graded_rows:
         for grade, graded in zip(row.grades.values(), row.sets, strict=True):
             tests = TESTS[grade.kind] if grade.kind else ()
-            paths = {test: log_path(logs, grade.name, test, grade.counted_run) for test in tests}
+            name = name_with_staff_mp1(grade.name) if grade.staff_mp1 else grade.name
+            paths = {test: log_path(logs, name, test, grade.counted_run) for test in tests}
             files = {test: DiskFile(path) for test, path in paths.items() if path.exists()}
             yield LogSet(graded.path, grade.kind, files, tuple(files)), graded
