@@ -42,7 +42,7 @@ def count(n: int, one: str, many: str = "") -> str:
     return f"{number_word(n)} {one if n == 1 else many or f'{one}s'}"
 
 
-def pluralize(n: int, noun: str) -> str:
+def pluralize(n: float, noun: str) -> str:
     """Return `1 line` or `3 lines`."""
     return f"{n} {noun}" if n == 1 else f"{n} {noun}s"
 

@@ -1055,7 +1055,7 @@ export interface NodeChanged {
   event: "NodeChanged";
   tick: number;
   peer: number;
-  attributes: Readonly<Record<string, string | number | number | boolean | null>>;
+  attributes: Readonly<Record<string, string | number | boolean | null>>;
 }
 
 /**
@@ -1183,7 +1183,11 @@ export interface ActionInfo {
   is_fault: boolean;
 }
 
-/** The checks of one assignment, in the official order, and their sum. */
+/**
+ * The checks of one assignment, in the official order, and their sum.
+ *
+ * total: has a fraction only if staff have corrected it.
+ */
 export interface Section {
   total: number;
   max: number;
@@ -1385,7 +1389,7 @@ export interface PeerVariables {
 export interface MeasuredRun {
   values: Readonly<Record<string, string>>;
   seed: number;
-  numbers: Readonly<Record<string, number | number | null>>;
+  numbers: Readonly<Record<string, number | null>>;
 }
 
 /**
@@ -1435,6 +1439,7 @@ export interface LogSetGrade {
  * choices: the columns that the roster has.
  * remarks: what staff have to know before they import it, apart from the `changes`.
  * problem: why there is no table; else "".
+ * maxima: by column, the platform's maximum, to which the points are scaled; none if not known.
  */
 export interface PlatformTable {
   form: string;
@@ -1445,6 +1450,7 @@ export interface PlatformTable {
   changes: readonly GradeChange[];
   remarks: readonly string[];
   problem: string;
+  maxima: Readonly<Record<string, number>>;
 }
 
 /** The marks of a class, with the full marks of each assignment. */
@@ -1690,7 +1696,7 @@ export interface AttributeChange {
   tick: number;
   peer: number;
   name: string;
-  value: string | number | number | boolean | null;
+  value: string | number | boolean | null;
 }
 
 /** A line that `peer` printed in `tick`; null: a note of Ringscope. */
@@ -2884,6 +2890,7 @@ export interface ExerciseStep {
  *
  * `similar`: solutions of different students that share most of their code.
  * `inventory`, `roster`, `choices`: of a class, for its staff.
+ * `has_staff_mp1`: the staff have named an MP1 for the stores.
  */
 export interface GradeBook {
   edition: "2014" | "2014-first" | "2015" | "2015-accuracy" | "2023";
@@ -2894,6 +2901,7 @@ export interface GradeBook {
   inventory: Inventory | null;
   roster: Roster | null;
   choices: StaffChoices;
+  has_staff_mp1: boolean;
 }
 
 /** A line of a user's code that has called another function. */
@@ -3304,6 +3312,8 @@ export interface StepTest {
  * doubt: why the grader's machine may have cost points, although it tried twice; else "".
  * live: if C++ has lost points, the command that shows such a scenario, in its folder.
  * built_with: the compiler of C++, as in `g++ 12.2.0`; "" if none was used.
+ * lacks_mp1: it is a store that ran without an MP1, or on the blank template.
+ * staff_mp1: it is a store, and the points are those that it earned on the staff's MP1.
  */
 export interface ProgramGrade {
   path: string;
@@ -3334,6 +3344,8 @@ export interface ProgramGrade {
   doubt: string;
   live: string;
   built_with: string;
+  lacks_mp1: boolean;
+  staff_mp1: boolean;
 }
 
 /** Two solutions by name.  `share`: the part of the shorter one that both have, up to 1. */
@@ -3423,6 +3435,7 @@ export interface MoodleWords {
  * A decision of staff that replaces a student's points.
  *
  * student: a name, id, login or address.
+ * points: of the assignment's full marks here, usually 90, whatever the platform's maximum is.
  * assignment: None: the only one of the class, or all if the student is excused or has dropped.
  */
 export interface Correction {

@@ -301,25 +301,26 @@ def test_staff_choose_a_column_and_correct_a_grade(page: Page, perfect: Logs) ->
     with zipfile.ZipFile(content := io.BytesIO(), "w") as archive:
         for student in "ann_101_501", "bob_102_502":
             archive.writestr(f"{student}_read.log", perfect["read.log"])
-    roster = b"Student,ID,Section,Store (7),MP2 Report (8)\nAnn,101,A,12,88\nBob,102,A,EX,81\n"
+    roster = b"Student,ID,Section,Store (7),MP2 Report (8)\nPoints Possible,,,45,100\n"
+    roster += b"Ann,101,A,12,88\nBob,102,A,EX,81\n"
     files = {"submissions.zip": content.getvalue(), "grades.csv": roster}
     visit(page, "/grade")
     drop(page, files)
     page.get_by_label("Column of MP2").select_option("Store (7)")
     export = page.get_by_role("region", name="Table for Canvas")
-    expect(export.get_by_role("listitem")).to_have_text(["Ann (101): from 12 to 43"])
+    expect(export.get_by_role("listitem")).to_have_text(["Ann (101): from 12 to 21.5"])
     page.get_by_text("Correct a grade").click()
     page.get_by_role("combobox", name="Student").select_option("Ann (101)")
-    page.get_by_role("spinbutton", name="Points").fill("70")
+    page.get_by_role("textbox", name="Points of 90").fill("67,5")
     page.get_by_label("Reason").fill("on appeal")
     page.get_by_role("button", name="Correct", exact=True).click()
-    expect(export.get_by_role("listitem")).to_have_text(["Ann (101): from 12 to 70"])
+    expect(export.get_by_role("listitem")).to_have_text(["Ann (101): from 12 to 33.75"])
     with page.expect_download() as saved:
         page.get_by_role("button", name="Download corrections.csv").click()
 
     visit(page, "/grade")
     drop(page, files | {"corrections.csv": saved.value.path().read_bytes()})
-    expect(page.get_by_role("list", name="Corrections")).to_contain_text("70. on appeal")
+    expect(page.get_by_role("list", name="Corrections")).to_contain_text("67.5. on appeal")
 
 
 def test_markup_in_logs_is_shown_as_text(page: Page, perfect: Logs) -> None:

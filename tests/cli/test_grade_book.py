@@ -75,8 +75,8 @@ def test_canvas_imports_the_book_of_its_download(invoke):
     written(Path(), {"roster.csv": CANVAS.replace("90.00", "100.00"), "class/stray.cpp": ""})
     result = invoke(*ONCE, "--roster", "roster.csv")
     assert result.exit_code == 2
-    assert imported_by_canvas(book("canvas.csv"), (101, 102)) == {(101, 77): 90, (102, 77): 0}
-    for said in "stray.cpp", "Baker, Bob (103)", "dan (104)", "90 here, but 100.00":
+    assert imported_by_canvas(book("canvas.csv"), (101, 102)) == {(101, 77): 100, (102, 77): 0}
+    for said in "stray.cpp", "Baker, Bob (103)", "dan (104)", "scaled from 90 to 100":
         assert (said in result.output, said in book("index.html")) == (True, True)
         assert said not in book("students/Lee__Ann_101.html")
 
@@ -216,6 +216,7 @@ def test_an_old_log_and_a_report_leave_other_grades_alone(invoke):
     written(Path("class/btwo/mp1"), logs_of("singlefailure"))
     Path("canvas.csv").write_text(
         "Student,ID,SIS Login ID,Section,MP1 (500),Key-Value Store (501),MP2 Report (502)\n"
+        "Points Possible,,,,90.00,90.00,100.00\n"
         '"One, Ann",101,aone,A,70.00,EX,88.00\n"Two, Bob",102,btwo,A,85.00,40.00,81.00\n'
     )
     result = invoke("grade-log", "class", "--roster", "canvas.csv", "--format", "canvas")
@@ -224,6 +225,7 @@ def test_an_old_log_and_a_report_leave_other_grades_alone(invoke):
     ]  # fmt: skip
     for said in "column Key-Value Store (501)", "Bob (102) from 40.00 to 90", "MP1 is not in":
         assert said in result.stderr
+    assert result.output.index("which is worth 90") < result.output.index("Student,ID")
 
 
 def test_moodle_gets_its_table_in_the_language_of_its_worksheet(invoke):
@@ -251,15 +253,16 @@ def test_a_correction_outlasts_the_next_grading_and_settles_who_has_dropped(invo
     Path("roster.csv").write_text(CANVAS, "utf-8")
     assert invoke(*ONCE, "--roster", "roster.csv").exit_code == 2
     with open("class-grades/corrections.csv", "a") as file:
-        file.write("alee,,81,two days late\ndan,,dropped,left in October\n")
+        file.write("alee,,81,5,two days late\ndan,,dropped,left in October\n")
     for options in (), ("--regrade",):
         assert invoke(*ONCE, "--roster", "roster.csv", *options).exit_code == 0
-        assert imported_by_canvas(book("canvas.csv"), [101]) == {(101, 77): 81}
-        assert rows("student", "total")[0] == ("Lee, Ann", "81")
-        assert json.loads(book("gradescope/Lee__Ann_101/results.json"))["score"] == 81
-        assert json.loads(book("grades.jsonl").splitlines()[0])["points"] == 81
+        assert imported_by_canvas(book("canvas.csv"), [101]) == {(101, 77): 81.5}
+        assert rows("student", "total")[0] == ("Lee, Ann", "81.5")
+        assert json.loads(book("gradescope/Lee__Ann_101/results.json"))["score"] == 81.5
+        assert json.loads(book("grades.jsonl").splitlines()[0])["points"] == 81.5
         page = book("students/Lee__Ann_101.html")
-        assert ("from 90 to 81 points: two days late" in page, "October" in page) == (True, False)
+        assert "from 90 to 81.5 of 90 points: two days late" in page
+        assert "October" not in page
 
 
 def test_logs_are_corrected_too(invoke):

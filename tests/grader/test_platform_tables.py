@@ -1,13 +1,14 @@
 """An export never harms a grade book: each rule that chooses or keeps a grade, from both sides."""
 
 import csv
+import json
 import random
 from io import StringIO
 
 import pytest
 from tests.intake.forms import written
 
-from ringscope.course.report import Section
+from ringscope.course.report import Check, Section
 from ringscope.grader import (
     Correction,
     GradedLogSet,
@@ -19,6 +20,7 @@ from ringscope.grader import (
     write_platform_table,
 )
 from ringscope.grader.reports.mark_sheet import PersonMark
+from ringscope.grader.reports.platforms import write_gradescope, write_prairielearn
 from ringscope.intake import Enrolled, Roster, Student
 
 NAMES = "Ann", "Bob", "Cy", "Dee"
@@ -115,10 +117,66 @@ def test_moodle_gets_a_sum_only_if_the_worksheet_or_staff_say_so():
     def moodle(full, **choices):
         return cells(sheet_of([BOTH], {"Grade": []}, "Moodle", full, **choices), "moodle")
 
-    assert moodle("180.00") == moodle("100.00", assignments=["mp1", "mp2"]) == {"Ann": "140"}
+    assert moodle("180.00") == {"Ann": "140"}
+    assert moodle("100.00", assignments=["mp1", "mp2"]) == {"Ann": "77.78"}
     assert moodle("90.00", assignments=["mp2"]) == {"Ann": "60"}
     with pytest.raises(IntakeError, match="--kind"):
         moodle("90.00")
+
+
+@pytest.mark.parametrize(("form", "full", "points", "cell"), [
+    ("canvas", "10.00", 90, "10"), ("canvas", "10,00", 65, "7.22"), ("canvas", "100", 60, "66.67"),
+    ("canvas", "1,000.00", 45, "500"), ("canvas", "1.000,00", 45, "500"), ("canvas", "90", 7, "7"),
+    ("canvas", "0,45", 1, "0.01"), ("moodle", "100,000", 45, "50"), ("moodle", "20.00", 0, "0"),
+])  # fmt: skip
+def test_points_are_scaled_to_the_maximum_of_the_column(form, full, points, cell):
+    title = "MP2 (5)" if form == "canvas" else "Grade"
+    sheet = sheet_of([{"mp2": points}], {title: [cell.replace(".", ",")]}, form.title(), full)
+    assert cells(sheet, form)["Ann"] in (cell, {title: cell})
+    [table] = platform_tables(sheet)
+    assert f"worth {table.maxima[title]}" in table.remarks[0]
+    assert not table.changes
+
+
+@pytest.mark.parametrize("full", ["", "0.00", "-5", "inf", "(read only)", "1,000"])
+def test_a_column_without_a_usable_maximum_gets_no_table(full):
+    [table] = platform_tables(sheet := sheet_of([{"mp2": 90}], {"MP2 (5)": []}, full=full))
+    assert "cannot be scaled" in table.problem
+    with pytest.raises(IntakeError, match="Points Possible"):
+        cells(sheet)
+
+
+def test_without_a_maximum_staff_are_told_what_the_column_must_be_worth():
+    [table] = platform_tables(sheet_of([{"mp2": 90}]))
+    assert (table.maxima, "must be worth 90" in table.remarks[1]) == ({}, True)
+
+
+def test_a_correction_is_on_our_scale_and_may_have_a_fraction():
+    corrections = [Correction("Ann", 67.5, "late")]
+    sheet = sheet_of([{"mp2": 90}], {"MP2 (5)": []}, full="10.00", corrections=corrections)
+    assert cells(sheet) == {"Ann": {"MP2 (5)": "7.5"}}
+    assert "Ann gets 7.5 of 10 for 67.5 of 90" in platform_tables(sheet)[0].remarks[1]
+    checks = [Check("read.1", "", 90, 90, True, "")]
+    sets = [sheet.corrected(GradedLogSet("Ann", "mp2", Section.of(checks)))]
+    for write, score in (write_gradescope, 67.5), (write_prairielearn, 0.75):
+        write(sets, out := StringIO(), "")
+        assert json.loads(out.getvalue())["score"] == score
+
+
+@pytest.mark.parametrize(("platform", "title", "most"), [
+    ("Canvas", "MP2 (5)", 180), ("Moodle", "Grade", 90),
+])  # fmt: skip
+def test_a_correction_that_the_platform_cannot_mean_gets_no_table(platform, title, most):
+    for points in most, most + 0.5:
+        corrections = [Correction("Ann", points, "bonus")]
+        sheet = sheet_of([{"mp2": 9}], {title: []}, platform, "10.00", corrections=corrections)
+        assert bool(platform_tables(sheet)[0].problem) == (points > most)
+
+
+@pytest.mark.parametrize("row", ["67.5,late", '"67,5",late', "67,5,late", "67.4999999,late"])
+def test_a_fraction_is_read_with_a_point_or_a_comma(tmp_path, row):
+    file = written(tmp_path, {"c.csv": f"student,points,reason\nann,{row}"}) / "c.csv"
+    assert read_corrections(file) == [Correction("ann", 67.5, "late")]
 
 
 def test_a_grade_in_doubt_is_left_out_unless_staff_correct_it():
@@ -187,7 +245,8 @@ def test_corrections_are_read_as_people_save_them(tmp_path, text):
 
 
 @pytest.mark.parametrize(("row", "cause"), [
-    ("ann,,-5,late", "new grade"), ("ann,,85.5,late", "whole number"), ("ann,,85,", "no reason"),
+    ("ann,,-5,late", "new grade"), ("ann,,7/10,late", "of 90"), ("ann,,85,", "no reason"),
+    ("ann,,75%,late", "of 90"), ('ann,,"1,000",late', "of 90"), ("ann,,67,5", "no reason"),
     ("ann,mp3,85,late", "mp1, mp2"), (",,85,late", "no student"),
 ])  # fmt: skip
 def test_an_unclear_correction_is_refused_with_its_line(tmp_path, row, cause):

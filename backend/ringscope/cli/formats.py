@@ -101,7 +101,7 @@ def _print_class(console: Console, grades: Sequence[GradedLogSet]) -> None:
             console.print(f"  {lost.check} lost points in {where}", soft_wrap=True)
 
 
-def _coloured(points: int, maximum: int) -> str:
+def _coloured(points: float, maximum: int) -> str:
     return f"[{'green' if points >= maximum else 'red'}]{points}/{maximum}[/]"
 
 

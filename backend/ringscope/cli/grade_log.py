@@ -194,6 +194,8 @@ class _Class:
             if table.form == form and table.problem:
                 raise IntakeError(table.problem)
             self.remarks += table.account if table.form == form else ()
+        print_account(self.remarks, [])  # what an import will do, before there is a table for it
+        self.remarks = []
         return map(sheet.corrected, graded)
 
 

@@ -255,8 +255,7 @@ def grade_program(
             file = stack.enter_context(_opened(out, form))
             jobs = jobs or usable_cores()
             graded = _grade(found, options, choices, logs, jobs, folder, form, file)
-    is_quiet = form != "text" and not (roster or choices.corrections or found.inventory.is_notable)
-    print_account([] if is_quiet else graded.account, graded.problems)
+    print_account([], graded.problems)
     if graded.problems:
         context.exit(BadInput.exit_code)
     context.exit(PASSED if all(grade.passed for grade in graded.grades) else FAILED)
@@ -285,7 +284,7 @@ def _grade(
     file: TextIO,
 ) -> "GradeBook":
     """Grade and write; text and JSON appear as soon as a grade is known."""
-    from ringscope.grader import BOOK_FORMATS, Batch, GradeBook, counting_logs
+    from ringscope.grader import BOOK_FORMATS, IMPORTERS, Batch, GradeBook, counting_logs
 
     submissions = found.submissions
     batch = Batch(submissions, options._replace(results=folder.results if folder else None), jobs)
@@ -308,13 +307,18 @@ def _grade(
                 print(msgspec.json.encode(grade).decode(), file=file, flush=True)
             advance()
     book = GradeBook.of(grades, submissions, options).of_class(found, choices)
+    if form == "text":
+        print_summary(book, file)
+    is_notable = found.roster or choices.corrections or found.inventory.is_notable
+    if is_notable or form in ("text", *IMPORTERS):
+        print_account(book.account, [])  # what an import will do, before there is a table for it
     if folder:
         folder.write(book)
         kept = f"; {len(batch.unchanged)} unchanged kept their runs" if batch.unchanged else ""
         click.echo(f"Grade book: {folder.folder / 'index.html'}{kept}", err=True)
-    if not is_streamed:
+    if form != "text" and not is_streamed:
         shown = book.of_one(len(choices.assignments) > 1) if form in _OF_ONE else book
-        (BOOK_FORMATS | {"text": print_summary})[form](shown, file)
+        BOOK_FORMATS[form](shown, file)
     return book
 
 

@@ -24,7 +24,7 @@ _COLUMN = click.option(
 _CORRECTIONS = click.option(
     "--corrections",
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
-    help="CSV of student, assignment, points (or excused, or dropped) and reason.",
+    help="CSV of student, assignment, points of 90 (or excused, or dropped) and reason.",
 )
 
 

@@ -112,9 +112,12 @@ class Check(msgspec.Struct, frozen=True, gc=False):
 
 
 class Section(msgspec.Struct, frozen=True, gc=False):
-    """The checks of one assignment, in the official order, and their sum."""
+    """The checks of one assignment, in the official order, and their sum.
 
-    total: int
+    total: has a fraction only if staff have corrected it.
+    """
+
+    total: int | float
     max: int
     checks: Sequence[Check]
 

@@ -155,7 +155,7 @@ def _by_runs(scenarios: Sequence[Scenario], report: Report) -> Standing:
     tests = {course_test(one): one for one in scenarios}
     checks = [c for c in (*report.mp1.checks, *report.mp2.checks) if scenario_of_check(c) in tests]
     points = [
-        ScenarioPoints(one.name, own.total, own.max, one.text)
+        ScenarioPoints(one.name, int(own.total), own.max, one.text)
         for test, one in tests.items()
         if (own := Section.of([c for c in checks if scenario_of_check(c) == test])).checks
     ]

@@ -33,6 +33,7 @@ _ASCII = {
 #: No number that anything here takes has more characters.
 _LONGEST = 400
 _GROUPED = re.compile(r"[+-]?[1-9]\d{0,2}([,.'’ ])\d{3}(?:\1\d{3})*")
+_GROUPED_DECIMAL = re.compile(_GROUPED.pattern + r"([.,])\d+")
 _DECIMAL = re.compile(r"[+-]?(?:\d+(?:[.,]\d*)?|[.,]\d+)(?:[eE][+-]?\d{1,4})?")
 _FLAGS = {
     **dict.fromkeys(("yes", "y", "true", "on"), True),
@@ -163,7 +164,9 @@ def _whole_meanings(text: str) -> list[float]:
 def read_number(text: str) -> float:
     """Return a number with a decimal point or comma."""
     word = _bare(text)
-    if (grouped := _GROUPED.fullmatch(word)) and word.count(".") != 1:
+    if (both := _GROUPED_DECIMAL.fullmatch(word)) and both[1] != both[2]:
+        word = word.replace(both[1], "").replace(",", ".")
+    elif (grouped := _GROUPED.fullmatch(word)) and word.count(".") != 1:
         whole = word.replace(grouped[1], "")
         if word.count(",") == 1:
             raise UnreadableError("a number", text, f"{float(word.replace(',', '.')):g}", whole)

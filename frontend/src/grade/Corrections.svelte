@@ -10,6 +10,7 @@
   }
   let { sheet, choose }: Props = $props();
 
+  const POINTS = String.raw`\s*\d{1,4}([.,]\d{1,2})?\s*`;
   const corrections = $derived(sheet.choices.corrections);
   const kinds = $derived((["mp1", "mp2"] as const).filter((kind) => kind in sheet.maxima));
   const people = $derived([
@@ -22,16 +23,19 @@
   let student = $state("");
   let assignment = $state<Correction["assignment"]>(null);
   let decision = $state<"points" | "excused" | "dropped">("points");
-  let points = $state<number | null>(null);
+  // As a text, since a field for numbers drops a decimal comma in some browsers.
+  let points = $state("");
   let reason = $state("");
+  const fullMarks = $derived(sheet.maxima[assignment ?? kinds[0] ?? "mp2"] ?? 90);
 
   async function add(event: SubmitEvent) {
     event.preventDefault();
     // With its assignment, a correction cannot slip into the next one's grading.
     const own = decision === "dropped" ? null : (assignment ?? kinds[0] ?? null);
-    const added = { student, assignment: own, points: decision === "points" ? points! : decision, reason };
+    const given = decision === "points" ? Number(points.replace(",", ".")) : decision;
+    const added = { student, assignment: own, points: given, reason };
     const others = corrections.filter((one) => one.student !== student || one.assignment !== own);
-    if (await choose({ corrections: [...others, added] })) [student, points, reason] = ["", null, ""];
+    if (await choose({ corrections: [...others, added] })) [student, points, reason] = ["", "", ""];
   }
 
   function save() {
@@ -84,7 +88,17 @@
         </select>
       </label>
       {#if decision === "points"}
-        <label>Points <input class="points" type="number" min="0" max="9999" bind:value={points} required /></label>
+        <label>
+          Points of {fullMarks}
+          <input
+            class="points"
+            inputmode="decimal"
+            pattern={POINTS}
+            title="Such as 67.5"
+            bind:value={points}
+            required
+          />
+        </label>
       {/if}
       <label class="reason">
         Reason, which the student sees <input bind:value={reason} maxlength="1000" required />

@@ -31,6 +31,7 @@
   );
   const max = $derived(Math.max(...all.map((one) => sectionOf(one, kind, rubric)?.max ?? 0)));
   const bins = $derived(distribution(totals, max));
+  const median = $derived(Math.round(50 * (totals[(totals.length - 1) >> 1]! + totals[totals.length >> 1]!)) / 100);
   const highest = $derived(Math.max(1, ...bins.map((bin) => bin.count)));
   const range = ({ from, to }: Bin) => (from === to ? String(from) : `${from}–${to}`);
   const checks = $derived(failingChecks(submissions, kind, rubric));
@@ -55,11 +56,8 @@
     <div class="apart">
       <p class="small">
         {#if totals.length}
-          <strong>{bins.at(-1)!.count} of {plural(totals.length, "submission")}</strong> with full marks, median {(totals[
-            (totals.length - 1) >> 1
-          ]! +
-            totals[totals.length >> 1]!) /
-            2} of {max}
+          <strong>{bins.at(-1)!.count} of {plural(totals.length, "submission")}</strong> with full marks, median {median}
+          of {max}
         {:else}
           No submission has points here.
         {/if}

@@ -97,7 +97,8 @@ export function pointsOf(submission: Submission, rubric: Rubric): Points | null 
   const sections = ASSIGNMENT_IDS.flatMap((kind) => sectionOf(submission, kind, rubric) ?? []);
   if (!sections.length) return null;
   return {
-    total: sections.reduce((sum, section) => sum + section.total, 0),
+    // Corrections have two decimals, and their sum must not get more.
+    total: sections.reduce((sum, section) => sum + Math.round(100 * section.total), 0) / 100,
     max: sections.reduce((sum, section) => sum + section.max, 0),
   };
 }

@@ -125,7 +125,8 @@ def test_a_download_is_accounted_for_and_goes_back_to_canvas(client: FlaskClient
 def test_programs_logs_and_corrections_are_one_table(client: FlaskClient) -> None:
     files = {"bob_102_902_Makefile": BROKEN, "bob_102_903_MP2Node.cpp": ""}
     files["cy_103_904_read.log"] = READ_LOG
-    roster = {"grades.csv": "Student,ID,Section,Store (7)\nBob,102,A,\nCy,103,A,12\n"}
+    table = "Student,ID,Section,Store (7)\nPoints Possible,,,90\nBob,102,A,\nCy,103,A,12\n"
+    roster = {"grades.csv": table}
     sent = form(file=files, roster=roster, corrections={"c.csv": "id,points,reason\n102,30,oral"})
     done = client.post("/api/grade-program?wait=600&column=Store", data=sent).json
     assert [(one["before"], one["after"]) for one in done["exports"][0]["changes"]] == [
@@ -140,7 +141,8 @@ def test_programs_logs_and_corrections_are_one_table(client: FlaskClient) -> Non
 @pytest.mark.slow
 def test_staff_choose_the_column_and_correct_a_class_of_logs(client: FlaskClient) -> None:
     logs = {"bob_102_902_read.log": READ_LOG, "cy_103_904_read.log": READ_LOG}
-    roster = "Student,ID,Section,MP2 (7),Key-Value Store (8)\nBob,102,A,,5\nCy,103,A,,EX\n"
+    roster = "Student,ID,Section,MP2 (7),Key-Value Store (8)\nPoints Possible,,,90,90\n"
+    roster += "Bob,102,A,,5\nCy,103,A,,EX\n"
     grading = client.post("/api/grade-log", data=form(log=logs, roster={"g.csv": roster})).json
     address, page = (f"/api/grade-log/{one}" for one in (grading["id"], grading["sets"][0]["page"]))
     assert (len(grading["problems"]), client.get(f"{address}/canvas.csv").status_code) == (1, 422)

@@ -292,7 +292,7 @@ class ClassSummary(NamedTuple):
     kind: Assignment
     rubric: Rubric
     max: int
-    totals: Sequence[int]
+    totals: Sequence[float]
     lost: Sequence[LostCheckCount]
 
     @property
@@ -325,8 +325,8 @@ class ClassSummary(NamedTuple):
         edges = [round(self.max * part / BINS) for part in range(BINS + 1)]
         ranges = [*zip(edges, (edge - 1 for edge in edges[1:]), strict=False)]
         return [
-            Bin(low, high, sum(low <= total <= high for total in self.totals))
-            for low, high in [*ranges, (self.max, max([self.max, *self.totals]))]
+            Bin(low, high, sum(low <= total < high + 1 for total in self.totals))
+            for low, high in [*ranges, (self.max, int(max([self.max, *self.totals])))]
         ]
 
 

@@ -76,7 +76,7 @@ class OwnTest(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     def check(self, section: Section) -> Check:
         """Return its check: the share of its points that `section` has, rounded down."""
-        share = min(section.total, section.max) * self.points // section.max
+        share = min(int(section.total), section.max) * self.points // section.max
         name, title = f"{HIDDEN if self.hidden else 'own.'}{self.name}", f"Scenario {self.name}"
         lost = [check for check in section.checks if check.points < check.max]
         if not lost:

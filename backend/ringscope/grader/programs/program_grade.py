@@ -147,7 +147,7 @@ class ProgramGrade(msgspec.Struct, frozen=True):
     error: str
     counted: CountedRun
     counted_run: int
-    points: int
+    points: int | float
     checks: tuple[Check, ...]
     notes: tuple[str, ...]
     platform: str = ""
@@ -249,7 +249,7 @@ def are_points_certain(results: Runs, done: int, planned: int, count: CountedRun
 
 def _totals(results: Runs, runs: int) -> tuple[int, ...]:
     return tuple(
-        sum(done[run].section.total for done in results.values() if run < len(done))
+        int(sum(done[run].section.total for done in results.values() if run < len(done)))
         for run in range(runs)
     )
 

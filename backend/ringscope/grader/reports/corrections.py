@@ -9,6 +9,7 @@ from typing import Annotated, Literal
 import msgspec
 
 from ringscope.course.official import Assignment
+from ringscope.grader.reports.formats import tidy
 from ringscope.intake import IntakeError
 from ringscope.intake.tables import plain_key, rows_of, table_text
 from ringscope.phrasing import blank_unprintable
@@ -27,6 +28,9 @@ _WORDS: dict[str, Literal["excused", "dropped"]] = {
     "dropped": "dropped",
 }
 _ASSIGNMENTS: dict[str, Assignment | None] = {"": None, "mp1": "mp1", "mp2": "mp2"}
+#: Without a sign: a spreadsheet saves +5 as 5, so a difference could not be told from a grade.
+#: And 1,000 may be one or a thousand.
+_POINTS = re.compile(r"(?![1-9][.,]000$)(\d{1,4}([.,]\d*)?|[.,]\d+)")
 _Text = Annotated[str, msgspec.Meta(min_length=1, max_length=1000)]
 
 
@@ -34,19 +38,29 @@ class Correction(msgspec.Struct, frozen=True):
     """A decision of staff that replaces a student's points.
 
     student: a name, id, login or address.
+    points: of the assignment's full marks here, usually 90, whatever the platform's maximum is.
     assignment: None: the only one of the class, or all if the student is excused or has dropped.
     """
 
     student: _Text
-    points: Annotated[int, msgspec.Meta(ge=0, le=10_000)] | Literal["excused", "dropped"]
+    points: Annotated[float, msgspec.Meta(ge=0, le=10_000)] | Literal["excused", "dropped"]
     reason: _Text
     assignment: Assignment | None = None
 
-    def note(self, graded: int | None) -> str:
-        """Return the sentence for the student, who had `graded` points."""
+    def __post_init__(self) -> None:
+        if self.given is not None:
+            msgspec.structs.force_setattr(self, "points", tidy(self.given))
+
+    @property
+    def given(self) -> float | None:
+        """The new points; None if the student is excused or has dropped."""
+        return None if isinstance(self.points, str) else self.points
+
+    def note(self, graded: float | None, most: int) -> str:
+        """Return the sentence for the student, who had `graded` of `most` points."""
         before = "" if graded is None else f" from {graded}"
         what = {"excused": "Excused", "dropped": "Has dropped the course"}.get(
-            str(self.points), f"Corrected by staff{before} to {self.points} points"
+            str(self.points), f"Corrected by staff{before} to {self.points} of {most} points"
         )
         return blank_unprintable(f"{what}: {self.reason.rstrip('.')}.")
 
@@ -66,6 +80,10 @@ def read_corrections(path: Path) -> list[Correction]:
         raise IntakeError(f"{path.name}: its first row must be {NO_CORRECTIONS.strip()}")
     corrections = []
     for line, cells in rows[1:]:
+        at = places["points"][0]
+        is_split = len(cells) > len(headings) or at + 1 in places["reason"]
+        if is_split and re.fullmatch(r"\d+,\d\d?", both := ",".join(cells[at : at + 2])):
+            cells[at : at + 2] = [both]  # a decimal comma without quotes
         if places["reason"] == [last := len(headings) - 1]:  # typed with commas, without quotes
             cells[last:] = [", ".join(filter(None, cells[last:]))]
         try:
@@ -82,14 +100,13 @@ def _cell(cells: Sequence[str], places: Sequence[int]) -> str:
 def _correction(student: str, points: str, reason: str, assignment: str) -> Correction:
     if plain_key(assignment) not in _ASSIGNMENTS:
         raise IntakeError(f"the assignment is mp1, mp2 or empty, not {assignment[:40]!r}")
-    # A spreadsheet saves +5 as 5, so a difference could not be told from a grade.
-    whole = re.fullmatch(r"(\d{1,4})([.,]00?)?", points)
-    if not whole and points.casefold() not in _WORDS:
+    is_number = _POINTS.fullmatch(points)
+    if not is_number and points.casefold() not in _WORDS:
         raise IntakeError(
-            f"the points are the new grade as a whole number, or excused, or dropped, not "
-            f"{points[:40]!r}"
+            "the points are the new grade on Ringscope's scale, such as 67.5 for 75 % of 90, or "
+            f"excused, or dropped, not {points[:40]!r}"
         )
     if not (student and reason):
         raise IntakeError(f"it names no {'reason' if student else 'student'}; add one")
-    new = int(whole[1]) if whole else _WORDS[points.casefold()]
+    new = float(points.replace(",", ".")) if is_number else _WORDS[points.casefold()]
     return Correction(student[:1000], new, reason[:1000], _ASSIGNMENTS[plain_key(assignment)])

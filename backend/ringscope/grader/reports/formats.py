@@ -8,6 +8,7 @@ import csv
 import hashlib
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from decimal import ROUND_HALF_UP, Decimal
 from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, TextIO, TypeVar
@@ -30,9 +31,15 @@ def kind_title(grade: GradedLogSet) -> str:
     return "unknown" if grade.kind is None else KIND_TITLES[grade.kind]
 
 
-def capped(grade: GradedLogSet) -> int:
+def capped(grade: GradedLogSet) -> float:
     """Return the points that are handed out; the oldest scripts can give more than full marks."""
     return min(grade.section.total, grade.section.max)
+
+
+def tidy(points: float) -> float:
+    """Return points with at most two decimals, as the platforms have them; whole ones as an int."""
+    rounded = Decimal(f"{points:.9f}").quantize(Decimal("0.01"), ROUND_HALF_UP)
+    return int(rounded) if rounded == int(rounded) else float(rounded)
 
 
 def rubrics_of(grades: Iterable[GradedLogSet]) -> list[Rubric]:

@@ -27,6 +27,7 @@ from ringscope.grader.programs.submissions import (
 from ringscope.grader.reports.formats import (
     csv_cell,
     for_excel,
+    tidy,
     write_html,
     write_junit,
     write_markdown,
@@ -54,9 +55,9 @@ class StudentRow(NamedTuple):
         return next(iter(self.grades.values()))
 
     @property
-    def points(self) -> int:
+    def points(self) -> float:
         """Those of all assignments."""
-        return sum(grade.points for grade in self.grades.values())
+        return tidy(sum(grade.points for grade in self.grades.values()))
 
     @property
     def is_late(self) -> bool:
@@ -271,9 +272,9 @@ def _corrected(row: StudentRow, sheet: MarkSheet) -> StudentRow:
         if correction is None or (kind is None and len(row.grades) > 1):
             grades[kind] = grade
             continue
-        points = correction.points if isinstance(correction.points, int) else grade.points
+        points = grade.points if correction.given is None else correction.given
         own = kind or correction.assignment or sheet.assignments[0]
-        notes = correction.note(grade.points), *grade.notes
+        notes = correction.note(grade.points, grade.max), *grade.notes
         grades[own] = replace(grade, kind=own, points=points, notes=notes, doubt="")
     return StudentRow(row.label, grades)
 

@@ -51,7 +51,7 @@ class PersonMark(msgspec.Struct, frozen=True):
     name: str
     id: str
     platform: str
-    points: Mapping[Assignment, int] = {}
+    points: Mapping[Assignment, int | float] = {}
     is_certain: bool = True
     has_other: bool = False
     paths: Sequence[str] = ()
@@ -87,7 +87,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         inventory: Inventory | None = None,
     ) -> "MarkSheet":
         """Return the sheet of graded logs; of two sets for one assignment the better counts."""
-        points: dict[Member, dict[Assignment, int]] = {}
+        points: dict[Member, dict[Assignment, float]] = {}
         paths: dict[Member, list[str]] = {}
         maxima: dict[Assignment, int] = {}
         for student, grade in graded:
@@ -133,13 +133,13 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         for one in self.choices.corrections:
             people = {self.everybody[place].who for place in self._index.called(one.student)}
             kinds = [one.assignment] if one.assignment else [*TESTS]
-            if not one.assignment and isinstance(one.points, int):
+            if not one.assignment and one.given is not None:
                 kinds = self.assignments
             about = f"The correction for {one.student} is not applied"
             if len(people) != 1:
                 fits = "; ".join(sorted(map(label_of, people))) or "no student"
                 problems.append(f"{about}, since it fits {fits}. Name the student by the id.")
-            elif len(kinds) != 1 and isinstance(one.points, int):
+            elif len(kinds) != 1 and one.given is not None:
                 problems.append(f"{about}. Name its assignment, mp1 or mp2.")
             elif one.assignment and one.assignment not in (*self.maxima, *self.assignments):
                 problems.append(f"{about}, since nobody has handed in {one.assignment.upper()}.")
@@ -164,6 +164,10 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
             path: self.decisions.of.get(one.who, {}) for one in self.marks for path in one.paths
         }
 
+    def full_marks(self, kinds: Iterable[Assignment]) -> int:
+        """Return those of these assignments together."""
+        return sum(self.maxima.get(kind) or FULL_MARKS for kind in kinds)
+
     def correction_of(self, path: str, kind: Assignment | None) -> Correction | None:
         """Return what staff have decided about a graded set."""
         own = self._by_path.get(path, {})
@@ -176,10 +180,11 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         correction = self.correction_of(grade.path, grade.kind)
         if correction is None:
             return grade
-        notes = correction.note(None if grade.problem else capped(grade)), *grade.notes
-        if not isinstance(correction.points, int):
+        most = grade.section.max or FULL_MARKS
+        notes = correction.note(None if grade.problem else capped(grade), most), *grade.notes
+        if correction.given is None:
             return replace(grade, notes=notes)
-        section = Section(correction.points, grade.section.max or FULL_MARKS, grade.section.checks)
+        section = Section(correction.given, most, grade.section.checks)
         rubric = "strict" if grade.strict and not grade.official else "official"
         kind = grade.kind or correction.assignment or self.assignments[0]
         return replace(grade, kind=kind, notes=notes, problem=None, **{rubric: section})
@@ -190,7 +195,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         settled = {
             label_of(who)
             for who, own in self.decisions.of.items()
-            if not any(isinstance(one.points, int) for one in own.values())
+            if all(one.given is None for one in own.values())
         }
         return [*self.inventory.without(settled).problems, *self.decisions.problems]
 
@@ -199,7 +204,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         """A sentence for each correction, with the points that the grader gave."""
         remarks = (
             f"{label_of(mark.who)}{f', {kind.upper()}' if one.assignment else ''}. "
-            f"{one.note(mark.points.get(kind))}"
+            f"{one.note(mark.points.get(kind), self.full_marks([kind]))}"
             for mark in self.everybody
             for kind, one in self.decisions.of.get(mark.who, {}).items()
         )

@@ -3,16 +3,17 @@
 import csv
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from math import inf
 from typing import TextIO
 
 import msgspec
 
 from ringscope.course.official import Assignment
-from ringscope.grader.reports.formats import csv_cell
+from ringscope.grader.reports.formats import csv_cell, tidy
 from ringscope.grader.reports.mark_sheet import MarkSheet, PersonMark, StaffChoices
 from ringscope.intake import Enrolled, IntakeError, Member, Roster, label_of
 from ringscope.intake.tables import plain_key
-from ringscope.intake.values import UnreadableError, read_number
+from ringscope.intake.values import UnreadableError, read_number, shown
 from ringscope.phrasing import join_words, pluralize
 
 #: The platforms that import a table, by its format.
@@ -33,6 +34,8 @@ _HARMLESS = re.compile(
     r"|fault tolerant|distributed|gossip|a|the|\d+ (points|pts))\b"
 )
 _ID = re.compile(r"\s*\((\d+)\)$")
+#: A correction beyond this many times the full marks is a slip, and no bonus.
+_MAX_BONUS = 2
 _GROUPS = (
     "Moodle numbers groups like participants, so if groups handed in, grade again with the grading "
     "worksheet as the roster."
@@ -55,6 +58,7 @@ class PlatformTable(msgspec.Struct, frozen=True):
     choices: the columns that the roster has.
     remarks: what staff have to know before they import it, apart from the `changes`.
     problem: why there is no table; else "".
+    maxima: by column, the platform's maximum, to which the points are scaled; none if not known.
     """
 
     form: str
@@ -65,6 +69,7 @@ class PlatformTable(msgspec.Struct, frozen=True):
     changes: Sequence[GradeChange] = ()
     remarks: Sequence[str] = ()
     problem: str = ""
+    maxima: Mapping[str, float] = {}
 
     @property
     def account(self) -> list[str]:
@@ -165,6 +170,9 @@ class _Export:
         self._enrolled = {one.id: one for one in self._roster.students}
         self._columns = self._of_canvas() if form == "canvas" else self._of_moodle()
         self._titles = [*dict.fromkeys(self._columns.values())]
+        known = filter(self._roster.maxima.__contains__, self._titles)
+        self._maxima = {title: self._maximum(title) for title in known}
+        self._corrected: list[str] = []
         self._rows: dict[str, tuple[PersonMark, list[str]]] = {}
         self._left_out: list[str] = []
         self._incomplete: list[str] = []
@@ -196,14 +204,31 @@ class _Export:
         """A worksheet is that of one assignment there, so ours are added up."""
         sheet, title = self._sheet, self._roster.words.grade
         most = self._roster.maxima.get(title)
-        total = sum(sheet.maxima.get(kind, 0) for kind in sheet.assignments)
-        is_meant = sheet.choices.assignments or not most or _is_number(most, total)
+        total = sheet.full_marks(sheet.assignments)
+        is_meant = sheet.choices.assignments or not most or self._maximum(title) == total
         if len(sheet.assignments) > 1 and not is_meant:
             raise IntakeError(
                 f"the class has both assignments, with {total} points, and the worksheet has "
                 f"{most}; name the worksheet's with --kind"
             )
         return dict.fromkeys(sheet.assignments, title)
+
+    def _maximum(self, title: str) -> float:
+        """Return what a column of the roster is worth; a guess could multiply every grade."""
+        text, is_canvas = self._roster.maxima[title], self._form == "canvas"
+        # Moodle groups no digits, and may write three decimals.
+        most = _number(text if is_canvas else text.replace(",", "."))
+        if most is not None and 0 < most < inf:
+            return tidy(most)
+        where = "its row Points Possible" if is_canvas else "its column Maximum grade"
+        found = f"has {shown(text)} as the maximum" if text else "has no maximum"
+        raise IntakeError(
+            f"the roster {found} of {title}, so the points cannot be scaled; give the assignment "
+            f"its points in {self._platform}, and export the roster again with {where}"
+        )
+
+    def _kinds(self, title: str) -> list[Assignment]:
+        return [kind for kind, own in self._columns.items() if own == title]
 
     def _add(self, mark: PersonMark) -> None:
         decided = self._sheet.decisions.of.get(mark.who, {})
@@ -226,11 +251,10 @@ class _Export:
     def _cell(self, mark: PersonMark, title: str) -> str:
         """Return what a person gets in a column; "" if there is nothing to say."""
         decided, before = self._sheet.decisions.of.get(mark.who, {}), self._before(mark, title)
-        kinds = [kind for kind, own in self._columns.items() if own == title]
-        points: list[int] = []
+        kinds, points = self._kinds(title), list[float]()
         for kind in kinds:
             if kind in decided:
-                if not isinstance(given := decided[kind].points, int):
+                if (given := decided[kind].given) is None:
                     return EXCUSED if self._form == "canvas" else ""
                 points.append(given)
             elif _is_excused(before):
@@ -241,7 +265,24 @@ class _Export:
                 points.append(mark.points[kind])
             elif mark.has_other and (len(self._titles) == 1 or before == ""):
                 points.append(0)
-        return str(sum(points)) if points else ""
+        if not points:
+            return ""
+        total, ours = tidy(sum(points)), self._sheet.full_marks(kinds)
+        theirs = self._maxima.get(title, ours)
+        cell = str(tidy(total * theirs / ours))
+        if not decided.keys().isdisjoint(kinds):
+            self._check_bonus(mark, total, ours)
+            if theirs != ours:
+                self._corrected.append(f"{mark.name} gets {cell} of {theirs} for {total} of {ours}")
+        return cell
+
+    def _check_bonus(self, mark: PersonMark, points: float, most: int) -> None:
+        """Moodle skips a grade above the maximum without a word, and Canvas takes any."""
+        limit = most * _MAX_BONUS if self._form == "canvas" else most if self._maxima else inf
+        if points > limit and can_import(mark.who, self._form):
+            raise IntakeError(
+                f"the correction gives {mark.name} {points} of {most} points; enter at most {limit}"
+            )
 
     def _before(self, mark: PersonMark, title: str) -> str | None:
         """Return the grade that the platform has; "": none; None: the roster does not tell."""
@@ -275,17 +316,19 @@ class _Export:
         remarks = [*self._remarks_on_columns(), *self._remarks_on_people()]
         columns = {str(kind): title for kind, title in self._columns.items()}
         return PlatformTable(
-            self._form, self._platform, [*self._columns], columns, choices, changes, remarks
-        )
+            self._form, self._platform, [*self._columns], columns, choices, changes, remarks,
+            maxima=self._maxima,
+        )  # fmt: skip
 
     def _remarks_on_columns(self) -> Iterator[str]:
         sheet, platform, theirs = self._sheet, self._platform, self._roster.maxima
         for title in self._titles:
-            kinds = [kind for kind, own in self._columns.items() if own == title]
+            kinds = self._kinds(title)
             ours = f"The points of {join_words(kind.upper() for kind in kinds)}"
-            most = sum(sheet.maxima.get(kind, 0) for kind in kinds)
-            if title in theirs:
-                yield f"{ours} go into {platform}'s column {title}."
+            most = sheet.full_marks(kinds)
+            if worth := self._maxima.get(title):
+                scale = "" if worth == most else f", scaled from {most} to {worth}"
+                yield f"{ours} go into {platform}'s column {title}, which is worth {worth}{scale}."
             elif theirs:
                 yield (
                     f"{ours} go into a new column {title}, and Canvas will ask what that is. To "
@@ -295,10 +338,13 @@ class _Export:
             else:
                 yield (
                     f"{ours} go into the column {title}, over any grades and excuses there; with "
-                    f"{platform}'s export as the roster, Ringscope keeps excuses and lists changes."
+                    f"{platform}'s export as the roster, Ringscope scales the points, keeps "
+                    "excuses and lists changes."
                 )
-            if most and theirs.get(title) and not _is_number(theirs[title], most):
-                yield f"Full marks are {most} here, but {theirs[title]} in {platform}'s {title}."
+            if not worth:
+                yield f"They are not scaled, so that column must be worth {most} points."
+        if self._corrected:
+            yield f"Corrections are scaled, too: {'; '.join(self._corrected)}."
         for kind in sorted(sheet.maxima.keys() - self._columns.keys()):
             names = "; ".join(one.name for one in sheet.marks if kind in one.points)
             yield (
@@ -337,11 +383,7 @@ def _is_excused(grade: str | None) -> bool:
 def _is_same(before: str, after: str) -> bool:
     if _is_excused(after):
         return _is_excused(before)
-    return before == after or (after.isdecimal() and _is_number(before, int(after)))
-
-
-def _is_number(text: str, number: int) -> bool:
-    return _number(text) == number
+    return before == after or _number(before) == _number(after) is not None
 
 
 def _number(text: str) -> float | None:

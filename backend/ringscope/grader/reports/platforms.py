@@ -12,7 +12,7 @@ from ringscope.course.report import Check, Section, check_details
 from ringscope.grader.logs.grade import GradedLogSet
 from ringscope.grader.programs.own_tests import HIDDEN
 from ringscope.grader.programs.submissions import unique_name
-from ringscope.grader.reports.formats import capped, kind_title
+from ringscope.grader.reports.formats import capped, kind_title, tidy
 from ringscope.output import check_output
 from ringscope.phrasing import escape_unprintable
 
@@ -38,7 +38,7 @@ def write_gradescope(
         for check in section.checks
     ]
     results = {
-        "score": sum(map(capped, sets)),
+        "score": tidy(sum(map(capped, sets))),
         "output": "\n".join([*remarks, *_notes(sets)]),
         "output_format": "text",
         "visibility": "visible",
@@ -141,7 +141,8 @@ def write_github(sets: Sequence[GradedLogSet], out: TextIO) -> None:
 
 def _whole(sets: Sequence[GradedLogSet]) -> Section:
     whole = Section.of([check for grade in sets for check in grade.section.checks])
-    return whole if whole.checks else sets[0].section
+    total = tidy(sum(grade.section.total for grade in sets))  # with the corrections of staff
+    return Section(total, whole.max, whole.checks) if whole.checks else sets[0].section
 
 
 def _notes(sets: Sequence[GradedLogSet]) -> list[str]:

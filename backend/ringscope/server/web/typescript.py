@@ -217,7 +217,7 @@ def _type(kind: schema.Type) -> str:
         values: Any = kind.values
         return _NAMED.get(frozenset(values)) or " | ".join(f'"{value}"' for value in values)
     if isinstance(kind, schema.UnionType):
-        return " | ".join(map(_type, kind.types))
+        return " | ".join(dict.fromkeys(map(_type, kind.types)))
     if isinstance(kind, schema.TupleType):
         return "readonly [" + ", ".join(map(_type, kind.item_types)) + "]"
     if isinstance(kind, schema.DictType):
