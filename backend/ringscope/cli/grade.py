@@ -9,7 +9,7 @@ from functools import partial
 from itertools import islice
 from pathlib import Path
 from textwrap import shorten
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 
 import click
 import msgspec
@@ -35,6 +35,8 @@ if TYPE_CHECKING:
 MAX_SEEDS = 1_000_000
 #: Below this many runs starting further processes costs more than it saves.
 WORTH_PROCESSES = 40
+#: That of each student's code, with its runs.
+_Standings: TypeAlias = "list[tuple[Standing, list[RunName]]]"
 
 
 @main.command()
@@ -86,7 +88,8 @@ def grade(
             print_summary(reports, names)
         raise
     if not as_json:
-        print_standing(scenarios, min(reports, key=lambda one: one.mp1.total + one.mp2.total))
+        worst = min(reports, key=lambda one: one.mp1.total + one.mp2.total)
+        standings = print_standing(runs, worst)
         if len(chosen) == 1:
             print_report(reports[0])
             for name, run in run_ids(scenarios, chosen[0]).items():
@@ -96,6 +99,7 @@ def grade(
                 click.echo(f"To run, export or ask why, name a run like this: {words}")
         else:
             print_summary(reports, names)
+        print_comparisons(standings, reports)
         if elsewhere := scenarios[0].capabilities.words.official_grade:
             click.echo(elsewhere)
         click.echo(summary_of(reports))
@@ -196,16 +200,28 @@ class Rate(NamedTuple):
         return f"{self.passed}/{self.total} = {share:.1%} ({low:.1%} to {high:.1%})"
 
 
-def print_standing(scenarios: "Sequence[Scenario]", report: Report) -> None:
+def print_standing(runs: "Sequence[RunName]", report: Report) -> _Standings:
     """Print the points of a student's code and what to mend next, if tests of the course ran it."""
     from ringscope.course.campaign import has_test
 
-    for code in dict.fromkeys(scenario.code for scenario in scenarios if scenario.code):
+    standings: _Standings = []
+    for code in filter(None, dict.fromkeys(one.scenario.code for one in runs)):
         from ringscope.grader import standing_in
 
-        own = [one for one in scenarios if one.code is code]
-        if all(map(has_test, own)):
-            _print_lines(standing_in(own, report), err=False)
+        own = [one for one in runs if one.scenario.code is code]
+        if all(map(has_test, scenarios := [one.scenario for one in own])):
+            standings.append((standing := standing_in(scenarios, report), own))
+            _print_lines(standing, err=False)
+    return standings
+
+
+def print_comparisons(standings: _Standings, reports: Sequence[Report]) -> None:
+    """Print whether lost points are lost in the course, too; it takes seconds, so it comes late."""
+    for standing, runs in standings:
+        from ringscope.grader import comparison_of
+
+        for line in comparison_of(standing, runs, reports):
+            click.secho(escape_unprintable(line), bold=not line.startswith(" "))
 
 
 def print_standings(names: "Sequence[RunName]", err: bool) -> None:

@@ -91,6 +91,7 @@ if TYPE_CHECKING:
     from ringscope.grader.standing import (
         Standing,
         causes_of_check,
+        comparison_of,
         is_for_the_course,
         standing_in,
         standing_of,
@@ -139,6 +140,7 @@ __all__ = [
     "check_columns",
     "check_importable",
     "class_in",
+    "comparison_of",
     "counting_logs",
     "find_class",
     "find_log_class",

@@ -119,6 +119,21 @@ def standing_in(scenarios: Sequence[Scenario], report: Report) -> Standing:
     return _reviewed(_by_runs(scenarios, report), scenarios[0].code)
 
 
+def comparison_of(
+    standing: Standing, runs: Sequence[RunName], reports: Sequence[Report]
+) -> Iterator[str]:
+    """Yield lines on whether C++ loses its points with its own `Application`, too.
+
+    Code that is at its beginning has nothing to compare, and code that runs away would take long.
+    """
+    is_lost = any(one.points < one.max for one in standing.scenarios)
+    is_worth_it = not (standing.next and standing.next.kind in ("start", "stop"))
+    if is_lost and is_worth_it and runs[0].scenario.capabilities.is_remote:
+        from ringscope.grader.own_application import compare_with_own
+
+        yield from compare_with_own(runs, reports)
+
+
 def _played(scenarios: Sequence[Scenario]) -> Standing:
     return _by_runs(scenarios, grade_at_once(scenarios, scenarios[0].seed))
 

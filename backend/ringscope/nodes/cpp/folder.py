@@ -1,7 +1,7 @@
 """Finds the files of a solution in a folder or zip, and what its Makefile says about them."""
 
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from posixpath import basename, dirname, join, normpath, splitext
@@ -26,10 +26,11 @@ _NODES = ("MP1Node.", "MP2Node.")
 _MAIN = re.compile(r"\bint\s+main\s*\(")
 
 
-def read_solution(path: Path, looked_at: set[Path]) -> NodeSources:
+def read_solution(path: Path, looked_at: set[Path], more: Sequence[str] = ()) -> NodeSources:
     """Return the files that the peers are built from; raises `ScenarioError`.
 
     looked_at: gets each path whose change may change the result.
+    more: the names of further units, which are taken if they lie beside the main file.
     """
     try:
         files = open_tree(path).files
@@ -63,6 +64,7 @@ def read_solution(path: Path, looked_at: set[Path]) -> NodeSources:
         if dirname(name) == home and _is_built(name, recipe)
         if not _MAIN.search(without_comments(read(name)))
     ]
+    units += filter(files.__contains__, (join(home, name) for name in more))
     needed = {one for unit in (main, *units) for one in included(unit, files, read)}
     if all(basename(one).startswith(_NODES) for one in needed):
         _check_includes(path, {one: texts[one] for one in sorted(needed)})

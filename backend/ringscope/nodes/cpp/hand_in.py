@@ -63,6 +63,22 @@ _CHECKSUMS = frozenset(
     daf691ab dbee9ebf df688464 e71b068b eae7e76e eba6c395 fd0d68cf fe539452 fefa44c4
     """.split()  # noqa: SIM905
 )
+#: The course's files that decide how a run goes.  A live run has only `Params` of them.
+_OF_THE_RUN = ("Application", "EmulNet", "Log", "Params")
+#: The CRC-32 of each of their `methods`, and of each of their macros that has a value.
+_CHECKSUMS_OF_THE_RUN = frozenset(
+    """
+    084fd90a 0907d4d5 09550aee 0fde018f 1149dd47 150f86ab 1a6fbe2a 1a9453df 1c39e87e 213b7286
+    2184c81a 280f1578 2a86f22a 2c55acd1 2e0ef14c 383adffb 3dbce633 41005e69 45c834c9 48dd14fe
+    49132ef0 54867a51 54aafe43 5588d2ab 5806cdc4 5a27b232 5d2237c9 691af31b 6ac59afa 6c1ce12f
+    6fe61a67 7057a814 721067f5 726e259e 755c77fa 77497c9f 77f796f2 792bde26 806a8c4f 86e9f3db
+    8e86a3f8 8f949e9e 94648737 95b30fdb 97009bd2 981b6b08 9d34c883 9d72cdb7 9ea56465 a3f29955
+    a4b4a750 a5746737 ae34559c b69b58e3 b6d4dd7c bc31bc68 cc49120e cfea8579 d551ce3b dacb7c21
+    dbc45d48 dfdbb9aa e002fbe9 e35c760e e3c49df4 e63bd047 e75c385c ea3348ff eb8e70c9 ec218422
+    ec7a2fb4 ed2b6398 f399c02d f9e1c2e1 fa625aed fad451f5 ffc176db
+    """.split()  # noqa: SIM905
+)
+_MACRO = re.compile(r"^[ \t]*#[ \t]*define[ \t]+(\w+)[ \t]+(\S.*)", re.MULTILINE)
 _STANDARD_INCLUDE = re.compile(r"^[ \t]*#[ \t]*include[ \t]*<([^>\n]+)>", re.MULTILINE)
 _GLOBAL = re.compile(r"(?:#[ \t]*define|\bclass|\bstruct)[ \t]+([A-Za-z]\w*)")
 _MEMBER = re.compile(r"\b(?!return|else|new|delete|using)\w+(?:[ \t>*&]+)([A-Za-z]\w*) *[;(=\[]")
@@ -101,12 +117,22 @@ def lost_changes(sources: NodeSources) -> Iterator[Diagnostic]:
     compared = (one for one in sorted(texts) if basename(one) in _COMPARED)
     for path in compared if _has_framework(texts) else ():
         for name, line, code in methods(texts[path]):
-            if f"{zlib.crc32(code.encode()):08x}" not in _CHECKSUMS:
+            if _checksum(code) not in _CHECKSUMS:
                 yield Diagnostic(
                     path, line, "hand-in",
                     f"{name} is not as in the editions of the course that Ringscope knows. If you "
                     f"have changed or added it, that is lost: {_SUBMITS}.",
                 )  # fmt: skip
+
+
+def changes_of_the_run(sources: NodeSources) -> Iterator[tuple[str, int, str]]:
+    """Yield file, line and name of each part of `_OF_THE_RUN` that no known edition has so."""
+    texts = sources.modules
+    compared = (one for one in sorted(texts) if splitext(basename(one))[0] in _OF_THE_RUN)
+    for path in compared if _has_framework(texts) else ():
+        for name, line, code in (*_macros(texts[path]), *methods(texts[path])):
+            if _checksum(code) not in _CHECKSUMS_OF_THE_RUN:
+                yield path, line, name
 
 
 def with_course_includes(sources: NodeSources) -> NodeSources:
@@ -126,6 +152,16 @@ def with_course_includes(sources: NodeSources) -> NodeSources:
         if basename(path) == _LIST_OF_HEADERS:
             changed[path] = f"{usual}#line 1\n{changed[path]}"
     return NodeSources(sources.main, {**texts, **changed})
+
+
+def _checksum(code: str) -> str:
+    return f"{zlib.crc32(code.encode()):08x}"
+
+
+def _macros(text: str) -> Iterator[tuple[str, int, str]]:
+    """Yield what `methods` does, for the macros that have a value."""
+    for found in _MACRO.finditer(code := without_comments(text)):
+        yield found[1], code.count("\n", 0, found.end()) + 1, "".join(found[0].split())
 
 
 def _has_framework(texts: Mapping[str, str]) -> bool:

@@ -1,0 +1,15 @@
+// Linked with a folder's own `Application`, which takes its seed from `time`.  With this clock it
+// starts at the second that RINGSCOPE_SEED names, so another run need not wait for another second.
+#include <stdlib.h>
+#include <time.h>
+
+#include "system.h"
+
+REPLACE(time_t, time, (time_t *to)) {
+  timespec now;
+  clock_gettime(CLOCK_MONOTONIC, &now);
+  static const timespec start = now;
+  time_t seconds = 1400000000 + atol(getenv("RINGSCOPE_SEED"));
+  seconds += now.tv_sec - start.tv_sec - (now.tv_nsec < start.tv_nsec);
+  return to ? *to = seconds : seconds;
+}
