@@ -383,6 +383,16 @@ class Caller(msgspec.Struct, frozen=True, gc=False):
     function: str
 
 
+#: What the code of an assignment can take too much of.
+RunLimit = Literal["messages", "log", "time", "memory"]
+_EXCESSES = {
+    "messages": "too many messages",
+    "log": "too many lines in the log",
+    "time": "taking too long",
+    "memory": "taking too much memory",
+}
+
+
 class NodeFailed(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
     """A `handler` of a user's node raised `error`, so its peer crashes in this tick.
 
@@ -390,6 +400,7 @@ class NodeFailed(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
     callers: of a student's C++, the lines that led to `line`, innermost first.
     is_endless: the C++ was stopped in an endless loop.
     peer_goes_on: it has only ended the thread `handler` of a program, so no crash need follow.
+    limit: the code has exceeded it, so the run is stopped; each running peer has such an event.
     """
 
     peer: int
@@ -401,6 +412,14 @@ class NodeFailed(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
     callers: Sequence[Caller] = ()
     is_endless: bool = False
     peer_goes_on: bool = False
+    limit: RunLimit | None = None
+
+    @property
+    def brief(self) -> str:
+        """What has happened, in a short sentence."""
+        if self.limit:
+            return f"Ringscope stopped all peers at tick {self.tick}, for {_EXCESSES[self.limit]}."
+        return f"Peer {self.peer} raised an exception in {self.handler} at tick {self.tick}."
 
     @property
     def text(self) -> str:
@@ -410,6 +429,8 @@ class NodeFailed(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
         crash = f"Peer {self.peer} crashed in {self.handler} at tick {self.tick}{handled}."
         if self.peer_goes_on:
             crash = f"The thread {self.handler} of peer {self.peer} died of it at tick {self.tick}."
+        if self.limit:
+            crash = f"Ringscope stopped all peers at tick {self.tick}."
         callers = ", from ".join(f"{one.function} ({one.file}:{one.line})" for one in self.callers)
         called = f" {self.handler} was called from {callers}." if callers else ""
         return f"{self.file}:{self.line}: {error} {crash}{called}"

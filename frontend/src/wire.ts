@@ -1097,6 +1097,7 @@ export interface PeerLogged {
  * callers: of a student's C++, the lines that led to `line`, innermost first.
  * is_endless: the C++ was stopped in an endless loop.
  * peer_goes_on: it has only ended the thread `handler` of a program, so no crash need follow.
+ * limit: the code has exceeded it, so the run is stopped; each running peer has such an event.
  */
 export interface NodeFailed {
   event: "NodeFailed";
@@ -1110,6 +1111,7 @@ export interface NodeFailed {
   callers?: readonly Caller[];
   is_endless?: boolean;
   peer_goes_on?: boolean;
+  limit?: "log" | "memory" | "messages" | "time" | null;
 }
 
 /** An `invariant` of a user's node was false for the first time, or raised `error`. */

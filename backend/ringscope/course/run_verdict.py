@@ -21,6 +21,7 @@ from ringscope.course.official import (
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import Check, Report, Section
 from ringscope.course.rubric import OfficialResult
+from ringscope.course.stopped_run import POINTS_SO_FAR, explain_stop
 from ringscope.course.verdict import GradingVerdict, deciding_check, summary_of, verdict_of
 from ringscope.exports.debug_log import DebugLog
 from ringscope.history.node_errors import NodeErrors
@@ -84,7 +85,9 @@ def run_report(
         return _with_properties(Report(run.seed, *points, checks), run.name, properties, lacking)
     if errors.events:
         where, title, tick = f"{run.name}.code", f"Code in {run.name}", errors.events[0].tick
-        checks.append(Check(where, title, 0, 0, False, errors.text, tick=tick))
+        reason = f"{errors.text} {POINTS_SO_FAR}" if errors.stop else errors.text
+        why = explain_stop(errors.stop) if errors.stop and errors.stop is errors.events[0] else None
+        checks.append(Check(where, title, 0, 0, False, reason, tick=tick, explanation=why))
     return Report(run.seed, *points, checks)
 
 

@@ -6,7 +6,8 @@ so line 2 is empty and the last line has no end.  The first record has no addres
 program begins like this, and its graders rely on it.
 
 A student's C++ writes the lines about members and results itself; derived ones would flatter it.
-Its log ends with its first crash, as the course's program would.
+Its log ends with its first crash, as the course's program would.  Any log ends where its run is
+stopped at a limit.
 
 Deviation: the bytes of an address are printed unsigned.  The original prints signed characters
 where the compiler has them, so peer 128 becomes `-128.0.0.0:0` on most machines.
@@ -111,7 +112,7 @@ class DebugLog:
 
     @property
     def has_ended(self) -> bool:
-        """Whether a student's C++ has crashed, so that no later tick adds a record."""
+        """Whether C++ has crashed or the run is stopped, so that no later tick adds a record."""
         return self._end is not None
 
     def count_before(self, tick: int) -> int:
@@ -135,7 +136,7 @@ class DebugLog:
         self._lines.append(f" {event.address} [{event.tick}] {event.text}")
 
     def _node_failed(self, event: NodeFailed) -> None:
-        if self._peers_log and self._end is None:
+        if (self._peers_log or event.limit) and self._end is None:
             self._end = len(self._lines)
 
     def _run_started(self, event: RunStarted) -> None:

@@ -12,6 +12,7 @@ from ringscope.course.campaign import grade_seed
 from ringscope.course.editions import NEWEST_EDITION
 from ringscope.course.official import course_test
 from ringscope.course.report import Cause, Check, Report, Section
+from ringscope.course.stopped_run import cause_of_stop
 from ringscope.events import InvariantViolated, NodeFailed
 from ringscope.grader.at_once import grade_at_once
 from ringscope.grader.causes import defects
@@ -66,6 +67,8 @@ class Standing(msgspec.Struct, frozen=True):
             return f"{self.source} is at its beginning ({each})."
         if self.next and self.next.kind == "build":
             return f"{self.source} would earn {points} of {most} points, but for this ({each})."
+        if self.next and self.next.kind == "stop":
+            return f"{self.source} earns {points} of {most} points until it is stopped ({each})."
         return f"{self.source} earns {points} of {most} points ({each})."
 
     def lines(self) -> Iterator[str]:
@@ -147,7 +150,7 @@ def _remembered(scenarios: Sequence[Scenario]) -> Standing:
     if known := cache.recall(*inputs):
         return msgspec.json.decode(known, type=Standing)
     standing = _played(scenarios)
-    if not (standing.next and standing.next.kind == "crash"):  # a stalled machine looks like one
+    if not (standing.next and standing.next.kind in ("crash", "stop")):  # as on a slow machine
         cache.remember(msgspec.json.encode(standing).decode(), *inputs)
     return standing
 
@@ -175,9 +178,12 @@ def _by_runs(scenarios: Sequence[Scenario], report: Report) -> Standing:
         if (own := Section.of([c for c in checks if scenario_of_check(c) == test])).checks
     ]
     standing = Standing(scenarios[0].capabilities.words.source, report.seed, points)
-    failed = {check.id: check.tick or 0 for check in report.properties if check.passed is False}
+    failed = {check.id: check for check in report.properties if check.passed is False}
     for one in scenarios:
-        if (tick := failed.get(f"{one.name}.code")) is not None:
+        if broken := failed.get(f"{one.name}.code"):
+            if broken.explanation:
+                return replace(standing, next=broken.explanation.defects[0], scenario=one.name)
+            tick = broken.tick or 0
             with redirect_stdout(None):
                 RunInputs.of(one, report.seed).play([errors := NodeErrors()], until=tick + 1)
             if errors.events:
@@ -239,6 +245,8 @@ def _of_compiler(defect: defects.Defect, errors: Sequence["Diagnostic"]) -> Caus
 def _error(error: NodeFailed | InvariantViolated) -> Cause:
     if isinstance(error, InvariantViolated):
         return defects.INVARIANT.cause(error.text, tick=error.tick, kind="crash")
+    if error.limit:
+        return cause_of_stop(error)
     place = f"{error.file}:{error.line}" if error.line else ""
     return defects.CRASHES.cause(
         error.text, place=place, tick=error.tick, peer=error.peer, kind="crash"

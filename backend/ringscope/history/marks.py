@@ -125,6 +125,7 @@ class MarkBuilder:
         outcome_texts: Mapping[str, str] | None = None,
     ) -> None:
         self.marks: list[Mark] = []
+        self._is_stopped = False
         self._membership = membership
         self._incidents = incidents
         self._words = STORE_CAPABILITIES.words
@@ -187,6 +188,10 @@ class MarkBuilder:
 
     def _node_failed(self, event: NodeFailed) -> None:
         brief = f"Peer {event.peer} raised an exception in {event.handler}."
+        if event.limit:
+            if self._is_stopped:  # all peers report the same stop
+                return
+            self._is_stopped, brief = True, event.brief
         self.marks.append(
             new_mark(
                 event.tick, "exception", event.peer, told=event.text, detail=event.handler,

@@ -27,7 +27,9 @@ from ringscope.nodes.attributes import AttributeWatcher, attributes_of
 from ringscope.nodes.clients import NodeClients
 from ringscope.nodes.inspection.feature_use import FeatureUse
 from ringscope.nodes.loading.code import HOW_TO_WAIT, NodeCode, describe_error
+from ringscope.nodes.loading.loop_guard import is_from_guard
 from ringscope.nodes.node import Node
+from ringscope.nodes.runaway import Allowance, Deed, Failures
 from ringscope.nodes.store_watcher import StoreWatcher
 from ringscope.nodes.values import (
     SHOWN_CHARACTERS,
@@ -65,6 +67,8 @@ class NodeEnvironment(Protocol):
     is_watched: bool
     called: set[object] | None
     clients: NodeClients
+    allowance: Allowance | None
+    failures: Failures
     emit: Emit
     post: Callable[[Envelope[Any]], None]
     clock: Callable[[int], int]
@@ -75,7 +79,7 @@ class NodeEnvironment(Protocol):
     def take_members(self, now: int, peer: int, node: Node) -> None:
         """Take over the member list that `node` keeps."""
 
-    def on_error(self, error: NodeFailed) -> None:
+    def on_error(self, error: NodeFailed, is_endless: bool = False) -> None:
         """Report an exception, and crash its peer."""
 
 
@@ -128,6 +132,7 @@ class NodeRunner:
         self._timers: dict[object, _Call] = {}
         self._next_timer = NEVER  # no timer is due before this tick
         self._outbox: list[Envelope[NodeMessage]] = []
+        self._room = MAX_MESSAGES  # of the outbox in this turn, before a limit needs a look
         # The current call: its tick, operation, handler and message.
         self._now = self._transaction = 0
         self._current: Callable[..., object] | None = None
@@ -238,6 +243,10 @@ class NodeRunner:
         """Call the handlers that are due; return the tick of the next turn without a message."""
         host, node = self._host, self.node
         self._now, node.now = now, host.clock(self._peer)
+        if allowance := host.allowance:
+            if host.failures.stop:
+                return NEVER
+            self._room = min(allowance.room, MAX_MESSAGES)
         try:
             if ring is not self._ring or not self.is_running:
                 self._start_or_update(ring)
@@ -264,6 +273,8 @@ class NodeRunner:
         except (Exception, SystemExit) as error:
             self._fail(error)
         if self._outbox:
+            if allowance:
+                self._count_outbox(allowance)
             for envelope in self._outbox:
                 host.post(envelope)
             self._outbox.clear()
@@ -380,6 +391,14 @@ class NodeRunner:
                 place.update({name: self.node.store for name in place if place[name] is content})
         self._store.report(self._now, self._transaction)
 
+    def _count_outbox(self, allowance: Allowance) -> None:
+        """Take the messages of this turn from what the run may send, and stop it beyond that."""
+        allowance.room -= len(self._outbox)
+        if allowance.is_spent:
+            failures = self._host.failures
+            failures.stop = failures.stop or allowance.failure(self._now, self._code)
+            self._outbox.clear()
+
     def _fail(self, error: BaseException) -> None:
         self.is_running, handled = False, ""
         if self._envelope is not None:
@@ -389,7 +408,9 @@ class NodeRunner:
             handled = f"operation {self._transaction}, {asked}"
         file, line = self._code.locate(error, self._current)
         name, text = getattr(self._current, "__name__", "start"), describe_error(error)
-        self._host.on_error(NodeFailed(self._now, self._peer, file, line, name, handled, text))
+        self._host.on_error(
+            NodeFailed(self._now, self._peer, file, line, name, handled, text), is_from_guard(error)
+        )
 
     # --- for the node -----------------------------------------------------------------------
 
@@ -405,14 +426,28 @@ class NodeRunner:
         key, peers, outbox = fields.get("key"), self._host.peers, self._outbox
         keys = (key,) if type(key) is str else ()
         message = NodeMessage(kind, keys, self._transaction, pack(kind, fields))
-        if type(to) is int and to in peers and len(outbox) < MAX_MESSAGES:  # as most messages are
+        if type(to) is int and to in peers and len(outbox) < self._room:  # as most messages are
             outbox.append((self._peer, to, message))
             return
+        before = len(outbox)
         for peer in to if type(to) is list else _targets(to):
             if peer not in peers:
                 raise ValueError(f"cannot send {kind!r} to {peer!r}; peers are 1 to {len(peers)}")
             outbox.append((self._peer, int(peer), message))
+        if len(outbox) <= self._room:
+            return
+        allowance = self._host.allowance
+        if allowance and len(outbox) > allowance.room:
+            handled = f'"{self._envelope[2].kind}"' if self._envelope else ""
+            places, call = self._code.callers(sys._getframe()), (self._now, id(self._envelope))
+            deed = Deed(self._peer, f'"{kind}"', places, call, handled)
+            allowance.deeds += [deed] * (len(outbox) - before)
+            if allowance.is_spent:
+                self._count_outbox(allowance)
+                raise SystemExit  # which ends the turn even if the node catches exceptions
         if len(outbox) > MAX_MESSAGES:
+            if allowance:
+                self._count_outbox(allowance)
             outbox.clear()
             raise RuntimeError(
                 f"it sent more than {MAX_MESSAGES:,} messages in one tick; does a loop not end, "

@@ -121,6 +121,8 @@ class Recording:
 
 
 def _at_crash(crash: NodeFailed) -> Stop:
+    if crash.limit and crash.line:  # no signal marks it
+        return Stop(crash.tick, crash.peer, f"{basename(crash.file)}:{crash.line}")
     return Stop(crash.tick, crash.peer, "", function=crash.handler if crash.line else "")
 
 

@@ -18,7 +18,7 @@ RULES: dict[int, str] = {
     "(`store.rules8` has the store before).  The clocks of C++ advance within a tick.",
     10: "One peer of the store that knows the group admits a newcomer or an empty disk, and a "
     "copy is dropped only on the word of its present replicas (`store.rules9` has the store "
-    "before).",
+    "before).  The code of an assignment is stopped when it runs away (`nodes.runaway`).",
 }
 OLDEST_RULES, NEWEST_RULES = min(RULES), max(RULES)
 #: From these rules on it is observed what a user's node does, and one that shares state is refused.
@@ -29,6 +29,8 @@ TERMS = 9
 WITNESSES = 9
 #: From these rules on the clocks of a student's C++ advance within a tick.
 FINE_CLOCK = 9
+#: From these rules on the code of an assignment is stopped when it runs away.
+RUN_LIMITS = 10
 
 
 def engine_name(rules: int) -> str:

@@ -5,9 +5,12 @@ from textwrap import dedent
 from typing import TypeAlias
 
 from ringscope.actions.line_parser import ScenarioError
+from ringscope.faults.peers import Join
 from ringscope.nodes.loading.code import NodeCode, from_class
 from ringscope.nodes.loading.files import find_node, load_node
+from ringscope.nodes.runaway import scale_of
 from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries, with_timeline, with_value
+from ringscope.scenario.rules import RUN_LIMITS
 from ringscope.scenario.scenario import Scenario, code_for, parse_scenario, read_conf
 from ringscope.scenario.spelling import respell
 from ringscope.testcases import COURSE_SCENARIOS, CPP_MAIN, Named, is_node_file, look_up, shipped
@@ -73,6 +76,14 @@ def can_be_graded(scenario: Scenario) -> bool:
     if code is None or not scenario.capabilities.has_course_points:
         return False
     return code.keeps_members or _is_store(code)
+
+
+def limit_scale(code: NodeCode, scenario: Scenario) -> int:
+    """Return by how much the limits of `nodes.runaway` grow in a run of `code`; 0: it has none."""
+    if not (code.has_limits and scenario.rules >= RUN_LIMITS and can_be_graded(scenario)):
+        return 0
+    peers = max([scenario.peers, *(one.peer for one in scenario.timeline if isinstance(one, Join))])
+    return scale_of(peers, len(scenario.timeline) + scenario.keys * bool(scenario.crud_test))
 
 
 def _is_store(code: NodeCode) -> bool:

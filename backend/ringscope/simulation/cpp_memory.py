@@ -13,6 +13,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple, TypeAlias
 
+from ringscope.events import NodeFailed
 from ringscope.nodes.cpp import wire
 from ringscope.nodes.cpp.cache import recall, remember
 from ringscope.nodes.cpp.code import CppCode
@@ -27,6 +28,8 @@ from ringscope.simulation.play import deferred_gc
 
 #: Turns of peers after which the check ends: it runs for every build.
 CHECKED_TURNS = 2_000
+#: It ends sooner for a solution that does so much.
+_MAX_DEEDS = 50_000
 #: Scrambled plays; a variable that holds the rest of an address is negative in every second one.
 _PLAYS = 3
 _PLAIN, _SCRAMBLED = Launch(), Launch(is_scrambled=True)
@@ -50,6 +53,10 @@ _VISIBLE = frozenset({wire.SENT, wire.MEMBER, wire.RESULT, wire.CRASHED})
 _Deed: TypeAlias = tuple[int, int, wire.Record]
 
 
+class _RunawayError(Exception):
+    """A play was stopped at a limit."""
+
+
 class _Effect(NamedTuple):
     """Something that a peer visibly `does`, and the `stack` at which it does it.
 
@@ -68,6 +75,8 @@ def examine_memory(scenario: Scenario) -> str | None:
 
     Raises `ScenarioError` if the solution cannot be built.
     """
+    if _code(scenario).has_run_away:  # each play could take seconds
+        return None
     inputs = _code(scenario).program(), scenario.text, shutil.which("valgrind")
     if (known := recall(*inputs)) is None:
         remember(known := _examine(scenario), *inputs)
@@ -75,6 +84,12 @@ def examine_memory(scenario: Scenario) -> str | None:
 
 
 def _examine(scenario: Scenario) -> str:
+    with suppress(_RunawayError):  # the machine may decide where, and its author has other cares
+        return _compare(scenario)
+    return ""
+
+
+def _compare(scenario: Scenario) -> str:
     code, plain = _code(scenario), _deeds(scenario, _PLAIN)
     differences = (_difference(code, plain, _deeds(scenario, _SCRAMBLED)) for _ in range(_PLAYS))
     if (difference := next(filter(None, differences), None)) is None:
@@ -108,8 +123,9 @@ def _deeds(scenario: Scenario, launch: Launch, until: int | None = None) -> list
         host = cluster.hosting
         assert isinstance(host, CppHost)
         host.launch, host.watched, host.watcher = launch, range(until), watch
-        while cluster.tick < until and not crashes:
-            cluster.step()
+        while cluster.tick < until and not crashes and len(deeds) < _MAX_DEEDS:
+            if any(isinstance(one, NodeFailed) and one.limit for one in cluster.step()):
+                raise _RunawayError
     return deeds[: crashes[0] + 1] if crashes else deeds
 
 
@@ -177,7 +193,7 @@ def _ask_valgrind(scenario: Scenario, until: int, functions: Container[str]) -> 
     with suppress(OSError), TemporaryDirectory(prefix="ringscope-") as folder:
         log = Path(folder, "log")
         tool = *_LIMITED, valgrind, "-q", "--vgdb=no", "--num-callers=30", f"--log-file={log}"
-        with suppress(ScenarioError):  # its time is over
+        with suppress(ScenarioError, _RunawayError):  # its time is over
             _deeds(scenario, Launch(True, tool), until)
         printed = log.read_text("utf-8", "replace")
     has_unset_replica = False

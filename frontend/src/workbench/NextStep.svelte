@@ -18,6 +18,7 @@
 
   /** The status with which the server says that no scenario of the course is for this node. */
   const NO_ASSIGNMENT = 404;
+  const CAVEATS: Record<string, string> = { build: ", but only here", stop: ", until it is stopped" };
   const nameIn = (reference: string) => reference.split("@")[0];
   const standing = $derived(known && nameIn(known.node) === nameIn(node) ? known.standing : null);
   const next = $derived(standing?.next);
@@ -32,7 +33,7 @@
     readStanding(asked).then(
       (answer) => asked === node && (known = { node: asked, standing: answer }),
       (error: ApiError) => {
-        if (asked !== node) return;
+        if (asked !== node || error.problem.type.endsWith(":outdated")) return;
         known = null;
         if (error.problem.status !== NO_ASSIGNMENT) failure = error.message;
       },
@@ -69,7 +70,7 @@
           {...link({ name: "course", node })}
           title={standing.scenarios.map(({ name, points, max }) => `${name} ${points}/${max}`).join(", ")}
         >
-          {sum("points")} of {sum("max")} points{next?.kind === "build" ? ", but only here" : ""}
+          {sum("points")} of {sum("max")} points{CAVEATS[next?.kind ?? ""] ?? ""}
         </a>
       {/if}
       {#if next}

@@ -59,10 +59,9 @@ class Code(_EachTick):
 
     def judge(self, now: int) -> Verdict:
         if one := self._error:
-            brief = f"Peer {one.peer} raised an exception in {one.handler} at tick {one.tick}."
             place = f"{one.file}:{one.line}"
             return Verdict(
-                "violated", one.text, None, "exception", (one.peer,), place=place, brief=brief
+                "violated", one.text, None, "exception", (one.peer,), place=place, brief=one.brief
             )
         return self._judge_sound(now, self.context.scenario.capabilities.words.no_error)
 

@@ -96,12 +96,14 @@ class Process:
         if self._answers:
             self._answers.register(self._back, select.POLLIN)
 
-    def exchange(self, now: int, peers: int, options: int, calls: Sequence[Call]) -> list[Record]:
+    def exchange(
+        self, now: int, peers: int, options: int, calls: Sequence[Call], scale: int = 0
+    ) -> list[Record]:
         """Have the calls made, and return what happened; raises `ProcessEndedError`.
 
         Raises `ScenarioError` if the machine has ended the process, so that no peer is blamed.
         """
-        request = _encode((now, peers, options, calls))
+        request = _encode((now, peers, options, scale, calls))
         request = len(request).to_bytes(4) + request
         if self._tape is not None:
             self._tape.append(request)

@@ -73,6 +73,7 @@ class LoggedClients(NodeClients):
         self._logged: dict[int, LoggedEnd] = {}  # by pending operation
         self._is_held, self.sees_copies = is_held, False
         self._alike: dict[tuple[str, str], list[int]] = defaultdict(list)  # by kind and key
+        self._values: dict[str, list[str]] = defaultdict(list)  # that were written, by key
         self._ids: dict[int, int] = {}  # by operation, the student's `transID`
 
     def start(self, started: OperationStarted, value: str | None) -> ClientCall:
@@ -80,6 +81,8 @@ class LoggedClients(NodeClients):
         alike = self._alike[started.kind, started.key]
         alike[:] = [*filter(self.recent.__contains__, alike), started.transaction]
         self._presence.start(started)
+        if started.writes and value is not None:
+            self._values[started.key].append(value)
         return super().start(started, value)
 
     def learn_id(self, transaction: int, own: int | None) -> None:
@@ -91,9 +94,11 @@ class LoggedClients(NodeClients):
         """Return the client's value in an entry such as `black:61:0`."""
         if (key, entry) in self.writes:
             return entry
-        beginnings = [entry[: colon.start()] for colon in re.finditer(":", entry[:4000])]
-        parts = (*reversed(beginnings), *re.split(r"\W+", entry))
-        return next((part for part in parts if (key, part) in self.writes), entry)
+        # Entries may grow without end, as when each copy appends its time to the value.
+        known = {value for value in self._values[key] if value in entry}
+        if beginnings := [value for value in known if entry.startswith(f"{value}:", 0, 4000)]:
+            return max(beginnings, key=len)
+        return next(filter(known.__contains__, re.split(r"\W+", entry)), entry) if known else entry
 
     def on_replica(self, answer: ReplicaAnswered, own: int) -> None:
         """Take the result that a replica has logged; its `transaction` is from its lineage."""

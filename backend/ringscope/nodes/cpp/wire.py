@@ -1,7 +1,8 @@
 """What passes between Ringscope and `driver/driver.cpp`: four bytes of length, then MessagePack.
 
-A request is `[tick, peers, options, calls]`.  The answer is an array of records: a `CALL`, then
-what happened in it.  A stack is the addresses of the callers, innermost first, four bytes each.
+A request is `[tick, peers, options, scale, calls]`; the limits of a run grow with `scale`, and 0
+turns them off.  The answer is an array of records: a `CALL`, then what happened in it.  A stack is
+the addresses of the callers, innermost first, four bytes each.
 """
 
 from collections.abc import Sequence
@@ -45,7 +46,10 @@ KINDS = ("create", "read", "update", "delete")
     CRASHED,  # the reason and its stack; without a reason, samples of a call that never returns
     VARIABLES,  # `inGroup`, `heartbeat`, and id, heartbeat and timestamp of each entry
     RING,  # the peers in its `ring`; both are reported when they have changed
-) = range(14)
+    STOPPED,  # which limit is exceeded, the megabytes in use, and stacks; no more calls are made
+) = range(15)
+#: These limits.
+NETWORK_FULL, LOG_FULL, NO_TIME, NO_MEMORY = range(4)
 
 #: Options: messages get lost; report also messages without effect; `LISTED`; `PRINTED`; peers get
 #: no `MP1Node`; clocks advance within a tick.
@@ -54,8 +58,8 @@ IS_LOSSY, TELLS_ALL, TELLS_LISTS, TELLS_PRINTS, WITHOUT_MP1, HAS_FINE_CLOCK = 1,
 TELLS_VARIABLES = 64
 #: The course's two networks.
 MP1, MP2 = 0, 1
-#: The most bytes of a message that they take.
-MAX_PAYLOAD = 3983
+#: The most bytes of a message that they take, and the most messages.
+MAX_PAYLOAD, MAX_SENT = 3983, 30_000
 
 
 def argument(text: str) -> bytes:

@@ -13,14 +13,14 @@ from operator import attrgetter
 from pathlib import Path, PurePath
 from shutil import rmtree
 from tempfile import mkdtemp
-from traceback import walk_tb
-from types import CodeType
+from traceback import walk_stack, walk_tb
+from types import CodeType, FrameType
 from typing import Any, get_args
 
 import cloudpickle
 
 from ringscope.actions.line_parser import ScenarioError
-from ringscope.events import OperationKind
+from ringscope.events import Caller, OperationKind
 from ringscope.nodes.assumptions import assumptions_of
 from ringscope.nodes.claims import claims_of, recovery_of
 from ringscope.nodes.inspection.feature_use import FeatureUse, features_of
@@ -64,12 +64,14 @@ class NodeCode:
     entered_at_import: file and first line of the functions that the execution of its files called.
     notes: sentences about what its class declares in vain.
     mistake: the sentence on the first thing known of it that cannot work as it is written.
+    has_limits: whether its runs stop when it runs away; a sandbox has limits of its own.
     language: `nodes.cpp` has the subclass for C++; positions: of peers and keys on its ring.
     """
 
     language, positions = "Python", OWN_POSITIONS
     notes: Sequence[str] = ()
     mistake: str | None = None
+    has_limits = True
 
     def __init__(
         self,
@@ -194,6 +196,14 @@ class NodeCode:
             if frame.f_code.co_filename in self._files:
                 found = frame.f_code.co_filename, line
         return self.file_name(found[0]), found[1]
+
+    def callers(self, frame: FrameType) -> tuple[Caller, ...]:
+        """Return the author's lines that have led to `frame`, innermost first."""
+        return tuple(
+            Caller(self.file_name(one.f_code.co_filename), line, one.f_code.co_name)
+            for one, line in walk_stack(frame)
+            if one.f_code.co_filename in self._files
+        )
 
     def blame(self, compiled: CodeType, sentence: str, line: int = 0) -> None:
         """Note a `mistake` in a function.  The run goes on as it did when it was stored."""

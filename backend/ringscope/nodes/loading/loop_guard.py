@@ -5,6 +5,7 @@ Loops count their rounds.  Unlike a time limit, that stops them at the same poin
 
 import ast
 from collections.abc import Iterator
+from traceback import walk_tb
 from types import CodeType
 from typing import Any
 
@@ -25,6 +26,12 @@ def compile_guarded(source: str | ast.Module, filename: str) -> CodeType:
     tree = _LoopGuard().visit(ast.parse(source, filename) if isinstance(source, str) else source)
     code: CodeType = compile(tree, filename, "exec", dont_inherit=True)
     return code
+
+
+def is_from_guard(error: BaseException) -> bool:
+    """Return whether an exception has ended an endless loop."""
+    frames = [frame for frame, _ in walk_tb(error.__traceback__)]
+    return any(one.f_locals.get("_rounds_", 0) > MAX_ROUNDS for one in frames[-1:])
 
 
 def nested_code(code: CodeType) -> Iterator[CodeType]:

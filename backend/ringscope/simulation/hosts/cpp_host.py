@@ -18,11 +18,14 @@ from ringscope.nodes.cpp.messages import CppMessage
 from ringscope.nodes.cpp.peer import CppPeer
 from ringscope.nodes.cpp.process import Launch, Process, ProcessEndedError
 from ringscope.nodes.cpp.results import LoggedClients
+from ringscope.nodes.cpp.runaway import RunawayWatch
 from ringscope.nodes.cpp.variables import PeerVariables
+from ringscope.nodes.runaway import Failures
 from ringscope.protocol.membership.lists import DOWN
 from ringscope.protocol.store.coordinator import NEVER
 from ringscope.scenario import Scenario, course_driver
 from ringscope.scenario.rules import FINE_CLOCK
+from ringscope.scenario.with_node import limit_scale
 from ringscope.simulation.hosts.course_host import CourseHost
 from ringscope.simulation.hosts.host import Host, Inbox, Ports
 from ringscope.simulation.hosts.logged_lists import LoggedLists
@@ -82,7 +85,8 @@ class CppHost(CourseHost[CppPeer]):
         self._is_closed, self._has_fine_clock = False, scenario.rules >= FINE_CLOCK
         self._crashes: list[wire.Call] = []  # of peers that the program still takes for running
         self._gossip: list[Envelope[Any]] = []
-        self._failed: list[int] = []
+        self._scale = limit_scale(code, scenario)
+        self._watch, self._failures = RunawayWatch(code, self._scale), Failures(bool(self._scale))
         self._events: list[AnyEvent] | None = None  # of the current call, if it is watched
         if code.operations:
             actions = (*course_driver.course_timeline(scenario, seed), *scenario.timeline)
@@ -169,7 +173,8 @@ class CppHost(CourseHost[CppPeer]):
                 node.end_line()
         if now == self._last_tick and self.ends_with_run:
             self.close()
-        failed, self._failed = self._failed, []
+        self._watch.end_tick()
+        failed = self._failures.end_tick(now, self.running_peers, self.emit)
         return [peer for peer in failed if self.group.state[peer - 1] != DOWN]
 
     def replicas_by(self, now: int, key: str, choose: Callable[[], int]) -> Sequence[int] | None:
@@ -208,6 +213,11 @@ class CppHost(CourseHost[CppPeer]):
         """Have `calls` made, and report their effects; operations: by number of the call."""
         is_watched, code, nodes = now in self.watched, self.code, self.nodes
         records = self._exchange(now, calls, is_watched)
+        if self._scale and (stop := self._watch.find_stop(now, calls, inboxes, records)):
+            # What the last calls did is incomplete, but a crash among them may explain the stop.
+            records = [one for one in records if one[0] in (wire.CALL, wire.CRASHED)]
+        else:
+            stop = None
         recent, posts = self.clients.recent, (self._gossip.append, self._post)
         watched: list[CppCall] = []
         step, peer, transaction, handled = 0, 0, 0, None  # of the current call
@@ -243,12 +253,14 @@ class CppHost(CourseHost[CppPeer]):
             if is_watched:
                 watched[-1].records.append(record)
         self._events = None
+        if stop := self._failures.stop or stop:
+            self._failures.stop, code.has_run_away = stop, True
         for call in watched:
             self.watcher(call)
         return records
 
     def _exchange(self, now: int, calls: Sequence[wire.Call], tells_all: bool) -> list[wire.Record]:
-        if not calls:
+        if not calls or self._failures.stop:
             return []
         if self._is_closed:
             raise RuntimeError(f"the process of {self.code.name} has ended with its run")
@@ -264,13 +276,13 @@ class CppHost(CourseHost[CppPeer]):
         }
         options = self._options + sum(option for option, is_on in wanted.items() if is_on)
         try:
-            return self._process.exchange(now, len(self.nodes), options, calls)
+            return self._process.exchange(now, len(self.nodes), options, calls, self._scale)
         except ProcessEndedError as error:
             self._process.close()
             self._process = None  # a peer that starts later gets a new one
             text = f"the process of all peers {error}"
-            for peer in (self.group.state != DOWN).nonzero()[0].tolist():
-                self.on_error(NodeFailed(now, peer + 1, self.code.name, 0, "the program", "", text))
+            for peer in self.running_peers():
+                self.on_error(NodeFailed(now, peer, self.code.name, 0, "the program", "", text))
             return []
 
     def _is_held(self, key: str) -> bool:
@@ -291,9 +303,8 @@ class CppHost(CourseHost[CppPeer]):
 
     def on_error(self, error: NodeFailed) -> None:
         """Report a crash; its peer stops at the end of the tick."""
-        if error.peer not in self._failed:
-            self.emit(error)
-            self._failed.append(error.peer)
+        if error.peer not in self._failures.peers:
+            self._failures.add(error, self.emit, error.is_endless)
 
 
 class CppStoreHost(CppHost):

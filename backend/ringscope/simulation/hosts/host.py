@@ -18,6 +18,7 @@ from ringscope.faults.fault import Fault
 from ringscope.nodes.cpp.variables import PeerVariables
 from ringscope.nodes.look_view import LookView
 from ringscope.nodes.node import Node
+from ringscope.protocol.membership.lists import DOWN
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.coordinator import NEVER
@@ -184,6 +185,10 @@ class Host(ABC, Generic[NodeT]):
     def knows_group(self, peer: int) -> bool:
         """Return whether a peer has found the group, so that its member list is worth saving."""
         return self.group.has_met_others(peer - 1)
+
+    def running_peers(self) -> list[int]:
+        """Return the numbers of the peers that are not down."""
+        return [place + 1 for place in (self.group.state != DOWN).nonzero()[0].tolist()]
 
     # --- clients and turns ----------------------------------------------------------------------
 

@@ -13,11 +13,13 @@ from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.look_view import LookView, look_views
 from ringscope.nodes.node import Node
 from ringscope.nodes.printing import reporting_prints
+from ringscope.nodes.runaway import Allowance, Failures
 from ringscope.nodes.runner import NodeRunner
 from ringscope.nodes.values import describe
 from ringscope.protocol.ring import Ring
 from ringscope.scenario import Scenario
 from ringscope.scenario.capabilities import features_under
+from ringscope.scenario.with_node import limit_scale
 from ringscope.simulation.hosts.host import Inbox, LocalHost, Ports
 from ringscope.simulation.hosts.node_claims import ClaimChecker
 from ringscope.simulation.hosts.node_lists import NodeLists, known_ring
@@ -45,7 +47,9 @@ class NodeHost(LocalHost[NodeRunner]):
         self.clients = NodeClients(scenario.operation_timeout, self.emit)
         self.make_runner: Callable[[NodeHost, int], NodeRunner] = NodeRunner
         self.claims = ClaimChecker(code)
-        self._failed: list[int] = []
+        scale = limit_scale(code, scenario)
+        self.allowance = Allowance("messages", scale) if scale else None
+        self.failures = Failures(bool(scale))
         self._crashed: dict[int, NodeRunner] = {}  # only to be drawn
 
     @classmethod
@@ -132,10 +136,9 @@ class NodeHost(LocalHost[NodeRunner]):
         if self.claims and (running := [one for one in self.nodes if one.is_running]):
             for event in self.claims.check(now, running, self._resting(now)):
                 self.emit(event)
-        if not self._failed:
-            return ()
-        failed, self._failed = self._failed, []
-        return failed
+        if self.allowance:
+            self.allowance.end_tick()
+        return self.failures.end_tick(now, self.running_peers, self.emit)
 
     # --- for the runners ------------------------------------------------------------------------
 
@@ -149,7 +152,6 @@ class NodeHost(LocalHost[NodeRunner]):
         for event in self.group.take(now, peer, node):
             self.emit(event)
 
-    def on_error(self, error: NodeFailed) -> None:
+    def on_error(self, error: NodeFailed, is_endless: bool = False) -> None:
         """Report an exception; its peer crashes at the end of the tick."""
-        self.emit(error)
-        self._failed.append(error.peer)
+        self.failures.add(error, self.emit, is_endless)

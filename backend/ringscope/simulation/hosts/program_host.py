@@ -59,4 +59,4 @@ class ProgramHost(NodeHost):
 
     def on_end(self, peer: int) -> None:
         """Learn that the program of a peer has ended; the peer is down after this tick."""
-        self._failed.append(peer)
+        self.failures.peers.append(peer)

@@ -95,9 +95,8 @@ class _TestRun:
 
     def _of_event(self, event: AnyEvent) -> Iterator[_Failure]:
         match event:
-            case NodeFailed(tick=tick, peer=peer, handler=handler):
-                brief = f"Peer {peer} raised an exception in {handler} at tick {tick}."
-                yield _Failure(tick, event.text, brief=brief)
+            case NodeFailed():
+                yield _Failure(event.tick, event.text, brief=event.brief)
             case InvariantViolated():
                 yield _Failure(event.tick, event.text)
             case OperationEnded() if self._test.answers:

@@ -75,8 +75,10 @@ def describe_states(
 
 def describe_failures(run: StoryFacts) -> Iterator[str]:
     """Yield sentences that count exceptions and violated invariants."""
-    if errors := len(run.nodes.errors):
+    stops = [one for one in run.nodes.errors.values() if one.limit]
+    if errors := len(run.nodes.errors) - len(stops):
         yield f"Handlers raised {count(errors, 'exception')}."
+    yield from (one.brief for one in stops[:1])
     if violations := len(run.nodes.violations):
         yield f"{capitalize(count(violations, 'invariant was', 'invariants were'))} violated."
 
@@ -93,7 +95,7 @@ def with_error(story: StoryContext, scene: Scene, crash: GroupChange) -> Scene:
         f"The handler {as_code(error.handler)} of peer {error.peer} raised {as_code(error.error)} "
     )
     note += f"in {as_code(place)}{handled}."
-    if story.run.offered.is_remote:  # the end of a process is told in a whole clause
+    if story.run.offered.is_remote or error.limit:  # these are told in a whole clause
         note = error.text
     return scene._replace(
         note=note, weight=3 if story.is_new(place) else scene.weight, is_wrong=True

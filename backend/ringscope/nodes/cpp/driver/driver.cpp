@@ -1,6 +1,7 @@
 // All peers of one run in one process, since students' pointers and globals cross peers.  It reads
 // a list of calls, makes them, and writes what happened in them; `wire.py` describes both.
 #include <cxxabi.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdlib.h>
@@ -26,13 +27,23 @@ using namespace ringscope;
 int ringscope_tick, ringscope_peer, ringscope_message;
 
 namespace {
-enum Record { CALL, SENT, REFUSED, TEXT, MEMBER, RESULT, STORED, LISTED, JOINED, PRINTED, ANSWER, CRASHED, VARIABLES, RING };
+enum Record { CALL, SENT, REFUSED, TEXT, MEMBER, RESULT, STORED, LISTED, JOINED, PRINTED, ANSWER, CRASHED, VARIABLES, RING, STOPPED };
 enum Option { IS_LOSSY = 1, TELLS_ALL = 2, TELLS_LISTS = 4, TELLS_PRINTS = 8, WITHOUT_MP1 = 16, HAS_FINE_CLOCK = 32, TELLS_VARIABLES = 64 };
+enum Limit { NETWORK_FULL, LOG_FULL, NO_TIME, NO_MEMORY };
 // The limits of the course's network: bytes of a message, and messages under way.
 const int MAX_PAYLOAD = 3983, MAX_SENT = 30000;
 const size_t ROOM = 1 << 28;  // for a request, and for an answer
+// With our buffers.  A group of the course's size has the gigabyte that `grade-program` allows.
+const rlim_t MAX_MEMORY = 3ull << 30, COURSE_MEMORY = 3 * ROOM + ROOM / 8 + (1 << 30);
 // A call that has not returned after 100 alarms, half a second of processor time, never will.
 const int ALARM_MICROSECONDS = 5000, ALARMS = 100, SAMPLES = 80, FRAMES = 48;
+// All peers share a credit of processor time, in microseconds.  Each turn and each message adds
+// several times what a solution needs for it, and the most is a little more than two endless loops.
+const int64_t MAX_CREDIT = 1100000, CREDIT_OF_TURN = 100, CREDIT_OF_MESSAGE = 20;
+// One request may log a little more than `runaway.py` allows in many ticks, counted as it does.
+const int64_t MAX_LOGGED = 61000, LINE_BYTES = 200;
+// Bytes of output that a run tells, which is more than the page keeps.
+const int64_t MAX_PRINTED = 6000000;
 // Larger tables are compared after each call only, and not after each message.
 const size_t SMALL_TABLE = 300;
 
@@ -58,6 +69,11 @@ Slot *slots;
 Stack samples[SAMPLES];
 int records, now, peers, options, sent, printed_size, sample_count, patience = ALARMS;
 bool is_scrambled, is_under_tool;
+// The limits of a run; see `wire.py` for `scale`.  The last samples before the credit ends are kept.
+int64_t scale, logged, printed_in_all, credit = INT64_MAX;
+Stack slow_samples[SAMPLES];
+int slow_count, parent;
+bool is_stopped, lacks_memory;
 // A debugger replays a run from the file `tape`, and shows what is printed from this tick on.
 bool is_replay;
 int shown_from;
@@ -70,6 +86,8 @@ struct {
   int number, peer, handled;
   Step step;
   Mark start;
+  int sent_before;
+  int64_t logged_before;
   char *frame;
   bool is_told, is_seeded;
   uint64_t chance;
@@ -142,8 +160,10 @@ void record(Record kind, const std::vector<long> &numbers) {
   record(kind, 1), put_array(numbers.size());
   for (long one : numbers) put_number(one);
 }
-// What a loop without end sends or logs is dropped, until the alarms end it.
+// What is sent or logged beyond a limit is dropped until the call ends, and then the run stops.
 bool is_full() { return (size_t)(end - out) > ROOM / 2; }
+bool is_log_full() { return is_full() || (scale && logged > MAX_LOGGED * scale); }
+bool may_log(size_t bytes = 0) { return !is_log_full() && (logged += 1 + bytes / LINE_BYTES); }
 
 // Returns the calls that led here.  The student's code is not optimised, so it has frame pointers.
 Stack callers(void *frame) {
@@ -173,7 +193,8 @@ void tell_table(const Table &held, Table &told) {
 }
 
 void tell_prints() {
-  if (printed_size && options & TELLS_PRINTS) record(PRINTED, 1), put_bytes(printed, printed_size);
+  if (printed_size && options & TELLS_PRINTS && (printed_in_all += printed_size) <= MAX_PRINTED)
+    record(PRINTED, 1), put_bytes(printed, printed_size);
   printed_size = 0;
 }
 
@@ -215,44 +236,81 @@ void tell_changes(bool is_last) {
 
 void begin_part(int handled) {
   call.handled = ringscope_message = handled, call.is_told = false, call.start = {end, records, false};
-  call.alarms = sample_count = 0;
+  call.alarms = sample_count = 0, call.sent_before = sent, call.logged_before = logged;
 }
 
 // --- crashes
 
-void sample(void *context) {
+// Since its first call: the count begins with the memory of the process that has started this one.
+long megabytes_taken() {
+  rusage usage;
+  getrusage(RUSAGE_SELF, &usage);
+  static const long first = usage.ru_maxrss;
+  return (usage.ru_maxrss - first) / MAXRSS_OF_MEGABYTE;
+}
+
+// Else an allocation has failed because its size is nonsense, which is an ordinary crash.
+bool has_little_memory() {
+  const size_t size = 600 << 20;
+  void *memory = mmap(0, size, PROT_NONE, MAP_PRIVATE | MAP_ANON | MAP_NORESERVE, -1, 0);
+  return memory == MAP_FAILED || munmap(memory, size);
+}
+
+// is_alarm: the interrupted address is moved on by one, like those that follow a call.
+void sample(void *context, Stack &stack, bool is_alarm = false) {
   void *frames[FRAMES];
-  Stack &stack = samples[sample_count++];
   stack.depth = 0;
-  for (int i = 0, depth = stack_of(context, call.frame, frames, FRAMES); i < depth; i++)
-    if (uint32_t offset = offset_in_program(frames[i])) stack.frames[stack.depth++] = offset;
+  const int depth = stack_of(context, call.frame, frames, FRAMES);
+  for (int i = 0, interrupted = is_alarm ? interrupted_in(frames, depth) : -1; i < depth; i++)
+    if (uint32_t offset = offset_in_program(frames[i])) stack.frames[stack.depth++] = offset + (i == interrupted);
 }
 
 // Ends the current call and its peer.  No reason: it has not returned in time.
 [[noreturn]] void crash(const char *why, void *context = 0) {
   if (!call.is_running) _exit(70);
   if (is_replay && !context) raise(SIGTRAP);  // at a signal, the debugger has stopped already
-  call.is_running = false;
+  call.is_running = false, lacks_memory = scale && *why && errno == ENOMEM && has_little_memory();
   if (why != reason) snprintf(reason, sizeof reason, "%s", why);
-  if (*why) sample_count = 0, sample(context);
+  if (*why) sample_count = 1, sample(context, samples[0]);
   siglongjmp(escape, 1);
+}
+
+void tell_stop(Limit limit, const Stack *stacks = 0, int count = 0) {
+  is_stopped = true;
+  record(STOPPED, 3), put_number(limit), put_number(megabytes_taken()), put_array(count);
+  for (int i = 0; i < count; i++) put_stack(stacks[i]);
 }
 
 void tell_crash() {
   slots[call.peer].is_running = false;
+  if (scale && !*reason) sent = call.sent_before, logged = call.logged_before;
   if (!*reason) whole = call.start, printed_size = 0;  // how far a loop got differs from run to run
   if (whole.end) end = whole.end, records = whole.records, call.is_told = whole.is_told, whole.end = 0;
+  if (lacks_memory) return tell_stop(NO_MEMORY, samples, sample_count);
+  if (credit < 0) return tell_stop(NO_TIME, slow_samples, std::min(slow_count, SAMPLES));
   tell_prints();
   record(CRASHED, 2), put_bytes(reason, strlen(reason)), put_array(sample_count);
   for (int i = 0; i < sample_count; i++) put_stack(samples[i]);
 }
 
+// Ringscope has gone, and cannot tidy up.
+[[noreturn]] void leave() {
+  static char folder[4096];
+  if (!is_replay && !unlink("course.conf") && getcwd(folder, sizeof folder)) rmdir(folder);
+  _exit(0);
+}
+
 void on_signal(int signal, siginfo_t *, void *context) {
   if (signal == SIGPROF) {
     if (!call.is_running) return;
+    if (!is_replay && getppid() != parent) leave();
+    if (scale && !is_replay && !is_under_tool) {
+      if (credit <= SAMPLES * ALARM_MICROSECONDS) sample(context, slow_samples[slow_count++ % SAMPLES], true);
+      if ((credit -= ALARM_MICROSECONDS) < 0) crash("");
+    }
     int left = patience - (call.alarms = call.alarms + 1);
     if (left <= 0) crash("");
-    if (left <= SAMPLES) sample(context);
+    if (left <= SAMPLES) sample(context, samples[sample_count++], true);
     return;
   }
   crash(signal == SIGFPE    ? "divides by zero, with / or %"
@@ -302,7 +360,9 @@ __attribute__((noinline)) void make_call(int number) {
   Arrival *const given = next_arrival;
   for (int i = 0; i < count; i++) *next_arrival++ = {take_bytes(), 0};
   Slot &slot = slots[call.peer];
-  if (!slot.is_running && call.step != Step::construct) return;
+  if (is_stopped || (!slot.is_running && call.step != Step::construct)) return;
+  const bool is_turn = call.step == Step::nodeLoop || call.step == Step::checkMessages;
+  if (scale) credit += scale * (is_turn * CREDIT_OF_TURN + count * CREDIT_OF_MESSAGE), errno = 0;
   call.frame = (char *)__builtin_frame_address(0), call.is_seeded = false;
   begin_part(-1);
   if (sigsetjmp(escape, SAVES_SIGNALS)) return tell_crash();
@@ -319,22 +379,27 @@ __attribute__((noinline)) void make_call(int number) {
   if (call.step == Step::crash || call.step == Step::finishUpThisNode) tell_prints(), slot.is_running = false;
   else tell_changes(true);
   call.is_running = false;
+  if (scale && (sent > MAX_SENT || is_log_full())) tell_stop(sent > MAX_SENT ? NETWORK_FULL : LOG_FULL);
+}
+
+void limit_memory(rlim_t bytes) {
+  rlimit memory = {bytes, bytes};
+  if (!is_under_tool) setrlimit(RLIMIT_AS, &memory);
 }
 
 void answer_request() {
   take_array();
   now = ringscope_tick = take_number(), peers = take_number(), options = take_number();
-  next_arrival = arrivals, sent = records = 0, end = out + 9;
+  if ((scale = take_number()) && credit == INT64_MAX) limit_memory(scale == 1 ? COURSE_MEMORY : MAX_MEMORY);
+  if (scale) credit = std::min(credit, MAX_CREDIT * scale);
+  next_arrival = arrivals, logged = sent = records = 0, end = out + 9;
   for (int peer = 1; peer <= peers; peer++) slots[peer].inboxes[0] = slots[peer].inboxes[1] = Inbox();
   for (int number = 0, count = take_array(); number < count; number++) make_call(number);
 }
 
 template <class Move> void transfer(Move move, int pipe, char *data, size_t size) {
   for (ssize_t moved; size; data += moved, size -= moved)
-    if ((moved = move(pipe, data, size)) <= 0) {  // Ringscope has gone, and cannot tidy up
-      if (!is_replay && !unlink("course.conf")) rmdir(getcwd(0, 0));
-      _exit(0);
-    }
+    if ((moved = move(pipe, data, size)) <= 0) leave();
 }
 
 char *reserve(size_t size) {
@@ -419,19 +484,19 @@ void ringscope::receive(int channel, int (*enqueue)(void *, char *, int), void *
 
 void ringscope::log_text(const char *address, const char *text) {
   Writing writing;
-  if (!is_full()) record(TEXT, 3), put_bytes(address, 6), put_bytes(text, strlen(text)), put_callers();
+  if (may_log(strlen(text))) record(TEXT, 3), put_bytes(address, 6), put_bytes(text, strlen(text)), put_callers();
 }
 
 void ringscope::log_member(const char *address, const char *member, bool is_added) {
   Writing writing;
-  if (is_full()) return;
+  if (!may_log()) return;
   record(MEMBER, 4), put_bytes(address, 6), put_bytes(member, 6), put_number(is_added), put_callers();
 }
 
 void ringscope::log_result(const char *address, int kind, bool ok, bool is_coordinator, int id,
                            const std::string &key, const std::string &value) {
   Writing writing;
-  if (is_full()) return;
+  if (!may_log(value.size())) return;
   record(RESULT, 8), put_bytes(address, 6), put_number(kind), put_number(ok);
   put_number(is_coordinator), put_number(id), put_text(key), put_text(value), put_callers();
 }
@@ -500,8 +565,8 @@ int main(int, char **arguments) {
   const int to = is_replay ? open("/dev/null", O_WRONLY) : setting("RINGSCOPE_TO");
   in = reserve(ROOM), out = reserve(ROOM), arrivals = (Arrival *)reserve(ROOM);
   slots = (Slot *)reserve(ROOM / 16);
-  rlimit memory = {3ull << 30, 3ull << 30}, core = {0, 0};
-  if (!is_under_tool) setrlimit(RLIMIT_AS, &memory);
+  rlimit core = {0, 0};
+  limit_memory(MAX_MEMORY);
   setrlimit(RLIMIT_CORE, &core);
 
   static Printer printer;
@@ -516,7 +581,8 @@ int main(int, char **arguments) {
   signal(SIGPIPE, SIG_IGN);
   for (int one : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT, SIGPROF}) sigaction(one, &action, 0);
   std::set_terminate(on_terminate);
-  sample(0);  // loads the unwinder while the heap is sound
+  parent = getppid(), megabytes_taken();
+  sample(0, samples[0]);  // loads the unwinder while the heap is sound
   itimerval alarms = {{0, ALARM_MICROSECONDS}, {0, ALARM_MICROSECONDS}};
   if (!(is_replay && setting("RINGSCOPE_PATIENT"))) setitimer(ITIMER_PROF, &alarms, 0);
 

@@ -19,6 +19,7 @@
 
 // After a jump out of a handler that does not restore them, macOS never uses the signal stack again.
 const int SAVES_SIGNALS = 1;
+const long MAXRSS_OF_MEGABYTE = 1 << 20;
 
 #define REPLACE_FAILED_ASSERTION(text) \
   REPLACE(void, __assert_rtn, (const char *, const char *, int, const char *text))
@@ -46,6 +47,9 @@ inline int stack_of(void *context, char *top, void **frames, int room) {
   return depth;
 }
 
+// Returns which of these frames a signal has interrupted.
+inline int interrupted_in(void **, int) { return 0; }
+
 template <void (*print)(const char *, size_t)> FILE *file_that_calls() {
   return funopen(0, 0, [](void *, const char *text, int size) { return print(text, size), size; }, 0, 0);
 }
@@ -66,6 +70,7 @@ inline void restart_with_fixed_addresses(char **arguments) {
 #include <sys/personality.h>
 
 const int SAVES_SIGNALS = 0;  // which spares a system call for each of the student's calls
+const long MAXRSS_OF_MEGABYTE = 1 << 10;
 
 #define REPLACE_FAILED_ASSERTION(text) \
   REPLACE(void, __assert_fail, (const char *text, const char *, unsigned, const char *))
@@ -79,6 +84,13 @@ inline uint32_t offset_in_program(void *address) {
 
 // The C library has no frame pointers, but its unwinder passes through signals.
 inline int stack_of(void *, char *, void **frames, int room) { return backtrace(frames, room); }
+
+// The frames begin with those of the handler, and one of the system that returns from it.
+inline int interrupted_in(void **frames, int depth) {
+  int handlers = 0;
+  while (handlers < depth && offset_in_program(frames[handlers])) handlers++;
+  return handlers + 1;
+}
 
 template <void (*print)(const char *, size_t)> FILE *file_that_calls() {
   cookie_io_functions_t functions = {};

@@ -1,0 +1,117 @@
+"""Finds in the driver's answers that a student's C++ has run away; see `nodes.runaway`."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from functools import cache
+from typing import Any
+
+from ringscope.emulnet.message import Envelope
+from ringscope.events import Caller, NodeFailed, RunLimit
+from ringscope.nodes.cpp import wire
+from ringscope.nodes.cpp.code import UNNAMED, CppCode
+from ringscope.nodes.cpp.lines import Place
+from ringscope.nodes.cpp.messages import CppMessage
+from ringscope.nodes.runaway import LINE_BYTES, Allowance, Deed
+
+_SENDS, _LOGS = (wire.SENT, wire.REFUSED), (wire.TEXT, wire.MEMBER, wire.RESULT)
+#: Code that has taken so many megabytes when its time is up has spent that time on memory.
+_MUCH_MEMORY = 300
+
+
+class RunawayWatch:
+    """Counts what the peers of one run send and log; `scale`: see `scale_of`."""
+
+    def __init__(self, code: CppCode, scale: int) -> None:
+        self._code = code
+        self._sent, self._logged = Allowance("messages", scale), Allowance("log", scale)
+
+    def end_tick(self) -> None:
+        """Begin to count for the next tick."""
+        self._sent.end_tick()
+        self._logged.end_tick()
+
+    def find_stop(
+        self,
+        now: int,
+        calls: Sequence[wire.Call],
+        inboxes: Mapping[int, Sequence[Envelope[Any]]],
+        records: Sequence[wire.Record],
+    ) -> NodeFailed | None:
+        """Count the `records` that answer `calls`; return why the run has to stop, if it has to."""
+        if not records:
+            return None
+        kinds, sent, logged = [one[0] for one in records], self._sent, self._logged
+        sent.room -= kinds.count(wire.SENT) + kinds.count(wire.REFUSED)
+        logged.room -= kinds.count(wire.MEMBER)
+        if wire.TEXT in kinds or wire.RESULT in kinds:
+            texts = (one[-2] for one in records if one[0] in (wire.TEXT, wire.RESULT))
+            logged.room -= sum(1 + len(text) // LINE_BYTES for text in texts)
+        what = records[-1][1] if kinds[-1] == wire.STOPPED else None
+        if what in (wire.NO_TIME, wire.NO_MEMORY):
+            number = next(one[1] for one in reversed(records) if one[0] == wire.CALL)
+            return self._exhausted(now, calls[number], *records[-1][1:])
+        for allowance, counted, is_full, excess in (
+            (sent, _SENDS, what == wire.NETWORK_FULL, _NETWORK_FULL),
+            (logged, _LOGS, what == wire.LOG_FULL, ""),
+        ):
+            if is_full or allowance.room < 0:
+                allowance.deeds += self._deeds(now, calls, inboxes, records, counted)
+                if allowance.is_spent or (is_full and allowance.deeds):
+                    return allowance.failure(now, self._code, excess if is_full else "")
+        return None
+
+    def _deeds(
+        self,
+        now: int,
+        calls: Sequence[wire.Call],
+        inboxes: Mapping[int, Sequence[Envelope[Any]]],
+        records: Sequence[wire.Record],
+        counted: Sequence[int],
+    ) -> Iterator[Deed]:
+        code, peer, call, handled = self._code, 0, (0, 0, 0), ""
+        places = cache(lambda stack: _callers(code.lines.of(stack)))
+        for record in records:
+            if record[0] == wire.CALL:
+                _, number, place = record
+                peer, call = calls[number][1], (now, calls[number][0], place)
+                handled = (_named(inboxes[peer][-1 - place][2]) or "messages") if place >= 0 else ""
+            elif record[0] in counted:
+                is_sent = record[0] == wire.SENT
+                kind = _named(CppMessage(code, record[2], record[3], b"", 0)) if is_sent else ""
+                yield Deed(peer, kind, places(record[-1]), call, handled)
+
+    def _exhausted(
+        self, now: int, call: wire.Call, what: int, megabytes: int, stacks: Sequence[bytes]
+    ) -> NodeFailed:
+        lines = self._code.lines
+        places, count = lines.busiest(stacks)
+        line = lines.quote(places[0]) if places else wire.FUNCTIONS[call[0]]
+        has_taken_memory = what == wire.NO_MEMORY or megabytes >= _MUCH_MEMORY
+        limit: RunLimit = "memory" if has_taken_memory else "time"
+        if what == wire.NO_MEMORY:
+            text = (
+                f"The peers have used up their memory, and {line} failed for lack of it. Another "
+                "line may have taken it."
+            )
+        else:
+            took = f"have taken {megabytes:,} MB of memory, and " if has_taken_memory else ""
+            text = (
+                f"The peers {took}have used up their processor time. Of the last {len(stacks)} "
+                f"samples, {count} were in {line}. On a faster machine they may get further."
+            )
+        file, number, function = places[0] if places else (self._code.name, 0, line)
+        callers = _callers(places[1:])
+        return NodeFailed(now, call[1], file, number, function, "", text, callers, limit=limit)
+
+
+_NETWORK_FULL = (
+    f"The peers sent more messages in one tick than the {wire.MAX_SENT:,} that the course's "
+    "network holds."
+)
+
+
+def _named(message: CppMessage) -> str:
+    return "" if (kind := message.kind) in UNNAMED else kind
+
+
+def _callers(places: Sequence[Place]) -> tuple[Caller, ...]:
+    return tuple(Caller(*one) for one in dict.fromkeys(places))

@@ -1,0 +1,74 @@
+"""A node of an assignment that floods the network is stopped, except in a grade book."""
+
+from pathlib import Path
+
+import pytest
+
+from ringscope.course.campaign import grade_seed
+from ringscope.grader.programs import node_main
+from ringscope.history.node_errors import NodeErrors
+from ringscope.scenario.with_node import course_scenarios, node_code, parse_with_node
+from ringscope.simulation.inputs import RunInputs
+
+NODE = """from ringscope import Node
+
+class Mine(Node):
+    def start(self):
+        self.members = dict.fromkeys(self.peers)
+
+    def tick(self):
+        {tick}
+
+    def on_hello(self, sender):
+        {hello}
+"""
+HELLO = 'self.send(self.peers, "hello")'
+
+
+def written(tmp_path: Path, tick: str, hello: str = "pass") -> Path:
+    (file := tmp_path / "mine.py").write_text(NODE.format(tick=tick, hello=hello), "utf-8")
+    return file
+
+
+def errors_of(file: Path, settings: str = "MAX_NNB: 10") -> NodeErrors:
+    scenario = parse_with_node(f"{settings}\nTICKS: 45\n", "test", "test", node_code(file))
+    RunInputs.of(scenario).play([errors := NodeErrors()])
+    return errors
+
+
+def test_a_flood_is_named_with_its_line_and_what_each_message_causes(tmp_path):
+    scenarios = course_scenarios(node_code(written(tmp_path, HELLO, HELLO)))
+    [check] = grade_seed(scenarios[:1], 1).properties
+    [cause] = check.explanation.defects
+    assert (cause.id, cause.place) == ("flood", "mine.py:11")
+    assert 'arriving "hello", each of which caused 10' in cause.finding
+    assert "The points are those up to the stop" in check.reason
+
+
+@pytest.mark.parametrize(
+    ("times", "settings", "is_stopped"),
+    [
+        (14, "MAX_NNB: 10", False),
+        (17, "MAX_NNB: 10", True),
+        (17, "MAX_NNB: 11", False),
+        (17, "MAX_NNB: 10\nRULES: 9", False),
+    ],
+)
+def test_the_limit_grows_with_the_group_and_spares_old_runs(tmp_path, times, settings, is_stopped):
+    file = written(tmp_path, f"for _ in range({times}): {HELLO}")
+    assert bool(errors_of(file, settings).stop) == is_stopped
+
+
+def test_the_second_endless_loop_stops_the_run(tmp_path):
+    errors = errors_of(written(tmp_path, "while self.now > 5: pass"))
+    assert [one.limit for one in errors.events] == [None, "time"]
+    assert errors.text.endswith("Ringscope stopped all peers at tick 6.")
+
+
+def test_a_grade_book_plays_a_flood_to_its_end(tmp_path, monkeypatch):
+    file = written(tmp_path, f"for _ in range(18 * (self.now < 50)): {HELLO}")
+    (conf := tmp_path / "short.conf").write_text("MAX_NNB: 10\nTICKS: 60\nAT 55 FAIL 2\n", "utf-8")
+    assert errors_of(file).stop
+    monkeypatch.chdir(tmp_path)
+    node_main.play(str(file), "1", str(conf))
+    assert "Node failed at time=55" in Path("dbg.log").read_text("utf-8")
