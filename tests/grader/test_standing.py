@@ -10,6 +10,7 @@ from tests.server.conftest import application
 from ringscope.cli import main
 from ringscope.grader import standing_of
 from ringscope.scenario.with_node import node_code
+from ringscope.server.runtime import ClientDisconnectedError
 from ringscope.server.web.factory import Config
 from ringscope.testcases import NODES_DIR
 
@@ -78,3 +79,39 @@ def test_a_server_renews_it_at_each_save(tmp_path):
             server.standings.tell(said.append)
         assert [answer["next"]["title"] in text for text in said] == [True]
         assert client.get("/api/nodes/raft/standing").status_code == 404
+
+
+def test_a_newer_save_abandons_the_grading_of_the_older_one(tmp_path, monkeypatch):
+    (file := tmp_path / "mine.py").write_text(DETECTOR, "utf-8")
+    with application(Config(tmp_path / "instance", files=(file,))) as client:
+        server, wishes = client.application.extensions["ringscope"], []
+
+        def meets_a_save(task, topic, wanted):
+            wishes.append(wanted())
+            file.write_text(HEARS, "utf-8")
+            server.files.refresh()
+            wishes.append(wanted())
+            raise ClientDisconnectedError
+
+        with monkeypatch.context() as patch:
+            patch.setattr(server.workers, "results", meets_a_save)
+            old = client.get("/api/nodes/mine/standing")
+        assert wishes == [True, False]
+        assert (old.status_code, old.json["type"].rpartition(":")[2]) == (409, "outdated")
+        assert client.get("/api/nodes/mine/standing").status_code == 200
+
+
+def test_a_grading_that_took_too_long_is_told_and_not_tried_again(tmp_path, monkeypatch):
+    (file := tmp_path / "mine.py").write_text(DETECTOR, "utf-8")
+    with application(Config(tmp_path / "instance", files=(file,))) as client:
+        server, tries, said = client.application.extensions["ringscope"], [], []
+
+        def takes_too_long(task, topic, wanted):
+            tries.append(task)
+            raise ClientDisconnectedError
+
+        monkeypatch.setattr(server.workers, "results", takes_too_long)
+        assert client.get("/api/nodes/mine/standing").status_code == 422
+        server.standings.tell(said.append)
+        assert len(tries) == 1
+        assert "mine.py could not be graded. The check of the node has not ended" in said[0]

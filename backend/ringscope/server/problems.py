@@ -27,6 +27,7 @@ ProblemKind = Literal[
     "not-done",
     "not-yours",
     "nothing-to-undo",
+    "outdated",
     "shipped-scenario",
     "too-large",
     "unknown-grading",

@@ -129,7 +129,7 @@ def create_services(
     runs.publisher = broadcast = Broadcaster(runs.get_viewable, sender, runtime)
     # This folder is emptied, so it has a name that no folder of the user has.
     logs = LogGradings(storage.logs, library, workers, limits, folder / "ringscope.uploads")
-    checks = NodeChecks(workers, limits, runtime)
+    checks = NodeChecks(workers, limits, runtime, files)
     return Services(
         limits,
         runtime,

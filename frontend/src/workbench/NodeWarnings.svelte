@@ -21,8 +21,11 @@
     if (!hasNode) return;
     readDeterminism(run.id).then(
       (answer) => (difference = answer.difference),
-      (error: ApiError) =>
-        (difference = error.problem.status ? `The node could not be played twice. ${error.message}` : null),
+      (error: ApiError) => {
+        const isOutdated = error.problem.type.endsWith(":outdated");
+        difference =
+          error.problem.status && !isOutdated ? `The node could not be played twice. ${error.message}` : null;
+      },
     );
   });
 </script>

@@ -38,7 +38,7 @@ def read_review(server: Services, run: RunId) -> Remarks:
     """Read what `make` and the course's script would make of the C++ of a run."""
     if (code := server.runs.find(run).inputs.scenario.code) is None:
         return Remarks("", (), ())
-    return server.checks.result(review_node(code.reference))
+    return server.checks.result(review_node(code.reference), code)
 
 
 class DebugCommand(msgspec.Struct, frozen=True):

@@ -66,9 +66,9 @@ class Determinism(msgspec.Struct, frozen=True):
 def check_determinism(server: Services, run: RunId) -> Determinism:
     """Play the beginning of a run twice, to find out whether its node has chance of its own."""
     inputs = server.runs.find(run).inputs
-    if inputs.scenario.code is None:
+    if (code := inputs.scenario.code) is None:
         return Determinism(None)
-    return Determinism(server.checks.result(play_twice(replace(inputs, lines=()))))
+    return Determinism(server.checks.result(play_twice(replace(inputs, lines=())), code))
 
 
 class NodeScenario(msgspec.Struct, frozen=True):
@@ -127,4 +127,4 @@ def check_exercise(
             f"`ringscope serve {exercise.node}.py`",
             "no-code",
         )
-    return server.checks.result(play_step(exercise.steps[step - 1], code.reference))
+    return server.checks.result(play_step(exercise.steps[step - 1], code.reference), code)

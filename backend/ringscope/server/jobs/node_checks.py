@@ -1,14 +1,20 @@
 """Checks of users' nodes.  They play whole runs of slow code, so a worker process does them."""
 
-from collections.abc import Iterator
+from collections import defaultdict
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, nullcontext, suppress
+from threading import Lock
 from typing import TypeVar
 
+from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.loading.files import find_node
 from ringscope.server.jobs.task import Task, TaskContext, task
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.limits import ServerLimits
-from ringscope.server.problems import invalid
+from ringscope.server.problems import ProblemError, invalid, problem_error
 from ringscope.server.runtime import ClientDisconnectedError, Runtime
+from ringscope.server.storage.served_files import ServedFiles
+from ringscope.server.wire import Problem
 from ringscope.simulation.determinism import THOROUGH_TURNS, find_luck, find_nondeterminism
 from ringscope.simulation.inputs import RunInputs
 from ringscope.teaching.lessons.exercise import ExerciseStep
@@ -18,6 +24,14 @@ T = TypeVar("T")
 
 #: Results in memory.
 _MAX_RESULTS = 200
+
+
+class OutdatedError(ProblemError):
+    """A newer version of a node has been saved while an older one was checked."""
+
+    def __init__(self) -> None:
+        detail = "A newer version of the node has been saved; ask about that one."
+        super().__init__(409, "Not now", detail, "outdated")
 
 
 @task("checks")
@@ -34,25 +48,48 @@ def play_step(context: TaskContext, step: ExerciseStep, node: str) -> Iterator[S
 
 
 class NodeChecks:
-    """Runs each check once."""
+    """Runs each check once, and only as long as no newer version of its node has been saved."""
 
-    def __init__(self, workers: WorkerPool, limits: ServerLimits, runtime: Runtime) -> None:
-        self._workers, self._limits, self._runtime = workers, limits, runtime
+    def __init__(
+        self, workers: WorkerPool, limits: ServerLimits, runtime: Runtime, files: ServedFiles
+    ) -> None:
+        self._workers, self._limits, self._runtime, self._files = workers, limits, runtime, files
         self._results = TaskContext(runtime.now, _MAX_RESULTS)
+        # A check that is abandoned ends its process, so the next one must not wait inside that.
+        self._locks = defaultdict[str, AbstractContextManager[object]](Lock)
 
-    def result(self, check: Task[T]) -> T:
-        """Return the result of `check`; raises `ProblemError` if it takes too long."""
-        return self._results.cached(repr(check), lambda: self._run(check))
+    def result(self, check: Task[T], code: NodeCode) -> T:
+        """Return the result of a `check` of `code`; whoever asks second waits for the same one.
 
-    def _run(self, check: Task[T]) -> T:
+        Raises `ProblemError` if it takes too long, and `OutdatedError` after a newer save.
+        """
+        key, served = repr(check), self._files.find_code(code.name)
+
+        def is_outdated() -> bool:
+            return self._files.find_code(code.name) not in (served, code)
+
+        with nullcontext() if key in self._results else self._locks[check.kind]:
+            result = self._results.cached(key, lambda: self._run(check, is_outdated))
+        if isinstance(result, Problem):
+            raise problem_error(result)
+        return result
+
+    def _run(self, check: Task[T], is_outdated: Callable[[], bool]) -> T | Problem:
+        """Return the result, or the problem that another try would only meet again."""
         now, seconds = self._runtime.now, self._limits.check_seconds
         end = now() + seconds
-        try:
-            [result] = self._workers.results(check, "nodes", wanted=lambda: now() < end)
-        except ClientDisconnectedError:
-            raise invalid(
-                f"the check of the node has not ended after {seconds:g} seconds; does a handler "
-                "wait, or does each message cause several more?",
-                "too-large",
-            ) from None
-        return result
+
+        def is_wanted() -> bool:
+            return now() < end and not is_outdated()
+
+        with suppress(ClientDisconnectedError):
+            if is_wanted():
+                [result] = self._workers.results(check, "nodes", wanted=is_wanted)
+                return result
+        if is_outdated():
+            raise OutdatedError
+        return invalid(
+            f"the check of the node has not ended after {seconds:g} seconds; does a handler "
+            "wait, or compute for long in each tick?",
+            "too-large",
+        ).problem

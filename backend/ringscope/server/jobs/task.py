@@ -26,6 +26,9 @@ class TaskContext:
         self._max_cached = max_cached
         self._cache: dict[Hashable, Any] = {}  # the most recently used value comes last
 
+    def __contains__(self, key: Hashable) -> bool:
+        return key in self._cache
+
     def cached(self, key: Hashable, make: Callable[[], T]) -> T:
         """Return the value that an earlier task cached under `key`, else that of `make`."""
         value: T = self._cache.pop(key) if key in self._cache else make()
