@@ -98,6 +98,17 @@ def test_memory_that_was_never_set_is_a_possible_reason(invoke: Invoke, mine: Pa
     assert "A possible reason is an error of memory. mine may give" in comparison(invoke)
 
 
+def test_the_result_of_a_send_is_a_possible_reason_under_loss(invoke: Invoke, mine: Path) -> None:
+    edited(mine, "MP1Node.cpp", "  net->ENsend", "  has_seen_loss |= !net->ENsend")
+    edited(mine, "MP1Node.cpp", "const int TREMOVE", "bool has_seen_loss;\nconst int TREMOVE")
+    line = line_of(
+        edited(mine, "MP1Node.cpp", OVERDUE, "if (has_seen_loss) " + OVERDUE),
+        "ENsend",
+        "MP1Node.cpp",
+    )
+    assert f"MP1Node.cpp:{line} uses the result" in comparison(invoke, "msgdropsinglefailure")
+
+
 @pytest.mark.parametrize(
     ("code", "why"), [("for (;;);", "takes over 2 seconds"), ("no C++", "does not build")]
 )

@@ -158,6 +158,19 @@ def test_the_course_crashes_a_peer_after_its_turn() -> None:
     assert crash.tick == max(sent) == 100
 
 
+@pytest.mark.parametrize(
+    ("rules", "greeted"), [(9, [(1, 4), (2, 5)]), (10, [(1, 4), (2, 5), (3, 9)])]
+)
+def test_a_message_waits_for_a_peer_that_starts_later(tmp_path: Path, rules, greeted) -> None:
+    greets = "== 1;\n  if (member->inGroup) for (int id : {4, 5, 9}) send(id, GOSSIP);"
+    folder = edited(tmp_path / "mine", "MP1Node.cpp", "== 1;", greets)
+    edited(folder, "MP1Node.cpp", "free(gossip);", 'if (!gossip->count) puts("hello");')
+    scenario = scenario_of(folder, f"RULES: {rules}", ticks=6, peers=9)
+    assert [(one.tick, one.peer) for one in events_of(scenario, NodePrinted)] == greeted
+    answer = WhyMessage("0m2").answer(RunInputs.of(scenario).rerun()).answer
+    assert ("Peer 9 ran nodeLoop" if rules == 10 else "had not started") in answer
+
+
 def test_restarts_pauses_and_leaving() -> None:
     timeline = (
         "AT 58 FAIL 2\nAT 59 RESTART 2 KEEP\nAT 60 PAUSE 3 UNTIL 65\nAT 70 LEAVE 4\nAT 71 JOIN 6"

@@ -4,11 +4,13 @@ If it does not, the difference is named as far as there is evidence.
 """
 
 import os
+import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from io import BytesIO
 from itertools import islice
 from pathlib import Path
+from posixpath import basename
 from typing import NamedTuple
 
 from ringscope.course.campaign import grade_seed
@@ -19,9 +21,10 @@ from ringscope.grader.logs.log_file import read_log_file
 from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.intake import IntakeError, open_tree
 from ringscope.nodes.cpp.code import CppCode
-from ringscope.nodes.cpp.hand_in import changes_of_the_run
+from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES, changes_of_the_run
 from ringscope.nodes.cpp.jobs import CompilerError
 from ringscope.nodes.cpp.own_program import MAX_SECONDS, build_program, read_program, run_program
+from ringscope.nodes.cpp.text import without_comments
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.phrasing import join_words, pluralize, verb
 from ringscope.scenario import Scenario, ScenarioError
@@ -33,6 +36,7 @@ from ringscope.testcases import Named, shipped
 RUNS, _SECONDS = 8, 0.7
 #: The most changes of the framework that are named.
 _NAMED = 4
+_RESULT_OF_SEND = re.compile(r"(?:[=(!<&|]|\breturn\b)\s*[\w>.-]+\bENsend\b")
 _NOT_COMPARED = "It is not compared with its own Application"
 
 
@@ -41,7 +45,7 @@ class _TooLongError(Exception):
 
 
 class _Samples(NamedTuple):
-    """The points of one scenario, out of `max`; the first of `live` is the one to explain."""
+    """The points of one scenario, out of `max`, in several runs with each driver."""
 
     scenario: Scenario
     max: int
@@ -51,11 +55,10 @@ class _Samples(NamedTuple):
     @property
     def is_beyond_chance(self) -> bool:
         """Whether the own program earns more too regularly for the seeds to explain it."""
-        live, own = (
-            wilson_interval(sum(points > self.live[0] for points in one), len(one))
-            for one in (self.live, self.own)
+        is_always = min(self.own) > max(self.live)
+        return is_always or any(
+            _rate(self.own, least)[0] > _rate(self.live, least)[1] for least in self.own
         )
-        return min(self.own) > max(self.live) or own[0] > live[1]
 
     @property
     def is_chance(self) -> bool:
@@ -73,6 +76,11 @@ class _Samples(NamedTuple):
         return (
             f"{min(points)} to {max(points)}/{self.max} ({points.count(self.max)} of {runs} full)"
         )
+
+
+def _rate(sample: Sequence[int], least: int) -> tuple[float, float]:
+    """Return the 95 % interval of the share of runs with at `least` these points."""
+    return wilson_interval(sum(points >= least for points in sample), len(sample))
 
 
 def compare_with_own(runs: Sequence[RunName], reports: Sequence[Report]) -> Iterator[str]:
@@ -137,11 +145,25 @@ def _reasons(differing: Sequence[_Samples], sources: NodeSources) -> Iterator[st
             "not as in the editions of the course that Ringscope knows. The course grades with "
             "its own files."
         )
+    if any(one.scenario.drop_messages for one in others):
+        evidence += islice(_results_of_sends(sources), 1)
     if luck := find_luck(others[0].scenario):
         evidence.append(f"A possible reason is an error of memory. {luck}")
     if open_ones := [one.scenario.name for one in others if not one.is_beyond_chance]:
         evidence.append(f"In {join_words(open_ones)} it may be chance; try --seeds 1-50.")
     yield from evidence or ["The reason is not known."]
+
+
+def _results_of_sends(sources: NodeSources) -> Iterator[str]:
+    """Yield a sentence for each use; Ringscope decides the fate of a message after the turn."""
+    for file, text in sorted(sources.modules.items()):
+        code = without_comments(text) if basename(file) in SUBMITTED_FILES else ""
+        for found in _RESULT_OF_SEND.finditer(code):
+            line = code.count("\n", 0, found.end()) + 1
+            yield (
+                f"A possible reason: {file}:{line} uses the result of ENsend, which is 0 for a "
+                "lost message in the course, and not here."
+            )
 
 
 def _changed_conf(folder: Path, program: Path, scenario: Scenario, live: int) -> Iterator[str]:

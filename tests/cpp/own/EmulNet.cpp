@@ -6,7 +6,8 @@ EmulNet::EmulNet(Params *p) : par(p) {}
 EmulNet::~EmulNet() {}
 
 int EmulNet::ENsend(Address *, Address *to, char *data, int size) {
-  if (!par->dropmsg || rand() % 10) inboxes[to->id()].emplace_back(data, size);
+  if (par->dropmsg && rand() % 10 == 0) return 0;
+  inboxes[to->id()].emplace_back(data, size);
   return size;
 }
 

@@ -1,8 +1,11 @@
 """What the course's driver does differently, for the peers that are written for it."""
 
 from abc import abstractmethod
+from bisect import bisect_left
 from collections.abc import Mapping
 from typing import Any
+
+import numpy as np
 
 from ringscope.emulnet.course_net import CourseNet
 from ringscope.emulnet.layer_queue import PeerMask
@@ -13,6 +16,7 @@ from ringscope.faults.fault import Fault
 from ringscope.faults.peers import Crash
 from ringscope.protocol.membership.lists import DOWN
 from ringscope.scenario import Scenario
+from ringscope.scenario.rules import KEPT_UNTIL_START
 from ringscope.simulation.hosts.host import Host, Inbox, NodeT
 from ringscope.simulation.member_lists import MemberLists, TickResults
 
@@ -22,11 +26,16 @@ class CourseHost(Host[NodeT]):
 
     The course's driver crashes a peer after its turn, and the points of a student's program can
     depend on that last heartbeat.  So the crashes of the course's schedule are deferred.
+
+    The course's network keeps a message until its target fetches it, and a peer first does that in
+    the tick after its start.  So a greeting to all addresses reaches those that start later, too.
     """
 
     def __init__(self, scenario: Scenario, group: MemberLists) -> None:
         super().__init__(scenario.capabilities, group)
         self._has_course_schedule, self._defers_crashes = scenario.has_course_schedule, False
+        early = range(1, scenario.peers + 1) if scenario.rules >= KEPT_UNTIL_START else ()
+        self._start_ticks = [*map(scenario.start_tick, early)]
 
     @staticmethod
     def new_network(scenario: Scenario) -> CourseNet:
@@ -59,7 +68,7 @@ class CourseHost(Host[NodeT]):
     ) -> TickResults:
         """See `Host.own_membership_turns`."""
         is_up = self.group.state != DOWN
-        arrival, arriving = network.deliver_gossip(now, resting)
+        arrival, arriving = network.deliver_gossip(now, self._not_fetching(now, resting))
         if trace and arrival:
             for event in hold_events(now, "membership", arrival):
                 self.emit(event)
@@ -71,3 +80,11 @@ class CourseHost(Host[NodeT]):
         network.send_gossip(now, self.membership_turns(now, inboxes))
         queue, received = network.membership, sum(map(len, inboxes.values()))
         return TickResults([[queue.sent, received, queue.lost]], {})
+
+    def _not_fetching(self, now: int, resting: PeerMask | None) -> PeerMask | None:
+        """Return the peers whose messages wait: those that rest, or have yet to start."""
+        if not self._start_ticks or now > self._start_ticks[-1]:
+            return resting
+        mask = np.zeros(len(self.group.state), np.bool_) if resting is None else resting.copy()
+        mask[bisect_left(self._start_ticks, now) : len(self._start_ticks)] = True
+        return mask
