@@ -49,8 +49,8 @@ class _Samples(NamedTuple):
 
     scenario: Scenario
     max: int
-    live: Sequence[int]
-    own: Sequence[int]
+    live: Sequence[float]
+    own: Sequence[float]
 
     @property
     def is_beyond_chance(self) -> bool:
@@ -69,7 +69,7 @@ class _Samples(NamedTuple):
         live, own = (self._describe(one) for one in (self.live, self.own))
         return f"In {self.scenario.name} it earns {live} here, and {own} with its own Application."
 
-    def _describe(self, points: Sequence[int]) -> str:
+    def _describe(self, points: Sequence[float]) -> str:
         runs = pluralize(len(points), "run")
         if min(points) == max(points):
             return f"{points[0]}/{self.max} ({runs})"
@@ -78,7 +78,7 @@ class _Samples(NamedTuple):
         )
 
 
-def _rate(sample: Sequence[int], least: int) -> tuple[float, float]:
+def _rate(sample: Sequence[float], least: float) -> tuple[float, float]:
     """Return the 95 % interval of the share of runs with at `least` these points."""
     return wilson_interval(sum(points >= least for points in sample), len(sample))
 
@@ -166,7 +166,7 @@ def _results_of_sends(sources: NodeSources) -> Iterator[str]:
             )
 
 
-def _changed_conf(folder: Path, program: Path, scenario: Scenario, live: int) -> Iterator[str]:
+def _changed_conf(folder: Path, program: Path, scenario: Scenario, live: float) -> Iterator[str]:
     """Yield a sentence if the folder's file of this scenario always earns more than `live`."""
     usual = ["", *("".join(line.split()) for line in scenario.text.splitlines())]
     for name, file in open_tree(folder).files.items():
@@ -201,7 +201,9 @@ def _has_lost(scenario: Scenario, reports: Sequence[Report]) -> bool:
     return any((one := _section(scenario, report)).total < one.max for report in reports)
 
 
-def _sample(points: Callable[[int], int], seeds: Iterable[int] = range(1, RUNS + 1)) -> list[int]:
+def _sample(
+    points: Callable[[int], float], seeds: Iterable[int] = range(1, RUNS + 1)
+) -> list[float]:
     """Return the points with the first seed, and with the others while `_SECONDS` last."""
     found, end = [], sum(os.times()[:4]) + _SECONDS
     for seed in seeds:
@@ -211,11 +213,11 @@ def _sample(points: Callable[[int], int], seeds: Iterable[int] = range(1, RUNS +
     return found
 
 
-def _live_points(scenario: Scenario, seed: int) -> int:
+def _live_points(scenario: Scenario, seed: int) -> float:
     return _section(scenario, grade_seed([scenario], seed)).total
 
 
-def _own_points(program: Path, scenario: Scenario, conf: bytes, seed: int) -> int:
+def _own_points(program: Path, scenario: Scenario, conf: bytes, seed: int) -> float:
     if (run := run_program(program, conf, seed)) is None:
         raise _TooLongError
     if ProgramTest(scenario).punishes_crash and (run.has_crashed or not run.log):
