@@ -99,8 +99,8 @@ def grade(
                 click.echo(f"To run, export or ask why, name a run like this: {words}")
         else:
             print_summary(reports, names)
-        print_comparisons(standings, reports)
         if elsewhere := scenarios[0].capabilities.words.official_grade:
+            print_comparisons(standings, reports)
             click.echo(elsewhere)
         click.echo(summary_of(reports))
     broken = ((one.seed, c) for one in reports for c in one.properties if c.passed is False)

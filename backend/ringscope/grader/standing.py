@@ -131,7 +131,7 @@ def comparison_of(
     """
     is_lost = any(one.points < one.max for one in standing.scenarios)
     is_worth_it = not (standing.next and standing.next.kind in ("start", "stop"))
-    if is_lost and is_worth_it and runs[0].scenario.capabilities.is_remote:
+    if is_lost and is_worth_it:
         from ringscope.grader.own_application import compare_with_own
 
         yield from compare_with_own(runs, reports)
