@@ -73,10 +73,10 @@ def test_the_staffs_mp1_lowers_no_grade_and_is_not_quoted():
     for worse in "// create", BROKEN:
         write("staff", MP1Node_cpp=worse)
         grade = graded("--staff-mp1", "staff")
-        assert (grade.points, grade.staff_mp1, grade.doubt) == (50, False, "")
+        assert (grade.points, grade.staff_mp1, bool(grade.doubt)) == (50, False, worse == BROKEN)
     Path("class/ann/MP1Node.cpp").unlink()
     grade = graded("--staff-mp1", "staff")
-    assert "the staff's MP1 does not build" in grade.doubt
+    assert "the staff's MP1 must build" in grade.doubt
     assert "quoted" not in repr(grade)
 
 

@@ -62,6 +62,7 @@ from ringscope.grader.programs.sandbox import (
 )
 from ringscope.grader.programs.staff_mp1 import (
     better_grade,
+    doubted,
     explained,
     home_of_mp1,
     is_blank,
@@ -247,9 +248,13 @@ class Batch:
         folder = self.base / str(number)
         grades = self._grades_of(submission, folder)
         has_store = submission.kind == "mp2" and SOLUTION["mp2"] in submission.files
+        has_store &= not submission.is_node
         if self._staff_mp1 and has_store and grades[0].points < grades[0].max:
-            lent = self._grades_of(with_staff_mp1(submission, self._staff_mp1), folder)
-            grades = [better_grade(grades[0], lent[0], self._staff_mp1)]
+            [lent] = self._grades_of(with_staff_mp1(submission, self._staff_mp1), folder)
+            grade = better_grade(grades[0], lent)
+            # Without a skeleton, the student's changes to the framework may be to blame.
+            is_on_staff = grade.staff_mp1 or self._skeleton
+            grades = [doubted(grade, lent, self._staff_mp1) if is_on_staff else grade]
         if folder in self._recalled and folder not in self._played:
             self.unchanged.append(submission.name)
         return grades

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from ringscope.grader.causes import defects
 from ringscope.grader.logs.grade import without_points
 from ringscope.grader.programs.own_tests import HIDDEN
-from ringscope.grader.programs.program import ProgramRun
+from ringscope.grader.programs.program import Build, ProgramRun
 from ringscope.grader.programs.program_grade import ProgramGrade, ProgramResults
 from ringscope.grader.programs.submissions import Files, Submission
 from ringscope.grader.programs.workspace import included_files, source_text
@@ -91,9 +91,7 @@ def explained(store: Submission, files: Files, found: ProgramResults) -> Program
     """
     built = found.build
     if store.lent:
-        warnings = tuple(one for one in built.warnings if not _is_about(one, store.lent))
-        lines = tuple(_without_quotes(built.last_lines, store.lent))
-        return replace(found, build=built._replace(warnings=warnings, last_lines=lines))
+        return replace(found, build=_silent_about(built, store.lent))
     if CPP_MAIN not in files and "MP1Node." in built.error:
         checks = without_points(found.unbuilt, defects.AN_MP1, _NOT_HANDED_IN, [_CURE]).checks
         built = built._replace(reason=f"{_NOT_HANDED_IN}, and a store needs an MP1", error="")
@@ -103,7 +101,15 @@ def explained(store: Submission, files: Files, found: ProgramResults) -> Program
     seen = "the MP1 is the blank template" if CPP_MAIN in store.files else _NOT_HANDED_IN
     runs = {name: [_blaming(one, seen) for one in done] for name, done in found.runs.items()}
     notes = [f"The store has no MP1: {seen}. {_CURE}", *found.notes]
-    return replace(found, runs=runs, notes=notes, lacks_mp1=True)
+    built = _silent_about(built, _MP1_FILES)
+    return replace(found, build=built, runs=runs, notes=notes, lacks_mp1=True)
+
+
+def _silent_about(built: Build, names: Collection[str]) -> Build:
+    """Return a build without warnings about files that the student has not written, or quotes."""
+    warnings = tuple(one for one in built.warnings if not _is_about(one, names))
+    lines = tuple(_without_quotes(built.last_lines, names))
+    return built._replace(warnings=warnings, last_lines=lines)
 
 
 def _blaming(run: ProgramRun, seen: str) -> ProgramRun:
@@ -128,21 +134,32 @@ def _without_quotes(lines: Sequence[str], secret: Collection[str]) -> Iterator[s
             yield line
 
 
-def better_grade(own: ProgramGrade, lent: ProgramGrade, staff: Files) -> ProgramGrade:
+def better_grade(own: ProgramGrade, lent: ProgramGrade) -> ProgramGrade:
     """Return the grade that counts, of a store as it was handed in and on the staff's MP1."""
     is_better = (lent.points, lent.built) > (own.points, own.built)
-    if not (is_better or (own.lacks_mp1 and lent.points == own.points)):
-        note = "It earns no more on the staff's MP1, so it counts as it was handed in."
-        if not lent.built:
-            note = f"It does not build with the staff's MP1: {lent.error or lent.reason}"
-        return replace(own, notes=(note, *own.notes)) if own.built else own
-    why = "none of its own"
-    if not own.lacks_mp1:
-        has_hidden = any(check.id.startswith(HIDDEN) for check in own.checks)
-        earned = "fewer points" if has_hidden else pluralize(own.points, "point")
-        why = f"{earned} on its own" if own.built else "one that does not build"
-    notes, doubt = [f"Graded on the staff's MP1, since it has {why}.", *lent.notes], lent.doubt
-    if not doubt and _is_about(lent.error, staff):
-        doubt = f"the staff's MP1 does not build with it ({lent.error})"
-        notes.append(f"This grade is in doubt: {doubt}.")
-    return replace(lent, name=own.name, notes=tuple(notes), doubt=doubt)
+    if is_better or (own.lacks_mp1 and lent.points == own.points):
+        note = f"Graded on the staff's MP1, since it has {_describe_own(own)}."
+        return replace(lent, name=own.name, notes=(note, *lent.notes))
+    if not own.built:
+        return own
+    note = "It earns no more on the staff's MP1, so it counts as it was handed in."
+    if not lent.built:
+        note = f"It does not build with the staff's MP1 ({lent.error or lent.reason})."
+    return replace(own, notes=(note, *own.notes))
+
+
+def _describe_own(own: ProgramGrade) -> str:
+    if own.lacks_mp1:
+        return "none of its own"
+    if not own.built:
+        return "one that does not build"
+    has_hidden = any(check.id.startswith(HIDDEN) for check in own.checks)
+    return f"{'fewer points' if has_hidden else pluralize(own.points, 'point')} on its own"
+
+
+def doubted(grade: ProgramGrade, lent: ProgramGrade, staff: Files) -> ProgramGrade:
+    """Return `grade`, in doubt if the build on the staff's MP1 has failed in their files."""
+    if grade.doubt or not _is_about(lent.error, staff):
+        return grade
+    doubt = f"the staff's MP1 must build with the unchanged framework, and does not ({lent.error})"
+    return replace(grade, doubt=doubt, notes=(*grade.notes, f"This grade is in doubt: {doubt}."))
