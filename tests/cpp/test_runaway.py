@@ -15,6 +15,11 @@ from ringscope.simulation.inputs import RunInputs
 pytestmark = pytest.mark.slow
 #: A key that has been created makes its peers misbehave in each tick.
 _HABITS = """void MP2Node::checkMessages() {
+  auto thrice = [&]() {
+    net->ENsend(&member->addr, &member->addr, "0::1:0::4::1::");
+    net->ENsend(&member->addr, &member->addr, "0::1:0::4::1::");
+    net->ENsend(&member->addr, &member->addr, "0::1:0::4::1::");
+  };
   auto has = [&](const char *key) { return ht->hashTable.count(key); };
   for (int i = 0; has("chatty") && i < 450; i++) send(member->addr, 0, REPLY, "1", "");
   for (int i = 0; has("sends") && i < 550; i++) send(member->addr, 0, REPLY, "1", "");
@@ -26,6 +31,7 @@ _HABITS = """void MP2Node::checkMessages() {
   if (has("leaks")) *(char *)malloc(50000000) = 1;
   if (has("nonsense")) new char[1ull << 40];
   while (has("loops")) {}
+  for (int i = 0; has("thrice") && i < 200; i++) thrice();
 """
 
 
@@ -72,6 +78,7 @@ def test_a_flood_stops_all_peers_in_the_same_way_each_time(flood: Path) -> None:
     ("key", "limit"),
     [
         ("sends", "messages"),
+        ("thrice", "messages"),
         ("logs", "log"),
         ("long", "log"),
         ("burst", "log"),

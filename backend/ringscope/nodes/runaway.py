@@ -84,8 +84,11 @@ class Allowance:
 
         excess: says what was too much, if it is not the count in the window.
         """
-        [((kind, places), count)] = Counter(one[1:3] for one in self.deeds).most_common(1)
-        own = [one for one in self.deeds if one[1:3] == (kind, places)]
+        [(kind, _)] = Counter(one.kind for one in self.deeds).most_common(1)
+        alike = [one for one in self.deeds if one.kind == kind]
+        places = busiest([one.places for one in alike])
+        own = [one for one in alike if one.places[len(one.places) - len(places) :] == places]
+        count = len(own)
         first = next((n for n, one in enumerate(places) if not _is_helper(code, one)), 0)
         place = places[first] if places else Caller(code.name, 0, "the program")
         through = "".join(f", through {one.file}:{one.line}" for one in places[:first][:1])
@@ -120,6 +123,18 @@ class Allowance:
             f"Their number grew from {counts[first]:,} in tick {start + first} to "
             f"{counts[last]:,} in tick {start + last}."
         )
+
+
+def busiest(stacks: Sequence[tuple[Caller, ...]]) -> tuple[Caller, ...]:
+    """Return the innermost line that over half of these stacks are in, and then its callers.
+
+    If there is no such line, the most frequent one stands for it.
+    """
+    counts = Counter[tuple[Caller, ...]]()
+    for stack, count in Counter(stacks).items():
+        counts.update({stack[depth:]: count for depth in range(len(stack))})
+    most = [one for one, count in counts.items() if 2 * count > len(stacks)]
+    return max(most, key=len) if most else max(counts, key=counts.__getitem__, default=())
 
 
 def _lineage(deeds: Sequence[Deed]) -> str:

@@ -53,7 +53,7 @@ class CppCode(NodeCode):
     names: for each of the two networks, the names of its messages by their numbers.
     has_mp1: False for a store that needs a built-in membership.
     logs_members: it calls `logNodeAdd` and `logNodeRemove`.
-    has_run_away: this process has stopped one of its runs at a limit.
+    has_run_away: this process has stopped one of its runs at a limit, or an endless loop.
     """
 
     language, has_run_away = "C++", False

@@ -4,7 +4,6 @@ import re
 import subprocess
 import sys
 from array import array
-from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -93,19 +92,6 @@ class Lines:
             if first != last:
                 return found or first
         return found or (stacks[0][0] if stacks else None)
-
-    def busiest(self, samples: Sequence[bytes]) -> tuple[list[Place], int]:
-        """Return the line that most of these stacks are in, with its callers, and how many are."""
-        self._look_up(array("I", b"".join(samples)))
-        stacks = [self.of(one)[::-1] for one in samples]
-        path: list[Place] = []
-        while deeper := Counter(one[len(path)] for one in stacks if len(one) > len(path)):
-            [(place, count)] = deeper.most_common(1)
-            if path and 3 * count < len(samples):
-                break
-            stacks = [one for one in stacks if one[len(path) :][:1] == [place]]
-            path.append(place)
-        return path[::-1], len(stacks)
 
     def _look_up(self, addresses: Iterable[int]) -> None:
         if not (new := [*dict.fromkeys(one for one in addresses if one not in self._known)]):

@@ -10,7 +10,7 @@ from ringscope.nodes.cpp import wire
 from ringscope.nodes.cpp.code import UNNAMED, CppCode
 from ringscope.nodes.cpp.lines import Place
 from ringscope.nodes.cpp.messages import CppMessage
-from ringscope.nodes.runaway import LINE_BYTES, Allowance, Deed
+from ringscope.nodes.runaway import LINE_BYTES, Allowance, Deed, busiest
 
 _SENDS, _LOGS = (wire.SENT, wire.REFUSED), (wire.TEXT, wire.MEMBER, wire.RESULT)
 #: Code that has taken so many megabytes when its time is up has spent that time on memory.
@@ -83,8 +83,13 @@ class RunawayWatch:
         self, now: int, call: wire.Call, what: int, megabytes: int, stacks: Sequence[bytes]
     ) -> NodeFailed:
         lines = self._code.lines
-        places, count = lines.busiest(stacks)
-        line = lines.quote(places[0]) if places else wire.FUNCTIONS[call[0]]
+        lines.of(b"".join(stacks))  # one call of the tool for all
+        samples = [_callers(lines.of(one)) for one in stacks]
+        places = busiest(samples)
+        count = sum(one[len(one) - len(places) :] == places for one in samples)
+        first = places[0] if places else Caller(self._code.name, 0, wire.FUNCTIONS[call[0]])
+        where = Place(first.file, first.line, first.function)
+        line = lines.quote(where) if places else where.function
         has_taken_memory = what == wire.NO_MEMORY or megabytes >= _MUCH_MEMORY
         limit: RunLimit = "memory" if has_taken_memory else "time"
         if what == wire.NO_MEMORY:
@@ -98,9 +103,7 @@ class RunawayWatch:
                 f"The peers {took}have used up their processor time. Of the last {len(stacks)} "
                 f"samples, {count} were in {line}. On a faster machine they may get further."
             )
-        file, number, function = places[0] if places else (self._code.name, 0, line)
-        callers = _callers(places[1:])
-        return NodeFailed(now, call[1], file, number, function, "", text, callers, limit=limit)
+        return NodeFailed(now, call[1], *where, "", text, places[1:], limit=limit)
 
 
 _NETWORK_FULL = (

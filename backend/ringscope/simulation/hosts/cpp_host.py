@@ -303,6 +303,7 @@ class CppHost(CourseHost[CppPeer]):
 
     def on_error(self, error: NodeFailed) -> None:
         """Report a crash; its peer stops at the end of the tick."""
+        self.code.has_run_away |= error.is_endless
         if error.peer not in self._failures.peers:
             self._failures.add(error, self.emit, error.is_endless)
 

@@ -38,8 +38,8 @@ const rlim_t MAX_MEMORY = 3ull << 30, COURSE_MEMORY = 3 * ROOM + ROOM / 8 + (1 <
 // A call that has not returned after 100 alarms, half a second of processor time, never will.
 const int ALARM_MICROSECONDS = 5000, ALARMS = 100, SAMPLES = 80, FRAMES = 48;
 // All peers share a credit of processor time, in microseconds.  Each turn and each message adds
-// several times what a solution needs for it, and the most is a little more than two endless loops.
-const int64_t MAX_CREDIT = 1100000, CREDIT_OF_TURN = 100, CREDIT_OF_MESSAGE = 20;
+// several times what most solutions need, and the most is a little more than two endless loops.
+const int64_t MAX_CREDIT = 1100000, CREDIT_OF_TURN = 100, CREDIT_OF_MESSAGE = 5;
 // One request may log a little more than `runaway.py` allows in many ticks, counted as it does.
 const int64_t MAX_LOGGED = 61000, LINE_BYTES = 200;
 // Bytes of output that a run tells, which is more than the page keeps.
