@@ -89,7 +89,7 @@ def test_chance_is_told_with_the_runs_that_pass(invoke: Invoke, mine: Path) -> N
     edited(mine, "MP1Node.cpp", OVERDUE, OVERDUE.replace("(", "(list[i].id % 2 && ", 1))
     points, reason = comparison(invoke, "singlefailure", "--seeds", "1-8").splitlines()
     assert re.search(r"\d of 8 runs full. here, and .*\d of 8 runs full. with its own", points)
-    assert reason.startswith("  The reason in singlefailure is chance")
+    assert reason.startswith("  Chance has a part in singlefailure")
 
 
 def test_memory_that_was_never_set_is_a_possible_reason(invoke: Invoke, mine: Path) -> None:

@@ -171,6 +171,16 @@ def test_a_message_waits_for_a_peer_that_starts_later(tmp_path: Path, rules, gre
     assert ("Peer 9 ran nodeLoop" if rules == 10 else "had not started") in answer
 
 
+@pytest.mark.parametrize(("rules", "order"), [(9, "321321"), (10, "321312")])
+def test_a_peer_that_receives_shuffles_the_messages_of_the_next(tmp_path, rules, order) -> None:
+    sends = "== 1;\n  if (member->inGroup) for (int n : {1, 2, 3}) for (int id : {2, 3}) "
+    sends += "send(id, MsgTypes(10 + n));"
+    folder = edited(tmp_path / "mine", "MP1Node.cpp", "== 1;", sends)
+    edited(folder, "MP1Node.cpp", "free(gossip);", 'printf("%d\\n", gossip->type - 10);')
+    printed = events_of(scenario_of(folder, f"RULES: {rules}", ticks=2, peers=3), NodePrinted)
+    assert "".join(one.text for one in sorted(printed, key=lambda one: one.peer)) == order
+
+
 def test_restarts_pauses_and_leaving() -> None:
     timeline = (
         "AT 58 FAIL 2\nAT 59 RESTART 2 KEEP\nAT 60 PAUSE 3 UNTIL 65\nAT 70 LEAVE 4\nAT 71 JOIN 6"

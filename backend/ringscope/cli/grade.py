@@ -205,7 +205,7 @@ def print_standing(runs: "Sequence[RunName]", report: Report) -> _Standings:
     from ringscope.course.campaign import has_test
 
     standings: _Standings = []
-    for code in filter(None, dict.fromkeys(one.scenario.code for one in runs)):
+    for code in dict.fromkeys(one.scenario.code for one in runs if one.scenario.code):
         from ringscope.grader import standing_in
 
         own = [one for one in runs if one.scenario.code is code]

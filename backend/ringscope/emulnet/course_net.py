@@ -1,5 +1,6 @@
 """The network for peers that run the course's own loop: both layers carry envelopes."""
 
+from collections import defaultdict
 from collections.abc import Sequence
 from copy import copy
 from typing import Any
@@ -25,10 +26,13 @@ class CourseNet(EmulNet):
     tick.  Here it does, too, if no fault affects it.
 
     gossip_sent: all membership messages of the last tick.
+    fetching: the peers that fetch messages in this tick, in ascending order; see `as_fetched`.
+    Without any, messages stay in the order of their arrival.
     """
 
     def __init__(self, size: int) -> None:
         super().__init__(size, ())
+        self.fetching: Sequence[int] = ()
         self.gossip_sent: Envelopes = []
         self._gossip: dict[int, Envelopes] = {}  # by tick, while some of them are held
         self._early: list[int] = []  # the numbers of the last store messages that came at once
@@ -67,7 +71,7 @@ class CourseNet(EmulNet):
             arriving = [one for one in arriving if not self._is_delivered(one)]
         self._early = []
         if not (posted := self._posted):
-            return arriving
+            return self.as_fetched(arriving)
         trial, effects = LayerQueue(1), copy(self.kind_effects)  # no fate depends on later messages
         effects.counted, effects.spent = {**effects.counted}, []
         trial.send(now, _ends(posted), self.rules, effects.hits_on(now, posted))
@@ -81,7 +85,27 @@ class CourseNet(EmulNet):
         ]
         early = [posted[number] for number in self._early]
         self._delivered.update(early)
-        return [*arriving, *early]
+        return self.as_fetched([*arriving, *early])
+
+    def as_fetched(self, arriving: Envelopes) -> Envelopes:
+        """Return the messages so that each peer's are fetched from the last to the first.
+
+        The course keeps all in one array.  A peer takes its own, newest first, and fills each gap
+        with the last one of the array, which shuffles those of the peers after it.
+        """
+        if len(arriving) < 3 or not self.fetching:
+            return arriving
+        array, fetched = [*range(len(arriving))], list[int]()
+        places, by_target = array.copy(), defaultdict[int, list[int]](list)
+        for number, envelope in enumerate(arriving):
+            by_target[envelope[1]].append(number)
+        for peer in filter(by_target.__contains__, self.fetching):
+            fetched += (own := sorted(by_target[peer], key=places.__getitem__, reverse=True))
+            for number in own:
+                place, last = places[number], array[-1]
+                array[place], places[last] = last, place
+                array.pop()
+        return [arriving[number] for number in reversed(fetched + array)]
 
     def _is_delivered(self, envelope: Envelope[Any]) -> bool:
         """Return whether it has come early; a duplicate of it has not."""

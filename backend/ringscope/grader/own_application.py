@@ -135,7 +135,7 @@ def _compare(
 
 def _reasons(differing: Sequence[_Samples], sources: NodeSources) -> Iterator[str]:
     if lucky := [one.scenario.name for one in differing if one.is_chance]:
-        yield f"The reason in {join_words(lucky)} is chance; the course may take the points, too."
+        yield f"Chance has a part in {join_words(lucky)}, so the course may take the points, too."
     if not (others := [one for one in differing if not one.is_chance]):
         return
     evidence = []

@@ -19,7 +19,8 @@ RULES: dict[int, str] = {
     10: "One peer of the store that knows the group admits a newcomer or an empty disk, and a "
     "copy is dropped only on the word of its present replicas (`store.rules9` has the store "
     "before).  The code of an assignment is stopped when it runs away (`nodes.runaway`).  A "
-    "message of C++ waits for a peer that has not started yet.",
+    "message of C++ waits for a peer that has not started yet, and those of a tick come in the "
+    "course's order.",
 }
 OLDEST_RULES, NEWEST_RULES = min(RULES), max(RULES)
 #: From these rules on it is observed what a user's node does, and one that shares state is refused.
@@ -32,8 +33,9 @@ WITNESSES = 9
 FINE_CLOCK = 9
 #: From these rules on the code of an assignment is stopped when it runs away.
 RUN_LIMITS = 10
-#: From these rules on a message of a student's C++ waits for a peer that has not started yet.
-KEPT_UNTIL_START = 10
+#: From these rules on a message of a student's C++ waits for a peer that has not started yet, and
+#: the messages of a tick are shuffled as in the course.
+COURSE_BUFFER = 10
 
 
 def engine_name(rules: int) -> str:

@@ -16,7 +16,7 @@ from ringscope.faults.fault import Fault
 from ringscope.faults.peers import Crash
 from ringscope.protocol.membership.lists import DOWN
 from ringscope.scenario import Scenario
-from ringscope.scenario.rules import KEPT_UNTIL_START
+from ringscope.scenario.rules import COURSE_BUFFER
 from ringscope.simulation.hosts.host import Host, Inbox, NodeT
 from ringscope.simulation.member_lists import MemberLists, TickResults
 
@@ -34,7 +34,8 @@ class CourseHost(Host[NodeT]):
     def __init__(self, scenario: Scenario, group: MemberLists) -> None:
         super().__init__(scenario.capabilities, group)
         self._has_course_schedule, self._defers_crashes = scenario.has_course_schedule, False
-        early = range(1, scenario.peers + 1) if scenario.rules >= KEPT_UNTIL_START else ()
+        self._has_course_buffer = scenario.rules >= COURSE_BUFFER
+        early = range(1, scenario.peers + 1) if self._has_course_buffer else ()
         self._start_ticks = [*map(scenario.start_tick, early)]
 
     @staticmethod
@@ -74,7 +75,8 @@ class CourseHost(Host[NodeT]):
                 self.emit(event)
         awake = (is_up if resting is None else is_up & ~resting).nonzero()[0].tolist()
         inboxes: dict[int, list[Any]] = {place + 1: [] for place in awake}
-        for envelope in arriving:
+        network.fetching = [*inboxes] if self._has_course_buffer else ()
+        for envelope in network.as_fetched(arriving):
             if envelope[1] in inboxes:
                 inboxes[envelope[1]].append(envelope)
         network.send_gossip(now, self.membership_turns(now, inboxes))

@@ -2,7 +2,7 @@
 
 That order is, in each tick: all peers receive MP1's messages; from the last peer to the first,
 `nodeStart` or `nodeLoop`; `updateRing`; all receive MP2's messages; from the last to the first,
-`checkMessages`; then the clients.  Messages are received newest first.
+`checkMessages`; then the clients.  An inbox is received from its end; see `as_fetched`.
 """
 
 from array import array
