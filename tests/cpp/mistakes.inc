@@ -28,7 +28,7 @@ void MP2Node::clientRead(string key) {
   if (key == "address") cout << this << endl;
   if (key == "process") g_transID = getpid();
   if (key == "garbage" || key == "replica") {
-    int *unset = (int *)malloc(4000), id = REPAIR;
+    int *unset = (int *)malloc(400000), id = REPAIR;  // fresh pages, which are zero unless scrambled
     if (key == "garbage" && unset[900] == 0) id = 1001;
     string text = to_string(id) + "::1:0::0::key::value::" + to_string(key == "replica" ? unset[800] : 0);
     return void(net->ENsend(&member->addr, &member->addr, text));
