@@ -21,7 +21,7 @@ from ringscope.grader.programs.object_cache import ObjectCache
 from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.grader.programs.sandbox import CommandResult, Runner, SandboxLimits, new_sandbox
 from ringscope.grader.programs.workspace import copy_tree, install_scenarios
-from ringscope.nodes.cpp.compiler_errors import warnings_in
+from ringscope.nodes.cpp.compiler_warnings import slips_in, warnings_in
 from ringscope.phrasing import blank_unprintable
 
 #: The name of the program that the course's Makefile builds, and its name in the edition in C.
@@ -52,6 +52,7 @@ class Build(NamedTuple):
 
     last_lines: from the first `error` on; the last ones if no error is recognised.
     compiler: the name of the compiler of C++, if one was used.  warnings: those that matter.
+    slips: the warnings that matter only if points are lost.
     """
 
     built: bool
@@ -61,6 +62,7 @@ class Build(NamedTuple):
     error: str = ""
     compiler: str = ""
     warnings: tuple[str, ...] = ()
+    slips: tuple[str, ...] = ()
 
 
 def build(
@@ -87,8 +89,12 @@ def build(
         if not (work / PROGRAM).exists():
             (work / _PROGRAM_IN_C).rename(work / PROGRAM)
     result = _build_result(_failure(outcome, work / PROGRAM), printed, time.monotonic() - began)
-    warnings = warnings_in(said + "\n".join(_lines(printed)), names)[:_LINES]
-    return result._replace(warnings=tuple(blank_unprintable(str(one)) for one in warnings))
+    said += "\n".join(_lines(printed))
+    warnings, slips = (
+        tuple(blank_unprintable(str(one)) for one in find(said, names)[:_LINES])
+        for find in (warnings_in, slips_in)
+    )
+    return result._replace(warnings=warnings, slips=slips)
 
 
 def build_node(

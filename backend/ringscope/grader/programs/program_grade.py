@@ -192,7 +192,7 @@ def summarize_submission(
         points = most
     if doubt := doubt * (points < most):
         notes.append(f"This grade is in doubt: {doubt}.")
-    notes += built.warnings
+    notes += (*built.slips, *built.warnings) if points < most else built.warnings
     if built.compiler:
         notes.append(f"The compiler was {built.compiler}.")
     return ProgramGrade(

@@ -107,9 +107,12 @@ def explained(store: Submission, files: Files, found: ProgramResults) -> Program
 
 def _silent_about(built: Build, names: Collection[str]) -> Build:
     """Return a build without warnings about files that the student has not written, or quotes."""
-    warnings = tuple(one for one in built.warnings if not _is_about(one, names))
+    warnings, slips = (
+        tuple(one for one in told if not _is_about(one, names))
+        for told in (built.warnings, built.slips)
+    )
     lines = tuple(_without_quotes(built.last_lines, names))
-    return built._replace(warnings=warnings, last_lines=lines)
+    return built._replace(warnings=warnings, slips=slips, last_lines=lines)
 
 
 def _blaming(run: ProgramRun, seen: str) -> ProgramRun:

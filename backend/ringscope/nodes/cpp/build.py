@@ -16,7 +16,8 @@ import msgspec
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.cpp import cache
 from ringscope.nodes.cpp.compiler import Compiler, find_compiler
-from ringscope.nodes.cpp.compiler_errors import Diagnostic, build_error, warnings_in
+from ringscope.nodes.cpp.compiler_errors import Diagnostic, build_error
+from ringscope.nodes.cpp.compiler_warnings import slips_in, warnings_in
 from ringscope.nodes.cpp.folder import included
 from ringscope.nodes.cpp.jobs import CompilerError, Job, run_jobs
 from ringscope.nodes.cpp.makefile import COURSE_STANDARD, make_flags
@@ -39,6 +40,7 @@ class Built(NamedTuple):
     compiler: str
     flags: dict[str, list[str]]
     warnings: list[Diagnostic]
+    slips: list[Diagnostic]
 
 
 def build(name: str, sources: NodeSources, home: Path | None = None) -> Built:
@@ -89,8 +91,8 @@ class _Build:
         if not os.access(program, os.X_OK):
             raise OSError(f"no program may be run in {program.parents[1]}")
         flags, printed = msgspec.json.decode(note)
-        warnings = warnings_in(printed, self._sources.modules)
-        return Built(program, self._compiler.name, flags, warnings)
+        warnings, slips = (find(printed, self._sources.modules) for find in (warnings_in, slips_in))
+        return Built(program, self._compiler.name, flags, warnings, slips)
 
     def _make(self, program: Path, folder: Path) -> str:
         """Build in `folder` as its Makefile says; return the program's note.

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ringscope.actions.line_parser import ScenarioError
+from ringscope.nodes.cpp.compiler_warnings import WARNING_FLAGS
 
 #: The standard if a Makefile names none; each compiler has another default.
 DEFAULT_STANDARD = "-std=gnu++17"
@@ -28,14 +29,13 @@ _TOLERANCES = (
     ("", 0, "-fno-stack-protector -D_GLIBCXX_NO_ASSERTIONS"),
     # New compilers warn of more, and refuse some code of which the course's g++ only warns.
     ("", 0, "-Wno-error -Wno-narrowing"),
-    ("clang", 0, "-Wno-everything -Wreturn-stack-address"),
+    ("clang", 0, "-Wno-everything"),
     # Old libraries had these without being asked.
     ("", 0, "-include stdint.h"),
     ("clang", 0, "-D_LIBCPP_ENABLE_CXX17_REMOVED_RANDOM_SHUFFLE"),
     # A `char` has no sign under Linux on ARM.
     ("", 0, "-fsigned-char"),
 )
-_WARNINGS = "-Wreturn-type", "-Wuninitialized", "-Wsizeof-pointer-memaccess"
 _VERSION = re.compile(r"(?:(Apple )?(clang)|gcc) version ((\d+)[\d.]*)")
 
 
@@ -58,8 +58,9 @@ class Compiler(NamedTuple):
         """Its tolerances and the warnings that matter; they follow all other flags."""
         found = _VERSION.search(self.version)
         family, major = (found[2] or "g++", int(found[4])) if found else ("", 0)
-        rows = (flags for of, since, flags in _TOLERANCES if of in ("", family) and major >= since)
-        return [*" ".join(rows).split(), *_WARNINGS]
+        rows = (*_TOLERANCES, *WARNING_FLAGS)
+        fitting = (flags for of, since, flags in rows if of in ("", family) and major >= since)
+        return " ".join(fitting).split()
 
 
 def compiler_commands() -> list[list[str]]:

@@ -1,12 +1,11 @@
 """Turns what a compiler or linker has printed into sentences with the student's lines."""
 
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from posixpath import basename
 from typing import NamedTuple
 
 from ringscope.actions.line_parser import ScenarioError
-from ringscope.nodes.cpp.text import FRAMEWORK
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.phrasing import blank_unprintable
 
@@ -27,17 +26,6 @@ _CURES = dict.fromkeys(
     "; assign its elements one by one, or make it a std::array or a vector",
 )
 _QUOTED, _MAX_ERRORS = 300, 20
-_WARNING = re.compile(r"^(.+?):(\d+):(?:\d+:)? warning: .*\[-W([\w-]+)=?\]$", re.MULTILINE)
-_LOCAL = "returns the address of a local variable, which is gone by then"
-#: The warnings that matter, by the compilers' names for them.
-_WARNINGS = {
-    "return-type": "ends a function without `return`; built by `make` with g++ 13 or clang, the "
-    "program crashes here",
-    "uninitialized": "uses a variable that was never set",
-    "return-local-addr": _LOCAL,
-    "return-stack-address": _LOCAL,
-    "sizeof-pointer-memaccess": "takes the size of a pointer, and not of what it points to",
-}
 
 
 class _Place(NamedTuple):
@@ -55,18 +43,6 @@ class Diagnostic(NamedTuple):
 
     def __str__(self) -> str:
         return f"{self.file}:{self.line}: {self.text}"
-
-
-def warnings_in(printed: str, paths: Iterable[str]) -> list[Diagnostic]:
-    """Return the warnings that matter about the student's own files among `paths`, each once."""
-    own = {basename(one): one for one in paths}
-    own = {name: one for name, one in own.items() if not FRAMEWORK.fullmatch(name.split(".")[0])}
-    found = {
-        Diagnostic(own[basename(file)], int(line), kind, f"This line {_WARNINGS[kind]}.")
-        for file, line, kind in _WARNING.findall(printed)
-        if kind in _WARNINGS and basename(file) in own
-    }
-    return sorted(found)
 
 
 class BuildError(ScenarioError):

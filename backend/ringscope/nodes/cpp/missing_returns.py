@@ -1,4 +1,4 @@
-"""Finds the missing `return` behind a crash.
+"""Finds the missing `return` that matters, such as the one behind a crash.
 
 The template's `readKey` has none.  Its caller gets a string that was never made, and crashes some
 lines later.
@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from ringscope.nodes.cpp.compiler_errors import Diagnostic
 from ringscope.nodes.cpp.lines import Place
-from ringscope.nodes.cpp.text import methods
+from ringscope.nodes.cpp.text import methods, without_comments
 
 #: A number that was never set crashes nothing, and most solutions return some.
 _OBJECT = re.compile(r"string|[*&<]")
@@ -26,6 +26,13 @@ def missing_returns(
             is_running = any(one.function == name for one in stack)
             if _OBJECT.search(returned) and f"{name}(" in callers and not is_running:
                 yield Place(warning.file, warning.line, name)
+
+
+def is_used(texts: Mapping[str, str], warning: Diagnostic) -> bool:
+    """Return whether a caller looks at the result of the method that lacks a `return`."""
+    name = _method_at(texts[warning.file], warning.line)[1]
+    use = re.compile(rf"[=(,!&|?<]\s*(?:\w+\s*(?:->|\.)\s*)?{re.escape(name)}\s*\(")
+    return bool(name) and any(use.search(without_comments(text)) for text in texts.values())
 
 
 def _method_at(text: str, line: int) -> tuple[str, str, str]:

@@ -13,6 +13,7 @@ from ringscope.nodes.cpp import cache
 from ringscope.nodes.cpp.build import Built, include_flags
 from ringscope.nodes.cpp.compiler import find_compiler
 from ringscope.nodes.cpp.compiler_errors import Diagnostic, errors_in
+from ringscope.nodes.cpp.compiler_warnings import suspects
 from ringscope.nodes.cpp.folder import BUILD_FILES, included, is_for_mp1, units_of
 from ringscope.nodes.cpp.hand_in import lost_changes, lost_parts, with_course_includes
 from ringscope.nodes.cpp.jobs import CompilerError, Job, run_jobs
@@ -28,7 +29,7 @@ class Review(NamedTuple):
 
     errors: those with which `make` fails.
     hand_in: why it may fail with the course's own framework or library.
-    warnings: the few that matter.
+    warnings: the few that matter.  suspects: those that may have cost points, and likely slips.
     changes: in the course's sources; it may build without them, and then do something else.
     """
 
@@ -36,6 +37,7 @@ class Review(NamedTuple):
     hand_in: Sequence[Diagnostic] = ()
     warnings: Sequence[Diagnostic] = ()
     changes: Sequence[Diagnostic] = ()
+    suspects: Sequence[Diagnostic] = ()
 
     @property
     def obstacles(self) -> list[str]:
@@ -58,7 +60,8 @@ def review(sources: NodeSources, built: Built) -> Review:
         advice = "It needs an #include that you have added to the course's files; add it to yours."
         hand_in += _as_hand_in(_errors(handed_in), advice)
     errors += _unbuilt_store(sources)
-    return Review(errors, hand_in, built.warnings, [*lost_changes(sources)])
+    suspected = suspects([*built.warnings, *built.slips], sources.modules)
+    return Review(errors, hand_in, built.warnings, [*lost_changes(sources)], suspected)
 
 
 def _as_hand_in(errors: Sequence[Diagnostic], advice: str) -> list[Diagnostic]:
