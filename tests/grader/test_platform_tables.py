@@ -138,7 +138,7 @@ def test_points_are_scaled_to_the_maximum_of_the_column(form, full, points, cell
     assert not table.changes
 
 
-@pytest.mark.parametrize("full", ["", "0.00", "-5", "inf", "(read only)", "1,000"])
+@pytest.mark.parametrize("full", ["0.00", "-5", "inf", "(read only)", "1,000"])
 def test_a_column_without_a_usable_maximum_gets_no_table(full):
     [table] = platform_tables(sheet := sheet_of([{"mp2": 90}], {"MP2 (5)": []}, full=full))
     assert "cannot be scaled" in table.problem
@@ -146,8 +146,9 @@ def test_a_column_without_a_usable_maximum_gets_no_table(full):
         cells(sheet)
 
 
-def test_without_a_maximum_staff_are_told_what_the_column_must_be_worth():
-    [table] = platform_tables(sheet_of([{"mp2": 90}]))
+@pytest.mark.parametrize("columns", [{}, {"MP2 (5)": []}])
+def test_without_a_maximum_staff_are_told_what_the_column_must_be_worth(columns):
+    [table] = platform_tables(sheet_of([{"mp2": 90}], columns or None, full=""))
     assert (table.maxima, "must be worth 90" in table.remarks[1]) == ({}, True)
 
 

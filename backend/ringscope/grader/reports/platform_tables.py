@@ -170,7 +170,7 @@ class _Export:
         self._enrolled = {one.id: one for one in self._roster.students}
         self._columns = self._of_canvas() if form == "canvas" else self._of_moodle()
         self._titles = [*dict.fromkeys(self._columns.values())]
-        known = filter(self._roster.maxima.__contains__, self._titles)
+        known = filter(self._roster.maxima.get, self._titles)
         self._maxima = {title: self._maximum(title) for title in known}
         self._corrected: list[str] = []
         self._rows: dict[str, tuple[PersonMark, list[str]]] = {}
@@ -221,10 +221,10 @@ class _Export:
         if most is not None and 0 < most < inf:
             return tidy(most)
         where = "its row Points Possible" if is_canvas else "its column Maximum grade"
-        found = f"has {shown(text)} as the maximum" if text else "has no maximum"
         raise IntakeError(
-            f"the roster {found} of {title}, so the points cannot be scaled; give the assignment "
-            f"its points in {self._platform}, and export the roster again with {where}"
+            f"the roster has {shown(text)} as the maximum of {title}, so the points cannot be "
+            f"scaled; give the assignment its points in {self._platform}, and export the roster "
+            f"again with {where}"
         )
 
     def _kinds(self, title: str) -> list[Assignment]:
@@ -329,6 +329,8 @@ class _Export:
             if worth := self._maxima.get(title):
                 scale = "" if worth == most else f", scaled from {most} to {worth}"
                 yield f"{ours} go into {platform}'s column {title}, which is worth {worth}{scale}."
+            elif title in theirs:
+                yield f"{ours} go into {platform}'s column {title}, whose maximum the roster lacks."
             elif theirs:
                 yield (
                     f"{ours} go into a new column {title}, and Canvas will ask what that is. To "
