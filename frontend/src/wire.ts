@@ -676,6 +676,7 @@ export interface NodeScenario {
  *
  * next: the one thing to mend next; None: there is nothing.
  * scenario: the name of the one that shows it; "": none does, as for an error of `make`.
+ * warnings: of the compiler about the student's lines, if points are lost; they come first.
  */
 export interface Standing {
   source: string;
@@ -683,6 +684,7 @@ export interface Standing {
   scenarios: readonly ScenarioPoints[];
   next: Cause | null;
   scenario: string;
+  warnings: readonly Cause[];
 }
 
 /**
@@ -2861,6 +2863,7 @@ export interface ScenarioPoints {
  * place: where a live run locates it in the code, as `file:line`.  tick, peer: where it shows.
  * id: names the defect for programs, as its title may change; empty in older grades.
  * task: that of the function in which this defect usually lies, if it has one.
+ * link: the step of a heartbeat or an operation at which this defect shows, if it has one.
  * detector: the id of the one that has found it; empty if it needs none, as a crash.
  */
 export interface Cause {
@@ -2875,6 +2878,7 @@ export interface Cause {
   id: string;
   task: "create" | "delete" | "join" | "read" | "receive" | "ring" | "serve" | "stabilise" | "tick" | "update" | null;
   detector: string;
+  link: "answered" | "arrived" | "counted" | "joined" | "logged" | "raised" | "removed" | "repaired" | "sent" | "stored" | "timed-out" | null;
 }
 
 /** A step.  `goal`: what its tests demand.  `solution`: methods to add or to replace. */

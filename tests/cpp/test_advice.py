@@ -8,6 +8,7 @@ from tests.cpp.conftest import SOLUTION, edited, line_of
 from tests.grader.causes.conftest import found_in_any_check
 
 from ringscope.course.campaign import grade_seed
+from ringscope.exports.debug_log import DebugLog
 from ringscope.grader import causes_of_check, standing_of
 from ringscope.grader.at_once import grade_at_once
 from ringscope.grader.causes import explain
@@ -30,14 +31,6 @@ def mp1(tmp_path: Path, *changes: tuple[str, str], source: Path = UNFINISHED) ->
     return folder
 
 
-def assert_advice(folder: Path, found: str, reason: str, file: str, line: str) -> None:
-    cause = standing_of(node_code(folder)).next
-    assert f"{cause.detector}: {cause.id}" == found
-    assert cause.place == f"{file}:{line_of(folder, line, file)}"
-    assert reason in cause.reasons[0]
-    assert len(cause.reasons) == (2 if cause.detector == "lists-stay-short" else 1)
-
-
 def test_the_blank_template_gets_a_first_step(tmp_path):
     standing = standing_of(node_code(folder := mp1(tmp_path, source=BLANK)))
     place = f"MP1Node.cpp:{line_of(folder, 'recvCallBack', 'MP1Node.cpp')}"
@@ -49,62 +42,28 @@ def test_full_marks_leave_nothing_to_mend(tmp_path):
     assert ([one.points for one in standing.scenarios], standing.next) == ([30, 30, 30], None)
 
 
-#: Planted mistakes: old and new text, "detector: defect", words of the reason, and of its line.
-IN_MP1 = [
-    (", tell(message->sender, JOINREP)", "", "not-in-group: not-in-group", "does not answer",
-     "::recvCallBack"),
-    ("tell(message->sender, JOINREP)", "tell(0, JOINREP)", "not-in-group: refused", "address",
-     None),
-    ("inGroup = true", "inGroup = false", "not-in-group: not-in-group", "inGroup",
-     "::recvCallBack"),
-    ("log->logNodeAdd(&memberNode->addr, &address);", "", "unlogged-joins: joins-missing",
-     "logNodeAdd", "::recvCallBack"),
-    ("  heartbeat++;", "  return;", "no-heartbeats: no-heartbeats", "sends nothing",
-     "::nodeLoopOps"),
-    ("heartbeat++;", "", "live-removed: live-removed", "no heartbeat is increased",
-     "::nodeLoopOps"),
-    ("entry = heard;", "entry.heartbeat = heard.heartbeat;", "live-removed: live-removed",
-     "without a new timestamp", "::recvCallBack"),
-    ("log->logNodeRemove(&memberNode->addr, &address);", "", "failed-stay: not-removed",
-     "logNodeRemove is not called", "::nodeLoopOps"),
-    ("> TREMOVE", "< -TREMOVE", "failed-stay: not-removed", "overdue", "::nodeLoopOps"),
-    ("heard.heartbeat > entry", "heard.heartbeat >= entry", "failed-stay: not-removed",
-     "without a higher heartbeat", "::recvCallBack"),
-    ("TFAIL = 5", "TFAIL = 99", "added-again: removed-again", "still gossip", "logNodeAdd"),
-    ("i < message->count", "i < min(message->count, 1)", "lists-stay-short: joins-missing",
-     "leaves out members", "::recvCallBack"),
-    ("  send(to, message);", "  static char big[5000]; Address at(to);\n"
-     "  if (to == 5 && type == GOSSIP) emulNet->ENsend(&memberNode->addr, &at, big, sizeof big);\n"
-     "  else send(to, message);", "oversized: refused", "size", "ENsend"),
-]  # fmt: skip
-IN_MP2 = [
-    ("ring.push_back(Address(entry.id));", ";", "no-ring: empty-ring", "updateRing",
-     "::updateRing"),
-    ("  send(from, id, REPLY", "  if (0) send(from, id, REPLY", "broken-exchange: no-replies",
-     "no reply", "::checkMessages"),
-    ("if (type == REPLY) count(id, first == \"1\", second);", "if (type == REPLY) {}",
-     "broken-exchange: quorum-ignored", "count", "::checkMessages"),
-    ("if (ring.size() == member->memberList.size())", "if (ring.size() == 10)",
-     "failed-replica: stale-ring", "updateRing", "::updateRing"),
-    ("  stabilizationProtocol();", "", "no-stabilisation: not-replaced", "is not called",
-     "::stabilizationProtocol"),
-    ("  report(false, ok,", "  if (ok) report(false, ok,", "silent-refusals: no-refusal",
-     "logDeleteFail", "::checkMessages"),
-]  # fmt: skip
-COLUMNS = "old", "new", "found", "reason", "line"
+def test_a_warning_of_the_compiler_comes_first_if_points_are_lost(tmp_path):
+    folder = mp1(tmp_path, MENDED, ("entry.id == heard.id", "entry.id = heard.id"))
+    _, warning, advice, *_ = standing_of(node_code(folder)).lines()
+    line = line_of(folder, "entry.id = heard.id", "MP1Node.cpp")
+    assert warning.startswith(f"The compiler warns (MP1Node.cpp:{line}): This line assigns")
+    assert advice.startswith("Mend next: A new member is stored in place of another")
 
 
-@pytest.mark.parametrize(COLUMNS, IN_MP1, ids=range(len(IN_MP1)))
-def test_a_live_run_settles_the_cause_in_mp1(tmp_path, old, new, found, reason, line):
-    folder = mp1(tmp_path, MENDED, (old, new))
-    assert_advice(
-        folder, found, reason, *(("MP1Node.cpp", line) if line else ("MP1Node.h", "ENsend"))
+def test_a_slip_that_costs_nothing_is_not_told(tmp_path):
+    slip = "  heartbeat++;", "  if (heartbeat = heartbeat + 1) {}"
+    code = node_code(mp1(tmp_path, MENDED, slip))
+    assert (len([*standing_of(code).lines()]), code.warnings()) == (1, [])
+
+
+@pytest.mark.parametrize(("call", "told"), [("same(1);", 0), ("if (same(1)) return;", 1)])
+def test_a_missing_return_is_suspected_only_if_its_result_is_used(tmp_path, call, told):
+    folder = mp1(tmp_path, ("void MP1Node::tell", "bool MP1Node::same(int) {}\nvoid MP1Node::tell"))
+    edited(folder, "MP1Node.h", "  void merge(", "  bool same(int);\n  void merge(")
+    edited(
+        folder, "MP1Node.cpp", "  heartbeat++;", f"  heartbeat++; if (heartbeat < 0) {{ {call} }}"
     )
-
-
-@pytest.mark.parametrize(COLUMNS, IN_MP2, ids=range(len(IN_MP2)))
-def test_a_live_run_settles_the_cause_in_mp2(tmp_path, old, new, found, reason, line):
-    assert_advice(edited(tmp_path / "mp2", old=old, new=new), found, reason, "MP2Node.cpp", line)
+    assert len(standing_of(node_code(folder)).warnings) == told
 
 
 @pytest.mark.parametrize("is_mp1", [True, False])
@@ -112,6 +71,16 @@ def test_no_detector_speaks_about_the_sound_solution(tmp_path, is_mp1):
     for scenario in course_scenarios(node_code(mp1(tmp_path, MENDED) if is_mp1 else SOLUTION)):
         live = LiveCppRun(RunInputs.of(scenario))
         assert found_in_any_check(live.log, scenario, live) == set()
+
+
+def test_a_run_that_is_watched_writes_the_log_of_the_graded_one(tmp_path):
+    unset = (
+        "  heartbeat++;",
+        '  long unset[9]; heartbeat++; log->LOG(&memberNode->addr, "%ld", unset[0] % 99);',
+    )
+    inputs = RunInputs.of(course_scenarios(node_code(mp1(tmp_path, MENDED, unset)))[0])
+    inputs.play([graded := DebugLog(store=inputs.scenario.crud_test is not None)])
+    assert LiveCppRun(inputs).log.lines == graded.lines
 
 
 def test_a_store_on_a_blank_mp1_is_sent_to_mp1(tmp_path):
@@ -128,6 +97,13 @@ def test_a_crash_comes_before_other_lost_points(tmp_path):
     assert (cause.kind, cause.tick, cause.place) == ("crash", 300, f"MP1Node.cpp:{line}")
 
 
+def test_a_link_that_breaks_before_a_crash_comes_before_it(tmp_path):
+    folder = mp1(tmp_path, MENDED, ("heartbeat++;", ""), (" && !list.empty()", ""))
+    cause = standing_of(node_code(folder)).next
+    assert cause.link == "raised"
+    assert "Later the program crashes. MP1Node.cpp:42: " in cause.finding
+
+
 def test_a_run_is_graded_only_up_to_its_first_crash(tmp_path):
     crash = "heartbeat++;", "heartbeat++; assert(par->getcurrtime() < 300 + memberNode->addr.id());"
     scenarios = course_scenarios(node_code(mp1(tmp_path, MENDED, crash)))
@@ -142,6 +118,13 @@ def test_a_missing_line_is_placed_at_the_function_that_has_to_log_it(tmp_path, m
     folder = mp1(tmp_path, MENDED, ("> TREMOVE", "< -TREMOVE"))
     line = line_of(folder, "::nodeLoopOps", "MP1Node.cpp")
     assert standing_of(node_code(folder)).next.place == f"MP1Node.cpp:{line}"
+
+
+def test_a_cause_that_only_fits_the_log_is_not_called_certain(tmp_path, monkeypatch):
+    of_logs = [stage for stage in explain.STAGES if not isinstance(stage, LiveStage)]
+    monkeypatch.setattr(explain, "STAGES", of_logs)
+    cause = standing_of(node_code(mp1(tmp_path))).next
+    assert (cause.reasons, "Perhaps other peers still gossip" in cause.finding) == ((), True)
 
 
 def test_a_version_is_played_once_if_that_is_remembered(tmp_path, monkeypatch):
@@ -165,4 +148,4 @@ def test_what_make_refuses_comes_first(tmp_path):
 def test_only_a_lost_check_has_causes(tmp_path):
     inputs = RunInputs.of(course_scenarios(node_code(mp1(tmp_path)))[1])
     assert causes_of_check(inputs, "multi.join") == []
-    assert causes_of_check(inputs, "multi.accuracy")[0].id == "removed-again"
+    assert causes_of_check(inputs, "multi.accuracy")[0].id == "comes-back"

@@ -8,7 +8,6 @@ from tests.why.played import Played
 from tests.why.random_questions import false_facts, judge_facts
 
 from ringscope.grader import causes_of_check
-from ringscope.phrasing import peer_set
 from ringscope.scenario.with_node import node_code, parse_with_node
 from ringscope.simulation.inputs import RunInputs
 from ringscope.why.check import explain_check
@@ -47,7 +46,7 @@ def test_replicas_that_lack_the_key_are_named_with_what_to_mend(tmp_path):
     handled = {run.messages[one.id].transaction for step in later.steps for one in step.messages}
     assert told.transaction not in handled  # an earlier read is no attempt at a repair
     (cause,) = causes_of_check(run.inputs, "read.4")  # `invalidKey` is read in the same tick
-    assert f"{peer_set(later.facts[0].detail.lacking)} should have" in cause.finding
+    assert cause.peer in later.facts[0].detail.lacking
     told = checked(WhyOperation(told.transaction).answer(run.inputs.rerun()), run)
     assert told.facts[0].lacking
     assert (told.question.endswith("not succeed?"), told.steps[-1].fact.logged) == (True, "fail")

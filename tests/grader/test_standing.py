@@ -29,10 +29,10 @@ def advice(tmp_path: Path, text: str):
 
 def test_each_step_from_the_skeleton_leads_to_the_next(tmp_path):
     steps = [advice(tmp_path, text) for text in (DETECTOR, SENDS, HEARS)]
-    assert [(cause.detector, cause.kind, line) for cause, line in steps] == [
-        ("no-message", "start", "def tick(self):"),
-        ("no-answer", "", "def on_alive(self, sender):"),
-        ("none-removed", "", "def tick(self):"),
+    assert [(cause.link, cause.kind, line) for cause, line in steps] == [
+        ("sent", "start", "def tick(self):"),
+        ("stored", "", "def on_alive(self, sender):"),
+        ("removed", "", "def tick(self):"),
     ]
     assert not any(re.search("logNode|nodeLoop|JOINRE", cause.text) for cause, _ in steps)
 
@@ -63,7 +63,7 @@ def test_the_runs_for_the_advice_print_nothing(tmp_path, capsys):
 def test_why_ends_with_the_same_advice(tmp_path):
     cause, _ = advice(tmp_path, SENDS)
     words = ["why", "singlefailure", "--node", str(tmp_path / "mine.py"), "--check", "single.join"]
-    assert cause.reasons[0] in " ".join(CliRunner().invoke(main, words).stdout.split())
+    assert cause.finding in " ".join(CliRunner().invoke(main, words).stdout.split())
 
 
 def test_a_server_renews_it_at_each_save(tmp_path):

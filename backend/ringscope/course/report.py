@@ -25,6 +25,11 @@ CauseKind = Literal["crash", "stop", "unseen-stop", "build", "start", ""]
 Task = Literal[
     "join", "receive", "tick", "ring", "serve", "stabilise", "create", "read", "update", "delete"
 ]
+#: A step on the way of a heartbeat, or of an operation.
+Link = Literal[
+    "joined", "raised", "sent", "arrived", "stored", "timed-out", "removed", "logged", "answered",
+    "counted", "repaired",
+]  # fmt: skip
 
 
 class Cause(msgspec.Struct, frozen=True, gc=False):
@@ -38,6 +43,7 @@ class Cause(msgspec.Struct, frozen=True, gc=False):
     place: where a live run locates it in the code, as `file:line`.  tick, peer: where it shows.
     id: names the defect for programs, as its title may change; empty in older grades.
     task: that of the function in which this defect usually lies, if it has one.
+    link: the step of a heartbeat or an operation at which this defect shows, if it has one.
     detector: the id of the one that has found it; empty if it needs none, as a crash.
     """
 
@@ -52,6 +58,7 @@ class Cause(msgspec.Struct, frozen=True, gc=False):
     id: str = ""
     task: Task | None = None
     detector: str = ""
+    link: Link | None = None
 
     @property
     def text(self) -> str:

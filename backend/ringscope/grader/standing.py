@@ -11,16 +11,16 @@ from msgspec.structs import replace
 from ringscope.course.campaign import grade_seed
 from ringscope.course.editions import NEWEST_EDITION
 from ringscope.course.official import course_test
+from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.course.report import Cause, Check, Report, Section
 from ringscope.course.stopped_run import cause_of_stop
 from ringscope.events import InvariantViolated, NodeFailed
 from ringscope.grader.at_once import grade_at_once
 from ringscope.grader.causes import defects
-from ringscope.grader.causes.explain import explain_section
+from ringscope.grader.causes.explain import explain_crash, explain_section
 from ringscope.grader.causes.live_run import LiveRun
 from ringscope.grader.causes.summary import in_mending_order, scenario_of_check, what_to_mend
 from ringscope.grader.logs.grade import MAX_EXPLAINED, grade_official
-from ringscope.history.node_errors import NodeErrors
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.with_node import course_scenarios
@@ -32,6 +32,10 @@ if TYPE_CHECKING:
     from ringscope.nodes.cpp.code import CppCode
     from ringscope.nodes.cpp.compiler_errors import Diagnostic
     from ringscope.nodes.cpp.review import Review
+
+#: More warnings than these would bury the advice.
+_WARNINGS = 3
+_MP1 = "MP1Node."
 
 
 class ScenarioPoints(msgspec.Struct, frozen=True):
@@ -48,6 +52,7 @@ class Standing(msgspec.Struct, frozen=True):
 
     next: the one thing to mend next; None: there is nothing.
     scenario: the name of the one that shows it; "": none does, as for an error of `make`.
+    warnings: of the compiler about the student's lines, if points are lost; they come first.
     """
 
     source: str
@@ -55,6 +60,7 @@ class Standing(msgspec.Struct, frozen=True):
     scenarios: Sequence[ScenarioPoints]
     next: Cause | None = None
     scenario: str = ""
+    warnings: Sequence[Cause] = ()
 
     @property
     def heading(self) -> str:
@@ -74,6 +80,7 @@ class Standing(msgspec.Struct, frozen=True):
     def lines(self) -> Iterator[str]:
         """Yield the heading and the advice, as lines of text."""
         yield self.heading
+        yield from (f"{one.title} ({one.place}): {one.finding}" for one in self.warnings)
         if (cause := self.next) is None:
             return
         where = f" ({cause.place})" if cause.place else ""
@@ -161,6 +168,8 @@ def _reviewed(standing: Standing, code: NodeCode | None) -> Standing:
         return standing
     if review.errors:
         return replace(standing, next=_of_compiler(defects.MAKE_FAILS, review.errors), scenario="")
+    if standing.next and standing.next.kind != "start":
+        return replace(standing, warnings=_warnings(review, standing))
     # Some courses take the whole folder, so this must not hide a defect.
     last = _of_compiler(defects.MAY_NOT_BUILD, review.hand_in) or _of_compiler(
         defects.MAY_DIFFER, review.changes
@@ -183,11 +192,10 @@ def _by_runs(scenarios: Sequence[Scenario], report: Report) -> Standing:
         if broken := failed.get(f"{one.name}.code"):
             if broken.explanation:
                 return replace(standing, next=broken.explanation.defects[0], scenario=one.name)
-            tick = broken.tick or 0
             with redirect_stdout(None):
-                RunInputs.of(one, report.seed).play([errors := NodeErrors()], until=tick + 1)
-            if errors.events:
-                return replace(standing, next=_error(errors.events[0]), scenario=one.name)
+                live = _play(RunInputs.of(one, report.seed))
+            if live.errors:
+                return replace(standing, next=_causes(live)[0], scenario=one.name)
     lost = [check for check in in_mending_order(checks) if check.points < check.max]
     if not lost:
         return standing
@@ -218,7 +226,7 @@ def _play(inputs: RunInputs) -> LiveRun:
 def _causes(live: LiveRun, only: str | None = None) -> list[Cause]:
     """Return the causes of the first lost check, or of the `only` one; an error comes alone."""
     if live.errors:
-        return [_error(live.errors[0])]
+        return [explain_crash(_error(live.errors[0]), live)]
     checks = in_mending_order(grade_official(live.log, live.inputs.scenario, NEWEST_EDITION).checks)
     lost: list[Check] = [one for one in checks if one.points < one.max and only in (None, one.id)][
         :1
@@ -233,6 +241,18 @@ def _causes(live: LiveRun, only: str | None = None) -> list[Cause]:
 def _review(code: NodeCode | None) -> "Review | None":
     """Return what `make` and the course would say; a node in Python needs neither."""
     return getattr(code, "review", None)
+
+
+def _warnings(review: "Review", standing: Standing) -> list[Cause]:
+    """A store that loses points on a sound MP1 is not told of that one's lines."""
+    is_of_store = standing.scenario in STORE_TESTS and not (
+        standing.next and _MP1 in standing.next.place
+    )
+    suspects = [one for one in review.suspects if not (is_of_store and _MP1 in one.file)]
+    return [
+        defects.WARNED.cause(one.text, place=f"{one.file}:{one.line}")
+        for one in suspects[:_WARNINGS]
+    ]
 
 
 def _of_compiler(defect: defects.Defect, errors: Sequence["Diagnostic"]) -> Cause | None:

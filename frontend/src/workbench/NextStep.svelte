@@ -64,6 +64,9 @@
   <p class="banner" role="alert">The course's scenarios could not be graded. {failure}</p>
 {:else if standing && (next || withPoints)}
   <section class="banner" class:stale={isStale} class:done={!next} aria-label="Where you are" aria-busy={isStale}>
+    {#each standing.warnings as { title, place, finding } (place + finding)}
+      <p class="details small"><strong>{title}</strong> <code>{place}</code> {finding}</p>
+    {/each}
     <p class="first" aria-live="polite">
       {#if withPoints}
         <a

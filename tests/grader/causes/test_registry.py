@@ -8,7 +8,6 @@ from importlib import import_module
 from pathlib import Path
 
 import pytest
-from tests.cpp.test_advice import IN_MP1, IN_MP2
 
 import ringscope.grader.causes
 from ringscope.course.official import read_log
@@ -226,20 +225,19 @@ IN_LOGS: dict[str, tuple[str, Edit]] = {
     "debug-lines": ("create", add(" 1.0.0.0:0 [600] DEBUG: Create Success rate 100 percent")),
     "results-without-request": ("create", add(copy_line(3, "abc", "v"))),
 }  # fmt: skip
-#: The tests of these need a live run, and so are slow: `test_standing`, and `cpp/test_advice`.
-IN_NODES = {"no-message", "no-answer", "none-removed"}
-IN_CPP = {found.partition(":")[0] for _, _, found, _, _ in (*IN_MP1, *IN_MP2)}
+#: The tests of these need a live run, and so are slow: `test_standing`, and `cpp/test_links`.
+LIVE = {"heartbeat", "operation"}
 #: What only the course's C++ has.
 CPP_NAMES = re.compile(r"\b([a-z]+[A-Z]\w+|JOINRE[QP]|READREPLY|EmulNet|Message|logger)\b")
 
 
 def test_each_detector_has_an_id_of_its_own_and_an_input() -> None:
-    assert sorted(map(id_of, DETECTORS)) == sorted({*IN_LOGS, *IN_NODES, *IN_CPP})
+    assert sorted(map(id_of, DETECTORS)) == sorted({*IN_LOGS, *LIVE})
 
 
 def test_no_detector_is_missing_in_the_registry() -> None:
     package = ringscope.grader.causes
-    modules = pkgutil.iter_modules(package.__path__, f"{package.__name__}.")
+    modules = pkgutil.walk_packages(package.__path__, f"{package.__name__}.")
     written = {
         function
         for module in modules

@@ -2,7 +2,7 @@
 
 from typing import Any, NamedTuple
 
-from ringscope.course.report import Cause, CauseKind, Task
+from ringscope.course.report import Cause, CauseKind, Link, Task
 
 
 class Defect(NamedTuple):
@@ -11,10 +11,11 @@ class Defect(NamedTuple):
     id: str
     title: str
     task: Task | None = None
+    link: Link | None = None
 
     def cause(self, finding: str, **fields: Any) -> Cause:
         """Return a cause that is this defect."""
-        return Cause(self.title, finding, id=self.id, task=self.task, **fields)
+        return Cause(self.title, finding, id=self.id, task=self.task, link=self.link, **fields)
 
 
 #: A remark on how the grader counts, which is no defect of its own.
@@ -27,6 +28,7 @@ NO_MP1 = Defect("no-mp1", "The store has no MP1")
 MAKE_FAILS = Defect("make-fails", "`make` fails")
 MAY_NOT_BUILD = Defect("may-not-build", "It may not build when it is handed in")
 MAY_DIFFER = Defect("may-differ", "It may behave differently when it is handed in")
+WARNED = Defect("warned", "The compiler warns")
 NOT_SEPARATE = Defect("not-separate", "The peers are not separate, or not deterministic")
 ENDS_DIFFERENTLY = Defect("ends-differently", "The same run ends differently")
 INVARIANT = Defect("invariant", "An invariant is violated")
@@ -34,7 +36,7 @@ STOPS = Defect("stops", "The program stops early")
 CRASHES = Defect("crashes", "The program crashes")
 OVER_LIMIT = Defect("over-limit", "The program exceeds a limit")
 DRIVER_ABORTS = Defect("driver-aborts", "The course's driver aborts")
-REFUSED = Defect("refused", "The network refuses messages")
+REFUSED = Defect("refused", "The network refuses messages", link="sent")
 
 # --- its log --------------------------------------------------------------------------------------
 
@@ -51,37 +53,102 @@ UNEXPLAINED = Defect("unexplained", "Tests without an explanation")
 
 # --- the first steps from a template --------------------------------------------------------------
 
-FIRST_MESSAGE = Defect("first-message", "Tell the other peers that this one is alive")
-FIRST_ANSWER = Defect("first-answer", "Answer the peers that ask to join")
-FIRST_RING = Defect("first-ring", "Build the ring")
-FIRST_REQUEST = Defect("first-request", "Send each operation to the replicas of its key")
+FIRST_MESSAGE = Defect("first-message", "Tell the other peers that this one is alive", link="sent")
+FIRST_ANSWER = Defect("first-answer", "Answer the peers that ask to join", link="joined")
+FIRST_RING = Defect("first-ring", "Build the ring", link="sent")
+FIRST_REQUEST = Defect(
+    "first-request", "Send each operation to the replicas of its key", link="sent"
+)
 
 # --- membership -----------------------------------------------------------------------------------
 
 NO_GROUP = Defect("no-group", "The log shows no group")
-NO_JOIN_REQUEST = Defect("no-join-request", "No peer asks to join")
-SILENT_INTRODUCER = Defect("silent-introducer", "The introducer does not answer")
-NOT_IN_GROUP = Defect("not-in-group", "Peers never enter the group")
+NO_JOIN_REQUEST = Defect("no-join-request", "No peer asks to join", link="joined")
+SILENT_INTRODUCER = Defect("silent-introducer", "The introducer does not answer", link="joined")
+NOT_IN_GROUP = Defect("not-in-group", "Peers never enter the group", link="joined")
 ONLY_INTRODUCER = Defect("only-introducer", "Only the introducer takes part")
 UNKNOWN_MEMBERS = Defect("unknown-members", "Members have addresses that no peer has")
 JOINS_MISSING = Defect("joins-missing", "Joins are missing", "receive")
 LATE_JOINS = Defect("late-joins", "Joins come late")
 JOINED_AGAIN = Defect("joined-again", "Joins are logged more than once")
-NO_HEARTBEATS = Defect("no-heartbeats", "Peers send no heartbeats")
+NO_HEARTBEATS = Defect("no-heartbeats", "Peers send no heartbeats", link="sent")
 LIVE_REMOVED = Defect("live-removed", "Live peers are removed")
-NOT_REMOVED = Defect("not-removed", "Failed peers are not removed", "tick")
-REMOVED_LATE = Defect("removed-late", "Failed peers are removed late")
-LISTED_TWICE = Defect("listed-twice", "A member is listed twice")
+NOT_REMOVED = Defect("not-removed", "Failed peers are not removed", "tick", "removed")
+REMOVED_LATE = Defect("removed-late", "Failed peers are removed late", link="timed-out")
+LISTED_TWICE = Defect("listed-twice", "A member is listed twice", link="stored")
 REMOVED_AGAIN = Defect("removed-again", "Failed peers are removed more than once")
-WRONG_REMOVED = Defect("wrong-removed", "Removals are logged with the wrong address")
+WRONG_REMOVED = Defect("wrong-removed", "Removals are logged with the wrong address", link="logged")
+
+# --- links of a heartbeat that only a live run shows ----------------------------------------------
+
+ANSWER_ASTRAY = Defect(
+    "answer-astray", "The introducer's answer does not go to the peer that asks", link="joined"
+)
+NOT_RAISED = Defect("not-raised", "A peer's own heartbeat never rises", link="raised")
+OWN_ENTRY = Defect("own-entry", "A peer's own entry is not renewed", link="raised")
+RAISED_BY_OTHERS = Defect("raised-by-others", "Peers raise the heartbeats of others", link="raised")
+NOT_CARRIED = Defect("not-carried", "The heartbeat is not in the message", link="sent")
+LEFT_OUT = Defect("left-out", "Messages leave out members", link="sent")
+FEW_TARGETS = Defect("few-targets", "Too little news of a live peer is sent", link="sent")
+NO_ACK = Defect("no-ack", "No answer is sent to the peer that asks", link="sent")
+BACKLOG = Defect("backlog", "Messages arrive, and wait in the queue", link="arrived")
+MEMBER_NOT_STORED = Defect(
+    "member-not-stored", "A message arrives, and no member is stored", link="stored"
+)
+OVERWRITTEN = Defect("overwritten", "A new member is stored in place of another", link="stored")
+STRANGER = Defect("stranger", "An entry is stored for a peer that does not exist", link="stored")
+NOT_STORED = Defect("not-stored", "A message arrives, and no sign of life is stored", link="stored")
+WRONG_HEARTBEAT = Defect(
+    "wrong-heartbeat", "A heartbeat is stored that its peer never had", link="stored"
+)
+OLD_TIMESTAMP = Defect(
+    "old-timestamp", "A heartbeat is stored without the current time", link="stored"
+)
+KEPT_FRESH = Defect(
+    "kept-fresh", "A failed peer is stored anew, and never times out", link="stored"
+)
+COMES_BACK = Defect("comes-back", "A removed peer comes back", link="removed")
+TOO_SOON = Defect("too-soon", "A fresh entry times out", link="timed-out")
+NOT_TIMED_OUT = Defect("not-timed-out", "A failed peer never times out", link="timed-out")
+NOT_EVERYWHERE = Defect(
+    "not-everywhere", "A failed peer times out at only some peers", link="timed-out"
+)
+REMOVED_ON_MESSAGE = Defect(
+    "removed-on-message", "A fresh entry is removed upon a message", link="removed"
+)
+NOT_ERASED = Defect("not-erased", "A removal is logged, and the entry stays", link="removed")
+WRONG_ERASED = Defect("wrong-erased", "The wrong entry is erased", link="removed")
+JOIN_UNLOGGED = Defect("join-unlogged", "Members are added, and not logged", link="logged")
+WRONG_JOINED = Defect("wrong-joined", "Joins are logged with the wrong address", link="logged")
+REMOVAL_UNLOGGED = Defect("removal-unlogged", "Members are erased, and not logged", link="logged")
+LOGGED_TWICE = Defect("logged-twice", "One removal is logged twice", link="logged")
+
+# --- links of an operation that only a live run shows ---------------------------------------------
+
+WRONG_TARGETS = Defect("wrong-targets", "An operation is not sent to three replicas", link="sent")
+WRONG_REQUEST = Defect(
+    "wrong-request", "A request does not say what the client has asked", link="sent"
+)
+NOT_KEPT = Defect("not-kept", "A replica does not store the key", link="stored")
+WRONG_COPY = Defect("wrong-copy", "A replica stores the wrong value", link="stored")
+FALSE_FAIL = Defect("false-fail", "Replicas log a fail for a key that they have", link="logged")
+WRONG_REPLY = Defect(
+    "wrong-reply", "A reply does not say what its replica has found", link="answered"
+)
+COPY_ERASED = Defect("copy-erased", "A replica erases a key that it needs", link="repaired")
+COPIES_ASTRAY = Defect("copies-astray", "Copies are not sent to the new replica", link="repaired")
+COPY_SPOILT = Defect("copy-spoilt", "A repaired copy has the wrong value", link="repaired")
+COPY_NOT_KEPT = Defect("copy-not-kept", "A new replica does not store its copy", link="repaired")
 
 # --- the ring -------------------------------------------------------------------------------------
 
-NO_MEMBERS = Defect("no-members", "The store has no members")
-EMPTY_RING = Defect("empty-ring", "The ring is empty")
+NO_MEMBERS = Defect("no-members", "The store has no members", link="joined")
+EMPTY_RING = Defect("empty-ring", "The ring is empty", link="sent")
 SMALL_RING = Defect("small-ring", "A ring has too few members")
-DIFFERENT_RINGS = Defect("different-rings", "Peers disagree on the replicas of a key", "ring")
-STALE_RING = Defect("stale-ring", "Failed peers stay in the ring", "ring")
+DIFFERENT_RINGS = Defect(
+    "different-rings", "Peers disagree on the replicas of a key", "ring", link="sent"
+)
+STALE_RING = Defect("stale-ring", "Failed peers stay in the ring", "ring", link="sent")
 REPLICA_TWICE = Defect("replica-twice", "A key has the same replica more than once")
 
 # --- replicas -------------------------------------------------------------------------------------
@@ -89,51 +156,66 @@ REPLICA_TWICE = Defect("replica-twice", "A key has the same replica more than on
 NO_ANSWERS = Defect("no-answers", "No replica answers")
 TOO_FEW_ANSWER = Defect("too-few-answer", "Too few replicas answer", "serve")
 TOO_MANY_ANSWER = Defect("too-many-answer", "Too many replicas answer")
-NO_REPLIES = Defect("no-replies", "Replicas do not reply")
-REPLIES_ASTRAY = Defect("replies-astray", "Replies do not reach the coordinator")
+NO_REPLIES = Defect("no-replies", "Replicas do not reply", link="answered")
+REPLIES_ASTRAY = Defect("replies-astray", "Replies do not reach the coordinator", link="answered")
 LATE_REPLIES = Defect("late-replies", "Replicas answer late")
-REPEATED_REPLIES = Defect("repeated-replies", "Replicas log an operation more than once")
-NO_REFUSAL = Defect("no-refusal", "Replicas log no fail for an unknown key")
-FALSE_SUCCESS = Defect("false-success", "Replicas log success for a key that does not exist")
+REPEATED_REPLIES = Defect(
+    "repeated-replies", "Replicas log an operation more than once", link="logged"
+)
+NO_REFUSAL = Defect("no-refusal", "Replicas log no fail for an unknown key", link="logged")
+FALSE_SUCCESS = Defect(
+    "false-success", "Replicas log success for a key that does not exist", link="logged"
+)
 NOT_CREATED = Defect("not-created", "Keys are not created")
 KEY_MISSING = Defect("key-missing", "Replicas lack the key")
-NOT_REPLACED = Defect("not-replaced", "Lost copies are not replaced")
+NOT_REPLACED = Defect("not-replaced", "Lost copies are not replaced", link="repaired")
 NEEDLESS_COPIES = Defect("needless-copies", "Stabilisation makes needless copies")
-COPIES_LOGGED = Defect("copies-logged", "Stabilisation is logged like a client's operation")
+COPIES_LOGGED = Defect(
+    "copies-logged", "Stabilisation is logged like a client's operation", link="logged"
+)
 OLD_VALUES = Defect("old-values", "Old values come back")
 
 
 def not_sent(kind: str) -> Defect:
     """Return the defect that coordinators do not send a kind of operation."""
-    return Defect(f"{kind}-not-sent", f"{kind.title()}s are not sent")
+    return Defect(f"{kind}-not-sent", f"{kind.title()}s are not sent", link="sent")
 
 
 def not_handled(kind: str) -> Defect:
     """Return the defect that replicas ignore a kind of operation."""
-    return Defect(f"{kind}-not-handled", f"Replicas do not handle {kind}s")
+    return Defect(f"{kind}-not-handled", f"Replicas do not handle {kind}s", link="stored")
 
 
 def not_logged(kind: str) -> Defect:
     """Return the defect that replicas do not log a kind of operation."""
-    return Defect(f"{kind}-not-logged", f"Replicas do not log {kind}s")
+    return Defect(f"{kind}-not-logged", f"Replicas do not log {kind}s", link="logged")
 
 
 # --- coordinators and their results ---------------------------------------------------------------
 
-NO_QUORUM = Defect("no-quorum", "Coordinators log success without a quorum")
+NO_QUORUM = Defect("no-quorum", "Coordinators log success without a quorum", link="counted")
 QUORUM_IGNORED = Defect(
-    "quorum-ignored", "Coordinators do not log success although a quorum succeeded", "serve"
+    "quorum-ignored",
+    "Coordinators do not log success although a quorum succeeded",
+    "serve",
+    link="counted",
 )
-NO_FAIL = Defect("no-fail", "Coordinators log no fail when replies are missing", "serve")
-REFUSALS_IGNORED = Defect("refusals-ignored", "Coordinators log no fail when replicas refuse")
-LATE_RESULTS = Defect("late-results", "Coordinators answer late")
-REPEATED_RESULTS = Defect("repeated-results", "Coordinators log an operation more than once")
-SHARED_NUMBER = Defect("shared-number", "Operations share a transaction number")
-WRONG_KIND = Defect("wrong-kind", "An operation is logged as another kind")
+NO_FAIL = Defect(
+    "no-fail", "Coordinators log no fail when replies are missing", "serve", link="counted"
+)
+REFUSALS_IGNORED = Defect(
+    "refusals-ignored", "Coordinators log no fail when replicas refuse", link="counted"
+)
+LATE_RESULTS = Defect("late-results", "Coordinators answer late", link="counted")
+REPEATED_RESULTS = Defect(
+    "repeated-results", "Coordinators log an operation more than once", link="logged"
+)
+SHARED_NUMBER = Defect("shared-number", "Operations share a transaction number", link="counted")
+WRONG_KIND = Defect("wrong-kind", "An operation is logged as another kind", link="logged")
 WRONG_TIMEOUT = Defect("wrong-timeout", "A timeout is logged as another operation")
-WRONG_KEY = Defect("wrong-key", "Results are logged with the wrong key")
+WRONG_KEY = Defect("wrong-key", "Results are logged with the wrong key", link="logged")
 NO_KEY = Defect("no-key", "Results are logged without a key")
-WRONG_VALUE = Defect("wrong-value", "The wrong value is logged")
+WRONG_VALUE = Defect("wrong-value", "The wrong value is logged", link="logged")
 WRONG_ROLE = Defect("wrong-role", "Results are logged in the wrong role")
 WRONG_ADDRESS = Defect("wrong-address", "Results are logged with the wrong address")
 

@@ -4,12 +4,16 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
+from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import MAX_EVIDENCE, Cause, Check, LogEvidence, Section
 from ringscope.grader.causes import store_defects
+from ringscope.grader.causes.defects import DEBUG_OUTPUT
+from ringscope.grader.causes.links.heartbeat import before_crash, heartbeat
+from ringscope.grader.causes.links.operation import operation
 from ringscope.grader.causes.live_run import LiveRun
 from ringscope.grader.causes.lost_check import LossCause, LostCheck
 from ringscope.grader.causes.registry import STAGES
-from ringscope.grader.causes.stages import Found
+from ringscope.grader.causes.stages import Found, id_of
 from ringscope.grader.causes.wording import OF_THE_COURSE, OfCpp, OfLog
 from ringscope.grader.logs.course_log import CourseLog
 from ringscope.grader.logs.records import UNNAMED, Record
@@ -32,6 +36,14 @@ def explain_section(section: Section, log: CourseLog, live: LiveRun | None = Non
         log = store_defects.with_right_roles(log)
     names = live.names if live else OF_THE_COURSE
     return Section.of([_explain(LostCheck.of(log, check, names), live) for check in section.checks])
+
+
+def explain_crash(crash: Cause, live: LiveRun) -> Cause:
+    """Return a link that has broken before a `crash`, which may follow from it; else the crash."""
+    if live.log.test not in MEMBERSHIP_TESTS or not (earlier := before_crash(live)):
+        return crash
+    cause = _told(Found(id_of(heartbeat), earlier), live)
+    return replace(cause, finding=f"{cause.finding} Later the program crashes. {crash.finding}")
 
 
 def _explain(lost: LostCheck, live: LiveRun | None) -> Check:
@@ -87,7 +99,8 @@ def _told(found: Found, live: LiveRun | None) -> Cause:
         peer=peers[0] if peers and peers[0] != UNNAMED else None,
         detector=detector,
     )
-    return _in_code(cause, live, was_uncertain=len(one.reasons) > 1) if live else cause
+    is_seen = detector in (id_of(heartbeat), id_of(operation)) or one.defect == DEBUG_OUTPUT
+    return _in_code(cause, live, is_seen) if live else cause
 
 
 def _is_possible(reason: str, live: LiveRun | None) -> bool:
@@ -96,14 +109,17 @@ def _is_possible(reason: str, live: LiveRun | None) -> bool:
     return live.names.is_cpp if isinstance(reason, OfCpp) else not isinstance(reason, OfLog)
 
 
-def _in_code(cause: Cause, live: LiveRun, was_uncertain: bool) -> Cause:
-    """Return a cause with its place in the student's code."""
+def _in_code(cause: Cause, live: LiveRun, is_seen: bool) -> Cause:
+    """Return a cause with its place in the student's code.
+
+    is_seen: a single reason has proof.  One from a log is only the usual one for such a log.
+    """
     place, origin, reasons = cause.place, "", [*cause.reasons]
     if cause.line and not place:
         place, origin = live.origin(cause.line)
     if cause.task and not place:
         place = live.function(cause.task).place
-    if len(reasons) == 1 and was_uncertain:  # the others were only the usual ones
+    if len(reasons) == 1 and not is_seen:
         origin, reasons = f"{origin} Perhaps {reasons[0]}.".strip(), []
     return replace(cause, finding=f"{cause.finding} {origin}".strip(), reasons=reasons, place=place)
 

@@ -1,30 +1,39 @@
 """What a run of C++ shows beyond its log: the variables of peers, and the lines that they ran."""
 
 import re
+from collections import defaultdict, deque
 from collections.abc import Mapping, Sequence
-from contextlib import closing
-from functools import cached_property, partial
+from functools import cached_property
+from posixpath import basename
 from typing import ClassVar
 
+from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import LogEvidence, Task
 from ringscope.events import PeerLogged
-from ringscope.exports.debug_log import DebugLog
 from ringscope.grader.causes.live_run import (
+    UNSEEN,
     Function,
+    Line,
     LiveRun,
-    Looks,
     Refused,
     Sent,
-    name_of,
+    Turn,
+    View,
     place_of,
 )
 from ringscope.grader.causes.wording import OF_THE_COURSE
-from ringscope.grader.logs.records import StartedRecord
+from ringscope.grader.logs.records import Record, StartedRecord
 from ringscope.nodes.cpp import wire
 from ringscope.nodes.cpp.code import CppCode
+from ringscope.nodes.cpp.messages import CppMessage
 from ringscope.nodes.cpp.text import without_comments
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.hosts.cpp_host import CppCall, CppHost
+from ringscope.simulation.inputs import RunInputs
+
+_LOGGING = wire.TEXT, wire.MEMBER, wire.RESULT
+#: So many functions may stand between the choice of a target and `ENsend`.
+_HELPERS = 2
 
 
 class LiveCppRun(LiveRun):
@@ -36,49 +45,84 @@ class LiveCppRun(LiveRun):
     _FUNCTIONS: ClassVar[Mapping[str, Sequence[str]]] = {
         "join": ("MP1Node::introduceSelfToGroup", "MP1Node::nodeStart"),
         "receive": ("MP1Node::recvCallBack", "MP1Node::checkMessages", "MP1Node::nodeLoop"),
+        "take": ("MP1Node::checkMessages", "MP1Node::nodeLoop"),
         "tick": ("MP1Node::nodeLoopOps", "MP1Node::nodeLoop"),
         "ring": ("MP2Node::updateRing",),
+        "place": ("MP2Node::findNodes",),
         "serve": ("MP2Node::checkMessages",),
+        "keep": ("MP2Node::createKeyValue", "MP2Node::checkMessages"),
         "stabilise": ("MP2Node::stabilizationProtocol", "MP2Node::updateRing"),
         **{kind: (f"MP2Node::client{kind.title()}",) for kind in wire.KINDS},
     }
 
-    def _watch(self, cluster: Cluster) -> None:
+    def __init__(self, inputs: RunInputs) -> None:
+        self._messages: dict[CppMessage, Sent] = {}
+        self._by_text: dict[str, deque[tuple[Turn, bytes]]] = defaultdict(deque)
+        super().__init__(inputs)
+        #: By the number of a line of the log, the turn and the calls that wrote it.
+        self._logged = {
+            line.number: own.popleft()
+            for line in self.log.lines
+            if (own := self._by_text.get(line.text.strip()))
+        }
+        for record in self.log.records:
+            if turn := self.turn_of(record):
+                turn.logged.append(record)
+
+    def _watch(self, cluster: Cluster) -> bool:
         host = cluster.hosting
         assert isinstance(host, CppHost)
-        self._logged: dict[str, tuple[bytes, str]] = {}
-        host.watched, host.watcher = range(self.end + 1), self._on_call
+        host.watched, host.watcher, host.tells_variables = range(self.end + 1), self._on_call, True
+        return False
 
     def _on_call(self, call: CppCall) -> None:
-        lines = [one for one in call.events if isinstance(one, PeerLogged)]
-        logging = [one for one in call.records if one[0] in (wire.TEXT, wire.MEMBER, wire.RESULT)]
-        if lines and len(lines) == len(logging):  # a text for stats.log has no line
-            handled = (
-                f"{name_of(call.handled[2].kind)} from peer {call.handled[0]}"
-                if call.handled
-                else ""
-            )
-            for line, record in zip(lines, logging, strict=True):
-                text = f"{line.address} [{line.tick}] {line.text}"
-                self._logged.setdefault(text, (record[-1], handled))
-        for _, _, size, stack in (one for one in call.records if one[0] == wire.REFUSED):
-            place, is_too_large = self._innermost(stack), not 0 <= size <= wire.MAX_PAYLOAD
-            self.refused.append(Refused(call.tick, call.peer, size, place, is_too_large))
+        tick, peer, turns = call.tick, call.peer, self.turns[call.peer]
+        handled = self._messages.get(call.handled[2]) if call.handled else None
+        view = turns[-1].after if turns else UNSEEN
+        turns.append(turn := Turn(tick, peer, call.transaction, handled, view, view))
+        if handled:
+            handled.turn = handled.turn or turn
+        for _, target, one in call.sent:
+            sent = Sent(tick, peer, target, one.kind, one.transaction, one.payload, one.stack, turn)
+            (self.of_store if one.channel == wire.MP2 else self.gossip).append(sent)
+            turn.sent.append(sent)
+            self._messages[one] = sent
+        for record in call.records:
+            if record[0] == wire.VARIABLES:
+                turn.after = View(record[1])
+            elif record[0] == wire.RING:
+                self.rings[peer].append((tick, record[1]))
+            elif record[0] == wire.REFUSED:
+                _, target, size, stack = record
+                is_too_large = not 0 <= size <= wire.MAX_PAYLOAD
+                self.refused.append(Refused(tick, peer, target, size, stack, is_too_large))
+        if lines := [one for one in call.events if isinstance(one, PeerLogged)]:
+            stacks = [one[-1] for one in call.records if one[0] in _LOGGING]
+            if len(stacks) != len(lines):  # a text for stats.log has no line
+                stacks = [b""] * len(lines)
+            for line, stack in zip(lines, stacks, strict=True):
+                self._by_text[f"{line.address} [{line.tick}] {line.text}"].append((turn, stack))
 
-    def _innermost(self, stack: bytes) -> str:
-        return "".join(map(str, self.code.lines.of(stack)[:1]))
-
-    @property
+    @cached_property
     def of_membership(self) -> Sequence[Sent]:
         """Those of MP1's network."""
         return self.gossip
 
+    def turn_of(self, record: Record) -> Turn | None:
+        """Return the turn that has logged a line; None for one of the course's driver."""
+        return self._logged.get(record.line.number, (None,))[0]
+
+    # --- the code ---------------------------------------------------------------------------------
+
+    @cached_property
+    def _texts(self) -> Mapping[str, str]:
+        assert self.code.sources is not None
+        return {file: without_comments(text) for file, text in self.code.sources.modules.items()}
+
     def function(self, task: Task | str) -> Function:
         """Return the first of the course's functions for a task that the student has kept."""
-        assert self.code.sources is not None
-        texts = {file: without_comments(text) for file, text in self.code.sources.modules.items()}
         for name in self._FUNCTIONS[task]:
-            for file, text in texts.items():
+            for file, text in self._texts.items():
                 if found := re.search(
                     rf"\b{name}\s*\([^;{{]*\{{(\s*(return[^;(]*;\s*)?\}})?", text
                 ):
@@ -86,42 +130,55 @@ class LiveCppRun(LiveRun):
                     return Function(name.partition("::")[2], place, bool(found[1]))
         return Function(self._FUNCTIONS[task][0].partition("::")[2])
 
-    def handler(self, task: Task, message: Sent) -> Function:
+    def handler(self, task: Task | str, message: Sent) -> Function:
         """Return the function that gets all messages of its layer."""
         return self.function(task)
+
+    def sender(self, message: Sent | Refused) -> str:
+        """Return the line that has chosen to send a message, and not that of a helper for all."""
+        stacks = {one.stack for one in (*self.gossip, *self.of_store)} | {message.stack}
+        places, others = self.code.lines.of(message.stack), [*map(self.code.lines.of, stacks)]
+        for depth, place in enumerate(places[:_HELPERS], 1):
+            if all(
+                one[: depth + 1] == places[: depth + 1]
+                for one in others
+                if one[:depth] == places[:depth]
+            ):
+                return str(place)
+        return "".join(map(str, places[: _HELPERS + 1][-1:]))
+
+    def writer(self, message: Sent) -> str:
+        """Return the line that gives a message to the network, or to a helper in a header."""
+        places = self.code.lines.of(message.stack)
+        return next(
+            (str(one) for one in places if not one.file.endswith(".h")), self.sender(message)
+        )
+
+    def logger(self, record: Record) -> str:
+        """Return the student's line that has called the logger."""
+        stack = self._logged.get(record.line.number, (None, b""))[1]
+        return "".join(map(str, self.code.lines.of(stack)[:1]))
+
+    def lines_with(self, pattern: str) -> Sequence[Line]:
+        """Return the student's lines with `pattern`, but for those of the other assignment."""
+        other = "MP2Node" if self.log.test in MEMBERSHIP_TESTS else "MP1Node"
+        lines = self.code.lines
+        return [
+            Line(str(place), lines.quote(place))
+            for file, text in self._texts.items()
+            if not basename(file).startswith(other)
+            for number, line in enumerate(text.split("\n"), 1)
+            if re.search(pattern, line) and (place := lines.own(file, number))
+        ]
 
     def origin(self, line: LogEvidence) -> tuple[str, str]:
         """Return the place of the call that logged a line, and a sentence on its callers."""
         if any(one.line.number == line.line for one in self.log.records.of(StartedRecord)):
             return "", ""  # the template logs it
-        stack, handled = self._logged.get(line.text.strip(), (b"", ""))
-        if not (where := self.code.lines.origin(stack)):
+        turn, stack = self._logged.get(line.line, (None, b""))
+        if not (turn and (where := self.code.lines.origin(stack))):
             return "", ""
-        doing = f", while the peer handles {handled}" if handled else ""
-        return self._innermost(stack), f"The line of tick {line.tick} is logged in {where}{doing}."
-
-    @cached_property
-    def looks(self) -> Looks:
-        """The variables, from a second play; none if looking at them has changed the run."""
-        variables, replicas = {}, {}
-        asked = {one.tick: one for one in reversed(self.operations)}
-        written = DebugLog(store=bool(self.inputs.scenario.crud_test))
-        with closing(self.inputs.cluster()) as cluster:
-            host = cluster.hosting
-            assert isinstance(host, CppHost)
-            for tick in range(self.end):
-                for event in cluster.step():
-                    written.on_event(event)
-                if asked and tick not in asked and tick != self.log.conditions.crash_tick - 1:
-                    continue
-                for peer in self.log.group.members:
-                    if self.log.group.is_alive(peer, tick + 1) and (
-                        own := host.variables(tick, peer)
-                    ):
-                        variables[tick, peer] = own
-                if (one := asked.get(tick)) and (tick, one.coordinator) in variables:
-                    found = host.replicas_by(tick, one.key, partial(int, one.coordinator))
-                    replicas[tick] = found or ()
-        again = {line.text for line in written.lines}
-        is_same = all(line.text in again for line in self.log.lines if line.tick < self.end - 1)
-        return Looks(variables, replicas) if is_same else Looks({}, {})
+        one = turn.handled
+        doing = f", while the peer handles {one.name} from peer {one.source}" if one else ""
+        place = str(self.code.lines.of(stack)[0])
+        return place, f"The line of tick {line.tick} is logged in {where}{doing}."

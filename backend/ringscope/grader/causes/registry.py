@@ -1,19 +1,19 @@
 """All detectors of advice, in the one order in which they are asked.
 
-Within a stage the most specific come first; those of a live run are in the order of mending.
+Within a stage the most specific come first.
 """
 
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.grader.causes import (
     any_log,
-    live_members,
-    live_store,
     member_defects,
     members,
     requests,
     store_defects,
     store_log,
 )
+from ringscope.grader.causes.links.heartbeat import heartbeat
+from ringscope.grader.causes.links.operation import operation
 from ringscope.grader.causes.lost_check import LostCheck
 from ringscope.grader.causes.stages import LiveStage, LogStage, RequestStage
 from ringscope.grader.logs.course_log import STEPS
@@ -62,25 +62,8 @@ def _of_steps(lost: LostCheck) -> bool:
 
 STAGES = (
     # A live run settles what the log leaves open.
-    LiveStage(_of_membership, settles=True, detectors={
-        live_members.no_message: ANY,
-        live_members.no_answer: ANY,
-        live_members.not_in_group: ANY,
-        live_members.unlogged_joins: ANY,
-        live_members.no_heartbeats: ANY,
-        live_members.oversized: ANY,
-        live_members.lists_stay_short: ANY,
-        live_members.live_removed: ANY,
-        live_members.failed_stay: ANY,
-        live_members.none_removed: ANY,
-    }),
-    LiveStage(_of_store, settles=True, detectors={
-        live_store.no_ring: ANY,
-        live_store.broken_exchange: ANY,
-        live_store.silent_refusals: ANY,
-        live_store.failed_replica: ANY,
-        live_store.no_stabilisation: ANY,
-    }),
+    LiveStage(_of_membership, settles=True, detectors={heartbeat: ANY}),
+    LiveStage(_of_store, settles=True, detectors={operation: ANY}),
 
     # Any log.
     LogStage(_always, settles=True, detectors={any_log.changed_driver: ANY}),

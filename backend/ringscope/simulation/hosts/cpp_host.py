@@ -57,7 +57,7 @@ class CppHost(CourseHost[CppPeer]):
     launch: how that process is started; it may be replaced before the first tick.
     conf: what the student's `Params` reads.
     watcher: gets each call in the ticks `watched`, for explanations and checks.
-    shows_variables: these calls also have the records `VARIABLES` and `RING`.
+    tells_variables: these calls also have the records `VARIABLES` and `RING`.
     """
 
     follows_rings = False
@@ -76,7 +76,7 @@ class CppHost(CourseHost[CppPeer]):
         self.launch = Launch()
         self.watched: Container[int] = ()
         self.watcher: Callable[[CppCall], object] = lambda call: None
-        self.shows_variables = False
+        self.tells_variables = False
         self._store_from = scenario.first_client_tick if code.operations else NEVER
         self._last_tick, self._asks_replicas = scenario.ticks - 1, scenario.crud_test is not None
         first, end = (tick + scenario.schedule_delay for tick in course_driver.LOSS_TICKS)
@@ -269,7 +269,7 @@ class CppHost(CourseHost[CppPeer]):
         wanted = {
             wire.HAS_FINE_CLOCK: self._has_fine_clock,
             wire.TELLS_ALL: tells_all,
-            wire.TELLS_VARIABLES: tells_all and self.shows_variables,
+            wire.TELLS_VARIABLES: tells_all and self.tells_variables,
             wire.TELLS_PRINTS: self.reports_prints,
             wire.IS_LOSSY: now in self._lossy,
             wire.TELLS_LISTS: not self.code.logs_members,

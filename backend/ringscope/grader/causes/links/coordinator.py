@@ -1,0 +1,105 @@
+"""The last links of an operation: its coordinator counts the replies, and logs one result."""
+
+from functools import partial
+
+from ringscope.grader.causes import defects
+from ringscope.grader.causes.links.journey import Journey
+from ringscope.grader.causes.links.replicas import wrong_result
+from ringscope.grader.causes.lost_check import LossCause
+from ringscope.grader.logs.course_log import ANSWER_DUE
+from ringscope.grader.logs.records import quote_line
+
+_QUORUM = 2
+#: The course's test waits this many ticks for the fail of an operation without a quorum.
+_PATIENCE = 50
+
+
+def is_settled(way: Journey) -> bool:
+    """Return whether the coordinator logs exactly the result that is due."""
+    return _fault(way) is None
+
+
+def counted(way: Journey) -> LossCause | None:
+    """Return the cause if the coordinator logs another result than its replies call for."""
+    if (fault := _fault(way)) is None:
+        return None
+    live, (defect, logs, line) = way.live, fault
+    replies = [one for one in way.replies if one.target == way.coordinator]
+    got = f"{len(replies)} replies" if len(replies) != 1 else "1 reply"
+    if replies:
+        found = "a success" if way.should_succeed else "a fail"
+        got += f" at tick {replies[0].tick + 1}, {'each ' * (len(replies) > 1)}after {found}"
+    finding = (
+        f"Peer {way.coordinator} sends {way.name} at tick {way.tick}, and gets {got}. It {logs}."
+    )
+    if rival := _same_number(way):
+        finding += f" Its transID, {way.own_id}, is also that of {rival.name}."
+        place = live.sender(way.requests[0])
+        return LossCause(
+            defects.SHARED_NUMBER, finding, peers=[way.coordinator], place=place, tick=way.tick
+        )
+    cause = partial(LossCause, defect, finding, _reasons(way, defect), peers=[way.coordinator])
+    if line is not None:
+        return cause(evidence=[way.results[line]], place=live.logger(way.results[line]))
+    function = live.handler("serve", replies[0]) if replies else live.function("serve")
+    return cause(place=function.place, tick=way.tick + 2)
+
+
+def _has_quorum(way: Journey) -> bool:
+    return len(way.reached) + len(way.asked) - len(way.requests) >= _QUORUM
+
+
+def _fault(way: Journey) -> tuple[defects.Defect, str, int | None] | None:
+    """Return what is wrong with the results: the defect, words, and the index of the result."""
+    has_quorum, results = _has_quorum(way), way.results
+    is_ok = has_quorum and way.should_succeed
+    if not results:
+        defect = defects.REFUSALS_IGNORED if has_quorum else defects.NO_FAIL
+        return (
+            defects.QUORUM_IGNORED if is_ok else defect,
+            f"logs no result up to tick {way.live.end}",
+            None,
+        )
+    first = results[0]
+    logs = f"logs {quote_line(first.line)}"
+    if first.ok != is_ok:
+        defect = defects.QUORUM_IGNORED if is_ok else defects.NO_QUORUM
+        return defect, f"{logs}, where a {'success' if is_ok else 'fail'} is due", 0
+    if wrong := wrong_result(way, first):
+        return wrong[0], f"{logs}, {wrong[1]}", 0
+    if len(results) > 1:
+        again = f"and again at tick {results[1].tick}: {quote_line(results[1].line)}"
+        return defects.REPEATED_RESULTS, f"logs a result at tick {first.tick}, {again}", 1
+    if first.tick - way.tick >= (ANSWER_DUE + 1 if is_ok else _PATIENCE):
+        return defects.LATE_RESULTS, f"logs the result only at tick {first.tick}", 0
+    return None
+
+
+def _same_number(way: Journey) -> Journey | None:
+    """Return another operation that its coordinator waits for under the same number."""
+    together = (
+        one
+        for one in way.live.log.requests.all
+        if one is not way.request and (one.coordinator, one.tick) == (way.coordinator, way.tick)
+    )
+    others = filter(None, (Journey.of(way.live, one) for one in together))
+    return next((one for one in others if way.own_id == one.own_id is not None), None)
+
+
+def _reasons(way: Journey, defect: defects.Defect) -> list[str]:
+    if defect == defects.QUORUM_IGNORED:
+        if len(way.reached) < len(way.requests):
+            return ["it waits for all replicas, and not for two", "a reply is not counted"]
+        return [
+            "a reply is not recognised, or not matched with its operation",
+            "the counter is not kept, or is compared wrongly",
+            "it gives up before the replies can arrive",
+        ][: 2 + any(one.tick <= way.tick + 2 for one in way.results)]
+    if defect == defects.NO_QUORUM:
+        other = (
+            "the timeout logs success" if way.should_succeed else "a refusal counts as a success"
+        )
+        return ["fewer than two successes are taken for a quorum", other]
+    if defect == defects.NO_FAIL:
+        return ["there is no timeout", "it is only checked when a message arrives, or never fires"]
+    return []

@@ -1,0 +1,71 @@
+"""What the links of a live and of a failed member both ask about entries of `memberList`."""
+
+from collections.abc import Iterator
+
+from ringscope.grader.causes import defects
+from ringscope.grader.causes.links.messages import described, has_number, is_readable
+from ringscope.grader.causes.live_run import LiveRun, Turn, View
+from ringscope.grader.causes.lost_check import LossCause
+
+#: The template's TFAIL.  Many solutions rightly ignore news of an entry that is older.
+TFAIL = 5
+_COMPARES = r"\bif\b(?!.*(?i:type))(?=.*(?i:heart_?beat|\bhb))(?=.*(?<![-<>])[<>]=?(?![<>=]))"
+#: Smaller numbers are in nearly every message, as ids and counts.
+_DISTINCT = 11
+
+
+def counts(view: View, peer: int) -> list[int]:
+    """Return the heartbeats that a peer has of itself: in its `Member`, and in its own entry."""
+    own = view.entry(peer)
+    return [one for one in (view.heartbeat, own.heartbeat if own else -1) if one != -1]
+
+
+def renews(turn: Turn, member: int) -> bool:
+    """Return whether a turn adds an entry, or gives it another timestamp that is no mark."""
+    old, new = turn.before.entry(member), turn.after.entry(member)
+    if old is None or new is None:
+        return new is not None
+    return new.timestamp > old.timestamp or (new.timestamp < old.timestamp and bool(turn.handled))
+
+
+def storing(live: LiveRun, is_handling: bool = True) -> tuple[str, str]:
+    """Return where heartbeats are stored, and a sentence if only one line compares them."""
+    if is_handling and len(lines := live.lines_with(_COMPARES)) == 1:
+        return lines[0].place, f" Heartbeats are compared in {lines[0].quote}."
+    return live.function("receive" if is_handling else "tick").place, ""
+
+
+def too_high(live: LiveRun, member: int) -> LossCause | None:
+    """Return the first turn that gives a member a higher heartbeat than it has got to itself."""
+    if not (turns := sorted(_inflating(live, member), key=lambda one: one.tick)):
+        return None
+    turn = next((one for one in turns if one.tick >= _DISTINCT + TFAIL), turns[0])
+    old, new, message = turn.before.entry(member), turn.after.entry(member), turn.handled
+    assert new is not None
+    own = max(counts(live.view(turn.tick, member), member))
+    finding = (
+        f"{turn.doing}, and stores heartbeat {new.heartbeat} for peer {member}, which has itself "
+        f"only got to {own}."
+    )
+    defect, place = defects.WRONG_HEARTBEAT, live.function("receive" if message else "tick").place
+    if message and (told := message.view.entry(member)) and is_readable(message):
+        if not has_number(message, told.heartbeat) and has_number(message, new.heartbeat):
+            finding += (
+                f" The sender's entry has {told.heartbeat}, but its {described(message)} has only "
+                "the higher number."
+            )
+            defect, place = defects.NOT_CARRIED, live.writer(message)
+    elif old and new.heartbeat == old.heartbeat + 1 and not message:
+        defect = defects.RAISED_BY_OTHERS
+    return LossCause(defect, finding, peers=[turn.peer], place=place, tick=turn.tick)
+
+
+def _inflating(live: LiveRun, member: int) -> Iterator[Turn]:
+    """Yield the turns that store a heartbeat which neither its member nor the sender had."""
+    for peer in (one for one in live.log.group.members if one != member):
+        for turn in live.changes(peer, member):
+            own, new = counts(live.view(turn.tick, member), member), turn.after.entry(member)
+            known = turn.before.entry(member), turn.handled and turn.handled.view.entry(member)
+            highest = max([*(one + 1 for one in own), *(one.heartbeat for one in known if one), 0])
+            if own and new and new.heartbeat > highest:
+                yield turn

@@ -1,0 +1,106 @@
+"""All that belongs to one operation in a live run: its messages, its replicas and its lines."""
+
+from collections.abc import Sequence
+from functools import cached_property
+
+from ringscope.course.official_mp2 import INVALID_KEY
+from ringscope.events import OperationStarted
+from ringscope.grader.causes.live_run import LiveRun, Sent
+from ringscope.grader.logs.course_log import ANSWER_DUE, ANSWER_LIMIT, LoggedRequest
+from ringscope.grader.logs.records import ResultRecord
+from ringscope.nodes.cpp.messages import named_parts
+
+
+class Journey:
+    """The way of an `operation`, whose lines in the log are those of `request`.
+
+    requests: the messages that its coordinator sends first.
+    asked: the replicas that they go to, and the coordinator if it serves itself without one.
+    """
+
+    def __init__(self, live: LiveRun, operation: OperationStarted, request: LoggedRequest) -> None:
+        self.live, self.operation, self.request = live, operation, request
+        self.kind, self.key, self.tick = operation.kind, operation.key, operation.tick
+        self.coordinator, self.name = operation.coordinator, f"the {self.kind} of {self.key}"
+        self.messages = [one for one in live.of_store if one.transaction == operation.transaction]
+        self.requests = [one for one in self.messages if one.tick == self.tick]
+        self.asked = [one.target for one in self.requests]
+        if self.coordinator not in self.asked and self.lines_of(self.coordinator):
+            self.asked.append(self.coordinator)
+
+    @classmethod
+    def of(cls, live: LiveRun, request: LoggedRequest) -> "Journey | None":
+        """Return the way of a logged request; None if the run ends before its answer is due."""
+        logged = request.tick, request.operation.kind, request.key
+        found = (one for one in live.operations if (one.tick, one.kind, one.key) == logged)
+        one = next(found, None)
+        return cls(live, one, request) if one and one.tick + ANSWER_DUE < live.end else None
+
+    @property
+    def reached(self) -> Sequence[Sent]:
+        """The requests to replicas that are alive when they arrive."""
+        group = self.live.log.group
+        return [one for one in self.requests if group.is_alive(one.target, self.tick + 1)]
+
+    @property
+    def should_succeed(self) -> bool:
+        """Whether a replica that is asked should succeed."""
+        return self.key != INVALID_KEY
+
+    @cached_property
+    def creation(self) -> "Journey | None":
+        """The way of the create of its key, if that is another operation."""
+        creates = self.live.log.requests.for_key("create", self.key)
+        return Journey.of(self.live, creates[0]) if creates and self.kind != "create" else None
+
+    def value_at(self, peer: int, tick: int) -> str | None:
+        """Return the value of its key in a peer's table at the end of a tick; None: it has none."""
+        copies = (one for one in self.live.copies if (one.peer, one.key) == (peer, self.key))
+        return next(reversed([one.value for one in copies if one.tick <= tick]), None)
+
+    def lines_of(self, replica: int) -> list[ResultRecord]:
+        """Return what a replica logs for it, whatever kind, key and address the lines have."""
+        turns = [one.turn for one in self.requests if one.target == replica and one.turn]
+        during = (one for turn in turns for one in turn.logged if isinstance(one, ResultRecord))
+        own = (one for one in self.request.replies if self._author(one) == replica)
+        others = {id(one) for one in self._of_others}
+        return [*dict.fromkeys([*own, *(one for one in during if id(one) not in others)])]
+
+    @cached_property
+    def replies(self) -> Sequence[Sent]:
+        """The messages that replicas send after its requests."""
+        return [one for one in self.messages if one.tick > self.tick and one.source in self.asked]
+
+    @cached_property
+    def results(self) -> Sequence[ResultRecord]:
+        """What its coordinator logs as the result, whatever kind and key the lines have."""
+        turns = {one.turn for one in self.replies if one.target == self.coordinator}
+        strays = (
+            one
+            for one in self.live.log.requests.unmatched
+            if one.role == "coordinator" and 0 < one.tick - self.tick < ANSWER_LIMIT
+            if self._author(one) == self.coordinator
+            if one.transaction == self.own_id or self.live.turn_of(one) in turns - {None}
+        )
+        return sorted([*self.request.results, *strays], key=lambda one: one.line)
+
+    @cached_property
+    def own_id(self) -> int | None:
+        """The number that the student's code has for it."""
+        sent = (fields_of(one).get("transID") for one in self.requests)
+        logged = (one.transaction for one in self.request.replies)
+        return next((int(one) for one in sent if one), next(logged, None))
+
+    def _author(self, line: ResultRecord) -> int:
+        return turn.peer if (turn := self.live.turn_of(line)) else line.peer
+
+    @cached_property
+    def _of_others(self) -> list[ResultRecord]:
+        """A coordinator may look at all that it waits for after each message."""
+        requests = self.live.log.requests.all
+        return [line for one in requests for line in one.results]
+
+
+def fields_of(message: Sent) -> dict[str, str]:
+    """Return the fields of a message, if it has the text of the course's `Message`."""
+    return named_parts(message.payload.rstrip(b"\0").decode(errors="replace"))

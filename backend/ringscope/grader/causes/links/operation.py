@@ -1,0 +1,39 @@
+"""Chooses the operation to follow for a lost check of MP2."""
+
+from collections.abc import Iterator
+
+from ringscope.course.official_mp2 import INVALID_KEY, RESULT_LINES
+from ringscope.grader.causes.links import coordinator, placement, replicas
+from ringscope.grader.causes.links.journey import Journey
+from ringscope.grader.causes.live_run import LiveRun
+from ringscope.grader.causes.lost_check import LossCause, LostCheck
+from ringscope.grader.logs.course_log import LoggedRequest
+
+#: So many of a test's hundred operations are followed before the log is asked.
+_FOLLOWED = 5
+
+
+def operation(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
+    """The first link that breaks between a client's call and the log of its result."""
+    wrong = [one for one, _ in lost.requests if _is_miscounted(lost, one)]
+    ways = filter(None, (Journey.of(live, one) for one in wrong[:_FOLLOWED]))
+    if cause := next(filter(None, map(_broken_link, ways)), None):
+        yield cause
+
+
+def _is_miscounted(lost: LostCheck, request: LoggedRequest) -> bool:
+    """Return whether the check can have lost its points for this request."""
+    if lost.log.test in ("read", "update"):
+        return True
+    lines = sum(lost.is_counted(request, one) for one in (*request.replies, *request.results))
+    return lines != (0 if request.key == INVALID_KEY and lost.part == "1" else RESULT_LINES)
+
+
+def _broken_link(way: Journey) -> LossCause | None:
+    if (cause := placement.sent(way)) or not way.requests:
+        return cause
+    if cause := replicas.stored(way) or replicas.logged(way):
+        return cause
+    return (
+        None if coordinator.is_settled(way) else replicas.answered(way) or coordinator.counted(way)
+    )

@@ -1,0 +1,56 @@
+"""Follows a ping and its answer, in protocols that ask a member whether it is alive."""
+
+import re
+
+from ringscope.grader.causes import defects
+from ringscope.grader.causes.links.given_up import GivenUp
+from ringscope.grader.causes.links.messages import has_answers, refusal, to_others
+from ringscope.grader.causes.live_run import Sent
+from ringscope.grader.causes.lost_check import LossCause
+from ringscope.phrasing import peer_set
+
+#: As students name it.
+_PING = re.compile(r"(?i)P[IY]*NG|PROBE")
+
+
+def unanswered(way: GivenUp) -> LossCause | None:
+    """Return the cause if the member sends no answer to the peer's last ping."""
+    if not (ping := _last_ping(way)) or not (turn := ping.turn):
+        return None
+    if any(one.target == way.peer for one in turn.sent):
+        return None
+    if refused := refusal(way.live, range(turn.tick, turn.tick + 1), way.member):
+        return way.preceded(refused)
+    to, place = "nothing", way.live.function("receive").place
+    if turn.sent:
+        to = f"{turn.sent[0].name} only to {peer_set(one.target for one in turn.sent)}"
+        place = way.live.sender(turn.sent[0])
+    return way.cause(
+        defects.NO_ACK, f"{_sends(ping)}, which then sends {to}.", place=place, tick=turn.tick
+    )
+
+
+def unnoted(way: GivenUp) -> LossCause | None:
+    """Return the cause if the peer does not wait for that answer, or removes in spite of it."""
+    if not (ping := _last_ping(way)):
+        return None
+    if way.tick < ping.tick + 2:
+        seen = f"{_sends(ping)}, and does not wait for the answer, which takes two ticks."
+        return way.cause(defects.TOO_SOON, seen, place=way.place, tick=way.tick)
+    answers = (one for one in (ping.turn.sent if ping.turn else ()) if one.target == way.peer)
+    if not (answer := next(answers, None)):
+        return None
+    seen = f"{_sends(ping)}, and gets {answer.name} back at tick {answer.tick + 1}."
+    reasons = ["the answer is not recognised, or not noted", "the timeout does not look at it"]
+    place = way.live.function("receive").place
+    return way.cause(defects.NOT_STORED, seen, reasons, place=place, tick=answer.tick + 1)
+
+
+def _last_ping(way: GivenUp) -> Sent | None:
+    own = to_others(way.live, range(way.tick), way.peer) if has_answers(way.live) else ()
+    pings = (one for one in reversed(own) if _PING.search(one.kind) and one.target == way.member)
+    return next((one for one in pings if one.origin and not one.origin.handled), None)
+
+
+def _sends(ping: Sent) -> str:
+    return f"At tick {ping.tick} it sends {ping.name} to that peer"

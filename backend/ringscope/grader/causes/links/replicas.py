@@ -1,0 +1,191 @@
+"""The links of an operation at its replicas: stored, logged, answered."""
+
+from functools import partial
+
+from ringscope.grader.causes import defects
+from ringscope.grader.causes.links.journey import Journey, fields_of
+from ringscope.grader.causes.links.messages import refusal
+from ringscope.grader.causes.links.repair import repaired
+from ringscope.grader.causes.live_run import Sent
+from ringscope.grader.causes.lost_check import LossCause
+from ringscope.grader.logs.records import ResultRecord, quote_line
+from ringscope.phrasing import peer_set
+
+
+def stored(way: Journey) -> LossCause | None:
+    """Return the cause if a replica does nothing, or lacks the key that it should have by then."""
+    live = way.live
+    for request in way.reached:
+        peer, lines = request.target, way.lines_of(request.target)
+        is_kept = way.value_at(peer, way.tick + 1) is not None
+        if not (lines or way.replies or (is_kept and way.kind == "create")):
+            if not live.has_introducer:
+                return None  # the log of a node has no line for a replica that has not answered
+            finding = f"{_gets(way, request)}, and neither logs nor sends anything."
+            place = live.handler("serve", request).place
+            return _at(request, defects.not_handled(way.kind), finding, place=place)
+        if spoilt := _spoilt(way, request):
+            return spoilt
+        if any(one.ok for one in lines) or not way.should_succeed:
+            continue
+        if way.kind != "create" and way.value_at(peer, way.tick) is None and (lines or live.copies):
+            return _lacking(way, request)
+    return None
+
+
+def _spoilt(way: Journey, request: Sent) -> LossCause | None:
+    """Return the cause if a replica has stored another value than that of the create."""
+    peer, value = request.target, way.creation and way.creation.operation.value
+    held = way.value_at(peer, way.tick)
+    # An update may have replaced it, but the course's table takes an empty value for none.
+    if not value or held is None or value in held or (way.kind != "read" and held):
+        return None
+    copies = (one for one in way.live.copies if (one.peer, one.key) == (peer, way.key))
+    tick = max(one.tick for one in copies if one.tick <= way.tick)
+    finding = (
+        f"{_gets(way, request)}. At tick {tick} it has stored {held!r} for that key, whose value "
+        f"is {value!r}."
+    )
+    is_repair = tick > (way.live.log.group.first_failure or way.tick)
+    defect, task = (defects.COPY_SPOILT, "stabilise") if is_repair else (defects.WRONG_COPY, "keep")
+    got = (one for one in way.live.of_store if (one.target, one.arrival) == (peer, tick))
+    if given := next((one for one in got if way.key.encode() in one.payload), None):
+        has = "has" if value.encode() in given.payload else "lacks"
+        finding += (
+            f" The {given.name} that it has got, from {way.live.sender(given)}, {has} that value."
+        )
+        task = "keep" if has == "has" else task
+    return LossCause(defect, finding, peers=[peer], place=way.live.function(task).place, tick=tick)
+
+
+def _lacking(way: Journey, request: Sent) -> LossCause | None:
+    live, peer, creation = way.live, request.target, way.creation
+    lacks = f"{_gets(way, request)}, and its {live.names.store} does not have that key."
+    if not live.copies:  # the student may keep the keys elsewhere
+        lacks = f"{_gets(way, request)}, and logs a fail."
+    if creation is None:
+        return None
+    given = next((one for one in creation.requests if one.target == peer), None)
+    has_had = any((one.peer, one.key) == (peer, way.key) for one in live.copies)
+    if given and not has_had:
+        finding = f"{lacks} It has got the create at tick {given.tick + 1}"
+        finding += ", and never stored it." if live.copies else "."
+        if not live.copies:
+            finding += f" No {live.names.store} ever has a key."
+        elif instead := [
+            one for one in live.copies if (one.peer, one.tick) == (peer, given.tick + 1)
+        ]:
+            known = {one.key for one in live.operations}
+            strange = next((one for one in instead if one.key not in known), None)
+            finding += f" In that tick it stores the key {strange.key!r}." if strange else ""
+        return _at(given, defects.NOT_KEPT, finding, place=live.handler("keep", given).place)
+    return repaired(way, peer, lacks)
+
+
+def logged(way: Journey) -> LossCause | None:
+    """Return the cause if a replica does not log exactly the line that its table calls for."""
+    live = way.live
+    for request in way.reached if live.has_introducer else ():
+        lines, gets = way.lines_of(request.target), _gets(way, request)
+        if not lines:
+            should = f"log{way.kind.title()}{'Success' if way.should_succeed else 'Fail'}"
+            defect = defects.not_logged(way.kind) if way.should_succeed else defects.NO_REFUSAL
+            reasons = (
+                [] if live.lines_with(rf"[.>]\s*{should}\b") else [f"{should} is called nowhere"]
+            )
+            finding = f"{gets}, and logs nothing, where {should} is due."
+            return _at(request, defect, finding, reasons, place=live.function("serve").place)
+        line = lines[0]
+        if wrong := wrong_result(way, line):
+            defect, instead = wrong
+        elif line.ok != way.should_succeed:
+            held = way.value_at(request.target, way.tick + (way.kind == "create"))
+            defect = defects.FALSE_SUCCESS if line.ok else defects.FALSE_FAIL
+            instead = f"although it has the value {held!r}" if held else "and does not have the key"
+            if held is None and not line.ok:
+                defect = defects.NOT_KEPT
+            elif line.ok and (made := way.value_at(request.target, way.tick + 1)):
+                defect, instead = defects.WRONG_COPY, f"and stores {made!r} for that unknown key"
+        elif len(lines) > 1:
+            line, defect, instead = lines[1], defects.REPEATED_REPLIES, "as its second line for it"
+            if (turn := live.turn_of(line)) and (copy := turn.handled) and not copy.transaction:
+                defect = defects.COPIES_LOGGED
+                instead += f", upon {copy.name} that no client has asked for ({live.sender(copy)})"
+        else:
+            continue
+        finding = f"{gets}, and logs {quote_line(line.line)}, {instead}."
+        return LossCause(defect, finding, (), [line], [request.target], place=live.logger(line))
+    return None
+
+
+def wrong_result(way: Journey, line: ResultRecord) -> tuple[defects.Defect, str] | None:
+    """Return the defect of a line with another kind, key or value, and in words what was due."""
+    value = way.operation.value
+    if line.kind != way.kind:
+        return defects.WRONG_KIND, f"and not a {way.kind}"
+    if line.key != way.key:
+        return defects.WRONG_KEY, f"and not the key {way.key}"
+    if line.ok and way.kind in ("read", "update") and value and value not in (line.value or ""):
+        return defects.WRONG_VALUE, f"and not the value {value!r}"
+    return None
+
+
+def answered(way: Journey) -> LossCause | None:
+    """Return the cause if the coordinator does not hear what a replica has found."""
+    live = way.live
+    for request in (one for one in way.reached if one.target != way.coordinator):
+        own, gets = (
+            [one for one in way.replies if one.source == request.target],
+            _gets(way, request),
+        )
+        if not own:
+            ticks = range(way.tick + 1, way.tick + 2)
+            later = (one for one in live.of_store if one.tick in ticks and not one.transaction)
+            if any(one.source == request.target for one in later):
+                continue  # it answers once its inbox is empty
+            place = live.handler("serve", request).place
+            return refusal(live, ticks, request.target) or _at(
+                request, defects.NO_REPLIES, f"{gets}, and sends no reply.", place=place
+            )
+        reply = next((one for one in own if one.target == way.coordinator), None)
+        cause = partial(_at, request, place=live.sender(reply or own[0]))
+        if reply is None:
+            finding = (
+                f"{gets} from peer {way.coordinator}, and sends {own[0].name} to "
+                f"{peer_set(one.target for one in own)}."
+            )
+            return cause(defects.REPLIES_ASTRAY, finding)
+        if wrong := _wrong_reply(way, request, reply):
+            return cause(defects.WRONG_REPLY, f"{gets}, and answers with {reply.name} {wrong}.")
+    return None
+
+
+def _wrong_reply(way: Journey, request: Sent, reply: Sent) -> str:
+    """Return in words how a reply with the course's text differs from what it should tell."""
+    asked, told, value = fields_of(request), fields_of(reply), way.operation.value or ""
+    if not (asked and told):
+        return ""
+    if told["transID"] != asked["transID"]:
+        return f"and transID {told['transID']}, where the request had {asked['transID']}"
+    if told.get("success") == f"{not way.should_succeed:d}":
+        found = "succeeded" if way.should_succeed else "failed"
+        return f"and success={told['success']}, although it has {found}"
+    if way.kind == "read" and way.should_succeed and value not in told.get("value", value):
+        return f"and the value {told['value']!r}, and not {value!r}"
+    return ""
+
+
+def _gets(way: Journey, request: Sent) -> str:
+    return f"At tick {request.tick + 1} peer {request.target} gets {way.name}"
+
+
+def _at(
+    request: Sent,
+    defect: defects.Defect,
+    finding: str,
+    reasons: list[str] | None = None,
+    *,
+    place: str,
+) -> LossCause:
+    peers, tick = [request.target], request.tick + 1
+    return LossCause(defect, finding, reasons or (), peers=peers, place=place, tick=tick)

@@ -1,0 +1,265 @@
+"""Advice names the first link at which a planted mistake breaks a heartbeat or an operation."""
+
+import re
+from pathlib import Path
+
+import pytest
+from tests.cpp.conftest import edited, line_of
+from tests.cpp.test_advice import MENDED, mp1
+
+from ringscope.grader import causes_of_check
+from ringscope.grader.causes import defects, links
+from ringscope.scenario.with_node import course_scenarios, node_code
+from ringscope.simulation.inputs import RunInputs
+
+ADD, REMOVE = (f"log->logNode{one}(&memberNode->addr, &address);" for one in ("Add", "Remove"))
+ERASE, NOW = "list.erase(list.begin() + i);", "par->getcurrtime()"
+GOSSIP = (
+    "  for (int i = 0; i < 3 && !list.empty(); i++) tell(list[rand() % list.size()].id, GOSSIP);"
+)
+#: Changes that make other protocols of the MP1: it lists itself, or it asks for answers.
+OWN_ENTRY = (
+    ("{{memberNode->addr.id(), heartbeat}}};", "{}}; message.count = 0;"),
+    ("< TFAIL) message", "< TFAIL || entry.id == memberNode->addr.id()) message"),
+    ("> TREMOVE", "> TREMOVE && list[i].id != memberNode->addr.id()"),
+    ("  heartbeat++;", "  if (!memberNode->heartbeat++) list.push_back({memberNode->addr.id()});"),
+)  # fmt: skip
+PINGS = (
+    ("  for (int i = 0; i < message->count; i++) merge(message->entries[i]);",
+     "  for (int i = 0; i < message->count; i++) merge({message->entries[i].id, 0});\n"
+     "  if (message->msgType == PING) tell(message->sender, ACK);\n"
+     f"  if (message->msgType == ACK) merge({{message->sender, {NOW}}});"),
+    ("TFAIL = 5", "TFAIL = 9"),
+    (GOSSIP, "  for (auto &entry : list) tell(entry.id, PING);"),
+)  # fmt: skip
+
+#: By lost check, link and defect: words of the finding, words of its line, and the changes.
+IN_MP1 = {
+    "single.join joined silent-introducer": (
+        "sends nothing in return", "::recvCallBack",
+        (", tell(message->sender, JOINREP)", ""), (GOSSIP, "")),
+    "single.join joined answer-astray": (
+        "JOINREP only to peer 1", "JOINREQ)",
+        ("tell(message->sender, JOINREP)", "tell(1, JOINREP)")),
+    "single.join joined not-in-group": (
+        "gets JOINREP from peer 1", "::recvCallBack", ("inGroup = true", "inGroup = false")),
+    "single.accuracy raised not-raised": (
+        "no number but the time rises", "::nodeLoopOps", ("heartbeat++;", "")),
+    "single.accuracy raised own-entry": ("its own entry", "::nodeLoopOps", *OWN_ENTRY),
+    "single.completeness raised raised-by-others": (
+        "has itself only got to", "::nodeLoopOps",
+        ("  heartbeat++;", "  heartbeat = ++memberNode->heartbeat;\n"
+         f"  for (auto &entry : list) entry.heartbeat++, entry.timestamp = {NOW};")),
+    "single.join sent no-heartbeats": (
+        "only to itself", "i < 3", ("list[rand() % list.size()].id", "memberNode->addr.id()")),
+    "single.accuracy sent not-carried": (
+        "that number is not in the GOSSIP", "send(to, message)",
+        ("  heartbeat++;", "  memberNode->heartbeat += 100;")),
+    "single.join sent left-out": (
+        "no such id is in the GOSSIP", "send(to, message)",
+        ("if (par->getcurrtime() - entry.timestamp < TFAIL)", "if (0)")),
+    "single.accuracy sent few-targets": (
+        "In that time peer", "tell(list",
+        ("i < 3 && ", f"i < ({NOW} < 20 ? 3 : {NOW} % 4 == 0) && "), ("TFAIL = 5", "TFAIL = 3")),
+    "single.accuracy sent refused": (
+        "5,000 bytes", "big",
+        ("  send(to, message);", "  static char big[5000]; Address at(to);"
+         f" if ({NOW} > 30) emulNet->ENsend(&at, &at, big, sizeof big);"
+         "\n  else send(to, message);")),
+    "single.accuracy sent no-ack": (
+        "sends ACK only to", "== PING", *PINGS,
+        ("tell(message->sender, ACK)", "tell(memberNode->addr.id(), ACK)")),
+    "single.accuracy stored not-stored": (
+        "Heartbeats are compared in", "heard.heartbeat <",
+        ("  heartbeat++;", "  heartbeat = ++memberNode->heartbeat;"),
+        ("heard.heartbeat > entry", "heard.heartbeat < entry")),
+    "single.accuracy stored old-timestamp": (
+        "in place of", "heard.heartbeat >",
+        ("entry = heard;", "entry.heartbeat = heard.heartbeat;")),
+    "single.completeness stored kept-fresh": (
+        "goes from heartbeat", "heard.heartbeat >=",
+        ("heard.heartbeat > entry", "heard.heartbeat >= entry")),
+    "single.accuracy stored wrong-heartbeat": (
+        "has itself only got to", "::recvCallBack",
+        ("  heartbeat++;", "  heartbeat = ++memberNode->heartbeat;"),
+        ("entry = heard;", "entry = heard, entry.heartbeat += 300;")),
+    "single.join stored member-not-stored": (
+        "is never added", "::recvCallBack",
+        ("  memberNode->memberList.push_back",
+         "  if (heard.id == 7) return;\n  memberNode->memberList.push_back")),
+    "single.join stored overwritten": (
+        "and then has", "::recvCallBack", ("entry.id == heard.id", "entry.id = heard.id")),
+    "single.accuracy stored stranger": (
+        "the id 0, which no peer has", "logNodeAdd",
+        ("i < message->count", "i < message->count + (message->sender == 4)")),
+    "single.accuracy stored listed-twice": (
+        "adds a second entry", "logNodeAdd",
+        ("memberNode->inGroup = true;",
+         "memberNode->inGroup = true, memberNode->memberList.push_back({1});")),
+    "single.accuracy timed-out too-soon": (
+        "in this very tick", "logNodeRemove", ("> TREMOVE", "< TREMOVE")),
+    "single.completeness timed-out not-timed-out": (
+        "is never reached", "logNodeRemove", ("> TREMOVE", "< -TREMOVE")),
+    "multi.completeness timed-out not-everywhere": (
+        "number 1 of", "::nodeLoopOps", ("> TREMOVE", "> TREMOVE && i"),
+        ("memberNode->memberList.push_back(heard);",
+         "memberNode->memberList.insert(memberNode->memberList.begin(), heard);")),
+    "multi.accuracy removed comes-back": ("adds it again", "logNodeAdd", MENDED[::-1]),
+    "multi.accuracy removed not-erased": ("still lists that peer", "logNodeRemove", (ERASE, "")),
+    "multi.accuracy removed wrong-erased": (
+        "and keeps the failed peer", "logNodeRemove", (ERASE, "list.erase(list.begin());")),
+    "single.accuracy removed removed-on-message": (
+        "while it handles", "50",
+        ("  MessageHdr *message = (MessageHdr *)data;",
+         "  MessageHdr *message = (MessageHdr *)data;\n"
+         f"  Address address(message->sender); if ({NOW} == 50) {REMOVE}")),
+    "single.join logged join-unlogged": ("never logs that", "::recvCallBack", (ADD, "")),
+    "single.join logged wrong-joined": (
+        "'Node 3.0.0.0:0 joined", "logNodeAdd",
+        ("Address address(heard.id);", "Address address(heard.id + 1);")),
+    "single.completeness logged removal-unlogged": (
+        "logs no removal", "::nodeLoopOps", (REMOVE, "")),
+    "single.completeness logged wrong-removed": (
+        "It erases peer 10", "logNodeRemove",
+        ("Address address(list[i].id);", "Address address(i + 1);")),
+    "multi.accuracy logged logged-twice": (
+        "erased only later", "logNodeRemove",
+        (ERASE, f"if ({NOW} - list[i].timestamp > TREMOVE + 1) {ERASE}")),
+}  # fmt: skip
+REPLY = '  send(from, id, REPLY, ok ? "1" : "0", value);'
+COPY = "send(node.nodeAddress, REPAIR, CREATE, pair.first, pair.second)"
+IN_MP2 = {
+    "create.1 sent empty-ring": (
+        "0 in its ring", "::updateRing", ("ring.push_back(Address(entry.id));", ";")),
+    "read.1 sent read-not-sent": (
+        "clientRead sends nothing", "::clientRead", ('{ ask(READ, key, ""); }', "{}")),
+    "create.1 sent wrong-targets": (
+        "3 different replicas", "g_transID, type", ("i < 3 &&", "i < 2 &&")),
+    "read.1 sent wrong-request": (
+        "but as DELETE", "::clientRead", ("ask(READ, key", "ask(DELETE, key")),
+    "delete.1 sent different-rings": (
+        "Their rings are", "::updateRing", ("  sort(ring.begin(), ring.end());", "")),
+    "read.3.2 sent stale-ring": (
+        "but its ring does", "::updateRing",
+        ("if (ring.size() == member->memberList.size())", "if (ring.size() == 10)")),
+    "read.1 stored read-not-handled": (
+        "neither logs nor sends", "::checkMessages",
+        ("    else serve(", "    else if (type != READ) serve(")),
+    "read.1 stored not-kept": (
+        "No hash table ever", "::checkMessages", ("  else if (ok) table[key] = value;", "")),
+    "read.1 stored wrong-copy": (
+        "whose value is", "::checkMessages", ("table[key] = value;", "table[key] = key;")),
+    "create.1 answered no-replies": ("sends no reply", "::checkMessages", (REPLY, "")),
+    "create.1 answered replies-astray": (
+        "sends REPLY to", "id, REPLY", ("send(from, id, REPLY", "send(member->addr, id, REPLY")),
+    "delete.2 answered wrong-reply": (
+        "success=1", "id, REPLY", ('ok ? "1" : "0"', '"1"'),
+        ('first + "::" + second',
+         'first + (type == REPLY || type == DELETE ? "" : "::" + second)')),
+    "read.2 counted quorum-ignored": (
+        "gets 2 replies", "logReadFail", ("open.no) < 2", "open.no) < 3")),
+    "read.3.1 counted no-quorum": (
+        "gets 1 reply", "logReadSuccess", ("open.no) < 2", "open.no) < 1")),
+    "read.3.1 counted no-fail": (
+        "logs no result up to tick 360", "::checkMessages", ("TIMEOUT = 10", "TIMEOUT = 999")),
+    "read.3.1 counted late-results": (
+        "only at tick 280", "logReadFail", ("TIMEOUT = 10", "TIMEOUT = 55")),
+    "create.1 counted shared-number": (
+        "is also that of", "g_transID, type", ("pending[++g_transID]", "pending[g_transID]")),
+    "delete.2 logged no-refusal": (
+        "logDeleteFail is due", "::checkMessages",
+        ("  report(false, ok,", "  if (ok) report(false, ok,")),
+    "delete.2 logged false-success": (
+        "does not have the key", "logDeleteSuccess",
+        ("type == CREATE || table", "type != READ || table")),
+    "delete.1 logged false-fail": (
+        "although it has the value", "logDeleteFail",
+        ("  report(false, ok,", "  report(false, type != DELETE,")),
+    "create.1 logged wrong-key": (
+        "and not the key", "logCreateSuccess",
+        ("open.type, open.key, value", 'open.type, "", value')),
+    "read.2 logged wrong-value": (
+        "and not the value", "logReadSuccess",
+        ("open.type, open.key, value", 'open.type, open.key, ""')),
+    "create.1 logged repeated-results": (
+        "and again at tick", "logCreateSuccess", ("  pending.erase(id);", "")),
+    "create.1 logged copies-logged": (
+        "no client has asked for", "logCreateSuccess",
+        ("if (id == REPAIR) return;",
+         "if (id == REPAIR) return report(false, ok, id, type, key, value);"),
+        ("::updateRing() {", "::updateRing() {\n  if (par->getcurrtime() == 110) ring.clear();")),
+    "read.3.2 repaired not-replaced": (
+        "nothing but for clients", "::stabilizationProtocol", ("  stabilizationProtocol();", "")),
+    "read.3.2 repaired copies-astray": (
+        "has been sent only to", "REPAIR, CREATE",
+        (COPY, COPY.replace("node.nodeAddress", "member->addr"))),
+    "read.3.2 repaired copy-not-kept": (
+        "has not stored it", "::checkMessages", ("REPAIR, CREATE", "REPAIR, UPDATE")),
+    "read.3.2 repaired copy-spoilt": (
+        "lacks that value", "::stabilizationProtocol",
+        ("pair.first, pair.second", 'pair.first, "x"')),
+    "read.3.2 repaired copy-erased": (
+        "has erased it", "::stabilizationProtocol",
+        ("  for (auto it = pending.begin()",
+         "  if (par->getcurrtime() == 260) ht->hashTable.clear();\n"
+         "  for (auto it = pending.begin()")),
+}  # fmt: skip
+#: The only causes that are called certain, since the text of the code or the line proves them.
+PROVEN = {"join-unlogged", "removal-unlogged"}
+
+
+def assert_link(folder: Path, file: str, case: str, words: str, line: str) -> None:
+    check, link, defect = case.split()
+    scenarios = course_scenarios(node_code(folder))
+    scenario = next(one for one in scenarios if one.name.startswith(check.partition(".")[0]))
+    (cause,) = causes_of_check(RunInputs.of(scenario), check)
+    assert (cause.link, cause.id) == (link, defect), cause.finding
+    assert words in cause.finding
+    assert cause.place == f"{file}:{line_of(folder, line, file)}", cause.finding
+    assert (len(cause.reasons) == 1) == (defect in PROVEN)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("case", IN_MP1)
+def test_a_heartbeat_is_followed_to_its_first_broken_link(tmp_path, case):
+    words, line, *changes = IN_MP1[case]
+    folder = mp1(tmp_path, MENDED, *changes)
+    if PINGS[0] in changes:
+        edited(folder, "MP1Node.h", "GOSSIP }", "PING, ACK }")
+    if any("memberNode->heartbeat" in new for _, new in changes):
+        edited(folder, "Framework.h", "  Address addr;", "  Address addr;\n  long heartbeat = 0;")
+    assert_link(folder, "MP1Node.cpp", case, words, line)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("case", IN_MP2)
+def test_an_operation_is_followed_to_its_first_broken_link(tmp_path, case):
+    words, line, *changes = IN_MP2[case]
+    for old, new in changes:
+        folder = edited(tmp_path / "mp2", old=old, new=new)
+    assert_link(folder, "MP2Node.cpp", case, words, line)
+
+
+@pytest.mark.slow
+def test_messages_that_stay_in_the_queue_have_not_arrived(tmp_path):
+    one = "if (auto &queue = memberNode->mp1q; !queue.empty())"
+    folder = edited(
+        mp1(tmp_path, MENDED),
+        "MP1Node.h",
+        "for (auto &queue = memberNode->mp1q; !queue.empty(); queue.pop())",
+        one,
+    )
+    edited(folder, "MP1Node.h", "queue.front().size);", "queue.front().size), queue.pop();")
+    inputs = RunInputs.of(course_scenarios(node_code(folder))[0])
+    assert [one.link for one in causes_of_check(inputs, "single.accuracy")] == ["arrived"]
+
+
+def test_each_defect_that_a_link_finds_names_that_link():
+    texts = (one.read_text("utf-8") for one in Path(links.__file__).parent.glob("*.py"))
+    used = {
+        getattr(defects, name)
+        for text in texts
+        for name in re.findall(r"defects\.([A-Z_]+)\b", text)
+    }
+    assert len(used) > 50
+    assert [one.id for one in used if one.link is None] == []
