@@ -69,6 +69,9 @@ IN_MP1 = {
     "single.accuracy sent no-ack": (
         "sends ACK only to", "== PING", *PINGS,
         ("tell(message->sender, ACK)", "tell(memberNode->addr.id(), ACK)")),
+    "single.accuracy stored as-if-silent": (
+        "gets ACK back", "::recvCallBack", *PINGS, ("== ACK) merge", "== -1) merge"),
+        ("> TREMOVE", "> TREMOVE + list[i].id * 3")),
     "single.accuracy stored not-stored": (
         "Heartbeats are compared in", "heard.heartbeat <",
         ("  heartbeat++;", "  heartbeat = ++memberNode->heartbeat;"),
@@ -152,14 +155,16 @@ IN_MP2 = {
     "create.1 answered no-replies": ("sends no reply", "::checkMessages", (REPLY, "")),
     "create.1 answered replies-astray": (
         "sends REPLY to", "id, REPLY", ("send(from, id, REPLY", "send(member->addr, id, REPLY")),
+    "create.1 answered late-replies": (
+        "leaves it in its queue", "::checkMessages", ("while (!member->mp2q", "if (!member->mp2q")),
     "delete.2 answered wrong-reply": (
         "success=1", "id, REPLY", ('ok ? "1" : "0"', '"1"'),
         ('first + "::" + second',
          'first + (type == REPLY || type == DELETE ? "" : "::" + second)')),
     "read.2 counted quorum-ignored": (
-        "gets 2 replies", "logReadFail", ("open.no) < 2", "open.no) < 3")),
+        "gets 2 replies", "report(true, ok", ("open.no) < 2", "open.no) < 3")),
     "read.3.1 counted no-quorum": (
-        "gets 1 reply", "logReadSuccess", ("open.no) < 2", "open.no) < 1")),
+        "gets 1 reply", "report(true, ok", ("open.no) < 2", "open.no) < 1")),
     "read.3.1 counted no-fail": (
         "logs no result up to tick 360", "::checkMessages", ("TIMEOUT = 10", "TIMEOUT = 999")),
     "read.3.1 counted late-results": (
@@ -252,6 +257,13 @@ def test_messages_that_stay_in_the_queue_have_not_arrived(tmp_path):
     edited(folder, "MP1Node.h", "queue.front().size);", "queue.front().size), queue.pop();")
     inputs = RunInputs.of(course_scenarios(node_code(folder))[0])
     assert [one.link for one in causes_of_check(inputs, "single.accuracy")] == ["arrived"]
+
+
+@pytest.mark.slow
+def test_a_removed_peer_that_was_only_marked_comes_back_too(tmp_path):
+    marks = (ERASE, "list[i].heartbeat = -1;"), ("> TREMOVE", "> TREMOVE && list[i].heartbeat >= 0")
+    folder, case = mp1(tmp_path, *marks), "multi.accuracy removed comes-back"
+    assert_link(folder, "MP1Node.cpp", case, "goes from heartbeat -1", "heard.heartbeat >")
 
 
 def test_each_defect_that_a_link_finds_names_that_link():

@@ -171,9 +171,7 @@ def _reviewed(standing: Standing, code: NodeCode | None) -> Standing:
     if standing.next and standing.next.kind != "start":
         return replace(standing, warnings=_warnings(review, standing))
     # Some courses take the whole folder, so this must not hide a defect.
-    last = _of_compiler(defects.MAY_NOT_BUILD, review.hand_in) or _of_compiler(
-        defects.MAY_DIFFER, review.changes
-    )
+    last = _of_compiler(defects.MAY_NOT_BUILD, review.hand_in)
     return replace(standing, next=standing.next or last)
 
 

@@ -27,7 +27,6 @@ NOT_BUILT = Defect("not-built", "The program was not built")
 NO_MP1 = Defect("no-mp1", "The store has no MP1")
 MAKE_FAILS = Defect("make-fails", "`make` fails")
 MAY_NOT_BUILD = Defect("may-not-build", "It may not build when it is handed in")
-MAY_DIFFER = Defect("may-differ", "It may behave differently when it is handed in")
 WARNED = Defect("warned", "The compiler warns")
 NOT_SEPARATE = Defect("not-separate", "The peers are not separate, or not deterministic")
 ENDS_DIFFERENTLY = Defect("ends-differently", "The same run ends differently")
@@ -71,7 +70,7 @@ UNKNOWN_MEMBERS = Defect("unknown-members", "Members have addresses that no peer
 JOINS_MISSING = Defect("joins-missing", "Joins are missing", "receive")
 LATE_JOINS = Defect("late-joins", "Joins come late")
 JOINED_AGAIN = Defect("joined-again", "Joins are logged more than once")
-NO_HEARTBEATS = Defect("no-heartbeats", "Peers send no heartbeats", link="sent")
+NO_HEARTBEATS = Defect("no-heartbeats", "Others are sent no heartbeat for too long", link="sent")
 LIVE_REMOVED = Defect("live-removed", "Live peers are removed")
 NOT_REMOVED = Defect("not-removed", "Failed peers are not removed", "tick", "removed")
 REMOVED_LATE = Defect("removed-late", "Failed peers are removed late", link="timed-out")
@@ -89,7 +88,9 @@ OWN_ENTRY = Defect("own-entry", "A peer's own entry is not renewed", link="raise
 RAISED_BY_OTHERS = Defect("raised-by-others", "Peers raise the heartbeats of others", link="raised")
 NOT_CARRIED = Defect("not-carried", "The heartbeat is not in the message", link="sent")
 LEFT_OUT = Defect("left-out", "Messages leave out members", link="sent")
-FEW_TARGETS = Defect("few-targets", "Too little news of a live peer is sent", link="sent")
+FEW_TARGETS = Defect(
+    "few-targets", "Too little news of a live peer is sent or passed on", link="sent"
+)
 NO_ACK = Defect("no-ack", "No answer is sent to the peer that asks", link="sent")
 BACKLOG = Defect("backlog", "Messages arrive, and wait in the queue", link="arrived")
 MEMBER_NOT_STORED = Defect(
@@ -98,6 +99,9 @@ MEMBER_NOT_STORED = Defect(
 OVERWRITTEN = Defect("overwritten", "A new member is stored in place of another", link="stored")
 STRANGER = Defect("stranger", "An entry is stored for a peer that does not exist", link="stored")
 NOT_STORED = Defect("not-stored", "A message arrives, and no sign of life is stored", link="stored")
+AS_IF_SILENT = Defect(
+    "as-if-silent", "A member is removed as if its messages were not stored", link="stored"
+)
 WRONG_HEARTBEAT = Defect(
     "wrong-heartbeat", "A heartbeat is stored that its peer never had", link="stored"
 )
@@ -158,7 +162,7 @@ TOO_FEW_ANSWER = Defect("too-few-answer", "Too few replicas answer", "serve")
 TOO_MANY_ANSWER = Defect("too-many-answer", "Too many replicas answer")
 NO_REPLIES = Defect("no-replies", "Replicas do not reply", link="answered")
 REPLIES_ASTRAY = Defect("replies-astray", "Replies do not reach the coordinator", link="answered")
-LATE_REPLIES = Defect("late-replies", "Replicas answer late")
+LATE_REPLIES = Defect("late-replies", "Replicas answer late", link="answered")
 REPEATED_REPLIES = Defect(
     "repeated-replies", "Replicas log an operation more than once", link="logged"
 )

@@ -117,6 +117,8 @@ def _in_code(cause: Cause, live: LiveRun, is_seen: bool) -> Cause:
     place, origin, reasons = cause.place, "", [*cause.reasons]
     if cause.line and not place:
         place, origin = live.origin(cause.line)
+    elif cause.link in ("sent", "answered") and (caller := live.caller(place)):
+        origin = f"That line is reached from {caller}."
     if cause.task and not place:
         place = live.function(cause.task).place
     if len(reasons) == 1 and not is_seen:

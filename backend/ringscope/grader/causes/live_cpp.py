@@ -4,6 +4,7 @@ import re
 from collections import defaultdict, deque
 from collections.abc import Mapping, Sequence
 from functools import cached_property
+from itertools import pairwise
 from posixpath import basename
 from typing import ClassVar
 
@@ -34,6 +35,7 @@ from ringscope.simulation.inputs import RunInputs
 _LOGGING = wire.TEXT, wire.MEMBER, wire.RESULT
 #: So many functions may stand between the choice of a target and `ENsend`.
 _HELPERS = 2
+_OF_THE_LOOP = "nodeStart", "nodeLoop", "checkMessages"
 
 
 class LiveCppRun(LiveRun):
@@ -158,6 +160,23 @@ class LiveCppRun(LiveRun):
         """Return the student's line that has called the logger."""
         stack = self._logged.get(record.line.number, (None, b""))[1]
         return "".join(map(str, self.code.lines.of(stack)[:1]))
+
+    def decider(self, record: Record) -> str:
+        """Return the line that has decided on a result, and not that of a helper which logs all."""
+        places = self.code.lines.of(self._logged.get(record.line.number, (None, b""))[1])
+        others = map(self.code.lines.of, {stack for _, stack in self._logged.values()})
+        if len(places) > 1 and places[1].function != self.function("serve").name:
+            alike = (one for one in others if one[1:] and one[0].function == places[0].function)
+            if len({one[1] for one in alike}) > 1:
+                return str(places[1])
+        return "".join(map(str, places[:1]))
+
+    def caller(self, place: str) -> str:
+        """Return the line from which all messages of a line come, if it is not the template's."""
+        stacks = map(self.code.lines.of, {one.stack for one in (*self.gossip, *self.of_store)})
+        callers = {outer for one in stacks for inner, outer in pairwise(one) if str(inner) == place}
+        only = callers.pop() if len(callers) == 1 else None
+        return str(only) if only and only.function not in _OF_THE_LOOP else ""
 
     def lines_with(self, pattern: str) -> Sequence[Line]:
         """Return the student's lines with `pattern`, but for those of the other assignment."""

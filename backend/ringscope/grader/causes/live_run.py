@@ -280,6 +280,14 @@ class LiveRun:
         """Return the place of the code that has logged a line; "" if it is not known."""
         return ""
 
+    def decider(self, record: Record) -> str:
+        """Return the place of the code that has decided on a result; "" if it is not known."""
+        return ""
+
+    def caller(self, place: str) -> str:
+        """Return the only place from which a line that sends is reached; "" if there is none."""
+        return ""
+
     def lines_with(self, pattern: str) -> Sequence[Line]:
         """Return the student's lines of C++ for this test in which `pattern` is found."""
         return []

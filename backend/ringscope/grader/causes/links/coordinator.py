@@ -39,10 +39,19 @@ def counted(way: Journey) -> LossCause | None:
             defects.SHARED_NUMBER, finding, peers=[way.coordinator], place=place, tick=way.tick
         )
     cause = partial(LossCause, defect, finding, _reasons(way, defect), peers=[way.coordinator])
-    if line is not None:
-        return cause(evidence=[way.results[line]], place=live.logger(way.results[line]))
     function = live.handler("serve", replies[0]) if replies else live.function("serve")
-    return cause(place=function.place, tick=way.tick + 2)
+    shown = [way.results[line]] if line is not None else []
+    place = "".join(map(live.decider if defect.link == "counted" else live.logger, shown))
+    if defect == defects.QUORUM_IGNORED and not _is_early(way):
+        # Where other operations succeed, replies are counted.
+        results = (one for other in live.log.requests.all for one in other.successes)
+        success = min(results, key=lambda one: one.kind != way.kind, default=None)
+        place = live.decider(success) if success else place
+    return cause(evidence=shown, place=place or function.place, tick=way.tick + 2)
+
+
+def _is_early(way: Journey) -> bool:
+    return any(one.tick <= way.tick + 2 for one in way.results)
 
 
 def _has_quorum(way: Journey) -> bool:
@@ -67,7 +76,7 @@ def _fault(way: Journey) -> tuple[defects.Defect, str, int | None] | None:
         return defect, f"{logs}, where a {'success' if is_ok else 'fail'} is due", 0
     if wrong := wrong_result(way, first):
         return wrong[0], f"{logs}, {wrong[1]}", 0
-    if len(results) > 1:
+    if len(results) > 1 and results[1].transaction == first.transaction:
         again = f"and again at tick {results[1].tick}: {quote_line(results[1].line)}"
         return defects.REPEATED_RESULTS, f"logs a result at tick {first.tick}, {again}", 1
     if first.tick - way.tick >= (ANSWER_DUE + 1 if is_ok else _PATIENCE):
@@ -88,13 +97,13 @@ def _same_number(way: Journey) -> Journey | None:
 
 def _reasons(way: Journey, defect: defects.Defect) -> list[str]:
     if defect == defects.QUORUM_IGNORED:
-        if len(way.reached) < len(way.requests):
+        if len(way.reached) < len(way.requests) and not _is_early(way):
             return ["it waits for all replicas, and not for two", "a reply is not counted"]
         return [
             "a reply is not recognised, or not matched with its operation",
             "the counter is not kept, or is compared wrongly",
             "it gives up before the replies can arrive",
-        ][: 2 + any(one.tick <= way.tick + 2 for one in way.results)]
+        ][: 2 + _is_early(way)]
     if defect == defects.NO_QUORUM:
         other = (
             "the timeout logs success" if way.should_succeed else "a refusal counts as a success"

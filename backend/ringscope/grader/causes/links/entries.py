@@ -6,10 +6,17 @@ from ringscope.grader.causes import defects
 from ringscope.grader.causes.links.messages import described, has_number, is_readable
 from ringscope.grader.causes.live_run import LiveRun, Turn, View
 from ringscope.grader.causes.lost_check import LossCause
+from ringscope.phrasing import join_words
 
 #: The template's TFAIL.  Many solutions rightly ignore news of an entry that is older.
 TFAIL = 5
-_COMPARES = r"\bif\b(?!.*(?i:type))(?=.*(?i:heart_?beat|\bhb))(?=.*(?<![-<>])[<>]=?(?![<>=]))"
+_HEARTBEAT, _LESS = r"(?i:heart_?beat|\bhb)", r"(?<![-<>])[<>]=?(?![<>=])"
+#: Conditions with a heartbeat on both sides of `<` or `>`, and then those with one anywhere.
+_COMPARES = (
+    rf"\bif\b.*{_HEARTBEAT}[^&|]*{_LESS}[^&|]*{_HEARTBEAT}",
+    rf"\bif\b(?!.*(?i:type))(?=.*{_HEARTBEAT})(?=.*{_LESS})",
+)
+_NAMED = 3
 #: Smaller numbers are in nearly every message, as ids and counts.
 _DISTINCT = 11
 
@@ -29,15 +36,18 @@ def renews(turn: Turn, member: int) -> bool:
 
 
 def storing(live: LiveRun, is_handling: bool = True) -> tuple[str, str]:
-    """Return where heartbeats are stored, and a sentence if only one line compares them."""
-    if is_handling and len(lines := live.lines_with(_COMPARES)) == 1:
-        return lines[0].place, f" Heartbeats are compared in {lines[0].quote}."
+    """Return where heartbeats are stored, and a sentence if few lines compare them."""
+    lines = next(filter(None, map(live.lines_with, _COMPARES)), ())
+    if is_handling and 0 < len(lines) <= _NAMED:
+        where = lines[0].quote if len(lines) == 1 else join_words(one.place for one in lines)
+        return lines[0].place, f" Heartbeats are compared in {where}."
     return live.function("receive" if is_handling else "tick").place, ""
 
 
-def too_high(live: LiveRun, member: int) -> LossCause | None:
-    """Return the first turn that gives a member a higher heartbeat than it has got to itself."""
-    if not (turns := sorted(_inflating(live, member), key=lambda one: one.tick)):
+def too_high(live: LiveRun, member: int, until: int) -> LossCause | None:
+    """Return a turn up to a tick that stores a higher heartbeat than its member has got to."""
+    earlier = (one for one in _inflating(live, member) if one.tick <= until)
+    if not (turns := sorted(earlier, key=lambda one: one.tick)):
         return None
     turn = next((one for one in turns if one.tick >= _DISTINCT + TFAIL), turns[0])
     old, new, message = turn.before.entry(member), turn.after.entry(member), turn.handled

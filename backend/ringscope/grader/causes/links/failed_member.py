@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from functools import partial
 
 from ringscope.grader.causes import defects
-from ringscope.grader.causes.links.entries import counts, storing, too_high
+from ringscope.grader.causes.links.entries import counts, renews, storing, too_high
 from ringscope.grader.causes.links.joining import SILENCE
 from ringscope.grader.causes.links.new_member import follow_join
 from ringscope.grader.causes.links.sending import silence
@@ -57,6 +57,8 @@ def follow_removal(live: LiveRun, peer: int, member: int) -> LossCause | None:
     if erasing := [one for one in changes if one.after.entry(member) is None]:
         turn = next((one for one in erasing if one.tick > failed_at), erasing[-1])
         finding = f"{turn.doing}. It erases the entry of {about}, and logs no removal of it."
+        if named := {one.member for one in turn.logged if isinstance(one, RemovedRecord)}:
+            finding += f" It logs that of {peer_set(named)}."
         reasons = [] if calls or group.removals else ["logNodeRemove is called nowhere"]
         place = live.function("receive" if turn.handled else "tick").place
         return cause(defects.REMOVAL_UNLOGGED, finding, reasons, place=place, tick=turn.tick)
@@ -98,7 +100,7 @@ def _kept_fresh(live: LiveRun, late: Sequence[Turn], member: int, about: str) ->
     old, new = turn.before.entry(member), turn.after.entry(member)
     highest = [one.heartbeat for one in (new, late[-1].after.entry(member)) if one]
     has_count = any(counts(live.view(turn.tick, member), member))
-    if highest[-1] > highest[0] and has_count and (wrong := too_high(live, member)):
+    if highest[-1] > highest[0] and has_count and (wrong := too_high(live, member, live.end)):
         wrong.finding = f"Peer {turn.peer} never removes {about}. {wrong.finding}"
         return wrong
     place, compared = storing(live, bool(turn.handled))
@@ -131,6 +133,12 @@ def _repeated(live: LiveRun, first: RemovedRecord, second: RemovedRecord) -> Los
         return LossCause(
             defects.COMES_BACK, f"{finding}.", reasons, peers=[peer], place=place, tick=back.tick
         )
+    renewals = (one for one in live.changes(peer, member) if first.tick < one.tick < second.tick)
+    if back := next((one for one in renewals if one.handled and renews(one, member)), None):
+        place, compared = storing(live)
+        old, new = back.before.entry(member), back.after.entry(member)
+        finding = f"{twice} {back.doing}, and its entry goes from {old} to {new}.{compared}"
+        return LossCause(defects.COMES_BACK, finding, peers=[peer], place=place, tick=back.tick)
     if turn is None:
         return None
     cause = partial(LossCause, evidence=[second], place=live.logger(second))

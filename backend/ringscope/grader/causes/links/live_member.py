@@ -163,8 +163,8 @@ class _Heartbeat(GivenUp):
         live, member, gap = self.live, self.member, self.gap
         own = counts(live.view(gap[-1], member), member)
         is_blocked = self.entry is not None and self.entry.heartbeat >= max(own, default=0) > 0
-        if is_blocked and (wrong := too_high(live, member)):
-            return self.preceded(wrong)
+        if is_blocked and (wrong := too_high(live, member, self.tick)):
+            return unnoted(self) or self.preceded(wrong)
         news = self._news
         if any(new.heartbeat > old.heartbeat for old, new in self._renewals):
             news = [one for one in news if self._surely_tells(one)]
@@ -295,7 +295,7 @@ class _Heartbeat(GivenUp):
             "the timeout is too short",
         ]
         place = live.handler("receive", sent[-1]).place
-        return self.cause(defects.NOT_STORED, seen, reasons, place=place, tick=self.tick)
+        return self.cause(defects.AS_IF_SILENT, seen, reasons, place=place, tick=self.tick)
 
     # --- messages ---------------------------------------------------------------------------------
 

@@ -32,7 +32,7 @@ def _is_miscounted(lost: LostCheck, request: LoggedRequest) -> bool:
 def _broken_link(way: Journey) -> LossCause | None:
     if (cause := placement.sent(way)) or not way.requests:
         return cause
-    if cause := replicas.stored(way) or replicas.logged(way):
+    if cause := replicas.taken(way) or replicas.stored(way) or replicas.logged(way):
         return cause
     return (
         None if coordinator.is_settled(way) else replicas.answered(way) or coordinator.counted(way)

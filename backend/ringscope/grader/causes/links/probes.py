@@ -15,7 +15,7 @@ _PING = re.compile(r"(?i)P[IY]*NG|PROBE")
 
 def unanswered(way: GivenUp) -> LossCause | None:
     """Return the cause if the member sends no answer to the peer's last ping."""
-    if not (ping := _last_ping(way)) or not (turn := ping.turn):
+    if not (ping := next(reversed(_pings(way)), None)) or not (turn := ping.turn):
         return None
     if any(one.target == way.peer for one in turn.sent):
         return None
@@ -31,25 +31,26 @@ def unanswered(way: GivenUp) -> LossCause | None:
 
 
 def unnoted(way: GivenUp) -> LossCause | None:
-    """Return the cause if the peer does not wait for that answer, or removes in spite of it."""
-    if not (ping := _last_ping(way)):
+    """Return the cause if the peer removes in spite of an answer, or does not wait for one."""
+    pings = [one for one in _pings(way) if one.tick >= way.gap.start]
+    answers = ((ping, one) for ping in reversed(pings) if ping.turn for one in ping.turn.sent)
+    for ping, answer in answers:
+        if answer.target == way.peer and answer.turn and answer.arrival <= way.tick:
+            seen = f"{_sends(ping)}, and gets {answer.name} back at tick {answer.arrival}."
+            reasons = ["the answer is not recognised, or not noted", "the timeout ignores it"]
+            place, tick = way.live.function("receive").place, answer.arrival
+            return way.cause(defects.AS_IF_SILENT, seen, reasons, place=place, tick=tick)
+    if not pings or way.tick >= pings[0].tick + 2:
         return None
-    if way.tick < ping.tick + 2:
-        seen = f"{_sends(ping)}, and does not wait for the answer, which takes two ticks."
-        return way.cause(defects.TOO_SOON, seen, place=way.place, tick=way.tick)
-    answers = (one for one in (ping.turn.sent if ping.turn else ()) if one.target == way.peer)
-    if not (answer := next(answers, None)):
-        return None
-    seen = f"{_sends(ping)}, and gets {answer.name} back at tick {answer.tick + 1}."
-    reasons = ["the answer is not recognised, or not noted", "the timeout does not look at it"]
-    place = way.live.function("receive").place
-    return way.cause(defects.NOT_STORED, seen, reasons, place=place, tick=answer.tick + 1)
+    seen = f"{_sends(pings[0])}, and does not wait for the answer, which takes two ticks."
+    return way.cause(defects.TOO_SOON, seen, place=way.place, tick=way.tick)
 
 
-def _last_ping(way: GivenUp) -> Sent | None:
+def _pings(way: GivenUp) -> list[Sent]:
+    """Return those that the peer has sent the member of its own accord."""
     own = to_others(way.live, range(way.tick), way.peer) if has_answers(way.live) else ()
-    pings = (one for one in reversed(own) if _PING.search(one.kind) and one.target == way.member)
-    return next((one for one in pings if one.origin and not one.origin.handled), None)
+    pings = (one for one in own if _PING.search(one.kind) and one.target == way.member)
+    return [one for one in pings if one.origin and not one.origin.handled]
 
 
 def _sends(ping: Sent) -> str:

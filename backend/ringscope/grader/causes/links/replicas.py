@@ -12,6 +12,16 @@ from ringscope.grader.logs.records import ResultRecord, quote_line
 from ringscope.phrasing import peer_set
 
 
+def taken(way: Journey) -> LossCause | None:
+    """Return the cause if a replica leaves the request in its queue, and handles other messages."""
+    live = way.live
+    for request in (one for one in way.reached if one.turn is None):
+        if any(one.turn for one in live.of_store if one.target == request.target):
+            finding = f"{_gets(way, request)}, and leaves it in its queue for a later tick."
+            return _at(request, defects.LATE_REPLIES, finding, place=live.function("serve").place)
+    return None
+
+
 def stored(way: Journey) -> LossCause | None:
     """Return the cause if a replica does nothing, or lacks the key that it should have by then."""
     live = way.live
@@ -111,6 +121,8 @@ def logged(way: Journey) -> LossCause | None:
             if (turn := live.turn_of(line)) and (copy := turn.handled) and not copy.transaction:
                 defect = defects.COPIES_LOGGED
                 instead += f", upon {copy.name} that no client has asked for ({live.sender(copy)})"
+            elif line.transaction != lines[0].transaction:
+                continue  # it may be for an earlier operation
         else:
             continue
         finding = f"{gets}, and logs {quote_line(line.line)}, {instead}."
