@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from ringscope.nodes.cpp.cache import CACHE_VARIABLE
+from ringscope.nodes.loading.code import LOADED
 from ringscope.scenario.with_node import node_code, parse_with_node
 from ringscope.simulation.inputs import RunInputs
 
@@ -27,6 +28,13 @@ def compiler(cpp_cache: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     if not any(map(shutil.which, ("g++", "clang++"))):
         pytest.skip("needs a C++ compiler")
     monkeypatch.setenv(CACHE_VARIABLE, str(cpp_cache))
+
+
+@pytest.fixture(autouse=True)
+def forget_runaways() -> None:
+    """Tests share loaded solutions, and one that has run away would be examined no more."""
+    for code in LOADED.values():
+        vars(code).pop("has_run_away", None)
 
 
 def edited(folder: Path, file: str = "MP2Node.cpp", old: str = "", new: str = "") -> Path:

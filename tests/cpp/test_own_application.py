@@ -38,6 +38,11 @@ def test_full_marks_build_nothing_more(invoke: Invoke, mine: Path, monkeypatch) 
     assert comparison(invoke) == ""
 
 
+def test_an_endless_loop_is_not_played_once_more(invoke: Invoke, mine: Path) -> None:
+    edited(mine, "MP1Node.cpp", "  auto &list", "  while (member->addr.id() == 3);\n  auto &list")
+    assert comparison(invoke) == ""
+
+
 def test_points_that_are_lost_both_ways_get_one_line(invoke: Invoke, mine: Path) -> None:
     edited(mine, *LATE)
     names = "singlefailure and multifailure"

@@ -91,6 +91,8 @@ def compare_with_own(runs: Sequence[RunName], reports: Sequence[Report]) -> Iter
     lost = [one for one in runs if _is_of_course(one) and _has_lost(one.scenario, reports)]
     if not (lost and isinstance(code := lost[0].scenario.code, CppCode) and code.sources):
         return
+    if code.has_run_away:  # its own program would take seconds, too
+        return
     folder = lost[0].files[-1].path
     try:
         sources = read_program(folder)
