@@ -4,12 +4,12 @@ import re
 from pathlib import Path
 
 import pytest
-from tests.cpp.conftest import edited, line_of
+from tests.cpp.conftest import SOLUTION, edited, line_of
 from tests.cpp.test_advice import MENDED, mp1
 
 from ringscope.grader import causes_of_check
 from ringscope.grader.causes import defects, links
-from ringscope.scenario.with_node import course_scenarios, node_code
+from ringscope.scenario.with_node import course_scenarios, node_code, parse_with_node
 from ringscope.simulation.inputs import RunInputs
 
 ADD, REMOVE = (f"log->logNode{one}(&memberNode->addr, &address);" for one in ("Add", "Remove"))
@@ -264,6 +264,16 @@ def test_a_removed_peer_that_was_only_marked_comes_back_too(tmp_path):
     marks = (ERASE, "list[i].heartbeat = -1;"), ("> TREMOVE", "> TREMOVE && list[i].heartbeat >= 0")
     folder, case = mp1(tmp_path, *marks), "multi.accuracy removed comes-back"
     assert_link(folder, "MP1Node.cpp", case, "goes from heartbeat -1", "heard.heartbeat >")
+
+
+@pytest.mark.slow
+def test_a_link_that_a_fault_breaks_is_not_blamed_on_the_code():
+    text = course_scenarios(code := node_code(SOLUTION))[0].text + "\nAT 99 DROP 0.9\n"
+    causes = causes_of_check(
+        RunInputs.of(parse_with_node(text, "create", "create", code)), "create.1"
+    )
+    assert causes
+    assert not any(one.detector == "operation" or len(one.reasons) == 1 for one in causes)
 
 
 def test_each_defect_that_a_link_finds_names_that_link():

@@ -47,6 +47,16 @@ def test_a_store_that_replaces_no_copies_is_told_so(tmp_path):
     assert "members_changed" in advice(tmp_path, store)[0].reasons[0]
 
 
+@pytest.mark.parametrize(("old", "new", "link", "line"), [
+    ("self.store[key] = value", "pass", "stored", "def on_request"),
+    ("self.store.setdefault(key, value)", "pass", "stored", "def members_changed"),
+    ('self.send(sender, "answer"', 'self.send(self.id, "answer"', "answered", "self.send(self.id"),
+])  # fmt: skip
+def test_an_operation_of_a_node_is_followed_too(tmp_path, old, new, link, line):
+    cause, text = advice(tmp_path, (NODES_DIR / "store.py").read_text("utf-8").replace(old, new))
+    assert (cause.link, text[: len(line)]) == (link, line)
+
+
 @pytest.mark.parametrize("command", ["grade", "run"])
 def test_a_command_begins_with_it(tmp_path, monkeypatch, command):
     monkeypatch.chdir(tmp_path)

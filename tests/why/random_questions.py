@@ -58,8 +58,20 @@ PLANTED = (
     ("store.py", "def members_changed(", "def unused(", _READ, ["Lost copies are not replaced"]),
     ("store.py", "QUORUM = 2", "QUORUM = 3", _READ, [_NEEDS_ALL]),
     ("gossip.py", "del self.members[peer]", "pass", _CRASH, ["Failed peers are not removed"]),
-    ("gossip.py", "T_CLEANUP = 20", "T_CLEANUP = 1", _CRASH, ["Live peers are removed"]),
-    ("gossip.py", "self.gossip(sender)", "pass", _CRASH, ["Joins are missing"]),
+    (
+        "gossip.py",
+        "T_CLEANUP = 20",
+        "T_CLEANUP = 1",
+        _CRASH,
+        ["A fresh entry times out", "Live peers are removed"],
+    ),
+    (
+        "gossip.py",
+        "self.gossip(sender)",
+        "pass",
+        _CRASH,
+        ["A message arrives, and no member is stored"],
+    ),
 )
 
 

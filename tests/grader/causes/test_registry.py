@@ -228,7 +228,9 @@ IN_LOGS: dict[str, tuple[str, Edit]] = {
 #: The tests of these need a live run, and so are slow: `test_standing`, and `cpp/test_links`.
 LIVE = {"heartbeat", "operation"}
 #: What only the course's C++ has.
-CPP_NAMES = re.compile(r"\b([a-z]+[A-Z]\w+|JOINRE[QP]|READREPLY|EmulNet|Message|logger)\b")
+CPP_NAMES = re.compile(
+    r"\b([a-z]+[A-Z]\w+|MP[12]Node|JOINRE[QP]|READREPLY|EmulNet|Message|logger)\b"
+)
 
 
 def test_each_detector_has_an_id_of_its_own_and_an_input() -> None:

@@ -171,7 +171,7 @@ FALSE_SUCCESS = Defect(
     "false-success", "Replicas log success for a key that does not exist", link="logged"
 )
 NOT_CREATED = Defect("not-created", "Keys are not created")
-KEY_MISSING = Defect("key-missing", "Replicas lack the key")
+KEY_MISSING = Defect("key-missing", "Replicas lack the key", link="stored")
 NOT_REPLACED = Defect("not-replaced", "Lost copies are not replaced", link="repaired")
 NEEDLESS_COPIES = Defect("needless-copies", "Stabilisation makes needless copies")
 COPIES_LOGGED = Defect(

@@ -40,7 +40,8 @@ def explain_section(section: Section, log: CourseLog, live: LiveRun | None = Non
 
 def explain_crash(crash: Cause, live: LiveRun) -> Cause:
     """Return a link that has broken before a `crash`, which may follow from it; else the crash."""
-    if live.log.test not in MEMBERSHIP_TESTS or not (earlier := before_crash(live)):
+    is_followed = live.is_plain and live.log.test in MEMBERSHIP_TESTS
+    if not (earlier := is_followed and before_crash(live)):
         return crash
     cause = _told(Found(id_of(heartbeat), earlier), live)
     return replace(cause, finding=f"{cause.finding} Later the program crashes. {crash.finding}")

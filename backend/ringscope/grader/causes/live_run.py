@@ -163,7 +163,8 @@ class LiveRun:
     turns: by peer.  A node has none, since its log shows its members as they are.
     rings: by peer, each tick in which its `ring` changed, and the peers in it.
     has_introducer: peers join by the course's JOINREQ and JOINREP.
-    is_calm: no message is lost, but to crashed peers.
+    is_plain: it has only the faults of the course's test, so that no other can break a link.
+    is_calm: besides, no message is lost, but to crashed peers.
     """
 
     has_introducer = False
@@ -179,7 +180,8 @@ class LiveRun:
         assert scenario.code is not None
         self.inputs, self.code = inputs, scenario.code
         conditions = RunConditions.of(scenario)
-        self.is_calm = conditions.is_lossless and not inputs.actions
+        self.is_plain = not (scenario.timeline or inputs.actions)
+        self.is_calm = self.is_plain and conditions.is_lossless
         self.end = min(conditions.crash_tick + OBSERVED_TICKS, scenario.ticks - 1)
         self.gossip: list[Sent] = []
         self.of_store: list[Sent] = []
@@ -270,7 +272,14 @@ class LiveRun:
 
     def sender(self, message: Sent | Refused) -> str:
         """Return the place of the code that has sent a message; "" if it is not known."""
-        return ""
+        modules = self.code.sources.modules if self.code.sources else {}
+        call = rf"""\bsend\(.*["']{re.escape(getattr(message, "kind", ""))}["']"""
+        places = [
+            place_of(file, text, found.start())
+            for file, text in modules.items()
+            for found in re.finditer(call, text)
+        ]
+        return places[0] if len(places) == 1 else ""
 
     def writer(self, message: Sent) -> str:
         """Return the place of the code that has put a message together; "" if it is not known."""

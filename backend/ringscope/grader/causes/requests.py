@@ -383,7 +383,7 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
             f"had removed the failed {peer_set(one.peer for one in failures)}, but no other peer "
             "answers in their place"
         )
-        reasons = [stays, f"MP1Node logs a removal, but keeps the entry in {lost.names.members}"]
+        reasons = [stays, OfCpp("MP1Node logs a removal, but keeps the entry in memberList")]
         if not any(one.refused for one in log.requests.of(request.operation.kind)):
             reasons.append("the new replicas lack the key, and log nothing then")
     else:

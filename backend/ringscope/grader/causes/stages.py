@@ -69,8 +69,8 @@ class LiveStage(Stage[LiveDetector]):
     """Its detectors look at the run that wrote the log."""
 
     def causes(self, lost: LostCheck, live: LiveRun | None) -> Iterator[Found]:
-        """Yield the causes in the run; none if there is only a log."""
-        if live is not None:
+        """Yield the causes in the run; none if there is only a log, or a user has disturbed it."""
+        if live is not None and live.is_plain:
             for detector in self._asked(lost):
                 yield from (Found(id_of(detector), cause) for cause in detector(lost, live))
 

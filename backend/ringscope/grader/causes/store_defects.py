@@ -38,7 +38,7 @@ NO_CHANCE = 12
 
 _RING_EMPTY = OfCpp("updateRing does not fill the ring, as in the template")
 _NO_MEMBERSHIP = (
-    "MP1Node.cpp is not a working membership protocol, so there are no members",
+    OfCpp("MP1Node.cpp is not a working membership protocol, so there are no members"),
     wording.CHANGED_DRIVER,
 )
 

@@ -267,8 +267,7 @@ class _Heartbeat(GivenUp):
         if len(self.changes) > 1 and len(self.gap) <= _SHORT:
             return None
         seen = f"Its own entry has had {self.entry} since tick {self.gap.start}."
-        place = self.place
-        return self.cause(defects.OWN_ENTRY, seen, place=place, tick=self.tick)
+        return self.cause(defects.OWN_ENTRY, seen, place=self.place, tick=self.tick)
 
     def without_entries(self) -> LossCause | None:
         """Where the entries cannot be seen, the ticks of joins and removals stand in for them."""

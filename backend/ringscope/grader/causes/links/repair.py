@@ -19,7 +19,7 @@ def repaired(way: Journey, peer: int, lacks: str) -> LossCause | None:
         finding = f"{lacks} It has had it, and has erased it at tick {own[-1].tick}."
         return cause(defects.COPY_ERASED, finding, tick=own[-1].tick)
     if (since := group.first_failure) is None or since >= way.tick:
-        return None
+        return cause(defects.KEY_MISSING, lacks, place=live.function("serve").place)
     ticks, alive = (
         range(since + 1, way.tick),
         (p for p in group.members if group.is_alive(p, way.tick)),
@@ -49,16 +49,19 @@ def repaired(way: Journey, peer: int, lacks: str) -> LossCause | None:
             one for one in ring if one in group.failed and not group.is_alive(one, way.tick - 40)
         ]:
             return stale_ring(live, holder, failed[0], way.tick, f"{lacks} Peer {holder} has it.")
+    if not all(map(is_readable, sent)):
+        return cause(
+            defects.KEY_MISSING, f"{lacks} It has stored no copy since the failure at tick {since}."
+        )
     what = "the store has sent nothing but for clients"
     if sent:
         what = "no message but for clients has had that key in its bytes"
-        if not all(map(is_readable, sent)):
-            what = f"{len(sent)} messages but for clients have not brought it there"
     has = f" Only {peer_set(holders)} still {'has' if len(holders) == 1 else 'have'} it." * bool(
         holders
     )
+    when = "for every change of the ring" if sent else "when the ring changes"
     reasons = [
-        f"{function.name} is not called when the ring changes",
+        f"{function.name} is not called {when}",
         "it does not find that this key needs a new replica",
     ]
     finding = f"{lacks}{has} Since the failure at tick {since}, {what}."

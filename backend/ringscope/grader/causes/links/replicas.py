@@ -38,6 +38,11 @@ def stored(way: Journey) -> LossCause | None:
             return spoilt
         if any(one.ok for one in lines) or not way.should_succeed:
             continue
+        if way.kind == "create" and not (is_kept or live.has_introducer):
+            finding = f"{_gets(way, request)}, and does not have the key afterwards."
+            return _at(
+                request, defects.NOT_KEPT, finding, place=live.handler("keep", request).place
+            )
         if way.kind != "create" and way.value_at(peer, way.tick) is None and (lines or live.copies):
             return _lacking(way, request)
     return None
@@ -73,21 +78,19 @@ def _lacking(way: Journey, request: Sent) -> LossCause | None:
     lacks = f"{_gets(way, request)}, and its {live.names.store} does not have that key."
     if not live.copies:  # the student may keep the keys elsewhere
         lacks = f"{_gets(way, request)}, and logs a fail."
-    if creation is None:
-        return None
-    given = next((one for one in creation.requests if one.target == peer), None)
+    given = next(
+        (one for one in (creation.requests if creation else ()) if one.target == peer), None
+    )
     has_had = any((one.peer, one.key) == (peer, way.key) for one in live.copies)
     if given and not has_had:
         finding = f"{lacks} It has got the create at tick {given.tick + 1}"
         finding += ", and never stored it." if live.copies else "."
         if not live.copies:
             finding += f" No {live.names.store} ever has a key."
-        elif instead := [
-            one for one in live.copies if (one.peer, one.tick) == (peer, given.tick + 1)
-        ]:
-            known = {one.key for one in live.operations}
-            strange = next((one for one in instead if one.key not in known), None)
-            finding += f" In that tick it stores the key {strange.key!r}." if strange else ""
+        known = {one.key for one in live.operations}
+        instead = (one for one in live.copies if (one.peer, one.tick) == (peer, given.arrival))
+        if strange := next((one for one in instead if one.key not in known), None):
+            finding += f" In that tick it stores the key {strange.key!r}."
         return _at(given, defects.NOT_KEPT, finding, place=live.handler("keep", given).place)
     return repaired(way, peer, lacks)
 
@@ -146,10 +149,8 @@ def answered(way: Journey) -> LossCause | None:
     """Return the cause if the coordinator does not hear what a replica has found."""
     live = way.live
     for request in (one for one in way.reached if one.target != way.coordinator):
-        own, gets = (
-            [one for one in way.replies if one.source == request.target],
-            _gets(way, request),
-        )
+        own = [one for one in way.replies if one.source == request.target]
+        gets = _gets(way, request)
         if not own:
             ticks = range(way.tick + 1, way.tick + 2)
             later = (one for one in live.of_store if one.tick in ticks and not one.transaction)
