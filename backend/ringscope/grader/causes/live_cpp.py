@@ -8,6 +8,7 @@ from itertools import pairwise
 from posixpath import basename
 from typing import ClassVar
 
+from ringscope.course.official import course_test
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import LogEvidence, Task
 from ringscope.events import PeerLogged
@@ -57,7 +58,9 @@ class LiveCppRun(LiveRun):
         **{kind: (f"MP2Node::client{kind.title()}",) for kind in wire.KINDS},
     }
 
-    def __init__(self, inputs: RunInputs) -> None:
+    def __init__(self, inputs: RunInputs, has_mp1: bool = False) -> None:
+        # Most of a store's messages are gossip, and watching them would double the time.
+        self._has_mp1 = has_mp1 or course_test(inputs.scenario) in MEMBERSHIP_TESTS
         self._messages: dict[CppMessage, Sent] = {}
         self._by_text: dict[str, deque[tuple[Turn, bytes]]] = defaultdict(deque)
         super().__init__(inputs)
@@ -75,6 +78,7 @@ class LiveCppRun(LiveRun):
         host = cluster.hosting
         assert isinstance(host, CppHost)
         host.watched, host.watcher, host.tells_variables = range(self.end + 1), self._on_call, True
+        host.splits_mp1 = self._has_mp1
         return False
 
     def _on_call(self, call: CppCall) -> None:
@@ -85,6 +89,8 @@ class LiveCppRun(LiveRun):
         if handled:
             handled.turn = handled.turn or turn
         for _, target, one in call.sent:
+            if not (self._has_mp1 or one.channel == wire.MP2):
+                continue
             sent = Sent(tick, peer, target, one.kind, one.transaction, one.payload, one.stack, turn)
             (self.of_store if one.channel == wire.MP2 else self.gossip).append(sent)
             turn.sent.append(sent)
@@ -109,6 +115,11 @@ class LiveCppRun(LiveRun):
     def of_membership(self) -> Sequence[Sent]:
         """Those of MP1's network."""
         return self.gossip
+
+    @cached_property
+    def with_mp1(self) -> LiveRun:
+        """This run, or else another play of it."""
+        return self if self._has_mp1 else LiveCppRun(self.inputs, has_mp1=True)
 
     def turn_of(self, record: Record) -> Turn | None:
         """Return the turn that has logged a line; None for one of the course's driver."""

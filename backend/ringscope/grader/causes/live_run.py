@@ -27,6 +27,7 @@ from ringscope.grader.logs.course_log import CourseLog, RunConditions
 from ringscope.grader.logs.records import Record
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.play import deferred_gc
 
 #: Calls, messages and variables are kept for this many ticks after the course's first crash.  By
 #: then each of its tests has made its last step.
@@ -192,7 +193,7 @@ class LiveRun:
         self.copies: list[Copy] = []
         self.errors: list[NodeFailed | InvariantViolated] = []
         written = DebugLog(store=scenario.crud_test is not None)
-        with closing(inputs.cluster()) as cluster:
+        with deferred_gc(), closing(inputs.cluster()) as cluster:
             needs_trace = self._watch(cluster)
             while not (cluster.finished or self.errors):
                 cluster.trace = needs_trace and cluster.tick <= self.end
@@ -228,6 +229,11 @@ class LiveRun:
     def of_membership(self) -> Sequence[Sent]:
         """The messages by which peers may learn of each other."""
         return sorted([*self.gossip, *self.of_store], key=lambda one: one.tick)
+
+    @property
+    def with_mp1(self) -> "LiveRun":
+        """This run with each message and turn of MP1, which a test of the store leaves out."""
+        return self
 
     def view(self, tick: int, peer: int) -> View:
         """Return the variables of a peer at the end of a tick."""

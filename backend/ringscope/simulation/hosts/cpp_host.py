@@ -58,6 +58,7 @@ class CppHost(CourseHost[CppPeer]):
     conf: what the student's `Params` reads.
     watcher: gets each call in the ticks `watched`, for explanations and checks.
     tells_variables: these calls also have the records `VARIABLES` and `RING`.
+    splits_mp1: each message of MP1 is a call of its own there, also one without effect.
     """
 
     follows_rings = False
@@ -76,7 +77,7 @@ class CppHost(CourseHost[CppPeer]):
         self.launch = Launch()
         self.watched: Container[int] = ()
         self.watcher: Callable[[CppCall], object] = lambda call: None
-        self.tells_variables = False
+        self.tells_variables, self.splits_mp1 = False, True
         self._store_from = scenario.first_client_tick if code.operations else NEVER
         self._last_tick, self._asks_replicas = scenario.ticks - 1, scenario.crud_test is not None
         first, end = (tick + scenario.schedule_delay for tick in course_driver.LOSS_TICKS)
@@ -259,7 +260,9 @@ class CppHost(CourseHost[CppPeer]):
             self.watcher(call)
         return records
 
-    def _exchange(self, now: int, calls: Sequence[wire.Call], tells_all: bool) -> list[wire.Record]:
+    def _exchange(
+        self, now: int, calls: Sequence[wire.Call], is_watched: bool
+    ) -> list[wire.Record]:
         if not calls or self._failures.stop:
             return []
         if self._is_closed:
@@ -268,8 +271,8 @@ class CppHost(CourseHost[CppPeer]):
             self._process = Process(self.code.program(), self._seed, self.conf, self.launch)
         wanted = {
             wire.HAS_FINE_CLOCK: self._has_fine_clock,
-            wire.TELLS_ALL: tells_all,
-            wire.TELLS_VARIABLES: tells_all and self.tells_variables,
+            wire.TELLS_ALL: is_watched and (self.splits_mp1 or calls[-1][0] > wire.UPDATE_RING),
+            wire.TELLS_VARIABLES: is_watched and self.tells_variables,
             wire.TELLS_PRINTS: self.reports_prints,
             wire.IS_LOSSY: now in self._lossy,
             wire.TELLS_LISTS: not self.code.logs_members,

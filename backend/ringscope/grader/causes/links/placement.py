@@ -60,7 +60,7 @@ def _unsent(way: Journey) -> LossCause | None:
             f"At tick {tick} peer {peer} has {pluralize(others, 'other peer')} in its memberList"
             f"{'' if view.in_group else ', and inGroup is false'}, so it has no ring."
         )
-        found = not_joined(live) or false_removal(live, tick)
+        found = not_joined(live.with_mp1) or false_removal(live.with_mp1, tick)
         return _of_mp1(
             found or cause(defects.NO_MEMBERS, finding, place=live.function("receive").place)
         )
@@ -103,7 +103,7 @@ def _elsewhere(way: Journey, sends: str) -> LossCause | None:
     holders = {one for one in creation.asked if group.is_alive(one, way.tick)}
     if holders <= {*way.asked} or len({*creation.asked}) != live.log.copies:
         return None
-    if removed := false_removal(live, way.tick):
+    if removed := group.false_removals and false_removal(live.with_mp1, way.tick):
         return _of_mp1(removed)
     finding = (
         f"{sends}, but peer {creation.coordinator} has sent its create to "
@@ -133,7 +133,7 @@ def stale_ring(live: LiveRun, peer: int, failed: int, tick: int, seen: str) -> L
     if failed in live.view(tick - 1, peer).ids:
         finding = f"{since}, and is still in the memberList of peer {peer}."
         if failed in live.view(live.end, peer).ids and (
-            found := follow_removal(live, peer, failed)
+            found := follow_removal(live.with_mp1, peer, failed)
         ):
             return _of_mp1(found)
         return _of_mp1(cause(defects.REMOVED_LATE, finding, place=live.function("tick").place))

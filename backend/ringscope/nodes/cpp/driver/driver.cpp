@@ -210,10 +210,10 @@ void tell_numbers(Record kind, int (*read)(Peer *, long *, int), uint64_t &told)
 
 // A run that is watched must go as the graded one.  So this uses no heap, and leaves a gap on the
 // stack, where the student's uninitialised variables will be.
-__attribute__((noinline)) void tell_variables() {
+__attribute__((noinline)) void tell_variables(bool is_due) {
   char gap[1 << 15];
   __asm__ volatile("" : : "r"(gap) : "memory");
-  if (!(options & TELLS_VARIABLES) || call.step == Step::receiveMp1 || call.step == Step::receiveMp2) return;
+  if (!is_due || call.step == Step::receiveMp1 || call.step == Step::receiveMp2) return;
   tell_numbers(VARIABLES, variables, slots[call.peer].told_variables);
   tell_numbers(RING, ring, slots[call.peer].told_ring);
 }
@@ -223,7 +223,7 @@ void tell_changes(bool is_last) {
   Slot &slot = slots[call.peer];
   Writing writing;
   tell_prints();
-  tell_variables();
+  tell_variables(options & TELLS_VARIABLES && (is_last || options & TELLS_ALL));
   if (call.step == Step::nodeStart || call.step == Step::nodeLoop) {
     if (!slot.has_joined && is_in_group(slot.peer)) slot.has_joined = true, record(JOINED, 0);
     if (options & TELLS_LISTS && member_list(slot.peer) != *slot.told_list)
