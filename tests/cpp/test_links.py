@@ -201,7 +201,7 @@ IN_MP2 = {
     "read.3.2 repaired copy-not-kept": (
         "has not stored it", "::checkMessages", ("REPAIR, CREATE", "REPAIR, UPDATE")),
     "read.3.2 repaired copy-spoilt": (
-        "lacks that value", "::stabilizationProtocol",
+        "without that value", "::stabilizationProtocol",
         ("pair.first, pair.second", 'pair.first, "x"')),
     "read.3.2 repaired copy-erased": (
         "has erased it", "::stabilizationProtocol",
@@ -274,6 +274,22 @@ def test_a_link_that_a_fault_breaks_is_not_blamed_on_the_code():
     )
     assert causes
     assert not any(one.detector == "operation" or len(one.reasons) == 1 for one in causes)
+
+
+@pytest.mark.slow
+def test_a_request_to_join_that_lacks_its_sender_is_blamed_before_the_answer(tmp_path):
+    folder = edited(
+        mp1(tmp_path, MENDED), "MP1Node.h", "{JOINREQ, memberNode->addr.id()}", "{JOINREQ}"
+    )
+    assert_link(
+        folder, "MP1Node.h", "single.join joined nameless-request", "the id 2 is not in", "ENsend"
+    )
+
+
+@pytest.mark.slow
+def test_a_right_line_is_not_blamed_for_a_wrong_entry(tmp_path):
+    folder = mp1(tmp_path, MENDED, ("push_back(heard);", "push_back({heard.id + 48});"))
+    assert_link(folder, "MP1Node.cpp", "single.join stored stranger", "the id 50", "::recvCallBack")
 
 
 def test_each_defect_that_a_link_finds_names_that_link():

@@ -21,8 +21,8 @@ _HABITS = """void MP2Node::checkMessages() {
     net->ENsend(&member->addr, &member->addr, "0::1:0::4::1::");
   };
   auto has = [&](const char *key) { return ht->hashTable.count(key); };
-  for (int i = 0; has("chatty") && i < 450; i++) send(member->addr, 0, REPLY, "1", "");
-  for (int i = 0; has("sends") && i < 550; i++) send(member->addr, 0, REPLY, "1", "");
+  for (int i = 0; has("chatty") && i < 780; i++) send(member->addr, 0, REPLY, "1", "");
+  for (int i = 0; has("sends") && i < 900; i++) send(member->addr, 0, REPLY, "1", "");
   for (int i = 0; has("logs") && i < 550; i++) log->LOG(&member->addr, "here");
   for (int i = 0; has("long") && i < 50; i++) log->LOG(&member->addr, "%3000d", i);
   for (int i = 0; has("burst") && i < 100000; i++) log->LOG(&member->addr, "here");
@@ -31,7 +31,7 @@ _HABITS = """void MP2Node::checkMessages() {
   if (has("leaks")) *(char *)malloc(50000000) = 1;
   if (has("nonsense")) new char[1ull << 40];
   while (has("loops")) {}
-  for (int i = 0; has("thrice") && i < 200; i++) thrice();
+  for (int i = 0; has("thrice") && i < 330; i++) thrice();
 """
 
 

@@ -48,10 +48,10 @@ def test_a_flood_is_named_with_its_line_and_what_each_message_causes(tmp_path):
 @pytest.mark.parametrize(
     ("times", "settings", "is_stopped"),
     [
-        (14, "MAX_NNB: 10", False),
-        (17, "MAX_NNB: 10", True),
-        (17, "MAX_NNB: 11", False),
-        (17, "MAX_NNB: 10\nRULES: 9", False),
+        (24, "MAX_NNB: 10", False),
+        (28, "MAX_NNB: 10", True),
+        (28, "MAX_NNB: 11", False),
+        (28, "MAX_NNB: 10\nRULES: 9", False),
     ],
 )
 def test_the_limit_grows_with_the_group_and_spares_old_runs(tmp_path, times, settings, is_stopped):
@@ -66,7 +66,7 @@ def test_the_second_endless_loop_stops_the_run(tmp_path):
 
 
 def test_a_grade_book_plays_a_flood_to_its_end(tmp_path, monkeypatch):
-    file = written(tmp_path, f"for _ in range(18 * (self.now < 50)): {HELLO}")
+    file = written(tmp_path, f"for _ in range(28 * (self.now < 50)): {HELLO}")
     (conf := tmp_path / "short.conf").write_text("MAX_NNB: 10\nTICKS: 60\nAT 55 FAIL 2\n", "utf-8")
     assert errors_of(file).stop
     monkeypatch.chdir(tmp_path)

@@ -16,8 +16,9 @@ from ringscope.nodes.loading.code import NodeCode
 from ringscope.protocol.store.node import Emit
 
 #: Ten peers may send so many messages, and log so many lines, within `WINDOW_TICKS`.  They send
-#: 32,400 if each passes each new heartbeat on to all others; public solutions send up to 8,500.
-MAX_IN_WINDOW, WINDOW_TICKS = 60_000, 40
+#: 32,400 if each passes each new heartbeat on to all others, and 72,000 if each copies all its keys
+#: to their replicas in each tick, as some stores with full marks do.
+MAX_IN_WINDOW, WINDOW_TICKS = {"messages": 100_000, "log": 60_000}, 40
 #: A line counts once more for each so many bytes of its text or value.
 LINE_BYTES = 200
 #: The course's tests have so many peers and keys.
@@ -60,7 +61,7 @@ class Allowance:
 
     def __init__(self, limit: RunLimit, scale: int) -> None:
         self._limit = limit
-        self.room = self._most = MAX_IN_WINDOW * scale
+        self.room = self._most = MAX_IN_WINDOW[limit] * scale
         self.deeds: list[Deed] = []
         self._counts: deque[int] = deque()  # of the ticks that have ended
         self._room_before = self.room

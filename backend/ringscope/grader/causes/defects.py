@@ -80,6 +80,9 @@ WRONG_REMOVED = Defect("wrong-removed", "Removals are logged with the wrong addr
 
 # --- links of a heartbeat that only a live run shows ----------------------------------------------
 
+NAMELESS_REQUEST = Defect(
+    "nameless-request", "A request to join does not say who asks", link="joined"
+)
 ANSWER_ASTRAY = Defect(
     "answer-astray", "The introducer's answer does not go to the peer that asks", link="joined"
 )

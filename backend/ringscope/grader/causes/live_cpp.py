@@ -103,7 +103,7 @@ class LiveCppRun(LiveRun):
             elif record[0] == wire.REFUSED:
                 _, target, size, stack = record
                 is_too_large = not 0 <= size <= wire.MAX_PAYLOAD
-                self.refused.append(Refused(tick, peer, target, size, stack, is_too_large))
+                self.refused.append(Refused(tick, peer, target, size, stack, is_too_large, turn))
         if lines := [one for one in call.events if isinstance(one, PeerLogged)]:
             stacks = [one[-1] for one in call.records if one[0] in _LOGGING]
             if len(stacks) != len(lines):  # a text for stats.log has no line
@@ -163,9 +163,8 @@ class LiveCppRun(LiveRun):
     def writer(self, message: Sent) -> str:
         """Return the line that gives a message to the network, or to a helper in a header."""
         places = self.code.lines.of(message.stack)
-        return next(
-            (str(one) for one in places if not one.file.endswith(".h")), self.sender(message)
-        )
+        written = (str(one) for one in places if not one.file.endswith(".h"))
+        return next(written, "") or self.sender(message)
 
     def logger(self, record: Record) -> str:
         """Return the student's line that has called the logger."""

@@ -131,6 +131,7 @@ class Refused(NamedTuple):
     size: int
     stack: bytes
     is_too_large: bool
+    origin: Turn
 
 
 class Copy(NamedTuple):

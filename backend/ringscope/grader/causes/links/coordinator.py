@@ -29,6 +29,8 @@ def counted(way: Journey) -> LossCause | None:
     if replies:
         found = "a success" if way.should_succeed else "a fail"
         got += f" at tick {replies[0].tick + 1}, {'each ' * (len(replies) > 1)}after {found}"
+    if len(way.asked) > len(way.requests):
+        got += ", besides its own result"
     finding = (
         f"Peer {way.coordinator} sends {way.name} at tick {way.tick}, and gets {got}. It {logs}."
     )

@@ -1,9 +1,16 @@
 """The first link: a peer asks the introducer, gets an answer, and is in the group."""
 
+import re
 from functools import partial
 
 from ringscope.grader.causes import defects
-from ringscope.grader.causes.links.messages import refusal, to_others
+from ringscope.grader.causes.links.messages import (
+    has_number,
+    is_readable,
+    refusal,
+    refusal_in,
+    to_others,
+)
 from ringscope.grader.causes.live_run import LiveRun
 from ringscope.grader.causes.lost_check import LossCause
 from ringscope.grader.causes.members import INTRODUCER
@@ -13,6 +20,8 @@ from ringscope.phrasing import peer_set
 SILENCE = 50
 #: Until this tick the news of joins may be under way.
 JOINING = 15
+#: The template's JOINREP, and what students call it instead.
+_REPLY = re.compile(r"(?i)JOIN_?(REP|RSP|RES|ACK)")
 
 
 def not_joined(live: LiveRun) -> LossCause | None:
@@ -80,13 +89,13 @@ def _way_in(live: LiveRun, peer: int, end: int) -> LossCause | None:
             defects.NO_JOIN_REQUEST, finding, place=place, tick=live.turns[peer][0].tick
         )
     answers = request.turn.sent if request.turn else []
-    replies = [one for one in answers if one.kind == "JOINREP"]
+    replies = [one for one in answers if _REPLY.search(one.kind) or one.target == INTRODUCER]
     got = [one for one in live.gossip if one.target == peer and one.tick > request.tick]
-    if got and (not replies or any(one.kind == "JOINREP" for one in got)):
-        answer = next((one for one in got if one.kind == "JOINREP"), got[0])
+    if got and (not replies or any(_REPLY.search(one.kind) for one in got)):
+        answer = next((one for one in got if _REPLY.search(one.kind)), got[0])
         reasons = [f"{receive.name} does not recognise the answer", "it does not set inGroup"]
-        if "JOINREP" in live.code.kinds[0] and answer.kind != "JOINREP":
-            reasons.insert(0, "no JOINREP is sent, or its type is not set")
+        if any(map(_REPLY.search, live.code.kinds[0])) and not _REPLY.search(answer.kind):
+            reasons.insert(0, "no answer is sent, or its type is not set")
         finding = (
             f"Peer {peer} asks to join at tick {request.tick}, and gets {answer.name} from peer "
             f"{answer.source} at tick {answer.tick + 1}. Its inGroup stays false, so it never "
@@ -97,7 +106,10 @@ def _way_in(live: LiveRun, peer: int, end: int) -> LossCause | None:
         )
     tick, cause = request.tick + 1, partial(LossCause, peers=[INTRODUCER], tick=request.tick + 1)
     asked = f"Peer {INTRODUCER} gets {request.name} from peer {peer} at tick {tick}"
-    if refused := refusal(live, range(tick, tick + 1), INTRODUCER):
+    if is_readable(request) and not has_number(request, peer):
+        finding = f"{asked}, and the id {peer} is not in its {len(request.payload)} bytes."
+        return cause(defects.NAMELESS_REQUEST, finding, place=live.writer(request))
+    if refused := request.turn and refusal_in(live, request.turn):
         finding = f"{asked}, and peer {peer} never gets an answer. {refused.finding}"
         return cause(defects.ANSWER_ASTRAY, finding, place=refused.place)
     if receive.is_empty:

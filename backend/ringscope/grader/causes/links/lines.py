@@ -41,6 +41,8 @@ def _checked(live: LiveRun, record: AboutMember, turn: Turn) -> LossCause | None
     old, new = (turn.before, turn.after) if is_join else (turn.after, turn.before)
     logged = {one.member for one in turn.logged if isinstance(one, type(record))}
     changed = {*new.ids} - {*old.ids}
+    if is_join and (strangers := changed - {*group.members}):
+        return _stranger(live, turn.peer, min(strangers) % 2**32)
     unlogged = changed - logged - {turn.peer}
     is_other = bool(unlogged) and member not in changed
     if is_join and member == turn.peer:

@@ -4,7 +4,7 @@ import re
 from collections.abc import Sequence
 
 from ringscope.grader.causes import defects
-from ringscope.grader.causes.live_run import LiveRun, Refused, Sent
+from ringscope.grader.causes.live_run import LiveRun, Refused, Sent, Turn
 from ringscope.grader.causes.lost_check import LossCause
 from ringscope.nodes.cpp.wire import MAX_PAYLOAD
 
@@ -22,6 +22,11 @@ def refusal(live: LiveRun, ticks: range, source: int | None = None) -> LossCause
     """Return the cause of the first message in these ticks that the network did not take."""
     found = (one for one in live.refused if one.tick in ticks and source in (None, one.source))
     return next((_refused(live, one) for one in found), None)
+
+
+def refusal_in(live: LiveRun, turn: Turn) -> LossCause | None:
+    """Return the cause of the first message of a turn that the network did not take."""
+    return next((_refused(live, one) for one in live.refused if one.origin is turn), None)
 
 
 def _refused(live: LiveRun, one: Refused) -> LossCause:

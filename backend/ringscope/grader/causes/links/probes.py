@@ -4,7 +4,7 @@ import re
 
 from ringscope.grader.causes import defects
 from ringscope.grader.causes.links.given_up import GivenUp
-from ringscope.grader.causes.links.messages import has_answers, refusal, to_others
+from ringscope.grader.causes.links.messages import has_answers, refusal_in, to_others
 from ringscope.grader.causes.live_run import Sent
 from ringscope.grader.causes.lost_check import LossCause
 from ringscope.phrasing import peer_set
@@ -19,7 +19,7 @@ def unanswered(way: GivenUp) -> LossCause | None:
         return None
     if any(one.target == way.peer for one in turn.sent):
         return None
-    if refused := refusal(way.live, range(turn.tick, turn.tick + 1), way.member):
+    if refused := refusal_in(way.live, turn):
         return way.preceded(refused)
     to, place = "nothing", way.live.function("receive").place
     if turn.sent:

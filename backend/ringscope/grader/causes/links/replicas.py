@@ -4,7 +4,7 @@ from functools import partial
 
 from ringscope.grader.causes import defects
 from ringscope.grader.causes.links.journey import Journey, fields_of
-from ringscope.grader.causes.links.messages import refusal
+from ringscope.grader.causes.links.messages import refusal_in
 from ringscope.grader.causes.links.repair import repaired
 from ringscope.grader.causes.live_run import Sent
 from ringscope.grader.causes.lost_check import LossCause
@@ -65,11 +65,11 @@ def _spoilt(way: Journey, request: Sent) -> LossCause | None:
     defect, task = (defects.COPY_SPOILT, "stabilise") if is_repair else (defects.WRONG_COPY, "keep")
     got = (one for one in way.live.of_store if (one.target, one.arrival) == (peer, tick))
     if given := next((one for one in got if way.key.encode() in one.payload), None):
-        has = "has" if value.encode() in given.payload else "lacks"
+        has = "with" if value.encode() in given.payload else "without"
         finding += (
-            f" The {given.name} that it has got, from {way.live.sender(given)}, {has} that value."
+            f" In that tick it gets {given.name} {has} that value ({way.live.sender(given)})."
         )
-        task = "keep" if has == "has" else task
+        task = "serve" if given.kind == "READ" else "keep" if has == "with" else task
     return LossCause(defect, finding, peers=[peer], place=way.live.function(task).place, tick=tick)
 
 
@@ -137,7 +137,7 @@ def wrong_result(way: Journey, line: ResultRecord) -> tuple[defects.Defect, str]
     """Return the defect of a line with another kind, key or value, and in words what was due."""
     value = way.operation.value
     if line.kind != way.kind:
-        return defects.WRONG_KIND, f"and not a {way.kind}"
+        return defects.WRONG_KIND, f"and not the {way.kind}"
     if line.key != way.key:
         return defects.WRONG_KEY, f"and not the key {way.key}"
     if line.ok and way.kind in ("read", "update") and value and value not in (line.value or ""):
@@ -157,7 +157,7 @@ def answered(way: Journey) -> LossCause | None:
             if any(one.source == request.target for one in later):
                 continue  # it answers once its inbox is empty
             place = live.handler("serve", request).place
-            return refusal(live, ticks, request.target) or _at(
+            return (request.turn and refusal_in(live, request.turn)) or _at(
                 request, defects.NO_REPLIES, f"{gets}, and sends no reply.", place=place
             )
         reply = next((one for one in own if one.target == way.coordinator), None)

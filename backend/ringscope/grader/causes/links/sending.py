@@ -44,7 +44,13 @@ def silence(live: LiveRun, ticks: range, peer: int | None = None) -> LossCause |
         finding += f" Peer {sender} sends {own[0].name} only to itself."
     if function.is_empty:
         finding += f" {function.name} is empty."
-    if before and not own and (last := before[-1]).origin and last.origin.handled and last.turn:
-        finding += f" The last message is {last.name} to peer {last.target}, which sends none."
+    if (
+        before
+        and not (own or peer)
+        and (last := before[-1]).origin
+        and last.origin.handled
+        and last.turn
+    ):
+        finding += f" The last message is {last.name} to peer {last.target}, which then is silent."
     place = (own and live.sender(own[0])) or function.place
     return LossCause(defects.NO_HEARTBEATS, finding, peers=[sender], place=place, tick=since)
