@@ -174,7 +174,8 @@ class _Build:
             os.utime(draft, (1e9, 1e9))  # clang refuses a header that seems to have changed
             cache.keep(draft, prelude)
         if self._precompiles:
-            compiling = [*command, *self._compiler.flags, "-x", "c++-header", str(prelude)]
+            # Without `-c`, a clang that adds flags for the linker, as conda's does, wants to link.
+            compiling = [*command, *self._compiler.flags, "-c", "-x", "c++-header", str(prelude)]
             self._headers[prelude] = Job(prelude.with_suffix(".h.gch"), compiling)
         return prelude
 
