@@ -292,6 +292,14 @@ def test_a_right_line_is_not_blamed_for_a_wrong_entry(tmp_path):
     assert_link(folder, "MP1Node.cpp", "single.join stored stranger", "the id 50", "::recvCallBack")
 
 
+@pytest.mark.slow
+def test_an_entry_that_is_overwritten_is_not_called_removed(tmp_path):
+    folder = edited(tmp_path / "mp1", "MP1Node.cpp", "entry.id == heard.id", "entry.id = heard.id")
+    for file in folder.glob("MP2Node.*"):
+        file.unlink()
+    assert_link(folder, "MP1Node.cpp", "single.join stored overwritten", "then has", "::nodeLoop")
+
+
 def test_each_defect_that_a_link_finds_names_that_link():
     texts = (one.read_text("utf-8") for one in Path(links.__file__).parent.glob("*.py"))
     used = {

@@ -27,7 +27,7 @@ from ringscope.grader.causes.wording import OF_THE_COURSE
 from ringscope.grader.logs.records import Record, StartedRecord
 from ringscope.nodes.cpp import wire
 from ringscope.nodes.cpp.code import CppCode
-from ringscope.nodes.cpp.messages import CppMessage
+from ringscope.nodes.cpp.messages import CppMessage, named_parts
 from ringscope.nodes.cpp.text import without_comments
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.hosts.cpp_host import CppCall, CppHost
@@ -124,6 +124,10 @@ class LiveCppRun(LiveRun):
     def turn_of(self, record: Record) -> Turn | None:
         """Return the turn that has logged a line; None for one of the course's driver."""
         return self._logged.get(record.line.number, (None,))[0]
+
+    def fields_of(self, message: Sent) -> dict[str, str]:
+        """Return the fields in its text; none if it is binary, or has another form."""
+        return named_parts(message.payload.rstrip(b"\0").decode(errors="replace"))
 
     # --- the code ---------------------------------------------------------------------------------
 

@@ -262,6 +262,10 @@ class LiveRun:
         """Return the turn that has logged a line."""
         return None
 
+    def fields_of(self, message: Sent) -> dict[str, str]:
+        """Return the fields of a message, if it has the text of the course's `Message`."""
+        return {}
+
     # --- the code ---------------------------------------------------------------------------------
 
     def function(self, task: Task | str) -> Function:

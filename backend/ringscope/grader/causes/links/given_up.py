@@ -39,6 +39,7 @@ def first_given_up(live: LiveRun, until: int) -> Moment | None:
         for member in {*group.members} - {*live.view(until, peer).ids} - {peer}
         for turn in live.changes(peer, member)[-1:]
         if not logged and turn.tick <= until and group.is_alive(member, turn.tick)
+        if len(turn.after.ids) < len(turn.before.ids)  # else another has taken its place
     ]
     first = min([*logged, *erased], key=lambda one: one.tick, default=None)
     return first if first and first.tick <= until and live.is_calm else None

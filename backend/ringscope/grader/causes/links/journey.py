@@ -8,7 +8,6 @@ from ringscope.events import OperationStarted
 from ringscope.grader.causes.live_run import LiveRun, Sent
 from ringscope.grader.logs.course_log import ANSWER_DUE, ANSWER_LIMIT, LoggedRequest
 from ringscope.grader.logs.records import ResultRecord
-from ringscope.nodes.cpp.messages import named_parts
 
 
 class Journey:
@@ -87,7 +86,7 @@ class Journey:
     @cached_property
     def own_id(self) -> int | None:
         """The number that the student's code has for it."""
-        sent = (fields_of(one).get("transID") for one in self.requests)
+        sent = (self.live.fields_of(one).get("transID") for one in self.requests)
         logged = (one.transaction for one in self.request.replies)
         return next((int(one) for one in sent if one), next(logged, None))
 
@@ -99,8 +98,3 @@ class Journey:
         """A coordinator may look at all that it waits for after each message."""
         requests = self.live.log.requests.all
         return [line for one in requests for line in one.results]
-
-
-def fields_of(message: Sent) -> dict[str, str]:
-    """Return the fields of a message, if it has the text of the course's `Message`."""
-    return named_parts(message.payload.rstrip(b"\0").decode(errors="replace"))

@@ -93,7 +93,7 @@ def _not_taken(live: LiveRun, news: Sequence[Sent], member: int) -> LossCause:
     if message.source != member:
         got += f", which knows peer {member}"
     if not live.has_introducer:
-        finding = f"{got}, but never has peer {member} in self.members."
+        finding = f"{got}, but {handler.name} does not put peer {member} into self.members."
         return cause(defects.MEMBER_NOT_STORED, finding, place=handler.place)
     if not live.shows_lists and live.log.group.has_formed:
         finding = f"{got}, but never logs that peer {member} has joined."

@@ -6,7 +6,7 @@ from functools import partial
 from ringscope.grader.causes import defects
 from ringscope.grader.causes.links.failed_member import follow_removal
 from ringscope.grader.causes.links.joining import not_joined
-from ringscope.grader.causes.links.journey import Journey, fields_of
+from ringscope.grader.causes.links.journey import Journey
 from ringscope.grader.causes.links.live_member import false_removal
 from ringscope.grader.causes.links.messages import refusal
 from ringscope.grader.causes.live_run import LiveRun
@@ -84,7 +84,7 @@ def _unsent(way: Journey) -> LossCause | None:
 
 def _wrong_content(way: Journey) -> str:
     """Return in words how a request with the course's text differs from the operation."""
-    message, fields = way.requests[0], fields_of(way.requests[0])
+    message, fields = way.requests[0], way.live.fields_of(way.requests[0])
     kinds = {one.upper() for one in ("create", "read", "update", "delete")}
     if message.kind in kinds - {way.kind.upper()}:
         return f"as {message.kind}"

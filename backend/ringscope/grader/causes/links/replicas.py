@@ -3,7 +3,7 @@
 from functools import partial
 
 from ringscope.grader.causes import defects
-from ringscope.grader.causes.links.journey import Journey, fields_of
+from ringscope.grader.causes.links.journey import Journey
 from ringscope.grader.causes.links.messages import refusal_in
 from ringscope.grader.causes.links.repair import repaired
 from ringscope.grader.causes.live_run import Sent
@@ -175,7 +175,11 @@ def answered(way: Journey) -> LossCause | None:
 
 def _wrong_reply(way: Journey, request: Sent, reply: Sent) -> str:
     """Return in words how a reply with the course's text differs from what it should tell."""
-    asked, told, value = fields_of(request), fields_of(reply), way.operation.value or ""
+    asked, told, value = (
+        way.live.fields_of(request),
+        way.live.fields_of(reply),
+        way.operation.value or "",
+    )
     if not (asked and told):
         return ""
     if told["transID"] != asked["transID"]:
