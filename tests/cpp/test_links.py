@@ -11,6 +11,7 @@ from ringscope.grader import causes_of_check
 from ringscope.grader.causes import defects, links
 from ringscope.scenario.with_node import course_scenarios, node_code, parse_with_node
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.run_name import RunName
 
 ADD, REMOVE = (f"log->logNode{one}(&memberNode->addr, &address);" for one in ("Add", "Remove"))
 ERASE, NOW = "list.erase(list.begin() + i);", "par->getcurrtime()"
@@ -298,6 +299,17 @@ def test_an_entry_that_is_overwritten_is_not_called_removed(tmp_path):
     for file in folder.glob("MP2Node.*"):
         file.unlink()
     assert_link(folder, "MP1Node.cpp", "single.join stored overwritten", "then has", "::nodeLoop")
+
+
+@pytest.mark.slow
+def test_a_key_that_is_missing_is_followed_back_to_its_create(tmp_path):
+    short = "if (type != CREATE || node.nodeAddress.id() != 3) send(node.nodeAddress, g_transID"
+    folder = edited(tmp_path / "mp2", old="send(node.nodeAddress, g_transID", new=short)
+    (folder / "MP1Node.cpp").unlink()
+    runs = RunName(node_code(folder), membership="gossip").course_tests()
+    delete = next(one.scenario for one in runs if one.scenario.name == "delete")
+    (cause,) = causes_of_check(RunInputs.of(delete), "delete.1")
+    assert (cause.id, cause.tick, "the create of" in cause.finding) == ("wrong-targets", 100, True)
 
 
 def test_each_defect_that_a_link_finds_names_that_link():

@@ -164,7 +164,7 @@ class LiveRun:
     gossip, of_store: the messages of the two layers.  A node in Python may use either for both.
     turns: by peer.  A node has none, since its log shows its members as they are.
     rings: by peer, each tick in which its `ring` changed, and the peers in it.
-    has_introducer: peers join by the course's JOINREQ and JOINREP.
+    has_introducer: peers join by the course's JOINREQ and JOINREP, and write the log themselves.
     is_plain: it has only the faults of the course's test, so that no other can break a link.
     is_calm: besides, no message is lost, but to crashed peers.
     """

@@ -9,7 +9,6 @@ from ringscope.grader.causes.lost_check import LossCause
 from ringscope.grader.logs.course_log import ANSWER_DUE
 from ringscope.grader.logs.records import quote_line
 
-_QUORUM = 2
 #: The course's test waits this many ticks for the fail of an operation without a quorum.
 _PATIENCE = 50
 
@@ -57,7 +56,8 @@ def _is_early(way: Journey) -> bool:
 
 
 def _has_quorum(way: Journey) -> bool:
-    return len(way.reached) + len(way.asked) - len(way.requests) >= _QUORUM
+    serving = len(way.reached) + len(way.asked) - len(way.requests)
+    return serving >= way.live.log.conditions.quorum(way.request.operation.kind)
 
 
 def _fault(way: Journey) -> tuple[defects.Defect, str, int | None] | None:

@@ -280,7 +280,7 @@ class _Heartbeat(GivenUp):
         joins = ((one, group.joins.get(one.peer, {}).get(one.member)) for one in first)
         if not _are_alike([one.tick - join.tick for one, join in joins if join]):
             return None
-        if cause := (self.raised() if live.has_introducer else None) or self.sent():
+        if cause := self.raised() or self.sent():
             return cause
         if not (sent := to_others(live, gap, member)):
             return None

@@ -3,13 +3,14 @@
 from collections.abc import Sequence
 from functools import partial
 
+from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.grader.causes import defects
 from ringscope.grader.causes.links.failed_member import follow_removal
 from ringscope.grader.causes.links.joining import not_joined
 from ringscope.grader.causes.links.journey import Journey
 from ringscope.grader.causes.links.live_member import false_removal
 from ringscope.grader.causes.links.messages import refusal
-from ringscope.grader.causes.live_run import LiveRun
+from ringscope.grader.causes.live_run import UNSEEN, LiveRun
 from ringscope.grader.causes.lost_check import LossCause
 from ringscope.phrasing import join_words, peer_set, pluralize
 
@@ -55,7 +56,7 @@ def _unsent(way: Journey) -> LossCause | None:
     view, ring, function = live.view(tick, peer), live.ring(tick, peer), live.function(way.kind)
     cause = partial(LossCause, peers=[peer], tick=tick)
     others = len({*view.ids} - {peer})
-    if live.has_introducer and (others < live.log.copies - 1 or not view.in_group):
+    if view is not UNSEEN and (others < live.log.copies - 1 or not view.in_group):
         finding = (
             f"At tick {tick} peer {peer} has {pluralize(others, 'other peer')} in its memberList"
             f"{'' if view.in_group else ', and inGroup is false'}, so it has no ring."
@@ -85,8 +86,7 @@ def _unsent(way: Journey) -> LossCause | None:
 def _wrong_content(way: Journey) -> str:
     """Return in words how a request with the course's text differs from the operation."""
     message, fields = way.requests[0], way.live.fields_of(way.requests[0])
-    kinds = {one.upper() for one in ("create", "read", "update", "delete")}
-    if message.kind in kinds - {way.kind.upper()}:
+    if message.kind in {one.upper() for one in STORE_TESTS if one != way.kind}:
         return f"as {message.kind}"
     if way.key not in fields.get("key", way.key):
         return f"with the key {fields['key']!r}"
@@ -96,12 +96,13 @@ def _wrong_content(way: Journey) -> str:
 
 
 def _elsewhere(way: Journey, sends: str) -> LossCause | None:
-    """Return the cause if a live peer that has got the key is not among those that are asked."""
+    """Return the cause if other peers are asked than have been sent the create."""
     live, creation, group = way.live, way.creation, way.live.log.group
     if creation is None:
         return None
-    holders = {one for one in creation.asked if group.is_alive(one, way.tick)}
-    if holders <= {*way.asked} or len({*creation.asked}) != live.log.copies:
+    if len({*creation.asked}) != live.log.copies:  # the test of creates only counts lines
+        return sent(creation) if {*way.asked} - {*creation.asked} else None
+    if {one for one in creation.asked if group.is_alive(one, way.tick)} <= {*way.asked}:
         return None
     if removed := group.false_removals and false_removal(live.with_mp1, way.tick):
         return _of_mp1(removed)

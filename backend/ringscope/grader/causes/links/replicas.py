@@ -65,11 +65,10 @@ def _spoilt(way: Journey, request: Sent) -> LossCause | None:
     defect, task = (defects.COPY_SPOILT, "stabilise") if is_repair else (defects.WRONG_COPY, "keep")
     got = (one for one in way.live.of_store if (one.target, one.arrival) == (peer, tick))
     if given := next((one for one in got if way.key.encode() in one.payload), None):
-        has = "with" if value.encode() in given.payload else "without"
-        finding += (
-            f" In that tick it gets {given.name} {has} that value ({way.live.sender(given)})."
-        )
-        task = "serve" if given.kind == "READ" else "keep" if has == "with" else task
+        has_value, sender = value.encode() in given.payload, way.live.sender(given)
+        having = "with" if has_value else "without"
+        finding += f" In that tick it gets {given.name} {having} that value ({sender})."
+        task = "serve" if given.kind == "READ" else "keep" if has_value else task
     return LossCause(defect, finding, peers=[peer], place=way.live.function(task).place, tick=tick)
 
 
