@@ -84,6 +84,7 @@ class Worker:
         self._channel: Channel | None = None
         self._ended: str | None = None  # why
         self._lock = Lock()
+        self._kill = Lock()  # never released, so that only one thread ends the process
 
     @property
     def closed(self) -> bool:
@@ -140,7 +141,7 @@ class Worker:
         if self._ended is not None:
             return
         self._ended = reason or "its process is ending"
-        if self._process is not None and self._channel is not None:
+        if self._process and self._channel and self._kill.acquire(blocking=False):
             ending = _end(self._process, self.kind)
             self._ended = reason or f"the process that {self.kind.does} {ending}"
             self._channel.close()
