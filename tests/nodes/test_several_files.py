@@ -81,10 +81,10 @@ def value(scenario): return run(scenario).nodes[0].node.limit
 """
 
 
-def write(folder, head="", start="pass", others=()):
+def write(folder, head="", start="pass", others=(), newline="\n"):
     for name, text in {"mine.py": NODE.format(head=head, start=start), **dict(others)}.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_text(text)
+        (folder / name).write_text(text, "utf-8", newline=newline)
     return folder / "mine.py"
 
 
@@ -104,6 +104,16 @@ def test_each_version_of_a_helper_is_another_node(spelling, tmp_path):
     assert moved.id == first.id != second.id
     assert sys.path == search_path
     assert not {"timing", "lib", "own", "mine"} & {*sys.modules}
+
+
+@pytest.mark.parametrize("newline", ["\n", "\r\n"])
+@pytest.mark.parametrize(
+    ("spelling", "digest"),
+    [("package", "97605c89ab0a"), ("search path", "d249d14ab884"), ("data", "4095db23bf3c")],
+)
+def test_a_node_is_the_same_on_each_system(spelling, digest, newline, tmp_path):
+    path = write(tmp_path / "Zoë's files" / "own", *SPELLINGS[spelling], newline)
+    assert load_node(path).reference == f"mine@{digest}"
 
 
 @pytest.mark.slow

@@ -11,7 +11,7 @@ import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
-from posixpath import commonpath, dirname, join, relpath
+from posixpath import join
 from typing import Any
 
 from ringscope.actions.line_parser import ScenarioError
@@ -47,19 +47,23 @@ class NodeFolder:
     def top(self) -> Path:
         """The innermost folder that contains all files."""
         paths = *self.outline.modules, *self._data, *self._places().values()
-        return Path(commonpath([*map(dirname, paths), *self._folders.values()]))
+        return Path(os.path.commonpath([*map(os.path.dirname, paths), *self._folders.values()]))
 
     def sources(self) -> NodeSources:
         """Return the files as one value; raises `ScenarioError` if they are too large."""
-        top = self.top.as_posix()
+        top = self.top
+
+        def inside(path: str) -> str:
+            return Path(path).relative_to(top).as_posix()
+
         self._looked_at.update(Path(one) for one in self.outline.tried if one.endswith(".py"))
         sources = NodeSources(
-            relpath(self._main, top),
-            {relpath(path, top): text for path, text in self.outline.modules.items()},
-            {name: relpath(place, top) for name, place in self._places().items()},
-            {relpath(path, top): content for path, content in self._data.items()},
-            {name: relpath(place, top) for name, place in self._folders.items()},
-            tuple(relpath(path, top) + "/" * path.endswith("/") for path in self._listed),
+            inside(self._main),
+            {inside(path): text for path, text in self.outline.modules.items()},
+            {name: inside(place) for name, place in self._places().items()},
+            {inside(path): content for path, content in self._data.items()},
+            {name: inside(place) for name, place in self._folders.items()},
+            tuple(inside(path) + "/" * path.endswith("/") for path in self._listed),
         )
         if not sources.is_one_file and len(sources.text.encode()) > self._most:
             sizes = {path: len(one) for path, one in {**sources.modules, **sources.data}.items()}
@@ -142,7 +146,7 @@ class NodeFolder:
 
     def _is_near(self, path: Path) -> bool:
         """Return whether a path is in the node's folder or beside it, and no installed library."""
-        around = Path(dirname(dirname(self._main)))
+        around = Path(self._main).parent.parent
         if not path.is_relative_to(around) or path.is_relative_to(Path(os.__file__).parent):
             return False
         below = path.relative_to(around).parts
@@ -150,7 +154,7 @@ class NodeFolder:
 
     def _listing(self, folder: str) -> set[str]:
         with suppress(OSError, ValueError):
-            return {*os.listdir(folder)}
+            return {*os.listdir(join(folder, ""))}  # E: alone is the current folder of that drive
         return set()
 
     def _text(self, path: str) -> str:

@@ -32,7 +32,8 @@ def read_folder(folder: Path, room: int) -> FolderContent:
         found = FolderContent(
             {}, [f"{one.as_posix()}/" for one in paths if one not in sizes], paths
         )
-        for path in sorted(sizes, key=lambda path: (path.suffix != ".py", sizes[path], path)):
+        # By their parts, since paths themselves are compared without their case on Windows.
+        for path in sorted(sizes, key=lambda one: (one.suffix != ".py", sizes[one], one.parts)):
             if path.suffix != ".py" and sizes[path] > min(MAX_DATA, room):
                 found.listed.append(path.as_posix())
             elif not _is_scenario(path, content := path.read_bytes()):
