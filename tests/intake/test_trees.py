@@ -41,6 +41,24 @@ def contents(tree: FileTree) -> dict[str, bytes]:
     return read
 
 
+def test_a_zip_is_not_held_open_after_it_was_read(tmp_path: Path, monkeypatch) -> None:
+    """Windows would refuse to replace it, for as long as a notebook runs."""
+    streams = []
+
+    def noted(*arguments, plain=open, **options):
+        streams.append(plain(*arguments, **options))
+        return streams[-1]
+
+    monkeypatch.setattr("builtins.open", noted)
+    monkeypatch.setattr("io.open", noted)
+    path = tmp_path / "class.zip"
+    for size in 10, 200_000:
+        files = {"a.log": random.Random(1).randbytes(size), "b.log": b"131"}
+        (written(tmp_path, {"new": zipped(files)}) / "new").replace(path)
+        assert contents(open_tree(path)) == files
+    assert {one.closed for one in streams} == {True}
+
+
 def test_files_come_out_of_any_nesting_as_they_went_in(opened: Opened) -> None:
     chance = random.Random(1)
     for _ in range(30):

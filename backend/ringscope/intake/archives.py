@@ -20,7 +20,7 @@ from collections import Counter
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from functools import lru_cache
-from io import BufferedReader, RawIOBase
+from io import SEEK_CUR, SEEK_SET, BufferedReader, RawIOBase
 from typing import IO, Any, BinaryIO, NamedTuple
 
 from ringscope.intake.decoding import encoding_of_names
@@ -243,6 +243,34 @@ class _MemberStream(RawIOBase):
         super().close()
 
 
+class _ClosedBetweenReads(RawIOBase):
+    """A file on the disk; Windows lets nobody replace or delete it as long as it is open."""
+
+    def __init__(self, file: DiskFile) -> None:
+        self._file, self._position = file, 0
+
+    def readable(self) -> bool:
+        return True
+
+    def seekable(self) -> bool:
+        return True
+
+    def seek(self, offset: int, whence: int = SEEK_SET, /) -> int:
+        if whence != SEEK_SET:
+            offset += self._position if whence == SEEK_CUR else self._file.size
+        if offset < 0:
+            raise OSError("it is too short")
+        self._position = offset
+        return offset
+
+    def readinto(self, buffer: Any) -> int:
+        with self._file.path.open("rb", buffering=0) as stream:
+            stream.seek(self._position)
+            count = stream.readinto(buffer) or 0
+        self._position += count
+        return count
+
+
 class _TarStream(BufferedReader):
     """`tarfile` reads a header whole, whatever size it claims."""
 
@@ -258,7 +286,8 @@ def _as_zip(archive: _Archive) -> zipfile.ZipFile:
     is_zip = found not in ("a tar", *_COMPRESSIONS)
     with ExitStack() as files:
         if is_zip and isinstance(archive.file, DiskFile):
-            seekable: IO[bytes] = files.enter_context(archive.file.open())
+            archive.file.open().close()  # it refuses a link that leads out, and a device
+            seekable: IO[bytes] = BufferedReader(_ClosedBetweenReads(archive.file), _BLOCK)
         else:
             seekable = files.enter_context(tempfile.TemporaryFile())
             with archive.file.open() as stream:
