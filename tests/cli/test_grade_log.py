@@ -11,6 +11,7 @@ from xml.etree import ElementTree
 import pytest
 from click.testing import CliRunner
 from tests.cli.conftest import Invoke
+from tests.intake.forms import golden, zipped
 
 from ringscope.cli import grade_log as grade_submissions
 from ringscope.cli import main
@@ -110,7 +111,7 @@ def test_a_set_that_cannot_be_graded_exits_with_2_after_the_others(
         (["dbg.log", "--conf", "nothing"], "Error: nothing"),
         (["class", "--format", "gradescope"], "name a folder for them with --out"),
         (["broken.zip"], "Error: broken.zip: it is not a zip that can be read"),
-        (["good", "--out", "no/where"], "Error: no/where: No such file or directory"),
+        (["good", "--out", "no/where"], f"Error: {Path('no/where')}: No such file or directory"),
     ],
 )
 def test_bad_input_is_one_sentence_and_exits_with_2(
@@ -262,6 +263,21 @@ def test_gradescope_finds_one_submission_where_it_looks(
     Path("results").mkdir()
     invoke("good", "--format", "gradescope", "--out", out)
     assert json.loads(Path("results/results.json").read_text())["score"] == 180
+
+
+def test_gradescope_folders_have_names_that_windows_allows(invoke: Invoke) -> None:
+    names = {"Aux": "Aux_", "con.1": "con_.1", "Conny": "Conny", "Jr.": "Jr_", '"a:b"?': "_a_b__"}
+    Path("all.zip").write_bytes(zipped({f"{name}/read.log": golden("read") for name in names}))
+    invoke("all.zip", "--format", "gradescope", "--out", "results")
+    assert {one.parent.name for one in Path("results").rglob("results.json")} == {*names.values()}
+
+
+def test_a_report_names_paths_with_slashes_on_each_system(invoke: Invoke, group: Path) -> None:
+    students = str(Path("class/ann")), str(Path("class/bob"))
+    lines = invoke(*students, "--format", "json").stdout.splitlines()
+    assert [json.loads(line)["path"] for line in lines] == ["class/ann", "class/bob"]
+    invoke(*students, "--format", "gradescope", "--out", "results")
+    assert {one.name for one in Path("results").iterdir()} == {"ann", "bob"}
 
 
 def test_gradescope_results_of_a_class_have_a_folder_each(invoke: Invoke, group: Path) -> None:

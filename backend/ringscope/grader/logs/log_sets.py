@@ -125,20 +125,21 @@ def find_log_class(
     roster, corrections: files that are no submissions.
     What cannot be graded is a `LogSet` with a problem, so that each submission has a result.
     """
+    name = path.as_posix()  # reports take it apart at its slashes
     try:
         tree = open_tree(path)
         if path.is_file() and (file := _only_file(tree, path.name)):
-            return LogClass(_sets_of_file(str(path), file, scenario))
+            return LogClass(_sets_of_file(name, file, scenario))
         for table in filter(None, (roster, corrections)):
             if table.resolve().is_relative_to(path.resolve()):
                 tree.discard(table.resolve().relative_to(path.resolve()).as_posix())
         sets, inventory = _class_of_tree(by_student(tree), scenario)
-        named = [replace(one, path=f"{path}/{one.path}" if one.path else str(path)) for one in sets]
+        named = [replace(one, path=f"{name}/{one.path}" if one.path else name) for one in sets]
         return LogClass(named, inventory)
     except IntakeError as error:
-        return LogClass([_without_logs(str(path), str(error))])
+        return LogClass([_without_logs(name, str(error))])
     except OSError as error:
-        return LogClass([_without_logs(str(path), f"it cannot be read: {error.strerror or error}")])
+        return LogClass([_without_logs(name, f"it cannot be read: {error.strerror or error}")])
 
 
 def find_log_sets(path: Path, scenario: Scenario | None = None) -> Iterator[LogSet]:
@@ -240,7 +241,7 @@ def _sets_of_file(path: str, file: UserFile, scenario: Scenario | None) -> list[
     kind = kind_of(head_of(file, KIND_BYTES))
     if kind != "log" and kind in KIND_NAMES:
         return [_without_logs(path, f"it is {KIND_NAMES[kind]}, not the dbg.log of a run")]
-    logs = identify_logs({ARCHIVE_ENDING.sub("", Path(path).as_posix()): file})
+    logs = identify_logs({ARCHIVE_ENDING.sub("", path): file})
     if scenario is not None and len(logs) == 1:
         return [_set_of_scenario(path, logs[0], scenario)]
     sets = _sets_of_submission(path, logs, scenario)

@@ -17,6 +17,8 @@ from ringscope.output import check_output
 from ringscope.phrasing import escape_unprintable
 
 GRADESCOPE_FILE = "results.json"
+#: On Windows these names are devices, with any ending.
+_DEVICE = re.compile(r"^(con|prn|aux|nul|(com|lpt)[\d¹²³])(?=\.|$)", re.IGNORECASE)
 
 
 def write_gradescope(
@@ -90,7 +92,8 @@ def write_gradescope_folders(grades: Iterable[GradedLogSet], folder: Path) -> No
 def folder_name(path: str) -> str:
     """Return a name for a folder that no system has trouble with."""
     parts = [part for part in path.replace("\\", "/").split("/") if part not in ("", ".", "..")]
-    return re.sub(r"[^\w.-]", "_", "_".join(parts)[-150:]) or "submission"
+    name = re.sub(r"[^\w.-]|\.$", "_", "_".join(parts)[-150:])  # Windows drops a final dot
+    return _DEVICE.sub(r"\g<0>_", name) or "submission"
 
 
 def write_prairielearn(sets: Sequence[GradedLogSet], out: TextIO, message: str) -> None:
