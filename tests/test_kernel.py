@@ -101,7 +101,10 @@ def test_an_edited_kernel_or_constant_replaces_the_compiled_one_in_its_callers(
 @pytest.mark.parametrize(
     "trouble",
     [
-        "import resource; resource.setrlimit(resource.RLIMIT_FSIZE, (0, 0))",
+        pytest.param(
+            "import resource; resource.setrlimit(resource.RLIMIT_FSIZE, (0, 0))",
+            marks=pytest.mark.posix("a limit on the size of files"),
+        ),
         "import os; os.makedirs = lambda *_, **__: open('/')",
     ],
     ids=["a full disk", "a folder of somebody else"],
@@ -133,6 +136,8 @@ def test_numbas_setting_chooses_the_folder(
     result(step=1, times=2)
     assert [*(tmp_path / "chosen").rglob("*.nbc")]
     assert not [*copy.rglob("*.nbc")]
+    longest = max(len(str(one.relative_to(tmp_path))) for one in tmp_path.rglob("*.nbc"))
+    assert longest < 80, "Windows limits the whole path to 260 characters"
 
 
 # --- Ahead of time --------------------------------------------------------------------------------

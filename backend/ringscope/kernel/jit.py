@@ -65,6 +65,9 @@ class _Folder(UserProvidedCacheLocator):
 class _Files(CompileResultCacheImpl):
     _locator_classes = [_Folder]  # noqa: RUF012  numba's other folders may have stale code
 
+    def get_filename_base(self, fullname: str, abiflags: str) -> str:
+        return "code"  # the folder names the kernel, and Windows limits a path to 260 characters
+
 
 class _Cache(FunctionCache):
     """Keeps machine code while the disk has room for it."""
