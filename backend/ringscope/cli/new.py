@@ -64,7 +64,9 @@ def _describe_program(folder: Path | None) -> None:
     place = folder.resolve()
     # Inside the folder, a file of its name may be the program's own.
     file = Path(f"{place.name}{'-peers' * Path.cwd().is_relative_to(place)}.py")
-    text, guesses = guess_class(place, Path(os.path.relpath(place)).as_posix())
+    is_on_this_drive = Path(place.anchor) == Path(Path.cwd().anchor)
+    way = Path(os.path.relpath(place)) if is_on_this_drive else place
+    text, guesses = guess_class(place, way.as_posix())
     _write(file, text.encode(), "edit it, or remove it first")
     click.echo("Check what was guessed:")
     for one in guesses:

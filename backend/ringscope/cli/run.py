@@ -118,11 +118,11 @@ def run(
         context.exit(exit_code_of(judge_seeds(names, number_range(seeds), jobs, in_json)))
     with advice_if_unbuilt(is_shown=not in_json):
         scenarios = load(names)
-    for name, times in Counter(scenario.name for scenario in scenarios).items():
-        if times > 1:
+    for folder, times in Counter(out / scenario.name for scenario in scenarios).items():
+        if times > 1:  # on Windows also if their names differ in case
             raise BadInput(
-                f"{times} of the files are called {name}.conf and would be written to one folder; "
-                "rename one or run them with different --out"
+                f"{times} of the files are called {folder.name}.conf and would be written to one "
+                "folder; rename one or run them with different --out"
             )
     announce(scenarios)
     print_standings(names, err=in_json)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
@@ -426,11 +427,11 @@ def read_conf(path: Path) -> str:
         raise ScenarioError(f"{source}: {error}") from None
     except FileNotFoundError:
         raise _missing(path) from None
-    except IsADirectoryError:
-        raise ScenarioError(
-            f"{path}: is a directory without MP1Node.cpp; name a .conf file in it"
-        ) from None
     except (OSError, ValueError) as error:
+        if os.path.isdir(path):  # Windows reports only that access is denied
+            raise ScenarioError(
+                f"{path}: is a directory without MP1Node.cpp; name a .conf file in it"
+            ) from None
         reason = getattr(error, "strerror", None) or str(error)
         raise ScenarioError(f"{path}: cannot be read ({reason}); name a readable .conf") from None
 
