@@ -1,4 +1,4 @@
-"""What all tests share: examples that are the same everywhere, and which of them are slow."""
+"""What all tests share: examples that are the same everywhere, and which are slow or need POSIX."""
 
 import gc
 import os
@@ -8,6 +8,8 @@ from unittest.mock import patch
 
 import pytest
 from hypothesis import HealthCheck, settings
+
+IS_WINDOWS = os.name == "nt"
 
 settings.register_profile(
     "ringscope",
@@ -33,6 +35,13 @@ MARKED_BY_PLACE = {
     "slow": ("tests/browser/", "tests/cpp/"),
     "release": ("tests/benchmarks/", "tests/cli/test_bench.py"),
 }
+#: What the tests in these places need and Windows lacks; it cannot even import some of them.  A
+#: single test says so with `@pytest.mark.posix("what it needs")`.
+POSIX_BY_PLACE = {
+    "C++": ("tests/cpp/",),
+    "programs with sockets": ("tests/programs/",),
+    "the benchmarks": MARKED_BY_PLACE["release"],
+}
 #: `make test` runs the unmarked tests of these files however long they take: the main job in a
 #: browser, and the independent models.
 WORTH_THE_WAIT = (
@@ -46,11 +55,23 @@ SLOW_SECONDS = 2
 JOURNEYS = ("test_site.py", "test_main_job.py")
 
 
+def pytest_make_collect_report(collector: pytest.Collector) -> pytest.CollectReport | None:
+    """On Windows, skip the files that need POSIX by their place."""
+    if IS_WINDOWS and isinstance(collector, pytest.Module):
+        for need, places in POSIX_BY_PLACE.items():
+            if collector.nodeid.startswith(places):
+                reason = str(collector.path), 1, f"needs POSIX, for {need}"
+                return pytest.CollectReport(collector.nodeid, "skipped", reason, [])
+    return None
+
+
 def pytest_itemcollected(item: pytest.Item) -> None:
-    """Mark the tests that are slow by their place."""
+    """Mark the tests that are slow by their place, and skip on Windows those that need POSIX."""
     for marker, places in MARKED_BY_PLACE.items():
         if item.nodeid.startswith(places) and not item.nodeid.startswith(WORTH_THE_WAIT):
             item.add_marker(marker)
+    if IS_WINDOWS and (posix := item.get_closest_marker("posix")):
+        item.add_marker(pytest.mark.skip(f"needs POSIX, for {posix.args[0]}"))
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:

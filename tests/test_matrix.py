@@ -23,7 +23,7 @@ from xml.etree import ElementTree
 import msgspec
 import pytest
 from click.testing import CliRunner
-from tests.cpp.conftest import SOLUTION
+from tests.cpp.conftest import SOLUTION, each_host
 from tests.cpp.conftest import cpp_cache as cpp_cache
 from tests.server.conftest import PATIENCE, serving
 
@@ -357,7 +357,7 @@ FEATURES = [
 ]
 
 
-@pytest.fixture(scope="module", params=HOSTS)
+@pytest.fixture(scope="module", params=each_host(HOSTS))
 def doors(request, tmp_path_factory, cpp_cache):
     peers, folder = HOSTS[request.param], tmp_path_factory.mktemp("matrix")
     if "C++" in request.param and not any(map(shutil.which, ("g++", "clang++"))):

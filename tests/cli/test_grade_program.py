@@ -153,6 +153,7 @@ def test_bad_input_is_refused(invoke: Invoke, arguments: list[str], complaint: s
     assert complaint in result.output
 
 
+@pytest.mark.posix("the sandbox")
 def test_without_make_there_is_nothing_to_do(
     invoke: Invoke, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:

@@ -150,6 +150,7 @@ def test_a_reader_that_goes_away_is_no_reason_for_a_traceback(small: Path) -> No
 
 
 @pytest.mark.slow
+@pytest.mark.posix("a signal to a group of processes")
 def test_a_campaign_stopped_by_ctrl_c_says_one_sentence(small: Path) -> None:
     command = [sys.executable, "-m", "ringscope.cli", "grade", str(small), "--json"]
     child = subprocess.Popen(
@@ -167,6 +168,7 @@ def test_a_campaign_stopped_by_ctrl_c_says_one_sentence(small: Path) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.posix("a signal to a group of processes")
 def test_a_search_stopped_by_ctrl_c_still_counts_its_schedules(tmp_path: Path) -> None:
     words = "hunt --rules 6 --faults growth --findings 99 --schedules 99999 --jobs 2 --json"
     child = subprocess.Popen(

@@ -1,6 +1,7 @@
 """``ringscope run`` and ``ringscope verify``: what a run leaves, and that two are the same."""
 
 import json
+import os
 import re
 from pathlib import Path
 
@@ -18,7 +19,8 @@ GONE = "MAX_NNB: 1\nTICKS: 150\nAT 40 CREATE k v\nAT 60 FAIL 1\nAT 70 RESTART 1\
 def test_run_leaves_the_four_files(invoke: Invoke, small: Path, tmp_path: Path) -> None:
     result = invoke("run", str(small))
     assert result.exit_code == 0
-    assert re.search("small: seed 7, run [0-9a-f]{16}, writing to runs/small/", result.output)
+    place = re.escape(os.path.join("runs", "small", ""))
+    assert re.search(f"small: seed 7, run [0-9a-f]{{16}}, writing to {place}", result.output)
     folder = tmp_path / "runs" / "small"
     assert {path.name for path in folder.glob("[!.]*")} == {
         "dbg.log",

@@ -72,7 +72,7 @@ def test_a_system_that_does_not_tell_is_no_trouble(
     def sysconf(_: str) -> int:
         raise error
 
-    monkeypatch.setattr(os, "sysconf", sysconf)
+    monkeypatch.setattr(os, "sysconf", sysconf, raising=False)
     assert scenarios.physical_memory() is None
 
 

@@ -35,6 +35,7 @@ def test_runs_open_with_equal_histories_also_if_their_node_is_served_no_more(rel
 @pytest.mark.skipif(not any(map(shutil.which, ("g++", "clang++"))), reason="needs a C++ compiler")
 @pytest.mark.slow
 @since_0_9
+@pytest.mark.posix("C++")
 def test_a_run_of_cpp_opens_with_an_equal_history(release, folder, monkeypatch):
     monkeypatch.setenv(CACHE_VARIABLE, str(folder.parent / "cache"))
     then = release.expected["cpp"]

@@ -37,6 +37,7 @@ def gnu_grep() -> tuple[int, ...]:
 
 pytestmark = [
     pytest.mark.slow,
+    pytest.mark.posix("bash and grep"),
     pytest.mark.skipif(
         gnu_grep() < (3, 5), reason="older greps, and others, treat binary data differently"
     ),

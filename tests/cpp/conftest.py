@@ -2,6 +2,7 @@
 
 import os
 import shutil
+from collections.abc import Iterable
 from pathlib import Path
 
 import pytest
@@ -35,6 +36,15 @@ def forget_runaways() -> None:
     """Tests share loaded solutions, and one that has run away would be examined no more."""
     for code in LOADED.values():
         vars(code).pop("has_run_away", None)
+
+
+def each_host(names: Iterable[str]) -> list:
+    """Return these kinds of peers as the parameters of a test, with what they need."""
+    needs = pytest.mark.posix("C++ and programs with sockets")
+    return [
+        pytest.param(name, marks=needs if "C++" in name or name == "program" else ())
+        for name in names
+    ]
 
 
 def edited(folder: Path, file: str = "MP2Node.cpp", old: str = "", new: str = "") -> Path:

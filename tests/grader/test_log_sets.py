@@ -151,6 +151,7 @@ def test_a_folder_without_logs_is_a_set_with_a_problem(
     assert problem in one.problem
 
 
+@pytest.mark.posix("symbolic links")
 def test_a_link_out_of_the_folder_is_not_opened(tmp_path: Path) -> None:
     fill(tmp_path, "secret", "set/read.log")
     (tmp_path / "set" / "create.log").symlink_to(tmp_path / "secret")
@@ -222,8 +223,10 @@ def test_a_missing_path_is_a_problem(tmp_path: Path) -> None:
     assert found(tmp_path / "no") == [("", None, ["there is no such file or folder"])]
 
 
-@pytest.mark.skipif(os.geteuid() == 0, reason="nothing is forbidden to root")
+@pytest.mark.posix("the modes of files")
 def test_a_file_without_permission_to_read_is_a_problem(tmp_path: Path) -> None:
+    if os.geteuid() == 0:
+        pytest.skip("nothing is forbidden to root")
     fill(tmp_path, "read.log")
     (tmp_path / "read.log").chmod(0)
     assert "cannot be read" in found(tmp_path / "read.log")[0][2][0]

@@ -77,5 +77,5 @@ def test_it_finds_nothing_in_the_sound_version(name):
 
 
 def test_the_manual_lists_them_all():
-    manual = (HERE.parents[1] / "docs/reference/assumptions.md").read_text()
+    manual = (HERE.parents[1] / "docs/reference/assumptions.md").read_text("utf-8")
     assert re.findall(r"textbook/(\w+)\.py", manual) == [*MISTAKES]

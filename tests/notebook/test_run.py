@@ -151,7 +151,7 @@ def test_it_can_be_kept_as_files(run: rs.Run, tmp_path: Path) -> None:
         run.save(tmp_path / name)
     assert rs.run(tmp_path / "run.conf").id == run.id
     assert (tmp_path / "logs/events.jsonl").read_bytes() == (tmp_path / "run.jsonl").read_bytes()
-    assert '<script id="run"' in (tmp_path / "run.html").read_text()
+    assert '<script id="run"' in (tmp_path / "run.html").read_text("utf-8")
     with pytest.raises(ValueError, match="none of"):
         run.save(tmp_path / "run.pdf")
 

@@ -49,6 +49,7 @@ def test_the_name_in_a_recording_is_no_path(recording: Path) -> None:
     assert load_run(recording).name == "my-run"
 
 
+@pytest.mark.posix("a named pipe")
 def test_a_scenario_may_come_through_a_pipe(tmp_path: Path) -> None:
     pipe = tmp_path / "pipe"
     os.mkfifo(pipe)

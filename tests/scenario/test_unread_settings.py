@@ -5,7 +5,7 @@ from functools import cache
 
 import msgspec
 import pytest
-from tests.cpp.conftest import SOLUTION
+from tests.cpp.conftest import SOLUTION, each_host
 from tests.cpp.conftest import cpp_cache as cpp_cache
 
 import ringscope as rs
@@ -116,7 +116,7 @@ def test_every_setting_is_tried():
     assert {*VALUES, *OF_THE_RUN} == {*SETTINGS}
 
 
-@pytest.mark.parametrize("host", HOSTS)
+@pytest.mark.parametrize("host", each_host(HOSTS))
 def test_a_noted_setting_changes_no_event_and_any_other_has_an_effect(
     host, folder, cpp_cache, monkeypatch
 ):

@@ -4,7 +4,6 @@ import heapq
 import itertools
 import os
 import re
-import resource
 import signal
 import subprocess
 import sys
@@ -124,6 +123,8 @@ def seen(session: Session, tick: int | None = None) -> Snapshot:
 @contextmanager
 def full_disk() -> Iterator[None]:
     """A context in which no file of this process can grow."""
+    import resource  # Windows has none
+
     before = resource.getrlimit(resource.RLIMIT_FSIZE)
     resource.setrlimit(resource.RLIMIT_FSIZE, (0, before[1]))
     try:

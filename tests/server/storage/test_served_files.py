@@ -20,6 +20,7 @@ WITH_DATA = "from pathlib import Path\nPath(__file__).with_name('data.txt').read
 
 
 @pytest.mark.parametrize("source", [NODE, WITH_DATA])
+@pytest.mark.posix("a limit on the size of files")
 def test_a_save_on_a_full_disk_is_loaded_once_there_is_room(tmp_path, monkeypatch, source):
     monkeypatch.setattr(served_files, "RETRY_SECONDS", 0)
     node, conf = tmp_path / "own.py", tmp_path / "plain.conf"

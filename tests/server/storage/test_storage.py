@@ -1,3 +1,4 @@
+import re
 import sqlite3
 from collections.abc import Iterator
 from contextlib import closing
@@ -154,6 +155,7 @@ def test_a_run_and_its_actions_are_stored_together_or_not_at_all(storage: Storag
 # --- disks that are full, and files that are damaged ---------------------------------------------
 
 
+@pytest.mark.posix("a limit on the size of files")
 def test_while_the_disk_is_full_changes_fail_and_progress_is_stored_later(
     storage: Storage, tmp_path: Path
 ) -> None:
@@ -206,6 +208,7 @@ def test_a_damaged_file_is_renamed_and_a_new_one_created(
     assert f"is now called {aside.name}" in caplog.text
 
 
+@pytest.mark.posix("the modes of files")
 def test_other_users_cannot_read_the_database(tmp_path: Path) -> None:
     old = tmp_path / "old" / "ringscope.sqlite"
     old.parent.mkdir()
@@ -221,7 +224,14 @@ def test_other_users_cannot_read_the_database(tmp_path: Path) -> None:
 
 def test_an_unusable_folder_is_named_in_the_error(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
-    with pytest.raises(CannotOpenError, match=r"the folder .*/file cannot be written \(File"):
+    with pytest.raises(OSError) as refused:  # noqa: PT011  its words are the system's
+        (tmp_path / "file").mkdir()
+    said = f"the folder {tmp_path / 'file'} cannot be written ({refused.value.strerror})"
+    with pytest.raises(CannotOpenError, match=re.escape(said)):
         Storage(tmp_path / "file")
+
+
+@pytest.mark.posix("a limit on the size of files")
+def test_a_folder_on_a_full_disk_is_named_in_the_error(tmp_path: Path) -> None:
     with full_disk(), pytest.raises(CannotOpenError, match=r"the folder .*/new cannot"):
         Storage(tmp_path / "new")

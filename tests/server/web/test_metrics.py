@@ -38,6 +38,7 @@ def test_metrics_are_in_the_format_of_prometheus(client: FlaskClient) -> None:
 
 
 @pytest.mark.parametrize("address", ["/healthz", "/api/health"])
+@pytest.mark.posix("a limit on the size of files")
 def test_a_full_disk_is_reported(client: FlaskClient, address: str) -> None:
     with full_disk():
         started = client.post("/api/runs", json={"text": SMALL})
