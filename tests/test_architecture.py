@@ -20,7 +20,7 @@ PACKAGE = Path(ringscope.__file__).parent
 
 #: From the ground up: each may import itself and those before it.
 LAYERS = (
-    "compat", "lazy", "testcases", "kernel", "output", "randomness", "phrasing", "intake",
+    "system", "compat", "lazy", "testcases", "kernel", "output", "randomness", "phrasing", "intake",
     "user_classes", "time_limit", "parallel", "actions", "events",
     "emulnet", "protocol", "workloads", "nodes", "faults", "scenario", "simulation",
     "history", "exports", "course", "why", "teaching", "runs", "hunting", "precompile",
@@ -30,7 +30,7 @@ LAYERS = (
 #: The packages of the server, in the same way; its other single modules are below them.
 SERVER_LAYERS = ("storage", "jobs", "runs", "lectures", "services", "commands", "web")
 #: With these a run is computed, told and graded: no clock, no socket, no other chance.
-PURE = {*LAYERS[: LAYERS.index("hunting") + 1]} - {"parallel"}
+PURE = {*LAYERS[: LAYERS.index("hunting") + 1]} - {"system", "parallel"}
 #: It abandons a run after some time; a run that ends is as pure as the rest.
 TIMED = "ringscope.time_limit"
 #: They are the clock, sockets and chance of a user's program, and the pipe to its process.
