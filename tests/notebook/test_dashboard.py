@@ -61,25 +61,6 @@ def test_behind_a_hub_it_says_what_to_do(monkeypatch: pytest.MonkeyPatch) -> Non
         rs.serve()
 
 
-WINDOWS = """
-import sys
-sys.modules.update(dict.fromkeys(["resource", "fcntl", "pwd", "grp", "termios"]))
-import ringscope as rs
-from ringscope.cli import main
-
-print(rs.run("MAX_NNB: 2\\nTICKS: 9")._repr_html_()[:7])
-sys.platform = "win32"
-main(["serve"])
-"""
-
-
-@pytest.mark.slow
-def test_without_the_modules_of_unix_only_the_server_is_missing() -> None:
-    done = subprocess.run([sys.executable, "-c", WINDOWS], capture_output=True, text=True)
-    assert (done.stdout, done.returncode) == ("<iframe\n", 2)
-    assert "needs Linux, macOS or WSL" in done.stderr
-
-
 #: A cell that defines a node, which prints more than a pipe holds.
 CELL = """
 import requests, ringscope as rs

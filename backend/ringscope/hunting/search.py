@@ -44,6 +44,7 @@ from ringscope.parallel.map import map_parallel
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.simulation.determinism import check_played, find_nondeterminism, gives_cause
 from ringscope.simulation.play import deferred_gc
+from ringscope.system.signals import result_of
 from ringscope.time_limit import OutOfTimeError, now, until
 
 T = TypeVar("T")
@@ -362,7 +363,7 @@ def _unexplained(run: Violated, caveat: str) -> Finding:
 
 def _call(executor: Executor | None, work: Callable[..., T], *arguments: object) -> T:
     task = partial(work, *arguments)
-    return task() if executor is None else executor.submit(same_release(task)).result()
+    return task() if executor is None else result_of(executor.submit(same_release(task)))
 
 
 def _batches(job: _Job, end: int | None) -> Iterator[range]:

@@ -19,6 +19,7 @@ from urllib.error import HTTPError
 from ringscope.notebook.iframe import iframe_html
 from ringscope.parallel.start import python_command
 from ringscope.server.web import app
+from ringscope.system.processes import start_connected
 
 if TYPE_CHECKING:
     from ringscope.nodes.loading.code import NodeCode
@@ -50,8 +51,6 @@ def serve(
     that no `.conf` could have.
     """
     global _server
-    if sys.platform == "win32":
-        raise RuntimeError(app.NEEDS_UNIX)
     prefix = os.environ.get("JUPYTERHUB_SERVICE_PREFIX")
     if public_url and (hub or not port):
         raise ValueError("public_url is the address of one port: give port, too, and no hub")
@@ -111,7 +110,7 @@ class Dashboard:
 class _Server:
     """A server on `port` that ends with this process, however that ends.
 
-    Its standard input is a socket whose other end only this process has.
+    It waits on a socket whose other end only this process has. Interrupting a cell leaves it alone.
     public_url: at which browsers reach it; None if they reach it directly.
     """
 
@@ -119,21 +118,17 @@ class _Server:
         self.port, self.public_url = port, public_url
         self._local = f"http://127.0.0.1:{port}"
         self.url = public_url or self._local
-        self._held, theirs = socket.socketpair()
-        with theirs, TemporaryFile() as complaints:
-            self._process = subprocess.Popen(
-                python_command(__name__, str(port), public_url or ""),
-                stdin=theirs.fileno(),
-                stdout=subprocess.PIPE,
-                stderr=complaints,
-                start_new_session=True,  # interrupting a cell must not stop the server
+        command = python_command(__name__, str(port), public_url or "")
+        with TemporaryFile() as complaints:
+            self._process, self._held = start_connected(
+                command, stdout=subprocess.PIPE, stderr=complaints
             )
             assert self._process.stdout is not None
             folder = self._process.stdout.readline()
             if not self._process.stdout.readline():
                 self.stop()
                 complaints.seek(0)
-                raise RuntimeError(complaints.read().decode().strip())
+                raise RuntimeError(complaints.read().decode(errors="replace").strip())
         self._folder = json.loads(folder)
 
     def runs(self) -> bool:

@@ -7,6 +7,7 @@ from itertools import islice
 from typing import TYPE_CHECKING, TypeVar
 
 from ringscope.compat import same_release
+from ringscope.system.signals import result_of
 
 if TYPE_CHECKING:
     from concurrent.futures import Executor
@@ -38,7 +39,7 @@ def map_parallel(
     pending = deque(futures if max_ahead is None else islice(futures, max(1, max_ahead // 4)))
     try:
         while pending:
-            yield from pending.popleft().result()
+            yield from result_of(pending.popleft())
             if max_ahead is not None:
                 pending.extend(islice(futures, min(2, max_ahead - len(pending))))
     finally:

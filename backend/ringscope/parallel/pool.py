@@ -6,9 +6,7 @@ library's pool shares its pipes, and can wait for ever once its processes are ki
 them with the working folder on their path.
 """
 
-import os
 import pickle
-import signal
 import subprocess
 import sys
 import threading
@@ -21,8 +19,9 @@ from typing import Any
 
 import cloudpickle
 
-from ringscope.parallel.start import ending_of, python_command, usable_cores
+from ringscope.parallel.start import python_command, usable_cores
 from ringscope.parallel.worker import READY, receive, send
+from ringscope.system.processes import ending_of, kill_group, start
 
 #: Seconds for which `reused_pool` keeps idle processes.
 IDLE_SECONDS = 60.0
@@ -78,20 +77,15 @@ class ProcessPool(Executor):
         """End the processes immediately; tasks that have not ended fail."""
         self.shutdown(wait=False, cancel_futures=True)
         for worker in self._workers:
-            _kill(worker)
+            kill_group(worker)
         self.shutdown()
 
     def __exit__(self, *_: object) -> None:
         self.close()
 
     def _start_worker(self) -> None:
-        worker = subprocess.Popen(
-            python_command("ringscope.parallel.worker"),
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            start_new_session=True,
-            creationflags=getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0),  # the same on Windows
-        )
+        command = python_command("ringscope.parallel.worker")
+        worker = start(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self._workers.append(worker)
         thread = threading.Thread(target=self._serve, args=[worker], daemon=True)
         thread.start()
@@ -127,14 +121,6 @@ class ProcessPool(Executor):
         if traceback is not None:
             raise result from RuntimeError(f"in a worker process:\n{traceback}")
         return result
-
-
-def _kill(worker: "subprocess.Popen[bytes]") -> None:
-    """Kill a process together with those that it has started, such as a compiler."""
-    if sys.platform != "win32" and worker.poll() is None:
-        with suppress(OSError):
-            os.killpg(worker.pid, signal.SIGKILL)
-    worker.kill()
 
 
 #: The pool that waits for the next `reused_pool`, with the timer that ends it, by `code`.

@@ -3,7 +3,6 @@
 import atexit
 import gc
 import os
-import signal
 import sys
 from importlib import import_module
 
@@ -18,14 +17,6 @@ def python_command(module: str, *arguments: str) -> list[str]:
     Without `-P`, a `random.py` in the working folder would be executed in place of the library's.
     """
     return [sys.executable, "-P", "-m", module, *arguments]
-
-
-def ending_of(code: int) -> str:
-    """Return how a process with this return code ended, to follow its name in a sentence."""
-    if code >= 0:
-        return f"ended with exit code {code}"
-    hint = "; perhaps memory was short" if code == -signal.SIGKILL else ""
-    return f"ended with signal {-code} ({signal.strsignal(-code)}){hint}"
 
 
 def usable_cores() -> int:

@@ -78,6 +78,6 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    with suppress(EOFError, BrokenPipeError):  # the parent process has ended
+    with suppress(EOFError, OSError):  # the parent process has ended
         main()
     os._exit(0)  # without another attempt to flush the pipe

@@ -248,7 +248,7 @@ def test_a_large_run_cannot_start_without_a_process(
     def start(*_: object, **__: object) -> None:
         raise OSError("out of memory")
 
-    monkeypatch.setattr("ringscope.server.jobs.worker_process.subprocess.Popen", start)
+    monkeypatch.setattr("subprocess.Popen", start)
     with pytest.raises(WorkerDiedError, match="o process could be started for it: out of memory"):
         session_of(stored(STORE), time.runtime, listener)
 

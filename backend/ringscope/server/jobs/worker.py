@@ -1,7 +1,7 @@
 """The program of a worker process: `python -m ringscope.server.jobs.worker`.
 
-It runs tasks for the server, see `ringscope.server.jobs.channel`. Its standard input is the socket
-to the server. When the server exits, whatever the reason, the socket closes and the worker exits.
+It runs tasks for the server, see `ringscope.server.jobs.channel`. When the server exits, whatever
+the reason, the socket between them closes and the worker exits.
 
 Its standard error is a pipe from which the server learns why it could not start. Once it has
 started, its errors go to the server's log, which it was given as its standard output.
@@ -9,9 +9,7 @@ started, its errors go to the server's log, which it was given as its standard o
 
 import logging
 import os
-import resource
 import signal
-import socket
 import threading
 import time
 from collections.abc import Iterator
@@ -33,13 +31,12 @@ from ringscope.server.jobs.task import Task, TaskContext
 from ringscope.server.log_format import start_log
 from ringscope.server.problems import INTERNAL_ERROR, ProblemError, invalid, problem_error
 from ringscope.server.storage.database import NO_ROOM, StorageFullError
+from ringscope.system import processes
+from ringscope.system.limits import limit_this_process
 
 _log = logging.getLogger(__name__)
 
-#: From the signal that ends a process without processor time left to its certain end.
-_LAST_SECONDS = 5
-#: Between two looks at whether the server still runs.
-_LOOK_SECONDS = 0.5
+_SERVER_GONE = BrokenPipeError, ConnectionResetError, ConnectionAbortedError
 _NO_MEMORY = invalid("this takes more memory than the server allows", "too-large").problem
 
 
@@ -62,7 +59,7 @@ def as_problems(task: Task[Any]) -> Iterator[None]:
     """Raise `ProblemError` for whatever `task` raises in the block."""
     try:
         yield
-    except (ProblemError, BrokenPipeError, ConnectionResetError):
+    except (ProblemError, *_SERVER_GONE):
         raise
     except ScenarioError as error:  # such as a node that is not deterministic
         raise invalid(str(error), "invalid-scenario") from None
@@ -75,16 +72,9 @@ def as_problems(task: Task[Any]) -> Iterator[None]:
         raise problem_error(INTERNAL_ERROR) from None
 
 
-def _limit(kind: int, soft: int, hard: int) -> None:
-    # macOS refuses a limit of memory, and every system one above the limit that it has set itself.
-    with suppress(ValueError, OSError):
-        resource.setrlimit(kind, (soft, hard))
-
-
-def _exit_with(server: int) -> None:
+def _exit_with_server() -> None:
     """End this process when the server has gone; a busy task would notice that only at its end."""
-    while os.getppid() == server:
-        time.sleep(_LOOK_SECONDS)
+    processes.wait_for_parent()
     os._exit(1)
 
 
@@ -93,18 +83,14 @@ def main() -> None:
     os.dup2(1, 2)
     os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # Ctrl-C is meant for the server
-    os.nice(2)  # requests to the server go first
+    processes.lower_priority()  # requests to the server go first
     start_log()
-    threading.Thread(target=_exit_with, args=[os.getppid()], daemon=True).start()
-    connection = socket.socket(fileno=0)
+    connection = processes.parent().connection
+    threading.Thread(target=_exit_with_server, daemon=True).start()
     connection.setblocking(True)
     channel = Channel(connection)
-    with suppress(EOFError, BrokenPipeError, ConnectionResetError):
-        seconds, memory = decode_limits(channel.receive()[1])
-        if seconds:  # after which the system ends this process
-            _limit(resource.RLIMIT_CPU, seconds, seconds + _LAST_SECONDS)
-        if memory:
-            _limit(resource.RLIMIT_DATA, memory, memory)
+    with suppress(EOFError, *_SERVER_GONE):
+        limit_this_process(*decode_limits(channel.receive()[1]))
         work(channel)
 
 

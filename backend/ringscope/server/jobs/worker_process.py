@@ -1,7 +1,5 @@
 """The server's side of a worker process: starts it, sends it tasks and ends it."""
 
-import signal
-import socket
 import subprocess
 from collections.abc import Callable, Iterator
 from threading import Lock
@@ -9,7 +7,7 @@ from typing import NamedTuple, TypeVar
 
 import msgspec
 
-from ringscope.parallel.start import ending_of, python_command
+from ringscope.parallel.start import python_command
 from ringscope.server.jobs.channel import (
     END,
     LIMITS,
@@ -25,6 +23,8 @@ from ringscope.server.jobs.task_kinds import TaskKind
 from ringscope.server.problems import ProblemError, conflict, problem_error
 from ringscope.server.runtime import ClientDisconnectedError, always_wanted
 from ringscope.server.wire import Problem
+from ringscope.system.limits import limit_exceeded
+from ringscope.system.processes import ending_of, start_connected
 
 T = TypeVar("T")
 
@@ -50,18 +50,11 @@ class ChildProcess(NamedTuple):
 
 def start_process() -> ChildProcess:
     """Start a worker process; raises OSError if the system has no room for one."""
-    ours, theirs = socket.socketpair()
     command = python_command("ringscope.server.jobs.worker")
-    try:
-        process = subprocess.Popen(
-            command, stdin=theirs.fileno(), stdout=_STANDARD_ERROR, stderr=subprocess.PIPE
-        )
-    except OSError:
-        ours.close()
-        raise
-    finally:
-        theirs.close()
-    return ChildProcess(process, Channel(ours))
+    process, connection = start_connected(
+        command, own_group=False, stdout=_STANDARD_ERROR, stderr=subprocess.PIPE
+    )
+    return ChildProcess(process, Channel(connection))
 
 
 class Worker:
@@ -180,6 +173,9 @@ def _end(process: "subprocess.Popen[bytes]", kind: TaskKind) -> str:
     """Kill a process if it still runs; return how it ended."""
     last_words = end_process(process)
     code = process.returncode
-    if code == -signal.SIGXCPU:
-        return f"took more than {kind.seconds:g} seconds of processor time"
+    match limit_exceeded(code):
+        case "time":
+            return f"took more than {kind.seconds:g} seconds of processor time"
+        case "memory":
+            return f"took more than {kind.memory / 1e9:g} GB of memory"
     return f"{ending_of(code)}: {last_words}" if code > 0 and last_words else ending_of(code)

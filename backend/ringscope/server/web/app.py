@@ -13,6 +13,9 @@ from typing import TYPE_CHECKING, NoReturn
 
 from ringscope.server.web.auth import is_loopback, is_valid_token, parse_site
 from ringscope.server.web.proxies import hosted_address
+from ringscope.system import missing_posix
+from ringscope.system.limits import lacks_hard_limits
+from ringscope.system.signals import STOP_SIGNALS
 from ringscope.testcases import is_node_file
 
 if TYPE_CHECKING:
@@ -20,9 +23,10 @@ if TYPE_CHECKING:
     from ringscope.server.services import Services
     from ringscope.server.web.eventlet_server import EventletServer
 
-NEEDS_UNIX = "the server needs Linux, macOS or WSL; a run saved as HTML needs no server"
 #: On a Mac the AirPlay receiver holds the first.
 USUAL_PORTS = range(5000, 5020)
+#: Windows denies the ports that Hyper-V has reserved, and those that another program holds alone.
+_TAKEN = errno.EADDRINUSE, errno.EACCES
 
 
 def serve(
@@ -60,11 +64,17 @@ def serve(
     play: a shipped scenario to start, unless an untouched run of it can be resumed.
     files, node_folders, membership: see `FileOffer`. The first scenario among the files is played,
     else the first node.
-    exit_with_parent: standard input is a socket that the parent process holds; stop when it closes.
+    exit_with_parent: stop when the socket to the parent process closes, which on POSIX is standard
+    input; see `system.processes.start_connected`.
     log_level: `info` to log each request, too.
     """
-    if sys.platform == "win32":
-        _exit(NEEDS_UNIX)
+    if (grade_programs or guest_programs) and (refusal := missing_posix("grading programs")):
+        _exit(refusal)
+    if (public_url or not is_loopback(host)) and lacks_hard_limits():
+        _exit(
+            "this system does not limit the time and memory of workers, so the server is for this "
+            "machine only; leave out --host and --public-url, or use WSL or Ringscope's container"
+        )
     from ringscope.server.web.eventlet_server import EventletServer
 
     if not is_loopback(host) and not token:
@@ -162,7 +172,7 @@ def _listen(server: "EventletServer", host: str, ports: Sequence[int]) -> int:
         try:
             found = server.listen(host, port)
         except OSError as error:
-            if error.errno != errno.EADDRINUSE or port == ports[-1]:
+            if error.errno not in _TAKEN or port == ports[-1]:
                 _exit(_describe(error, host, port))
         else:
             break
@@ -175,7 +185,7 @@ def _describe(error: OSError, host: str, port: int) -> str:
     if error.errno == errno.EADDRINUSE:
         return f"port {port} is in use already; stop what uses it or add --port {port + 1}"
     if error.errno == errno.EACCES:
-        return f"port {port} needs more rights; choose one above 1023 with --port"
+        return f"port {port} is reserved or needs more rights; choose another with --port"
     return f"cannot listen on {host}, port {port}: {error.strerror or error}"
 
 
@@ -224,7 +234,7 @@ def _play_file(server: "Services", files: Sequence[Path]) -> str:
 
 
 def _wait_for_signal() -> None:
-    """Return after SIGINT (Ctrl-C) or SIGTERM; the second one kills the process.
+    """Return after Ctrl-C, or another signal to stop; the second one kills the process.
 
     No handler raises an exception: it could interrupt a tick and break a run. Instead Python writes
     a byte to `write_end` when a signal arrives.
@@ -232,7 +242,7 @@ def _wait_for_signal() -> None:
     read_end, write_end = socket.socketpair()
     write_end.setblocking(False)
     signal.set_wakeup_fd(write_end.fileno())
-    for number in (signal.SIGINT, signal.SIGTERM):
+    for number in STOP_SIGNALS:
         signal.signal(number, lambda number, frame: signal.signal(number, signal.SIG_DFL))
     read_end.recv(1)
     signal.set_wakeup_fd(-1)

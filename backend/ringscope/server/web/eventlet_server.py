@@ -2,8 +2,6 @@
 
 import errno
 import logging
-import os
-import resource
 import signal
 import socket
 import warnings
@@ -14,6 +12,8 @@ from itertools import count
 from typing import TYPE_CHECKING, Any
 
 from ringscope.server.web.auth import IS_CONNECTED, Environ, StartResponse, Wsgi
+from ringscope.system.limits import allowed_connections
+from ringscope.system.processes import parent
 
 if TYPE_CHECKING:
     from ringscope.server.web.clients import ConnectionLimiter
@@ -49,8 +49,12 @@ class EventletServer:
         import eventlet
 
         eventlet.monkey_patch()
+        import eventlet.websocket
         import eventlet.wsgi
 
+        # Windows has this further word for a client that has gone; eventlet would log a traceback.
+        for gone in eventlet.wsgi.BROKEN_SOCK, eventlet.websocket.ACCEPTABLE_CLIENT_ERRORS:
+            gone.add(errno.ECONNABORTED)
         self._eventlet: Any = eventlet
         self._listener: Any = None
         self._serving: Any = None
@@ -82,7 +86,7 @@ class EventletServer:
         """Serve `app` in the background, with fewer connections if the system allows no more."""
         from ringscope.server.web.clients import ConnectionLimiter
 
-        max_connections = _allowed_connections(max_connections)
+        max_connections = allowed_connections(max_connections, _OTHER_FILES)
         connections = ConnectionLimiter(max_connections, _disconnect)
         self._serving = self._eventlet.spawn(
             self._serve,
@@ -102,10 +106,10 @@ class EventletServer:
             self.failure = "its socket was closed"
         except Exception as error:
             self.failure = str(error)
-        os.kill(os.getpid(), signal.SIGTERM)
+        signal.raise_signal(signal.SIGTERM)
 
     def exit_with_parent(self) -> None:
-        """Stop this process when the socket on its standard input closes."""
+        """Stop this process when the socket to its `parent` closes."""
         self._eventlet.spawn(_terminate_when_closed)
 
     def stop(self) -> None:
@@ -203,20 +207,6 @@ def with_connection_info(app: Wsgi) -> Wsgi:
     return informed
 
 
-def _allowed_connections(wanted: int) -> int:
-    """Return how many connections there can be, after asking the system for more open files."""
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    files = wanted + _OTHER_FILES
-    if soft < files and soft != resource.RLIM_INFINITY:
-        files = files if hard == resource.RLIM_INFINITY else min(files, hard)
-        try:
-            resource.setrlimit(resource.RLIMIT_NOFILE, (files, hard))
-        except (ValueError, OSError):  # macOS has a ceiling that it does not report as `hard`
-            files = soft
-        return max(files // 2, files - _OTHER_FILES)
-    return wanted
-
-
 def _disconnect(connection: Any) -> None:
     """Close a connection, also while another green thread reads or writes it."""
     with suppress(OSError):
@@ -224,5 +214,6 @@ def _disconnect(connection: Any) -> None:
 
 
 def _terminate_when_closed() -> None:
-    socket.socket(fileno=0).recv(1)
-    os.kill(os.getpid(), signal.SIGTERM)
+    with suppress(ConnectionError):
+        parent().connection.recv(1)
+    signal.raise_signal(signal.SIGTERM)

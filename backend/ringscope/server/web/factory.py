@@ -63,7 +63,8 @@ def create_app(config: Config) -> OpenAPI:
     )
     app.config["MAX_CONTENT_LENGTH"] = config.limits.upload
     socketio = make_socketio(config.async_mode)
-    runtime = Runtime(time.monotonic, socketio.sleep, socketio.start_background_task)
+    # Before Python 3.13, `monotonic` advances on Windows only once in eight time slices.
+    runtime = Runtime(time.perf_counter, socketio.sleep, socketio.start_background_task)
     auth = AuthMiddleware(
         config.host,
         config.token,

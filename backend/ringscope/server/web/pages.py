@@ -18,6 +18,8 @@ _HINT = """<!doctype html>
 <code>make setup</code> in the repository, then load this address again.</p>
 <p>The <a href="./openapi/swagger">REST interface</a> works without it.</p>
 """
+#: Python would ask Windows' registry, which may call a script text/plain; no browser runs that.
+_TYPES = {".js": "text/javascript", ".css": "text/css", ".svg": "image/svg+xml"}
 
 
 def pages(static: Path = STATIC_DIR, public: str = "") -> Blueprint:
@@ -67,7 +69,7 @@ def pages(static: Path = STATIC_DIR, public: str = "") -> Blueprint:
     def beside_index(name: str) -> Response:
         wants_page = "text/html" in request.accept_mimetypes.values()
         if not wants_page or (static / name).is_file():
-            return send_from_directory(static, name)
+            return _send(static, name)
         response = index()
         if response.status_code == 200:
             response.status_code = 404  # the page shows an error, with links
@@ -95,9 +97,13 @@ def _plotly_folder() -> Path:
     return Path(package.origin).parent / "package_data"
 
 
+def _send(folder: Path, name: str) -> Response:
+    return send_from_directory(folder, name, mimetype=_TYPES.get(Path(name).suffix))
+
+
 def _send_compressed(folder: Path, name: str) -> Response:
     """Return a file of `folder`, compressed if the client accepts that."""
-    response = send_from_directory(folder, name)
+    response = _send(folder, name)
     response.vary.add("Accept-Encoding")
     if response.status_code == 200 and request.accept_encodings["gzip"] > 0:
         version = str(response.get_etag()[0])
