@@ -16,6 +16,8 @@ from typing import Any
 
 import mmh3
 
+from ringscope.system.files import move_over
+
 #: What a file has at its beginning or end that Ringscope wrote, now or in an earlier release.
 _SIGNS: dict[str, bytes] = {
     "autograder": rb"(?s)\APK.*ringscope autograder\Z",
@@ -100,7 +102,7 @@ def replace_file(file: Path, content: bytes) -> None:
     draft = file.with_name(f".{file.name}.{os.getpid()}.{id(content)}.unfinished")
     try:
         draft.write_bytes(content)
-        draft.replace(file)
+        move_over(draft, file)
     finally:
         draft.unlink(missing_ok=True)
 

@@ -164,7 +164,7 @@ def test_without_make_there_is_nothing_to_do(
 
 
 def test_windows_is_told_in_a_sentence(invoke: Invoke, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("sys.platform", "win32")
+    monkeypatch.setattr("ringscope.system.IS_WINDOWS", True)
     result = invoke(".")
     assert result.exit_code == 2
     assert "use WSL" in result.output

@@ -1,6 +1,7 @@
 """`ringscope bench`: run the benchmarks and print tables or JSON."""
 
 import shutil
+import sys
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -10,7 +11,6 @@ from time import perf_counter
 import click
 import msgspec
 from rich.box import SIMPLE_HEAD
-from rich.console import Console
 from rich.markup import escape
 from rich.table import Table
 
@@ -23,7 +23,8 @@ from ringscope.benchmarks.measure import (
     number,
 )
 from ringscope.benchmarks.reference import INSERTS, Reference, ReferenceFailedError, recognise
-from ringscope.cli.group import BadInput, main
+from ringscope.cli.group import BadInput, console_on, main
+from ringscope.system import missing_posix
 
 
 @main.command()
@@ -81,6 +82,8 @@ def bench(
     bugs, mutants, alarms, frames, viewers, lecture, abuse, rewind, page, cold, waits, stages.  By
     default all but bugs, mutants and alarms run; with --against, only waits.
     """
+    if refusal := missing_posix("bench"):
+        raise BadInput(refusal)
     from ringscope.benchmarks.suite import BENCHMARKS, ON_REQUEST, run_suite
 
     if unknown := [name for name in only if name not in BENCHMARKS]:
@@ -110,7 +113,7 @@ def bench(
         waits=turns or scale.waits,
         mutant_seed=seed,
     )
-    stderr = Console(stderr=True, highlight=False, markup=False)
+    stderr = console_on(sys.stderr, highlight=False, markup=False)
 
     def announce(about: str) -> None:
         """Print what is measured now; no animation, which would disturb the measurement."""
@@ -153,7 +156,7 @@ def references(
 
 def print_results(results: BenchmarkResults) -> None:
     """Show ratios, figures, the machine, and what is missing."""
-    console = Console(highlight=False)
+    console = console_on(sys.stdout, highlight=False)
     if not console.is_terminal:
         console.width = 150  # wide enough for the notes
     titles = {

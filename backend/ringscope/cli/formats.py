@@ -12,6 +12,7 @@ from rich.markup import escape
 from rich.table import Table
 
 from ringscope.cli.grade import checks_table
+from ringscope.cli.group import console_on
 from ringscope.course.report import check_details
 from ringscope.grader import (
     GradedLogSet,
@@ -33,7 +34,7 @@ from ringscope.phrasing import escape_unprintable
 
 def write_text(grades: Iterable[GradedLogSet], out: TextIO) -> None:
     """Write up to three sets check by check, more as a row each with a summary."""
-    console = Console(file=out, width=None if out.isatty() else 120, highlight=False)
+    console = console_on(out, width=None if out.isatty() else 120, highlight=False)
     rest = iter(grades)
     first = list(islice(rest, 4))
     if len(first) == 4:

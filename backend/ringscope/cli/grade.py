@@ -1,6 +1,6 @@
 """`ringscope grade`, by the course's rules over one seed or many, and `ringscope lesson`."""
 
-import shlex
+import sys
 from collections import Counter
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager, suppress
@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 import click
 import msgspec
 
-from ringscope.cli.group import MAX_SEED, BadInput, exit_code_of, jobs_option, main
+from ringscope.cli.group import MAX_SEED, BadInput, console_on, exit_code_of, jobs_option, main
 from ringscope.cli.parallel import dask_option, open_executor, progress
 from ringscope.cli.scenarios import announce, load, takes_runs
 from ringscope.course.report import Check, Report, Section, wilson_interval
@@ -23,6 +23,7 @@ from ringscope.intake.values import UnreadableError, read_range
 from ringscope.parallel.map import map_parallel
 from ringscope.parallel.start import usable_cores
 from ringscope.phrasing import escape_unprintable, pluralize
+from ringscope.system.shell import command_line
 from ringscope.testcases import COURSE_SCENARIOS, shipped_scenario
 
 if TYPE_CHECKING:
@@ -95,7 +96,7 @@ def grade(
             for name, run in run_ids(scenarios, chosen[0]).items():
                 click.echo(f"{name} is run {run}")
             if scenarios[0].code and has_test(scenarios[0]):
-                words = shlex.join(replace(runs[0], seed=chosen[0]).words())
+                words = command_line(replace(runs[0], seed=chosen[0]).words())
                 click.echo(f"To run, export or ask why, name a run like this: {words}")
         else:
             print_summary(reports, names)
@@ -265,9 +266,8 @@ def _print_lines(standing: "Standing", err: bool) -> None:
 
 def print_report(report: Report) -> None:
     """Show the checks of one seed with points and reasons."""
-    from rich.console import Console
 
-    console = Console()
+    console = console_on(sys.stdout)
     console.print(f"Seed {report.seed}", highlight=False)
     titles = ("MP1 membership", report.mp1), ("MP2 key-value store", report.mp2)
     for title, section in titles:
@@ -307,11 +307,10 @@ def checks_table(title: str, section: Section, safe: Callable[[str], str] | None
 
 def print_summary(reports: Sequence[Report], names: "Sequence[RunName]") -> None:
     """Print how often each check passed, and a command that repeats the worst seed of `names`."""
-    from rich.console import Console
     from rich.markup import escape
     from rich.table import Table
 
-    console = Console()
+    console = console_on(sys.stdout)
     table = Table(title=f"{len(reports)} seeds", title_justify="left")
     table.add_column("Check", no_wrap=True)
     table.add_column("Max", justify="right")

@@ -27,6 +27,7 @@ from ringscope.output import check_output
 from ringscope.parallel.map import map_parallel
 from ringscope.parallel.start import usable_cores
 from ringscope.phrasing import escape_unprintable
+from ringscope.system.files import move_over
 
 if TYPE_CHECKING:
     from ringscope.grader import (
@@ -266,6 +267,6 @@ def _destination(
         with open(place, "w", encoding="utf-8", newline="\n") as stream:
             write(grades, stream)
         if not special:
-            place.replace(file)
+            move_over(place, file)
 
     return write_file

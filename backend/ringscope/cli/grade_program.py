@@ -28,6 +28,7 @@ from ringscope.course.editions import NEWEST_EDITION
 from ringscope.output import check_output
 from ringscope.parallel.start import usable_cores
 from ringscope.phrasing import join_words
+from ringscope.system import missing_posix
 
 if TYPE_CHECKING:
     from ringscope.course.official import Assignment
@@ -215,8 +216,8 @@ def grade_program(
     Programs run in copies, with limits and isolated as far as this machine can; that is no
     protection from an attacker.
     """
-    if sys.platform == "win32":
-        raise BadInput("grade-program needs make and limits that Windows has not; use WSL or Linux")
+    if refusal := missing_posix("the sandbox of grade-program"):
+        raise BadInput(refusal)
     if shutil.which("make") is None:
         raise click.UsageError("there is no make on this machine; install make and a C++ compiler")
     from ringscope.grader import IMPORTERS, BookFolder, check_importable, find_class
@@ -337,7 +338,7 @@ def _opened(out: Path | None, form: str) -> Iterator[TextIO]:
         return
     out.parent.mkdir(parents=True, exist_ok=True)
     check_output(out, form)
-    with open(out, "w", encoding="utf-8") as file:
+    with open(out, "w", encoding="utf-8", newline="\n") as file:
         yield file
 
 

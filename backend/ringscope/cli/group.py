@@ -7,7 +7,7 @@ from collections.abc import Callable
 from contextlib import redirect_stdout
 from io import TextIOWrapper
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any, TextIO
 
 import click
 
@@ -15,6 +15,10 @@ from ringscope import __version__
 from ringscope.cli.node_output import ResultStream
 from ringscope.cli.option_types import ReadingCommand
 from ringscope.parallel.start import MAX_JOBS, import_and_freeze
+from ringscope.system.files import is_closed_pipe, reason_of
+
+if TYPE_CHECKING:
+    from rich.console import Console
 
 #: By command: its module in this package, and its short help.  A module is imported when one of its
 #: commands is called, so that `--help` is fast.
@@ -92,6 +96,13 @@ roster_option = click.option(
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
     help="CSV of all students, such as a platform's grades; names the missing and the unknown.",
 )
+
+
+def console_on(stream: TextIO, **options: Any) -> "Console":
+    """Return a console for tables; into a file or a pipe it draws the same on every system."""
+    from rich.console import Console
+
+    return Console(file=stream, legacy_windows=None if stream.isatty() else False, **options)
 
 
 def exit_code_of(outcome: str) -> int:
@@ -173,14 +184,7 @@ class LazyGroup(click.Group):
 
     def invoke(self, ctx: click.Context) -> Any:
         """Run the command."""
-        if sys.stdout is None:  # closed by the parent process
-            sys.stdout = open(os.devnull, "w", encoding="utf-8")  # noqa: SIM115  to the very end
-        if isinstance(sys.stdout, TextIOWrapper):
-            # On Windows, redirected output has a code page; JSON and XML must be UTF-8.
-            if sys.stdout.isatty():
-                sys.stdout.reconfigure(errors="replace")
-            else:
-                sys.stdout.reconfigure(encoding="utf-8", errors=sys.stdout.errors)
+        sys.stdout, sys.stderr = _prepared(sys.stdout), _prepared(sys.stderr)
         try:
             with redirect_stdout(ResultStream(sys.stdout)):
                 try:
@@ -191,10 +195,10 @@ class LazyGroup(click.Group):
             raise
         except KeyboardInterrupt:
             raise Interrupted("stopped by Ctrl-C; what is written so far is incomplete") from None
-        except BrokenPipeError:  # the reader has gone
-            _discard_results()
-            ctx.exit(FAILED)
         except OSError as error:
+            if is_closed_pipe(error):
+                _discard_results()
+                ctx.exit(FAILED)
             try:
                 sys.stdout.flush()
             except OSError:
@@ -220,9 +224,21 @@ class LazyGroup(click.Group):
             ) from None
 
 
+def _prepared(stream: TextIO | None) -> TextIO:
+    """Return a standard stream that takes any text; into a file it writes the same everywhere."""
+    if stream is None:  # closed by the parent process
+        return open(os.devnull, "w", encoding="utf-8", errors="replace")
+    if isinstance(stream, TextIOWrapper):
+        if stream.isatty():
+            stream.reconfigure(errors="replace")
+        else:  # Windows would take a code page and CR LF, and JSON must be UTF-8
+            stream.reconfigure(encoding="utf-8", errors=stream.errors, newline="\n")
+    return stream
+
+
 def _describe(error: OSError) -> str:
     reason = f"{error.filename}: " if error.filename else ""
-    reason += error.strerror or str(error)
+    reason += reason_of(error)
     if error.errno in (errno.ENOSPC, errno.EDQUOT):
         return f"{reason}; make room on the disk that is written to, and try again"
     return reason

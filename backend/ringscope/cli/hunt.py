@@ -1,5 +1,6 @@
 """`ringscope hunt`: the failure search."""
 
+import sys
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
 from dataclasses import replace
@@ -8,7 +9,6 @@ from typing import TYPE_CHECKING
 
 import click
 import msgspec
-from rich.console import Console
 from rich.markup import escape
 from rich.table import Table
 
@@ -19,6 +19,7 @@ from ringscope.cli.group import (
     PASSED,
     BadInput,
     Interrupted,
+    console_on,
     jobs_option,
     main,
     refuse_options,
@@ -135,12 +136,12 @@ def hunt(
             click.echo("stopped by Ctrl-C", err=True)
         except ScenarioError:
             if tried.broken:  # the error must not hide these
-                Console(stderr=True).print(_table(tried))
+                console_on(sys.stderr).print(_table(tried))
             raise
     played = tried.schedules.total()
     noun = verb(played, "schedule", "schedules")
     click.echo(f"{played:,} {noun} in {tried.seconds:.0f} s", err=as_json)
-    Console(stderr=as_json).print(_table(tried))
+    console_on(sys.stderr if as_json else sys.stdout).print(_table(tried))
     _report_coverage(tried, coverage, as_json)
     context.exit(Interrupted.exit_code if is_stopped else FAILED if tried.broken else PASSED)
 
@@ -177,7 +178,7 @@ def _report(finding: "Finding", out: Path, as_json: bool, searched: "RunName") -
     name = f"{finding.broken.property}-{finding.schedule}"
     out.mkdir(parents=True, exist_ok=True)
     path = _writable(out, name, finding.conf)
-    path.write_text(finding.conf, encoding="utf-8")
+    path.write_text(finding.conf, encoding="utf-8", newline="\n")
     if as_json:
         link = SERVER + run_link(name, finding.conf, finding.broken.tick, finding.run)
         fields = msgspec.to_builtins(finding) | {"file": str(path), "link": link}
@@ -215,7 +216,7 @@ def _writable(folder: Path, name: str, conf: str) -> Path:
 @contextmanager
 def _progress() -> "Iterator[Callable[[SearchProgress], None]]":
     """Return a context with a function that shows what has been tried, if stderr is a terminal."""
-    console = Console(stderr=True)
+    console = console_on(sys.stderr)
     with console.status("starting") if console.is_terminal else nullcontext() as status:
 
         def show(tried: "SearchProgress") -> None:

@@ -1,13 +1,13 @@
 """`ringscope new`."""
 
 import os
-import shlex
 import shutil
 from pathlib import Path
 
 import click
 
 from ringscope.cli.group import BadInput, main
+from ringscope.system.shell import command_line
 from ringscope.testcases import NODES_DIR, TESTCASES_DIR, is_node_name, shipped_nodes
 
 
@@ -45,7 +45,7 @@ def _write(file: Path, content: bytes, cure: str) -> None:
             written.write(content)
     except FileExistsError:
         raise BadInput(f"{file} exists already; {cure}") from None
-    click.echo(f"Wrote {file}. See it anew at each save: ringscope serve {shlex.quote(str(file))}")
+    click.echo(f"Wrote {file}. See it anew at each save: ringscope serve {command_line([file])}")
 
 
 def _copy_program(folder: Path) -> None:
@@ -53,7 +53,7 @@ def _copy_program(folder: Path) -> None:
         raise BadInput(f"{folder} exists already; name another folder after program")
     example = TESTCASES_DIR / "programs" / "heartbeat"
     shutil.copytree(example, folder, ignore=shutil.ignore_patterns("__pycache__"))
-    click.echo(f"Wrote {folder}{os.sep}. Next: ringscope new program {shlex.quote(str(folder))}")
+    click.echo(f"Wrote {folder}{os.sep}. Next: ringscope new program {command_line([folder])}")
 
 
 def _describe_program(folder: Path | None) -> None:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from ringscope import __version__
-from ringscope.cli.group import BadInput
+from ringscope.cli.group import BadInput, console_on
 from ringscope.compat import same_release
 
 if TYPE_CHECKING:
@@ -70,7 +70,6 @@ def progress(title: str, total: int, shown: bool = True) -> Iterator[Callable[[]
     if not shown or sys.stderr is None or not sys.stderr.isatty():
         yield lambda: None
         return
-    from rich.console import Console
     from rich.progress import (
         BarColumn,
         MofNCompleteColumn,
@@ -84,6 +83,6 @@ def progress(title: str, total: int, shown: bool = True) -> Iterator[Callable[[]
     )  # fmt: skip
     # Results that go to a file must not be drawn above the bar.
     options: dict[str, Any] = {"transient": True, "redirect_stdout": sys.stdout.isatty()}
-    with Progress(*columns, console=Console(stderr=True), **options) as bar:
+    with Progress(*columns, console=console_on(sys.stderr), **options) as bar:
         task = bar.add_task(title, total=total)
         yield lambda: bar.advance(task)

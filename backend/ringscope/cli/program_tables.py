@@ -11,6 +11,7 @@ from rich.table import Table
 
 from ringscope.cli.formats import print_what_to_mend
 from ringscope.cli.grade import Rate
+from ringscope.cli.group import console_on
 from ringscope.grader import what_to_mend
 from ringscope.phrasing import escape_unprintable, pluralize
 
@@ -29,7 +30,7 @@ _PAIRS = 10
 
 
 def _console(file: TextIO) -> Console:
-    return Console(file=file, width=None if file.isatty() else 120, highlight=False, emoji=False)
+    return console_on(file, width=None if file.isatty() else 120, highlight=False, emoji=False)
 
 
 def print_summary(book: "GradeBook", file: TextIO) -> None:

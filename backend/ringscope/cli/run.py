@@ -2,6 +2,7 @@
 
 import os
 import subprocess
+import sys
 from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import replace
@@ -25,6 +26,7 @@ from ringscope.cli.group import (
     FAILED,
     PASSED,
     BadInput,
+    console_on,
     exit_code_of,
     jobs_option,
     main,
@@ -173,10 +175,8 @@ def run(
     if in_json:
         click.echo(msgspec.json.format(msgspec.json.encode(judged)))
     elif judged:
-        from rich.console import Console
-
         for one in judged:
-            Console().print(_table(one))
+            console_on(sys.stdout).print(_table(one))
             click.echo(one.verdict.summary)
             _say_if_points_decide([one])
     if has_errors:
@@ -267,13 +267,12 @@ def violated(run: JudgedRun) -> "list[PropertySummary]":
 
 def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
     """Print how many runs kept each property."""
-    from rich.console import Console
     from rich.markup import escape
     from rich.table import Table
 
     from ringscope.phrasing import quoted
 
-    console = Console()
+    console = console_on(sys.stdout)
     table = Table(title=f"{name}, {len(runs)} seeds", title_justify="left")
     table.add_column("Property", no_wrap=True)
     table.add_column("Kept (95 % interval)")

@@ -1,6 +1,5 @@
 """Name and load the runs of a command, and warn early about memory and speed."""
 
-import os
 import sys
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
@@ -11,6 +10,7 @@ import click
 
 from ringscope.cli.group import MAX_SEED, BadInput, membership_option
 from ringscope.parallel.start import ENGINE, import_and_freeze
+from ringscope.system.limits import physical_memory
 from ringscope.testcases import Named, assignments_in, look_up
 
 if TYPE_CHECKING:
@@ -173,11 +173,3 @@ def memory_of(scenario: "Scenario", graded: bool) -> int:
 
     log = GRADED_LOG_BYTES * scenario.peers**2 if graded else 0
     return memory_needed(scenario.peers, scenario.ticks) + log
-
-
-def physical_memory() -> int | None:
-    """Return the memory of this machine in bytes; None if unknown."""
-    try:
-        return os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
-    except (AttributeError, OSError, ValueError):
-        return None

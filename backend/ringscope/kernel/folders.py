@@ -4,15 +4,16 @@ import os
 from contextlib import suppress
 from pathlib import Path
 
+from ringscope.system.files import user_cache
+
 
 def cache_folders(shared: bool = False) -> list[Path]:
     """Return the folders, the best first; shared: only those that other installations use, too."""
     if chosen := os.environ.get("NUMBA_CACHE_DIR"):
         return [Path(chosen).absolute() / "ringscope"]
     folders = [] if shared else [Path(__file__).parents[1] / "__pycache__" / "kernels"]
-    moved = Path(os.environ.get("XDG_CACHE_HOME", ""))
     with suppress(RuntimeError):  # a user without a home
-        folders.append((moved if moved.is_absolute() else Path.home() / ".cache") / "ringscope")
+        folders.append(user_cache() / "ringscope")
     return folders
 
 

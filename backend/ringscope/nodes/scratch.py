@@ -8,6 +8,8 @@ from functools import cache
 from pathlib import Path
 from tempfile import gettempdir, mkdtemp
 
+from ringscope.system.files import lock_folder
+
 _SCRATCH = "ringscope-build-"
 
 
@@ -18,9 +20,12 @@ class ScratchFolder:
         for other in Path(gettempdir()).glob(f"{_SCRATCH}*"):
             with suppress(OSError):  # it is locked, or another user's
                 if any(other.iterdir()):  # an empty one may be about to be locked
-                    _remove(other, _lock(other), os.getpid())
+                    _remove(other, lock_folder(other), os.getpid())
         self.path = Path(mkdtemp(prefix=_SCRATCH))
-        self.close = weakref.finalize(self, _remove, self.path, _lock(self.path), os.getpid())
+        lock = None
+        with suppress(OSError):  # a file system without locks: only the owner removes the folder
+            lock = lock_folder(self.path)
+        self.close = weakref.finalize(self, _remove, self.path, lock, os.getpid())
 
     def __enter__(self) -> Path:
         return self.path
@@ -34,27 +39,11 @@ def spare_root() -> Path:
     return _spare().path
 
 
-def _lock(folder: Path) -> int:
-    """Return a handle that locks `folder` while it is open; raises `OSError` if another does."""
-    import fcntl  # Windows has none, and builds no C++
-
-    handle = os.open(folder, os.O_RDONLY | os.O_NOFOLLOW)
-    try:
-        fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except BlockingIOError:
-        os.close(handle)
-        raise
-    except OSError:  # a file system without locks: only the owner removes the folder
-        if any(folder.iterdir()):
-            os.close(handle)
-            raise
-    return handle
-
-
-def _remove(folder: Path, lock: int, owner: int) -> None:
+def _remove(folder: Path, lock: int | None, owner: int) -> None:
+    if lock is not None:
+        os.close(lock)  # first, since Windows removes no folder that is in use
     if os.getpid() == owner:  # and not a forked copy
         shutil.rmtree(folder, ignore_errors=True)
-    os.close(lock)
 
 
 @cache

@@ -438,9 +438,9 @@ class Run:
             check_output(path, path.suffix[1:], conf if path.suffix == ".conf" else "")
         match path.suffix:
             case ".html":
-                path.write_text(self._page(), encoding="utf-8")
+                path.write_text(self._page(), encoding="utf-8", newline="\n")
             case ".conf":
-                path.write_text(conf, encoding="utf-8")
+                path.write_text(conf, encoding="utf-8", newline="\n")
             case ".jsonl":
                 with path.open("wb") as file:
                     file.writelines(FORMATS["jsonl"].write(self._rerun, range(self.scenario.ticks)))

@@ -4,7 +4,6 @@ The shell, the server and the library all put a run together here, and a command
 it comes from here.
 """
 
-import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -17,6 +16,7 @@ from ringscope.scenario.recorded import load_run
 from ringscope.scenario.settings import SETTINGS
 from ringscope.scenario.with_node import course_scenarios, node_code, parse_with_node, scenario_of
 from ringscope.simulation.inputs import RunInputs
+from ringscope.system.shell import command_line
 from ringscope.testcases import Named, is_node_file, look_up, shipped_scenario
 
 
@@ -139,7 +139,7 @@ class RunName:
 
     def command(self, verb: str, *more: str, others: Sequence["RunName"] = ()) -> str:
         """Return a command line for it, with `more` options."""
-        return shlex.join(["ringscope", verb, *self.words(*others), *more])
+        return command_line(["ringscope", verb, *self.words(*others), *more])
 
 
 def _word(named: Source) -> str:

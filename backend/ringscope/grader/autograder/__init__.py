@@ -104,7 +104,7 @@ def autograder_zip(
         (folder / "ringscope.zip").write_bytes(_zip(library))
         # Not pinned exactly: the platform's Python may be too old for the release that is here.
         bounds = (f"{name}<={version(name)}\n" for name in REQUIREMENTS)
-        (folder / "requirements.txt").write_text("".join(bounds))
+        (folder / "requirements.txt").write_bytes("".join(bounds).encode())
         for kind, files in skeleton.items():
             write_files(files, folder / "skeleton" / (kind or "any"))
         if skeleton:

@@ -1,13 +1,9 @@
 """Grades log sets by the official rubric, the strict one, or both, and summarizes a class."""
 
 import os
-import signal
-import threading
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import contextmanager
 from functools import cache
 from statistics import mean, median
-from types import FrameType
 from typing import Literal, NamedTuple
 
 import msgspec
@@ -25,6 +21,7 @@ from ringscope.grader.strict import grade_strict
 from ringscope.intake import IntakeError, RestoredLog
 from ringscope.phrasing import capitalize, escape_undecoded
 from ringscope.scenario import Scenario, load_scenario, shipped
+from ringscope.system.signals import TimeLimitError, time_limit
 
 Rubric = Literal["official", "strict", "both"]
 RUBRICS: tuple[Rubric, ...] = ("official", "strict", "both")
@@ -104,17 +101,16 @@ def grade_log_set(
 ) -> GradedLogSet:
     """Return the grade of a log set; raises nothing, errors become its `problem`.
 
-    seconds: limit of processor time.  It works only in the main thread of a process, and not on
-    Windows, which has no interval timers.
+    seconds: limit of processor time.  It works only in the main thread of a process.
     """
     try:
         if log_set.problem is not None:
             raise IntakeError(log_set.problem)
-        with _time_limit(seconds):
+        with time_limit(seconds):
             return _grade(log_set, rubric, edition)
     except IntakeError as error:
         problem = str(error)
-    except _TimeLimitError:
+    except TimeLimitError:
         problem = f"grading its logs took longer than {seconds:g} seconds"
     except MemoryError:
         problem = "grading its logs takes more memory than there is"
@@ -234,29 +230,6 @@ def _printable(check: Check) -> Check:
         )
     reason = escape_undecoded(check.reason)
     return msgspec.structs.replace(check, reason=reason, evidence=tuple(evidence), explanation=lost)
-
-
-class _TimeLimitError(Exception):
-    """A log set took more processor time than allowed."""
-
-
-@contextmanager
-def _time_limit(seconds: float) -> Iterator[None]:
-    """Raise `_TimeLimitError` after `seconds` of processor time, however busy the machine is."""
-    if not hasattr(signal, "SIGPROF") or threading.current_thread() != threading.main_thread():
-        yield
-        return
-    handler = signal.signal(signal.SIGPROF, _on_alarm)
-    signal.setitimer(signal.ITIMER_PROF, seconds)
-    try:
-        yield
-    finally:
-        signal.setitimer(signal.ITIMER_PROF, 0)
-        signal.signal(signal.SIGPROF, handler)
-
-
-def _on_alarm(number: int, frame: FrameType | None) -> None:
-    raise _TimeLimitError
 
 
 # --- a class --------------------------------------------------------------------------------------

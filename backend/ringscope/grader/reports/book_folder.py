@@ -4,7 +4,7 @@ import hashlib
 import os
 import weakref
 from collections.abc import Iterable, Iterator
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from io import StringIO
 from pathlib import Path
 
@@ -16,6 +16,7 @@ from ringscope.grader.reports.platform_tables import IMPORTERS, platform_tables
 from ringscope.grader.reports.platforms import GRADESCOPE_FILE, folder_name
 from ringscope.intake import IntakeError
 from ringscope.output import replace_file
+from ringscope.system.files import lock_folder
 
 _PAGE = "students/{}.html"
 _FOR_STAFF = {
@@ -45,12 +46,17 @@ class BookFolder:
             self._written = {*self._journal.read_text("utf-8").splitlines()}
         self._check([*_FOR_STAFF, *(f"{form}.csv" for form in IMPORTERS)])
         self.results.mkdir(0o700, parents=True, exist_ok=True)
-        self.close = weakref.finalize(self, os.close, lock := os.open(self.results, os.O_RDONLY))
-        if not _try_lock(lock):
+        lock = ExitStack()
+        self.close = weakref.finalize(self, lock.close)
+        try:
+            lock.callback(os.close, lock_folder(self.results))
+        except BlockingIOError:
             raise IntakeError(
                 f"{folder}: another grader is writing this book; wait for it, or choose another "
                 "folder with --book"
-            )
+            ) from None
+        except OSError:
+            pass  # some file systems know no locks
 
     def forget(self) -> None:
         """Delete the remembered results."""
@@ -85,16 +91,6 @@ class BookFolder:
                     f"{self.folder / name}: exists already, and is not as Ringscope wrote it; "
                     "rename it, or choose another folder with --book"
                 )
-
-
-def _try_lock(file: int) -> bool:
-    import fcntl  # Windows has none, and grades logs
-
-    try:
-        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except OSError as error:  # some file systems know no locks
-        return not isinstance(error, BlockingIOError)
-    return True
 
 
 def _files(book: GradeBook) -> Iterator[tuple[str, GradeBook, str]]:

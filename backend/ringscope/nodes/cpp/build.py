@@ -3,7 +3,6 @@
 import os
 import re
 import shutil
-import sys
 from collections.abc import Sequence
 from contextlib import suppress
 from functools import partial
@@ -23,10 +22,10 @@ from ringscope.nodes.cpp.jobs import CompilerError, Job, run_jobs
 from ringscope.nodes.cpp.makefile import COURSE_STANDARD, make_flags
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.nodes.scratch import ScratchFolder, spare_root
+from ringscope.system import TOOLCHAIN
 
 DRIVER = Path(__file__).with_name("driver")
 _OF_DRIVER, _OF_GLUE = ("driver.cpp", "seam.h", "system.h"), ("glue.cpp", "seam.h")
-_IS_MAC = sys.platform == "darwin"
 #: Enough to find lines and callers.
 _FOR_LINES = ("-gdwarf-4", "-g1", "-fno-omit-frame-pointer")
 #: What a compiler says of a precompiled header that is older than the system's headers.
@@ -141,9 +140,9 @@ class _Build:
                 header.made.unlink(missing_ok=True)
             run_jobs([*self._headers.values()], folder)
             printed = run_jobs(objects, folder)
-        made, fixed = (one.made for one in (driver, *objects)), [] if _IS_MAC else ["-no-pie"]
+        made, fixed = (one.made for one in (driver, *objects)), TOOLCHAIN.link_flags
         run_jobs([Job(linked := folder / "linked", [*command, *made, "-pthread", *fixed])], folder)
-        if _IS_MAC:  # its linker leaves the lines in the objects, which the cache may drop
+        if TOOLCHAIN.has_dwarf_file:  # the cache may drop the objects
             run_jobs([Job(program.with_suffix(".dwarf"), ["dsymutil", "--flat", linked])], folder)
         note = msgspec.json.encode([flags, printed]).decode()
         cache.keep(Path(shutil.copy(linked, cache.draft_of(program))), program, note)

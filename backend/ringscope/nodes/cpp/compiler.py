@@ -7,7 +7,6 @@ import os
 import re
 import shlex
 import subprocess
-import sys
 from collections.abc import Sequence
 from contextlib import suppress
 from functools import lru_cache
@@ -16,6 +15,7 @@ from typing import NamedTuple
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.cpp.compiler_warnings import WARNING_FLAGS
+from ringscope.system import TOOLCHAIN, missing_posix
 
 #: The standard if a Makefile names none; each compiler has another default.
 DEFAULT_STANDARD = "-std=gnu++17"
@@ -74,8 +74,8 @@ def compiler_commands() -> list[list[str]]:
 
 def find_compiler() -> Compiler:
     """Return the first of `compiler_commands` that runs; raises `ScenarioError`."""
-    if os.name != "posix":
-        raise ScenarioError("a folder of C++ runs on Linux and macOS; on Windows use WSL")
+    if refusal := missing_posix("a folder of C++"):
+        raise ScenarioError(refusal)
     return _compiler(os.environ.get("CXX", ""), os.environ.get("PATH", ""))
 
 
@@ -90,7 +90,7 @@ def _compiler(named: str, _path: str) -> Compiler:
             return Compiler(command, version)
     if named.strip():
         raise ScenarioError(f"CXX names {named}, which cannot be run; set it to g++ or clang++")
-    advice = "run `xcode-select --install`" if sys.platform == "darwin" else "install g++ or clang"
+    advice = TOOLCHAIN.to_install
     raise ScenarioError(f"a folder of C++ needs a compiler, and there is none; {advice}")
 
 

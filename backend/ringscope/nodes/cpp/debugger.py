@@ -7,10 +7,11 @@ run again without Ringscope.  The driver's variables `ringscope_tick`, `ringscop
 
 import json
 import shutil
-import sys
 from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
+
+from ringscope.system import TOOLCHAIN
 
 #: The files that `write_replay` makes, beside the driver's settings.
 PROGRAM, LAUNCH = "peers", "launch.json"
@@ -87,8 +88,7 @@ def debugger_command(name: str) -> list[str]:
 
 def installed_debugger() -> str | None:
     """Return the name of the system's own debugger if it is installed, else of the other one."""
-    names = sorted(SCRIPTS, reverse=sys.platform == "darwin")
-    return next(filter(shutil.which, names), None)
+    return next(filter(shutil.which, (TOOLCHAIN.debugger, *SCRIPTS)), None)
 
 
 def _launch(folder: Path, breakpoints: Mapping[str, list[str]]) -> str:

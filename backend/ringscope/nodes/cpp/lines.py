@@ -2,7 +2,6 @@
 
 import re
 import subprocess
-import sys
 from array import array
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
@@ -13,6 +12,7 @@ from typing import NamedTuple
 from ringscope.nodes.cpp.text import FRAMEWORK, loop_around, without_comments
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.phrasing import blank_unprintable
+from ringscope.system import TOOLCHAIN
 
 #: Where macOS puts a program, unless it moves it by chance.
 _MAC_BASE = 1 << 32
@@ -112,7 +112,7 @@ class Lines:
 
 def _symbols(program: Path, addresses: Sequence[int]) -> Iterator[tuple[str, str]]:
     """Yield function and `file:line` for each address, from the tool that comes with the linker."""
-    if sys.platform == "darwin":
+    if TOOLCHAIN.has_dwarf_file:
         words = [hex(_MAC_BASE + one) for one in addresses]
         for line in _output("atos", "-o", program.with_suffix(".dwarf"), *words):
             yield (found[1], found[2]) if (found := _MAC_LINE.fullmatch(line)) else ("", "")

@@ -29,7 +29,6 @@ _MAX_WALL_SECONDS = 20
 #: Files have up to 32 MB, and memory is 1 GB, as with `grade-program`.
 _LIMITS = "-c 0", f"-S -t {MAX_SECONDS}", f"-H -t {MAX_SECONDS + 1}", "-f 65536", "-v 1048576"
 _LIMITED = "".join(f"ulimit {one} 2>/dev/null; " for one in _LIMITS) + 'exec "$@"'
-_AT_LIMIT = -signal.SIGXCPU, -signal.SIGXFSZ, -signal.SIGKILL
 #: The exit codes of a shell whose `exec` has failed.
 _NOT_STARTED = 126, 127
 
@@ -94,7 +93,7 @@ def run_program(program: Path, conf: bytes, seed: int) -> OwnRun | None:
             code = process.wait()
         if code in _NOT_STARTED:
             raise OSError("it cannot be started")
-        if code in _AT_LIMIT:
+        if -code in (signal.SIGXCPU, signal.SIGXFSZ, signal.SIGKILL):  # at one of its limits
             return None
         log = folder / "dbg.log"
         return OwnRun(log.read_bytes() if log.is_file() else b"", not 0 <= code <= 128)

@@ -1,18 +1,15 @@
 """One version of the code of a node, and what follows from it."""
 
-import atexit
 import linecache
 import re
 import sys
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import ExitStack, nullcontext, suppress
-from functools import cache, cached_property
+from functools import cached_property
 from hashlib import sha256
 from inspect import iscoroutinefunction, isfunction, isgeneratorfunction, signature
 from operator import attrgetter
 from pathlib import Path, PurePath
-from shutil import rmtree
-from tempfile import mkdtemp
 from traceback import walk_stack, walk_tb
 from types import CodeType, FrameType
 from typing import Any, get_args
@@ -298,22 +295,13 @@ def from_source(name: str, source: str) -> NodeCode:
         return LOADED[reference]
     sources, folder = _sources_of(reference, source), Path()
     if sources.mention("__file__"):
-        sources.write(folder := _copies() / reference / "node")
+        sources.write(folder := spare_root() / reference / "node")
     importer = NodeImporter(reference, sources, folder.absolute())
     try:
         return _execute(reference, sources, importer)
     except BaseException:
         importer.unload()
         raise
-
-
-@cache
-def _copies() -> Path:
-    """Return the folder for the files of versions that use `__file__`; it ends with the process."""
-    if sys.platform not in ("win32", "emscripten"):  # these cannot lock a folder
-        return spare_root()
-    atexit.register(rmtree, folder := mkdtemp(prefix="ringscope-"), ignore_errors=True)
-    return Path(folder)
 
 
 def from_folder(name: str, folder: NodeFolder) -> NodeCode:

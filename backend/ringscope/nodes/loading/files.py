@@ -25,6 +25,7 @@ from ringscope.nodes.loading.code import (
 )
 from ringscope.nodes.loading.folder import NodeFolder
 from ringscope.nodes.loading.sources import NodeSources, is_packed, may_hide_files
+from ringscope.system.files import move_over
 from ringscope.testcases import CPP_FILES, NODES_DIR, is_solution
 
 #: Lists folders like `PATH`; worker processes inherit it.
@@ -169,7 +170,7 @@ def write_source(path: Path, source: str) -> None:
     try:
         path.parent.mkdir(exist_ok=True)
         encoding, _ = detect_encoding(BytesIO(source.encode()).readline)
-        draft.write_text(source, encoding=encoding)
-        draft.replace(path)
+        draft.write_text(source, encoding=encoding, newline="\n")
+        move_over(draft, path)
     except OSError as error:
         raise ScenarioError(f"{path.name}: cannot be kept ({error.strerror})") from error

@@ -18,6 +18,7 @@ from ringscope.nodes.loading.sources import NodeSources
 from ringscope.nodes.programs.guest.journal import FORMAT
 from ringscope.nodes.programs.settings import Settings
 from ringscope.nodes.programs.tape import TapeFile
+from ringscope.system import missing_posix
 
 GUEST = Path(__file__).with_name("guest")
 #: Real seconds that one turn may take.
@@ -44,11 +45,8 @@ def encode(value: object) -> bytes:
 
 def check_system(file: str) -> None:
     """Raise `ScenarioError` if no program can run here."""
-    if not hasattr(os, "fork") or sys.platform == "emscripten":
-        raise ScenarioError(
-            f"{file}: a program needs processes of its own, which Windows and the static site "
-            "lack; use Linux, macOS or WSL"
-        )
+    if refusal := missing_posix("a program with sockets"):
+        raise ScenarioError(f"{file}: {refusal}")
 
 
 def _family(reference: str) -> str:
