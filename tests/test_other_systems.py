@@ -86,21 +86,6 @@ def test_an_intel_mac_gets_the_last_numba_that_was_built_for_it(pins: str) -> No
     assert str(pin.specifier).startswith("==0.62.")
 
 
-def test_an_intel_mac_with_a_python_that_has_no_numba_is_told_which_to_take(tmp_path: Path) -> None:
-    (tmp_path / "sitecustomize.py").write_text(
-        "import platform, sys\n"
-        "sys.platform, sys.version_info, platform.machine = 'darwin', (3, 14), lambda: 'x86_64'\n"
-    )
-    for name in "Makefile", "requirements.txt", "pyproject.toml", "frontend/node-requirements.txt":
-        (tmp_path / name).parent.mkdir(exist_ok=True)
-        shutil.copy(ROOT / name, tmp_path / name)
-    make = ["make", "setup", f"PYTHON=PYTHONPATH=. {sys.executable}"]
-    done = subprocess.run(make, cwd=tmp_path, capture_output=True, text=True)
-    assert "Try: make PYTHON=python3.13" in done.stderr
-    assert done.returncode
-    assert not (tmp_path / ".venv").exists()
-
-
 @pytest.mark.skipif(not shutil.which("git"), reason="git is not installed")
 def test_git_for_windows_leaves_the_ends_of_lines_alone(tmp_path: Path) -> None:
     shutil.copy(ROOT / ".gitattributes", tmp_path)

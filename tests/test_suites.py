@@ -1,7 +1,7 @@
-"""The Makefile divides the tests by their markers, and a slow test without one is named."""
+"""make.py divides the tests by their markers, and a slow test without one is named."""
 
 import re
-import shlex
+import runpy
 import subprocess
 import sys
 from pathlib import Path
@@ -46,8 +46,9 @@ def run(tmp_path):
 
 @pytest.mark.slow
 def test_each_test_belongs_to_one_target(run):
-    targets = re.findall(r"@\$\(IN_PARALLEL\) (.*) \$\(PYTEST\)", (ROOT / "Makefile").read_text())
-    passed = [{*re.findall(r"::test_(\w+) PASSED", run(*shlex.split(one)))} for one in targets]
+    make = runpy.run_path(str(ROOT / "make.py"))
+    targets = make["QUICK"], make["SLOW"], make["LONG"]
+    passed = [{*re.findall(r"::test_(\w+) PASSED", run("-m", one))} for one in targets]
     assert passed == [
         {"fast", "long_but_unmarked", "long_main_job"},
         {"long_and_marked", "long_in_a_browser"},

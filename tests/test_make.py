@@ -1,0 +1,209 @@
+"""make.py and the Makefile: which commands they run and when, and what they refuse."""
+
+import ast
+import os
+import runpy
+import shutil
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from uv import find_uv_bin
+
+ROOT = Path(__file__).parents[1]
+PAGE = "backend/ringscope/server/static/index.html"
+PINS = "requirements.txt", "tests/requirements.txt", "frontend/node-requirements.txt"
+#: Stands for each tool: notes its call, and fails if that begins with $FAILING.
+TOOL = """#!/bin/sh
+call="${0##*/} $*"
+echo "$call" >> "$CALLS"
+case "$call" in
+"${FAILING:-nothing}"*) exit 3 ;;
+*chromium.py) echo /chromium ;;
+pytest*) printf '%s\\n' "$RINGSCOPE_CHROMIUM" "$@" ;;
+esac
+"""
+SERVER = """#!{}
+import signal, sys
+signal.pthread_sigmask(signal.SIG_BLOCK, ends := [signal.SIGINT, signal.SIGTERM])
+print("Serving.", flush=True)
+signal.sigwait(ends)
+sys.stdin.read()
+print("Stopped.")
+"""
+
+with_sh = pytest.mark.skipif(sys.platform == "win32", reason="the tools here are scripts for sh")
+
+
+class Checkout:
+    """One in which everything is built and tested, with tools that do nothing."""
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        for name in "make.py", "Makefile":
+            shutil.copy(ROOT / name, folder)
+        sources = *PINS, "pyproject.toml", "backend/ringscope/a.py", "frontend/src/a.ts"
+        stamps = (f".venv/{one}" for one in ("installed", "compiled", "test-installed"))
+        for name in *sources, PAGE, *stamps, ".venv/page-tested":
+            self.write(name, "")
+        self.write(".venv/pyvenv.cfg", f"command = python -m venv {folder / '.venv'}\n")
+        for tool in "python", "ringscope", "npm", "ruff", "mypy", "pytest":
+            self.write(f".venv/bin/{tool}", TOOL).chmod(0o755)
+        for path in folder.rglob("*"):
+            os.utime(path, (0, 0))
+
+    def write(self, name: str, text: str) -> Path:
+        (file := self.folder / name).parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text, "utf-8")
+        return file
+
+    def make(self, *words, program=(sys.executable, "make.py"), **settings):
+        """Return the ended process, whose `calls` are those of the tools."""
+        calls = self.write("calls", "")
+        settings |= {"PATH": os.environ["PATH"], "CALLS": str(calls)}
+        done = subprocess.run(
+            [*program, *words], cwd=self.folder, env=settings, capture_output=True, text=True
+        )
+        done.calls = calls.read_text().splitlines()
+        return done
+
+
+@pytest.fixture
+def checkout(tmp_path):
+    (folder := tmp_path / "Zoë's ring").mkdir()
+    return Checkout(folder)
+
+
+@with_sh
+@pytest.mark.parametrize(
+    ("changed", "repeated"),
+    [
+        ("backend/ringscope/a.py", {"ringscope compile"}),
+        ("frontend/src/a.ts", {"npm run --silent build"}),
+        ("frontend/node_modules/a.js", set()),
+        ("tests/requirements.txt", set()),
+        ("requirements.txt", {"-r requirements.txt", "--editable .", "check-node", "compile"}),
+    ],
+)
+def test_setup_repeats_what_depends_on_a_change_and_only_once(checkout, changed, repeated):
+    checkout.write(changed, "")
+    calls = checkout.make("setup").calls
+    assert len(calls) == len(repeated)
+    assert all(any(call.endswith(one) for call in calls) for one in repeated), calls
+    assert checkout.make("setup").calls == []
+
+
+@with_sh
+def test_node_is_installed_if_there_is_none(checkout):
+    checkout.write("pyproject.toml", "")
+    calls = checkout.make("installed", FAILING="npm").calls
+    assert calls[-1].endswith("--require-hashes -r frontend/node-requirements.txt")
+
+
+@with_sh
+def test_a_step_that_fails_stops_all_and_is_tried_again(checkout):
+    checkout.write("backend/ringscope/a.py", "")
+    for _ in range(2):
+        done = checkout.make("run", FAILING="ringscope compile")
+        assert (done.returncode, done.calls, done.stderr) == (3, ["ringscope compile"], "")
+
+
+@with_sh
+@pytest.mark.parametrize(
+    "program", [(sys.executable, "make.py"), ("make", "-s", f"PYTHON={sys.executable}")]
+)
+def test_both_take_the_same_settings(checkout, program):
+    served = checkout.make("run", "PLAY=partition", "PORT=8080", program=program)
+    assert served.calls == ["ringscope serve --host 127.0.0.1 --port 8080 --demo partition"]
+    tested = checkout.make("test", r"PYTEST=-k 'a or b' tests/r*.txt tests\why", program=program)
+    browser, *words = tested.stdout.splitlines()
+    assert browser == "/chromium"
+    assert words[-5:-3] == ["not slow and not release", "-k"]
+    assert words[-3:] == ["a or b", "tests/requirements.txt", r"tests\why"]
+
+
+@with_sh
+def test_without_a_browser_the_other_tests_run_but_that_is_no_success(checkout):
+    done = checkout.make("test", FAILING="python -X utf8 tests/browser/chromium.py")
+    assert done.calls[-1].endswith("--ignore=tests/browser")
+    assert (done.returncode, "those in tests/browser were left out" in done.stderr) == (2, True)
+
+
+@with_sh
+@pytest.mark.parametrize("ending", ["Ctrl-C", "kill"])
+def test_run_ends_after_its_server_and_without_a_traceback(checkout, ending):
+    checkout.write(".venv/bin/ringscope", SERVER.format(sys.executable))
+    pipes = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.PIPE)
+    command = sys.executable, checkout.folder / "make.py", "run"
+    with subprocess.Popen(command, text=True, start_new_session=True, **pipes) as make:
+        assert make.stdout.readline() == "Serving.\n"
+        if ending == "Ctrl-C":
+            os.killpg(make.pid, signal.SIGINT)
+        else:
+            make.terminate()
+        assert (*make.communicate(), make.returncode) == ("Stopped.\n", "", 0)
+
+
+@pytest.mark.parametrize(
+    ("notes", "reason"),
+    [
+        ("command = python -m venv /mnt/c/ring/.venv", "was made as /mnt/c/ring/.venv"),
+        (r"command = C:\py.exe -m venv --copies C:\a b\.venv", r"was made as C:\a b\.venv"),
+        ("command = python -m venv frontend", "in another folder"),
+        ("home = /gone", "needs the Python in /gone"),
+    ],
+)
+def test_an_environment_from_elsewhere_is_refused(checkout, notes, reason):
+    checkout.write(".venv/pyvenv.cfg", f"{notes}\n")
+    done = checkout.make("run", **os.environ)
+    assert (done.returncode, done.calls) == (2, [])
+    assert reason in done.stderr
+    assert done.stderr.endswith("delete .venv and try again.\n")
+
+
+def test_an_unknown_word_is_refused(checkout):
+    done = checkout.make("run", "PROT=80", **os.environ)
+    assert (done.returncode, done.stderr.endswith("but not PROT=80.\n")) == (2, True)
+
+
+@pytest.mark.parametrize(
+    ("platform", "minor", "reason"),
+    [
+        ("linux x86_64 linux-x86_64", 10, "needs Python 3.11 or newer"),
+        ("darwin x86_64 macosx-10.9-universal2", 14, "needs Python 3.11 to 3.13 on an Intel Mac"),
+        ("win32 ARM64 win-arm64", 11, "needs Python 3.12 to 3.14 on win-arm64"),
+        ("win32 AMD64 win32", 13, "needs a 64-bit Python"),
+    ],
+)
+def test_a_python_without_wheels_is_told_which_to_take(checkout, platform, minor, reason):
+    shutil.rmtree(checkout.folder / ".venv")
+    pretend = (
+        "import make, platform, sys, sysconfig; sysconfig.get_config_vars()\n"
+        f"sys.platform, machine, name = {platform.split()}; sys.version_info = 3, {minor}\n"
+        "platform.machine, sysconfig.get_platform = lambda: machine, lambda: name\n"
+        "make.main(['setup'])"
+    )
+    done = checkout.make(pretend, program=(sys.executable, "-c"), **os.environ)
+    assert (done.returncode, reason in done.stderr) == (2, True), done.stderr
+    assert not (checkout.folder / ".venv").exists()
+
+
+def test_an_old_python_can_read_it():
+    ast.parse((ROOT / "make.py").read_text("utf-8"), feature_version=(3, 6))
+
+
+@pytest.mark.release
+@pytest.mark.parametrize(("name", "machine"), [("amd64", "x86_64"), ("arm64", "aarch64")])
+def test_it_knows_for_which_pythons_of_windows_the_pins_have_wheels(name, machine, tmp_path):
+    def has_wheels(minor):
+        command = [
+            find_uv_bin(), "pip", "install", "--dry-run", "--no-deps", "--only-binary", ":all:",
+            "--python", sys.executable, "--target", tmp_path, "--python-version", f"3.{minor}",
+            "--python-platform", f"{machine}-pc-windows-msvc", "-r", PINS[1], "-r", PINS[2],
+        ]  # fmt: skip
+        return subprocess.run(command, cwd=ROOT, check=False).returncode == 0
+
+    known = runpy.run_path(str(ROOT / "make.py"))["WHEELS"][f"win-{name}"]
+    assert [*filter(has_wheels, range(11, 16))] == [*known]
