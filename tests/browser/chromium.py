@@ -12,7 +12,7 @@ from pathlib import Path
 from ringscope.benchmarks.browser import find_chromium
 
 HELP = (
-    "The browser tests need a Chromium and found none. Install Chromium or Google Chrome, or run "
+    "The browser tests need a Chromium and found none. Install Chromium, Chrome or Edge, or run "
     f"`{Path(sys.executable).name} -m playwright install --with-deps chromium`, or set "
     "RINGSCOPE_CHROMIUM to the path of one."
 )

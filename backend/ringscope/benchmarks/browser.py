@@ -279,6 +279,12 @@ _NAMES = (
     "google-chrome-stable",
     "chrome",
 )
+#: Windows has no browser on its PATH.  They lie below the folders that these variables name.
+_WINDOWS_FOLDERS = ("PROGRAMFILES", "PROGRAMFILES(X86)", "LOCALAPPDATA")
+_WINDOWS_BROWSERS = (
+    "Google/Chrome/Application/chrome.exe",
+    "Microsoft/Edge/Application/msedge.exe",
+)
 
 
 def find_chromium() -> str | None:
@@ -289,7 +295,9 @@ def find_chromium() -> str | None:
         raise CannotMeasureError("Playwright is not installed; it comes with the tests") from None
     if chosen := os.environ.get("RINGSCOPE_CHROMIUM"):
         return shutil.which(chosen)
-    if found := next(filter(None, map(shutil.which, _NAMES)), None):
+    folders = [os.environ[name] for name in _WINDOWS_FOLDERS if name in os.environ]
+    places = [str(Path(folder, file)) for file in _WINDOWS_BROWSERS for folder in folders]
+    if found := next(filter(None, map(shutil.which, [*_NAMES, *places])), None):
         return found
     with sync_playwright() as playwright:
         own: str = playwright.chromium.executable_path
