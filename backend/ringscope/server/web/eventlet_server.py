@@ -8,6 +8,7 @@ import warnings
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import partial
+from importlib.metadata import MetadataPathFinder
 from itertools import count
 from typing import TYPE_CHECKING, Any
 
@@ -48,6 +49,9 @@ class EventletServer:
         warnings.filterwarnings("ignore", message=r"\s*Eventlet is deprecated")
         import eventlet
 
+        # That import has looked for packages in ringscope.exe, a zip.  Its lock would be left
+        # unpatched, and eventlet would print an error about it.
+        MetadataPathFinder().invalidate_caches()
         eventlet.monkey_patch()
         import eventlet.websocket
         import eventlet.wsgi
