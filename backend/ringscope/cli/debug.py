@@ -10,6 +10,7 @@ import click
 
 from ringscope.cli.group import BadInput, main
 from ringscope.cli.scenarios import load, takes_runs
+from ringscope.system import missing_posix
 
 if TYPE_CHECKING:
     from ringscope.nodes.cpp.debugger import Stop
@@ -69,6 +70,8 @@ def debug(
         raise click.UsageError("give --tick with --peer and perhaps --at, or --message, or nothing")
     if at and not (at.isprintable() and {*at}.isdisjoint("'\"")):
         raise click.UsageError("--at takes a function or a line, as in MP1Node.cpp:120")
+    if refusal := missing_posix("debugging C++"):
+        raise BadInput(refusal)
     debugger = debugger or installed_debugger()
     if debugger is None or not (debugger == "none" or shutil.which(debugger)):
         raise BadInput(f"there is no {debugger or 'gdb or lldb'} on this machine; install it")

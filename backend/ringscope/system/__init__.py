@@ -39,5 +39,5 @@ def missing_posix(what: str) -> str | None:
     if IS_BROWSER:
         return f"{what} needs processes of its own, which the static site lacks; install Ringscope"
     if IS_WINDOWS:
-        return f"{what} needs Linux or macOS; on Windows, use WSL or Ringscope's container"
+        return f"{what} needs Linux or macOS; on Windows, use WSL or a Linux container"
     return None

@@ -21,7 +21,7 @@
 {:else}
   <p class="quiet small">
     This is the built-in store. To watch and grade <strong>your own C++ or Python</strong>, start the server as
-    <code>ringscope serve my-mp2/</code> or <code>ringscope serve store.py</code>.
+    <code>ringscope serve my-mp2/</code> or <code>ringscope serve store.py</code>. On Windows, C++ needs WSL.
   </p>
 {/if}
 

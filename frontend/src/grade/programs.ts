@@ -13,7 +13,7 @@ const TABLE = /^[^/]+\.[ct]sv$/i;
 const DIRECTORY_BYTES = 4 << 20;
 
 export const NO_PROGRAMS =
-  "Programs are not built here. On your own machine run: ringscope grade-program FOLDER. " +
+  "Programs are not built here. On your own machine (on Windows, in WSL) run: ringscope grade-program FOLDER. " +
   "Or run make and ./Application testcases/NAME.conf, and drop its dbg.log here.";
 
 export interface Content {

@@ -57,7 +57,7 @@ class Upload {
           problem(
             0,
             "No code",
-            `A server never takes code from an upload. On your own machine, run: ringscope serve ${all[0]!.path}`,
+            `A server never takes code from an upload. On your own machine, run: ringscope serve ${shellWord(all[0]!.path)}`,
           ),
         );
       const content = await contentOf(all);
@@ -180,3 +180,9 @@ class Upload {
 }
 
 export const upload = new Upload();
+
+/** Return a file's name as both sh and PowerShell read it; they escape a quote differently. */
+function shellWord(name: string): string {
+  if (/['‘’‚‛]/.test(name)) return "FILE.py";
+  return /^\w[\w./-]*$/.test(name) ? name : `'./${name}'`;
+}

@@ -81,6 +81,7 @@ from ringscope.intake import IntakeError, is_of_the_machine
 from ringscope.nodes.cpp.machine import KILLED, NO_ROOM
 from ringscope.output import replace_file, writing_log
 from ringscope.phrasing import blank_unprintable
+from ringscope.system import missing_posix
 
 #: Factors for time limits: from processor time to wall-clock time, and from a run to a build.
 WALL_FACTOR, BUILD_FACTOR = 3, 10
@@ -193,6 +194,8 @@ class Batch:
         bubblewrap: bool | None = None,
         wait: Callable[[str], None] = wait_for_next_second,
     ) -> None:
+        if refusal := missing_posix("grading programs"):
+            raise GraderError(refusal)
         self._submissions, self._options, self._jobs, self._wait = submissions, options, jobs, wait
         self._skeleton = read_skeleton(options.skeleton)
         self._staff_mp1 = read_staff_mp1(options.staff_mp1)

@@ -73,7 +73,7 @@ def serve(
     if (public_url or not is_loopback(host)) and lacks_hard_limits():
         _exit(
             "this system does not limit the time and memory of workers, so the server is for this "
-            "machine only; leave out --host and --public-url, or use WSL or Ringscope's container"
+            "machine only; leave out --host and --public-url, or use WSL or a Linux container"
         )
     from ringscope.server.web.eventlet_server import EventletServer
 
