@@ -181,6 +181,24 @@ def test_no_pattern_repeats_a_group_possessively() -> None:
     ]
 
 
+#: Ways to ask on which system a module runs.
+SYSTEM_QUESTION = (
+    r"sys\.platform|os\.name\b|\bIS_(WINDOWS|MAC|BROWSER)\b|platform\.system\(\) *(==|!=|in )"
+    r"|(has|get)attr\((os|signal|socket|subprocess), \""
+)
+
+
+def test_only_one_package_asks_on_which_system_it_runs() -> None:
+    texts = ((module, path.read_text("utf-8")) for module, path in MODULES.items())
+    asking = {module for module, text in texts if re.search(SYSTEM_QUESTION, text)}
+    assert {*map(layer, asking)} == {"system"}, asking
+
+
+def test_the_system_needs_only_the_standard_library() -> None:
+    others = {one for module in MODULES if layer(module) == "system" for one in imported(module)}
+    assert {one.split(".")[0] for one in others} - sys.stdlib_module_names == {"ringscope"}
+
+
 def test_only_the_edge_of_the_server_knows_eventlet() -> None:
     [user] = [m for m in MODULES if "eventlet" in {other.split(".")[0] for other in imported(m)}]
     assert layer(user) == "server"

@@ -1,0 +1,76 @@
+"""Files that others hold, locks on folders, and the user's cache."""
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from ringscope import system
+from ringscope.nodes.scratch import ScratchFolder
+from ringscope.output import replace_file
+from ringscope.system import files
+
+only_windows = pytest.mark.skipif(not system.IS_WINDOWS, reason="POSIX replaces an open file")
+
+
+@only_windows
+def test_a_file_is_replaced_as_soon_as_its_reader_lets_go(tmp_path, monkeypatch):
+    (file := tmp_path / "grades.csv").write_bytes(b"old")
+    with file.open("rb") as reader:
+        monkeypatch.setattr(files.time, "sleep", lambda _: reader.close())
+        replace_file(file, b"new")
+        assert reader.closed
+    assert file.read_bytes() == b"new"
+
+
+@only_windows
+def test_a_file_that_stays_open_is_kept_and_named(tmp_path, monkeypatch):
+    (file := tmp_path / "grades.csv").write_bytes(b"old")
+    monkeypatch.setattr(files.time, "sleep", lambda _: None)
+    with file.open("rb"), pytest.raises(PermissionError) as refusal:
+        replace_file(file, b"new")
+    assert refusal.value.filename == str(file)
+    assert files.reason_of(refusal.value).endswith("has the file open, close it")
+    assert {one.name: one.read_bytes() for one in tmp_path.iterdir()} == {"grades.csv": b"old"}
+
+
+def test_a_folder_has_one_lock_at_a_time(tmp_path):
+    lock = files.lock_folder(tmp_path)
+    with pytest.raises(BlockingIOError):
+        files.lock_folder(tmp_path)
+    os.close(lock)
+    os.close(files.lock_folder(tmp_path))
+    assert [*tmp_path.iterdir()] == []
+
+
+KILLED = """
+import os
+from ringscope.nodes.scratch import ScratchFolder
+with ScratchFolder() as folder:
+    (folder / "left").touch()
+    os._exit(0)
+"""
+
+
+def test_the_folder_of_a_killed_process_is_removed_and_one_in_use_is_not(tmp_path, monkeypatch):
+    monkeypatch.setenv("TMPDIR", str(tmp_path))
+    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
+    with ScratchFolder() as in_use:
+        (in_use / "mine").touch()
+        subprocess.run([sys.executable, "-c", KILLED], check=True)
+        assert len([*tmp_path.glob("*/left")]) == 1
+        with ScratchFolder() as new:
+            assert {*tmp_path.iterdir()} == {in_use, new}
+    assert [*tmp_path.iterdir()] == []
+
+
+@pytest.mark.parametrize("is_windows", [True, False])
+def test_the_cache_is_where_the_system_keeps_caches(is_windows, tmp_path, monkeypatch):
+    monkeypatch.setattr(files, "IS_WINDOWS", is_windows)
+    monkeypatch.setenv("LOCALAPPDATA", str(tmp_path))
+    monkeypatch.setenv("XDG_CACHE_HOME", "relative")
+    assert files.user_cache() == (tmp_path if is_windows else Path.home() / ".cache")
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "moved"))
+    assert files.user_cache() == tmp_path / "moved"

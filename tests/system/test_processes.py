@@ -1,0 +1,72 @@
+"""A child process is connected to its parent, knows it, and notices its end."""
+
+import os
+import subprocess
+import sys
+import threading
+from _thread import interrupt_main
+from concurrent.futures import Future
+
+import pytest
+
+from ringscope.system import signals
+from ringscope.system.processes import ending_of, start, start_connected
+from ringscope.system.signals import result_of
+
+ECHO = """
+import os, sys
+from ringscope.system.processes import parent
+parent().connection.sendall(repr((parent().process, os.getpid(), sys.prefix)).encode())
+parent().connection.recv(1)
+"""
+ORPHAN = """
+from ringscope.system.processes import parent, wait_for_parent
+parent()
+print("waiting", flush=True)
+wait_for_parent()
+print("alone")
+"""
+PARENT = f"""
+import sys
+from ringscope.system.processes import start_connected
+child, connection = start_connected([sys.executable, "-c", {ORPHAN!r}], stdout=1, stderr=1)
+child.wait()
+"""
+
+
+def test_a_child_is_this_python_itself_and_no_launcher():
+    child, connection = start_connected([sys.executable, "-c", ECHO])
+    with child, connection:
+        assert connection.recv(1000).decode() == repr((os.getpid(), child.pid, sys.prefix))
+    assert child.returncode == 0, "it has noticed that the socket was closed"
+
+
+def test_a_child_notices_that_its_parent_was_killed():
+    with start([sys.executable, "-c", PARENT], stdout=subprocess.PIPE) as parent:
+        assert parent.stdout.readline().strip() == b"waiting"
+        parent.kill()
+        assert parent.stdout.read().strip() == b"alone"
+
+
+def test_ctrl_c_ends_the_wait_for_a_result(monkeypatch):
+    """Like Ctrl-C on Windows, `interrupt_main` wakes nobody who waits for a lock."""
+    monkeypatch.setattr(signals, "IS_WINDOWS", True)
+
+    def wait():
+        threading.Timer(0.05, interrupt_main).start()
+        result_of(Future())
+
+    with pytest.raises(KeyboardInterrupt):
+        wait()
+
+
+def test_a_timeout_within_the_work_is_its_result():
+    failed = Future()
+    failed.set_exception(TimeoutError("of the work"))
+    with pytest.raises(TimeoutError, match="of the work"):
+        result_of(failed)
+
+
+def test_an_ending_is_told_as_its_system_knows_it():
+    assert ending_of(3) == "ended with exit code 3"
+    assert ending_of(3221225477) == "crashed with status 0xC0000005"
