@@ -45,6 +45,12 @@ def test_a_folder_has_one_lock_at_a_time(tmp_path):
     assert [*tmp_path.iterdir()] == []
 
 
+def test_asking_whether_files_can_be_created_leaves_none(tmp_path):
+    assert files.can_create_in(tmp_path)
+    assert not files.can_create_in(tmp_path / "missing")
+    assert [*tmp_path.iterdir()] == []
+
+
 KILLED = """
 import os
 from ringscope.nodes.scratch import ScratchFolder

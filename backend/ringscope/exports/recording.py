@@ -1,5 +1,6 @@
 """events.jsonl: the recording of a run, one event per line, `RunStarted` first."""
 
+from codecs import BOM_UTF16_LE
 from collections.abc import Iterator
 from os import PathLike
 from typing import BinaryIO
@@ -45,6 +46,10 @@ def read_recording(path: str | PathLike[str]) -> Iterator[AnyEvent]:
     with open(path, "rb") as file:
         for number, line in enumerate(file, start=1):
             place = f"{path}, line {number}"
+            if line.startswith(BOM_UTF16_LE):
+                raise RecordingError(
+                    f"{path} is UTF-16, as PowerShell's > writes it; export it again with --out"
+                )
             if not line.endswith(b"\n"):
                 raise RecordingError(f"{place}: the recording is cut off here; record it again")
             try:

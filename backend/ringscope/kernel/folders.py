@@ -4,7 +4,7 @@ import os
 from contextlib import suppress
 from pathlib import Path
 
-from ringscope.system.files import user_cache
+from ringscope.system.files import can_create_in, user_cache
 
 
 def cache_folders(shared: bool = False) -> list[Path]:
@@ -19,4 +19,4 @@ def cache_folders(shared: bool = False) -> list[Path]:
 
 def is_writable(folder: Path) -> bool:
     """Return whether `folder` can be written, or be made."""
-    return os.access(next(filter(os.path.exists, (folder, *folder.parents))), os.W_OK | os.X_OK)
+    return can_create_in(next(filter(os.path.exists, (folder, *folder.parents)), folder))

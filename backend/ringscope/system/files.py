@@ -10,6 +10,8 @@ from ringscope.system import IS_BROWSER, IS_WINDOWS
 
 #: Seconds between the attempts to replace an open file; a virus scanner soon lets go of a new one.
 _PAUSES = (0.01, 0.03, 0.1, 0.3, 0.6) if IS_WINDOWS else ()
+#: Seconds for which the lock on a file may outlast a process that was killed.
+LOCK_LINGERS = 2 if IS_WINDOWS else 0
 #: ERROR_ACCESS_DENIED and ERROR_SHARING_VIOLATION; `open` does not tell which, if either.
 _HELD = 5, 32, None
 
@@ -64,6 +66,18 @@ def lock_folder(folder: Path) -> int:
         os.close(handle)
         raise
     return handle
+
+
+def can_create_in(folder: Path) -> bool:
+    """Return whether this process may create files in a folder that exists."""
+    if sys.platform == "win32":  # where `access` does not look at the rights to a folder
+        probe = folder / f".{os.urandom(8).hex()}"
+        try:
+            os.close(os.open(probe, os.O_CREAT | os.O_EXCL | os.O_TEMPORARY))
+        except OSError:
+            return False
+        return True
+    return os.access(folder, os.W_OK | os.X_OK)
 
 
 def user_cache() -> Path:

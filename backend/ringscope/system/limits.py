@@ -8,15 +8,19 @@ import time
 from contextlib import suppress
 from typing import Literal
 
+from ringscope.system import IS_WINDOWS
+
 #: From the end of a process's time to its certain end, if it goes on all the same.
 _LAST_SECONDS = 5
 #: Between two looks of a process on Windows at what it has used.
 _LOOK_SECONDS = 0.1
 #: Its exit codes: ERROR_NOT_ENOUGH_QUOTA, which a job gives for time, and ERROR_COMMITMENT_LIMIT.
 _NO_TIME, _NO_MEMORY = 1816, 1455
-#: On Windows eventlet waits with `select`, for which Python has room for 512 sockets. One that is
-#: read and written counts twice, and workers have some.
+#: On Windows eventlet waits with `select`, which fails beyond 512 sockets; one that is read and
+#: written counts twice, and workers have some.
 _WINDOWS_CONNECTIONS = 200
+#: With those that are being closed, which on Windows may wait for their timeout.
+MAX_CLIENT_SOCKETS = 230 if IS_WINDOWS else sys.maxsize
 
 
 def limit_this_process(seconds: int, memory: int) -> None:

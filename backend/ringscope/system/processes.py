@@ -32,12 +32,16 @@ def start(
     own_group: Ctrl-C does not reach it. On Windows it never does.
     """
     if sys.platform == "win32":
-        # The python.exe of a virtual environment only launches another process, whose id would be
-        # unknown here. `multiprocessing` passes it by in the same way. In a code page, what a
-        # node prints could raise an error.
+        settings = {
+            # The python.exe of a virtual environment only launches another process, whose id
+            # would be unknown here. `multiprocessing` passes it by in the same way.
+            "__PYVENV_LAUNCHER__": sys.executable,
+            "PYTHONIOENCODING": "utf-8",  # in a code page, what a node prints could raise an error
+            "OPENBLAS_NUM_THREADS": "1",  # each would commit memory, which counts against the limit
+        }
         return subprocess.Popen(
             [getattr(sys, "_base_executable", sys.executable), *command[1:]],
-            env={**os.environ, "__PYVENV_LAUNCHER__": sys.executable, "PYTHONIOENCODING": "utf-8"},
+            env={**os.environ, **settings},
             creationflags=subprocess.CREATE_NEW_PROCESS_GROUP,
             **streams,
         )

@@ -15,10 +15,10 @@ if TYPE_CHECKING:
 
 Result = TypeVar("Result")
 
-#: Those that ask a process to stop. Windows sends the last for Ctrl-Break, and as a window closes.
-STOP_SIGNALS = [signal.SIGINT, signal.SIGTERM]
+#: Ctrl-C, and on Windows Ctrl-Break, which reaches all processes of a console.
+KEY_SIGNALS = [signal.SIGINT]
 if sys.platform == "win32":
-    STOP_SIGNALS.append(signal.SIGBREAK)
+    KEY_SIGNALS.append(signal.SIGBREAK)
 #: Between two looks for Ctrl-C, or at the processor time, on Windows.
 _LOOK_MILLISECONDS = 100
 

@@ -33,6 +33,7 @@ from ringscope.server.problems import INTERNAL_ERROR, ProblemError, invalid, pro
 from ringscope.server.storage.database import NO_ROOM, StorageFullError
 from ringscope.system import processes
 from ringscope.system.limits import limit_this_process
+from ringscope.system.signals import KEY_SIGNALS
 
 _log = logging.getLogger(__name__)
 
@@ -82,7 +83,8 @@ def main() -> None:
     """Run tasks until the server closes the socket."""
     os.dup2(1, 2)
     os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
-    signal.signal(signal.SIGINT, signal.SIG_IGN)  # Ctrl-C is meant for the server
+    for number in KEY_SIGNALS:  # they are meant for the server
+        signal.signal(number, signal.SIG_IGN)
     processes.lower_priority()  # requests to the server go first
     start_log()
     connection = processes.parent().connection

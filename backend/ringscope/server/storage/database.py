@@ -9,6 +9,7 @@ from threading import RLock
 from typing import Any
 
 from ringscope.server.problems import ProblemError, sentence
+from ringscope.system.files import LOCK_LINGERS
 
 #: The errors of the system for a full disk, a used-up quota and a limit on the size of files.
 NO_ROOM = errno.ENOSPC, errno.EDQUOT, errno.EFBIG
@@ -31,7 +32,7 @@ class Database:
 
     def __init__(self, path: Path) -> None:
         self._connection = sqlite3.connect(
-            path, timeout=0, isolation_level=None, check_same_thread=False
+            path, timeout=LOCK_LINGERS, isolation_level=None, check_same_thread=False
         )
         self._in_use = RLock()  # Python crashes if a thread closes what another one uses
         self.write_error: str | None = None

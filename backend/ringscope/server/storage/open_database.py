@@ -9,6 +9,7 @@ from pathlib import Path
 
 from ringscope.server.storage.database import Database, StorageFullError
 from ringscope.server.storage.schema import NewerFileError, migrate
+from ringscope.system.files import move_over
 
 _log = logging.getLogger(__name__)
 
@@ -77,7 +78,7 @@ def _set_aside(file: Path) -> None:
     name = f"{file.name}.damaged-{datetime.now():%Y%m%d-%H%M%S}"
     for end in ("", "-wal", "-shm"):
         with suppress(FileNotFoundError):
-            file.with_name(file.name + end).rename(file.with_name(name + end))
+            move_over(file.with_name(file.name + end), file.with_name(name + end))
     _log.warning("%s is damaged; it is now called %s, and a new one begins", file, name)
 
 

@@ -166,4 +166,5 @@ def migrate(database: Database, file: Path) -> None:
         for number in missing:
             MIGRATIONS[number](database)
         database.write(f"PRAGMA user_version = {newest}")
-    copy.unlink(missing_ok=True)
+    with suppress(OSError):  # there is none, or a virus scanner is reading it
+        copy.unlink()

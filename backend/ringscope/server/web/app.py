@@ -15,7 +15,7 @@ from ringscope.server.web.auth import is_loopback, is_valid_token, parse_site
 from ringscope.server.web.proxies import hosted_address
 from ringscope.system import missing_posix
 from ringscope.system.limits import lacks_hard_limits
-from ringscope.system.signals import STOP_SIGNALS
+from ringscope.system.signals import KEY_SIGNALS
 from ringscope.testcases import is_node_file
 
 if TYPE_CHECKING:
@@ -234,7 +234,7 @@ def _play_file(server: "Services", files: Sequence[Path]) -> str:
 
 
 def _wait_for_signal() -> None:
-    """Return after Ctrl-C, or another signal to stop; the second one kills the process.
+    """Return after Ctrl-C or SIGTERM; the second one kills the process.
 
     No handler raises an exception: it could interrupt a tick and break a run. Instead Python writes
     a byte to `write_end` when a signal arrives.
@@ -242,7 +242,7 @@ def _wait_for_signal() -> None:
     read_end, write_end = socket.socketpair()
     write_end.setblocking(False)
     signal.set_wakeup_fd(write_end.fileno())
-    for number in STOP_SIGNALS:
+    for number in *KEY_SIGNALS, signal.SIGTERM:
         signal.signal(number, lambda number, frame: signal.signal(number, signal.SIG_DFL))
     read_end.recv(1)
     signal.set_wakeup_fd(-1)

@@ -13,7 +13,7 @@ from itertools import count
 from typing import TYPE_CHECKING, Any
 
 from ringscope.server.web.auth import IS_CONNECTED, Environ, StartResponse, Wsgi
-from ringscope.system.limits import allowed_connections
+from ringscope.system.limits import MAX_CLIENT_SOCKETS, allowed_connections
 from ringscope.system.processes import parent
 
 if TYPE_CHECKING:
@@ -183,7 +183,7 @@ def _pool(eventlet: Any, connections: "ConnectionLimiter[Any]", max_connections:
                 eventlet.sleep(0)
             return thread
 
-    return Pool(max_connections + _OTHER_FILES)
+    return Pool(min(max_connections + _OTHER_FILES, MAX_CLIENT_SOCKETS))
 
 
 def with_connection_info(app: Wsgi) -> Wsgi:
