@@ -9,7 +9,8 @@ import zipfile
 from collections.abc import Iterable, Mapping, Sequence
 from importlib.metadata import version
 from io import BytesIO
-from pathlib import Path
+from pathlib import Path, PurePosixPath
+from posixpath import join
 from typing import NamedTuple
 
 import msgspec
@@ -20,7 +21,7 @@ from ringscope.grader.programs.node_python import copy_ringscope
 from ringscope.grader.programs.own_tests import OwnTests
 from ringscope.grader.programs.run_grade import program_tests
 from ringscope.grader.programs.submissions import Files, Skeleton
-from ringscope.grader.programs.workspace import write_files
+from ringscope.grader.programs.workspace import files_to_copy
 from ringscope.intake import IntakeError
 
 #: All that `grade-program` imports.
@@ -96,31 +97,43 @@ def autograder_zip(
             "students can read all files of the package there; give each test hidden = false, or "
             "grade the hidden ones with grade-program after the deadline"
         )
-    with tempfile.TemporaryDirectory() as temporary:
-        root, library = Path(temporary, "package"), Path(temporary, "library")
-        folder, words = root / platform.folder, shlex.join(options)
-        folder.mkdir(parents=True)
-        copy_ringscope(library, "__pycache__", "_built_*")
-        (folder / "ringscope.zip").write_bytes(_zip(library))
-        # Not pinned exactly: the platform's Python may be too old for the release that is here.
-        bounds = (f"{name}<={version(name)}\n" for name in REQUIREMENTS)
-        (folder / "requirements.txt").write_bytes("".join(bounds).encode())
-        for kind, files in skeleton.items():
-            write_files(files, folder / "skeleton" / (kind or "any"))
-        if skeleton:
-            words += ' --skeleton "$here/skeleton"'
-        if staff_mp1:
-            write_files(staff_mp1, folder / "staff-mp1")
-            words += ' --staff-mp1 "$here/staff-mp1"'
-        if tests.test:
-            (folder / "tests.toml").write_bytes(_toml(tests))
-            words += ' --tests "$here/tests.toml"'
-        common = {str(folder / name): name for name in ("setup.sh", "grade.sh")}
-        for path, template in {**common, **platform.scripts}.items():
-            text = Path(__file__).with_name(template).read_text("utf-8").replace("OPTIONS", words)
-            (root / path).parent.mkdir(parents=True, exist_ok=True)
-            (root / path).write_bytes(text.encode())
-        return _zip(root)
+    # Not on the disk, where Windows forbids some names and confuses those that differ in case.
+    words, common = shlex.join(options), {"ringscope.zip": _zip(_library())}
+    # Not pinned exactly: the platform's Python may be too old for the release that is here.
+    bounds = (f"{name}<={version(name)}\n" for name in REQUIREMENTS)
+    common["requirements.txt"] = "".join(bounds).encode()
+    for kind, files in skeleton.items():
+        common |= _contents(files, f"skeleton/{kind or 'any'}")
+    if skeleton:
+        words += ' --skeleton "$here/skeleton"'
+    if staff_mp1:
+        common |= _contents(staff_mp1, "staff-mp1")
+        words += ' --staff-mp1 "$here/staff-mp1"'
+    if tests.test:
+        common["tests.toml"] = _toml(tests)
+        words += ' --tests "$here/tests.toml"'
+    common |= {name: _script(name, words) for name in ("setup.sh", "grade.sh")}
+    package = {join(platform.folder, path): content for path, content in common.items()}
+    return _zip(package | {path: _script(one, words) for path, one in platform.scripts.items()})
+
+
+def _library() -> dict[str, bytes]:
+    with tempfile.TemporaryDirectory() as folder:
+        copy_ringscope(Path(folder), "__pycache__", "_built_*")
+        files = filter(Path.is_file, Path(folder).rglob("*"))
+        return {one.relative_to(folder).as_posix(): one.read_bytes() for one in files}
+
+
+def _contents(files: Files, folder: str) -> dict[str, bytes]:
+    contents = {}
+    for path, file in files_to_copy(files).items():
+        with file.open() as stream:
+            contents[f"{folder}/{path}"] = stream.read()
+    return contents
+
+
+def _script(template: str, words: str) -> bytes:
+    return Path(__file__).with_name(template).read_text("utf-8").replace("OPTIONS", words).encode()
 
 
 def _toml(tests: OwnTests) -> bytes:
@@ -132,14 +145,11 @@ def _toml(tests: OwnTests) -> bytes:
     return b"\n".join(lines)
 
 
-def _zip(folder: Path) -> bytes:
+def _zip(files: Mapping[str, bytes]) -> bytes:
     with zipfile.ZipFile(packed := BytesIO(), "w") as archive:
         archive.comment = _ZIP_COMMENT
-        for path in sorted(filter(Path.is_file, folder.rglob("*"))):
-            member, content = (
-                zipfile.ZipInfo(path.relative_to(folder).as_posix()),
-                path.read_bytes(),
-            )
+        for path in sorted(files, key=PurePosixPath):
+            member, content = zipfile.ZipInfo(path), files[path]
             member.create_system = 3  # Unix, for the permissions
             member.external_attr = (0o100755 if content.startswith(b"#!") else 0o100644) << 16
             archive.writestr(member, content, zipfile.ZIP_DEFLATED)

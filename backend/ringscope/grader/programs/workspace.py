@@ -96,9 +96,14 @@ def source_text(file: UserFile) -> str:
 
 def write_files(files: Files, target: Path) -> None:
     """Write files into the empty folder `target`; raises `IntakeError` and `OSError`."""
-    files = _plain(files)
-    _check_size(len(files), sum(file.size for file in files.values()))
-    FileTree(files).write(target)
+    FileTree(files_to_copy(files)).write(target)
+
+
+def files_to_copy(files: Files) -> dict[str, UserFile]:
+    """Return the plain ones of these files; raises `IntakeError` if they are too much."""
+    plain = _plain(files)
+    _check_size(len(plain), sum(file.size for file in plain.values()))
+    return plain
 
 
 def _plain(files: Files) -> dict[str, UserFile]:
