@@ -317,6 +317,7 @@ def test_a_loaded_scenario_is_named_after_its_file(tmp_path: Path) -> None:
     path.write_bytes(b"\xef\xbb\xbfMAX_NNB: 10\r\nSEED: 3\r\n")
     scenario = load_scenario(path)
     assert (scenario.name, scenario.peers, scenario.seed) == ("mine", 10, 3)
+    assert scenario.text == "MAX_NNB: 10\nSEED: 3\n"
 
 
 # --- how long a run is ---------------------------------------------------------------------------

@@ -422,7 +422,9 @@ def read_conf(path: Path) -> str:
     """Return the text of a `.conf`; raises `ScenarioError` if it cannot be read."""
     source = path.name or str(path)
     try:
-        return as_saved(read_file(path, MAX_FILE).reported(source)).reported(source)
+        # Recordings contain the text, and are the same whichever system has saved it.
+        text = read_file(path, MAX_FILE).reported(source).replace("\r\n", "\n")
+        return as_saved(text).reported(source)
     except IntakeError as error:
         raise ScenarioError(f"{source}: {error}") from None
     except FileNotFoundError:
