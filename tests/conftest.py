@@ -9,7 +9,7 @@ from unittest.mock import patch
 import pytest
 from hypothesis import HealthCheck, settings
 
-IS_WINDOWS = os.name == "nt"
+from ringscope.system import IS_WINDOWS
 
 settings.register_profile(
     "ringscope",
@@ -40,6 +40,12 @@ MARKED_BY_PLACE = {
 POSIX_BY_PLACE = {
     "C++": ("tests/cpp/",),
     "programs with sockets": ("tests/programs/",),
+    "the sandbox": tuple(
+        f"tests/grader/programs/test_{name}.py"
+        for name in ("mishaps", "object_cache", "program", "sandbox")
+    ),
+    "sh and flock": ("tests/test_package.py",),
+    "Wine": ("tests/windows/",),
     "the benchmarks": MARKED_BY_PLACE["release"],
 }
 #: `make test` runs the unmarked tests of these files however long they take: the main job in a
@@ -65,13 +71,18 @@ def pytest_make_collect_report(collector: pytest.Collector) -> pytest.CollectRep
     return None
 
 
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    """On Windows, skip the tests that need POSIX by their marker."""
+    if IS_WINDOWS and (posix := item.get_closest_marker("posix")):
+        pytest.skip(f"needs POSIX, for {posix.args[0]}")
+
+
 def pytest_itemcollected(item: pytest.Item) -> None:
-    """Mark the tests that are slow by their place, and skip on Windows those that need POSIX."""
+    """Mark the tests that are slow by their place."""
     for marker, places in MARKED_BY_PLACE.items():
         if item.nodeid.startswith(places) and not item.nodeid.startswith(WORTH_THE_WAIT):
             item.add_marker(marker)
-    if IS_WINDOWS and (posix := item.get_closest_marker("posix")):
-        item.add_marker(pytest.mark.skip(f"needs POSIX, for {posix.args[0]}"))
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:

@@ -212,10 +212,10 @@ def test_the_command_line_starts_without_anything_heavy() -> None:
 
 
 def test_a_short_run_imports_only_what_it_needs(tmp_path: Path) -> None:
-    unneeded = {"rich", "loky", "multiprocessing", "flask", "plotly", "jinja2"}
+    unneeded = {"rich", "loky", "flask", "plotly", "jinja2"}
     unneeded |= {"ringscope.history.properties", "ringscope.simulation.hosts.node_host", "tarfile"}
     if not not_built(usual_calls()):
-        unneeded.add("numba")
+        unneeded |= {"numba", "multiprocessing"}  # the one imports the other
     program = (
         "import sys, ringscope.cli; ringscope.cli.main(['run', 'read'], standalone_mode=False);"
         "print(*sys.modules)"

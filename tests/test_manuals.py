@@ -40,6 +40,7 @@ def test_generated_parts_are_up_to_date() -> None:
     ],
     ids=str,
 )
+@pytest.mark.posix("bash")
 def test_examples_print_what_is_shown(page: Path) -> None:
     if "tests/cpp/solution -->" in TEXTS[page] and not any(map(shutil.which, ("g++", "clang++"))):
         pytest.skip("needs a C++ compiler")
@@ -54,6 +55,7 @@ def test_the_manual_gives_the_range_and_the_default_of_the_rules() -> None:
     assert listed == [str(number) for number in RULES]
 
 
+@pytest.mark.posix("bash")
 def test_a_stale_output_is_renewed_and_a_failing_example_is_noticed() -> None:
     page = (
         "<!-- file a -->\n```text\n1\n2\n3\n```\n"

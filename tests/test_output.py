@@ -220,6 +220,7 @@ def test_the_table_of_any_sweep_may_be_replaced(tmp_path: Path, measure: str) ->
     check_output(tmp_path / "found", "csv")
 
 
+@pytest.mark.posix("the sandbox")
 def test_logs_of_programs_do_not_replace_notes(shell: Shell) -> None:
     Path("ann").mkdir()
     for name in ("Makefile", "MP2Node.cpp", "read.log"):

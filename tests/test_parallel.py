@@ -109,13 +109,21 @@ except Mistake as error: print(error)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("how", "last"), [("Ctrl-C", "stopped\n"), ("kill", "")])
+@pytest.mark.parametrize(
+    ("how", "last"),
+    [
+        pytest.param(
+            "Ctrl-C", "stopped\n", marks=pytest.mark.posix("a signal to a group of processes")
+        ),
+        ("kill", ""),
+    ],
+)
 def test_a_sweep_that_is_stopped_leaves_no_process(tmp_path, how, last):
     lines = """
-import signal
+import threading
 def RESULT():
     print("busy", flush=True)
-    signal.pause()
+    threading.Event().wait()
 try: sweep(100)
 except KeyboardInterrupt: print("stopped")
 """
@@ -149,6 +157,7 @@ def test_a_pool_ends_at_once_whatever_the_size_of_its_tasks(tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.posix("a signal that kills")
 def test_a_process_that_dies_fails_the_tasks_and_says_how():
     with ProcessPool(1) as pool:
         futures = [pool.submit(signal.raise_signal, signal.SIGKILL), pool.submit(int)]

@@ -16,7 +16,8 @@ from tests.browser.workbench import (
     selected,
     visit,
 )
-from tests.cli.test_grade_program import BROKEN, needs_make
+from tests.cli.test_grade_program import BROKEN
+from tests.grader.programs.conftest import NEEDS_MAKE
 
 from ringscope.benchmarks.browser import serving
 from ringscope.exports.debug_log import DebugLog
@@ -257,7 +258,7 @@ def test_files_that_cannot_be_graded_are_rejected_with_a_reason(
     expect(page.locator("[data-peer]")).to_have_count(10)
 
 
-@needs_make
+@NEEDS_MAKE
 @pytest.mark.usefixtures("patience")
 def test_a_zip_of_zips_is_built_if_it_has_programs_and_else_read_for_logs(
     browser: Browser, tmp_path: Path, student: Logs

@@ -13,7 +13,8 @@ from io import StringIO
 from pathlib import Path
 
 import pytest
-from tests.cli.test_grade_program import GOLDEN, hand_in, needs_make, rows
+from tests.cli.test_grade_program import GOLDEN, hand_in, rows
+from tests.grader.programs.conftest import NEEDS_MAKE
 from tests.grader.programs.test_classes import CANVAS, MOODLE
 from tests.intake.forms import written
 
@@ -21,7 +22,7 @@ from ringscope.grader import BookFolder
 from ringscope.grader.reports.formats import csv_cell
 from ringscope.testcases import NODES_DIR
 
-pytestmark = needs_make
+pytestmark = NEEDS_MAKE
 ONCE = "grade-program", "class", "--runs", "1"
 
 

@@ -13,14 +13,14 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 from tests.cli.conftest import Invoke
-from tests.grader.programs.conftest import MAKEFILE, PERFECT
+from tests.grader.programs.conftest import MAKEFILE, NEEDS_MAKE, PERFECT
+from tests.intake.forms import zipped
 
 from ringscope.cli import main
 from ringscope.scenario import COURSE_SCENARIOS
 from ringscope.testcases import NODES_DIR
 
 GOLDEN = Path(__file__).parent.parent / "golden"
-needs_make = pytest.mark.skipif(shutil.which("make") is None, reason="make is not installed")
 
 
 @pytest.fixture
@@ -39,7 +39,7 @@ def hand_in(name: str, script: str = PERFECT, makefile: str = MAKEFILE) -> None:
 
 
 @pytest.mark.slow
-@needs_make
+@NEEDS_MAKE
 def test_a_good_program_passes(invoke: Invoke) -> None:
     hand_in("ann")
     result = invoke("class/ann", "--runs", "1")
@@ -50,7 +50,7 @@ def test_a_good_program_passes(invoke: Invoke) -> None:
 
 
 @pytest.mark.slow
-@needs_make
+@NEEDS_MAKE
 def test_a_page_with_lost_points_says_how_to_watch_the_program(invoke: Invoke) -> None:
     hand_in("ann")
     hand_in("bob", "case $1 in *update*) exit 3;; esac\n" + PERFECT)
@@ -61,7 +61,7 @@ def test_a_page_with_lost_points_says_how_to_watch_the_program(invoke: Invoke) -
 
 
 @pytest.mark.slow
-@needs_make
+@NEEDS_MAKE
 def test_a_class_is_summed_up(invoke: Invoke) -> None:
     hand_in("ann")
     hand_in("bob", 'case $1 in *read*) echo "[bold]gone" >&2; exit 3;; esac\n' + PERFECT)
@@ -78,7 +78,7 @@ def test_a_class_is_summed_up(invoke: Invoke) -> None:
     )
 
 
-@needs_make
+@NEEDS_MAKE
 @pytest.mark.slow
 @pytest.mark.parametrize(("options", "runs"), [((), "1 run"), (("--runs", "2"), "2 runs")])
 def test_runs_are_left_out_of_a_book_only_if_no_number_is_given(
@@ -91,7 +91,7 @@ def test_runs_are_left_out_of_a_book_only_if_no_number_is_given(
 
 
 @pytest.mark.slow
-@needs_make
+@NEEDS_MAKE
 def test_json_has_a_line_for_each_submission(invoke: Invoke) -> None:
     hand_in("ann", PERFECT + "kill -SEGV $$\n")
     hand_in("bob", makefile="all:\n\techo no; exit 1\nclean:\n")
@@ -124,7 +124,7 @@ def test_json_has_a_line_for_each_submission(invoke: Invoke) -> None:
     assert Path("kept/ann/create.log").read_bytes() == (GOLDEN / "create.log").read_bytes()
 
 
-@needs_make
+@NEEDS_MAKE
 def test_the_kind_can_be_given(invoke: Invoke) -> None:
     hand_in("ann")
     result = invoke("class/ann", "--runs", "1", "--kind", "mp1")
@@ -132,7 +132,7 @@ def test_the_kind_can_be_given(invoke: Invoke) -> None:
     assert "ann (MP1): pass" in result.output
 
 
-@needs_make
+@NEEDS_MAKE
 @pytest.mark.parametrize(
     ("arguments", "complaint"),
     [
@@ -197,7 +197,7 @@ def rows(*columns: str) -> list[tuple[str, ...]]:
     return [tuple(row[column] for column in columns) for row in table]
 
 
-@needs_make
+@NEEDS_MAKE
 @pytest.mark.slow
 def test_a_download_becomes_a_grade_book_and_only_changes_are_regraded(invoke: Invoke) -> None:
     hand_in("Ann Lee_11_assignsubmission_file_/mp1")
@@ -232,7 +232,7 @@ def test_a_download_becomes_a_grade_book_and_only_changes_are_regraded(invoke: I
 
 
 @pytest.mark.slow
-@needs_make
+@NEEDS_MAKE
 def test_the_results_of_unchanged_submissions_may_be_read_at_once(invoke: Invoke) -> None:
     for number in range(6):
         hand_in(f"student{number}")
@@ -245,7 +245,7 @@ def test_the_results_of_unchanged_submissions_may_be_read_at_once(invoke: Invoke
         assert "6 unchanged" in done.stdout + done.stderr, done.returncode
 
 
-@needs_make
+@NEEDS_MAKE
 def test_a_solution_in_the_skeleton_is_not_graded_for_a_student(invoke: Invoke) -> None:
     hand_in("staff")
     Path("MP1Node.cpp").touch()
@@ -259,7 +259,7 @@ def test_a_solution_in_the_skeleton_is_not_graded_for_a_student(invoke: Invoke) 
 
 
 @pytest.mark.slow
-@needs_make
+@NEEDS_MAKE
 def test_platforms_get_the_error_of_the_compiler(invoke: Invoke) -> None:
     hand_in("ann", makefile=BROKEN)
     results = json.loads(invoke("class", "--format", "prairielearn").output)
@@ -269,7 +269,7 @@ def test_platforms_get_the_error_of_the_compiler(invoke: Invoke) -> None:
     assert report == '::notice title=Autograding report::{"totalPoints":0,"maxPoints":90}'
 
 
-@needs_make
+@NEEDS_MAKE
 @pytest.mark.parametrize(("file", "text", "complaint"), [
     ("secret.conf", "MAX_NNB: 10\nCRUD_TEST: READ\nAT 9 FAIL 2", "add nodes = true"),
     ("secret.conf", "MAX_NNB: 10\nCRUD_TEST: READ\nKEYS: 5", "add nodes = true"),
@@ -286,7 +286,7 @@ def test_own_tests_that_would_not_run_as_written_are_refused(
     assert (result.exit_code, complaint in result.output) == (2, True), result.output
 
 
-@needs_make
+@NEEDS_MAKE
 @pytest.mark.slow
 def test_nodes_are_graded_like_programs(invoke: Invoke) -> None:
     Path("class").mkdir()
@@ -302,7 +302,18 @@ def test_nodes_are_graded_like_programs(invoke: Invoke) -> None:
     assert "bob.py:1: ZeroDivisionError" in bob[2]
 
 
-@needs_make
+@pytest.mark.usefixtures("invoke")  # for its folder
+def test_an_autograder_has_the_names_that_windows_forbids_or_confuses() -> None:
+    names = ["MP1Node.cpp", "Makefile", "Member.h", "aux.h", "member.h", "why?.txt"]
+    Path("staff.zip").write_bytes(zipped({name: name for name in names}))
+    assert CliRunner().invoke(main, ["autograder", "--skeleton", "staff.zip"]).exit_code == 0
+    with zipfile.ZipFile("autograder.zip") as package:
+        own = [one for one in package.namelist() if one.startswith("skeleton/")]
+        assert [package.read(one).decode() for one in own] == names
+        assert b"\r" not in package.read("grade.sh") + package.read("requirements.txt")
+
+
+@NEEDS_MAKE
 @pytest.mark.slow
 @pytest.mark.usefixtures("invoke")  # for its folder
 def test_the_autograder_grades_with_only_its_own_files_and_requirements() -> None:
@@ -332,7 +343,7 @@ def test_the_autograder_grades_with_only_its_own_files_and_requirements() -> Non
     assert "The log is empty" not in Path("book/students/submission.html").read_text()
 
 
-@needs_make
+@NEEDS_MAKE
 @pytest.mark.slow
 def test_a_node_has_its_helpers_and_earns_nothing_by_shared_state(invoke: Invoke) -> None:
     node = (

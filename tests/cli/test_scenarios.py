@@ -66,13 +66,14 @@ def test_this_machine_has_memory_or_keeps_it_secret() -> None:
 
 
 @pytest.mark.parametrize("error", [AttributeError, OSError, ValueError])
+@pytest.mark.posix("os.sysconf")
 def test_a_system_that_does_not_tell_is_no_trouble(
     error: type[Exception], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def sysconf(_: str) -> int:
         raise error
 
-    monkeypatch.setattr(os, "sysconf", sysconf, raising=False)
+    monkeypatch.setattr(os, "sysconf", sysconf)
     assert scenarios.physical_memory() is None
 
 

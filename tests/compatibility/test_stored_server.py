@@ -3,7 +3,6 @@
 import gzip
 import os
 import shutil
-import signal
 import sqlite3
 import subprocess
 import sys
@@ -14,12 +13,13 @@ from typing import Any
 import pytest
 from flask.testing import FlaskClient
 from tests.compatibility.test_stored import RELEASE_0_6
-from tests.server.conftest import application
+from tests.server.conftest import KILL, application
 
 from ringscope.scenario.rules import RULES
 from ringscope.server.storage.open_database import CannotOpenError, open_database
 from ringscope.server.storage.schema import MIGRATIONS
 from ringscope.server.web.factory import Config
+from ringscope.system import IS_WINDOWS
 
 STORED, EXPECTED = RELEASE_0_6.folder, RELEASE_0_6.expected
 
@@ -121,13 +121,13 @@ def test_so_it_does_in_a_release_with_other_rules(folder: Path) -> None:
 
 
 KILLED = """
-import os, signal, sys
+import os, sys
 from pathlib import Path
 from ringscope.server.storage import open_database, schema
 
 def killed(database):
     database.write("DELETE FROM runs")
-    os.kill(os.getpid(), signal.SIGKILL)
+    os.kill(os.getpid(), int(sys.argv[2]))
 
 schema.MIGRATIONS[max(schema.MIGRATIONS) + 1] = killed
 open_database.open_database(Path(sys.argv[1]))
@@ -136,8 +136,8 @@ open_database.open_database(Path(sys.argv[1]))
 
 @pytest.mark.slow
 def test_a_migration_that_is_killed_loses_nothing(folder: Path) -> None:
-    command = [sys.executable, "-c", KILLED, str(folder)]
-    assert subprocess.run(command, env=os.environ).returncode == -signal.SIGKILL
+    command = [sys.executable, "-c", KILLED, str(folder), str(int(KILL))]
+    assert subprocess.run(command, env=os.environ).returncode == (KILL if IS_WINDOWS else -KILL)
     [copy] = folder.glob("*.before-*")
     with closing(sqlite3.connect(copy)) as file:
         assert file.execute("SELECT count(*) FROM runs").fetchone() == (len(EXPECTED["runs"]),)

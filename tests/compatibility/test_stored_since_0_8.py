@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from tests.cli.test_grade_program import needs_make
 from tests.compatibility.store import PHONES, write_class
 from tests.compatibility.test_stored import since_0_8, since_0_9
 from tests.compatibility.test_stored_server import as_then, check_all, seen
+from tests.grader.programs.conftest import NEEDS_MAKE
 from tests.server.conftest import application
 
 from ringscope.cli import main
@@ -89,7 +89,7 @@ def test_a_server_keeps_the_grades_of_a_class(release, folder):
 
 
 @pytest.mark.slow
-@needs_make
+@NEEDS_MAKE
 @since_0_8
 def test_a_grade_book_is_continued(release, tmp_path):
     book = shutil.copytree(release.folder / "book", tmp_path / "book")

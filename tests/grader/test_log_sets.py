@@ -36,7 +36,7 @@ def found(path: Path, conf: str | None = None) -> list[tuple[str, str | None, li
     scenario = None if conf is None else load_scenario(shipped()[conf])
     return [
         (
-            one.path.removeprefix(str(path)).lstrip("/"),
+            one.path.removeprefix(path.as_posix()).lstrip("/"),
             one.kind,
             [one.problem] if one.problem else list(one.logs),
         )

@@ -8,7 +8,6 @@ import pytest
 
 from ringscope.benchmarks.measure import QUICK
 from ringscope.benchmarks.planted import BUGS, SOUND, planted_scenario
-from ringscope.benchmarks.suite import run_suite
 from ringscope.hunting import RandomSchedules, search
 from ringscope.hunting.guarantees import first_violation
 from ringscope.scenario.with_node import parse_with_node
@@ -56,7 +55,10 @@ def test_a_sound_node_raises_no_alarm(node, schedules):
 
 
 @pytest.mark.slow
+@pytest.mark.posix("the benchmarks")
 def test_the_benchmark_counts_a_bug_that_it_gives_up_on_as_missed():
+    from ringscope.benchmarks.suite import run_suite
+
     results = run_suite(["bugs"], replace(QUICK, repeats=1, bugs=1, bug_seconds=0))
     assert [(one.name, one.median, one.met) for one in results.figures] == [
         ("bug.raft-figure-8", 0, None),

@@ -30,10 +30,13 @@ from ringscope.server.web.factory import Config
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.snapshot import Snapshot
 from ringscope.site.browser.workers import InlineWorkerPool
+from ringscope.system import IS_WINDOWS
 
 SMALL = "MAX_NNB: 4\nTICKS: 60\n"
 #: Seconds that anything real may take, however slow or busy the machine is.
 PATIENCE = 120
+#: Ends a process without its having a say.
+KILL = signal.SIGTERM if IS_WINDOWS else signal.SIGKILL
 
 
 class VirtualTime:
@@ -135,8 +138,12 @@ def full_disk() -> Iterator[None]:
 
 def kill(process: int) -> None:
     """Kill a child process and wait for its end, without telling `subprocess`."""
-    os.kill(process, signal.SIGKILL)
-    if hasattr(os, "waitid"):
+    os.kill(process, KILL)
+    if IS_WINDOWS:
+        from ringscope.system.win32 import wait_for_process
+
+        wait_for_process(process)
+    elif hasattr(os, "waitid"):
         os.waitid(os.P_PID, process, os.WEXITED | os.WNOWAIT)
     else:  # on macOS before Python 3.13
         while b"Z" not in subprocess.check_output(["ps", "-o", "stat=", "-p", str(process)]):
@@ -234,7 +241,7 @@ def serving(instance: Path, *options: str, python: str = sys.executable) -> Iter
     try:
         yield server
     finally:
-        server.stop(signal.SIGKILL)
+        server.stop(KILL)
 
 
 @pytest.fixture(scope="session")

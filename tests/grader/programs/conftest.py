@@ -8,6 +8,7 @@ import pytest
 
 from ringscope.grader.programs.sandbox import Sandboxes, SandboxLimits
 from ringscope.scenario import COURSE_SCENARIOS
+from ringscope.system import IS_WINDOWS
 
 GOLDEN = Path(__file__).parents[2] / "golden"
 MAKEFILE = (
@@ -17,21 +18,25 @@ MAKEFILE = (
 PERFECT = 'name=${1##*/}\ncat "golden/${name%.conf}.log" > dbg.log\n'
 #: Limits that are just enough for a shell script.
 LIMITS = SandboxLimits(cpu=10, wall=60, memory=1 << 30, output=1 << 20, space=8 << 20, processes=16)
+NEEDS_MAKE = (
+    pytest.mark.posix("the sandbox")
+    if IS_WINDOWS or shutil.which("make")
+    else pytest.mark.skip("make is not installed")
+)
 
 #: Creates a submission with a name, script, Makefile and source file; returns its folder.
 MakeSubmission = Callable[..., Path]
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    if shutil.which("make") is None:
-        for item in items:
-            if "needs_make" in item.fixturenames:  # type: ignore[attr-defined]
-                item.add_marker(pytest.mark.skip(reason="make is not installed"))
+    for item in items:
+        if "needs_make" in item.fixturenames:  # type: ignore[attr-defined]
+            item.add_marker(NEEDS_MAKE)
 
 
 @pytest.fixture
 def needs_make() -> None:
-    """Skip the test if make is not installed; see `pytest_collection_modifyitems`."""
+    """Skip the test where make cannot be used; see `pytest_collection_modifyitems`."""
 
 
 @pytest.fixture

@@ -160,6 +160,7 @@ def test_only_submitted_files_replace_those_of_the_skeleton(tmp_path: Path) -> N
     assert found == {"Makefile": "of skeleton", "MP1Node.cpp": "of ann", "Log.cpp": "of skeleton"}
 
 
+@pytest.mark.posix("symbolic links and named pipes")
 def test_only_plain_files_within_the_folder_are_copied(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -23,6 +23,7 @@ from ringscope.nodes.loading.code import LOADED
 from ringscope.server.limits import MAX_LOCAL_NODES
 from ringscope.server.web.auth import parse_site
 from ringscope.server.web.factory import Config
+from ringscope.system.files import move_over
 
 SOURCE = '''"""Has a mood."""
 from ringscope import Node
@@ -54,7 +55,7 @@ def served(file: Path) -> Iterator[FlaskClient]:
 def save(file: Path, old: str, new: str) -> None:
     draft = file.with_suffix(".tmp")
     draft.write_text(file.read_text(encoding="utf-8").replace(old, new), encoding="utf-8")
-    draft.replace(file)
+    move_over(draft, file)  # as an editor does: the server may be looking at it just now
 
 
 def start(client: FlaskClient, **fields: object) -> Any:

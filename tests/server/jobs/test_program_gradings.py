@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 from flask.testing import FlaskClient
-from tests.cli.test_grade_program import BROKEN, needs_make
-from tests.grader.programs.conftest import GOLDEN, MAKEFILE
+from tests.cli.test_grade_program import BROKEN
+from tests.grader.programs.conftest import GOLDEN, MAKEFILE, NEEDS_MAKE
 from tests.server.conftest import application
 
 from ringscope.server.limits import ServerLimits
@@ -48,7 +48,7 @@ def test_a_server_runs_no_program_unless_it_is_told_to(shared_client: FlaskClien
         assert (answer.status_code, "--grade-programs" in answer.text) == (422, True)
 
 
-@needs_make
+@NEEDS_MAKE
 @pytest.mark.slow
 def test_one_request_grades_a_class_and_no_page_leads_to_the_others(client: FlaskClient) -> None:
     answer = client.post("/api/grade-program/progress.jsonl?runs=1", data=form(file=CLASS))
@@ -102,7 +102,7 @@ def test_staff_get_a_place_when_guests_have_all(tmp_path: Path, kind: str) -> No
             workers.start(kind)
 
 
-@needs_make
+@NEEDS_MAKE
 @pytest.mark.slow
 def test_a_download_is_accounted_for_and_goes_back_to_canvas(client: FlaskClient) -> None:
     files = {"bob_102_902_Makefile": BROKEN, "bob_102_903_MP2Node.cpp": "", "notes.txt": ""}
@@ -120,7 +120,7 @@ def test_a_download_is_accounted_for_and_goes_back_to_canvas(client: FlaskClient
     assert "Cy" not in client.get(f"/api/grade-log/{grading['sets'][0]['page']}").text
 
 
-@needs_make
+@NEEDS_MAKE
 @pytest.mark.slow
 def test_programs_logs_and_corrections_are_one_table(client: FlaskClient) -> None:
     files = {"bob_102_902_Makefile": BROKEN, "bob_102_903_MP2Node.cpp": ""}
@@ -177,7 +177,7 @@ def test_a_server_removes_the_uploads_that_it_left_when_killed(
         assert [path.name for path in tmp_path.glob("ringscope-*")] == ["ringscope-of-another"]
 
 
-@needs_make
+@NEEDS_MAKE
 @pytest.mark.slow
 def test_a_store_without_an_mp1_gets_that_of_the_staff(client: FlaskClient) -> None:
     own = {name: text for name, text in CLASS.items() if name.startswith("Ann")}

@@ -224,7 +224,7 @@ def test_other_users_cannot_read_the_database(tmp_path: Path) -> None:
 
 def test_an_unusable_folder_is_named_in_the_error(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
-    with pytest.raises(OSError) as refused:  # noqa: PT011  its words are the system's
+    with pytest.raises(FileExistsError) as refused:
         (tmp_path / "file").mkdir()
     said = f"the folder {tmp_path / 'file'} cannot be written ({refused.value.strerror})"
     with pytest.raises(CannotOpenError, match=re.escape(said)):

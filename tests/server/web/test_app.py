@@ -60,10 +60,12 @@ def test_a_folder_in_use_is_one_clear_sentence(server: Server) -> None:
 @pytest.mark.slow
 def test_an_unusable_folder_is_one_clear_sentence(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
+    with pytest.raises(FileExistsError) as refused:
+        (tmp_path / "file").mkdir()
     ended = serve(tmp_path / "file", "127.0.0.1", "0")
     assert ended.returncode == 2
     assert ended.stderr == (
-        f"ringscope: the folder {tmp_path}/file cannot be written (File exists); "
+        f"ringscope: the folder {tmp_path / 'file'} cannot be written ({refused.value.strerror}); "
         "allow the server to write there or add --instance FOLDER\n"
     )
 
@@ -85,6 +87,7 @@ def test_a_token_that_no_header_can_carry_is_rejected(tmp_path: Path, token: str
 
 
 @pytest.mark.slow
+@pytest.mark.posix("a signal to another process")
 def test_it_stops_cleanly(tmp_path: Path) -> None:
     with serving(tmp_path / "instance") as server:
         assert requests.get(f"{server.url}/api/health", timeout=PATIENCE).json()["status"] == "ok"
@@ -93,6 +96,7 @@ def test_it_stops_cleanly(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.posix("a signal to another process")
 def test_it_stops_cleanly_while_a_run_advances(tmp_path: Path) -> None:
     with serving(tmp_path / "instance") as server:
         body = {"text": "MAX_NNB: 100\nTICKS: 10000\n", "speed": 0}

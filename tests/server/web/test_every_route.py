@@ -13,16 +13,15 @@ from itertools import count
 import pytest
 import schemathesis
 from schemathesis.specs.openapi import checks
-from tests.cli.test_grade_program import needs_make
 from tests.compatibility.store import OWN, PHONES, QUESTION, ROOT
+from tests.grader.programs.conftest import NEEDS_MAKE
 from tests.server.conftest import PATIENCE, application
 
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
 from ringscope.server.web.openapi import openapi
+from ringscope.system import IS_WINDOWS
 from ringscope.testcases import TESTCASES_DIR
-
-pytestmark = needs_make
 
 DOCUMENT = openapi()
 ROUTES = [(method.upper(), path) for path, one in DOCUMENT["paths"].items() for method in one]
@@ -168,7 +167,7 @@ class Made:
 def made(tmp_path_factory):
     folder = tmp_path_factory.mktemp("routes")
     node = shutil.copy(TESTCASES_DIR / "nodes/skeletons/detector.py", folder / "detector.py")
-    limits = ServerLimits(grades_programs=True, program_isolation=False, hunts=9)
+    limits = ServerLimits(grades_programs=not IS_WINDOWS, program_isolation=False, hunts=9)
     with application(Config(folder / "instance", limits=limits, files=(node,))) as client:
         yield Made(client)
 
@@ -205,7 +204,10 @@ def chosen(names, required, special):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("method", "path"), ROUTES)
+@pytest.mark.parametrize(
+    ("method", "path"),
+    [pytest.param(*one, marks=NEEDS_MAKE if "grade-program" in one[1] else ()) for one in ROUTES],
+)
 def test_a_valid_request_succeeds_as_documented(made, schema, method, path):
     operation = DOCUMENT["paths"][path][method.lower()]
     bodies = operation.get("requestBody", {}).get("content", {})

@@ -1,8 +1,6 @@
 """Socket.IO with real clients against a real server process."""
 
 import json
-import os
-import signal
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -280,7 +278,7 @@ def test_after_kill_9_all_runs_are_restored(tmp_path: Path) -> None:
         viewer.send("watch", run=going)
         while viewer.receive("frame")["snapshot"]["tick"] < 2000:
             pass
-        os.kill(server.process.pid, signal.SIGKILL)
+        server.process.kill()
         server.process.wait(PATIENCE)
     with serving(tmp_path / "instance") as server, viewing(server.url) as viewer:
         listed = requests.get(f"{server.url}/api/runs", timeout=PATIENCE).json()
