@@ -196,7 +196,7 @@ def test_another_process_resumes_an_unchanged_measure(tmp_path: Path) -> None:
         )
         for seed in "12"
     ]
-    assert printed == [b"measured 6\n", b""]
+    assert [one.splitlines() for one in printed] == [[b"measured 6"], []]
 
 
 @pytest.mark.slow

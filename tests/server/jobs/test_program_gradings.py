@@ -164,6 +164,7 @@ def test_staff_choose_the_column_and_correct_a_class_of_logs(client: FlaskClient
 
 
 @pytest.mark.slow
+@pytest.mark.posix("the sandbox")
 def test_a_server_removes_the_uploads_that_it_left_when_killed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
