@@ -248,7 +248,7 @@ def page() -> None:
     if is_stale(PAGE, VENV / "pyvenv.cfg", *filter(Path.is_file, in_frontend())):
         print("Building the page ...", flush=True)
         call("npm", "run", "--silent", "build", cwd=FRONTEND)
-        PAGE.touch()
+        os.utime(PAGE)
 
 
 def setup() -> None:

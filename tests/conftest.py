@@ -57,8 +57,9 @@ WORTH_THE_WAIT = (
 )
 #: A test of over a second is to be marked.  With more workers than cores, it takes up to two.
 SLOW_SECONDS = 2
-#: These mostly wait for a run that plays in real time.  At the end they would leave the cores idle.
-JOURNEYS = ("test_site.py", "test_main_job.py")
+#: These mostly wait, for a run that plays in real time or for the one Wine.  At the end they would
+#: leave the cores idle.
+JOURNEYS = ("test_site.py", "test_main_job.py", "test_under_wine.py")
 
 
 def pytest_make_collect_report(collector: pytest.Collector) -> pytest.CollectReport | None:

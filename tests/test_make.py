@@ -34,7 +34,7 @@ sys.stdin.read()
 print("Stopped.")
 """
 
-with_sh = pytest.mark.skipif(sys.platform == "win32", reason="the tools here are scripts for sh")
+with_sh = pytest.mark.posix("tools that are shell scripts")
 
 
 class Checkout:

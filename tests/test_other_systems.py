@@ -1,4 +1,4 @@
-"""What macOS and Windows do differently, imitated here."""
+"""What macOS and Git for Windows do differently, imitated here; see also tests/windows."""
 
 import os
 import re
@@ -12,6 +12,8 @@ import pytest
 import requests
 from packaging.requirements import Requirement
 from tests.server.conftest import PATIENCE, serving
+
+from ringscope.benchmarks.browser import find_chromium
 
 ROOT = Path(__file__).parents[1]
 #: Python runs this first, also in the server's workers.
@@ -32,6 +34,7 @@ os.environ["EVENTLET_HUB"] = "poll"
 
 
 @pytest.mark.slow
+@pytest.mark.posix("the limits of macOS")
 def test_a_server_grades_though_its_limits_are_refused(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -94,3 +97,14 @@ def test_git_for_windows_leaves_the_ends_of_lines_alone(tmp_path: Path) -> None:
         git = ["git", "-c", "core.autocrlf=true", *command.split()]
         subprocess.run(git, cwd=tmp_path, check=True, capture_output=True)
     assert (tmp_path / "copy/script").read_bytes() == b"true\n"
+
+
+def test_edge_is_found_where_windows_has_it(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (edge := tmp_path / "Microsoft/Edge/Application/msedge.exe").parent.mkdir(parents=True)
+    edge.touch(0o755)
+    for name in "PATH", "PROGRAMFILES", "PROGRAMFILES(X86)", "LOCALAPPDATA":
+        monkeypatch.setenv(name, str(tmp_path if "X86" in name else tmp_path / "nothing"))
+    monkeypatch.delenv("RINGSCOPE_CHROMIUM", raising=False)
+    assert find_chromium() == str(edge)
