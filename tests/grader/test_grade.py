@@ -1,6 +1,5 @@
 """The grade of a log set: missing and damaged logs, notes, and both rubrics."""
 
-import signal
 import time
 from io import BytesIO
 from typing import BinaryIO
@@ -183,7 +182,6 @@ def test_a_set_with_a_problem_keeps_it() -> None:
     assert (grade.path, grade.kind, grade.problem) == ("bob", None, "there are no logs in it")
 
 
-@pytest.mark.skipif(not hasattr(signal, "SIGALRM"), reason="this system has no alarms")
 def test_a_key_that_is_an_endless_expression_exceeds_the_time_limit() -> None:
     key = "\\(a*\\)*\\(a*\\)*b"
     create = f" 1.0.0.0:0 [9] CREATE OPERATION KEY: {key} VALUE: v at time: 9\n"

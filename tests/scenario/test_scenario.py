@@ -17,6 +17,7 @@ from ringscope.scenario.scenario import (
     shipped,
 )
 from ringscope.scenario.settings import MAX_PEERS
+from ringscope.system import IS_WINDOWS
 from ringscope.testcases import COURSE_SCENARIOS
 
 TEN = "MAX_NNB: 10\n"
@@ -309,7 +310,8 @@ def test_files_that_cannot_be_read(tmp_path: Path) -> None:
     assert "does not exist" in refusal(tmp_path / "no folder" / "x.conf")
     (tmp_path / "big.conf").write_bytes(b"#" * (MAX_FILE + 1))
     assert f"larger than {MAX_FILE:,} bytes" in refusal(tmp_path / "big.conf")
-    assert "cannot be read" in refusal(tmp_path / ("x" * 300 + ".conf"))
+    forbidden = "why?.conf" if IS_WINDOWS else "x" * 300 + ".conf"
+    assert "cannot be read" in refusal(tmp_path / forbidden)
 
 
 def test_a_loaded_scenario_is_named_after_its_file(tmp_path: Path) -> None:

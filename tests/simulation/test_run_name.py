@@ -10,6 +10,7 @@ from tests.cli.conftest import invoke as invoke
 import ringscope as rs
 from ringscope.course.campaign import scenarios_to_grade
 from ringscope.simulation.run_name import RunName
+from ringscope.system import IS_WINDOWS
 from ringscope.testcases import NODES_DIR, look_up, shipped, shipped_scenario
 
 SMALL = "MAX_NNB: 3\nTICKS: 30\n"
@@ -85,14 +86,18 @@ def test_a_command_has_the_whole_name(file, invoke):
     write(file)
     shutil.copy(NODES_DIR / "store.py", "my store.py")
     name = RunName.parse(file, "my store.py", membership="all_to_all", seed=0)
-    assert f"run {name.inputs.run_id}" in invoke(*shlex.split(name.command("run"))[1:]).stdout
+    command = name.command("run")
+    if IS_WINDOWS:  # PowerShell doubles a quote within quotes
+        command = command.replace("''", r"'\''")
+    assert f"run {name.inputs.run_id}" in invoke(*shlex.split(command)[1:]).stdout
 
 
 @pytest.mark.parametrize(
     "command",
     [
         "run read", "grade", "grade store", "verify read", "hunt", "why read --failed",
-        "export read --format conf", "sweep read --measure traffic", "debug read --debugger none",
+        "export read --format conf", "sweep read --measure traffic",
+        pytest.param("debug read --debugger none", marks=pytest.mark.posix("C++")),
     ],
 )  # fmt: skip
 def test_every_command_refuses_an_unknown_membership(command, invoke):

@@ -52,7 +52,7 @@ def test_powershell_reads_back_each_word():
     assert json.loads(subprocess.check_output(map(os.fsdecode, command))) == WORDS
 
 
-@pytest.mark.skipif(shell.IS_WINDOWS, reason="Windows has no sh")
+@pytest.mark.posix("sh")
 def test_sh_reads_back_each_word():
     line = shell.command_line([sys.executable, "-c", ARGUMENTS, *WORDS])
     assert json.loads(subprocess.check_output(["sh", "-c", line])) == WORDS
