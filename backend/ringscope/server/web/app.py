@@ -70,11 +70,6 @@ def serve(
     """
     if (grade_programs or guest_programs) and (refusal := missing_posix("grading programs")):
         _exit(refusal)
-    if (public_url or not is_loopback(host)) and lacks_hard_limits():
-        _exit(
-            "this system does not limit the time and memory of workers, so the server is for this "
-            "machine only; leave out --host and --public-url, or use WSL or a Linux container"
-        )
     from ringscope.server.web.eventlet_server import EventletServer
 
     if not is_loopback(host) and not token:
@@ -84,6 +79,11 @@ def serve(
         )
     if token is not None and not is_valid_token(token):
         _exit("the token must be plain ASCII without blanks around it, or no request could send it")
+    if (public_url or not is_loopback(host)) and lacks_hard_limits():
+        _exit(
+            "this system does not limit the time and memory of workers, so the server is for this "
+            "machine only; leave out --host and --public-url, or use WSL or a Linux container"
+        )
     try:
         public = parse_site(public_url) if public_url else None
         embedders = tuple(url if url == "*" else parse_site(url).origin for url in embed_from)
