@@ -3,10 +3,12 @@
 import json
 import os
 import re
+import select
 import signal
+import socket
 import sys
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 
 import pytest
@@ -136,6 +138,16 @@ def test_a_worker_grades_an_uploaded_log(server):
     assert graded["official"]["total"] == 40
 
 
+def test_silent_connections_beyond_the_limit_make_room_for_a_request(server):
+    """Else it would be answered only when they time out, and so all of them would be closed."""
+    address = "127.0.0.1", int(server.url.rpartition(":")[2])
+    with ExitStack() as stack:
+        silent = [stack.enter_context(socket.create_connection(address)) for _ in range(300)]
+        assert server.get("/health")["status"] == "ok"
+        closed = select.select(silent, [], [], 0)[0]
+    assert 100 <= len(closed) <= 110
+
+
 def test_a_search_of_the_server_finds_the_bug_of_a_python_node(server, request):
     (node := server.folder / "mine.py").write_bytes(NODE)
     request.addfinalizer(node.unlink)  # the page has other words for a user with nodes
@@ -186,6 +198,12 @@ def test_run_writes_the_same_bytes_and_ids(wine, folder):
 
 def test_grade_gives_full_marks(wine):
     assert wine.run(wine.ringscope, "grade", "--jobs", "1").count("90/90") == 2
+
+
+def test_a_sweep_on_two_workers_writes_the_same_table(wine, folder):
+    command = "sweep", "singlefailure", "--measure", "detection", "--seeds", "1-4", "--jobs", "2"
+    wine.run(wine.ringscope, *command, "--out", "windows.csv", cwd=folder)
+    assert (folder / "windows.csv").read_bytes() == on_linux(*command).encode()
 
 
 def test_a_search_on_two_workers_finds_the_same(wine, folder):

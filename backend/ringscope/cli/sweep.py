@@ -2,6 +2,7 @@
 
 import csv
 import re
+from codecs import getwriter
 from collections.abc import Mapping
 from functools import partial
 from pathlib import Path
@@ -48,7 +49,7 @@ MEASURES = (
 @click.option("--seeds", metavar="A-B", help="Seeds of each combination; default: 1-100.")
 @click.option(
     "--out",
-    type=click.File("w", lazy=True),
+    type=click.File("wb", lazy=True),
     default="-",
     help="Output file; default: standard output.",
 )
@@ -108,7 +109,7 @@ def sweep(
 
 
 def _write(out: Any, columns: list[str], rows: list[list[object]]) -> None:
-    csv.writer(out, lineterminator="\n").writerows([columns, *rows])
+    csv.writer(getwriter("utf-8")(out), lineterminator="\n").writerows([columns, *rows])
 
 
 def _values(text: str, settings: Mapping[str, "Setting"]) -> tuple[str, list[str]]:

@@ -213,8 +213,20 @@ def with_connection_info(app: Wsgi) -> Wsgi:
 
 def _disconnect(connection: Any) -> None:
     """Close a connection, also while another green thread reads or writes it."""
+    from eventlet.hubs import get_hub
+
     with suppress(OSError):
         connection.shutdown(socket.SHUT_RDWR)
+    # On Windows that does not wake the other thread, which would keep its place for a minute.
+    hub = get_hub()
+    for waiting in hub.listeners.values():
+        hub.schedule_call_global(0, _wake, waiting, connection.fileno())
+
+
+def _wake(listeners: dict[int, Any], number: int) -> None:
+    """Let the green thread that waits for a socket try it again, if one still waits."""
+    if listener := listeners.get(number):
+        listener.cb(number)
 
 
 def _terminate_when_closed() -> None:
