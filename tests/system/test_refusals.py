@@ -35,6 +35,7 @@ def on_windows(tmp_path, monkeypatch):
         "run cpp", "grade cpp", "why cpp --failed", "hunt cpp", "verify cpp",
         "debug cpp", "run read --node cpp", "run program.py", "hunt program.py",
         "grade-program cpp", "serve --grade-programs", "serve --guest-programs", "bench",
+        "new program --example",
     ],
 )  # fmt: skip
 def test_a_command_points_to_wsl(command):

@@ -7,6 +7,7 @@ from pathlib import Path
 import click
 
 from ringscope.cli.group import BadInput, main
+from ringscope.system import missing_posix
 from ringscope.system.shell import command_line
 from ringscope.testcases import NODES_DIR, TESTCASES_DIR, is_node_name, shipped_nodes
 
@@ -24,6 +25,8 @@ def new(name: str, file: Path | None, example: bool) -> None:
     FOLDER the peers, as far as it can guess them.
     """
     if name == "program":
+        if refusal := missing_posix("a program with sockets"):
+            raise BadInput(refusal)
         return _copy_program(file or Path("heartbeat")) if example else _describe_program(file)
     skeletons = {path.stem: path for path in sorted(NODES_DIR.glob("skeletons/*.py"))}
     name = name.removesuffix(".py")
@@ -64,9 +67,7 @@ def _describe_program(folder: Path | None) -> None:
     place = folder.resolve()
     # Inside the folder, a file of its name may be the program's own.
     file = Path(f"{place.name}{'-peers' * Path.cwd().is_relative_to(place)}.py")
-    is_on_this_drive = Path(place.anchor) == Path(Path.cwd().anchor)
-    way = Path(os.path.relpath(place)) if is_on_this_drive else place
-    text, guesses = guess_class(place, way.as_posix())
+    text, guesses = guess_class(place, Path(os.path.relpath(place)).as_posix())
     _write(file, text.encode(), "edit it, or remove it first")
     click.echo("Check what was guessed:")
     for one in guesses:
