@@ -4,6 +4,7 @@ import pickle
 import shutil
 import subprocess
 import sys
+from contextlib import nullcontext
 from hashlib import sha256
 from pathlib import Path
 
@@ -198,3 +199,28 @@ def test_a_class_travels_with_the_modules_that_a_notebook_has_imported(tmp_path,
     del sys.modules["my"], sys.modules["my_timing"]
     for folder in tmp_path, tmp_path.parent:  # with other versions of the files, and without any
         assert subprocess.check_output(command, input=sent, cwd=folder).split() == [b"16"]
+
+
+@pytest.mark.parametrize(
+    ("default", "text", "read", "is_refused"),
+    [
+        ("cp1252", "Grüße", "open(DATA).close()", True),
+        ("cp1252", "Grüße", "DATA.read_text()", True),
+        ("cp1252", "Grüße", "DATA.read_text('utf-8')", False),
+        ("cp1252", "Grüße", "DATA.read_bytes()", False),
+        ("cp1252", "Hello", "DATA.read_text()", False),
+        ("UTF-8", "Grüße", "DATA.read_text()", False),
+    ],
+)
+def test_data_that_a_code_page_would_misread_need_their_encoding(
+    default, text, read, is_refused, tmp_path, monkeypatch
+):
+    monkeypatch.setattr("locale.getpreferredencoding", lambda _: default)
+    head = (
+        f"from pathlib import Path\nDATA = Path(__file__).with_name('a.txt')\n{read}  # {default}"
+    )
+    node = write(tmp_path, head)
+    node.with_name("a.txt").write_text(text, "utf-8")
+    refusal = pytest.raises(rs.ScenarioError, match=r'a\.txt: .* as cp1252; add encoding="utf-8"')
+    with refusal if is_refused else nullcontext():
+        load_node(node)

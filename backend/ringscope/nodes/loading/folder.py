@@ -5,7 +5,9 @@ it computes, folders that it adds to `sys.path`, and files that it opens by way 
 """
 
 import builtins
+import codecs
 import io
+import locale
 import os
 import sys
 from collections.abc import Callable, Iterator, Sequence
@@ -113,11 +115,14 @@ class NodeFolder:
     @contextmanager
     def watching(self) -> Iterator[None]:
         """Note the files that the block reads here; then raise `MoreFiles` if any is new."""
-        plain, opened = io.open, list[Path]()
+        plain, opened, without_encoding = io.open, list[Path](), set[Path]()
 
         def noting(file: Any, mode: str = "r", *arguments: Any, **options: Any) -> Any:
             if isinstance(file, str | os.PathLike) and not {*"wax+"} & {*mode}:
                 opened.append(Path(os.path.normpath(file)))
+                encoding = options.get("encoding", arguments[1] if len(arguments) > 1 else None)
+                if "b" not in mode and encoding in (None, "locale"):
+                    without_encoding.add(opened[-1])
             return plain(file, mode, *arguments, **options)
 
         before = builtins.open
@@ -128,6 +133,8 @@ class NodeFolder:
             builtins.open, io.open = before, plain
             own = [one for one in opened if one.is_absolute() and self._is_near(one)]
             self._looked_at.update(own)
+        for path in without_encoding.intersection(own):
+            _check_default_encoding(path, self._data.get(path.as_posix(), b""))
         known = {*self._data, *self.outline.modules}
         if new := [one for one in own if one.is_file() and one.as_posix() not in known]:
             for path in new:
@@ -160,6 +167,16 @@ class NodeFolder:
     def _text(self, path: str) -> str:
         self._looked_at.add(Path(path))
         return self._read(self._path if path == self._main else Path(path))
+
+
+def _check_default_encoding(path: Path, content: bytes) -> None:
+    """Refuse a file that a node would read as other text here than elsewhere, under the same id."""
+    usual = codecs.lookup(locale.getpreferredencoding(False)).name
+    if usual != "utf-8" and not content.isascii():
+        raise ScenarioError(
+            f"{path.name}: is opened without an encoding, and this system would read it as "
+            f'{usual}; add encoding="utf-8"'
+        )
 
 
 def _absolute(entry: object) -> Path:
