@@ -59,7 +59,8 @@ def copy(tmp_path: Path) -> Path:
     copy = tmp_path / "ringscope"
     (copy / "inner").mkdir(parents=True)
     (copy / "__init__.py").touch()
-    shutil.copytree(package / "kernel", copy / "kernel", ignore=shutil.ignore_patterns("_built*"))
+    for part in "kernel", "system":
+        shutil.copytree(package / part, copy / part, ignore=shutil.ignore_patterns("_built*"))
     (copy / "inner" / "caller.py").write_text(
         CALLER.replace("from called", "from ringscope.inner.called")
     )
