@@ -61,8 +61,8 @@ def on_linux(*words, **options):
 
 
 class Server:
-    def __init__(self, program, folder: Path) -> None:
-        self.program, self.folder = program, folder
+    def __init__(self, program) -> None:
+        self.program = program
         greeting = program.process.stdout.readline()
         found = re.search(r"http://[^/\s]+", greeting)
         assert found, greeting
@@ -98,7 +98,7 @@ def serving(wine, folder):
     with wine.started(*command, cwd=folder) as program, ThreadPoolExecutor(1) as thread:
         errors = thread.submit(program.process.stderr.read)
         try:
-            yield Server(program, folder)
+            yield Server(program)
         finally:
             program.kill()
             assert errors.result(PATIENCE) == ""
@@ -148,16 +148,13 @@ def test_silent_connections_beyond_the_limit_make_room_for_a_request(server):
     assert 100 <= len(closed) <= 110
 
 
-def test_a_search_of_the_server_finds_the_bug_of_a_python_node(server, request):
-    (node := server.folder / "mine.py").write_bytes(NODE)
-    request.addfinalizer(node.unlink)  # the page has other words for a user with nodes
-    hunt = server.search_until(lambda hunt: hunt["findings"], scenario="mine")
-    server.ask("DELETE", f"/hunts/{hunt['job']}")
-    finding = hunt["findings"][0]
-    assert finding["broken"]["property"] == "consistency"
-    end = int(re.search(r"TICKS: (\d+)", finding["conf"])[1])
-    run = server.post("/runs", text=finding["conf"], tick=end)["id"]
-    assert server.get(f"/runs/{run}/grade")["verdict"]["outcome"] == "failed"
+def test_a_search_of_the_server_finds_the_bug_of_a_python_node(wine, folder):
+    with serving(wine, folder) as server:  # of its own: the page has other words if there are nodes
+        finding = server.search_until(lambda hunt: hunt["findings"], scenario="mine")["findings"][0]
+        assert finding["broken"]["property"] == "consistency"
+        end = int(re.search(r"TICKS: (\d+)", finding["conf"])[1])
+        run = server.post("/runs", text=finding["conf"], tick=end)["id"]
+        assert server.get(f"/runs/{run}/grade")["verdict"]["outcome"] == "failed"
 
 
 def test_workers_end_with_a_killed_server_and_the_next_one_ends_at_ctrl_c(wine, folder):
