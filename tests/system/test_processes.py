@@ -60,7 +60,8 @@ def test_ctrl_c_ends_the_wait_for_a_result(monkeypatch):
         wait()
 
 
-def test_a_timeout_within_the_work_is_its_result():
+def test_a_timeout_within_the_work_is_its_result(monkeypatch):
+    monkeypatch.setattr(signals, "IS_WINDOWS", True)
     failed = Future()
     failed.set_exception(TimeoutError("of the work"))
     with pytest.raises(TimeoutError, match="of the work"):

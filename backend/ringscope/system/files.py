@@ -1,4 +1,4 @@
-"""Replaces files, locks folders, and knows where a user's cache is."""
+"""Files and folders: replacing, locking, the meaning of errors, and the user's cache."""
 
 import errno
 import os

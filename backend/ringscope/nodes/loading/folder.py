@@ -175,7 +175,7 @@ def _check_default_encoding(path: Path, content: bytes) -> None:
     if usual != "utf-8" and not content.isascii():
         raise ScenarioError(
             f"{path.name}: is opened without an encoding, and this system would read it as "
-            f'{usual}; add encoding="utf-8"'
+            f'{usual}; add encoding="utf-8", or the one in which it was saved'
         )
 
 
