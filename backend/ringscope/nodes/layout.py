@@ -17,7 +17,9 @@ from ringscope.protocol.ring import CACHED_KEYS, FULL_CIRCLE
 class RingLayout:
     """Where peers and keys sit on the ring; write `ring = rs.RingLayout(...)` in a node's class.
 
-    The page draws them there, with the path of a request, and `replicas` follows it.
+    The page draws them there, with the path of a request, and `replicas` and
+    `FAIL REPLICAS` follow it.  Peers at one position follow each other by their numbers.  If the
+    node never calls `replicas`, `REPLICAS` is 1.
 
     Attributes:
         size: The number of positions.  They count from 0, clockwise.

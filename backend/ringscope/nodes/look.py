@@ -30,8 +30,11 @@ class Cell:
 class Look:
     """What the method `_look_` of a node returns.  It is called only to draw, and changes nothing.
 
+    That method gets a copy of the node's lists, dicts and sets, and cannot send or set timers.  If
+    it raises an exception, the page names the line and the peer runs on.
+
     Attributes:
-        label: Up to three short lines beside the peer.
+        label: Up to three lines beside the peer.  Each keeps 24 characters; 11 fit on a phone.
         color: Of the peer: teal, blue, pink, orange, green, purple, brown, gray or red.  A number,
             such as a term, picks one.
         timer: A method whose timer is drawn as an arc around the peer, which runs out with it.
@@ -39,7 +42,7 @@ class Look:
         pointers: The peers that it points to, such as its fingers: a list, or a dict by name.  They
             are drawn only while the peer is selected or under the mouse.
         cells: The peer's row in a table beside the ring: a list, or a dict by column.  Each entry
-            is a `Cell` or any value.
+            is a `Cell` or any value.  The last 24 of a list are shown, or the first 24 of a dict.
         title: Of that table.
     """
 

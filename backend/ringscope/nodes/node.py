@@ -22,14 +22,23 @@ class Node:
     become true when faults and operations are over.  With a further parameter `paused`, either gets
     the numbers of the peers that are paused; with `crashed`, the nodes as they were at each crash.
 
+    Either may `assert` and return nothing.  A result that is no truth value, such as a sentence,
+    violates it.  A claim that changes a node gets a warning, and is refused if that matters.
+
     A number, flag or word that the class names in capitals is a setting, which a scenario may set.
+    The constants of a module or of a workload are no settings.
+
+    Without `_look_`, a word in `role`, `state`, `status` or `phase` colours the peer, and `term`,
+    `current_term`, `epoch`, `ballot` or `round` is shown with it.  The page keeps 10,000 changes of
+    each attribute.  Of the values in the class it draws only lists, dicts and sets.
 
     Attributes:
         id: Its number, from 1.
         peers: The numbers of all peers, running or not.
         members: The peers that it considers alive, itself included.  A node that sets it keeps the
             list itself: a set, or a dict with the tick in which it last heard of each.  It may also
-            set `suspects`, some of these.
+            set `suspects`, some of these; else those that are silent for `T_FAIL` ticks are shown
+            as suspected.
         now: The tick that its clock shows.
         random: Its only source of randomness.
         store: The keys that it holds, which are drawn and graded.
@@ -38,6 +47,8 @@ class Node:
             follow from its handlers.
         keeps_members, uses_members, uses_ring, uses_disk: Set in the class, whether it sets
             `members`, reads them, calls `replicas` and uses `disk`, instead of what a trial shows.
+            A name that the node's own code uses declares nothing.  With `uses_members = False`,
+            `replicas` has a ring of all peers, on which a peer that is down keeps its keys.
         tolerates: Set in the class, how many peers may be down while the others still have to
             recover: a number, or `"minority"`.
         recovers_within: Set in the class, the ticks that they have for it, if not the usual ones.
@@ -66,7 +77,10 @@ class Node:
     _runner: Any
 
     def send(self, to: int | Iterable[int], kind: str, /, **fields: Any) -> None:
-        """Call `on_KIND` of one peer or several with a copy of `fields`, if the message arrives."""
+        """Call `on_KIND` of one peer or several with a copy of `fields`, if the message arrives.
+
+        `kind` may be a member of an enum, which stands for its text, or else its name.
+        """
         self._runner.send(to, kind, fields)
 
     def after(self, ticks: int, method: Callable[..., object], /, *arguments: Any) -> None:
@@ -74,7 +88,10 @@ class Node:
         self._runner.set_timer(ticks, method, arguments)
 
     def cancel(self, method: Callable[..., object], /, *arguments: Any) -> None:
-        """Cancel the timer that `after` has set with this method and these arguments, if any."""
+        """Cancel the timer that `after` has set with this method and these arguments, if any.
+
+        A node is refused if it names no method here, or leaves out or has changed the arguments.
+        """
         self._runner.cancel_timer(method, arguments)
 
     def reply(self, client: int, value: Any = None) -> None:
@@ -90,7 +107,11 @@ class Node:
         return list(self._runner.replicas(key))
 
     def say(self, sentence: str) -> None:
-        """Tell the viewer what it does; the sentence is an event, and a caption in the story."""
+        """Tell the viewer what it does; the sentence is an event, and a caption in the story.
+
+        It has up to 120 characters.  The story shows up to twelve sentences: the first of each
+        form, whatever its numbers, and the first after each fault.
+        """
         self._runner.say(sentence)
 
     def __init_subclass__(cls, **options: Any) -> None:

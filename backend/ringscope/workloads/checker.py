@@ -49,6 +49,8 @@ class Checker:
     """Checks the answers about one object by the workload's own `judge`.
 
     checked: the right answers that a node without memory, or without sense, could have got wrong.
+    For linearizability these are the reads and refusals after a confirmed write, and the other
+    operations that return a value or could then have been refused.  One id alone is no evidence.
     has_shown_write: a right answer has shown what a client had written, even if it was not due.
     has_missed_write: a read has shown nothing after a write, which it may if it is not due.
     Any method may raise `WorkloadError`.

@@ -20,11 +20,12 @@ class Workload:
     is the line `AT 20 ADD 3`, and calls `add(self, client, delta)` of a node whose class sets
     `workload`.  What the method returns is the right answer; with `-> None`, any answer is.  An
     argument is a whole number if it looks like one, else a text; annotate it as `int` or `str` to
-    get only those, or as a `Literal` to get only its words.
+    get only those, or as a `Literal` to get only its words, in any case.  These are single words
+    or whole numbers.  If the last arguments have a `Literal` and a default, a line may omit them.
 
     The node's answers must be linearizable: in some order of the operations, in which each takes
     effect between its start and its end, this model gives the same answers.  The first paragraph of
-    the docstring says so in the user's words.
+    the docstring says so in the user's words.  An exception in the model violates consistency.
 
     Attributes:
         has_keys: Whether there is one object for each key.  Lines and the node's handlers then have
@@ -68,6 +69,10 @@ class Convergent(Workload):
     show nothing that no client has sent.  When no fault has been in the way for the node's
     `recovers_within` ticks, and no more peers are down than it `tolerates`, the read must show all
     that was confirmed or read before them, except at peers that have lost their memory since.
+
+    A tick is calm if no fault loses or delays messages, and no peer stops or starts.  A list has no
+    element more often than it was sent.  A counter's read is the sum of some whole additions; with
+    more than 16 of them in doubt and sums in the millions, only its bounds may be checked.
     """
 
 

@@ -1,4 +1,7 @@
-"""A class of a notebook or a script as it is now: later cells must not change an earlier run."""
+"""A class of a notebook or a script as it is now: later cells must not change an earlier run.
+
+Its digest comes from bytecode, so it differs between versions of Python, unlike that of a file.
+"""
 
 import linecache
 from contextlib import suppress
