@@ -4,6 +4,11 @@ A schedule depends only on its plan and its number, so every process on every ma
 same.  Faults are random variants of an *example*, a line as in the manual, so every registered
 fault takes part.  The classes of `aimed` choose their peers and ticks instead, and those of
 `swarm` react to the run.
+
+No schedule builds on an earlier one, since that found less.  Of ten bugs in Multi-Paxos, Zab and
+Kafka, with ten seconds each, independent schedules found six.  When every other one went on from an
+earlier one, they found four by favouring rare branches, three by rare pairs of branches across
+peers, and four by runs in which a disk had lost entries.
 """
 
 from collections.abc import Iterator, Sequence

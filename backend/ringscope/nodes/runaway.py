@@ -17,7 +17,9 @@ from ringscope.protocol.store.node import Emit
 
 #: Ten peers may send so many messages, and log so many lines, within `WINDOW_TICKS`.  They send
 #: 32,400 if each passes each new heartbeat on to all others, and 72,000 if each copies all its keys
-#: to their replicas in each tick, as some stores with full marks do.
+#: to their replicas in each tick, as some stores with full marks do.  Of 41 public solutions, in
+#: `msgdropsinglefailure` or `read`, one sends over 60,000 and the others at most 8,432.  They log
+#: at most 7,104 lines, but for one whose values grow without end.
 MAX_IN_WINDOW, WINDOW_TICKS = {"messages": 100_000, "log": 60_000}, 40
 #: A line counts once more for each so many bytes of its text or value.
 LINE_BYTES = 200
