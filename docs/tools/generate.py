@@ -5,8 +5,9 @@ Arguments name the pages to renew; without any, all are. `examples.py` explains 
 A part lies between ``<!-- generated: NAME -->`` and ``<!-- end -->``. `PARTS` has the function that
 returns its Markdown; further words after NAME are its arguments.
 
-The parts are for look-up. Details that the product shows where they are needed (the OpenAPI page,
-the palette of faults, the explanation of a lost point) are not repeated.
+The parts are for look-up. Details that the product shows where they are needed (`--help`, the
+OpenAPI page, the keys and the palette of faults on the dashboard, the explanation of a lost point)
+are not repeated.
 """
 
 import re
@@ -16,20 +17,18 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict
 from inspect import cleandoc, getdoc
 from pathlib import Path
-from textwrap import fill
-from typing import Any, get_args
+from typing import get_args
 
-import click
 import msgspec
 
 from ringscope import scenario
 from ringscope.actions.operations import OPERATIONS
-from ringscope.cli.group import COMMANDS, main
+from ringscope.cli.group import COMMANDS, MANUAL_PAGES
 from ringscope.cli.sweep import MEASURES
 from ringscope.course.official import GRADED_PEERS
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.rubric import RULES
-from ringscope.events import AnyEvent
+from ringscope.events import FOR_OBSERVERS, AnyEvent, FaultStruck
 from ringscope.exports import perfetto, shiviz
 from ringscope.faults.palette import FaultForm, palette
 from ringscope.faults.registry import VERBS
@@ -52,8 +51,6 @@ from ringscope.workloads.shipped import WORKLOADS
 
 ROOT = Path(__file__).parents[2]
 PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")])
-#: The site cuts longer lines of code off.
-CODE_WIDTH = 85
 _PART = re.compile(r"(<!-- generated: (.+?) -->\n).*?(?=<!-- end -->)", re.DOTALL)
 
 
@@ -118,38 +115,18 @@ def table(*columns: str, rows: Iterable[Sequence[str]]) -> str:
 
 
 def commands() -> str:
-    """Return a table of the commands."""
-    rows = ((f"[`{name}`](#{name})", summary) for name, (_, summary) in COMMANDS.items())
+    """Return a table of the commands, each with a link to the page that its help names."""
+
+    def link(name: str) -> str:
+        page = MANUAL_PAGES.get(name)
+        return f"[`{name}`](../{page})" if page else f"`{name}`"
+
+    rows = ((link(name), summary) for name, (_, summary) in COMMANDS.items())
     return table("command", "what it does", rows=rows)
-
-
-def options() -> str:
-    """Return the help of each command, under a heading."""
-    # With its settings: click caches the help option of a command, however it was first made.
-    root = main.make_context("ringscope", [], terminal_width=CODE_WIDTH, resilient_parsing=True)
-    parts = []
-    for name in COMMANDS:
-        command = main.get_command(root, name)
-        assert command is not None
-        text = command.get_help(click.Context(command, root, name))
-        parts.append(f"### {name}\n\n```text\n{text}\n```")
-    return "\n\n".join(parts)
-
-
-# --- The dashboard --------------------------------------------------------------------------------
-
-
-def keys() -> str:
-    """Return a table of the keyboard shortcuts, as the page's help lists them."""
-    source = (ROOT / "frontend/src/ui/Help.svelte").read_text("utf-8")
-    listed = source.partition("const KEYS")[2].partition("];")[0]
-    found = re.findall(r'\["(.+)", "(.+)"\]', listed)
-    return table("keys", "action", rows=((names(keys.split("  ")), does) for keys, does in found))
 
 
 # --- Events and the types of REST -----------------------------------------------------------------
 
-_REFERENCE = "#/components/schemas/"
 #: The types that the reports of the command line have, too; only the server describes the others.
 TYPES = ("Check", "LostPoints", "Cause")
 
@@ -157,11 +134,12 @@ TYPES = ("Check", "LostPoints", "Cause")
 def events() -> str:
     """Return a table of the events of a recording."""
 
-    def row(kind: type[msgspec.Struct]) -> tuple[str, str, str]:
+    def row(kind: type[msgspec.Struct]) -> tuple[str, str]:
         own = (one.encode_name for one in msgspec.structs.fields(kind) if one.name != "tick")
-        return f"`{kind.__name__}`", names(own), first_sentence(getdoc(kind) or "")
+        return f"`{kind.__name__}`", names(own)
 
-    return table("event", "fields", "meaning", rows=map(row, get_args(AnyEvent)))
+    recorded = (kind for kind in get_args(AnyEvent) if kind not in {FaultStruck, *FOR_OBSERVERS})
+    return table("event", "fields", rows=map(row, recorded))
 
 
 def errors() -> str:
@@ -176,42 +154,7 @@ def types() -> str:
     return table("type", "fields", rows=rows)
 
 
-# --- REST and sockets -----------------------------------------------------------------------------
-
-_FIELDS_COLUMN = 44
-
-
-def rest() -> str:
-    """Return all requests with their fields, in a paragraph for each tag."""
-    document = openapi()
-    groups: dict[str, list[tuple[str, list[str]]]] = {}
-    for path, methods in document["paths"].items():
-        for method, operation in methods.items():
-            request = f"{method.upper():6} {path}", _sent_with(operation, document)
-            groups.setdefault(operation["tags"][0], []).append(request)
-    listing = "\n\n".join("\n".join(_lines(group)) for group in groups.values())
-    return f"```text\n{listing}\n```"
-
-
-def _sent_with(operation: Mapping[str, Any], document: Mapping[str, Any]) -> list[str]:
-    """Return the fields of the body and of the query of a request."""
-    sent: list[str] = []
-    for body in operation.get("requestBody", {}).get("content", {}).values():
-        schema = body["schema"]
-        if "$ref" in schema:
-            schema = document["components"]["schemas"][schema["$ref"].removeprefix(_REFERENCE)]
-        sent += schema.get("properties", ())
-    sent += (one["name"] for one in operation["parameters"] if one["in"] == "query")
-    return [*dict.fromkeys(sent)]
-
-
-def _lines(requests: Iterable[tuple[str, list[str]]]) -> Iterator[str]:
-    """Yield requests with their fields in a second column; a long list is not repeated."""
-    before: list[str] = []
-    for request, sent in requests:
-        listed = "as above" if len(sent) > 2 and {*sent} == {*before} else ", ".join(sent)
-        before, first, blank = sent, f"{request}  ".ljust(_FIELDS_COLUMN), " " * _FIELDS_COLUMN
-        yield fill(listed, CODE_WIDTH, initial_indent=first, subsequent_indent=blank) or request
+# --- Sockets and limits ---------------------------------------------------------------------------
 
 
 def sockets() -> str:
@@ -435,14 +378,11 @@ PARTS: Mapping[str, Callable[..., str]] = {
     "errors": errors,
     "events": events,
     "faults": faults,
-    "keys": keys,
     "limits": limits,
     "measures": list_measures,
     "official": official,
     "operations": operations,
-    "options": options,
     "properties": properties,
-    "rest": rest,
     "sockets": sockets,
     "strict": strict_rules,
     "types": types,
