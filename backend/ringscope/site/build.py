@@ -21,7 +21,8 @@ from ringscope.testcases import TESTCASES_DIR, shipped
 
 _PACKAGE = Path(__file__).parents[1]
 _FRONTEND = _PACKAGE.parents[1] / "frontend"
-#: Copied from this environment, so they have the versions of the server.
+#: Copied from this environment, so they have the versions of the server.  The site runs the
+#: server's commands, so a new dependency of these belongs in this file, too.
 _PURE_PACKAGES = (
     "blinker", "click", "cloudpickle", "flask", "itsdangerous", "jinja2", "markupsafe", "werkzeug",
 )  # fmt: skip
