@@ -33,6 +33,7 @@ plugins:
           options: { show_root_heading: true, show_source: false, group_by_category: false, members_order: source, heading_level: 2, filters: ["!^_"], extensions: [docs/tools/docstrings.py] }
 nav:
   - README.md
+  - docs/README.md
   - Tutorials:
       - docs/tutorials/first-ten-minutes.md
       - docs/tutorials/from-the-template.md

@@ -136,10 +136,12 @@ def test_links_lead_somewhere(page: Path) -> None:
         assert not anchor or anchor in anchors(found), f"{target}#{anchor}"
 
 
-def test_every_page_is_in_the_readme_and_in_the_navigation_of_the_site() -> None:
-    for index in "README.md", "mkdocs.yml":
-        text = (ROOT / index).read_text("utf-8")
-        assert [p for p in PAGES if p.parts[0] == "docs" and p.as_posix() not in text] == [], index
+def test_every_page_is_in_the_index_and_in_the_navigation_of_the_site() -> None:
+    pages = [page.relative_to("docs").as_posix() for page in PAGES if page.parts[0] == "docs"]
+    index, site = TEXTS[Path("docs/README.md")], (ROOT / "mkdocs.yml").read_text("utf-8")
+    assert [page for page in pages if f"]({page})" not in index] == ["README.md"]
+    assert [page for page in pages if f"- docs/{page}" not in site] == []
+    assert "](docs/README.md)" in TEXTS[Path("README.md")]
 
 
 def test_old_addresses_lead_somewhere() -> None:
