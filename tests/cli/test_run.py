@@ -3,11 +3,14 @@
 import json
 import os
 import re
+import sys
+from itertools import count
 from pathlib import Path
 
 import pytest
 from tests.cli.conftest import Invoke
 
+from ringscope.cli import parallel
 from ringscope.cli.run import FILES, first_difference
 from ringscope.events import TickEnded
 from ringscope.history.properties import PROPERTIES
@@ -215,3 +218,20 @@ def test_a_shorter_recording_differs_where_it_ends(folders: tuple[Path, Path]) -
 def test_logs_are_compared_too(folders: tuple[Path, Path]) -> None:
     (folders[0] / "dbg.log").write_bytes(b"131\n\xff")
     assert (first_difference(*folders) or "").startswith("dbg.log differs first on line 1")
+
+
+def test_a_run_gets_its_progress_bar_only_once_it_has_taken_a_while(monkeypatch, capsys) -> None:
+    monkeypatch.setattr(sys.stderr, "isatty", lambda: True)
+    monkeypatch.setenv("TTY_COMPATIBLE", "1")
+    monkeypatch.setenv("TERM", "xterm")
+    for seconds_per_tick, is_shown in (0.01, False), (0.1, True):
+        monkeypatch.setattr(parallel, "monotonic", count(step=seconds_per_tick).__next__)
+        with parallel.late_progress("read", 20) as advance:
+            for _ in range(20):
+                advance()
+        assert ("20/20" in capsys.readouterr().err) == is_shown
+
+
+def test_a_key_that_names_an_emoji_stays_text(invoke: Invoke, tmp_path: Path) -> None:
+    (tmp_path / "gone.conf").write_text(GONE.replace(" k ", ' ":smile:" '))
+    assert ":smile:" in invoke("run", "gone.conf", "--properties").output

@@ -102,7 +102,9 @@ def console_on(stream: TextIO, **options: Any) -> "Console":
     """Return a console for tables; into a file or a pipe it draws the same on every system."""
     from rich.console import Console
 
-    return Console(file=stream, legacy_windows=None if stream.isatty() else False, **options)
+    legacy_windows = None if stream.isatty() else False
+    # A user's key such as :smile: stays that text.
+    return Console(file=stream, legacy_windows=legacy_windows, emoji=False, **options)
 
 
 def exit_code_of(outcome: str) -> int:

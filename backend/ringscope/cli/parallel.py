@@ -2,7 +2,8 @@
 
 import sys
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
+from time import monotonic
 from typing import TYPE_CHECKING, Any
 
 import click
@@ -13,6 +14,9 @@ from ringscope.compat import same_release
 
 if TYPE_CHECKING:
     from concurrent.futures import Executor
+
+#: Seconds that nobody needs a progress bar for.
+_UNNOTICED = 0.4
 
 dask_option = click.option(
     "--dask",
@@ -63,7 +67,9 @@ def _cluster(address: str) -> "Iterator[Executor]":
 
 
 @contextmanager
-def progress(title: str, total: int, shown: bool = True) -> Iterator[Callable[[], object]]:
+def progress(
+    title: str, total: int, shown: bool = True, done: int = 0
+) -> Iterator[Callable[[], object]]:
     """Return a context with a function to call after each of `total` steps; draws a bar if stderr
     is a terminal.
     """
@@ -84,5 +90,26 @@ def progress(title: str, total: int, shown: bool = True) -> Iterator[Callable[[]
     # Results that go to a file must not be drawn above the bar.
     options: dict[str, Any] = {"transient": True, "redirect_stdout": sys.stdout.isatty()}
     with Progress(*columns, console=console_on(sys.stderr), **options) as bar:
-        task = bar.add_task(title, total=total)
+        task = bar.add_task(title, total=total, completed=done)
         yield lambda: bar.advance(task)
+
+
+@contextmanager
+def late_progress(title: str, total: int) -> Iterator[Callable[[], object]]:
+    """Like `progress`, for steps that are short: the bar appears once they have taken a while.
+
+    Importing what draws it takes as long as a run of the course.
+    """
+    due, steps = monotonic() + _UNNOTICED, 0
+    advance_bar: Callable[[], object] | None = None
+
+    def advance() -> None:
+        nonlocal advance_bar, steps
+        steps += 1
+        if advance_bar:
+            advance_bar()
+        elif monotonic() > due:
+            advance_bar = bars.enter_context(progress(title, total, done=steps))
+
+    with ExitStack() as bars:
+        yield advance

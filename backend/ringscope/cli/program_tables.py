@@ -30,7 +30,7 @@ _PAIRS = 10
 
 
 def _console(file: TextIO) -> Console:
-    return console_on(file, width=None if file.isatty() else 120, highlight=False, emoji=False)
+    return console_on(file, width=None if file.isatty() else 120, highlight=False)
 
 
 def print_summary(book: "GradeBook", file: TextIO) -> None:

@@ -1,7 +1,6 @@
 """`ringscope run` and `ringscope verify`."""
 
 import os
-import subprocess
 import sys
 from collections import Counter
 from collections.abc import Callable, Sequence
@@ -9,7 +8,6 @@ from dataclasses import replace
 from functools import partial
 from itertools import zip_longest
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
 import click
@@ -31,7 +29,7 @@ from ringscope.cli.group import (
     jobs_option,
     main,
 )
-from ringscope.cli.parallel import open_executor, progress
+from ringscope.cli.parallel import late_progress, open_executor, progress
 from ringscope.cli.scenarios import announce, load, say_what_was_taken, takes_runs
 from ringscope.course.verdict import GradingVerdict, worst_outcome
 from ringscope.events import AnyEvent, TickEnded
@@ -146,7 +144,7 @@ def run(
             from ringscope.course.run_verdict import RunJudge
 
             judges += (judge := RunJudge(inputs)).observers
-        with progress(scenario.name, scenario.ticks) as advance:
+        with late_progress(scenario.name, scenario.ticks) as advance:
             observers: list[EventObserver] = [TickCounter(advance), errors, seen, *judges]
             write_run(scenario, used, folder, observers, recorded)
         check_played(scenario, used)
@@ -364,7 +362,8 @@ def verify(context: click.Context, name: "RunName") -> None:
     Runs it in two processes with different hash seeds, compares the recordings and logs byte by
     byte, and names the first event that differs.
     """
-    from ringscope.simulation.determinism import ADVICE, THOROUGH_TURNS, find_nondeterminism
+    from ringscope.simulation.determinism import THOROUGH_TURNS, find_nondeterminism
+    from ringscope.simulation.examination import ADVICE
 
     say_what_was_taken(name.files)
     scenario, used = name.scenario, name.inputs.seed
@@ -372,6 +371,8 @@ def verify(context: click.Context, name: "RunName") -> None:
     difference = find_nondeterminism(scenario, THOROUGH_TURNS)
     if difference is None:
         name.inputs.cluster().close()  # peers that cannot play it say so here, and not twice there
+        from tempfile import TemporaryDirectory
+
         with TemporaryDirectory(prefix="ringscope-") as scratch:
             folders = run_twice(name, Path(scratch))
             difference = first_difference(*(folder / scenario.name for folder in folders))
@@ -390,6 +391,8 @@ def run_twice(name: "RunName", scratch: Path) -> list[Path]:
     Their hash seeds differ, which reveals any dependence on the order of a set, on `hash`, on
     memory or on the clock.
     """
+    import subprocess
+
     folders = [scratch / "1", scratch / "2"]
     command = python_command("ringscope.cli", "run", *name.words())
     children = [
