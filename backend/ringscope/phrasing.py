@@ -2,8 +2,9 @@
 
 import re
 from collections.abc import Iterable, Sequence
-from html import escape
 from typing import NamedTuple
+
+from ringscope.lazy import lazy_pattern
 
 #: `name_peers` names at most this many peers and counts more.
 NAMED = 5
@@ -163,12 +164,14 @@ def blank_unprintable(text: str) -> str:
 
 def pre_html(text: str) -> str:
     """Return HTML that shows lines in a notebook; long ones are wrapped."""
+    from html import escape
+
     return f'<pre style="white-space: pre-wrap">{escape(text)}</pre>'
 
 
 # --- the time of a program ------------------------------------------------------------------------
 
-_TIME = re.compile(r"\b[Tt]ick (\d+)\b(?! \([\d.]+ s\))|\b(\d[\d,]*) ticks\b(?! \([\d.]+ s\))")
+_TIME = lazy_pattern(r"\b[Tt]ick (\d+)\b(?! \([\d.]+ s\))|\b(\d[\d,]*) ticks\b(?! \([\d.]+ s\))")
 
 
 def seconds_of(ticks: int, tick_ms: int) -> str:

@@ -10,6 +10,7 @@ from ringscope.faults.registry import parse_action
 from ringscope.scenario import ScenarioError, load_scenario, parse_scenario, shipped, spelling
 from ringscope.scenario.conf_syntax import ErrorCollector
 from ringscope.scenario.run_id import run_id
+from ringscope.scenario.settings import SETTINGS
 
 TYPED = Path(__file__).parent / "typed"
 TEN = "MAX_NNB: 10\n"
@@ -178,3 +179,16 @@ def test_an_injected_action_may_name_its_own_tick_only() -> None:
     assert parse_action("AT 120 fail peer 3", 120) == parse_action("FAIL 3", 120)
     with pytest.raises(ScenarioError, match="takes effect at tick 50, not 120"):
         parse_action("AT 120 FAIL 3", 50)
+
+
+@pytest.mark.parametrize("name", SETTINGS)
+def test_a_plain_setting_is_what_the_patterns_would_make_of_it(name, monkeypatch):
+    def read(text):
+        complaints = ErrorCollector("x", keep=True)
+        return spelling.respell(text, complaints), [*map(str, complaints.errors)], complaints.notes
+
+    values = "7", "0.25 ", "007", "AND", "SEED", "AT"
+    texts = [f"A title\n{name}: {value}\n{name.lower()} 3\nNODES: x\n" for value in values]
+    at_once = [*map(read, texts)]
+    monkeypatch.setattr(spelling._Speller, "_takes_as_plain", lambda *_: False)
+    assert [*map(read, texts)] == at_once

@@ -13,17 +13,18 @@ from ringscope.intake.values import (
     read_whole,
     shown,
 )
+from ringscope.lazy import lazy_pattern
 
 T = TypeVar("T")
 
 #: The longest key or value, in characters.
 MAX_TEXT = 4000
 #: A word that the parser takes without quotes.
-BARE_WORD = re.compile(r'(?!(?i:via)\Z)[^\s"\\#]+')
+BARE_WORD = lazy_pattern(r'(?!(?i:via)\Z)[^\s"\\#]+')
 
-_WORD = re.compile(r'\s*(?:(#.*)|"((?:[^"\\]|\\.)*)"(?=\s|$)|([^\s"]+)(?=\s|$))', re.DOTALL)
-_MISTAKABLE = re.compile(r"//|(?i:via)[:=]\d*")
-_ESCAPE = re.compile(r"\\(.)", re.DOTALL)
+_WORD = lazy_pattern(r'\s*(?:(#.*)|"((?:[^"\\]|\\.)*)"(?=\s|$)|([^\s"]+)(?=\s|$))', re.DOTALL)
+_MISTAKABLE = lazy_pattern(r"//|(?i:via)[:=]\d*")
+_ESCAPE = lazy_pattern(r"\\(.)", re.DOTALL)
 
 
 class ScenarioError(ValueError):

@@ -11,6 +11,7 @@ from functools import lru_cache
 from itertools import accumulate
 
 from ringscope.exports.debug_log import LogLine
+from ringscope.lazy import lazy_pattern
 
 Matcher = Callable[[str], bool]
 
@@ -21,13 +22,13 @@ GREP_BUFFER = 96 * 1024
 #: The longest argument of a command on Linux, in bytes.
 MAX_ARGUMENT = 128 * 1024 - 1
 
-_PLAIN = re.compile(r"[\w:,=/ ]*")
+_PLAIN = lazy_pattern(r"[\w:,=/ ]*")
 #: Bytes that are not UTF-8, as Python's `surrogateescape` decodes them.
-_INVALID = re.compile("[\ud800-\udfff]")
+_INVALID = lazy_pattern("[\ud800-\udfff]")
 #: Letters beyond ASCII that `grep -i` equates with ASCII ones: long s, dotless i.
 _FOLDED_TO_ASCII = {0x17F: "s", 0x131: "i"}
-_INTEGER = re.compile(r"\s*[+-]?0*[0-9]{1,19}[ \t]*")
-_ESCAPE = re.compile(r"\\(.)")
+_INTEGER = lazy_pattern(r"\s*[+-]?0*[0-9]{1,19}[ \t]*")
+_ESCAPE = lazy_pattern(r"\\(.)")
 
 
 def grep(pattern: str) -> Matcher:
@@ -200,7 +201,7 @@ _GNU_ESCAPES = {"w": r"\w", "W": r"\W", "b": r"\b", "B": r"\B", "s": r"\s", "S":
 _GNU_ESCAPES |= {"<": r"\b(?=\w)", ">": r"\b(?<=\w)"}
 _REPEATS = ("*", "+", "?")
 #: Ordinary characters in a bracket expression of grep, but special in Python's, now or in future.
-_SPECIAL_IN_SETS = re.compile(r"\[:(\w+):\]|[\\\[&~|]|-(?=-)")
+_SPECIAL_IN_SETS = lazy_pattern(r"\[:(\w+):\]|[\\\[&~|]|-(?=-)")
 #: Classes such as `[:digit:]`, for ASCII; beyond it they depend on the grader's locale.
 _CLASSES = {
     "alnum": "0-9A-Za-z", "alpha": "A-Za-z", "blank": r" \t", "cntrl": r"\0-\x1f\x7f",
@@ -221,7 +222,7 @@ def basic_expression(pattern: str) -> re.Pattern[str]:
         elif piece != out[-1]:
             out[-1] = "*"  # `a+?` matches what `a*` does
         position += taken
-    return re.compile("".join(out))
+    return lazy_pattern("".join(out))
 
 
 def _translate_element(pattern: str, position: int, before: Sequence[str]) -> tuple[int, str]:

@@ -4,7 +4,6 @@ A line in the plain spelling stays as it is.  So does one that cannot be underst
 what is wrong with it.
 """
 
-import csv
 import re
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
@@ -15,19 +14,20 @@ from ringscope.actions.operations import OPERATIONS
 from ringscope.actions.param_types import TextType
 from ringscope.actions.request import Request
 from ringscope.intake.values import QUOTES, ZERO_WIDTH, normalize, read_word, shown
+from ringscope.lazy import lazy_pattern
 
-_VERB = re.compile(rf"\s*([A-Za-z][A-Za-z{ZERO_WIDTH}]*)([:,;.]?)")
+_VERB = lazy_pattern(rf"\s*([A-Za-z][A-Za-z{ZERO_WIDTH}]*)([:,;.]?)")
 #: That of a workload's operation, which is the name of a method.
-_OWN_VERB = re.compile(rf"\s*([A-Za-z][\w{ZERO_WIDTH}]*)([:,;.]?)")
+_OWN_VERB = lazy_pattern(rf"\s*([A-Za-z][\w{ZERO_WIDTH}]*)([:,;.]?)")
 _QUOTED = "|".join(
     rf"{opening}(?:[^{closing}{opening}]|(?<=\w)['’](?=\w))*[{closing}]"
     for opening, closing in QUOTES.items()
 )
-_WORD = re.compile(
+_WORD = lazy_pattern(
     rf'(?P<comment>#.*)|(?:(?P<exact>"(?:[^"\\]|\\.)*")|(?P<quoted>{_QUOTED}))(?:[:.]|[,;]*+)(?!\S)|\S+',
     re.DOTALL,
 )
-_NOUN = re.compile(
+_NOUN = lazy_pattern(
     r"\b(?:peers?|nodes?) ?(?=\d)|(?<=until )tick (?=\d)|(?<=\d) ?ticks?\b", re.IGNORECASE
 )
 #: After a key, these belong to the sentence.
@@ -36,7 +36,7 @@ _PUNCTUATION = ",;:"
 _SIGNS = ("=", ":", "->", "=>", "→")
 #: Faults that came after the workloads, so an operation of that name takes their place.
 SHARED_VERBS = frozenset({"KILL"})
-_ONE_PEER = re.compile(r"(?i)\s*(?:(?:peer|node)\s+)?\d+\s*(?:[,;.]\s*)?(?:(?:#|//).*)?")
+_ONE_PEER = lazy_pattern(r"(?i)\s*(?:(?:peer|node)\s+)?\d+\s*(?:[,;.]\s*)?(?:(?:#|//).*)?")
 
 
 class FileStyle(NamedTuple):
@@ -90,6 +90,8 @@ def respell_action(
         return line
     verb, rest = normalize(found[1]), line[found.end() :]
     if found[2] in (",", ";") and rest[:1].strip() and rest.isprintable() and len(rest) < 20_000:
+        import csv
+
         cells = filter(None, next(csv.reader([rest], delimiter=found[2])))  # of a spreadsheet
         rest = "".join(f" {cell if cell.isalnum() else quote_word(cell)}" for cell in cells)
     elif rest[:1].strip():

@@ -6,6 +6,8 @@ import stat
 from pathlib import Path
 from typing import BinaryIO, NamedTuple, Protocol
 
+from ringscope.lazy import lazy_pattern
+
 #: Archives, by their first bytes.
 ARCHIVE_FORMATS = {
     "a zip": rb"PK(\x03\x04|\x05\x06)",
@@ -30,7 +32,7 @@ _SIGNATURES = {
     "a shortcut": rb"L\0\0\0\x01\x14\x02|book\0\0\0\0mark",
     "a pointer of Git LFS": rb"version \S+git-lfs\S+\r?\noid ",
 }
-_FORMATS = {name: re.compile(signature, re.DOTALL) for name, signature in _SIGNATURES.items()}
+_FORMATS = {name: lazy_pattern(signature, re.DOTALL) for name, signature in _SIGNATURES.items()}
 _SIGNATURE_BYTES = 512
 #: No room, no memory, no more files or processes, a broken disk.
 _OF_THE_MACHINE = {

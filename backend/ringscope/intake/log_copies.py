@@ -14,27 +14,28 @@ from collections.abc import Callable
 from ringscope.intake.decoding import NotedText
 from ringscope.intake.unwrapping import OTHER_BREAK, TERMINAL_CODES, taken_off, without_cell_quotes
 from ringscope.intake.values import INVISIBLE
+from ringscope.lazy import lazy_pattern
 
 _ADDRESS = r"-?\d{1,3}(?:\.-?\d{1,3}){3}:\d{1,5}"
 _MEMBERSHIP = rf"APP(?: MP2)?|Node (?:{_ADDRESS} (?:joined|removed)|failed) at time[ =]{{1,3}}\d+"
 _OPERATION = r"[A-Z]+ OPERATION KEY: \w+(?: VALUE: \w+)? at time: \d+"
 _RESULT = r"(?:server|coordinator): \w+ \w+ at time \d+, transID=-?\d+, key="
 #: A record as the framework writes it; key and value of a result are the program's.
-_INTACT = re.compile(
+_INTACT = lazy_pattern(
     rf"^ {_ADDRESS} \[\d+\] (?:{_MEMBERSHIP}|{_OPERATION}|{_RESULT}.*)\r?$",
     re.MULTILINE,
 )
 #: The end of a line with a whole record.
-_WHOLE = re.compile(rf"\] (?:{_MEMBERSHIP}|{_OPERATION}|{_RESULT}\w+(?:, value=\w+)?) *+$")
+_WHOLE = lazy_pattern(rf"\] (?:{_MEMBERSHIP}|{_OPERATION}|{_RESULT}\w+(?:, value=\w+)?) *+$")
 #: Address and tick, anywhere in a line.  The first record of a log has no address.
-HEAD = re.compile(rf"(?<![\d.]){_ADDRESS}\s{{1,20}}\[\d+\]|\[0\](?=\s{{1,20}}APP)")
-_OTHER_LINE = re.compile(rf"\n(?! {_ADDRESS} \[\d+\] | \[0\] |\r?\n|\Z)")
-_BEFORE_END = re.compile(rf"\] (?:{_MEMBERSHIP}|{_OPERATION})(.*)")
-_SPACES = re.compile("[\t\xa0\udca0\u2000-\u200a\u202f\u3000]|&nbsp;")
-_BETWEEN_FIELDS = re.compile(r'(?:"?[,;|]"? ?| )(?=(?:transID|key|value)=)')
-_COLUMNS = re.compile(rf"(?:[,;]?{_ADDRESS})?([,;])\[\d+\]\1")
+HEAD = lazy_pattern(rf"(?<![\d.]){_ADDRESS}\s{{1,20}}\[\d+\]|\[0\](?=\s{{1,20}}APP)")
+_OTHER_LINE = lazy_pattern(rf"\n(?! {_ADDRESS} \[\d+\] | \[0\] |\r?\n|\Z)")
+_BEFORE_END = lazy_pattern(rf"\] (?:{_MEMBERSHIP}|{_OPERATION})(.*)")
+_SPACES = lazy_pattern("[\t\xa0\udca0\u2000-\u200a\u202f\u3000]|&nbsp;")
+_BETWEEN_FIELDS = lazy_pattern(r'(?:"?[,;|]"? ?| )(?=(?:transID|key|value)=)')
+_COLUMNS = lazy_pattern(rf"(?:[,;]?{_ADDRESS})?([,;])\[\d+\]\1")
 #: Words of the framework, whatever has become of the blanks.
-_FRAMEWORK_WORDS = re.compile(r"joined\W{1,3}at\W{1,3}time|OPERATION\W{1,3}KEY")
+_FRAMEWORK_WORDS = lazy_pattern(r"joined\W{1,3}at\W{1,3}time|OPERATION\W{1,3}KEY")
 #: The longest margin, in characters.
 _MARGIN = 200
 
@@ -111,7 +112,7 @@ def _without_margin(log: str) -> str:
         return log
     parts = re.findall(r"\d+|\S", margins[len(margins) // 2])
     shape = "".join(r"\s*+" + (r"\d++" if part.isdigit() else re.escape(part)) for part in parts)
-    alike = re.compile(rf"^{shape}\s?" if shape else "^")
+    alike = lazy_pattern(rf"^{shape}\s?" if shape else "^")
     return "\n".join(
         alike.sub("", line, 1) if start is None else " " + line[start:]
         for line, start in zip(lines, starts, strict=True)

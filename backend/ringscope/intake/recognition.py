@@ -5,9 +5,9 @@ from typing import Literal
 
 from ringscope.intake.decoding import decode_leniently
 from ringscope.intake.files import ARCHIVE_FORMATS, format_of
-from ringscope.intake.log_copies import HEAD
 from ringscope.intake.unwrapping import TERMINAL_CODES
 from ringscope.intake.values import INVISIBLE
+from ringscope.lazy import lazy_pattern
 
 FileKind = Literal["scenario", "lesson", "recording", "node", "log", "counts", "archive", "unknown"]
 #: So many of the first bytes tell the kind of a file.
@@ -36,7 +36,7 @@ _ENDINGS: dict[FileKind, str] = {
     "node": "py",
     "log": "log",
 }
-_RECORD = re.compile(r"\d\]\s{1,20}(APP\b|Node\s|[A-Z]+\s+OPERATION|server:|coordinator:)")
+_RECORD = lazy_pattern(r"\d\]\s{1,20}(APP\b|Node\s|[A-Z]+\s+OPERATION|server:|coordinator:)")
 
 
 def kind_of(data: bytes, name: str = "") -> FileKind:
@@ -56,6 +56,8 @@ def is_log(data: bytes) -> bool:
     if not _RECORD.search(text):
         return False
     lines = [line for line in text.splitlines() if line.strip()]
+    from ringscope.intake.log_copies import HEAD
+
     records = [HEAD.search(line) is not None and not line.startswith("#") for line in lines]
     return 3 * sum(records) >= len(lines) or sum(records[:20]) >= 10
 

@@ -7,21 +7,22 @@ from itertools import takewhile
 
 from ringscope.intake.decoding import NotedText
 from ringscope.intake.values import ZERO_WIDTH
+from ringscope.lazy import lazy_pattern
 from ringscope.phrasing import join_words
 
 #: Colours, also as a pager shows them; movements of the cursor, and titles of the window.
-TERMINAL_CODES = re.compile(
+TERMINAL_CODES = lazy_pattern(
     r"\x1b(\[[0-9;:?]{0,40}[A-Za-z]|\][^\x07\x1b\n]{0,200}\x07|\(B)|(\^\[|ESC|␛)\[[0-9;]{0,40}[mK]"
 )
 #: Of Word, web pages and mainframes.
-OTHER_BREAK = re.compile("[\v\x85\u2028\u2029]")
+OTHER_BREAK = lazy_pattern("[\v\x85\u2028\u2029]")
 #: Of chats and forums, and the frame of `bat`.
-_FENCE = re.compile(
+_FENCE = lazy_pattern(
     r"\s*+((```|~~~)[`~]*+ ?\w*|\{(code(:\w+)?|noformat)\}|\[/?code\]|(</?(pre|code)>)+"
     r"|[─┬┼┴]+|│ File: .*)\s*"
 )
 #: A prompt alone or with a command that shows or writes a file, or what such a command adds.
-_PROMPT = re.compile(
+_PROMPT = lazy_pattern(
     r"(?P<prompt>(\(\S+\) )?([$%\u276f]|\[?[\w.-]+@[\w.-]++[^$#%]*[$#%]|(PS |[A-Z]:\\)[^>]*>"
     r"|[\w-]++:\S++ \w++\$|(ba)?sh-[\d.]++[$#]|➜ ++\S++( git:\S++)?( ✗)?))"
     r"\s*+((?i:cat|type|more|less|head|tail|nl|bat|grep|gc|get-content) .*|exit)?"
@@ -29,17 +30,17 @@ _PROMPT = re.compile(
     r"|cat ?[<>].*|EOF"
 )
 #: What zsh puts after a last line without a line end, unless that may be a percentage.
-_ZSH_MARK = re.compile(r"(?:[A-Za-z]|\b0(?:\.\d+)?) ?(%)\s*$")
-_INVISIBLE = re.compile(f"^[{ZERO_WIDTH}\u200e\u200f\u202a-\u202e]+")
-_FILE_NAME = re.compile(r"[\w./\\-]+\.(?i:conf|toml|txt):")
-_ADDED = re.compile(r"\+")
-_LINE_END = re.compile(r"(\^M\$?|\$)$")
-_NUMBER = re.compile(r"\s*\[?(\d{1,7})(\t|:|\] ?| *[|│] ?|[.)]? |[.)]?$)")
-_QUOTE = re.compile(r" ?(> ?)+")
-_TIME = re.compile(
+_ZSH_MARK = lazy_pattern(r"(?:[A-Za-z]|\b0(?:\.\d+)?) ?(%)\s*$")
+_INVISIBLE = lazy_pattern(f"^[{ZERO_WIDTH}\u200e\u200f\u202a-\u202e]+")
+_FILE_NAME = lazy_pattern(r"[\w./\\-]+\.(?i:conf|toml|txt):")
+_ADDED = lazy_pattern(r"\+")
+_LINE_END = lazy_pattern(r"(\^M\$?|\$)$")
+_NUMBER = lazy_pattern(r"\s*\[?(\d{1,7})(\t|:|\] ?| *[|│] ?|[.)]? |[.)]?$)")
+_QUOTE = lazy_pattern(r" ?(> ?)+")
+_TIME = lazy_pattern(
     r"\[?(\d{4}-\d\d-\d\d[T ]|[A-Z][a-z]{2} [ \d]\d )?\d\d:\d\d:\d\d[\d.,:+Z-]*\]? ?"
 )
-_CELL = re.compile(r'"((?>(?:[^"]|"")*))"[,;\t]*')
+_CELL = lazy_pattern(r'"((?>(?:[^"]|"")*))"[,;\t]*')
 
 
 def unwrap(text: str) -> NotedText:

@@ -8,9 +8,9 @@ import re
 import unicodedata
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
-from decimal import Decimal
-from difflib import get_close_matches
 from math import isfinite
+
+from ringscope.lazy import lazy_pattern
 
 #: By opening quotation mark: those that close it, in the languages of word processors.
 QUOTES = {
@@ -20,7 +20,7 @@ QUOTES = {
 #: What copying from a web page leaves behind.
 ZERO_WIDTH = "\u200b\u2060\ufeff\xad"
 #: Joiners and marks of direction have a meaning in emoji and some scripts, but none within ASCII.
-INVISIBLE = re.compile(
+INVISIBLE = lazy_pattern(
     f"[{ZERO_WIDTH}]|(?<![^\0-\x7f])[\u200c-\u200f\u202a-\u202e\u2066-\u2069]++(?![^\0-\x7f])"
 )
 #: Between the ends of a range.
@@ -32,9 +32,10 @@ _ASCII = {
 }
 #: No number that anything here takes has more characters.
 _LONGEST = 400
-_GROUPED = re.compile(r"[+-]?[1-9]\d{0,2}([,.'’ ])\d{3}(?:\1\d{3})*")
-_GROUPED_DECIMAL = re.compile(_GROUPED.pattern + r"([.,])\d+")
-_DECIMAL = re.compile(r"[+-]?(?:\d+(?:[.,]\d*)?|[.,]\d+)(?:[eE][+-]?\d{1,4})?")
+_GROUPS = r"[+-]?[1-9]\d{0,2}([,.'’ ])\d{3}(?:\1\d{3})*"
+_GROUPED = lazy_pattern(_GROUPS)
+_GROUPED_DECIMAL = lazy_pattern(_GROUPS + r"([.,])\d+")
+_DECIMAL = lazy_pattern(r"[+-]?(?:\d+(?:[.,]\d*)?|[.,]\d+)(?:[eE][+-]?\d{1,4})?")
 _FLAGS = {
     **dict.fromkeys(("yes", "y", "true", "on"), True),
     **dict.fromkeys(("no", "n", "false", "off"), False),
@@ -110,6 +111,8 @@ def suggest(text: str, known: Iterable[str], synonyms: Mapping[str, str] | None 
     word, names = folded(text[:80]), {folded(name): name for name in known}
     if synonyms and word in synonyms:
         return synonyms[word]
+    from difflib import get_close_matches
+
     for close in get_close_matches(word, names, cutoff=0.66):
         if sorted(word) == sorted(close):
             return names[close]
@@ -156,6 +159,8 @@ def _whole_meanings(text: str) -> list[float]:
         return [int(re.sub(r"[.,]0+$|[.,]", "", word))]
     # With more digits before its exponent it is a long number that a spreadsheet has rounded.
     if re.fullmatch(r"[+-]?(\d+(\.0*|,00?)|\d+([.,]\d\d?)?[eE]\+?\d\d?)", word):
+        from decimal import Decimal
+
         exact = Decimal(word.replace(",", "."))
         return [int(exact)] if exact == int(exact) else []
     return []
@@ -182,6 +187,8 @@ def read_probability(text: str) -> float:
     word, number = _bare(text).removesuffix("."), -1.0
     share = re.sub(r" ?(%|per ?cent)$", "", word, flags=re.IGNORECASE)
     if _DECIMAL.fullmatch(share) and len(share) <= _LONGEST:
+        from decimal import Decimal
+
         exact = Decimal(share.replace(",", "."))
         number = float(exact if share == word else exact / 100)
         if share == word and 2 <= number <= 100:

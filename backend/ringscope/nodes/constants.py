@@ -1,19 +1,19 @@
 """The constants of a node's class, which a scenario may set, and what follows from other values."""
 
 import ast
-import re
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from inspect import get_annotations
 from typing import Any, Literal, NamedTuple, TypeAlias, get_args, get_origin
 
 from ringscope.intake.values import folded
+from ringscope.lazy import lazy_pattern
 from ringscope.user_classes import own_copies
 
 ConstantValue: TypeAlias = bool | int | float | str
 
-_NAME = re.compile(r"[A-Z][A-Z0-9_]*")
-WORD = re.compile(r"[\w.+-]{1,40}")
+_NAME = lazy_pattern(r"[A-Z][A-Z0-9_]*")
+WORD = lazy_pattern(r"[\w.+-]{1,40}")
 #: All that a formula may call; so it gives the same value in every process.
 _ARITHMETIC = {"__builtins__": {one.__name__: one for one in (abs, float, int, max, min, round)}}
 

@@ -17,10 +17,10 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass
-from difflib import get_close_matches
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.intake.values import folded, shown, suggest
+from ringscope.lazy import lazy_pattern
 from ringscope.scenario.settings import SETTINGS, Setting
 
 #: The course's settings, in the order in which its program reads them.
@@ -42,12 +42,12 @@ _AMBIGUOUS = {
 MAX_ERRORS = 100
 
 _NAMES = "|".join(sorted(SETTINGS, key=len, reverse=True))
-_KEY = re.compile(rf"({_NAMES}|[A-Z][A-Z0-9_]*)\s*:")
-_VALUE = re.compile(rf"\S+?(?=(?:{_NAMES})\s*:)|\S+")
-_GAP = re.compile(r"(?:\s+|#[^\n]*)*")
-_KEYLIKE = re.compile(r"([^\s:]{1,60}(?:[ \t]+[^\s:]{1,60}){0,3})[ \t]*:")
-_TIMELINE = re.compile(r"(?:AT(?=\s|$)|[Aa][Tt](?=[ \t]+\d))[^\n]*")
-_WORD = re.compile(r"\S+")
+_KEY = lazy_pattern(rf"({_NAMES}|[A-Z][A-Z0-9_]*)\s*:")
+_VALUE = lazy_pattern(rf"\S+?(?=(?:{_NAMES})\s*:)|\S+")
+_GAP = lazy_pattern(r"(?:\s+|#[^\n]*)*")
+_KEYLIKE = lazy_pattern(r"([^\s:]{1,60}(?:[ \t]+[^\s:]{1,60}){0,3})[ \t]*:")
+_TIMELINE = lazy_pattern(r"(?:AT(?=\s|$)|[Aa][Tt](?=[ \t]+\d))[^\n]*")
+_WORD = lazy_pattern(r"\S+")
 
 #: Called before each line is parsed or written: a server lets other requests run during a long
 #: text.
@@ -208,6 +208,8 @@ def _is_remark(text: str, position: int) -> bool:
     younger = {"RULES", "NODE"}
     if keylike:  # not by `suggest_key`: better advice must not refuse a stored text
         name = re.sub(r"[\s-]+", "_", keylike[1]).upper()
+        from difflib import get_close_matches
+
         if keylike[1].isupper() or {*get_close_matches(name, SETTINGS, 1, 0.7)} - younger:
             return False
     word = _WORD.match(text, position)

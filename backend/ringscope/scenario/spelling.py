@@ -17,6 +17,7 @@ from ringscope.faults.registry import VERBS, suggest_verb
 from ringscope.faults.spelling import FileStyle, respell_action
 from ringscope.intake import unwrap
 from ringscope.intake.values import QUOTES, ZERO_WIDTH, folded, normalize, read_word, shown
+from ringscope.lazy import lazy_pattern
 from ringscope.nodes.assumptions import ASSUMPTION_NAMES
 from ringscope.scenario.conf_syntax import (
     ErrorCollector,
@@ -38,32 +39,35 @@ _KEY = (
     r"(?P<sign>\s*+(?::=|=>|->|(?<!PROB):,|:,(?=0\.)|:;|:\*\*|:\"[,;]|[:=：＝,;→]|[-–—](?=\s))\s*+|\s++)"
 )
 _ASSUMPTION = f"(?i:{'|'.join(ASSUMPTION_NAMES)})"
-_VALUE = re.compile(
+_VALUE = lazy_pattern(
     rf"(?P<value>[{_MARKS}][^{_MARKS}]{{1,80}}[{_MARKS}]|\d{{1,3}}(?:[^\S\t]\d{{3}}){{1,6}}\b"
     rf"|[\d.,]{{1,20}}\s+%|(?i:all to all|case \d+)"
     rf"|{_ASSUMPTION}(?:(?: ?, ?| and | ){_ASSUMPTION}\b(?!\s*[:=]))+"
     rf"|[^\s#]{{1,400}}?(?=(?:{_NAMES})\s*:|[,;]{_NAME}[:=]|[,;}}]{{0,40}}(?:\s|$|#|//)))"
     r"(?:(?<=\d) (?:peers|nodes|ticks|keys)\b(?!\s*[:=\d]))?(?:\s?[,;}]++(?=\s*$)|[,;}]*)"
 )
-_PLAIN_TICK = re.compile(r"[Aa][Tt][ \t]+\d+\s+(?=[A-Za-z])")
-#: Most lines of a long timeline; nothing in them could be spelled otherwise.
-_PLAIN_OPERATION = re.compile(
+_PLAIN_TICK = lazy_pattern(r"[Aa][Tt][ \t]+\d+\s+(?=[A-Za-z])")
+#: Most settings, and most lines of a long timeline; nothing in them could be spelled otherwise.
+_PLAIN_SETTING = lazy_pattern(
+    r"(?!ALLOW)([A-Z_]+): (?:[0-9]{1,20}(?:\.[0-9]{1,20})?|[A-Z]{1,20}) *"
+)
+_PLAIN_OPERATION = lazy_pattern(
     r"AT \d+ (?:(?:CREATE|UPDATE) (?!(?i:via))\w+|READ|DELETE) (?!(?i:via))\w+(?: VIA \d+)?",
     re.ASCII,
 )
-_TICK = re.compile(
+_TICK = lazy_pattern(
     r"(?P<at>(?:at|@)?[\s:,;]*+(?:(?:tick|time|t)[\s:=]*+)?)\[?"
     r"(?P<tick>\+?\d++(?:[,._'’\s]\d{3}(?!\d))*(?:\.0)?)\]?(?:\sticks?\b)?[\s:：,;>→–—-]*+",
     re.IGNORECASE,
 )
-_TICK_LAST = re.compile(r"\s(?:at\s|@\s?)(?:tick\s)?(\d+)\b", re.IGNORECASE)
-_LIKE_A_PEER = re.compile(r"(?i)\w+\s+\S+\s+((?:@|@?(?:peer|node)[:=_-]?)(\d+))(?!\S)")
-_BULLET = re.compile(r"(?:[-*•◦▪–>\uf0b7]|\d{1,4}[.)])\s+|\{\s*")
+_TICK_LAST = lazy_pattern(r"\s(?:at\s|@\s?)(?:tick\s)?(\d+)\b", re.IGNORECASE)
+_LIKE_A_PEER = lazy_pattern(r"(?i)\w+\s+\S+\s+((?:@|@?(?:peer|node)[:=_-]?)(\d+))(?!\S)")
+_BULLET = lazy_pattern(r"(?:[-*•◦▪–>\uf0b7]|\d{1,4}[.)])\s+|\{\s*")
 #: Comments of other languages, fences, sections, rules and empty cells.
-_NO_CONTENT = re.compile(
+_NO_CONTENT = lazy_pattern(
     r"//|/\*|;|%|--\s|<!--|```|(?i:rem)\s|\(\D[^:=]*\)\s*$|\[[A-Za-z ]+\]\s*$|[-=_*,.{}|~\s\x1a]+$"
 )
-_ASSIGNMENT = re.compile(r"([A-Za-z][\w -]{0,40}?)\s*(?:([:=：])\s*\S+|[\s,]\d[\d.]*)\s*(?:#.*)?")
+_ASSIGNMENT = lazy_pattern(r"([A-Za-z][\w -]{0,40}?)\s*(?:([:=：])\s*\S+|[\s,]\d[\d.]*)\s*(?:#.*)?")
 
 
 class _Keys(NamedTuple):
@@ -79,8 +83,8 @@ def _keys(settings: tuple[str, ...]) -> _Keys:
     names = sorted((*settings, *OTHER_NAMES), key=len, reverse=True)
     return _Keys(
         {folded(name): OTHER_NAMES.get(name, name) for name in (*reversed(settings), *OTHER_NAMES)},
-        re.compile(_KEY % f"(?ai:{'|'.join(names)})".replace("_", _GAP)),
-        re.compile(rf"(?:{'|'.join(settings)})\s*:"),
+        lazy_pattern(_KEY % f"(?ai:{'|'.join(names)})".replace("_", _GAP)),
+        lazy_pattern(rf"(?:{'|'.join(settings)})\s*:"),
     )
 
 
@@ -128,7 +132,7 @@ class _Speller:
 
     def respell(self, line: str, number: int) -> str:
         self._number = number
-        if not (self._in_comment or self._needs_value) and _PLAIN_OPERATION.fullmatch(line):
+        if not (self._in_comment or self._needs_value) and self._takes_as_plain(line):
             self.has_begun = True
             return line
         text = line.lstrip()
@@ -165,6 +169,13 @@ class _Speller:
         if not self.has_begun and not self._keys.plain.search(text):
             self.title.append(number)
         return line
+
+    def _takes_as_plain(self, line: str) -> bool:
+        """Return whether a line needs none of the large patterns, which are slow to compile."""
+        if (setting := _PLAIN_SETTING.fullmatch(line)) and setting[1] in SETTINGS:
+            self._given.add(setting[1])
+            return True
+        return bool(_PLAIN_OPERATION.fullmatch(line))
 
     def _settings(self, text: str) -> str:
         """Return a line that begins with settings; nothing for any other."""

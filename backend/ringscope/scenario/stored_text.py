@@ -10,12 +10,13 @@ from contextlib import suppress
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.faults.registry import parse_line
 from ringscope.intake import NotedText
+from ringscope.lazy import lazy_pattern
 from ringscope.scenario.conf_syntax import ErrorCollector, normalize_text, parse_entries
 from ringscope.scenario.settings import SETTINGS
 from ringscope.scenario.spelling import respell
 
 #: How `run_to_conf` ends a file.
-_SAVED = re.compile(r"^RULES: [67]\n(# by hand\n(AT .*\n)+)?\Z", re.MULTILINE)
+_SAVED = lazy_pattern(r"^RULES: [67]\n(# by hand\n(AT .*\n)+)?\Z", re.MULTILINE)
 
 
 def as_stored(text: str) -> str:

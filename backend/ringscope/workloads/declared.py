@@ -13,6 +13,7 @@ from typing import Any, Literal, NamedTuple, Union, get_args, get_origin
 from ringscope.actions.line_parser import LineParser, ScenarioError
 from ringscope.actions.request import Request
 from ringscope.intake.values import shown, suggest
+from ringscope.lazy import lazy_pattern
 from ringscope.phrasing import join_words
 from ringscope.user_classes import own_copies, own_members
 from ringscope.workloads.always_true import ClassSource
@@ -22,8 +23,8 @@ from ringscope.workloads.workload import Convergent, RefusedError, Workload
 
 #: Whole numbers are exact up to here in any language that reads JSON.
 _LARGEST = 2**53
-_NUMBER = re.compile(r"0|-?[1-9][0-9]{0,15}")
-_CHOICE = re.compile(r"(?!(?i:via)$)-?\w+(-\w+)*")
+_NUMBER = lazy_pattern(r"0|-?[1-9][0-9]{0,15}")
+_CHOICE = lazy_pattern(r"(?!(?i:via)$)-?\w+(-\w+)*")
 _SYNONYMS = {
     "REGISTER": "lin-kv", "KV": "lin-kv", "COUNTER": "g-counter", "SET": "g-set",
     "IDS": "unique-ids",
