@@ -11,7 +11,6 @@ import sys
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from pathlib import Path
-from typing import get_type_hints
 
 from ringscope.scenario.capabilities import Capabilities
 
@@ -20,7 +19,7 @@ PACKAGE = Path(__file__).parents[1] / "backend" / "ringscope"
 #: These exist only to tell kinds apart, so each use counts.
 _KIND_FLAGS = {"follows_course", "uses_quorums", "has_nodes", "_has_nodes"}
 #: The fields of `Capabilities` that are true or false, and its property of that type.
-_FLAGS = {name for name, hint in get_type_hints(Capabilities).items() if hint is bool}
+_FLAGS = {name for name, hint in Capabilities.__annotations__.items() if hint is bool}
 _FLAGS |= {"has_clients"}
 #: These have other uses, so they count only where they are tested.
 _TESTED = {"code", "workload", "_workload", "request", "language", "host", "_host", "_course_net"}

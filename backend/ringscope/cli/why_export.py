@@ -12,11 +12,11 @@ import msgspec
 from ringscope.cli.group import BadInput, main, refuse_options
 from ringscope.cli.scenarios import announce, load, takes_runs
 from ringscope.events import OperationEnded
-from ringscope.output import check_output
 
 if TYPE_CHECKING:
     from ringscope.simulation.inputs import RunInputs
     from ringscope.simulation.run_name import RunName
+    from ringscope.why.queries import Query
 
 
 def _load_run(name: "RunName") -> "RunInputs":
@@ -111,37 +111,39 @@ def why(
     """
     from ringscope.simulation.rerun import QueryError
     from ringscope.why.explanation import Explanation
-    from ringscope.why.operation import explain_each
+    from ringscope.why.operation import WhyOperation, explain_each
     from ringscope.why.programs import with_output
-    from ringscope.why.queries import (
-        Query,
-        WhyDetection,
-        WhyIncident,
-        WhyKey,
-        WhyListed,
-        WhyMessage,
-        WhyOperation,
-        WhyProperty,
-    )
 
     queries: list[Query] = []
     if (suspect or removed or listed) and not by:
         raise click.UsageError("say by whom, for example --by 7")
-    if suspect and by:
-        queries.append(WhyDetection("suspect", by, suspect, before))
-    if removed and by:
-        queries.append(WhyDetection("remove", by, removed, before))
+    # Each question imports only its own answer; all of them take as long as a short run.
+    if (suspect or removed) and by:
+        from ringscope.why.detection import WhyDetection
+
+        queries += [WhyDetection("suspect", by, suspect, before)] if suspect else []
+        queries += [WhyDetection("remove", by, removed, before)] if removed else []
     if listed and by:
+        from ringscope.why.listing import WhyListed
+
         queries.append(WhyListed(by, listed, before))
     if key is not None:
+        from ringscope.why.key_copies import WhyKey
+
         queries.append(WhyKey(key, before))
     if incident is not None:
+        from ringscope.why.incident import WhyIncident
+
         queries.append(WhyIncident(incident))
     if operation is not None:
         queries.append(WhyOperation(operation))
     if message is not None:
+        from ringscope.why.message import WhyMessage
+
         queries.append(WhyMessage(message))
     if violated is not None:
+        from ringscope.why.violation import WhyProperty
+
         queries.append(WhyProperty(violated.lower()))
     if not (queries or failed or check):
         raise click.UsageError(
@@ -215,6 +217,7 @@ def export(name: "RunName", form: str, first: int, to: int | None, out: Path | N
     seed, and html the run as one page.  The last two always contain the whole run.
     """
     from ringscope.exports.traces import ExportTooLargeError
+    from ringscope.output import check_output
 
     if form in ("conf", "html"):
         refuse_options(f"--format {form} always contains the whole run", "first", "to")

@@ -14,10 +14,8 @@ from ringscope.course.run_verdict import counts_properties, run_report
 from ringscope.course.verdict import never_at_stake
 from ringscope.exports.debug_log import DebugLog
 from ringscope.history.node_errors import NodeErrors
-from ringscope.history.properties import judge_run
 from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.settings import ScenarioSettings
-from ringscope.scenario.with_node import course_scenarios, scenario_of
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventDispatcher, deferred_gc
 from ringscope.simulation.run_name import RunName
@@ -71,6 +69,8 @@ def scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
 def _in_place_of(scenario: Scenario) -> list[Scenario]:
     code = scenario.code
     if code and not has_test(scenario) and scenario.name == code.name:
+        from ringscope.scenario.with_node import course_scenarios, scenario_of
+
         with suppress(ScenarioError):  # it implements no assignment, so its properties are judged
             own = scenario_of(code)
             if scenario.timeline == own.timeline:
@@ -95,6 +95,8 @@ def _play_and_report(scenario: Scenario, seed: int, yield_now: Callable[[], obje
     with deferred_gc():
         log = DebugLog(store=scenario.crud_test is not None)
         if counts_properties(run):
+            from ringscope.history.properties import judge_run
+
             properties = judge_run(scenario, seed, observers=[log] if has_test(scenario) else [])
         else:
             properties, observers = [], EventDispatcher([log, errors])

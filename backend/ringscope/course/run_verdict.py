@@ -5,6 +5,7 @@ other run has to keep its properties, too.
 """
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 import msgspec
 from msgspec.structs import replace
@@ -25,10 +26,11 @@ from ringscope.course.stopped_run import POINTS_SO_FAR, explain_stop
 from ringscope.course.verdict import GradingVerdict, deciding_check, summary_of, verdict_of
 from ringscope.exports.debug_log import DebugLog
 from ringscope.history.node_errors import NodeErrors
-from ringscope.history.properties import PropertySummary
-from ringscope.history.properties.evidence import lacking_evidence
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventObserver
+
+if TYPE_CHECKING:
+    from ringscope.history.properties import PropertySummary
 
 
 class RunVerdict(msgspec.Struct, frozen=True):
@@ -49,10 +51,12 @@ class RunVerdict(msgspec.Struct, frozen=True):
         cls,
         run: RunInputs,
         points: tuple[Section, Section],
-        properties: Sequence[PropertySummary],
+        properties: "Sequence[PropertySummary]",
         errors: NodeErrors,
     ) -> "RunVerdict":
         """Return the verdict from what was observed; the parameters are those of `run_report`."""
+        from ringscope.history.properties.evidence import lacking_evidence
+
         report = run_report(run, points, properties, errors)
         lacking = lacking_evidence(run.scenario, properties)
         alone = _with_properties(Report(run.seed, EMPTY, EMPTY), run.name, properties, lacking)
@@ -70,7 +74,7 @@ def counts_properties(run: RunInputs) -> bool:
 def run_report(
     run: RunInputs,
     points: tuple[Section, Section],
-    properties: Sequence[PropertySummary],
+    properties: "Sequence[PropertySummary]",
     errors: NodeErrors,
 ) -> Report:
     """Return all checks that decide a run.  `properties` are needed only if `counts_properties`."""
@@ -81,6 +85,8 @@ def run_report(
         where, title = f"{offered.name}.make", f"Build of {offered.name}"
         checks.append(Check(where, title, 0, 0, False, reason))
     if counts_properties(run):
+        from ringscope.history.properties.evidence import lacking_evidence
+
         lacking = [] if is_test else lacking_evidence(scenario, properties)
         return _with_properties(Report(run.seed, *points, checks), run.name, properties, lacking)
     if errors.events:
@@ -94,8 +100,8 @@ def run_report(
 def _with_properties(
     report: Report,
     name: str,
-    properties: Sequence[PropertySummary],
-    lacking: Sequence[PropertySummary],
+    properties: "Sequence[PropertySummary]",
+    lacking: "Sequence[PropertySummary]",
 ) -> Report:
     """Return the report with a check for each property; of those not checked, `lacking` count."""
     checks, unchecked = [*report.properties], []
@@ -133,7 +139,7 @@ class RunJudge:
             return if_repeatable(scenario, self._counted.results(MEMBERSHIP_TESTS[self._test]))
         return evaluate_rules(scenario, self.log.lines)
 
-    def verdict(self, properties: Sequence[PropertySummary]) -> RunVerdict:
+    def verdict(self, properties: "Sequence[PropertySummary]") -> RunVerdict:
         """Return the verdict, once the run has ended."""
         points = sections_after(self._run.scenario, self.results(), None)
         return RunVerdict.of(self._run, points, properties, self.errors)

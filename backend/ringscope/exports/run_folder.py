@@ -2,9 +2,7 @@
 
 from collections.abc import Iterable
 from contextlib import ExitStack, suppress
-from filecmp import cmp
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from ringscope.exports.debug_log import DebugLog
 from ringscope.exports.message_counts import MessageCounts
@@ -73,6 +71,9 @@ def _check_folder(folder: Path, scenario: Scenario, seed: int) -> None:
     with suppress(ScenarioError):
         if recording.is_file() and (earlier := load_run(recording)):
             scenario, seed = earlier, earlier.seed
+    from filecmp import cmp
+    from tempfile import TemporaryDirectory
+
     with TemporaryDirectory() as again:
         write_run(scenario, seed, Path(again), recorded=False)
         for name, refusal in unknown.items():

@@ -6,6 +6,7 @@ needs double quotes.
 """
 
 import re
+from typing import TYPE_CHECKING
 
 from ringscope.actions.action import Action
 from ringscope.actions.line_parser import LineParser, ScenarioError, Token, tokenize
@@ -16,7 +17,9 @@ from ringscope.faults.spelling import SHARED_VERBS, respell_action
 from ringscope.faults.validation import TimelineValidator
 from ringscope.intake.values import UnreadableError, read_whole, shown, suggest
 from ringscope.phrasing import join_words
-from ringscope.workloads.declared import DeclaredWorkload
+
+if TYPE_CHECKING:
+    from ringscope.workloads.declared import DeclaredWorkload
 
 #: By the words that a line begins with.
 VERBS: dict[str, type[Action]] = {}
@@ -129,7 +132,7 @@ def parse_line(
     line: str,
     peers: int = ANY_PEER,
     ticks: int | None = None,
-    workload: DeclaredWorkload | None = None,
+    workload: "DeclaredWorkload | None" = None,
 ) -> Action:
     """Return the action of `AT <tick> VERB ...` in the plain spelling; see `parse_action`."""
     tick, words = split_tick(line)
@@ -141,7 +144,7 @@ def parse_action(
     tick: int,
     peers: int = ANY_PEER,
     ticks: int | None = None,
-    workload: DeclaredWorkload | None = None,
+    workload: "DeclaredWorkload | None" = None,
 ) -> Action:
     """Return the action of `line`, a timeline line as it is typed, without `AT <tick>`.
 
@@ -172,7 +175,7 @@ def parse_tokens(
     tick: int,
     peers: int,
     ticks: int | None,
-    workload: DeclaredWorkload | None = None,
+    workload: "DeclaredWorkload | None" = None,
 ) -> Action:
     """Return the action of the words after `AT <tick>`; see `parse_action`."""
     if ticks is not None and not 0 <= tick < ticks:
@@ -207,7 +210,7 @@ def _fault_words() -> list[str]:
     return [word for word in _first_words() if word.lower() not in OPERATIONS]
 
 
-def check_verbs(workload: DeclaredWorkload, needs_kill: bool = False) -> None:
+def check_verbs(workload: "DeclaredWorkload", needs_kill: bool = False) -> None:
     """Raise `ScenarioError` if a line could not tell an operation of `workload` from a fault.
 
     needs_kill: its peers assume that they crash only by `KILL`.
@@ -219,7 +222,7 @@ def check_verbs(workload: DeclaredWorkload, needs_kill: bool = False) -> None:
         )
 
 
-def _unknown_operation(word: str, workload: DeclaredWorkload) -> ScenarioError:
+def _unknown_operation(word: str, workload: "DeclaredWorkload") -> ScenarioError:
     faults = {other: verb for other, verb in _SYNONYMS.items() if verb in _fault_words()}
     meant = suggest(word, [*map(str.upper, workload.operations), *_fault_words()], faults)
     forms = join_words(map(workload.usage, workload.operations))

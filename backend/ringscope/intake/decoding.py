@@ -1,7 +1,6 @@
 """Turns bytes into text: the content of files, and the names in archives."""
 
 import codecs
-import logging
 import re
 import unicodedata
 from collections.abc import Iterator, Sequence
@@ -41,6 +40,8 @@ class NotedText(NamedTuple):
     def reported(self, name: str) -> str:
         """Return the text, and log the notes; a shell or notebook shows them on standard error."""
         for sentence in self.sentences(name):
+            import logging
+
             logging.getLogger("ringscope.intake").warning("%s", sentence)
         return self.text
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, fields, replace
-from typing import Any, Literal
+from typing import Any, Literal, NamedTuple
 
 from ringscope.phrasing import pluralize
 
@@ -159,3 +159,20 @@ def assumptions_of(
             "assumes = rs.Assumptions(loss=False, crashes=0)"
         )
     return Assumptions()
+
+
+class Recovery(NamedTuple):
+    """When the nodes have to recover; see `Node.tolerates` and `Node.recovers_within`."""
+
+    tolerates: int | str = 0
+    ticks: int | None = None
+
+    @property
+    def is_for_one_size(self) -> bool:
+        """Whether it names a number of peers, which says nothing about a smaller group."""
+        return isinstance(self.tolerates, int) and self.tolerates > 0
+
+    def may_be_down(self, peers: int) -> int:
+        """Return how many of so many peers may be down; one has to run."""
+        most = self.tolerates if isinstance(self.tolerates, int) else (peers - 1) // 2
+        return min(most, peers - 1)

@@ -8,6 +8,7 @@ from functools import lru_cache
 from inspect import Parameter, getdoc, isfunction, isroutine, signature
 from typing import Any, NamedTuple
 
+from ringscope.nodes.assumptions import Recovery
 from ringscope.nodes.inspection.mentions import Mentions
 from ringscope.nodes.node import Node
 from ringscope.workloads.always_true import ClassSource
@@ -51,23 +52,6 @@ def _asked_for(function: Callable[..., object]) -> tuple[str, ...]:
     later = [*signature(function).parameters.values()][1:]
     needed = (one.name for one in later if one.default is Parameter.empty)
     return tuple(name for name in needed if name in ("paused", "crashed"))
-
-
-class Recovery(NamedTuple):
-    """When the nodes have to recover; see `Node.tolerates` and `Node.recovers_within`."""
-
-    tolerates: int | str = 0
-    ticks: int | None = None
-
-    @property
-    def is_for_one_size(self) -> bool:
-        """Whether it names a number of peers, which says nothing about a smaller group."""
-        return isinstance(self.tolerates, int) and self.tolerates > 0
-
-    def may_be_down(self, peers: int) -> int:
-        """Return how many of so many peers may be down; one has to run."""
-        most = self.tolerates if isinstance(self.tolerates, int) else (peers - 1) // 2
-        return min(most, peers - 1)
 
 
 class Claims(NamedTuple):

@@ -8,25 +8,28 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import lru_cache
 from posixpath import basename
 from string import punctuation
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from ringscope.actions.action import Action
 from ringscope.actions.operations import ClientOperation, Delete, Read
 from ringscope.faults.peers import FailBystander, FailReplicas, Restart
 from ringscope.intake.values import shown
+from ringscope.lazy import lazy_pattern
 from ringscope.nodes.assumptions import ASSUMPTION_NAMES
-from ringscope.nodes.loading.code import NodeCode
 from ringscope.phrasing import join_words
 from ringscope.scenario.capabilities import Capabilities
 from ringscope.scenario.settings import SETTINGS, ScenarioSettings
 
+if TYPE_CHECKING:
+    from ringscope.nodes.loading.code import NodeCode
+
 #: Levels of consistency, as clients of Cassandra, Riak and MongoDB name them.
-_LEVEL = re.compile(
+_LEVEL = lazy_pattern(
     r"(?i)((CL|CONSISTENCY|LEVEL|[RW])[=:]\w+"
     r"|((LOCAL|EACH)_)?(ONE|TWO|THREE|ANY|ALL|QUORUM|MAJORITY|SERIAL))"
 )
 #: The values that the course's driver logs beside a key; Ringscope spells its tests out with them.
-_OF_THE_DRIVER = re.compile(r"value\d+")
+_OF_THE_DRIVER = lazy_pattern(r"value\d+")
 #: The course's files have this `MSG_DROP_PROB` even with `DROP_MSG: 0`.
 _USUAL_LOSS = 0.1
 #: What code calls its own constant for a setting, besides the name of that.
@@ -43,7 +46,7 @@ class IdleWords(NamedTuple):
 
     settings: ScenarioSettings
     offered: Capabilities
-    code: NodeCode | None
+    code: "NodeCode | None"
     timeline: Sequence[Action]
     lines: Sequence[int]
 
@@ -141,7 +144,7 @@ def is_level(word: str) -> bool:
 
 
 @lru_cache(maxsize=64)
-def find_constant(code: NodeCode | None, names: tuple[str, ...]) -> str:
+def find_constant(code: "NodeCode | None", names: tuple[str, ...]) -> str:
     """Return a clause on where the code defines one of these names; empty if nowhere."""
     for name in names:
         definition = rf"^([ \t]*#define\s+{name}\b|[\w \t]*?(self\.)?\b{name}\s*(:[^=\n]+)?=(?!=))"

@@ -1,10 +1,9 @@
 """The constants of a node as settings of a `.conf`, beside those of `settings`."""
 
-import re
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import Any, Literal, NoReturn, TypeAlias
+from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypeAlias
 
 import msgspec
 
@@ -17,9 +16,8 @@ from ringscope.intake.values import (
     read_whole,
     read_word,
 )
+from ringscope.lazy import lazy_pattern
 from ringscope.nodes.constants import WORD, Constant, NodeConstants
-from ringscope.nodes.loading.code import NodeCode
-from ringscope.nodes.loading.files import find_node
 from ringscope.scenario.capabilities.python import settable_constants
 from ringscope.scenario.conf_syntax import MAX_ERRORS, ErrorCollector, parse_entries
 from ringscope.scenario.idle_words import find_constant
@@ -27,9 +25,12 @@ from ringscope.scenario.rules import NEWEST_RULES, NODE_SETTINGS
 from ringscope.scenario.settings import SETTINGS, Setting, is_free_name, word_of
 from ringscope.scenario.spelling import respell
 
+if TYPE_CHECKING:
+    from ringscope.nodes.loading.code import NodeCode
+
 #: A value may stand on the next line.
-_NODE_OR_RULES = re.compile(r"(?im)^.*(?:node|rules).*(?:\n(?!AT ).*)?")
-_PLAIN_KEY = re.compile(r"(?m)^([A-Z][A-Z0-9_]{0,60}):")
+_NODE_OR_RULES = lazy_pattern(r"(?im)^.*(?:node|rules).*(?:\n(?!AT ).*)?")
+_PLAIN_KEY = lazy_pattern(r"(?m)^([A-Z][A-Z0-9_]{0,60}):")
 
 _Kind: TypeAlias = Literal["flag", "number", "word"]
 _KINDS: dict[type, _Kind] = {bool: "flag", int: "number", float: "number", str: "word"}
@@ -67,7 +68,7 @@ def settings_with(constants: NodeConstants) -> Mapping[str, Setting]:
     return {**SETTINGS, **{one.name: one for one in own}} if constants else SETTINGS
 
 
-def settings_for(code: NodeCode, rules: int = NEWEST_RULES) -> Mapping[str, Setting]:
+def settings_for(code: "NodeCode", rules: int = NEWEST_RULES) -> Mapping[str, Setting]:
     """Return all settings of a scenario with this node."""
     return settings_with(settable_constants(code, "NODE", rules))
 
@@ -85,6 +86,8 @@ def settings_in(text: str, rules: int) -> Mapping[str, Setting]:
     if "NODE" not in found:
         return SETTINGS
     names = [*filter(is_free_name, _PLAIN_KEY.findall(text)[:MAX_ERRORS])]
+    from ringscope.nodes.loading.files import find_node
+
     try:
         code = find_node(found["NODE"])
     except ScenarioError:  # that the node is missing is the one mistake, whatever it would take

@@ -3,20 +3,22 @@
 All but injected actions that the run rejected: they are part of its id, and change nothing else.
 """
 
-import json
 import re
 from collections.abc import Iterable
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.intake import KIND_BYTES, KIND_NAMES, DiskFile, head_of, kind_of, read_lines
-from ringscope.nodes.loading.code import NodeCode
 from ringscope.scenario.rules import NEWEST_RULES, rules_of
 from ringscope.scenario.run_id import run_to_conf
 from ringscope.scenario.scenario import Scenario, parse_scenario, read_conf
 from ringscope.scenario.stored_text import as_stored
-from ringscope.scenario.with_node import NodeSource, node_code, parse_with_node, scenario_of
 from ringscope.testcases import is_node_file
+
+if TYPE_CHECKING:
+    from ringscope.nodes.loading.code import NodeCode
+    from ringscope.scenario.with_node import NodeSource
 
 _OTHER_COMMANDS = {"log": "grade-log", "lesson": "lesson"}
 _INJECTED = '"ActionApplied"'
@@ -27,6 +29,8 @@ def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
 
     Only its first event and those of injected actions are needed.
     """
+    import json
+
     events = (line for line in map(str.strip, lines) if line.startswith("{"))
     try:
         start = json.loads(next(events, ""))
@@ -54,7 +58,7 @@ def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
     return name, as_stored(conf)
 
 
-def load_run(path: Path | str, node: NodeSource | NodeCode | None = None) -> Scenario:
+def load_run(path: Path | str, node: "NodeSource | NodeCode | None" = None) -> Scenario:
     """Return the scenario of the `.conf`, the recording or the node at `path`.
 
     node: for all peers to run.  The code of a node is executed.  Raises `ScenarioError`.
@@ -63,6 +67,8 @@ def load_run(path: Path | str, node: NodeSource | NodeCode | None = None) -> Sce
     is_node = is_node_file(path)
     kind = None if is_node else kind_of(head_of(DiskFile(path), KIND_BYTES))  # a pipe stays unread
     if is_node:
+        from ringscope.scenario.with_node import node_code, scenario_of
+
         scenario = scenario_of(node_code(path))
         name, conf = scenario.name, scenario.text
     elif kind == "recording":
@@ -74,6 +80,8 @@ def load_run(path: Path | str, node: NodeSource | NodeCode | None = None) -> Sce
         name, conf = path.stem, read_conf(path)
     source = path.name or str(path)
     if node is not None:
+        from ringscope.scenario.with_node import node_code, parse_with_node
+
         return parse_with_node(conf, name, source, node_code(node))
     try:
         return parse_scenario(conf, name, source)

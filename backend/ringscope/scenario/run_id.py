@@ -10,7 +10,6 @@ from contextlib import suppress
 from dataclasses import fields
 from functools import lru_cache
 from hashlib import sha256
-from json import dumps
 from zlib import MAX_WBITS, compressobj
 
 from ringscope.actions.action import Action
@@ -117,6 +116,8 @@ def run_link(name: str, conf: str, tick: int, run: str) -> str:
 
     conf: the run as a scenario; tick: the last one that the page shows, as in its own addresses.
     """
+    from json import dumps
+
     shared = {"name": name, "conf": conf, "view": f"tick={tick}", "run_id": run}
     deflate = compressobj(wbits=-MAX_WBITS)
     packed = deflate.compress(dumps(shared).encode()) + deflate.flush()

@@ -9,13 +9,12 @@ from contextlib import suppress
 from dataclasses import InitVar, dataclass, field, fields
 from functools import lru_cache
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ringscope.actions.action import Action
 from ringscope.actions.line_parser import ScenarioError, Token
 from ringscope.actions.operations import ClientOperation, Delete, Read
 from ringscope.actions.param_types import MAX_TICKS
-from ringscope.faults.palette import ConfWord, timeline_words
 from ringscope.faults.registry import check_verbs, parse_line, parse_tokens, split_tick, validate
 from ringscope.faults.validation import TimelineValidator
 from ringscope.intake import IntakeError, read_file
@@ -23,8 +22,6 @@ from ringscope.intake.recognition import code_in
 from ringscope.intake.values import shown, suggest
 from ringscope.nodes.assumptions import Assumptions
 from ringscope.nodes.constants import ConstantValue
-from ringscope.nodes.loading.code import NodeCode
-from ringscope.nodes.loading.files import before_workloads, find_node
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.protocol.ring import OWN_POSITIONS, ForeignPlacement, Placement
 from ringscope.scenario.capabilities import (
@@ -59,7 +56,11 @@ from ringscope.scenario.settings import (
 from ringscope.scenario.spelling import respell
 from ringscope.scenario.stored_text import as_saved
 from ringscope.testcases import shipped
-from ringscope.workloads.declared import DeclaredWorkload
+
+if TYPE_CHECKING:
+    from ringscope.faults.palette import ConfWord
+    from ringscope.nodes.loading.code import NodeCode
+    from ringscope.workloads.declared import DeclaredWorkload
 
 #: The largest file that is read, in bytes.
 MAX_FILE = 1_000_000
@@ -405,6 +406,8 @@ def _as_one(errors: Sequence[ScenarioError]) -> ScenarioError:
 
 def conf_words() -> list[ConfWord]:
     """Return every key, verb and keyword of a `.conf`, explained."""
+    from ringscope.faults.palette import ConfWord, timeline_words
+
     keys = [ConfWord(k.name, "key", f"{k.name}: {k.example}", k.meaning) for k in SETTINGS.values()]
     return [*keys, *(word for word in timeline_words() if word.word not in SETTINGS)]
 
@@ -457,6 +460,8 @@ def code_for(code: NodeCode, entries: Iterable[ConfEntry]) -> NodeCode:
             return code
         has_key = verb in ("create", "read", "update", "delete") and first not in ("", "via")
         is_for_store |= entry.key == "CRUD_TEST" or (entry.key is None and has_key)
+    from ringscope.nodes.loading.files import before_workloads
+
     return before_workloads(code) if is_for_store else code
 
 
@@ -468,6 +473,8 @@ def _node_settings(
         if scenario.membership == "NODE":
             raise ScenarioError("MEMBERSHIP: NODE needs a node; add a line such as NODE: gossip")
         return {}
+    from ringscope.nodes.loading.files import find_node
+
     code, membership = find_node(scenario.node), scenario.membership
     if "@" not in scenario.node:
         code = code_for(code, entries)

@@ -1,7 +1,7 @@
 """The active faults: begin and end, effect in each tick, and view for the page."""
 
 from collections.abc import Callable, Sequence
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 import msgspec
 import numpy as np
@@ -15,10 +15,12 @@ from ringscope.faults.fault import FaultContext, LastingFault, NetworkFault, Pee
 from ringscope.faults.network import healing_alone
 from ringscope.faults.peers import Skew
 from ringscope.faults.steps import Countdown, StepCrash
-from ringscope.nodes.interruption import CrashPoint
 from ringscope.protocol.store.coordinator import NEVER
 from ringscope.randomness import stream_key
 from ringscope.simulation.strikes import Strikes
+
+if TYPE_CHECKING:
+    from ringscope.nodes.interruption import CrashPoint
 
 #: Links between more places than this, as on the ring of a large cluster, are not listed.
 PLACES_SHOWN = 100

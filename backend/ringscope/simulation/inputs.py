@@ -8,6 +8,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterable
 from contextlib import closing
 from functools import cached_property
+from typing import TYPE_CHECKING
 
 import msgspec
 from msgspec.structs import astuple, replace
@@ -22,10 +23,11 @@ from ringscope.scenario.conf_syntax import with_value
 from ringscope.scenario.course_driver import course_timeline
 from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.scenario.run_id import run_id, run_to_conf
-from ringscope.simulation.checkpoints import Checkpoints
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.play import EventDispatcher, EventObserver, play
-from ringscope.simulation.rerun import Rerun, RerunCache
+
+if TYPE_CHECKING:
+    from ringscope.simulation.rerun import Rerun
 
 
 class RunInputs(msgspec.Struct, frozen=True, dict=True):
@@ -156,11 +158,14 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
         yield_now: Callable[[], object] = lambda: None,
         *,
         checkpoints: bool = True,
-    ) -> Rerun:
+    ) -> "Rerun":
         """Return the run, to inspect its ticks before `until`; the parameters are those of `play`.
 
         checkpoints: whether to save states to go back to; a single pass is faster without them.
         """
+        from ringscope.simulation.checkpoints import Checkpoints
+        from ringscope.simulation.rerun import Rerun, RerunCache
+
         cache = RerunCache(Checkpoints() if checkpoints else None)
         end = self.ticks if until is None else until
         return Rerun(self.scenario, self.cluster, end, yield_now, cache, self.actions)

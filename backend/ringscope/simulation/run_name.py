@@ -8,16 +8,16 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from os import PathLike
-from typing import Any, NamedTuple, TypeAlias, cast
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias, cast
 
-from ringscope.nodes.loading.code import NodeCode
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.recorded import load_run
 from ringscope.scenario.settings import SETTINGS
-from ringscope.scenario.with_node import course_scenarios, node_code, parse_with_node, scenario_of
 from ringscope.simulation.inputs import RunInputs
-from ringscope.system.shell import command_line
 from ringscope.testcases import Named, is_node_file, look_up, shipped_scenario
+
+if TYPE_CHECKING:
+    from ringscope.nodes.loading.code import NodeCode
 
 
 class ConfText(NamedTuple):
@@ -27,9 +27,9 @@ class ConfText(NamedTuple):
     text: str
 
 
-Code: TypeAlias = Named | NodeCode | type
+Code: TypeAlias = "Named | NodeCode | type"
 #: Code stands for its own scenario.
-Source: TypeAlias = Code | ConfText | Scenario
+Source: TypeAlias = "Code | ConfText | Scenario"
 
 
 @dataclass(frozen=True)
@@ -41,7 +41,7 @@ class RunName:
     """
 
     source: Source
-    node: Code | None = None
+    node: "Code | None" = None
     membership: str | None = None
     seed: int | None = None
     rules: int | None = None
@@ -49,8 +49,8 @@ class RunName:
     @classmethod
     def parse(
         cls,
-        source: Source | PathLike[str] | str,
-        node: Code | PathLike[str] | str | None = None,
+        source: "Source | PathLike[str] | str",
+        node: "Code | PathLike[str] | str | None" = None,
         **fields: Any,
     ) -> "RunName":
         """Return the name with its words looked up on the disk; never pass it a client's words."""
@@ -86,14 +86,18 @@ class RunName:
         return RunInputs.of(self.scenario, self.seed)
 
     @cached_property
-    def _code(self) -> NodeCode:
+    def _code(self) -> "NodeCode":
         """The code that it names, as its node or else in place of a scenario."""
+        from ringscope.scenario.with_node import node_code
+
         return node_code(cast(Code, self.node or self.source))
 
     def _with_node(self) -> Scenario:
         source = self.source
         if isinstance(source, Named):
             return load_run(source.path, self._code if self.node else None)
+        from ringscope.scenario.with_node import node_code, parse_with_node, scenario_of
+
         if isinstance(source, ConfText):
             name, text = source
             if self.node:
@@ -121,7 +125,9 @@ class RunName:
 
     def course_tests(self) -> "list[RunName]":
         """Return the course's scenarios for the code of its peers; see `course_scenarios`."""
-        tests = course_scenarios(cast(NodeCode, self.scenario.code))
+        from ringscope.scenario.with_node import course_scenarios
+
+        tests = course_scenarios(cast("NodeCode", self.scenario.code))
         return [self.with_source(shipped_scenario(one.name)) for one in tests]
 
     # --- commands -------------------------------------------------------------------------------
@@ -139,6 +145,8 @@ class RunName:
 
     def command(self, verb: str, *more: str, others: Sequence["RunName"] = ()) -> str:
         """Return a command line for it, with `more` options."""
+        from ringscope.system.shell import command_line
+
         return command_line(["ringscope", verb, *self.words(*others), *more])
 
 

@@ -1,7 +1,6 @@
 """Explanations: an answer, and the steps that led to an effect, from its root causes on."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from html import escape
 from typing import Literal, TypeAlias, TypeVar
 
 import msgspec
@@ -144,6 +143,8 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
 
     def _repr_html_(self) -> str:
         """Return it as on the page: the headline, the pictures, and the steps, folded."""
+        from html import escape
+
         headline, draw = self.headline or self.answer, vars(self).get("draw")
         exact = f"<p>{escape(self.answer)}</p>" if self.answer != headline else ""
         # Without these classes, Jupyter takes what is between two dollar signs for a formula.
@@ -159,6 +160,8 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
 
 
 def _step_html(step: ExplanationStep) -> str:
+    from html import escape
+
     part = {"root": ", <strong>root cause</strong>", "effect": ", the effect"}.get(step.part, "")
     unusual = f" <strong>Unusual:</strong> {escape(step.suspect)}" if step.suspect else ""
     return f"<li>Tick {step.tick}{part}: {escape(step.text)}{unusual}</li>"

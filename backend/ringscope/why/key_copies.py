@@ -22,7 +22,8 @@ from ringscope.why.explanation import (
 )
 from ringscope.why.facts.clients import CopiesChanged, CopiesNow, NoCopySent
 from ringscope.why.missing_messages import MissingMessages
-from ringscope.why.nodes.handler_calls import HandlerTracker, has_handlers
+from ringscope.why.nodes import has_handlers
+from ringscope.why.nodes.handler_calls import HandlerTracker
 from ringscope.why.nodes.handler_steps import call_steps
 from ringscope.why.nodes.story import story_ticks
 

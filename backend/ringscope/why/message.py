@@ -60,7 +60,8 @@ from ringscope.why.facts.messages import (
     TargetReacted,
 )
 from ringscope.why.facts.store import ReplicasReplied, ReplicasSilent, RepliesUseless
-from ringscope.why.nodes.handler_calls import HandlerTracker, SentMessage, has_handlers
+from ringscope.why.nodes import has_handlers
+from ringscope.why.nodes.handler_calls import HandlerTracker, SentMessage
 from ringscope.why.nodes.handler_steps import call_fact, trigger_of
 from ringscope.why.store.missed_write import CARRIERS
 from ringscope.why.store.missing_replies import rejection

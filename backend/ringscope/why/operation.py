@@ -13,8 +13,7 @@ from ringscope.why.causes import lines_of
 from ringscope.why.explanation import Explanation, ExplanationStep, new_explanation
 from ringscope.why.facts.verdicts import OutcomeFact
 from ringscope.why.minimal_causes import Causes
-from ringscope.why.nodes import node_outcome
-from ringscope.why.nodes.handler_calls import has_handlers
+from ringscope.why.nodes import has_handlers
 from ringscope.why.outcome import ExplainedOutcome, OutcomeCauses
 from ringscope.why.store import store_outcome
 from ringscope.why.traced_operation import TracedOperation, TracedRun
@@ -102,6 +101,8 @@ def _explanation(traced: TracedOperation) -> Explanation:
 def running_operation(traced: TracedOperation) -> tuple[OutcomeFact, list[ExplanationStep]]:
     """Return what an operation that has not ended is waiting for, and its steps so far."""
     if traced.run.has_handlers:
+        from ringscope.why.nodes import node_outcome
+
         return node_outcome.running_operation(traced)
     return store_outcome.running_operation(traced)
 
@@ -110,5 +111,8 @@ def outcome_of(
     traced: TracedOperation, found: Causes | None = None, is_stuck: bool = False
 ) -> ExplainedOutcome:
     """Return the outcome of an operation that has ended; see `ExplainedOutcome`."""
-    kind = node_outcome.NodeOutcome if traced.run.has_handlers else store_outcome.StoreOutcome
-    return kind(traced, found, is_stuck)
+    if traced.run.has_handlers:
+        from ringscope.why.nodes import node_outcome
+
+        return node_outcome.NodeOutcome(traced, found, is_stuck)
+    return store_outcome.StoreOutcome(traced, found, is_stuck)

@@ -11,7 +11,8 @@ from ringscope.history.message_tracker import TracedMessage
 from ringscope.history.operations import OperationTracker, OperationView, ReplicaAnswer
 from ringscope.protocol.store.messages import Reply
 from ringscope.simulation.rerun import Rerun
-from ringscope.why.nodes.handler_calls import HandlerTracker, has_handlers, operation_ticks
+from ringscope.why.nodes import has_handlers
+from ringscope.why.nodes.handler_calls import HandlerTracker, operation_ticks
 from ringscope.why.store.rounds import ROUND_TICKS, Round, RoundTracker
 
 

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import chain, takewhile
 from math import inf
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from ringscope.actions.operations import OPERATIONS
 from ringscope.events import (
@@ -23,9 +23,11 @@ from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
 from ringscope.why.alternatives import Alternatives, CallTracker
 from ringscope.why.causes import CauseTracker, endings
-from ringscope.why.nodes.handler_calls import HandlerTracker, Lineage, has_handlers, operation_ticks
-from ringscope.why.nodes.story import record_story, story_ticks
+from ringscope.why.nodes import has_handlers
 from ringscope.why.store.rounds import Round, RoundTracker
+
+if TYPE_CHECKING:
+    from ringscope.why.nodes.handler_calls import HandlerTracker, Lineage
 
 
 class Writer(NamedTuple):
@@ -42,7 +44,7 @@ class TracedRun:
     traced: these operations; raises `QueryError` if one does not exist.
     stored, dropped: by key, the copies that peers stored and removed.
     endings: its actions that end a fault.
-    has_handlers: its peers run users' code; only then `handlers` has their calls.
+    has_handlers: its peers run users' code.
     is_linearizable: it is meant to be, or has a workload, so an answer can be wrong.
     max_work: as for `Alternatives`.
     """
@@ -62,8 +64,6 @@ class TracedRun:
         self.by_value: dict[tuple[str, str | None], list[CopyStored]] = defaultdict(list)
         self.created: dict[str, list[CopyStored]] = defaultdict(list)
         self.traced = [TracedOperation(self, one) for one in _find(rerun, [*transactions])]
-        started = [one.started for one in self.traced if self.has_handlers]
-        self.handlers = HandlerTracker(operation_ticks(started, self.timeout))
         self._follow()
         wanted = [self.calls.ids[one.started.transaction] for one in self.traced]
         self.alternatives = Alternatives(rerun, self.calls, wanted, max_work)
@@ -75,8 +75,17 @@ class TracedRun:
         return [self.operations[one.transaction] for one in others if not one.observes]
 
     @cached_property
-    def write_handlers(self) -> HandlerTracker:
+    def handlers(self) -> "HandlerTracker":
+        """The calls of users' nodes during the traced operations."""
+        from ringscope.why.nodes.handler_calls import HandlerTracker, operation_ticks
+
+        return HandlerTracker(operation_ticks([one.started for one in self.traced], self.timeout))
+
+    @cached_property
+    def write_handlers(self) -> "HandlerTracker":
         """The calls of users' nodes for all `contradicted_writes`, from one more run."""
+        from ringscope.why.nodes.handler_calls import HandlerTracker, operation_ticks
+
         writes = [write for one in self.traced for write in self.contradicted_writes(one.started)]
         watched = operation_ticks(writes, self.timeout)
         handlers = HandlerTracker(watched)
@@ -84,8 +93,10 @@ class TracedRun:
         return handlers
 
     @cached_property
-    def story_handlers(self) -> HandlerTracker:
+    def story_handlers(self) -> "HandlerTracker":
         """All calls of users' nodes that the stories of the operations need, from one more run."""
+        from ringscope.why.nodes.story import record_story, story_ticks
+
         ends = {one.last_tick for one in self.traced}
         ticks = {tick for end in ends for tick in story_ticks(self.rerun, end)}
         peers = {call.peer for one in self.traced for call in one.lineage.calls}
@@ -164,7 +175,7 @@ class TracedOperation:
         return self._rounds.rounds
 
     @cached_property
-    def lineage(self) -> Lineage:
+    def lineage(self) -> "Lineage":
         """What users' nodes did for it; they have no rounds."""
         return self.run.handlers.lineage(self.started, self.last_tick)
 

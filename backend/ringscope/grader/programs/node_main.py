@@ -14,7 +14,7 @@ import msgspec
 from ringscope.exports.debug_log import DebugLog
 from ringscope.grader.programs.node_report import Demands, NodeReport
 from ringscope.history.node_errors import NodeErrors
-from ringscope.nodes.claims import Recovery
+from ringscope.nodes.assumptions import Recovery
 from ringscope.nodes.loading.files import load_node
 from ringscope.scenario import ScenarioError
 from ringscope.scenario.with_node import default_scenario, parse_with_node

@@ -10,20 +10,20 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import lru_cache
 from types import SimpleNamespace
-from typing import cast
+from typing import TYPE_CHECKING, cast
 
 from ringscope.actions.param_types import MAX_TICKS
 from ringscope.events import OperationAnsweredLate, OperationEnded, OperationStarted
 from ringscope.history.properties.calm import recovery_ticks
-from ringscope.nodes.inspection.tracing import silence
-from ringscope.nodes.loading.code import NodeCode
 from ringscope.scenario import Scenario, ScenarioError
 from ringscope.simulation.inputs import RunInputs
 from ringscope.workloads.checker import TooHardError
 from ringscope.workloads.declared import DeclaredWorkload, WorkloadError
-from ringscope.workloads.draws import Draws
 from ringscope.workloads.linearizable import Linearizable
 from ringscope.workloads.workload import Operation, Workload
+
+if TYPE_CHECKING:
+    from ringscope.nodes.loading.code import NodeCode
 
 #: Operations of a trial.
 _TRIED = 60
@@ -38,7 +38,10 @@ def waiting_kinds(scenario: Scenario) -> frozenset[str]:
 @lru_cache(maxsize=32)
 def _tried(bare: Scenario) -> frozenset[str]:
     """Play random operations without faults, one after the other."""
-    workload, code = cast(DeclaredWorkload, bare.capabilities.workload), cast(NodeCode, bare.code)
+    from ringscope.nodes.inspection.tracing import silence
+    from ringscope.workloads.draws import Draws
+
+    workload, code = cast(DeclaredWorkload, bare.capabilities.workload), cast("NodeCode", bare.code)
     first, gap = bare.start_tick(bare.peers) + recovery_ticks(bare), bare.operation_timeout + 1
     ticks = range(first, MAX_TICKS - gap, gap)[:_TRIED]
     ends: list[OperationEnded] = []

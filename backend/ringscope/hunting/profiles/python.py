@@ -19,7 +19,7 @@ from ringscope.nodes.branches.recorder import probing
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.with_node import scenario_of
-from ringscope.simulation.determinism import ADVICE
+from ringscope.simulation.examination import ADVICE
 from ringscope.simulation.inputs import RunInputs
 from ringscope.workloads.workload import Convergent
 

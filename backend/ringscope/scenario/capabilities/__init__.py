@@ -5,14 +5,17 @@ the peers run.  It follows from the scenario alone, so it is known before a run 
 """
 
 from functools import lru_cache
+from typing import TYPE_CHECKING
 
-from ringscope.nodes.loading.code import NodeCode
 from ringscope.scenario.capabilities.cpp import cpp_capabilities
 from ringscope.scenario.capabilities.declaration import Capabilities, PeerKind, PeerWords
 from ringscope.scenario.capabilities.program import program_capabilities
 from ringscope.scenario.capabilities.python import features_under, python_capabilities
 from ringscope.scenario.capabilities.store import STORE_CAPABILITIES
 from ringscope.scenario.rules import NEWEST_RULES
+
+if TYPE_CHECKING:
+    from ringscope.nodes.loading.code import NodeCode
 
 __all__ = [
     "STORE_CAPABILITIES", "Capabilities", "PeerKind", "PeerWords", "features_under",
@@ -27,7 +30,7 @@ _BY_LANGUAGE = {
 
 
 @lru_cache(maxsize=32)
-def node_capabilities(code: NodeCode, membership: str, rules: int = NEWEST_RULES) -> Capabilities:
+def node_capabilities(code: "NodeCode", membership: str, rules: int = NEWEST_RULES) -> Capabilities:
     """Return what a user's code offers under this setting of `MEMBERSHIP`."""
     return _BY_LANGUAGE[code.language](code, membership, rules)
 

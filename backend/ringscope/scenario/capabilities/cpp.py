@@ -2,12 +2,12 @@
 
 from typing import TYPE_CHECKING, cast
 
-from ringscope.nodes.loading.code import NodeCode
 from ringscope.scenario.capabilities.declaration import Capabilities
 from ringscope.scenario.capabilities.python import REPLAY_WITH_CODE, python_capabilities
 
 if TYPE_CHECKING:
     from ringscope.nodes.cpp.code import CppCode
+    from ringscope.nodes.loading.code import NodeCode
 
 #: The course's driver begins with the store so many ticks after it has started the last peer.
 _STORE_DELAY = 51
@@ -17,7 +17,7 @@ _NO_MP1 = (
 )
 
 
-def cpp_capabilities(code: NodeCode, membership: str, rules: int) -> Capabilities:
+def cpp_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilities:
     """Return what a folder of C++ offers, as its differences from a class in Python."""
     offered = python_capabilities(code, membership, rules)
     lacks_mp1 = membership == "NODE" and not cast("CppCode", code).has_mp1

@@ -1,13 +1,14 @@
 """What every kind of peer declares: its `Capabilities`, and the `PeerWords` for it."""
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import Literal, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, Literal, NamedTuple, TypeAlias
 
-from ringscope.nodes.assumptions import Assumptions
-from ringscope.nodes.claims import Recovery
+from ringscope.nodes.assumptions import Assumptions, Recovery
 from ringscope.nodes.constants import NodeConstants
 from ringscope.protocol.ring import OWN_POSITIONS, Positions
-from ringscope.workloads.declared import DeclaredWorkload
+
+if TYPE_CHECKING:
+    from ringscope.workloads.declared import DeclaredWorkload
 
 #: The built-in store, or the `language` of a user's code.
 PeerKind: TypeAlias = Literal["store", "Python", "C++", "program"]
@@ -118,7 +119,7 @@ class Capabilities(NamedTuple):
     flawed_claims: Mapping[str, str] = {}
     recovery: Recovery = Recovery()
     assumptions: Assumptions = Assumptions()
-    workload: DeclaredWorkload | None = None
+    workload: "DeclaredWorkload | None" = None
     gossip: Sequence[str] = ()
     positions: Positions = OWN_POSITIONS
     fixed_settings: Sequence[tuple[str, int]] = ()

@@ -2,19 +2,19 @@
 
 from typing import TYPE_CHECKING, cast
 
-from ringscope.nodes.loading.code import NodeCode
 from ringscope.scenario.capabilities.declaration import Capabilities
 from ringscope.scenario.capabilities.python import python_capabilities
 from ringscope.scenario.rules import FAITHFUL_SYSTEM
 
 if TYPE_CHECKING:
+    from ringscope.nodes.loading.code import NodeCode
     from ringscope.nodes.programs.code import ProgramCode
 
 _OF_LISTS = ("completeness", "accuracy", "agreement")
 _POWER_CUT = "{line} was a power cut, which closes no connection; KILL ends only the process."
 
 
-def program_capabilities(code: NodeCode, membership: str, rules: int) -> Capabilities:
+def program_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilities:
     """Return what a class derived from `Program` offers, as its differences from a `Node`."""
     offered, program = python_capabilities(code, membership, rules), cast("ProgramCode", code)
     unjudged = [*(() if program.judges_lists else _OF_LISTS), "convergence"]

@@ -1,15 +1,16 @@
 """What a user's class in Python declares, as far as its code shows."""
 
 from collections.abc import Collection, Sequence
+from typing import TYPE_CHECKING
 
 from ringscope.nodes.constants import NodeConstants
-from ringscope.nodes.inspection.feature_use import FeatureUse
-from ringscope.nodes.loading.code import NodeCode
-from ringscope.nodes.loading.loop_guard import nested_code
 from ringscope.scenario.capabilities.declaration import Capabilities, PeerWords
 from ringscope.scenario.rules import CHOICES, FIXED_RING, NODE_SETTINGS, SEPARATE_PEERS
 from ringscope.scenario.settings import is_free_name
-from ringscope.workloads.shipped import WORKLOADS
+
+if TYPE_CHECKING:
+    from ringscope.nodes.inspection.feature_use import FeatureUse
+    from ringscope.nodes.loading.code import NodeCode
 
 #: A finding does not know where the code is; the shell prints the whole command beside it.
 REPLAY_WITH_CODE = "To see it, run this file with --properties, and name your code with --node."
@@ -19,7 +20,7 @@ _OF_MEMBERSHIP = ("FANOUT", "T_FAIL", "T_CLEANUP")
 _OF_STORE = ("REPLICAS", "VIRTUAL_NODES", "READ_QUORUM", "WRITE_QUORUM")
 
 
-def features_under(code: NodeCode, rules: int) -> FeatureUse:
+def features_under(code: "NodeCode", rules: int) -> "FeatureUse":
     """Return what a node is taken to do in a run with these rules."""
     features = code.features if rules >= SEPARATE_PEERS else code.assumed_features
     if features.has_fixed_ring and rules < FIXED_RING:
@@ -27,7 +28,7 @@ def features_under(code: NodeCode, rules: int) -> FeatureUse:
     return features
 
 
-def python_capabilities(code: NodeCode, membership: str, rules: int) -> Capabilities:
+def python_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilities:
     """Return what a class derived from `Node` offers under this setting of `MEMBERSHIP`."""
     features = features_under(code, rules)
     gossip, messages = code.kinds
@@ -35,6 +36,8 @@ def python_capabilities(code: NodeCode, membership: str, rules: int) -> Capabili
     unread = _unread(code, features, membership)
     may_block = False
     if workload := code.workload:
+        from ringscope.workloads.shipped import WORKLOADS
+
         may_block = workload.cls not in WORKLOADS.values()
         workload = workload if rules >= CHOICES else workload.without_choices
     return Capabilities(
@@ -74,7 +77,7 @@ def python_capabilities(code: NodeCode, membership: str, rules: int) -> Capabili
     )
 
 
-def settable_constants(code: NodeCode, membership: str, rules: int) -> NodeConstants:
+def settable_constants(code: "NodeCode", membership: str, rules: int) -> NodeConstants:
     """Return `Capabilities.constants`; above a membership protocol, `FANOUT` is that protocol's."""
     if rules < NODE_SETTINGS:
         return NodeConstants()
@@ -86,13 +89,13 @@ def settable_constants(code: NodeCode, membership: str, rules: int) -> NodeConst
     )
 
 
-def _ring_defaults(code: NodeCode, unread: Collection[str]) -> list[tuple[str, int]]:
+def _ring_defaults(code: "NodeCode", unread: Collection[str]) -> list[tuple[str, int]]:
     """Return the defaults of a node with a layout and no `replicas`: a key has just its owner."""
     names = ("REPLICAS", "READ_QUORUM", "WRITE_QUORUM")
     return [(name, 1) for name in names if code.layout and {*names} <= {*unread}]
 
 
-def _unread(code: NodeCode, features: FeatureUse, membership: str) -> dict[str, str]:
+def _unread(code: "NodeCode", features: "FeatureUse", membership: str) -> dict[str, str]:
     """Return `Capabilities.unread`: a setting that is no constant may still steer the host."""
     has_protocol, has_clients = membership != "NODE", bool(code.operations)
     is_read = {
@@ -118,14 +121,17 @@ def _unread(code: NodeCode, features: FeatureUse, membership: str) -> dict[str, 
     return {word: clauses.get(word, "") for word in is_read if not is_read[word]}
 
 
-def _may_read_clock(code: NodeCode) -> bool:
+def _may_read_clock(code: "NodeCode") -> bool:
     """Return False only if all code is Python, and none of it names `now`."""
+    from ringscope.nodes.loading.code import NodeCode
+    from ringscope.nodes.loading.loop_guard import nested_code
+
     parts = (part for one in code.functions for part in nested_code(one.__code__))
     is_named = any("now" in (*part.co_names, *part.co_consts) for part in parts)
     return is_named or code.language != NodeCode.language
 
 
-def _words(code: NodeCode) -> PeerWords:
+def _words(code: "NodeCode") -> PeerWords:
     from_class = f"To see it: rs.run(finding.conf, node={code.name})"
     return PeerWords(
         member_list="list",
@@ -147,7 +153,7 @@ def _words(code: NodeCode) -> PeerWords:
     )
 
 
-def _node_properties(code: NodeCode, features: FeatureUse) -> Sequence[str]:
+def _node_properties(code: "NodeCode", features: "FeatureUse") -> Sequence[str]:
     """Return the properties that a node names, or else those that its handlers imply."""
     if (named := code.cls.properties) is not None:
         return [named] if isinstance(named, str) else named

@@ -9,8 +9,15 @@ from typing import Any
 from ringscope.scenario import Scenario
 from ringscope.scenario.capabilities import PeerKind
 from ringscope.simulation.hosts.store_host import StoreHost
-from ringscope.simulation.hosts.store_host7 import StoreHost7
-from ringscope.simulation.hosts.store_host8 import StoreHost8
+
+
+def _store_host(scenario: Scenario) -> type:
+    if scenario.rules > 8:
+        return StoreHost
+    from ringscope.simulation.hosts.store_host7 import StoreHost7
+    from ringscope.simulation.hosts.store_host8 import StoreHost8
+
+    return StoreHost8 if scenario.rules == 8 else StoreHost7
 
 
 def _node_host(scenario: Scenario) -> type:
@@ -31,11 +38,9 @@ def _program_host(scenario: Scenario) -> type:
     return ProgramHost
 
 
-#: The hosts of the built-in store under older rules.
-_OLDER_STORES = {6: StoreHost7, 7: StoreHost7, 8: StoreHost8}
 #: By kind of peer, what returns its host's class for a scenario.
 _HOSTS: Mapping[PeerKind, Callable[[Scenario], type]] = {
-    "store": lambda scenario: _OLDER_STORES.get(scenario.rules, StoreHost),
+    "store": _store_host,
     "Python": _node_host,
     "C++": _cpp_host,
     "program": _program_host,

@@ -9,17 +9,13 @@ Peers are numbered from 1.  A host keeps no reference to the scenario, which che
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Container, Mapping, Sequence
-from typing import Any, Generic, NamedTuple, Protocol, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, NamedTuple, Protocol, TypeAlias, TypeVar
 
 from ringscope.emulnet.emulnet import EmulNet
 from ringscope.emulnet.layer_queue import PeerMask
 from ringscope.emulnet.message import Envelope
 from ringscope.events import Interruption
 from ringscope.faults.fault import Fault
-from ringscope.nodes.cpp.variables import PeerVariables
-from ringscope.nodes.interruption import CrashPoint
-from ringscope.nodes.look_view import LookView
-from ringscope.nodes.node import Node
 from ringscope.protocol.membership.lists import DOWN
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.protocol.ring import Ring
@@ -29,6 +25,12 @@ from ringscope.protocol.store.node import Emit
 from ringscope.scenario import Scenario
 from ringscope.scenario.capabilities import Capabilities
 from ringscope.simulation.member_lists import MemberLists, TickResults
+
+if TYPE_CHECKING:
+    from ringscope.nodes.cpp.variables import PeerVariables
+    from ringscope.nodes.interruption import CrashPoint
+    from ringscope.nodes.look_view import LookView
+    from ringscope.nodes.node import Node
 
 Inbox: TypeAlias = Sequence[Envelope[Any]]
 
@@ -45,7 +47,7 @@ class Ports(NamedTuple):
     emit: Emit
     clock: Callable[[int], int]
     resting: Callable[[int], Sequence[int]]
-    crash_points: Mapping[int, CrashPoint] = {}
+    crash_points: Mapping[int, "CrashPoint"] = {}
 
 
 class HostedNode(Protocol):
@@ -252,15 +254,15 @@ class Host(ABC, Generic[NodeT]):
         """Return by peer the names and shortened values of its variables; empty: none are shown."""
         return []
 
-    def looks(self, now: int) -> list[LookView]:
+    def looks(self, now: int) -> "list[LookView]":
         """Return by peer how it wants to be drawn after tick `now`; empty: like any peer."""
         return []
 
-    def variables(self, now: int, peer: int) -> PeerVariables | None:
+    def variables(self, now: int, peer: int) -> "PeerVariables | None":
         """Return the variables of a peer that lives in another process, if it runs."""
         return None
 
-    def running_nodes(self) -> Sequence[Node]:
+    def running_nodes(self) -> "Sequence[Node]":
         """Return the objects of a user's class that are running, if its peers have such."""
         return ()
 

@@ -19,7 +19,8 @@ from ringscope.nodes.branches.recorder import RECORDER
 from ringscope.nodes.clients import NodeClients
 from ringscope.nodes.layout import CheckedLayout
 from ringscope.nodes.loading.code import NodeCode
-from ringscope.nodes.look_view import LookView, look_views
+from ringscope.nodes.look_view import LookView
+from ringscope.nodes.looking import look_views
 from ringscope.nodes.node import Node
 from ringscope.nodes.printing import reporting_prints
 from ringscope.nodes.runaway import Allowance, Failures

@@ -4,17 +4,25 @@ from collections.abc import Mapping, Sequence
 
 from msgspec.structs import replace
 
-from ringscope.protocol.store.buggy_stores import node_class
 from ringscope.protocol.store.coordinator import StoreConfig
 from ringscope.protocol.store.messages import GroupView, Promise, SavedMembers, SavedView
 from ringscope.protocol.store.node import KeyValueNode, LateStart
 from ringscope.protocol.store.roster import PeerRoster
 from ringscope.scenario import Scenario
+from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.simulation.hosts.host import Inbox, LocalHost, Ports
 from ringscope.simulation.member_lists import MemberLists
 
 #: Peers that found the store together, so that it outlives two crashes from its first tick on.
 FOUNDERS = 3
+
+
+def _class_of_nodes(scenario: Scenario) -> type[KeyValueNode]:
+    if (scenario.store, scenario.rules) == (Scenario.store, NEWEST_RULES):
+        return KeyValueNode
+    from ringscope.protocol.store.buggy_stores import node_class  # with all older rules
+
+    return node_class(scenario.store, scenario.rules)
 
 
 class StoreHost(LocalHost[KeyValueNode]):
@@ -31,7 +39,7 @@ class StoreHost(LocalHost[KeyValueNode]):
         super().__init__(scenario.capabilities, group)
         self.follows_rings = self._is_in_use = False
         self._ports = ports
-        self._node_class = node_class(scenario.store, scenario.rules)
+        self._node_class = _class_of_nodes(scenario)
         self._config = StoreConfig(
             scenario.operation_timeout,
             scenario.replicas,

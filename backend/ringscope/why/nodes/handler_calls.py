@@ -27,7 +27,6 @@ from ringscope.history.message_tracker import (
 from ringscope.nodes.inspection.tracing import tracing
 from ringscope.nodes.runner import NodeEnvironment, NodeRunner, _timer_key
 from ringscope.nodes.values import NodeMessage
-from ringscope.scenario import Scenario
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.rerun import ComputedTick, Rerun, RerunCache
 from ringscope.why.facts.code import StateChange
@@ -274,11 +273,6 @@ def changed_members(call: HandlerCall, kind: type[MembersJoined | MembersRemoved
     old, new = ({*(one.get("members") or ())} for one in (call.before, call.after))
     logged = (int(one) for event in call.events if isinstance(event, kind) for one in event.members)
     return sorted({*logged, *(new - old if kind is MembersJoined else old - new)})
-
-
-def has_handlers(scenario: Scenario) -> bool:
-    """Return whether the peers run users' code, whose calls a `HandlerTracker` can record."""
-    return scenario.capabilities.kind in _WATCHERS
 
 
 def operation_ticks(operations: Sequence[OperationStarted], timeout: int) -> set[int]:

@@ -1,0 +1,204 @@
+"""Makes the `LookView` of a node: from its `_look_`, its timers, and its lists.
+
+Only snapshots come here, so a run that nobody watches pays nothing.
+"""
+
+from collections import deque
+from collections.abc import Iterable, Mapping, Sequence
+from copy import copy
+from itertools import islice
+from typing import Any, NoReturn
+
+from ringscope.nodes.attributes import attributes_of
+from ringscope.nodes.look import COLORS, Cell, Color, Look
+from ringscope.nodes.look_view import (
+    MAX_CELLS,
+    MAX_DETAILED,
+    MAX_PEERS,
+    CellView,
+    LookView,
+    RowView,
+    TimerView,
+)
+from ringscope.nodes.node import Node
+from ringscope.nodes.runner import NodeRunner
+from ringscope.nodes.values import as_text, describe_error, short_text
+from ringscope.phrasing import blank_unprintable, join_words
+
+_MAX_LINES, _LINE_WIDTH, _CELL_WIDTH = 3, 24, 12
+_MAX_TIMERS, _MAX_LISTS = 8, 4
+#: The arc of a shorter timer would only flicker.
+_SHORTEST_ARC = 5
+#: Numbers pick from these; the others have a meaning, or are hard to tell from them.
+_NUMBERED: tuple[Color, ...] = ("brown", "teal", "pink", "blue", "orange", "green", "purple")
+_CONTAINERS = (list, dict, set, deque)
+
+
+def look_views(
+    runners: Sequence[NodeRunner], now: int, crashed: Mapping[int, NodeRunner] | None = None
+) -> list[LookView]:
+    """Return the looks of all peers at the end of tick `now`; none if nothing is to be drawn.
+
+    crashed: by peer, the runners of those that are down and keep their last cells.
+    """
+    if len(runners) > MAX_PEERS:
+        return []
+    views = [_view(one, now, len(runners)) if one.is_running else LookView() for one in runners]
+    for peer, runner in (crashed or {}).items():
+        views[peer - 1] = LookView(row=_view(runner, now, len(runners)).row)
+    return views if any(view != LookView() for view in views) else []
+
+
+def _view(runner: NodeRunner, now: int, peers: int) -> LookView:
+    is_detailed, method = peers <= MAX_DETAILED, runner.code.members.get("_look_")
+    calls = sorted(runner.timers, key=lambda call: call.due) if is_detailed else []
+    try:
+        timers = [
+            TimerView(_call_text(one.handler, one.arguments), one.due - one.since, left)
+            for one in calls[:_MAX_TIMERS]
+            for left in [max(0, one.due - now)]  # that of a paused peer may be overdue
+        ]
+        lists = _lists(runner.node) if is_detailed else ()
+        if method is None:
+            long = (one for one in timers if one.ticks >= _SHORTEST_ARC)
+            arc = max(long, key=lambda one: one.ticks, default=None)
+            return LookView(arc=arc, timers=timers or (), lists=lists)
+        look = method(_stand_in(runner.node, now - runner.last_turn))
+        if not isinstance(look, Look):
+            raise TypeError(f"_look_ must return a Look, found {short_text(look)[:40]}")
+        label, color = _lines(look.label), _color(look.color)
+        pointers = _pointers(look.pointers, peers)
+        if not is_detailed:
+            return LookView(label, color, pointers=pointers)
+        wanted = _function(look.timer)
+        arcs = (
+            TimerView(_call_text(one.handler, ()), one.due - one.since, max(0, one.due - now))
+            for one in calls
+            if _function(one.handler) is wanted
+        )
+        row = _row(as_text(look.title)[:80], look.cells) if look.title or look.cells else None
+        arrows = _arrows(look.arrow, peers)
+        return LookView(label, color, arrows, next(arcs, None), timers, row, lists, "", pointers)
+    except (Exception, SystemExit) as error:  # drawing must not crash a peer
+        file, line = runner.code.locate(error, method)
+        return LookView(error=blank_unprintable(f"{file}:{line}: {describe_error(error)}"))
+
+
+# --- a look ---------------------------------------------------------------------------------------
+
+
+class _OnlyLooking:
+    """The runner of a node's stand-in."""
+
+    def __init__(self, runner: NodeRunner) -> None:
+        self.replicas = runner.replicas
+
+    def __getattr__(self, name: str) -> NoReturn:
+        raise RuntimeError("_look_ only draws; it cannot send, say, set timers or use random")
+
+
+def _stand_in(node: Node, idle_ticks: int) -> Node:
+    """Return a node with copies of all containers: even reading a `defaultdict` changes it, and
+    then a run would differ when it is watched.
+    """
+    twin, copies = object.__new__(type(node)), dict[int, Any]()
+    for name in ("id", "peers", "members", "store", "disk"):
+        if hasattr(node, name):
+            object.__setattr__(twin, name, _copied(getattr(node, name), copies))
+    vars(twin).update(_copied(vars(node), copies))
+    twin._runner = twin.random = _OnlyLooking(node._runner)  # type: ignore[assignment]
+    twin.now = node.now + idle_ticks
+    return twin
+
+
+def _copied(value: Any, copies: dict[int, Any]) -> Any:
+    """Return `value` with new containers; `copies`: those made so far, by the original's id."""
+    if not isinstance(value, _CONTAINERS):
+        return value
+    if id(value) not in copies:
+        new = copies[id(value)] = copy(value)
+        entries = new.items() if isinstance(new, dict) else enumerate(new)
+        for key, one in [entry for entry in entries if isinstance(entry[1], _CONTAINERS)]:
+            new[key] = _copied(one, copies)  # type: ignore[index]
+    return copies[id(value)]
+
+
+def _lines(label: object) -> list[str]:
+    lines = [] if label is None else as_text(label).splitlines()
+    return [_clip(line, _LINE_WIDTH) for line in lines if line.strip()][:_MAX_LINES]
+
+
+def _color(color: Any) -> Color | None:
+    if isinstance(color, int):
+        return _NUMBERED[color % len(_NUMBERED)]
+    if color is not None and color not in COLORS:
+        raise ValueError(f"a color is a number or one of {join_words(COLORS)}, found {color!r}")
+    found: Color | None = color
+    return found
+
+
+def _function(method: object) -> object:
+    """Return what a method of the node and the same of its stand-in have in common."""
+    if method is not None and not callable(method):
+        raise TypeError("timer takes a method without parentheses: timer=self.retry")
+    return getattr(method, "__func__", method)
+
+
+def _arrows(to: Any, peers: int) -> list[int]:
+    targets = [] if to is None else [*to] if isinstance(to, Iterable) else [to]
+    for one in targets:
+        if one not in range(1, peers + 1):
+            raise ValueError(f"an arrow cannot point at {one!r}; peers are 1 to {peers}")
+    return sorted({*map(int, targets)})
+
+
+def _pointers(to: Any, peers: int) -> dict[int, str]:
+    """Return by peer the name of the first pointer to it; a pointer that is None is not set."""
+    if isinstance(to, str) or not isinstance(to, Iterable):
+        raise TypeError(f"pointers takes a list or a dict, found {short_text(to)[:40]}")
+    found: dict[int, str] = {}
+    for name, one in to.items() if isinstance(to, Mapping) else (("", one) for one in to):
+        for peer in _arrows(one, peers):
+            found.setdefault(peer, _clip(as_text(name), _CELL_WIDTH))
+    return found
+
+
+# --- timers and cells -----------------------------------------------------------------------------
+
+
+def _call_text(method: object, arguments: Sequence[object]) -> str:
+    name = getattr(method, "__name__", "a timer")
+    return _clip(f"{name}({short_text([*arguments])[1:-1]})" if arguments else name, 60)
+
+
+def _lists(node: Node) -> Sequence[RowView]:
+    found = ((name, one) for name, one in attributes_of(node).items() if type(one) in (list, deque))
+    return [_row(name, one, first=0) for name, one in islice(found, _MAX_LISTS)] or ()
+
+
+def _row(title: str, cells: Any, first: int = 1) -> RowView:
+    """Return the cells of a dict, or those of a list with numbers from `first` on."""
+    if isinstance(cells, str | set) or not isinstance(cells, Iterable):
+        raise TypeError(f"cells takes a list or a dict, found {short_text(cells)[:40]}")
+    if isinstance(cells, Mapping):
+        named = islice(cells.items(), MAX_CELLS)
+        shown = [_cell(_clip(short_text(key), _CELL_WIDTH), one) for key, one in named]
+    else:
+        shown = [_cell(*numbered) for numbered in deque(enumerate(cells, first), MAX_CELLS)]
+    return RowView(blank_unprintable(title), shown)
+
+
+def _cell(column: str | int, value: Any) -> CellView:
+    if isinstance(value, Cell):
+        text, hint = short_text(value.text), "" if value.hint is None else short_text(value.hint)
+        color, hollow = _color(value.color), bool(value.hollow)
+        return CellView(column, _clip(text, _CELL_WIDTH), color, hollow, blank_unprintable(hint))
+    # The first part of an entry such as (term, command) tells most.
+    head = value[0] if isinstance(value, tuple) and value else value
+    whole, text = blank_unprintable(short_text(value)), _clip(short_text(head), _CELL_WIDTH)
+    color = _color(head) if head is not value and type(head) is int else None
+    return CellView(column, text, color, hint="" if whole == text else whole)
+
+
+def _clip(text: str, most: int) -> str:
+    return blank_unprintable(text if len(text) <= most else text[: most - 1] + "…")

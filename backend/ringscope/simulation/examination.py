@@ -1,0 +1,222 @@
+"""Plays the beginning of a run of a user's class in several ways, for `determinism`."""
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import AbstractContextManager, contextmanager, nullcontext
+from dataclasses import replace
+from inspect import unwrap
+from itertools import zip_longest
+from types import FrameType
+from typing import TYPE_CHECKING, Any, cast
+
+from ringscope.events import (
+    EventuallyChanged,
+    InvariantsUnchanged,
+    InvariantViolated,
+    NodeChanged,
+    TickEnded,
+)
+from ringscope.nodes.inspection.complaints import (
+    class_state_warnings,
+    outside_complaint,
+    sharing_complaint,
+)
+from ringscope.nodes.inspection.outside import OutsideWatch
+from ringscope.nodes.inspection.places import MutableObject
+from ringscope.nodes.inspection.tracing import tracing
+from ringscope.nodes.loading.code import NodeCode
+from ringscope.nodes.runner import NodeRunner
+from ringscope.nodes.values import NodeMessage, describe, shorten
+from ringscope.scenario import Scenario
+from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.hosts.node_claims import ClaimChecker, WatchedClaims
+from ringscope.simulation.inputs import RunInputs
+
+if TYPE_CHECKING:
+    from ringscope.simulation.hosts.node_host import NodeHost
+
+ADVICE = (
+    "use only self.random and self.now, keep no state in global variables, and sort sets of texts"
+)
+
+#: Changed places that are tried one by one, to name the one that matters.
+_MAX_SUSPECTS = 8
+
+_Step = tuple[int, object]
+
+
+class Examination:
+    """Plays the first `turns` of a run in several ways.
+
+    changed: the shared places that the first play has changed, in that order.
+    warnings: on those in the class, for if there is no complaint.
+    """
+
+    def __init__(
+        self, scenario: Scenario, code: NodeCode, seed: int | None, turns: int, checked_turns: int
+    ) -> None:
+        self._code, self._shared = code, code.shared
+        self._inputs = RunInputs.of(scenario, seed)
+        self._ticks = max(turns // scenario.peers, 20)
+        self._checked_ticks = max(checked_turns // scenario.peers, 20)
+        self.changed: list[MutableObject] = []
+        self.warnings: list[str] = []
+        self._outside = OutsideWatch()
+        self._claims = WatchedClaims(code)
+        self._first: list[_Step] = []
+        self._turns = self._next_look = 0
+
+    def complaint(self, twice: bool) -> str | None:
+        """Return the first one; `twice`: also look for differences between two plain plays."""
+        first = self._first = list(self._steps(self._watched_turn, claims=self._claims))
+        self._look()
+        if complaint := outside_complaint(self._code, [*self._code.outside, *self._outside.calls]):
+            return complaint
+        hidden = [place for place in self.changed if not place.can_be_written]
+        for place in hidden:
+            if not place.is_endless or self._difference(first, self._from_start()):
+                return self._blame(place)
+        difference = None
+        if twice:  # right after the first, so that it meets what that has left behind
+            beginning = [step for step in first if step[0] < self._checked_ticks]
+            difference = self._difference(beginning, self._steps(ticks=self._checked_ticks))
+        if not (self.changed and (difference or self._depends_on(self.changed, first))):
+            return difference
+        if other_cause := self._difference(first, self._from_start()):
+            return other_cause
+        needed = (one for one in self.changed[:_MAX_SUSPECTS] if self._depends_on([one], first))
+        return self._blame(next(needed, self.changed[0]))
+
+    def judge_claims(self) -> Iterator[str]:
+        """Blame a claim whose change of a node alters what the peers do; else yield a warning."""
+        if self._claims.culprit is None:
+            return
+        code, (claim, peer) = self._code, self._claims.culprit
+        sentence = f"{claim.function.__name__} changes the node of peer {peer}, but may only look"
+        compiled, none = unwrap(claim.function).__code__, ClaimChecker(code)
+        none.forget()
+        if self._difference([*_conduct(self._first)], _conduct(self._from_start(claims=none))):
+            code.blame(compiled, f"{sentence}; the peers act differently because of it")
+        else:
+            yield f"{code.file_name(compiled.co_filename)}:{compiled.co_firstlineno}: {sentence}"
+
+    def _from_start(
+        self, around: Callable[[], Any] = nullcontext, claims: ClaimChecker | None = None
+    ) -> Iterator[_Step]:
+        self._shared.reset(self._shared.initial)
+        return self._steps(around, claims=claims)
+
+    def _depends_on(self, places: Sequence[MutableObject], first: Sequence[_Step]) -> bool:
+        """Return whether it is another run if these places forget after each turn."""
+
+        @contextmanager
+        def forgetting() -> Iterator[None]:
+            yield
+            self._shared.reset(places)
+
+        return self._difference(first, self._from_start(forgetting)) is not None
+
+    @contextmanager
+    def _watched_turn(self) -> Iterator[None]:
+        with self._outside.watching() if self._shared.may_reach_outside else nullcontext():
+            yield
+        self._turns += 1
+        if self._turns >= self._next_look:  # at first after each turn, and rarely at large tables
+            self._next_look = (
+                self._turns + (1 if self._turns < 60 else 11) + self._shared.size // 5000
+            )
+            self._look()
+
+    def _look(self) -> None:
+        self.changed += (new := self._shared.changed({*self.changed}))
+        self.warnings += class_state_warnings(self._code, new)
+
+    def _blame(self, place: MutableObject) -> str:
+        """Return the complaint about a place, with the line that first changes it."""
+        self._shared.reset(self._shared.initial)
+        content, files = place.read(), {*self._shared.files.values()}
+        line: tuple[str, int] | None = None
+        found: list[str] = []
+
+        def on_line(frame: FrameType | None) -> None:
+            nonlocal line
+            if not found and place.differs(content):
+                found.append(sharing_complaint(self._code, place.label_of_change(content), line))
+            line = (frame.f_code.co_filename, frame.f_lineno) if frame else None
+
+        @contextmanager
+        def traced() -> Iterator[None]:
+            with tracing(lambda code: code.co_filename in files, on_line):
+                yield
+            on_line(None)
+
+        any(found for _ in self._steps(traced))
+        return found[0] if found else sharing_complaint(self._code, place.label, None)
+
+    def _steps(
+        self,
+        around: Callable[[], AbstractContextManager[Any]] | None = None,
+        ticks: int = 0,
+        claims: ClaimChecker | None = None,
+    ) -> Iterator[_Step]:
+        """Yield the events and messages of a run with their ticks.
+
+        around: of each turn; claims: in place of the host's own.
+        """
+
+        class Runner(NodeRunner):
+            def turn(self, *arguments: Any) -> int:
+                assert around is not None
+                with around():
+                    return super().turn(*arguments)
+
+        def new_cluster() -> Cluster:
+            cluster = self._inputs.cluster()
+            if around:
+                cast("NodeHost", cluster.hosting).make_runner = Runner
+            if claims is not None:
+                cast("NodeHost", cluster.hosting).claims = claims
+            return cluster
+
+        rerun = replace(self._inputs.rerun(checkpoints=False), new_cluster=new_cluster)
+        for cluster, tick, (*events, end) in rerun.ticks(ticks or self._ticks):
+            for step in (*events, *cluster.network.store_sent, end):
+                yield tick, step
+
+    def _difference(self, first: Sequence[_Step], second: Iterator[_Step]) -> str | None:
+        for one, other in zip_longest(first, second, fillvalue=(0, "nothing")):
+            if _content(one) != _content(other) and _text(one[1]) != _text(other[1]):
+                return (
+                    f"{self._code.name} does not play the same run twice: at tick {one[0]} one run "
+                    f"has {shorten(_text(one[1]))}, the other {shorten(_text(other[1]))}; {ADVICE}"
+                )
+        return None
+
+
+def _conduct(steps: Iterable[_Step]) -> Iterator[_Step]:
+    """Yield what the peers do, without their attributes and what is claimed of these."""
+    inner = NodeChanged, InvariantViolated, InvariantsUnchanged, EventuallyChanged
+    return (step for step in steps if not isinstance(step[1], inner))
+
+
+def _content(step: tuple[int, object]) -> object:
+    """Return what is quick to compare; equal messages may still be packed differently."""
+    match step[1]:
+        case (source, target, NodeMessage() as message):
+            return source, target, message.kind, message.body
+        case event:
+            return repr(event)
+
+
+def _text(step: object) -> str:
+    match step:
+        case (source, target, NodeMessage() as message):
+            return (
+                f"peer {source} sending peer {target} {message.kind} {describe(message.fields())}"
+            )
+        case NodeChanged():
+            values = ", ".join(f"{name} = {value!r}" for name, value in step.attributes.items())
+            return f"{values} at peer {step.peer}"
+        case TickEnded():
+            return "nothing more"
+        case _:
+            return str(step)
