@@ -222,7 +222,7 @@ def basic_expression(pattern: str) -> re.Pattern[str]:
         elif piece != out[-1]:
             out[-1] = "*"  # `a+?` matches what `a*` does
         position += taken
-    return lazy_pattern("".join(out))
+    return re.compile("".join(out))
 
 
 def _translate_element(pattern: str, position: int, before: Sequence[str]) -> tuple[int, str]:

@@ -112,7 +112,7 @@ def _without_margin(log: str) -> str:
         return log
     parts = re.findall(r"\d+|\S", margins[len(margins) // 2])
     shape = "".join(r"\s*+" + (r"\d++" if part.isdigit() else re.escape(part)) for part in parts)
-    alike = lazy_pattern(rf"^{shape}\s?" if shape else "^")
+    alike = re.compile(rf"^{shape}\s?" if shape else "^")
     return "\n".join(
         alike.sub("", line, 1) if start is None else " " + line[start:]
         for line, start in zip(lines, starts, strict=True)
