@@ -11,7 +11,7 @@ from html import escape
 from operator import index
 from os import PathLike
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
@@ -52,7 +52,6 @@ from ringscope.notebook.iframe import iframe_html
 from ringscope.notebook.memory_warning import warn_of_memory
 from ringscope.notebook.ring_svg import SvgPicture, ring
 from ringscope.notebook.tables import table, table_of
-from ringscope.notebook.why_figures import figures_html
 from ringscope.output import check_output
 from ringscope.phrasing import quoted
 from ringscope.runs.engine import RunEngine, is_graded_live
@@ -66,17 +65,9 @@ from ringscope.simulation.play import deferred_gc
 from ringscope.simulation.rerun import Rerun
 from ringscope.simulation.run_name import ConfText, RunName
 from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
-from ringscope.why.check import explain_check
-from ringscope.why.explanation import Explanation
-from ringscope.why.programs import with_output
-from ringscope.why.queries import (
-    WhyDetection,
-    WhyKey,
-    WhyListed,
-    WhyMessage,
-    WhyOperation,
-    WhyProperty,
-)
+
+if TYPE_CHECKING:
+    from ringscope.why.explanation import Explanation
 
 #: See `load`.
 ScenarioSource = Scenario | PathLike[str] | str | type
@@ -360,6 +351,16 @@ class Run:
         check: or the id of a check of the course, such as "read.2".
         Raises `QueryError` if it never happened.
         """
+        from ringscope.why.check import explain_check
+        from ringscope.why.queries import (
+            WhyDetection,
+            WhyKey,
+            WhyListed,
+            WhyMessage,
+            WhyOperation,
+            WhyProperty,
+        )
+
         asked = [
             one for one in (what, suspect, removed, violated, listed, key, check) if one is not None
         ]
@@ -388,9 +389,13 @@ class Run:
         return self._answer(WhyDetection("remove", by, removed, before))
 
     def _answer(self, query: Any) -> Explanation:
+        from ringscope.why.programs import with_output
+
         return self._drawn(with_output(query.answer(self._rerun), self._rerun))
 
     def _drawn(self, explanation: Explanation) -> Explanation:
+        from ringscope.notebook.why_figures import figures_html
+
         return explanation.with_figures(partial(figures_html, inputs=self._inputs))
 
     def branch(self, tick: int, *actions: str) -> Run:

@@ -5,9 +5,6 @@ from typing import NamedTuple
 
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import QueryError
-from ringscope.why.facts.verdicts import PropertyViolated
-from ringscope.why.programs import with_output
-from ringscope.why.violation import WhyProperty
 
 
 class Remarks(NamedTuple):
@@ -28,11 +25,16 @@ def explain_violation(inputs: RunInputs, name: str) -> Remarks:
     The finding has the verdict and the lines of the root causes, so no step says them again.
     But no line says where a crash within a step has struck.
     """
+    from ringscope.why.programs import with_output
+    from ringscope.why.violation import WhyProperty
+
     try:
         rerun = inputs.rerun(checkpoints=False)
         told = with_output(WhyProperty(name).answer(rerun), rerun)
     except QueryError:  # the search also judges what no property of the run states
         return Remarks()
+    from ringscope.why.facts.verdicts import PropertyViolated
+
     steps = [
         f"{one.sign} Tick {one.tick}: {one.text}{one.place}".lstrip()
         for one in told.steps
