@@ -39,6 +39,7 @@ class AttributeTracker:
         self._counts: Counter[str] = Counter()
         self._values: dict[int, dict[str, AttributeValue]] = defaultdict(dict)
         self._new_roles: dict[str, list[int]] = defaultdict(list)  # peers, in this tick
+        self.handlers = dict.fromkeys((NodeChanged, PeerFailed, PeerLeft, TickEnded), self.on_event)
 
     def on_event(self, event: AnyEvent) -> None:
         """Process `event`."""

@@ -141,7 +141,7 @@ class MarkBuilder:
         self._over: list[int] = []  # transactions that ended in this tick
         self._of_peers: dict[int, Incident] = {}  # by the index of its mark, in this tick
         self._ended: tuple[Mark, LastingFault] | None = None  # the last
-        self._handlers: dict[type[Any], Callable[[Any], None]] = {
+        self.handlers: dict[type[Any], Callable[[Any], None]] = {
             RunStarted: self._run_started,
             NodeFailed: self._node_failed,
             PeerStarted: self._peer_started,
@@ -160,7 +160,7 @@ class MarkBuilder:
 
     def on_event(self, event: AnyEvent) -> None:
         """Process `event`."""
-        if handler := self._handlers.get(type(event)):
+        if handler := self.handlers.get(type(event)):
             handler(event)
 
     def _run_started(self, event: RunStarted) -> None:

@@ -120,6 +120,8 @@ class detection(Measure):
 
     def on_event(self, event: AnyEvent) -> None:
         """Follow which peers suspect and list crashed ones."""
+        if type(event) not in self._membership.handlers:
+            return
         self._membership.on_event(event)
         self._has_lists = self._has_lists or _lists_another(event)
         match event:
@@ -182,6 +184,8 @@ class false_alarms(Measure):
 
     def on_event(self, event: AnyEvent) -> None:
         """Count suspicions and removals of live members."""
+        if type(event) not in self._membership.handlers:
+            return
         self._membership.on_event(event)
         self._has_lists = self._has_lists or _lists_another(event)
         if isinstance(event, PeerStarted):

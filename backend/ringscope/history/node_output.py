@@ -40,14 +40,10 @@ class OutputTracker:
         self._marks = marks
         self._sentences = 0
         self._said: dict[str, dict[int, None]] = defaultdict(dict)  # peers, in this tick
+        self.handlers = dict.fromkeys((NodeSaid, NodePrinted, TickEnded), self.on_event)
 
     def on_event(self, event: AnyEvent) -> None:
         """Process `event`."""
-        kind = type(event)
-        if kind is NodeSaid or kind is NodePrinted or self._said:
-            self._take(event)
-
-    def _take(self, event: AnyEvent) -> None:
         match event:
             case NodeSaid() if self._sentences <= MAX_SENTENCES:
                 self._said[event.text][event.peer] = None

@@ -1,7 +1,7 @@
 """Client operations with their answers and outcomes, collected from events."""
 
-from collections.abc import Sequence
-from typing import ClassVar
+from collections.abc import Callable, Sequence
+from typing import Any, ClassVar
 
 import msgspec
 from msgspec.structs import replace
@@ -71,45 +71,50 @@ class OperationTracker:
 
     def __init__(self) -> None:
         self.operations: dict[int, OperationView] = {}
+        self.handlers: dict[type[Any], Callable[[Any], None]] = {
+            OperationStarted: self._started,
+            ReplicaAnswered: self._answered,
+            OperationForwarded: self._forwarded,
+            OperationEnded: self._ended,
+        }
 
     def on_event(self, event: AnyEvent) -> None:
         """Process `event`; answers and ends of unknown operations are ignored."""
-        match event:
-            case OperationStarted():
-                self.operations[event.transaction] = OperationView(
-                    transaction=event.transaction,
-                    kind=event.kind,
-                    key=event.key,
-                    value=event.value,
-                    coordinator=event.coordinator,
-                    replicas=tuple(event.replicas),
-                    quorum=event.quorum,
-                    started=event.tick,
-                    answers=(),
-                    ended=None,
-                    outcome=None,
-                    operands=event.operands,
-                    request=event.request,
-                    reads=event.reads,
-                )
-            case ReplicaAnswered():
-                if known := self.operations.get(event.transaction):
-                    answers = (*known.answers, ReplicaAnswer(event.tick, event.peer, event.ok))
-                    self.operations[event.transaction] = replace(known, answers=answers)
-            case OperationForwarded():
-                known = self.operations.get(event.transaction)
-                if known and len(known.path) < MAX_PATH:
-                    path = (*known.path, Hop(event.tick, event.source, event.target))
-                    self.operations[event.transaction] = replace(known, path=path)
-            case OperationEnded():
-                if known := self.operations.get(event.transaction):
-                    value = known.value if event.value is None else event.value
-                    self.operations[event.transaction] = replace(
-                        known,
-                        ended=event.tick,
-                        outcome=event.outcome,
-                        value=value,
-                        logged=event.logged,
-                    )
-            case _:
-                pass
+        if handler := self.handlers.get(type(event)):
+            handler(event)
+
+    def _started(self, event: OperationStarted) -> None:
+        self.operations[event.transaction] = OperationView(
+            transaction=event.transaction,
+            kind=event.kind,
+            key=event.key,
+            value=event.value,
+            coordinator=event.coordinator,
+            replicas=tuple(event.replicas),
+            quorum=event.quorum,
+            started=event.tick,
+            answers=(),
+            ended=None,
+            outcome=None,
+            operands=event.operands,
+            request=event.request,
+            reads=event.reads,
+        )
+
+    def _answered(self, event: ReplicaAnswered) -> None:
+        if known := self.operations.get(event.transaction):
+            answers = (*known.answers, ReplicaAnswer(event.tick, event.peer, event.ok))
+            self.operations[event.transaction] = replace(known, answers=answers)
+
+    def _forwarded(self, event: OperationForwarded) -> None:
+        known = self.operations.get(event.transaction)
+        if known and len(known.path) < MAX_PATH:
+            path = (*known.path, Hop(event.tick, event.source, event.target))
+            self.operations[event.transaction] = replace(known, path=path)
+
+    def _ended(self, event: OperationEnded) -> None:
+        if known := self.operations.get(event.transaction):
+            value = known.value if event.value is None else event.value
+            self.operations[event.transaction] = replace(
+                known, ended=event.tick, outcome=event.outcome, value=value, logged=event.logged
+            )

@@ -4,14 +4,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 import msgspec
 
-from ringscope.events import (
-    AnyEvent,
-    OperationEnded,
-    OperationForwarded,
-    OperationStarted,
-    ReplicaAnswered,
-    TickEnded,
-)
+from ringscope.events import AnyEvent, TickEnded
 from ringscope.history.attributes import AttributeChange, AttributeTracker
 from ringscope.history.copies import CopyTracker
 from ringscope.history.incidents import IncidentTracker
@@ -21,6 +14,7 @@ from ringscope.history.node_output import OutputTracker, PrintedLine
 from ringscope.history.operations import OperationTracker, OperationView
 from ringscope.history.properties import PropertyChange, PropertyMonitor
 from ringscope.protocol.ring import DEFAULT_PLACEMENT, Placement
+from ringscope.simulation.play import EventDispatcher
 
 
 class Series(msgspec.Struct, frozen=True, gc=False):
@@ -66,7 +60,6 @@ class History(msgspec.Struct, frozen=True, gc=False):
     output: Sequence[PrintedLine] = ()
 
 
-_OF_OPERATIONS = OperationStarted, OperationForwarded, ReplicaAnswered, OperationEnded
 _COLUMNS = ("sent", "received", "lost", "live", "listed", "suspected", "copies", "missing")
 
 
@@ -85,7 +78,7 @@ class HistoryBuilder:
         self._copies = CopyTracker(self._membership, placement)
         self._incidents = IncidentTracker()
         self._marks = MarkBuilder(self._membership, self._incidents, outcome_texts)
-        self._properties = PropertyMonitor(self._membership, self._copies, self._marks.marks)
+        self.monitor = PropertyMonitor(self._membership, self._copies, self._marks.marks)
         self._attributes = AttributeTracker(self._marks.marks)
         self._output = OutputTracker(self._marks.marks)
         self._operations = OperationTracker()
@@ -94,21 +87,19 @@ class HistoryBuilder:
         self._returned = (0, 0, 0, 0, 0)
         self._columns: dict[str, list[int]] = {name: [] for name in _COLUMNS}
         self._start = 0
+        self._trackers = EventDispatcher([
+            self._membership, self._copies, self._incidents, self._marks, self._attributes,
+            self._output, self.monitor, self._operations,
+        ])  # fmt: skip
 
     def on_event(self, event: AnyEvent) -> None:
         """Process `event`."""
-        self._membership.on_event(event)
-        self._copies.on_event(event)
-        self._incidents.on_event(event)
-        self._marks.on_event(event)
-        self._attributes.on_event(event)
-        self._output.on_event(event)
-        self._properties.on_event(event)
-        if isinstance(event, _OF_OPERATIONS):
-            self._operations.on_event(event)
-            self._changed[event.transaction] = None
-        elif isinstance(event, TickEnded):
+        for handle in self._trackers[type(event)]:
+            handle(event)
+        if type(event) is TickEnded:
             self._count(event)
+        elif type(event) in self._operations.handlers:
+            self._changed[event.transaction] = None  # type: ignore[union-attr]
 
     @property
     def last_mark(self) -> int | None:
@@ -118,7 +109,7 @@ class HistoryBuilder:
     @property
     def property_changes(self) -> Sequence[PropertyChange]:
         """The verdicts on the properties so far, in the order of their ticks."""
-        return self._properties.changes
+        return self.monitor.changes
 
     def full(self) -> History:
         """Return everything so far."""
@@ -131,7 +122,7 @@ class HistoryBuilder:
         self._returned = (
             len(self._marks.marks),
             len(self._columns["sent"]),
-            len(self._properties.changes),
+            len(self.monitor.changes),
             len(self._attributes.changes),
             len(self._output.lines),
         )
@@ -152,7 +143,7 @@ class HistoryBuilder:
             tuple(known[transaction] for transaction in transactions if transaction in known),
             tuple(self._marks.marks[marks:]),
             Series(self._start + ticks, *(tuple(self._columns[c][ticks:]) for c in _COLUMNS)),
-            tuple(self._properties.changes[properties:]),
+            tuple(self.monitor.changes[properties:]),
             tuple(self._attributes.changes[attributes:]),
             dict(self._attributes.cut_off),
             tuple(self._output.lines[lines:]),

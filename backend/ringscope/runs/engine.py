@@ -90,6 +90,7 @@ class RunEngine:
         self._operations: list[OperationStarted] = []  # of the kind that the course's test is about
         self._crash_ticks: list[int] = []
         self._tested = course_test(inputs.scenario)
+        self.handlers = dict.fromkeys((NodeFailed, OperationStarted, PeerFailed), self.on_event)
         if inputs.scenario.code or self._tested:
             observers.append(self)
         self._observers = EventDispatcher(observers)

@@ -24,7 +24,7 @@ def lacking_evidence(
     holding = {one.name for one in properties if one.standing == "holds" or one.unchanged}
     unchecked = [one for one in properties if one.is_unchecked]
     unchecked = [one for one in unchecked if one.name not in {faults.NAME, *holding}]
-    if holding <= {Code.name}:
+    if not unchecked or holding <= {Code.name}:
         return unchecked
     needed = {Invariant.name, Eventually.name, *scenario.capabilities.flawed_claims}
     asked = (one for one in scenario.timeline if isinstance(one, ClientOperation))

@@ -16,7 +16,7 @@ from ringscope.course.report import Check
 from ringscope.events import AnyEvent, CopyDropped, CopyStored, TickEnded
 from ringscope.history.incidents import Incident
 from ringscope.history.operations import OperationView
-from ringscope.history.properties import properties_of
+from ringscope.history.properties import PropertyMonitor, properties_of
 from ringscope.history.properties.answers import AnswerTracker
 from ringscope.history.properties.store import Consistency
 from ringscope.phrasing import OUTCOME_WORDS, join_words, name_peers, quote_names, verb
@@ -68,14 +68,19 @@ _ALL_TRACED = 100
 _DONE = {"crashed": "crashed", "left": "left", "joined": "joined", "returned": "come back"}
 
 
-def build_story(rerun: Rerun, ticks: Iterable[ComputedTick] | None = None) -> Iterator[Lesson]:
+def build_story(
+    rerun: Rerun,
+    ticks: Iterable[ComputedTick] | None = None,
+    monitor: PropertyMonitor | None = None,
+) -> Iterator[Lesson]:
     """Yield the story of a run in stages: its first scene, all scenes, and these with reasons.
 
     ticks: all of the run, from a caller that computes them anyway and tells `rerun.cache` of them.
+    monitor: judges these `ticks` anyway.
     """
     scenario = rerun.scenario
     is_explained = scenario.peers <= _MAX_EXPLAINED_PEERS
-    run = StoryFacts(scenario.placement, scenario if is_explained else None, scenario)
+    run = StoryFacts(scenario.placement, (monitor or scenario) if is_explained else None, scenario)
     traces: dict[int, OperationTrace] = {}
 
     def trace(operation: OperationView) -> OperationTrace:

@@ -45,6 +45,7 @@ from ringscope.history.properties import PropertyMonitor
 from ringscope.protocol.ring import Placement, Ring
 from ringscope.scenario import Scenario
 from ringscope.scenario.capabilities import STORE_CAPABILITIES
+from ringscope.simulation.play import EventDispatcher
 
 #: Changes of peers and faults.
 GroupChangeKind = Literal["crashed", "left", "joined", "returned", "began", "ended"]
@@ -110,13 +111,16 @@ class StoryFacts:
     counts: copies there are, copies that keys lack, and keys without any.
     first: number of peers that start with the run; complete: first snapshot in which they all list
     each other, or None.
-    properties: of the run of the scenario `judged`; None without one.
+    properties: of the run of the scenario `judged`, or a monitor that the caller feeds; or None.
     offered: by the peers of the scenario `played`, else by the store; nodes: what users' code did.
     has_lists, has_ring: whether peers keep member lists, and place keys on the ring.
     """
 
     def __init__(
-        self, placement: Placement, judged: Scenario | None = None, played: Scenario | None = None
+        self,
+        placement: Placement,
+        judged: Scenario | PropertyMonitor | None = None,
+        played: Scenario | None = None,
     ) -> None:
         self.offered = played.capabilities if played else STORE_CAPABILITIES
         self.has_lists = self.offered.has_member_lists
@@ -136,9 +140,10 @@ class StoryFacts:
         self._lost = [(0, 0)]
         self._membership = MembershipMatrix()
         self._copies = CopyTracker(self._membership, placement)
-        self.properties = (
-            PropertyMonitor(self._membership, self._copies, [], judged) if judged else None
-        )
+        own_monitor = None
+        if isinstance(judged, Scenario):
+            judged = own_monitor = PropertyMonitor(self._membership, self._copies, [], judged)
+        self.properties = judged
         self.incidents = IncidentTracker()
         self._operations = OperationTracker()
         self.first = 0
@@ -168,16 +173,14 @@ class StoryFacts:
         }
         if self.keeps_lists:
             self._handlers |= dict.fromkeys((MembersJoined, MembersRemoved), self._list_changed)
+        nodes = self.nodes if self.offered.may_crash else None
+        trackers = self._membership, self._copies, self.incidents, nodes, own_monitor
+        self._trackers = EventDispatcher(filter(None, trackers))
 
     def on_event(self, event: AnyEvent) -> None:
         """Record `event`."""
-        self._membership.on_event(event)
-        self._copies.on_event(event)
-        self.incidents.on_event(event)
-        if self.offered.may_crash:
-            self.nodes.on_event(event)
-        if self.properties:
-            self.properties.on_event(event)
+        for handle in self._trackers[type(event)]:
+            handle(event)
         if handler := self._handlers.get(type(event)):
             handler(event)
 
