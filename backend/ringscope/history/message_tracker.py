@@ -3,7 +3,6 @@
 import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from typing import Literal, NamedTuple, TypeAlias
 
 import msgspec
@@ -14,6 +13,7 @@ from ringscope.emulnet.effect import CUT, LOST
 from ringscope.events import (
     AnyEvent,
     Layer,
+    MembershipEvent,
     MembersRemoved,
     MembersSuspected,
     MembersTrusted,
@@ -35,8 +35,7 @@ EventPosition: TypeAlias = tuple[str, int, int]
 Operations: TypeAlias = Mapping[int, OperationStarted]
 
 
-@dataclass(slots=True)
-class TracedMessage:
+class TracedMessage(msgspec.Struct, gc=False):
     """A message that was sent in `tick`; for its `id` see `MessageWindow`.
 
     number: index among the messages of its layer in that tick.
@@ -167,19 +166,17 @@ class MessageTracker:
         """Return the tracked messages that were sent or arrived in `tick`."""
         received: list[TracedMessage] = []
         undelivered: list[TracedMessage] = []
-        if arrived := list(self._arrivals(tick)):
-            up = tick.peers_up()
-            for message in arrived:
-                (received if up[message.target - 1] else undelivered).append(message)
+        for message in self._arrivals(tick):
+            (received if tick.peers_up[message.target - 1] else undelivered).append(message)
         sent = [
             traced_message(event, number)
-            for event in tick.events
-            if isinstance(event, MessagesSent)
+            for event in tick.traffic
+            if type(event) is MessagesSent
             for number in self._select(event)
         ]
         for message in sent:
             if message.arrival == tick.number:  # see `CourseNet`
-                (received if tick.peers_up()[message.target - 1] else undelivered).append(message)
+                (received if tick.peers_up[message.target - 1] else undelivered).append(message)
             elif not message.is_lost:
                 self.in_flight[position := message.position] = message
                 if message.arrival is not None:
@@ -189,13 +186,13 @@ class MessageTracker:
     def _arrivals(self, tick: ComputedTick) -> Iterator[TracedMessage]:
         """Yield messages that are due and not held back now, and held ones that are released."""
         due = self._due.pop(tick.number, {})
-        for event in tick.events:
-            if isinstance(event, MessagesHeld):
+        for event in tick.traffic:
+            if type(event) is MessagesHeld:
                 for position in _positions(event):
                     due.pop(position, None)
                     if held := self.in_flight.get(position):
                         held.arrival, held.waits_since = None, held.waits_since or tick.number
-            elif isinstance(event, MessagesReleased):
+            elif type(event) is MessagesReleased:
                 due |= dict.fromkeys(_positions(event))
         for position in due:
             if message := self.in_flight.pop(position, None):
@@ -318,11 +315,11 @@ class MessageSelection:
         """Return the numbers of the messages to list."""
         if event.tick not in self.span:
             return []
-        matching = np.flatnonzero(self._matching(event))
+        matching: list[int] = self._matching(event).nonzero()[0].tolist()
         chosen = matching[-self._total % self._every :: self._every]
         self._total += len(matching)
         self._counts[event.tick - self.span.start] += len(matching)
-        return list(chosen.tolist())
+        return chosen
 
     def _keep(self, messages: list[TracedMessage]) -> None:
         """Add selected messages; drop every second one while there are too many."""
@@ -334,8 +331,9 @@ class MessageSelection:
     def _add_changes(self, events: Iterable[AnyEvent]) -> None:
         """Add the suspicions and removals among `events`."""
         for event in events:
-            if not isinstance(event, MembersSuspected | MembersTrusted | MembersRemoved):
+            if type(event) not in _HOW:
                 continue
+            assert isinstance(event, MembershipEvent)
             pairs = [
                 (int(observer), int(member))
                 for observer, member in zip(event.observers, event.members, strict=True)

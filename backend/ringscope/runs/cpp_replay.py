@@ -51,7 +51,7 @@ class Recording:
                 if now == sent:
                     self._find(computed, message)
                 if now == tick:
-                    self._up = computed.peers_up()
+                    self._up = computed.peers_up
                 else:
                     self._calls[kept:] = filter(self._has_message, self._calls[kept:])
 

@@ -3,10 +3,19 @@
 from collections.abc import Callable, Collection, Container, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import dataclass
+from functools import cached_property
 from typing import Any, NamedTuple
 
 from ringscope.actions.action import Action
-from ringscope.events import AnyEvent, NodeFailed, OperationStarted, PeerLeft
+from ringscope.events import (
+    AnyEvent,
+    MessagesHeld,
+    MessagesReleased,
+    MessagesSent,
+    NodeFailed,
+    OperationStarted,
+    PeerLeft,
+)
 from ringscope.protocol.membership.lists import DOWN
 from ringscope.scenario import Scenario
 from ringscope.simulation.checkpoints import CHECKPOINT_INTERVAL, Checkpoints
@@ -14,27 +23,37 @@ from ringscope.simulation.cluster import Cluster
 
 #: More than an interval, so that the last messages before a fault follow a checkpoint, too.
 _BEFORE_FAULT = CHECKPOINT_INTERVAL + 5
+_TRAFFIC = frozenset({MessagesSent, MessagesHeld, MessagesReleased})
 
 
 class QueryError(ValueError):
     """A query that this run cannot answer; the message states the reason."""
 
 
-class ComputedTick(NamedTuple):
-    """A tick that has just been computed: the cluster after it, and its events.
-
-    In a span, the events of the ticks before it come first; no fault begins or ends between them.
-    """
-
+class _TickFields(NamedTuple):
     cluster: Cluster
     number: int
     events: list[AnyEvent]
 
+
+class ComputedTick(_TickFields):
+    """A tick that has just been computed: the cluster after it, and its events.
+
+    In a span, the events of the ticks before it come first; no fault begins or ends between them.
+    Its properties are cached, since each of a hundred traced operations may ask for them.
+    """
+
+    @cached_property
+    def traffic(self) -> list[MessagesSent | MessagesHeld | MessagesReleased]:
+        """Its events about single messages."""
+        return [event for event in self.events if type(event) in _TRAFFIC]  # type: ignore[misc]
+
+    @cached_property
     def peers_up(self) -> list[bool]:
-        """Return by peer (peer p at p - 1) whether it was up when messages arrived in this tick."""
+        """By peer (peer p at p - 1): whether it was up when messages arrived in this tick."""
         up: list[bool] = (self.cluster.group.state != DOWN).tolist()
         for event in self.events:
-            if isinstance(event, PeerLeft | NodeFailed):
+            if type(event) is PeerLeft or type(event) is NodeFailed:
                 up[event.peer - 1] = True
         for peer in self.cluster.crashed_late:
             up[peer - 1] = True
@@ -58,7 +77,7 @@ class RerunCache:
     def on_tick(self, tick: ComputedTick, saves: bool = True) -> None:
         """Store the operations of `tick`; saves: and a checkpoint, if one is due."""
         for event in tick.events:
-            if isinstance(event, OperationStarted):
+            if type(event) is OperationStarted:
                 self.operations[event.transaction] = event
         if saves and self._checkpoints is not None:
             self._checkpoints.save(tick.cluster)
