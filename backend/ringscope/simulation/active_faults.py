@@ -229,7 +229,10 @@ class ActiveFaults:
 
     def pace(self, peer: int) -> int:
         """Return the number of ticks between two turns of a peer: usually 1; 0: it is paused."""
-        return next((one.pace for one in self._speeds if one.peer == peer), 1)
+        for one in self._speeds:
+            if one.peer == peer:
+                return one.pace
+        return 1
 
     def paused(self) -> set[int]:
         """Return the peers that are paused."""

@@ -155,6 +155,7 @@ def take_snapshot(
     keys = cache.views(host, KEYS_SHOWN)
     now = tick - 1
     block, of_peer = _block(group.size), group.placement.positions.of_peer
+    known_by, suspected_by, square = _read_lists(group, now, block, ages)
     views = [
         PeerView(
             number,
@@ -162,19 +163,17 @@ def take_snapshot(
             of_peer(number, 1)[0] / FULL_CIRCLE,
             since,
             cache.held[number],
-            known_by,
-            suspected_by,
+            known_by[number - 1],
+            suspected_by[number - 1],
             faults.pace(number),
         )
-        for number, ((state, since), known_by, suspected_by) in enumerate(
-            zip(peers, *_observer_counts(group, now), strict=True), start=1
-        )
+        for number, (state, since) in enumerate(peers, start=1)
     ]
     traffic = network.store_traffic()
     return Snapshot(
         tick,
         views,
-        _ages(group, now, block) if ages else None,
+        square,
         keys,
         _messages(network.membership_traffic(), traffic),
         len(cache.newest),
@@ -203,21 +202,41 @@ def _block(size: int) -> int:
     return max(1, -(-size // AGES_SIDE))
 
 
-def _observer_counts(group: MemberLists, now: int) -> tuple[list[int], list[int]]:
-    """Return by member how many other live peers list it, and how many suspect it."""
-    known_by = np.zeros(group.size, np.int64)
-    suspected_by = np.zeros(group.size, np.int64)
-    recent = now - group.t_fail
-    running = (group.state != DOWN).nonzero()[0]
-    # a few rows at a time stay in the processor's cache, and their sums fit into a byte
-    for first in range(0, len(running), _ROWS):
-        some = running[first : first + _ROWS]
-        seen = _last_seen(group, now, some)
-        seen[np.arange(len(some)), some] = ABSENT
+def _read_lists(
+    group: MemberLists, now: int, block: int, with_ages: bool
+) -> tuple[list[int], list[int], bytes | None]:
+    """Return by member how many other live peers list it and how many suspect it, and the ages in
+    blocks of `block` by `block` peers; see `Snapshot`.
+    """
+    known_by, suspected_by = np.zeros(group.size, np.int64), np.zeros(group.size, np.int64)
+    down, rows, squares = group.state == DOWN, block * max(1, _ROWS // block), []
+    behind = now - group.last_turn
+    behind[down] = 0
+    latest = max(now, 0)  # stands for entries that must not be the oldest of a block
+    # A few rows at a time stay in the processor's cache, and their sums fit into a byte.
+    for first in range(0, group.size, rows):
+        some = slice(first, first + rows)
+        seen = _by_own_clock(group.last_seen[some], behind[some])
+        own_entries = seen.reshape(-1)[first :: group.size + 1]
+        own_entries[:] = seen[down[some]] = ABSENT
         listed = seen >= 0
         known_by += _column_sums(listed)
-        suspected_by += _column_sums(listed & (seen < recent))
-    return known_by.tolist(), suspected_by.tolist()
+        suspected_by += _column_sums(listed & (seen < now - group.t_fail))
+        if with_ages:
+            own_entries[:] = latest
+            squares.append(_oldest(seen, down[some], latest, block))
+    ages = _ages(np.concatenate(squares), now) if with_ages else None
+    return known_by.tolist(), suspected_by.tolist(), ages
+
+
+def _by_own_clock(last_seen: Matrix, behind: Matrix) -> Matrix:
+    """Return a copy of these rows, in which the time of paused observers has stood still."""
+    seen = last_seen.copy()
+    (late,) = (behind > 0).nonzero()
+    if len(late):
+        rows = seen[late]
+        seen[late] = rows + (rows >= 0) * behind[late, None].astype(seen.dtype)
+    return seen
 
 
 def _column_sums(cells: NDArray[np.bool_]) -> NDArray[np.uint8]:
@@ -225,44 +244,19 @@ def _column_sums(cells: NDArray[np.bool_]) -> NDArray[np.uint8]:
     return sums
 
 
-def _ages(group: MemberLists, now: int, block: int) -> bytes:
-    """Return the ages in blocks of `block` by `block` peers; see `Snapshot`."""
-    rows = block * max(1, _ROWS // block)
-    squares = []
-    for first in range(0, group.size, rows):
-        seen = _seen(group, now, first, rows, block)
-        squares.append(_fold(_fold(seen, block, np.minimum).T, block, np.minimum).T)
-    oldest: Matrix = np.concatenate(squares)
-    age = np.subtract(now, oldest, dtype=oldest.dtype)  # that type holds any tick of the run
+def _oldest(seen: Matrix, down: NDArray[np.bool_], latest: int, block: int) -> Matrix:
+    """Return the least of each block; observers that are `down` count only if it has no other."""
+    seen[down] = latest
+    folded = _fold(seen, block, np.minimum)
+    folded[_fold(down, block, np.logical_and)] = ABSENT
+    return _fold(folded.T, block, np.minimum).T
+
+
+def _ages(seen: Matrix, now: int) -> bytes:
+    age = np.subtract(now, seen, dtype=seen.dtype)  # that type holds any tick of the run
     np.minimum(np.maximum(age, 0, out=age), NOT_LISTED - 1, out=age)  # `clip` takes longer
-    age[oldest < 0] = NOT_LISTED
-    return bytes(age.astype(np.uint8))
-
-
-def _seen(group: MemberLists, now: int, first: int, rows: int, block: int) -> Matrix:
-    """Return when these observers last saw their members, without entries that must not count."""
-    observers = np.arange(first, min(first + rows, group.size))
-    seen: Matrix = _last_seen(group, now, observers)
-    some = observers - first
-    ignored = np.iinfo(seen.dtype).max  # later than any tick, so never the oldest of a block
-    seen[some, first + some] = ignored
-    down = group.state[first : first + rows] == DOWN
-    if down.any():
-        all_down = np.repeat(_fold(down, block, np.logical_and), block)[: len(seen)]
-        seen[down] = ignored
-        seen[all_down] = ABSENT
-    return seen
-
-
-def _last_seen(group: MemberLists, now: int, observers: NDArray[np.int64]) -> Matrix:
-    """Return when these peers last saw their members, by the clock of a paused one."""
-    seen: Matrix = group.last_seen[observers]
-    behind = now - group.last_turn[observers]
-    (late,) = ((behind > 0) & (group.state[observers] != DOWN)).nonzero()
-    if len(late):
-        rows = seen[late]
-        seen[late] = rows + (rows >= 0) * behind[late, None].astype(seen.dtype)
-    return seen
+    age[seen < 0] = NOT_LISTED
+    return age.astype(np.uint8).tobytes()
 
 
 def _fold(cells: Matrix, block: int, by: np.ufunc) -> Matrix:
