@@ -205,6 +205,8 @@ class EmulNet:
 
     def sent_by_peer(self, queue: LayerQueue) -> list[int]:
         """Return by peer how many messages of the last tick entered the network."""
+        if not len(queue.in_flight):
+            return [0] * self._size
         sources = (queue.in_flight >> PEER_BITS) & PEER_MASK
         by_peer: list[int] = np.bincount(sources, minlength=self._size).tolist()
         return by_peer

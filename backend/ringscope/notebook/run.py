@@ -325,7 +325,7 @@ class Run:
         """Return the state after `tick` ticks."""
         if not 0 <= tick <= self.scenario.ticks:
             raise ValueError(f"the run has {self.scenario.ticks} ticks, so none is {tick}")
-        with self._rerun.cluster_at(index(tick)) as cluster:
+        with deferred_gc(), self._rerun.cluster_at(index(tick)) as cluster:
             return RunSnapshot(self, cluster.snapshot())
 
     def why(

@@ -511,7 +511,7 @@ class Cluster:
         ticks = range(self.tick + 1, until)
         if may_crash:
             return next((t for t in ticks if t in self._due or t - 1 in self._alarms), until)
-        return next((tick for tick in ticks if tick in self._due and self._disturbs(tick)), until)
+        return next(filter(self._disturbs, filter(self._due.__contains__, ticks)), until)
 
     def _disturbs(self, tick: int) -> bool:
         """Return whether a fault or the first client operation is due in `tick`."""
@@ -520,7 +520,7 @@ class Cluster:
     def _lists_changed(self, changes: Sequence[AnyEvent]) -> None:
         self.events += changes
         for event in changes:
-            if isinstance(event, MembersJoined | MembersRemoved):
+            if type(event) is MembersJoined or type(event) is MembersRemoved:
                 self._rings_changed(event.observers)
 
     def _report_membership(self, now: int) -> None:

@@ -6,8 +6,9 @@ every live peer its turn with the messages that arrive, and reports the changes 
 
 from collections.abc import Callable, Sequence
 from functools import lru_cache
-from typing import Any, NamedTuple, TypeAlias, cast
+from typing import Any, TypeAlias, cast
 
+import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
@@ -245,14 +246,12 @@ def lists_changed(facts: Codes) -> bool:
 def membership_events(first: int, facts: Codes, counts: Codes) -> dict[int, list[MembershipEvent]]:
     """Return the changes in the ticks from `first` on as events by tick, one for each kind."""
     changes: dict[int, list[MembershipEvent]] = {}
-    if not len(facts):
-        return changes
     observers, members = np.empty(len(facts), np.int64), np.empty(len(facts), np.int64)
     starts = np.zeros(KINDS * len(counts) + 1, np.int64)
     by_kind(facts, counts[:, 3], observers, members, starts)
-    for place in np.flatnonzero(starts[1:] > starts[:-1]).tolist():
+    for place in (starts[1:] > starts[:-1]).nonzero()[0].tolist():
         ticks, kind = divmod(place, KINDS)
-        some = slice(starts[place], starts[place + 1])
+        some = slice(starts.item(place), starts.item(place + 1))
         event = _EVENTS[kind](first + ticks, _column(observers[some]), _column(members[some]))
         changes.setdefault(event.tick, []).append(event)
     return changes
@@ -291,7 +290,7 @@ def _column(values: Codes) -> Sequence[int]:
 # --- member lists --------------------------------------------------------------------------------
 
 
-class TickResults(NamedTuple):
+class TickResults(msgspec.Struct, frozen=True, gc=False):
     """The results of some ticks.
 
     counts: for each tick the messages sent, received and lost (unknown for the last one).
@@ -444,7 +443,7 @@ class MemberLists:
         only until a member list changes.
         """
         reports = self._rows[REPORT + (now + 1) % 2]
-        inbox = Inbox(arriving, reports, self._all_peers)
+        inbox = arriving, reports, self._all_peers
         return self._turns(now, until, alert, inbox, rules or self._no_effects)
 
     def turn_with_arrivals(self, now: int, arriving: Messages, held: Messages) -> TickResults:
@@ -456,23 +455,23 @@ class MemberLists:
         return self._turns(now, 0, True, inbox, self._no_effects)
 
     def _turns(
-        self, now: int, until: int, alert: bool, inbox: Inbox, rules: CompiledEffects
-    ) -> TickResults:
+        self, now: int, until: int, alert: bool, inbox: Sequence[Rows | Codes],
+        rules: CompiledEffects,
+    ) -> TickResults:  # fmt: skip
         counts = np.empty((max(until - now, 1), 4), np.int64)
         last, self._outbox, facts = self._ticks(
             now, until, alert, self._rows, self._peers, self._rules, *inbox, rules.rows, rules.ends,
             self._outbox, self._facts, counts,
         )  # fmt: skip
         self._facts = facts
-        counts = counts[: last - now + 1]
-        return TickResults(
-            counts[:, :3].tolist(), membership_events(now, facts[1 : facts[0] + 1], counts)
-        )
+        ticks, found = last - now + 1, facts.item(0)
+        changes = membership_events(now, facts[1 : found + 1], counts[:ticks]) if found else {}
+        return TickResults(counts[:ticks, :3].tolist(), changes)
 
     @property
     def sent(self) -> Codes:
         """The messages sent in the last tick."""
-        return self._outbox[1 : self._outbox[0] + 1]
+        return self._outbox[1 : self._outbox.item(0) + 1]
 
     def reports(self, tick: int) -> Rows:
         """Return every peer's report of `tick`, which must be the last one computed."""
@@ -486,7 +485,7 @@ class MemberLists:
     def members(self) -> list[int]:
         """Return the numbers (from 1) of the peers that are running members."""
         if self._members is None:
-            self._members = (np.flatnonzero(self.state == MEMBER) + 1).tolist()
+            self._members = ((self.state == MEMBER).nonzero()[0] + 1).tolist()
         return self._members
 
     def invalidate_ring(self, peer: int) -> None:
@@ -499,7 +498,7 @@ class MemberLists:
         if peer in self._stale_rings:
             del self._stale_rings[peer]
             self._rings[peer] = None
-            if self.state[peer] in (MEMBER, LEAVING):
+            if self.state.item(peer) in (MEMBER, LEAVING):
                 self._rings[peer] = shared_ring(self.listed(peer), self.placement)
         return self._rings[peer]
 
