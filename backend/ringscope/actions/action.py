@@ -80,7 +80,7 @@ class FrozenValue:
         return type(self) is type(other) and vars(self) == vars(other)
 
     def __hash__(self) -> int:
-        return tuple(vars(self)[name] for name in self._names).__hash__()
+        return tuple(map(self.__dict__.__getitem__, self._names)).__hash__()
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({', '.join(f'{n}={vars(self)[n]!r}' for n in self._names)})"

@@ -120,6 +120,11 @@ class MissingWriteTracker:
             CopyDropped: self._on_dropped,
         }
 
+    @property
+    def are_safe(self) -> bool:
+        """Whether no write is missing, and `update` would not have to look for one."""
+        return not (self._changed or self.on_disks or self.in_doubt or self.lost)
+
     def update(self, now: int) -> None:
         """Sort the missing writes as of the end of tick `now`."""
         for key in self._changed:

@@ -115,6 +115,10 @@ class Progress(Property):
         elif isinstance(event, MembersJoined | PeerStarted) and not self._is_founding:
             self._changed = event.tick
 
+    def can_wait(self) -> bool:
+        has_news = self._has_news and self._is_in_use
+        return not (has_news or self._timed_out or self._wait or self._short.due is not None)
+
     def judge(self, now: int) -> Verdict:
         for one in self._timed_out:
             if self._violation is None and not self._may_time_out(one, now):

@@ -103,7 +103,8 @@ class ShortTimeouts:
         }
 
         def turn(peer: int, tick: float) -> float:
-            return _after([one for one in slow if one.incident.peer == peer], first, tick)
+            own = [one for one in slow if one.incident.peer == peer]
+            return _after(own, first, tick) if own else tick
 
         def reply(replica: int, sent: float) -> float:
             answered = turn(replica, _after(links[replica], first, sent) + 1)
@@ -137,13 +138,17 @@ class ShortTimeouts:
 
 def _after(obstacles: Sequence[Obstacle], first: int, last: float) -> float:
     """Return the tick by which they let go what meets them between two ticks; infinite: never."""
-    met = [one for one in obstacles if one.began <= last]
-    if last == inf or not all(one.delay for one in met):
-        return inf if met else last
-    ends = (one.incident.ended for one in met)
-    # What meets a long delay in its last tick may be later than what comes after it.
-    moments = [last, *(end - 1 for end in ends if end is not None and first < end <= last)]
-    return max(
-        tick + sum(one.delay for one in met if one.incident.is_active(int(tick), int(tick)))
-        for tick in moments
-    )
+    met, moments = [], [last]
+    for one in obstacles:
+        if one.began <= last:
+            if last == inf or not one.delay:
+                return inf
+            met.append(one)
+            # What meets a long delay in its last tick may be later than what comes after it.
+            if (end := one.incident.ended) is not None and first < end <= last:
+                moments.append(end - 1)
+    latest = last
+    for tick in moments if met else ():
+        delays = [one.delay for one in met if one.incident.is_active(int(tick), int(tick))]
+        latest = max(latest, tick + sum(delays))
+    return latest

@@ -133,6 +133,9 @@ class Durability(Property):
     def on_event(self, event: AnyEvent) -> None:
         self._writes.handlers[type(event)](event)
 
+    def can_wait(self) -> bool:
+        return self._writes.are_safe
+
     def judge(self, now: int) -> Verdict:
         writes, self.cures = self._writes, ()
         writes.update(now)
