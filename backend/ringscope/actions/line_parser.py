@@ -151,7 +151,7 @@ class LineParser:
         word = self.take_token(what)
         if word.is_keyword("VIA"):
             raise self.error(f"{what} before VIA", word.text)
-        for character in word.text:
+        for character in () if word.text.isprintable() else word.text:
             if unicodedata.category(character) in ("Cc", "Cs", "Zl", "Zp"):
                 raise ScenarioError(
                     f"{what} of {self.verb} contains the control character {character!a}; "

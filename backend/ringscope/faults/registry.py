@@ -190,9 +190,9 @@ def parse_tokens(
         return workload.parse(LineParser(verb, workload.usage, words[1:], tick, peers, ticks))
     if workload and verb not in _fault_words():
         raise _unknown_operation(words[0].text, workload)
-    for length in range(min(len(words), 3), 0, -1):
-        verb = " ".join(word.text.upper() for word in words[:length] if not word.quoted)
-        if verb in VERBS and len(verb.split()) == length:
+    bare = ['"' if word.quoted else word.text.upper() for word in words[:3]]
+    for length in range(len(bare), 0, -1):
+        if (verb := " ".join(bare[:length])) in VERBS:
             return VERBS[verb].parse(LineParser(verb, usage, words[length:], tick, peers, ticks))
     raise _unknown_verb(words[0].text)
 

@@ -147,7 +147,9 @@ def read_whole(text: str, low: int | None = None, high: int | None = None) -> in
 def _whole_meanings(text: str) -> list[float]:
     if len(text) > _LONGEST:
         return []
-    word = text if text.isdecimal() else _bare(text)
+    if text.isdecimal():
+        return [int(text)]
+    word = _bare(text)
     with suppress(ValueError):
         return [int(word)]
     if grouped := _GROUPED.fullmatch(word):

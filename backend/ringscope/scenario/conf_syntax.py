@@ -14,9 +14,9 @@ Stored runs depend on this syntax.  Other ways to write a line belong into `spel
 
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
 from contextvars import ContextVar
-from dataclasses import dataclass
+
+import msgspec
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.intake.values import folded, shown, suggest
@@ -78,18 +78,29 @@ class ErrorCollector:
         """Keep the first assumption about `line`, or about the file."""
         self.notes.setdefault(line, f"line {line}: {assumption}" if line else assumption)
 
-    @contextmanager
-    def at_line(self, line: int) -> Iterator[None]:
-        """Report errors raised inside as errors of `line`."""
+    def at_line(self, line: int) -> "_AtLine":
+        """Return a context that reports errors raised inside as errors of `line`."""
         yield_hook.get()()
-        try:
-            yield
-        except ScenarioError as complaint:
-            self.add(complaint, line)
+        return _AtLine(self, line)
 
 
-@dataclass(frozen=True, slots=True)
-class ConfEntry:
+class _AtLine(msgspec.Struct):
+    """No `contextmanager`, which takes four times as long, three times for each line."""
+
+    complaints: ErrorCollector
+    line: int
+
+    def __enter__(self) -> None:
+        pass
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> bool:
+        if not isinstance(error, ScenarioError):
+            return False
+        self.complaints.add(error, self.line)
+        return True
+
+
+class ConfEntry(msgspec.Struct, frozen=True, gc=False):
     """One pair, or with `key` None a whole `AT` line; `line` counts from 1.
 
     start, end: slice of the value in the normalized text; key_start: where the entry begins.

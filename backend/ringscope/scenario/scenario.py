@@ -376,7 +376,6 @@ def _last(lines: Mapping[str, int], names: Iterable[str]) -> int:
     return max(lines.get(name.lower(), 0) for name in names)
 
 
-@lru_cache(maxsize=8)
 def parse_scenario(
     text: str, name: str, source: str | None = None, rules: int = NEWEST_RULES
 ) -> Scenario:
@@ -385,7 +384,11 @@ def parse_scenario(
     rules: those of a text that names none.  The last scenarios are cached: a run and its judges
     parse the same text.
     """
-    return Scenario(text, name, source, rules)
+    return cached_scenario(text, name, f"{name}.conf" if source is None else source, rules)
+
+
+#: Gets all arguments in one form, since the cache would tell a default from the same value.
+cached_scenario = lru_cache(maxsize=8)(Scenario)
 
 
 def find_errors(text: str, name: str) -> list[ScenarioError]:

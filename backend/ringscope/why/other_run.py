@@ -42,7 +42,8 @@ def conf_without(inputs: RunInputs, lines: Collection[str]) -> str:
         text = with_value(text, "TICKS", str(scenario.ticks))
     if not lines:
         return ""
-    kept = [str(one) for one in sorted(actions, key=lambda one: one.tick) if str(one) not in lines]
+    in_order = map(str, sorted(actions, key=lambda one: one.tick))
+    kept = [line for line in in_order if line not in lines]
     while True:
         conf = with_timeline(text, kept)
         try:

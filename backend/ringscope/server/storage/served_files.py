@@ -16,9 +16,9 @@ from typing import NamedTuple
 from ringscope.history.properties import properties_of
 from ringscope.nodes.loading.code import NodeCode, reference_of
 from ringscope.nodes.loading.files import has_node, load_node, offering, write_source
-from ringscope.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.conf_syntax import with_value
-from ringscope.scenario.scenario import read_conf
+from ringscope.scenario.scenario import cached_scenario, read_conf
 from ringscope.scenario.with_node import course_scenarios
 from ringscope.server.wire import ServedFile, ServedFileList
 from ringscope.simulation.run_name import RunName
@@ -274,7 +274,7 @@ def _blamed_line(failure: Exception, path: Path) -> int | None:
 
 def _forget_parsed() -> None:
     """Let all texts be parsed again: their `NODE` may mean other code now, or none."""
-    parse_scenario.cache_clear()
+    cached_scenario.cache_clear()
     forget_lessons()
 
 
