@@ -15,6 +15,7 @@ from ringscope.scenario import parse_scenario
 @pytest.fixture(autouse=True)
 def _few(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(waits, "WARM_UP", Wait("", "--version"))
+    monkeypatch.setattr(waits, "BYTECODE", Wait("", "--version"))
     monkeypatch.setattr(waits, "WAITS", {"help": Wait("help", "--help")})
 
 
@@ -32,7 +33,7 @@ def test_who_begins_changes_and_a_ratio_above_one_means_that_we_are_faster(
     waits.waits(bench)
     medians = {name: one.median for name, one in by_name(bench).items()}
     assert medians == {"wait.help": 2.0, "other.wait.help": 3.0, "against.help": 1.5}
-    assert order[2:] == [False, True, True, False]
+    assert order[4:] == [False, True, True, False]
 
 
 @pytest.mark.parametrize(

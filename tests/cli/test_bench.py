@@ -133,7 +133,7 @@ def test_the_size_can_be_chosen(invoke: Invoke, monkeypatch: pytest.MonkeyPatch)
     assert scales == [FULL, TINY, replace(FULL, repeats=3, turns=9, waits=9)]
 
 
-def test_a_document_gets_its_figures_and_another_installation_only_the_waits(
+def test_a_document_gets_its_figures_and_another_installation_what_compares(
     invoke: Invoke, application: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     asked, nothing = [], suite.run_suite((), TINY)
@@ -148,7 +148,8 @@ def test_a_document_gets_its_figures_and_another_installation_only_the_waits(
     assert invoke("--document", str(page)).exit_code == 0
     assert "| run of 10 peers | not measured |" in page.read_text()
     assert invoke("--against", str(application)).exit_code == 0
-    assert asked == [(document.NEEDED, DOCUMENTED, None), (("waits",), FULL, application)]
+    compared = "waits", "rewind", "page"
+    assert asked == [(document.NEEDED, DOCUMENTED, None), (compared, FULL, application)]
     assert set(document.NEEDED) <= suite.BENCHMARKS.keys()
 
 

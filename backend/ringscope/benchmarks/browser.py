@@ -15,14 +15,14 @@ import subprocess
 import urllib.request
 from collections import defaultdict
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
-from ringscope.benchmarks.measure import Bench, nothing_collected
+from ringscope.benchmarks.measure import Bench, in_turns, nothing_collected
 from ringscope.benchmarks.whole_runs import SEED, create
 from ringscope.history.run_history import HistoryBuilder
 from ringscope.parallel.start import python_command
@@ -70,18 +70,18 @@ def frames(bench: Bench) -> None:
 
 
 @contextmanager
-def serving(instance: Path, *options: str) -> Iterator[str]:
-    """Start a server; its address is the value."""
-    with started(instance, *options) as (address, _):
+def serving(instance: Path, *options: str, of: Path | None = None) -> Iterator[str]:
+    """Start a server, ours or that `of` another `ringscope`; its address is the value."""
+    with started(instance, *options, of=of) as (address, _):
         yield address
 
 
 @contextmanager
-def started(instance: Path, *options: str) -> Iterator[tuple[str, int]]:
+def started(instance: Path, *options: str, of: Path | None = None) -> Iterator[tuple[str, int]]:
     """Start a server; its address and the number of its process are the value."""
-    command = python_command("ringscope.cli", "serve", "--port", "0")
+    command = [str(of)] if of else python_command("ringscope.cli")
     process = subprocess.Popen(
-        [*command, "--instance", str(instance), *options],
+        [*command, "serve", "--port", "0", "--instance", str(instance), *options],
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
@@ -104,6 +104,13 @@ def started(instance: Path, *options: str) -> Iterator[tuple[str, int]]:
             process.kill()
             process.wait()
         process.stdout.close()
+
+
+def _servers(bench: Bench, name: str) -> Iterator[AbstractContextManager[str]]:
+    """Yield our server, and that of the other installation if there is one."""
+    yield serving(bench.folder(name))
+    if bench.other:
+        yield serving(bench.folder(f"{name}-other"), of=bench.other)
 
 
 def ask(
@@ -131,21 +138,27 @@ def rewind(bench: Bench) -> None:
     run is saved as one HTML file.
     """
     ticks = bench.scale.ticks
-    with serving(bench.folder("rewind")) as address:
+    with ExitStack() as servers:
+        addresses = [servers.enter_context(one) for one in _servers(bench, "rewind")]
         for peers in bench.scale.drawn:
-            run = f"{address}/api/runs/{start_run(address, peers, ticks, tick=ticks, paused=True)}"
-            order = random.Random(7)
-            ask(f"{run}/snapshot?tick={ticks - 1}")  # the first one may have to start a process
-            waited = []
-            for _ in range(30):
-                look = partial(ask, f"{run}/snapshot?tick={order.randrange(ticks)}")
-                waited.append(1000 * bench.time(look))
+            runs = [
+                f"{one}/api/runs/{start_run(one, peers, ticks, tick=ticks, paused=True)}"
+                for one in addresses
+            ]
+            waited = in_turns([_jumper(bench, run) for run in runs], 30)
             note = f"from asking for the state of any of {ticks} ticks to having it, {peers} peers"
-            bench.add(f"rewind.{peers}", "ms", waited, note)
+            bench.add_sides(f"rewind.{peers}", "ms", waited, note)
             if peers == min(bench.scale.drawn):
-                size = len(ask(f"{run}/run.html")) / 1000
+                size = len(ask(f"{runs[0]}/run.html")) / 1000
                 note = f"{peers} peers and {ticks} ticks as one HTML file"
                 bench.add(f"rewind.{peers}.saved", "kB", [size], note)
+
+
+def _jumper(bench: Bench, run: str) -> Callable[[], float]:
+    """Return a function that asks for the next random tick, and returns the milliseconds."""
+    ticks, order = bench.scale.ticks, random.Random(7)
+    ask(f"{run}/snapshot?tick={ticks - 1}")  # the first one may have to start a process
+    return lambda: 1000 * bench.time(partial(ask, f"{run}/snapshot?tick={order.randrange(ticks)}"))
 
 
 # --- Viewers --------------------------------------------------------------------------------------
@@ -351,16 +364,21 @@ def page(bench: Bench) -> None:
     """How many pictures of a large group a real browser draws in a second, on ring and matrix."""
     check_built()
     peers, speed = bench.scale.page_peers, 25  # ticks a second, as many as the server draws
-    with browsing() as browser, serving(bench.folder("page")) as address:
-        run = start_run(address, peers, 5000, speed=speed)
-        window = browser.new_page(viewport={"width": 1440, "height": 900})
-        window.goto(f"{address}/runs/{run}")
-        window.wait_for_selector("[data-tick]")
-        for name, key in ("ring", "r"), ("matrix", "l"):
-            window.keyboard.press(key)
-            window.wait_for_timeout(1_500)
-            samples = [frame_rates(window, bench.scale.seconds / 3) for _ in range(3)]
-            drawn, shown = ([float(value) for value in one] for one in zip(*samples, strict=True))
-            bench.add(f"page.{name}", "frame/s", drawn, f"drawn by the browser, {peers} peers")
-            note = f"different ticks shown, {peers} peers, at {speed} ticks/s"
-            bench.add(f"page.{name}.ticks", "tick/s", shown, note)
+    views = {"ring": "r", "matrix": "l"}
+    samples: dict[str, list[list[list[float]]]] = {name: [] for name in views}  # by side
+    for server in _servers(bench, "page"):  # one after the other, since a run keeps a core busy
+        with browsing() as browser, server as address:
+            run = start_run(address, peers, 5000, speed=speed)
+            window = browser.new_page(viewport={"width": 1440, "height": 900})
+            window.goto(f"{address}/runs/{run}")
+            window.wait_for_selector("[data-tick]")
+            for name, key in views.items():
+                window.keyboard.press(key)
+                window.wait_for_timeout(1_500)
+                seconds = bench.scale.seconds / 3
+                samples[name].append([frame_rates(window, seconds) for _ in range(3)])
+    for name, sides in samples.items():
+        drawn, shown = ([[float(one[n]) for one in side] for side in sides] for n in (0, 1))
+        bench.add_sides(f"page.{name}", "frame/s", drawn, f"drawn by the browser, {peers} peers")
+        note = f"different ticks shown, {peers} peers, at {speed} ticks/s"
+        bench.add(f"page.{name}.ticks", "tick/s", shown[0], note)

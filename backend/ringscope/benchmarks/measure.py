@@ -165,6 +165,15 @@ class Bench:
         """Report a measurement; `values`: at least one, measured one after the other."""
         self.figures.append(figure(name, unit, values, note))
 
+    def add_sides(self, name: str, unit: str, sides: Sequence[Sequence[float]], note: str) -> None:
+        """Report our values and, if there are two sides, those of the `other` and the ratios."""
+        self.add(name, unit, sides[0], note)
+        for theirs in sides[1:]:
+            self.add(f"other.{name}", unit, theirs, "the other installation")
+            above, below = (sides[0], theirs) if unit.endswith("/s") else (theirs, sides[0])
+            ratios = [one / other for one, other in zip(above, below, strict=True)]
+            self.add(f"against.{name.removeprefix('wait.')}", "times", ratios, note)
+
     def miss(self, name: str, why: str) -> None:
         """Report what cannot be measured, and why."""
         self.missing.append(Missing(name, why))
@@ -184,6 +193,15 @@ class Bench:
     def times(self, work: Callable[[], object], repeats: int) -> list[float]:
         """Return the seconds of each of `repeats` calls."""
         return [self.time(work) for _ in range(repeats)]
+
+
+def in_turns(sides: Sequence[Callable[[], float]], turns: int) -> list[list[float]]:
+    """Return by side the values of so many calls; the side that begins a turn changes."""
+    values: list[list[float]] = [[] for _ in sides]
+    for turn in range(turns):
+        for side, found in [*zip(sides, values, strict=True)][:: -1 if turn % 2 else 1]:
+            found.append(side())
+    return values
 
 
 def figure(name: str, unit: str, values: Sequence[float], note: str = "") -> Measurement:

@@ -64,7 +64,7 @@ def run_suite(
 ) -> BenchmarkResults:
     """Run the named benchmarks; `announce` is called with the subject of each before it runs.
 
-    other: the `ringscope` of another installation, with which the waits take turns.
+    other: the `ringscope` of another installation, with which waits, rewind and page compare.
     """
     with TemporaryDirectory(prefix="ringscope-bench-") as scratch:
         bench = Bench(scale, Path(scratch), reference, reference_9000, other=other)

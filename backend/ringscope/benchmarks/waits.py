@@ -13,7 +13,7 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from ringscope.benchmarks.measure import Bench
+from ringscope.benchmarks.measure import Bench, in_turns
 from ringscope.benchmarks.reference import Reference, ReferenceFailedError, conf
 from ringscope.parallel.start import python_command
 
@@ -33,6 +33,12 @@ run = rs.run("busy.conf")
 for tick in (390, 40, 310, 120, 260, 70, 360, 190, 330, 20):
     run.at(tick)
 """
+_TICKS = """
+from ringscope.benchmarks.membership import settled_cluster
+cluster = settled_cluster(1_000, 3)
+for _ in range(1_000):
+    cluster.step()
+"""
 WAITS = {
     "run": Wait("run read", "run read"),
     "grade": Wait("grade", "grade --jobs 1"),
@@ -40,11 +46,21 @@ WAITS = {
     "why": Wait("explain 32 failed operations", "why lossy-writes --failed"),
     "finding": Wait("hunt until a finding is shrunk", "hunt store --jobs 2", exit_code=1),
     "hunt": Wait("hunt through 84 schedules", "hunt --schedules 84 --count --jobs 1"),
+    "hunt.node": Wait(
+        "the same in store.py", "hunt store --schedules 84 --count --jobs 1", exit_code=1
+    ),
     "export": Wait("export read as HTML", "export read --format html"),
     "export.busy": Wait("export 1,000 operations as HTML", "export busy.conf --format html"),
     "sweep": Wait("sweep 40 runs", "sweep singlefailure --measure detection --seeds 1-40 --jobs 2"),
     "jumps": Wait("ten jumps in 1,000 operations, from Python", program=_JUMPS),
+    "large": Wait("run 1,000 peers", "run large.conf --no-recording"),
+    "ticks": Wait("1,000 ticks of 1,000 peers, from Python", program=_TICKS),
 }
+#: A side that compiles its modules at each start would seem slower than it is.
+BYTECODE = Wait(
+    "compile the modules",
+    program="import compileall, ringscope; compileall.compile_dir(ringscope.__path__[0], quiet=2)",
+)
 #: Meets every kind of fault, so that no measured command compiles.
 WARM_UP = Wait("warm up", "hunt --schedules 16 --count --jobs 1")
 
@@ -100,21 +116,16 @@ def waits(bench: Bench) -> None:
         sides.append(Installation(str(other), [str(other)], python, bench.folder("waits-other")))
     for side in sides:
         (side.folder / "busy.conf").write_text(busy())
+        (side.folder / "large.conf").write_text(conf(1_000))
+        side.seconds(BYTECODE)
         side.seconds(WARM_UP)
     for name, wait in WAITS.items():
-        seconds: list[list[float]] = [[] for _ in sides]
         try:
-            for turn in range(bench.scale.waits):
-                for side, found in [*zip(sides, seconds, strict=True)][:: -1 if turn % 2 else 1]:
-                    found.append(side.seconds(wait))
+            seconds = in_turns([partial(side.seconds, wait) for side in sides], bench.scale.waits)
         except WaitFailedError as failure:
             bench.miss(f"wait.{name}", str(failure))
-            continue
-        bench.add(f"wait.{name}", "s", seconds[0], f"{wait.note}; processor time")
-        if bench.other:
-            ratios = [theirs / our for our, theirs in zip(*seconds, strict=True)]
-            bench.add(f"other.wait.{name}", "s", seconds[1], "the other installation")
-            bench.add(f"against.{name}", "times", ratios, wait.note)
+        else:
+            bench.add_sides(f"wait.{name}", "s", seconds, f"{wait.note}; processor time")
     if bench.reference is not None:
         for peers in bench.scale.versus:
             _versus(bench, sides[0], bench.reference, peers)

@@ -43,7 +43,7 @@ from ringscope.system import missing_posix
 @click.option(
     "--against",
     metavar="COMMAND",
-    help="The ringscope of another installation; whole commands take turns with it.",
+    help="The ringscope of another installation, to be measured side by side.",
 )
 @click.option("--only", metavar="NAME", multiple=True, help="Run only this benchmark; repeatable.")
 @click.option("--quick", is_flag=True, help="Small sizes, about a minute; unreliable.")
@@ -80,7 +80,7 @@ def bench(
 
     Benchmarks: scenario, store, campaign, membership, operations, grading, logs, search, nodes,
     bugs, mutants, alarms, frames, viewers, lecture, abuse, rewind, page, cold, waits, stages.  By
-    default all but bugs, mutants and alarms run; with --against, only waits.
+    default all but bugs, mutants and alarms run; with --against, only waits, rewind and page.
     """
     if refusal := missing_posix("bench"):
         raise BadInput(refusal)
@@ -95,7 +95,7 @@ def bench(
             f"{against} is no command; name the other installation's .venv/bin/ringscope"
         )
     usual = tuple(name for name in BENCHMARKS if name not in ON_REQUEST)
-    names, scale = ("waits",) if other else usual, QUICK if quick else FULL
+    names, scale = ("waits", "rewind", "page") if other else usual, QUICK if quick else FULL
     if document is not None:
         from ringscope.benchmarks.document import NEEDED, has_marks, renew
 
