@@ -97,10 +97,18 @@ describe("the headline", () => {
     const apart = btoa("\x00\xff\xff\xff\x00\x01\xff\x01\x00");
     const torn = btoa("\x00\x01\xff\xff\x00\x01\xff\x01\x00");
     const properties = [...ALL_HOLD, change("agreement", { tick: 50, standing: "open", text: "There are 2 rings." })];
-    expect(texts({ shown: snapshot(51, { ages: apart }), properties })).toEqual([
+    const peers = [peer(1, { known_by: 0 }), peer(2, { known_by: 1 }), peer(3, { known_by: 1 })];
+    expect(texts({ shown: snapshot(51, { ages: apart, peers }), properties })).toEqual([
       "Split into groups of 1 and 2; each lists only itself.",
     ]);
-    expect(texts({ shown: snapshot(51, { ages: torn }), properties })).toEqual(["There are 2 rings."]);
+    expect(texts({ shown: snapshot(51, { ages: torn, peers }), properties })).toEqual(["There are 2 rings."]);
+  });
+
+  it("reports no split by ages from before the members had joined", () => {
+    const alone = btoa("\x00\xff\xff\xff\x00\xff\xff\xff\x00");
+    const properties = [...ALL_HOLD, change("agreement", { tick: 50, standing: "open", text: "There are 2 rings." })];
+    const peers = [peer(1, { known_by: 2 }), peer(2, { known_by: 1 }), peer(3, { known_by: 1 })];
+    expect(texts({ shown: snapshot(51, { ages: alone, peers }), properties })).toEqual(["There are 2 rings."]);
   });
 
   it("shows old failures of clients after current problems", () => {

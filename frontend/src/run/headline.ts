@@ -307,6 +307,10 @@ function split(shown: Snapshot, agreement: PropertyRow | undefined): Headline[] 
     sides.set(listed, [...(sides.get(listed) ?? []), one]);
   }
   if (sides.size < 2 || [...sides].some(([listed, side]) => listed !== side.join())) return [];
+  // The ages of a large group may be a second old, whereas its peers are those of this tick.
+  const leaving = shown.peers.filter(({ state }) => state === "leaving").length;
+  const isKnownBeyond = (side: number[]) => side.some((one) => shown.peers[one - 1]!.known_by >= side.length + leaving);
+  if ([...sides.values()].some(isKnownBeyond)) return [];
   const [one, other] = [...sides.values()] as [number[], number[]];
   return [
     {
