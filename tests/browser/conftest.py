@@ -12,6 +12,7 @@ from playwright.sync_api import Browser, BrowserContext, ConsoleMessage, Page, e
 from tests.browser.workbench import visit
 
 from ringscope.benchmarks.browser import CannotMeasureError, ask, browsing, serving
+from ringscope.site.build import build_site
 
 ROOT = Path(__file__).parents[2]
 BUILT = ROOT / "backend/ringscope/server/static/index.html"
@@ -25,6 +26,8 @@ LAPTOP = {"width": 1440, "height": 900}
 TIMEOUT = int(os.environ.get("RINGSCOPE_TEST_TIMEOUT", 20))
 #: The same for tests with the fixture `patience`.
 LONG_TIMEOUT = 180
+#: An engine of the site ends too soon to gain by it when V8 optimizes most of its WebAssembly.
+OPTIMIZE_LATE = "--js-flags=--wasm-tiering-budget=200000000"
 
 expect.set_options(timeout=TIMEOUT * 1000)
 
@@ -69,10 +72,17 @@ def run_at(post: Callable[[str, dict[str, Any]], dict[str, Any]]) -> Callable[..
 @pytest.fixture(scope="session")
 def browser() -> Iterator[Browser]:
     try:
-        with browsing() as started:
+        with browsing(OPTIMIZE_LATE) as started:
             yield started
     except CannotMeasureError as error:
         pytest.fail(str(error), pytrace=False)
+
+
+@pytest.fixture(scope="session")
+def static_site(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The static site, in a sub-folder of a host."""
+    build_site(folder := tmp_path_factory.mktemp("host") / "course", demos=["read"])
+    return folder
 
 
 class Tabs:

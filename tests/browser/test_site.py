@@ -15,7 +15,6 @@ from ringscope.benchmarks.site import READY, ask_engine, differences, static_hos
 from ringscope.exports.debug_log import DebugLog
 from ringscope.scenario import load_scenario, shipped
 from ringscope.simulation.run import run
-from ringscope.site.build import build_site
 from ringscope.site.prepared import empty_server
 
 from . import main_job
@@ -71,22 +70,16 @@ js.Worker.new("data:text/javascript,Promise.allSettled([import('PROBE'), fetch('
 )
 
 
-@pytest.fixture
-def site(tmp_path: Path) -> Path:
-    build_site(tmp_path / "host/course", demos=["read"])
-    return tmp_path / "host/course"
-
-
 @pytest.mark.usefixtures("patience")
-def test_a_visitor_needs_no_server(browser: Browser, site: Path, tmp_path: Path) -> None:
-    is_told_why_nothing_starts(browser, site)
+def test_a_visitor_needs_no_server(browser: Browser, static_site: Path, tmp_path: Path) -> None:
+    is_told_why_nothing_starts(browser, static_site)
     size = {"width": 1280, "height": 720}
     with browser.new_context(viewport=size, reduced_motion="reduce") as context:
         context.set_default_timeout(LONG_TIMEOUT * 1000)
         page, errors, requests = context.new_page(), [], []
         page.on("pageerror", lambda error: errors.append(error))
         context.on("request", lambda request: requests.append(request.url))
-        with static_host(site) as (address, asked):
+        with static_host(static_site) as (address, asked):
             plays_a_scenario_before_the_engine(page, address)
             branch = asks_why_and_crashes_a_peer(page)
             has_a_log_graded(page)

@@ -8,7 +8,6 @@ from playwright.sync_api import expect
 from tests.compatibility.test_stored import since_0_8
 
 from ringscope.benchmarks.site import READY, ask_engine, static_host
-from ringscope.site.build import build_site
 
 from .conftest import LONG_TIMEOUT
 
@@ -16,10 +15,9 @@ from .conftest import LONG_TIMEOUT
 @pytest.mark.release
 @since_0_8
 @pytest.mark.usefixtures("patience")
-def test_all_that_the_browser_kept_and_all_links_open(release, browser, tmp_path):
-    build_site(tmp_path / "course", demos=[])
+def test_all_that_the_browser_kept_and_all_links_open(release, browser, static_site):
     kept = json.loads(gzip.decompress((release.folder / "site-storage.json.gz").read_bytes()))
-    with static_host(tmp_path / "course") as (address, _):
+    with static_host(static_site) as (address, _):
         state = {"cookies": [], "origins": [kept | {"origin": address.removesuffix("/course/")}]}
         with browser.new_context(storage_state=state) as context:
             context.set_default_timeout(LONG_TIMEOUT * 1000)

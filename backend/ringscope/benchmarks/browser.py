@@ -318,7 +318,7 @@ def find_chromium() -> str | None:
 
 
 @contextmanager
-def browsing() -> Iterator[Any]:
+def browsing(*flags: str) -> Iterator[Any]:
     """Return a context with Chromium, started by Playwright; raises `CannotMeasureError` if there
     is none.
     """
@@ -327,7 +327,7 @@ def browsing() -> Iterator[Any]:
     from playwright.sync_api import sync_playwright
 
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=path, args=list(FLAGS))
+        browser = playwright.chromium.launch(executable_path=path, args=[*FLAGS, *flags])
         try:
             yield browser
         finally:
