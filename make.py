@@ -36,7 +36,7 @@ PAGE = ROOT / "backend/ringscope/server/static/index.html"
 #: As in make, a word NAME=value sets one, and so does the environment.
 SETTINGS = {"PLAY": "read", "PORT": "", "HOST": "127.0.0.1", "PYTEST": ""}
 #: The tests that each command selects.
-QUICK, SLOW, LONG = "not slow and not release", "slow and not release", "release"
+QUICK, SLOW, NOT_QUICK = "not slow and not release", "slow and not release", "slow or release"
 #: The minor versions of Python for which the pinned packages have wheels.  On these systems pip
 #: would otherwise end with the error of a compiler.
 WHEELS = {
@@ -302,8 +302,10 @@ def pytest(markers: str, *options: str) -> None:
     # Three workers on two cores, since some wait for a browser or a server.  Whoever is done takes
     # tests of the others: those in a browser stand together, and one worker would have them all.
     parallel = "-n", "3", "--dist", "worksteal"
+    # pytest would also load those that come with other packages, and rewrite all their modules.
+    plugins = "--disable-plugin-autoload", "-pxdist", "-ppytest_cov", "-phypothesispytest"
     chosen = as_in_a_shell(SETTINGS["PYTEST"])
-    call("pytest", *parallel, "-m", markers, *options, *chosen, env=settings)
+    call("pytest", *plugins, *parallel, "-m", markers, *options, *chosen, env=settings)
     if lacks_browser:
         refuse(
             "These tests have passed, but those in tests/browser were left out; "
@@ -324,15 +326,15 @@ def test_all() -> None:
 
 
 def release() -> None:
-    """Run what takes long and seldom breaks, and say why any of it is skipped."""
+    """Run all that `test` leaves out, also what seldom breaks, and say why any of it is skipped."""
     together(compiled, page, test_installed)
-    pytest(LONG, "-rfEs")
+    pytest(NOT_QUICK, "-rfEs")
 
 
 def coverage() -> None:
     """Show what the tests of `test-all` reach; compiled kernels count as not reached."""
     together(compiled, page, test_installed)
-    pytest(f"not {LONG}", "--cov=ringscope", "--cov-report=term:skip-covered")
+    pytest("not release", "--cov=ringscope", "--cov-report=term:skip-covered")
 
 
 TARGETS = {

@@ -4,6 +4,7 @@ import gc
 import os
 import signal
 from collections import Counter
+from collections.abc import Generator
 from unittest.mock import patch
 
 import pytest
@@ -57,9 +58,13 @@ WORTH_THE_WAIT = (
 )
 #: A test of over a second is to be marked.  With more workers than cores, it takes up to two.
 SLOW_SECONDS = 2
-#: These mostly wait, for a run that plays in real time or for the one Wine.  At the end they would
-#: leave the cores idle.
-JOURNEYS = ("test_site.py", "test_main_job.py", "test_under_wine.py")
+#: Each of the three workers begins with one of these groups.  They take minutes, so at the end they
+#: would leave the cores idle, and two workers that shared one would both do its set-up.
+JOURNEYS = (
+    ("tests/windows/",),
+    ("tests/browser/test_site",),
+    ("tests/browser/test_main_job.py", "tests/test_contributing.py", "tests/test_package.py"),
+)
 
 
 def pytest_make_collect_report(collector: pytest.Collector) -> pytest.CollectReport | None:
@@ -86,14 +91,25 @@ def pytest_itemcollected(item: pytest.Item) -> None:
             item.add_marker(marker)
 
 
+@pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Begin with the long journeys."""
-    items.sort(key=lambda item: item.path.name not in JOURNEYS)
+    """Move each group of journeys to the start of a worker's share of the selected tests."""
+    groups = [[item for item in items if item.nodeid.startswith(places)] for places in JOURNEYS]
+    share = -(-len(items) // len(groups))
+    items[:] = [item for item in items if not item.nodeid.startswith(sum(JOURNEYS, ()))]
+    for number, group in enumerate(groups):
+        items[number * share : number * share] = group
 
 
-def pytest_collection_finish() -> None:
+@pytest.hookimpl(wrapper=True)
+def pytest_collection() -> Generator[None, object, object]:
     """Modules and tests are no garbage; each full collection would visit them for half a second."""
-    gc.freeze()
+    gc.disable()
+    try:
+        return (yield)
+    finally:
+        gc.freeze()
+        gc.enable()
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:

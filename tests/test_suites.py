@@ -40,19 +40,19 @@ def run(tmp_path):
     (tmp_path / "tests/test_examples.py").write_text(EXAMPLES)
     (tmp_path / "tests/browser/test_page.py").write_text("def test_long_in_a_browser(): pass")
     (tmp_path / "tests/browser/test_main_job.py").write_text("def test_long_main_job(): pass")
-    command = [sys.executable, "-m", "pytest", "-v"]
+    command = [sys.executable, "-m", "pytest", "--disable-plugin-autoload", "-v"]
     return lambda *options: subprocess.check_output([*command, *options], cwd=tmp_path, text=True)
 
 
 @pytest.mark.slow
-def test_each_test_belongs_to_one_target(run):
+def test_test_and_release_together_run_each_test_once(run):
     make = runpy.run_path(str(ROOT / "make.py"))
-    targets = make["QUICK"], make["SLOW"], make["LONG"]
+    targets = make["QUICK"], make["SLOW"], make["NOT_QUICK"]
     passed = [{*re.findall(r"::test_(\w+) PASSED", run("-m", one))} for one in targets]
     assert passed == [
         {"fast", "long_but_unmarked", "long_main_job"},
         {"long_and_marked", "long_in_a_browser"},
-        {"long_before_a_release"},
+        {"long_and_marked", "long_in_a_browser", "long_before_a_release"},
     ]
 
 
