@@ -190,24 +190,24 @@ for page in tool["PAGES"]:
 
 @pytest.mark.release
 def test_they_end_with_the_tests_green(copy: Path) -> None:
-    python(copy, "-c", "from ringscope.cli import main; main(['compile'])")
+    # Without a compiler, only the new kernels are compiled: the copy has the others' machine code.
+    compiles = "from ringscope.cli import main; main(['compile'])"
+    python(copy, "-c", f"import os; os.environ['CC'] = 'false'; {compiles}")
     types = python(copy, "-m", "ringscope.server.web.typescript")
     (copy / "frontend/src/wire.ts").write_text(types, "utf-8")
+    with (copy / "frontend/.prettierignore").open("a") as ignored:  # all that no recipe changes
+        changed = (f"!{path.removeprefix('frontend')}" for path in changed_files())
+        print("*.*", *changed, sep="\n", file=ignored)
     execute(copy, "npm", "--prefix", "frontend", "run", "--silent", "check")
     python(copy, "-c", RENEW_TABLES)
     python(copy, "-m", "ruff", "check", "backend")
-    python(copy, "-m", "pytest", "-m", "not slow and not release", *ENUMERATING)
+    tests = "-m", "pytest", "--disable-plugin-autoload"
+    python(copy, *tests, "-m", "not slow and not release", *ENUMERATING)
     of_demo = (
         "tests/test_course.py",
         "tests/test_shown_faults.py",
         "tests/simulation/test_faults.py",
     )
     python(
-        copy,
-        "-m",
-        "pytest",
-        *of_demo,
-        "tests/server/web/test_every_route.py",
-        "-k",
-        "deaf or slow-down",
+        copy, *tests, *of_demo, "tests/server/web/test_every_route.py", "-k", "deaf or slow-down"
     )
