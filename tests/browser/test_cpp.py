@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Page, expect
 from tests.browser.workbench import expect_text
+from tests.cpp.conftest import cpp_cache as cpp_cache
 from tests.cpp.conftest import edited, line_of
 
 from ringscope.benchmarks.browser import ask, serving
@@ -27,9 +28,9 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.fixture(scope="module")
-def address(folder: Path) -> Iterator[str]:
+def address(folder: Path, cpp_cache: Path) -> Iterator[str]:
     with pytest.MonkeyPatch.context() as patch:
-        patch.setenv(CACHE_VARIABLE, str(folder.parent / "cache"))
+        patch.setenv(CACHE_VARIABLE, str(cpp_cache))
         with serving(folder.parent / "instance", str(folder)) as found:
             yield found
 
