@@ -243,9 +243,12 @@ class StoryFacts:
         self, tick: int, what: GroupChangeKind, peer: int, with_disk: bool = False
     ) -> None:
         """Add a change of a peer, together with others that did the same in this tick."""
-        last = self.changes[-1] if self.changes else None
+        at = len(self.changes) - 1
+        while at >= 0 and self.changes[at].fault and self.changes[at].tick == tick:
+            at -= 1  # such as the end of a pause, by the crash of its peer
+        last = self.changes[at] if at >= 0 else None
         if last and (last.tick, last.what, last.with_disk) == (tick, what, with_disk):
-            self.changes[-1] = last._replace(peers=tuple(sorted((*last.peers, peer))))
+            self.changes[at] = last._replace(peers=tuple(sorted((*last.peers, peer))))
         else:
             self.changes.append(GroupChange(tick, what, (peer,), with_disk=with_disk))
         self._listing_counts[peer]  # observed from now on
