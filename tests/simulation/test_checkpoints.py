@@ -27,8 +27,9 @@ def test_what_goes_on_from_a_checkpoint_is_the_same_run(name: str) -> None:
         pytest.skip("a run of a node has no checkpoints")
     checkpoints = passed_by(Cluster(scenario), scenario.ticks)
     last = checkpoints.latest_until(scenario.ticks - 1) or 0
+    again = Cluster(scenario)
     for kept in sorted({min(number * CHECKPOINT_INTERVAL, last) for number in (2, 5, 8)}):
-        again = Cluster(scenario)
+        again = again if again.tick <= kept else Cluster(scenario)
         while again.tick < kept:
             again.step()
         restored = checkpoints.restore(kept)

@@ -31,7 +31,7 @@ from ringscope.simulation.cluster import Cluster
 def finish(cluster: Cluster) -> list[AnyEvent]:
     events: list[AnyEvent] = []
     while not cluster.finished:
-        events += cluster.step()
+        events += cluster.advance(cluster.ticks)
     return events
 
 
@@ -168,7 +168,7 @@ def test_a_healed_partition_merges() -> None:
 @pytest.mark.parametrize("peers", [1, 2, 3, 4, 5, 6, 7])
 def test_small_groups_degrade_and_come_to_rest(peers: int, test: str) -> None:
     for seed in range(3):
-        cluster = Cluster(scenario_of(peers, crud_test=test), seed=seed)
+        cluster = Cluster(scenario_of(peers, crud_test=test), seed=seed, trace=False)
         events = finish(cluster)
         creates = [e for e in events if isinstance(e, OperationEnded) and e.kind == "create"]
         assert [event.outcome for event in creates] == ["success"] * 100
@@ -180,7 +180,7 @@ def test_small_groups_degrade_and_come_to_rest(peers: int, test: str) -> None:
 @pytest.mark.slow
 def test_stabilisation_copies_what_is_missing_and_nothing_else() -> None:
     for seed in range(10):
-        cluster = Cluster(scenario_of(10, crud_test="READ"), seed=seed)
+        cluster = Cluster(scenario_of(10, crud_test="READ"), seed=seed, trace=False)
         lost = 0
         events: list[AnyEvent] = []
         while not cluster.finished:
@@ -241,7 +241,7 @@ def test_writes_that_race_with_stabilisation_are_not_undone() -> None:
         updates = [Update(tick, key, "new") for key in keys[:20]]
         deletes = [Delete(tick, key) for key in keys[20:]]
         scenario = scenario_of(10, ticks=250, timeline=(*creates, Fail(150, 4), *updates, *deletes))
-        cluster = Cluster(scenario, seed=tick)
+        cluster = Cluster(scenario, seed=tick, trace=False)
         finish(cluster)
         values = {k: {c.value for c in copies.values()} for k, copies in held(cluster).items()}
         assert values == {k: {"new"} for k in keys[:20]} | {k: {None} for k in keys[20:]}
@@ -358,7 +358,7 @@ def test_whatever_happens_the_cluster_comes_to_rest_when_it_is_over(
     peers: int, seed: int, work: list[Action], data: st.DataObject
 ) -> None:
     timeline = (*data.draw(faults(peers)), *work, Heal(450))
-    cluster = Cluster(scenario_of(peers, ticks=650), actions=timeline, seed=seed)
+    cluster = Cluster(scenario_of(peers, ticks=650), actions=timeline, seed=seed, trace=False)
     events = finish(cluster)
     assert_at_rest(cluster)
     started = [e.transaction for e in events if isinstance(e, OperationStarted)]
@@ -413,7 +413,7 @@ def test_reads_see_every_write_acknowledged_before_they_began(
     seed: int, work: list[Action], loss: float
 ) -> None:
     timeline = (Drop(50, loss), *work)
-    events = finish(Cluster(scenario_of(8, ticks=440), actions=timeline, seed=seed))
+    events = finish(Cluster(scenario_of(8, ticks=440), actions=timeline, seed=seed, trace=False))
     begun = {e.transaction: e for e in events if isinstance(e, OperationStarted)}
     ends = [e for e in events if isinstance(e, OperationEnded)]
     writes = {"one", "two", "three"}

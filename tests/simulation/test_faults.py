@@ -134,19 +134,13 @@ def line_of(fault: FaultForm, until: int | None = None) -> str:
 
 @pytest.mark.slow
 @every_fault
-def test_before_its_tick_all_is_equal_and_afterwards_something_is_not(
-    fault: FaultForm,
+def test_before_its_tick_all_is_equal_and_afterwards_something_is_not_but_always_the_same(
+    fault: FaultForm, without: list[AnyEvent]
 ) -> None:
-    same, other = run(*needed(fault)), run(*needed(fault), line_of(fault))
-    assert before(BEGIN, other) == before(BEGIN, same)
-    assert other != same
-
-
-@pytest.mark.slow
-@every_fault
-def test_the_same_fault_gives_the_same_run(fault: FaultForm) -> None:
     lines = [*needed(fault), line_of(fault)]
-    assert run(*lines) == run(*lines)
+    same, other = run(*needed(fault)) if needed(fault) else without, run(*lines)
+    assert before(BEGIN, other) == before(BEGIN, same)
+    assert same != other == run(*lines)
 
 
 @lasting

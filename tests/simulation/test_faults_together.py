@@ -85,14 +85,8 @@ def run(timeline: Sequence[Action], trace: bool = True) -> tuple[list[AnyEvent],
     return events, cluster
 
 
-@pytest.mark.slow
-@settings(max_examples=30)
-@given(timelines())
-def test_every_message_arrives_once_or_never_and_never_before_the_next_tick(
-    timeline: list[Action],
-) -> None:
+def assert_each_message_arrives_once_or_never_and_after_its_tick(events: list[AnyEvent]) -> None:
     """What waits is released at most once; only what gets through is copied."""
-    events, _ = run(timeline)
     waiting: set[tuple[str, int, int]] = set()
     for event in events:
         if isinstance(event, MessagesSent):
@@ -115,13 +109,11 @@ def test_every_message_arrives_once_or_never_and_never_before_the_next_tick(
                 waiting.remove((event.layer, *message))
 
 
-@pytest.mark.slow
-@settings(max_examples=30)
-@given(timelines())
-def test_what_nobody_watches_happens_all_the_same(timeline: list[Action]) -> None:
+def assert_what_nobody_watches_happens_all_the_same(
+    timeline: list[Action], told: list[AnyEvent], cluster: Cluster
+) -> None:
     """Without a trace the same events come, but for those about single messages."""
     about_messages = (MessagesSent, MessagesHeld, MessagesReleased, MessagesCounted)
-    told, cluster = run(timeline)
     untold, other = run(timeline, trace=False)
     assert [event for event in told if not isinstance(event, about_messages)] == [
         event for event in untold if not isinstance(event, about_messages)
@@ -129,13 +121,9 @@ def test_what_nobody_watches_happens_all_the_same(timeline: list[Action]) -> Non
     assert cluster.snapshot().keys == other.snapshot().keys
 
 
-@pytest.mark.slow
-@settings(max_examples=30)
-@given(timelines())
-def test_every_fault_that_ends_has_begun_and_those_in_force_are_shown(
-    timeline: list[Action],
+def assert_faults_end_after_they_begin_and_are_shown(
+    events: list[AnyEvent], cluster: Cluster
 ) -> None:
-    events, cluster = run(timeline)
     begun = Counter(str(event.fault) for event in events if isinstance(event, FaultBegan))
     begun.subtract(str(event.fault) for event in events if isinstance(event, FaultEnded))
     assert min(begun.values(), default=0) >= 0
@@ -146,12 +134,8 @@ def test_every_fault_that_ends_has_begun_and_those_in_force_are_shown(
         assert fault.until is None or fault.until >= TICKS
 
 
-@pytest.mark.slow
-@settings(max_examples=30)
-@given(timelines())
-def test_the_counts_of_a_tick_add_up(timeline: list[Action]) -> None:
+def assert_the_counts_of_a_tick_add_up(events: list[AnyEvent]) -> None:
     """``sent`` counts what got onto the wire; what was lost or cut did not."""
-    events, _ = run(timeline)
     sent: Counter[int] = Counter()
     lost: Counter[int] = Counter()
     for event in events:
@@ -162,3 +146,14 @@ def test_the_counts_of_a_tick_add_up(timeline: list[Action]) -> None:
             lost[event.tick] += sum(fate in (LOST, CUT) for _, _, fate in links)
         elif isinstance(event, TickEnded):
             assert (event.sent, event.lost) == (sent[event.tick], lost[event.tick])
+
+
+@pytest.mark.slow
+@settings(max_examples=50)
+@given(timelines())
+def test_the_network_keeps_account(timeline: list[Action]) -> None:
+    events, cluster = run(timeline)
+    assert_each_message_arrives_once_or_never_and_after_its_tick(events)
+    assert_what_nobody_watches_happens_all_the_same(timeline, events, cluster)
+    assert_faults_end_after_they_begin_and_are_shown(events, cluster)
+    assert_the_counts_of_a_tick_add_up(events)
