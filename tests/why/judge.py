@@ -7,7 +7,7 @@ import re
 import sys
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator
-from functools import cache
+from functools import cache, lru_cache
 from itertools import combinations, count, islice
 from random import Random
 from typing import NamedTuple
@@ -42,11 +42,12 @@ def random_scenario(seed: int, rules: int) -> str:
     return with_valid_lines(f"{HEAD}{quorums}SEED: {seed}\nRULES: {rules}\n", lines)
 
 
-def cluster_without(text: str, lines: Collection[str] = ()) -> Cluster:
+def cluster_without(text: str, lines: Collection[str] = (), trace: bool = False) -> Cluster:
     """The lines are injected, since a scenario refuses a restart whose crash is left out."""
     timeline = parse_scenario(text, "test").timeline
     settings = parse_scenario(text.partition("AT ")[0], "test")
-    return Cluster(settings, actions=[action for action in timeline if str(action) not in lines])
+    actions = [action for action in timeline if str(action) not in lines]
+    return Cluster(settings, actions=actions, trace=trace)
 
 
 class Result(NamedTuple):
@@ -62,7 +63,10 @@ class Result(NamedTuple):
         return self.outcome in ("success", "failure")
 
 
-def results_without(text: str, lines: Collection[str] = ()) -> dict[tuple[str, int], Result]:
+@lru_cache(maxsize=256)  # the operations of a run mostly blame the same lines
+def results_without(
+    text: str, lines: frozenset[str] = frozenset()
+) -> dict[tuple[str, int], Result]:
     """Return what clients saw, by their line and the number of equal lines before it."""
     cluster = cluster_without(text, lines)
     timeline = [one for one in parse_scenario(text, "test").timeline if str(one) not in lines]
@@ -70,7 +74,7 @@ def results_without(text: str, lines: Collection[str] = ()) -> dict[tuple[str, i
     names = ((line, asked[:i].count(line)) for i, line in enumerate(asked))
     name_of, found = {}, {}
     while not cluster.finished:
-        for event in cluster.step():
+        for event in cluster.advance(cluster.ticks):
             match event:
                 case events.ActionRejected(action=ClientOperation()):
                     next(names)
@@ -179,7 +183,7 @@ def judge_operation(
         return
     is_true = are_causes(lines, ends_better)
     if is_true and (claim := re.search(r" it would have (.*?)[.,]", told.answer)):
-        other = results_without(text, lines)[name]
+        other = results_without(text, frozenset(lines))[name]
         done = {"success": "succeeded", "failure": "failed", "timeout": "timed out"}.get(
             other.outcome, "been lost"
         )
@@ -203,7 +207,7 @@ def judge_detection(
     def prevents(lines: frozenset[str]) -> bool:
         cluster = cluster_without(text, lines)
         while cluster.tick <= event.tick:
-            cluster.step()
+            cluster.advance(event.tick + 1)
         seen = int(cluster.group.last_seen[by - 1, of - 1])
         return seen >= 0 and not (suspects and event.tick - seen > cluster.scenario.t_fail)
 
@@ -216,7 +220,7 @@ def judge_loss(text: str, sent: events.MessagesSent, number: int) -> Judgement:
     told = WhyMessage(f"{sent.tick}{sent.layer[0]}{number}").answer(run_of(text))
 
     def gets_through(lines: frozenset[str]) -> bool:
-        cluster = cluster_without(text)
+        cluster = cluster_without(text, trace=True)
         while cluster.tick < sent.tick:
             cluster.step()
         cluster.active_faults.end(lambda fault: str(fault) in lines)
@@ -234,7 +238,7 @@ def judge_run(seed: int, rules: int) -> Iterator[Judgement]:
     results = results_without(text)
     for name in results:
         yield from judge_operation(text, name, results)
-    cluster = cluster_without(text)
+    cluster = cluster_without(text, trace=True)
     past = [event for _ in range(cluster.ticks) for event in cluster.step()]
     if found := [e for e in past if isinstance(e, events.MembersSuspected | events.MembersRemoved)]:
         yield from judge_detection(text, random.choice(found))

@@ -61,9 +61,12 @@ class Spy(NodeRunner):
 
 
 class Played:
-    """The run `inputs`, without the actions whose lines are given, or with another change."""
+    """The run `inputs`, without the actions whose lines are given, or with another change.
 
-    def __init__(self, inputs, without=(), keep=(), timeout=None):
+    spies: whether to keep the `calls` of a Python node, which takes longer than its run.
+    """
+
+    def __init__(self, inputs, without=(), keep=(), timeout=None, spies=True):
         self.inputs, self.scenario, self.calls = inputs, inputs.scenario, defaultdict(list)
         is_itself = not (without or keep or timeout)
         scenario = inputs.scenario.with_(operation_timeout=timeout) if timeout else inputs.scenario
@@ -72,10 +75,12 @@ class Played:
             cluster.cancel_actions([one for one in due if str(one) in without])
             cluster.replace_actions({a: a.replace(keep=True) for a in due if str(a) in keep})
             cluster.hosting.reports_prints = scenario.capabilities.kind == "program"
-            if is_itself and scenario.capabilities.kind == "Python":
+            if is_itself and spies and scenario.capabilities.kind == "Python":
                 cluster.hosting.make_runner = partial(Spy, self.calls)
             cluster.trace = is_itself
-            self.events = [event for _ in range(cluster.ticks) for event in cluster.step()]
+            self.events = []
+            while not cluster.finished:
+                self.events += cluster.step() if is_itself else cluster.advance(cluster.ticks)
         self._by_kind = defaultdict(list)
         for event in self.events:
             self._by_kind[type(event)].append(event)

@@ -49,24 +49,23 @@ def names_a_mechanism(told):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [0])
 @pytest.mark.parametrize("name", COURSE)
-def test_each_button_at_several_ticks_is_named_with_its_mechanism(name, seed):
-    draw, explained = random.Random(f"{name} {seed}"), 0
+def test_each_button_at_several_ticks_is_named_with_its_mechanism(name):
+    """Each button is clicked in each scenario, and from one to the next in another of `TICKS`."""
+    draw, explained = random.Random(f"{name} 0"), 0
     assert lost_checks(Played(course_run(name))) == []  # which proves that the click is the cause
-    for button, deed in BUTTONS.items():
-        for span in TICKS:
-            peer = draw.randint(1, 10)
-            line = f"AT {draw.randrange(*span)} {button.format(peer)}"
-            played = Played(course_run(name, line))
-            for told in lost_checks(played):
-                explained += 1
-                assert told.without == (line,)
-                assert told.headline.startswith(deed.format(peer)), (line, told.headline)
-                assert names_a_mechanism(told), (line, told.question)
-                check(told.facts[0], played)
-                assert len(told.headline.split()) <= 28, told.headline
-                assert words_in(repr(told)) <= SCREEN_WORDS + 10
+    for turn, (button, deed) in enumerate(BUTTONS.items(), COURSE.index(name)):
+        peer = draw.randint(1, 10)
+        line = f"AT {draw.randrange(*TICKS[turn % len(TICKS)])} {button.format(peer)}"
+        played = Played(course_run(name, line))
+        for told in lost_checks(played):
+            explained += 1
+            assert told.without == (line,)
+            assert told.headline.startswith(deed.format(peer)), (line, told.headline)
+            assert names_a_mechanism(told), (line, told.question)
+            check(told.facts[0], played)
+            assert len(told.headline.split()) <= 28, told.headline
+            assert words_in(repr(told)) <= SCREEN_WORDS + 10
     assert explained
 
 

@@ -68,7 +68,7 @@ def random_run(seed):
         with suppress(ScenarioError):
             parse(f"{text}AT {tick} {line}\n")
             text += f"AT {tick} {line}\n"
-    return Played(RunInputs.of(parse(text)))
+    return Played(RunInputs.of(parse(text)), spies=False)
 
 
 def trusts(run, line, observer, member, tick):
