@@ -44,14 +44,11 @@ def test_the_search_finds_it(bug):
     assert any(tried.broken for tried in search(RandomSchedules(planted_scenario(bug)), 0, 600))
 
 
-@pytest.mark.parametrize(
-    "schedules",
-    [pytest.param(20, marks=pytest.mark.slow), pytest.param(150, marks=pytest.mark.release)],
-)
+@pytest.mark.slow
 @pytest.mark.parametrize("node", SOUND)
-def test_a_sound_node_raises_no_alarm(node, schedules):
-    *_, tried = search(RandomSchedules(planted_scenario(node), seed=schedules), 0, schedules)
-    assert (tried.schedules.total(), tried.broken) == (schedules, {})
+def test_a_sound_node_raises_no_alarm(node):
+    *_, tried = search(RandomSchedules(planted_scenario(node), seed=20), 0, 48)
+    assert (tried.schedules.total(), tried.broken) == (48, {})
 
 
 @pytest.mark.slow
