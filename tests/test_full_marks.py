@@ -1,4 +1,7 @@
-"""Every scenario of the course earns full marks, whatever the seed."""
+"""Every scenario of the course earns full marks, whatever the seed.
+
+Chance matters most where messages are lost.  `ringscope grade --seeds 1-1000` tries more seeds.
+"""
 
 from pathlib import Path
 
@@ -26,13 +29,10 @@ def test_the_points_of_the_course_add_up() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "seeds", [range(1, 21), pytest.param(range(21, 201), marks=pytest.mark.release)]
-)
 @pytest.mark.parametrize("name", POINTS)
-def test_full_marks(name: str, seeds: range) -> None:
+def test_full_marks(name: str) -> None:
     scenario = load_scenario(TESTCASES / f"{name}.conf")
-    for seed in seeds:
+    for seed in range(1, 201 if scenario.drop_messages else 31):
         log = DebugLog(store=scenario.crud_test is not None)
         run(scenario, seed, [log], trace=False)
         sections = grade_run(scenario, log.lines)

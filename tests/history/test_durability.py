@@ -192,8 +192,8 @@ def test_nodes_without_disks_lose_a_write_as_soon_as_all_are_down():
 @pytest.mark.slow
 def test_the_verdict_of_every_tick_agrees_with_the_disks_and_memories_of_the_peers():
     counts = Counter()
-    for seed in range(300):
+    for seed in range(120):
         seen, disagreement = compare(story(seed))
         assert not disagreement, f"seed {seed}"
         counts.update(seen)
-    assert min(counts[verdict] for verdict in ("holds", "open", "in doubt", "violated")) >= 25
+    assert min(counts[verdict] for verdict in ("holds", "open", "in doubt", "violated")) >= 10

@@ -11,11 +11,12 @@ import argparse
 import random
 from collections import Counter
 from collections.abc import Iterable, Sequence
+from types import SimpleNamespace
 
 from ringscope.events import OperationEnded
 from ringscope.scenario import Scenario, parse_scenario
 from ringscope.scenario.rules import RULES
-from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.inputs import RunInputs
 
 QUORUM = 2
 KEYS = ("coffee", "tea")
@@ -158,9 +159,9 @@ class Story:
 
 def play(story: Story, rules: int) -> Counter[str]:
     """Count the operations and answers of `story`, and how it ends."""
-    cluster, ends = Cluster(story.scenario(rules)), []
-    while not cluster.finished:
-        ends += [one for one in cluster.step() if isinstance(one, OperationEnded)]
+    ends: list[OperationEnded] = []
+    observer = SimpleNamespace(handlers={OperationEnded: ends.append})
+    RunInputs.of(story.scenario(rules)).play([observer])
     answered = [one.outcome in ("success", "failure") for one in ends]
     last = [one.outcome for one in ends if one.tick > story.tick]
     assert len(last) == len(story.running)

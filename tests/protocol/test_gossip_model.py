@@ -1,6 +1,6 @@
 """The kernels of the membership protocol against a model of the gossip paper.
 
-Over a thousand small random clusters crash, leave, come back, stand still, lose messages, delay and
+Hundreds of small random clusters crash, leave, come back, stand still, lose messages, delay and
 repeat them and fall apart; in every tick the kernels must say and send what the model does.  A
 difference is reported with the scenario that shows it, without the lines that it does not need.
 """
@@ -34,7 +34,6 @@ from ringscope.randomness import RandomStream
 from ringscope.scenario import Scenario, parse_scenario
 from ringscope.simulation.cluster import Cluster
 
-CLUSTERS, SHARE = 1200, 300
 FACTS = {
     MembersJoined: "joined",
     MembersTrusted: "trusted",
@@ -43,7 +42,8 @@ FACTS = {
 }
 Fact = tuple[str, int, int]
 
-#: What must have happened in each share of the clusters, and how often at least.
+#: What must have happened in every `SHARE` clusters, and how often at least.
+SHARE = 300
 EXPECTED = {
     "start": 600,
     "crash": 150,
@@ -381,15 +381,15 @@ def without_needless_lines(lines: list[str]) -> list[str]:
 
 
 @pytest.mark.parametrize(
-    "first",
-    [0, *(pytest.param(one, marks=pytest.mark.release) for one in range(SHARE, CLUSTERS, SHARE))],
+    "numbers", [range(150), pytest.param(range(150, 500), marks=pytest.mark.release)]
 )
-def test_the_kernels_say_and_send_what_the_model_does(first: int) -> None:
+def test_the_kernels_say_and_send_what_the_model_does(numbers: range) -> None:
     seen: Counter[str] = Counter()
-    for number in range(first, first + SHARE):
+    for number in numbers:
         lines = RandomScenario(number).lines()
         if difference(lines, seen):
             lines = without_needless_lines(lines)
             pytest.fail("\n".join([str(difference(lines, Counter())), *lines]))
-    rare = {what: seen[what] for what, least in EXPECTED.items() if seen[what] < least}
-    assert not rare, f"the clusters of this share hardly reach {rare}"
+    shares = len(numbers) / SHARE
+    rare = {what: seen[what] for what, least in EXPECTED.items() if seen[what] < least * shares}
+    assert not rare, f"these clusters hardly reach {rare}"

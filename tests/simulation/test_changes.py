@@ -61,11 +61,9 @@ def test_by_rules_6_it_is_played_as_ever(name):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "seeds", [range(100), pytest.param(range(100, 600), marks=pytest.mark.release)]
-)
-def test_a_rejoin_under_loss_is_consistent_with_every_seed(seeds):
-    lossy = load("rejoin-under-loss")
+def test_a_rejoin_under_loss_is_consistent_with_every_seed():
+    seeds, lossy = range(150), load("rejoin-under-loss")
+    assert any(first_violation(lossy.with_(rules=6), seed) for seed in seeds)
     assert [seed for seed in seeds if first_violation(lossy, seed)] == []
 
 

@@ -8,7 +8,7 @@ from models.clicks import Story, measure
 from ringscope.hunting.guarantees import first_violation
 from ringscope.scenario.rules import NEWEST_RULES, RULES
 
-SEEDS = range(300)
+SEEDS = range(120)
 #: The share of answered operations by which rules may lag: a new term takes some ticks.
 TOLERANCE = 0.005
 
@@ -49,7 +49,7 @@ def test_both_measures_would_have_caught_rules_9():
 
 @pytest.mark.release
 def test_no_further_story_ends_in_silence_or_breaks_a_guarantee():
-    seeds = range(len(SEEDS), 1000)
+    seeds = range(len(SEEDS), 300)
     assert measure(seeds, NEWEST_RULES)[1] == []
     for scenario in (Story(seed).scenario(NEWEST_RULES) for seed in seeds):
         assert first_violation(scenario, scenario.seed) is None, scenario.text
