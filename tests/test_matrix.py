@@ -75,7 +75,9 @@ HOSTS = {
     "store, rules 8": Peers(settings="RULES: 8\n"),
     "store, rules 7": Peers(settings="RULES: 7\n"),
     "Python store": Peers("my code/mine.py", "all_to_all", search="--promise consistency"),
-    "Python lists": Peers("my code/lists.py", timelines=OF_LISTS),
+    "Python lists": Peers(  # shrinking a partition would try to cut each message of its gossip
+        "my code/lists.py", timelines=OF_LISTS, search="--faults pause --promise accuracy"
+    ),
     "C++ MP1": Peers("gossip/", timelines=OF_LISTS),
     "C++ MP2": Peers("store/"),
     "C++ on gossip": Peers("store/", "gossip"),

@@ -1,6 +1,7 @@
 """The replay of a log that Ringscope wrote shows the same as the run itself."""
 
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -43,6 +44,7 @@ def course(name: str) -> Scenario:
     return load_scenario(TESTCASES / f"{name}.conf")
 
 
+@cache
 def run_and_reconstruct(scenario: Scenario) -> tuple[list[AnyEvent], LoggedRun, HistoryBuilder]:
     """Run a scenario; return its events, the run reconstructed from its log, and its history."""
     log, events, history = (

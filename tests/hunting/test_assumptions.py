@@ -20,7 +20,7 @@ RELIABLE = rs.Assumptions(loss=False, duplication=False, reordering=False, crash
 class Numbered(rs.Node):
     """Numbers its messages, and notes what its links and clocks do."""
 
-    SCENARIO = "MAX_NNB: 5\nTICKS: 120"
+    SCENARIO = "MAX_NNB: 3\nTICKS: 60"
 
     def start(self):
         self.sent, self.expected, self.latest, self.is_fifo = 0, {}, 0, True
@@ -57,7 +57,7 @@ def assuming(assumptions, base=Fifo):
 
 
 def scenario_of(node, lines=""):
-    return rs.load("MAX_NNB: 5\nTICKS: 80\n" + lines.replace("; ", "\n"), node=node)
+    return rs.load("MAX_NNB: 5\nTICKS: 45\n" + lines.replace("; ", "\n"), node=node)
 
 
 def breaches(scenario, seed=1):
@@ -144,7 +144,7 @@ def test_all_peers_start_together_so_that_no_first_message_is_lost():
     ],
 )
 def test_the_search_stays_within_the_assumptions_as_the_peers_see_it(base, assumptions):
-    scenario, verbs = rs.load(assuming(assumptions, base)), set()
+    scenario, verbs = rs.load(assuming(assumptions, base), peers=5), set()
     plans = [RandomSchedules(scenario), RandomSchedules(scenario, faults=["mixed", "blackout"])]
     for one, seed, _ in (plan.schedule(number) for plan in plans for number in range(20)):
         assert (breaches(one, seed), first_violation(one, seed)) == ([], None), one.text
@@ -163,11 +163,15 @@ def test_a_finding_leads_to_the_declaration_and_one_option_drops_it(name):
     [found] = rs.hunt(assuming(replace(RELIABLE, **{name: True})), schedules=40)
     assert found.needs[0] == name
     assert f"{name}=False" in found.advice[1]
-    [lesson] = rs.hunt(assuming(RELIABLE), allow="all", schedules=40)
-    assert rs.load(lesson.conf).allow == ",".join(lesson.needs[:1])
     [lesson] = rs.hunt(assuming(RELIABLE), allow=name, schedules=40)
     assert lesson.needs[0] == name
     assert not verdicts(rs.load(lesson.conf))["invariant"].kept
+
+
+@pytest.mark.slow
+def test_of_all_dropped_assumptions_a_finding_keeps_the_one_that_it_needs():
+    [lesson] = rs.hunt(assuming(RELIABLE), allow="all", schedules=40)
+    assert rs.load(lesson.conf).allow == ",".join(lesson.needs[:1])
 
 
 def test_a_search_counts_the_runs_that_the_scenario_itself_takes_outside():

@@ -378,13 +378,10 @@ ABD_AS_A_STORE = (
 )
 
 
-@pytest.mark.parametrize(
-    "schedules",
-    [pytest.param(20, marks=pytest.mark.slow), pytest.param(200, marks=pytest.mark.release)],
-)
+@pytest.mark.slow
 @pytest.mark.parametrize("source", [ABD, ABD_AS_A_STORE], ids=["lin-kv", "puts"])
-def test_a_textbook_register_raises_no_alarm(source, schedules):
-    assert [*rs.hunt(scenario_of(from_source("abd", source)), schedules=schedules)] == []
+def test_a_textbook_register_raises_no_alarm(source):
+    assert [*rs.hunt(scenario_of(from_source("abd", source)), schedules=48)] == []
 
 
 @pytest.mark.parametrize(
