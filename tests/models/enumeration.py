@@ -143,7 +143,9 @@ class Story:
 
         The store promises no consistency from then on.
         """
-        away = min(self.ticks_of("away"), default=self.tick)
+        if not self.absence:
+            return False
+        away = min(self.ticks_of("away"))
         stops = ("crash", "reboot", "wipe", "cross", "leave")
         return self.tick - away > 20 and any(
             not any(tick <= away + 20 for tick in self.ticks_of(*stops, peers=[peer]))
@@ -159,10 +161,11 @@ class Story:
     @property
     def needs_all_names(self) -> bool:
         """Whether the group may go on without a live peer, whose place on the ring matters."""
+        if len(self.near) != 1 or not self.probes or self.probes[-1][0] != self.tick:
+            return False
         back = [peer for peer in self.running if self.ticks_of("reboot", "restart", peers=[peer])]
         others = self.past.keys() - self.near - self.gone
-        is_late = bool(self.probes) and self.probes[-1][0] == self.tick
-        return len(self.near) == 1 and is_late and len(others) > 1 and others <= {*back}
+        return len(others) > 1 and others <= {*back}
 
     @property
     def is_answer_promised(self) -> bool:

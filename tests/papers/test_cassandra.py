@@ -9,6 +9,7 @@ from math import comb
 import pytest
 
 import ringscope as rs
+from ringscope.hunting import RandomSchedules, search
 from ringscope.nodes.loading.code import from_source
 from ringscope.testcases import NODES_DIR
 
@@ -227,18 +228,23 @@ def test_the_bound_on_clocks_is_as_weak_as_it_can_be() -> None:
     assert "SKEW" in found.conf
 
 
+#: By mistake, the first schedule of the default search that shows it.
+SHOWN_BY = {
+    "a quorum of half": 1, "the first answer wins": 1, "the last arrival wins": 3,
+    "hints are sent once": 9, "hints are in memory": 72, "an ack ends any hint": 378,
+    "no read waits for its repair": 165,
+}  # fmt: skip
+
+
 @pytest.mark.release
-@pytest.mark.parametrize(
-    "mistake",
-    [
-        "a quorum of half", "the first answer wins", "the last arrival wins", "hints are sent once",
-        "hints are in memory", "an ack ends any hint", "no read waits for its repair",
-    ],
-)  # fmt: skip
+@pytest.mark.parametrize("mistake", SHOWN_BY)
 def test_the_search_finds_a_planted_mistake(mistake: str) -> None:
-    assert next(iter(rs.hunt(scenario(mistake=mistake)))).broken.property != "code"
+    plan = RandomSchedules(scenario(mistake=mistake))
+    tries = search(plan, findings=0, first=SHOWN_BY[mistake])
+    assert "code" not in {name for _, name in next(one.broken for one in tries if one.broken)}
 
 
 @pytest.mark.release
 def test_the_search_finds_nothing_within_its_assumptions() -> None:
-    assert not [*rs.hunt("cassandra", schedules=2000)]
+    """It goes as far as it has to for every mistake; `ringscope hunt cassandra` goes on."""
+    assert not [*rs.hunt("cassandra", schedules=max(SHOWN_BY.values()) + 1)]
