@@ -89,7 +89,7 @@ class NodeChecks:
         if is_outdated():
             raise OutdatedError
         return invalid(
-            f"the check of the node has not ended after {seconds:g} seconds; does a handler "
-            "wait, or compute for long in each tick?",
+            f"the check of the node has not ended after {seconds:g} seconds; either the machine is "
+            "busy, or a handler waits or computes for long in each tick",
             "too-large",
         ).problem
