@@ -60,3 +60,8 @@ def test_the_reference_is_compared_with_a_whole_command(bench: Bench, program: P
 
 def test_the_busy_scenario_has_a_thousand_operations() -> None:
     assert len(parse_scenario(waits.busy(), "busy").timeline) == 1_000 + 4
+
+
+def test_of_two_rates_the_higher_one_is_the_faster(bench: Bench) -> None:
+    bench.add_sides("page.ring", "frame/s", [[30.0], [20.0]], "")
+    assert by_name(bench)["against.page.ring"].median == 1.5
