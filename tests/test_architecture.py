@@ -2,7 +2,6 @@
 
 import ast
 import re
-import subprocess
 import sys
 from collections.abc import Iterator
 from functools import cache
@@ -13,8 +12,6 @@ from pathlib import Path
 import pytest
 
 import ringscope
-from ringscope.kernel.ahead import not_built
-from ringscope.precompile import usual_calls
 
 PACKAGE = Path(ringscope.__file__).parent
 
@@ -202,23 +199,3 @@ def test_the_system_needs_only_the_standard_library() -> None:
 def test_only_the_edge_of_the_server_knows_eventlet() -> None:
     [user] = [m for m in MODULES if "eventlet" in {other.split(".")[0] for other in imported(m)}]
     assert layer(user) == "server"
-
-
-def test_the_command_line_starts_without_anything_heavy() -> None:
-    heavy = {"flask", "eventlet", "socketio", "plotly", "numba", "numpy", "rich"}
-    program = "import sys, ringscope.cli; print(*sys.modules)"
-    loaded = subprocess.run([sys.executable, "-c", program], capture_output=True, check=True)
-    assert not heavy & set(loaded.stdout.decode().split())
-
-
-def test_a_short_run_imports_only_what_it_needs(tmp_path: Path) -> None:
-    unneeded = {"rich", "loky", "flask", "plotly", "jinja2"}
-    unneeded |= {"ringscope.history.properties", "ringscope.simulation.hosts.node_host", "tarfile"}
-    if not not_built(usual_calls()):
-        unneeded |= {"numba", "multiprocessing"}  # the one imports the other
-    program = (
-        "import sys, ringscope.cli; ringscope.cli.main(['run', 'read'], standalone_mode=False);"
-        "print(*sys.modules)"
-    )
-    loaded = subprocess.check_output([sys.executable, "-c", program], cwd=tmp_path, text=True)
-    assert not unneeded & set(loaded.split())

@@ -1,0 +1,90 @@
+"""Everyday commands stay quick: their imports and calls are bounded, which needs no clock.
+
+A change that has to cost more raises a bound here, where a reviewer sees it.  One that saves much
+lowers it, so that the gain stays.
+"""
+
+import json
+import subprocess
+import sys
+from typing import NamedTuple
+
+import pytest
+
+from ringscope.kernel import COMPILED
+from ringscope.kernel.ahead import not_built
+from ringscope.precompile import usual_calls
+
+#: Counts only what is Ringscope's: the rest depends on the versions of Python and libraries.  So
+#: do comprehensions, which are calls before Python 3.12; and `kernel` depends on what is built.
+COUNTER = """
+import cProfile, json, os, sys
+before, profile = {*sys.modules}, cProfile.Profile(builtins=False)
+profile.run(sys.argv[1])
+folder = sys.modules["ringscope"].__path__[0] + os.sep
+def is_ours(file): return file.startswith(folder) and not file.startswith(folder + "kernel")
+files = {name: getattr(sys.modules[name], "__file__", "") or "" for name in {*sys.modules} - before}
+calls = sum(
+    one.callcount for one in profile.getstats()
+    if is_ours(one.code.co_filename) and not one.code.co_name.endswith("comp>")
+)
+with open("cost.json", "w") as file:
+    json.dump([sum(map(is_ours, files.values())), calls, [*files]], file)
+"""
+#: Each of these takes a tenth of a short run to import, or more.
+LIBRARIES = {"eventlet", "flask", "jinja2", "loky", "numba", "numpy", "pandas", "plotly", "rich"}
+#: A bound that is more than this above the count no longer bounds anything.
+MOST_SLACK = 1.25
+
+
+class Bound(NamedTuple):
+    modules: int
+    calls: int
+    libraries: str = "numpy"
+
+
+def command(words: str) -> str:
+    call = f"main({words.split()}, standalone_mode=False)"
+    return f"from ringscope.cli import main; assert not {call}"
+
+
+def slow(program: str, bound: Bound, name: str):
+    return pytest.param(program, bound, id=name, marks=pytest.mark.slow)
+
+
+def quick(words: str, bound: Bound):
+    return pytest.param(command(words), bound, id=words.split()[0])
+
+
+JUMPS = "import ringscope as rs; run = rs.run('read'); [run.at(tick) for tick in (600, 90, 300)]"
+LARGE = "import ringscope as rs; rs.run(rs.Scenario('MAX_NNB: 1000\\nTICKS: 300\\n'))"
+SWEEP = "sweep singlefailure --measure detection --seeds 1-4 --jobs 1"
+SERVE = "import ringscope.cli.serve, ringscope.server.web.factory"
+EVERYDAY = [
+    quick("--help", Bound(18, 290, "")),
+    quick("run read", Bound(128, 85_000)),
+    quick("why read --operation 103", Bound(194, 61_000)),
+    quick("grade", Bound(132, 200_000, "numpy rich")),
+    slow(command("new store mine.py"), Bound(21, 450, ""), "new"),
+    slow(command("grade gossip --jobs 1"), Bound(245, 525_000, "numpy rich"), "grade a node"),
+    slow(command("hunt --schedules 8 --jobs 1"), Bound(270, 180_000, "numpy rich"), "hunt"),
+    slow(command(SWEEP), Bound(238, 111_000), "sweep"),
+    slow(command("export read --format html"), Bound(316, 715_000), "saved page"),
+    slow(JUMPS, Bound(196, 46_000), "jumps"),
+    slow(LARGE, Bound(220, 2_900), "1000 peers"),
+    slow(SERVE, Bound(575, 6_800, "flask jinja2 numpy"), "start of the server"),
+]
+
+
+@pytest.mark.skipif(not COMPILED, reason="kernels that are not compiled make calls of their own")
+@pytest.mark.parametrize(("program", "bound"), EVERYDAY)
+def test_imports_and_calls_are_bounded(program, bound, tmp_path):
+    counter = [sys.executable, "-c", COUNTER, program]
+    subprocess.run(counter, cwd=tmp_path, stdout=subprocess.DEVNULL, check=True)
+    modules, calls, imported = json.loads((tmp_path / "cost.json").read_text())
+    libraries = LIBRARIES.intersection(imported)
+    if "numba" in libraries and not_built(usual_calls()):  # as on a machine without a compiler
+        libraries.remove("numba")
+    assert libraries <= {*bound.libraries.split()}
+    assert modules <= bound.modules <= modules * MOST_SLACK
+    assert calls <= bound.calls <= calls * MOST_SLACK
