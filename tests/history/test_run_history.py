@@ -28,6 +28,7 @@ from ringscope.events import (
 from ringscope.history.marks import Mark
 from ringscope.history.operations import ReplicaAnswer
 from ringscope.history.run_history import HistoryBuilder
+from ringscope.simulation.inputs import RunInputs
 
 
 def build(*events: AnyEvent, builder: HistoryBuilder | None = None) -> HistoryBuilder:
@@ -301,3 +302,12 @@ def test_columns_may_be_arrays(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_an_event_without_entries_changes_nothing() -> None:
     nothing = [kind(1, [], []) for kind in (MembersJoined, MembersSuspected, MembersRemoved)]
     assert build(*group_of(3), *nothing, tick(1)).full().series.listed == (6, 6)
+
+
+@pytest.mark.parametrize(("rules", "verbs"), [(7, {"RESTART"}), (8, {"RESTART", "FORGET"})])
+def test_a_stored_run_is_judged_by_its_own_rules_though_its_text_names_none(rules, verbs) -> None:
+    text = "MAX_NNB: 3\nTICKS: 160\nAT 20 CREATE k v\nAT 30 FAIL 2\nAT 30 FAIL 3\nAT 90 READ k\n"
+    inputs = RunInputs("stored", text, 1, rules=rules)
+    inputs.play([builder := HistoryBuilder(inputs.scenario.placement)])
+    last = [one for one in builder.monitor.changes if one.name == "progress"][-1]
+    assert {line.split()[0] for cure in last.cures for line in cure.lines} == verbs

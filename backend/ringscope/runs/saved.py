@@ -30,7 +30,6 @@ from ringscope.history.run_history import History
 from ringscope.runs.engine import RunEngine, RunGrade
 from ringscope.runs.info import RunInfo, run_info
 from ringscope.scenario import parse_scenario
-from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import deferred_gc
 from ringscope.simulation.rerun import ComputedTick, Rerun
@@ -102,9 +101,7 @@ def save_run(
     rerun = inputs.rerun(info.tick, yield_now)
     rerun.cache.alternatives = {}  # story and explanations ask about the same operations
     recorder = _Recorder(inputs, info.id, rerun)
-    # The history's monitor reads the scenario's text, which may not name older rules.
-    monitor = recorder.engine.history_builder.monitor if inputs.rules == NEWEST_RULES else None
-    *_, story = build_story(rerun, recorder.ticks(), monitor)
+    *_, story = build_story(rerun, recorder.ticks(), recorder.engine.history_builder.monitor)
     history, keys = (
         recorder.engine.history(),
         recorder.engine.keys(info.tick, max_keys=MAX_SAVED_KEYS),

@@ -47,6 +47,7 @@ from ringscope.history.properties.store import Consistency, Durability, Replicas
 from ringscope.history.waits import Cure
 from ringscope.phrasing import were_checked, with_seconds
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.scenario.rules import rules_of
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventDispatcher, EventObserver, deferred_gc, play
@@ -232,7 +233,9 @@ class PropertyMonitor:
         elif isinstance(event, RunStarted):
             self._seed = event.seed or 0
             if self._context is None and event.scenario:
-                self._begin(parse_scenario(event.scenario, event.name))
+                # The text of a stored run may not name its rules.
+                rules = rules_of(event.engine)
+                self._begin(parse_scenario(event.scenario, event.name, rules=rules))
 
     def rule_of(self, name: str) -> str:
         """Return what a property of this run requires, in a sentence."""
