@@ -5,5 +5,6 @@ export default defineConfig({
   plugins: [svelte()],
   // Svelte's client runtime, not the one for server-side rendering.
   resolve: { conditions: ["browser"] },
-  test: { include: ["tests/**/*.test.ts"] },
+  // A thread for each file starts faster than a process.
+  test: { include: ["tests/**/*.test.ts"], pool: "threads" },
 });

@@ -52,11 +52,11 @@ def _cluster(address: str) -> "Iterator[Executor]":
     except ImportError:
         raise BadInput("--dask needs Dask; install it with: pip install distributed") from None
     try:
-        client = Client(address, timeout="10s")  # type: ignore[no-untyped-call]
+        client = Client(address, timeout="10s")
     except (OSError, ValueError) as error:
         raise BadInput(f"no Dask cluster answers at {address} ({error})") from None
     with client:
-        executor = client.get_executor()  # type: ignore[no-untyped-call]
+        executor = client.get_executor()
         # Release 0.6, and a machine without Ringscope, cannot even unpack this call.
         if executor.submit(same_release(int)).exception() is not None:
             raise BadInput(
