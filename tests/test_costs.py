@@ -5,6 +5,7 @@ lowers it, so that the gain stays.
 """
 
 import json
+import os
 import subprocess
 import sys
 from typing import NamedTuple
@@ -66,7 +67,7 @@ EVERYDAY = [
     quick("why read --operation 103", Bound(194, 61_000)),
     quick("grade", Bound(132, 200_000, "numpy rich")),
     slow(command("new store mine.py"), Bound(21, 450, ""), "new"),
-    slow(command("grade gossip --jobs 1"), Bound(245, 525_000, "numpy rich"), "grade a node"),
+    slow(command("grade gossip --jobs 1"), Bound(245, 680_000, "numpy rich"), "grade a node"),
     slow(command("hunt --schedules 8 --jobs 1"), Bound(270, 180_000, "numpy rich"), "hunt"),
     slow(command(SWEEP), Bound(238, 111_000), "sweep"),
     slow(command("export read --format html"), Bound(316, 715_000), "saved page"),
@@ -80,7 +81,10 @@ EVERYDAY = [
 @pytest.mark.parametrize(("program", "bound"), EVERYDAY)
 def test_imports_and_calls_are_bounded(program, bound, tmp_path):
     counter = [sys.executable, "-c", COUNTER, program]
-    subprocess.run(counter, cwd=tmp_path, stdout=subprocess.DEVNULL, check=True)
+    # A node's check is noted in the cache, and would cost only the first time.
+    fresh = os.environ | {"XDG_CACHE_HOME": str(tmp_path)}
+    fresh.pop("NUMBA_CACHE_DIR", None)
+    subprocess.run(counter, cwd=tmp_path, env=fresh, stdout=subprocess.DEVNULL, check=True)
     modules, calls, imported = json.loads((tmp_path / "cost.json").read_text())
     libraries = LIBRARIES.intersection(imported)
     if "numba" in libraries and not_built(usual_calls()):  # as on a machine without a compiler
