@@ -50,8 +50,7 @@ class CallTracker:
     """Collects the calls of a run: `calls` by key and transaction, `ids` by transaction."""
 
     def __init__(self, scenario: Scenario | None = None) -> None:
-        self._workload = scenario.workload if scenario else None
-        self._judged = AnswerTracker(scenario) if scenario and self._workload else None
+        self._judged = AnswerTracker(scenario) if scenario and scenario.workload else None
         self.calls: dict[str, dict[int, Call]] = defaultdict(dict)
         self.ids: dict[int, RequestId] = {}
         self._transactions: dict[RequestId, int] = {}
@@ -121,8 +120,8 @@ class CallTracker:
         if self._requests[asked] > 1:
             return Actions()
         coordinator, line = self.calls[key][transaction].client, OPERATIONS[kind].of
-        if self._workload:
-            request = self._workload.request
+        if self._judged:
+            request = self._judged.workload.request
             return Actions(request(tick, kind, key, operands, via) for via in (None, coordinator))
         return Actions(line(tick, key, operands, value, via) for via in (None, coordinator))
 
