@@ -520,7 +520,7 @@ class Cluster:
     def _lists_changed(self, changes: Sequence[AnyEvent]) -> None:
         self.events += changes
         for event in changes:
-            if type(event) is MembersJoined or type(event) is MembersRemoved:
+            if isinstance(event, MembersJoined | MembersRemoved):
                 self._rings_changed(event.observers)
 
     def _report_membership(self, now: int) -> None:
