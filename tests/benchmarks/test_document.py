@@ -46,19 +46,19 @@ After.
 
 def test_what_stands_between_the_marks_is_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
     headlines = {
-        "ten": Headline(ratio="ratio.scenario.10"),
+        "ten": Headline(reference="ratio.scenario.10", ratio="ratio.scenario.10"),
         "memory": Headline("membership.10000.memory"),
         "ring": Headline(command="page.ring"),
     }
     monkeypatch.setattr(document, "HEADLINES", headlines)
     assert rewritten(TEXT, RESULTS) == (
         "Before.\n<!-- figures -->\n"
-        "| work | warm | whole command | C++ process | times as fast as C++ |\n"
-        "|---|---|---|---|---|\n"
-        "| ten |  |  |  | 3 (2.5\N{EN DASH}4) |\n"
-        "| memory | 0.8 GB |  |  |  |\n"
-        "| ring |  | not measured |  |  |\n"
-        "| `ratio.scenario.100` | 20 |  |  |  |\n"  # a missed target
+        "| work | warm | whole command | C++ process |\n"
+        "|---|---|---|---|\n"
+        "| ten |  |  | 3 (2.5\N{EN DASH}4) |\n"
+        "| memory | 0.8 GB |  |  |\n"
+        "| ring |  | not measured |  |\n"
+        "| `ratio.scenario.100` | 20 |  |  |\n"  # a missed target
         "<!-- end -->\nBetween.\n<!-- machine -->\n"
         "Measured with Ringscope 0.1.0 on 2 cores (a processor, Linux), 25.3 GB of memory, "
         "Python 3.11.7, numpy 2.4.6, compiled kernels; a full run.\n"
@@ -120,5 +120,7 @@ def test_one_call_renews_a_document(tmp_path: Path, monkeypatch: pytest.MonkeyPa
     (tmp_path / "results.json").write_bytes(msgspec.json.encode(RESULTS))
     (tmp_path / "performance.md").write_text(TEXT, encoding="utf-8")
     document.main(str(tmp_path / "results.json"), str(tmp_path / "performance.md"))
-    assert "| 3 (2.5" in (tmp_path / "performance.md").read_text(encoding="utf-8")
+    assert "| memory of 10,000 peers | 0.8 GB |" in (tmp_path / "performance.md").read_text(
+        encoding="utf-8"
+    )
     assert drawn == [tmp_path]

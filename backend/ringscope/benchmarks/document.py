@@ -99,7 +99,7 @@ def _figures(results: BenchmarkResults) -> str:
     shown = {name for row in HEADLINES.values() for name in row}
     missed = [one.name for one in results.figures if one.met is False and one.name not in shown]
     headlines = HEADLINES | {f"`{name}`": Headline(name) for name in missed}
-    return _table(results, headlines, _COLUMNS if _has_ratios(results) else _COLUMNS[:3])
+    return _table(results, headlines, _COLUMNS[: 4 if _has_ratios(results) else 3])
 
 
 def _versus(results: BenchmarkResults) -> str:
