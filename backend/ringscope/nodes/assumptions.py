@@ -1,4 +1,4 @@
-"""`Assumptions`: the system model that the author of a node has written it for."""
+"""The system model that a node is written for: its `Assumptions`, and when it has to recover."""
 
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, fields, replace
