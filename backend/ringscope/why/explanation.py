@@ -202,7 +202,9 @@ def _includes(step: ExplanationStep, other: ExplanationStep) -> bool:
     """Return whether `step` says what `other` does, of the same peers or of more."""
     if step.fact is None or other.fact is None or not {*other.peers} <= {*step.peers}:
         return False
-    return replace(other.fact, peers=step.peers) == step.fact
+    # Without the base class, mypy would take ten seconds to check all the kinds in `AnyFact`.
+    other_fact: Fact = other.fact
+    return replace(other_fact, peers=step.peers) == step.fact
 
 
 def without_roots(steps: Iterable[ExplanationStep]) -> list[ExplanationStep]:
