@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import requests
 from playwright.sync_api import (
     Browser,
     BrowserContext,
@@ -33,6 +34,10 @@ LAPTOP = {"width": 1440, "height": 900}
 
 #: An engine of the site ends too soon to gain by it when V8 optimizes most of its WebAssembly.
 OPTIMIZE_LATE = "--js-flags=--wasm-tiering-budget=200000000"
+#: The pages of one context then share a process, and with it the compiled JavaScript.
+SHARE_PROCESSES = "--process-per-site"
+#: A page can set these options by itself. Any other option needs a new context.
+MEDIA_OPTIONS = {"color_scheme", "contrast", "forced_colors", "reduced_motion"}
 
 expect.set_options(timeout=PATIENCE * 1000)
 
@@ -55,12 +60,18 @@ def pytest_runtest_makereport(
 
 
 @pytest.fixture(scope="session")
-def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """Address of a server for the tests, with its own instance folder."""
+def shared_address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
+    """Address of the server that most tests share."""
     if not BUILT.is_file():
         pytest.fail("The page has not been built: run `make setup` first.", pytrace=False)
     with serving(tmp_path_factory.mktemp("server") / "instance") as found:
         yield found
+
+
+@pytest.fixture(scope="session")
+def address(shared_address: str) -> str:
+    """Address of the server under test. A module with its own server overrides this fixture."""
+    return shared_address
 
 
 @pytest.fixture(scope="session")
@@ -86,7 +97,7 @@ def run_at(post: Callable[[str, dict[str, Any]], dict[str, Any]]) -> Callable[..
 @pytest.fixture(scope="session")
 def browser() -> Iterator[Browser]:
     try:
-        with browsing(OPTIMIZE_LATE) as started:
+        with browsing(OPTIMIZE_LATE, SHARE_PROCESSES) as started:
             RECORDER.watch_browser(started)
             yield started
     except CannotMeasureError as error:
@@ -101,24 +112,42 @@ def static_site(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 class Tabs:
-    """Pages of the server, each in a context of its own, and the errors that they have had."""
+    """Pages of the server that do not share their storage, and the errors that they have had.
 
-    def __init__(self, browser: Browser, address: str, timeout: int = PATIENCE) -> None:
+    Args:
+        warm_context: A context that outlives these pages. It is used for at most one of them.
+    """
+
+    def __init__(
+        self,
+        browser: Browser,
+        address: str,
+        timeout: int = PATIENCE,
+        warm_context: BrowserContext | None = None,
+    ) -> None:
         self._browser, self._address, self._timeout = browser, address, timeout
+        self._warm_context = warm_context
         self._contexts: list[BrowserContext] = []
         self._errors: list[str] = []
         self._search_requests: list[Request] = []
 
     def open(self, path: str = "/", **options: Any) -> Page:
-        context = self._browser.new_context(**{"viewport": LAPTOP, **options})
-        context.set_default_timeout(self._timeout * 1000)
-        self._contexts.append(context)
-        page = context.new_page()
+        page = self._new_page(**options)
+        page.context.set_default_timeout(self._timeout * 1000)
         page.on("pageerror", lambda error: self._errors.append(str(error)))
         page.on("console", self._note_refusal)
         page.on("request", self._note_search)
         page.goto(self._address + path)
         return page
+
+    def _new_page(self, viewport: Any = LAPTOP, **options: Any) -> Page:
+        if self._warm_context and options.keys() <= MEDIA_OPTIONS:
+            page, self._warm_context = self._warm_context.new_page(), None
+            page.set_viewport_size(viewport)
+            page.emulate_media(**options)
+            return page
+        self._contexts.append(self._browser.new_context(viewport=viewport, **options))
+        return self._contexts[-1].new_page()
 
     def _note_refusal(self, message: ConsoleMessage) -> None:
         if message.type == "error" and "Content Security" in message.text:
@@ -137,8 +166,7 @@ class Tabs:
             with suppress(Error):  # The test may have closed the page.
                 response = self._search_requests.pop().response()
                 if response and response.ok:
-                    search = self._address + response.headers["location"]
-                    self._contexts[0].request.delete(search)
+                    requests.delete(self._address + response.headers["location"], timeout=PATIENCE)
 
     def take_errors(self) -> list[str]:
         errors, self._errors = self._errors, []
@@ -150,10 +178,40 @@ class Tabs:
             self._contexts.pop().close()
 
 
+def pause_runs(address: str) -> None:
+    """Pause the runs that a test has left playing, which would slow down all later tests."""
+    for run in requests.get(f"{address}/api/runs", timeout=PATIENCE).json():
+        if run["state"] == "running":
+            requests.post(f"{address}/api/runs/{run['id']}/pause", timeout=PATIENCE)
+
+
+@pytest.fixture(scope="session")
+def keeper(browser: Browser, shared_address: str) -> Page:
+    """A tab that keeps its context and process alive, because the page loads slowly in new ones."""
+    tab = browser.new_context(viewport=LAPTOP).new_page()
+    tab.goto(f"{shared_address}/api/health")
+    return tab
+
+
 @pytest.fixture
-def open_page(browser: Browser, address: str) -> Iterator[Callable[..., Page]]:
-    """Open a path of the server in a new context; errors on the page fail the test."""
-    with closing(Tabs(browser, address)) as tabs:
+def warm_context(keeper: Page, shared_address: str) -> Iterator[BrowserContext]:
+    """The context of `keeper`, which has no other page and nothing stored when a test begins."""
+    context = keeper.context
+    yield context
+    for page in context.pages[1:]:
+        page.close()
+    context.set_offline(False)
+    context.clear_cookies()
+    keeper.evaluate("localStorage.clear()")
+    pause_runs(shared_address)
+
+
+@pytest.fixture
+def open_page(
+    browser: Browser, address: str, warm_context: BrowserContext
+) -> Iterator[Callable[..., Page]]:
+    """Open a path of the server in a new page; errors on the page fail the test."""
+    with closing(Tabs(browser, address, warm_context=warm_context)) as tabs:
         yield tabs.open
         assert tabs.take_errors() == []  # Here the pages are still open for a screenshot.
     assert tabs.take_errors() == []
@@ -166,7 +224,7 @@ def shared_tab(browser: Browser, address: str) -> Iterator[tuple[Tabs, Page]]:
 
 
 @pytest.fixture
-def page(shared_tab: tuple[Tabs, Page]) -> Iterator[Page]:
+def page(shared_tab: tuple[Tabs, Page], address: str) -> Iterator[Page]:
     """A page for `visit`.  The tests of a file share it: a new context costs more than most do."""
     tabs, page = shared_tab
     yield page
@@ -177,4 +235,5 @@ def page(shared_tab: tuple[Tabs, Page]) -> Iterator[Page]:
     page.reload()  # notes and other state of the page must not reach the next test
     page.set_viewport_size(LAPTOP)
     page.mouse.move(0, 0)
+    pause_runs(address)
     assert tabs.take_errors() == []
