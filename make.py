@@ -280,7 +280,10 @@ def test_page() -> None:
     """Check and test the page.  That reads only frontend, so it is repeated only after a change."""
     page()
     if is_stale(VENV / "page-tested", PAGE, *filter(Path.is_dir, in_frontend())):
-        call("npm", "run", "--silent", "check", cwd=FRONTEND)
+        # Prettier takes half a minute, and CI has already checked the files of a fresh clone.
+        is_edited = is_stale(VENV / "pyvenv.cfg", *filter(Path.is_file, in_frontend()))
+        check = "check" if is_edited or os.environ.get("CI") else "check-types"
+        call("npm", "run", "--silent", check, cwd=FRONTEND)
         call("npm", "test", "--silent", cwd=FRONTEND)
         (VENV / "page-tested").touch()
 

@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 import ringscope
+from ringscope.simulation.play import deferred_gc
 
 PACKAGE = Path(ringscope.__file__).parent
 
@@ -75,10 +76,11 @@ def imported(module: str) -> set[str]:
 
 @pytest.fixture(scope="module", autouse=True)
 def forget_syntax() -> Iterator[None]:
-    """Else the garbage collector would visit 400,000 nodes during all later tests."""
-    yield
-    syntax.cache_clear()
-    nodes.cache_clear()
+    """Else the garbage collector would visit 400,000 nodes during these and all later tests."""
+    with deferred_gc():
+        yield
+        syntax.cache_clear()
+        nodes.cache_clear()
 
 
 def layer(module: str) -> str:

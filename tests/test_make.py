@@ -98,6 +98,20 @@ def test_setup_repeats_what_depends_on_a_change_and_only_once(checkout, changed,
 
 @pytest.mark.slow
 @with_sh
+@pytest.mark.parametrize(
+    ("is_edited", "ci", "check"),
+    [(False, "", "check-types"), (True, "", "check"), (False, "true", "check")],
+)
+def test_the_format_of_the_page_is_checked_after_an_edit_and_in_ci(checkout, is_edited, ci, check):
+    (checkout.folder / ".venv/page-tested").unlink()
+    if is_edited:
+        checkout.write("frontend/src/a.ts", "")
+    calls = checkout.make("test-page", CI=ci).calls
+    assert calls[-2:] == [f"npm run --silent {check}", "npm test --silent"]
+
+
+@pytest.mark.slow
+@with_sh
 def test_node_is_installed_if_there_is_none(checkout):
     checkout.write("pyproject.toml", "")
     calls = checkout.make("installed", FAILING="npm").calls

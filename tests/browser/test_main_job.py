@@ -152,6 +152,7 @@ def test_the_first_screen_offers_a_file_and_the_seven_scenarios(open_page, scree
     assert findings(page) == []
 
 
+@pytest.mark.slow
 def test_all_seven_are_graded_by_one_click_and_a_row_opens_its_run(open_page):
     page = open_page("/", **STILL)
     page.get_by_role("link", name="Grade all seven").click()
