@@ -13,6 +13,7 @@ from unittest.mock import patch
 import pytest
 from hypothesis import HealthCheck, settings
 
+from ringscope.nodes.cpp.cache import CACHE_VARIABLE
 from ringscope.system import IS_WINDOWS
 
 pytest_plugins = ["tests.failures", "tests.skips"]
@@ -70,6 +71,17 @@ JOURNEYS = (
     ("tests/browser/test_site", "tests/test_contributing.py", "tests/test_end_to_end.py"),
     ("tests/test_package.py",),
 )
+
+
+@pytest.fixture(scope="session", autouse=True)
+def share_cpp_cache(tmp_path_factory: pytest.TempPathFactory) -> None:
+    """Give all tests, workers and servers one new cache of compiled C++.
+
+    A developer who sets the variable keeps the cache from one session to the next.
+    """
+    base = tmp_path_factory.getbasetemp()
+    shared = base.parent if "PYTEST_XDIST_WORKER" in os.environ else base
+    os.environ.setdefault(CACHE_VARIABLE, str(shared / "cpp-cache"))
 
 
 def pytest_make_collect_report(collector: pytest.Collector) -> pytest.CollectReport | None:

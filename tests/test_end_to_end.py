@@ -13,11 +13,9 @@ from tests.compatibility.releases import RELEASES
 from tests.compatibility.store import write_class
 from tests.compatibility.test_stored_server import seen
 from tests.cpp.conftest import SOLUTION
-from tests.cpp.conftest import cpp_cache as cpp_cache
 from tests.grader.programs.conftest import NEEDS_MAKE
 from tests.server.conftest import application
 
-from ringscope.nodes.cpp.cache import CACHE_VARIABLE
 from ringscope.server.web.factory import Config
 
 
@@ -26,8 +24,7 @@ from ringscope.server.web.factory import Config
     not any(map(shutil.which, ("g++", "clang++"))),
     reason="C++ was NOT tested: install g++ or clang++",
 )
-def test_a_store_in_cpp_is_built_run_and_graded(invoke, cpp_cache, monkeypatch):
-    monkeypatch.setenv(CACHE_VARIABLE, str(cpp_cache))
+def test_a_store_in_cpp_is_built_run_and_graded(invoke):
     result = invoke("grade", "read", "--node", str(SOLUTION))
     assert result.exit_code == 0, result.output
     assert "40 of 40 points" in result.output

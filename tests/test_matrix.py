@@ -24,14 +24,12 @@ import msgspec
 import pytest
 from click.testing import CliRunner
 from tests.cpp.conftest import SOLUTION, each_host
-from tests.cpp.conftest import cpp_cache as cpp_cache
 from tests.server.conftest import PATIENCE, serving
 
 import ringscope as rs
 from ringscope.cli import main
 from ringscope.cli.group import COMMANDS
 from ringscope.cli.why_export import EXPORT_FORMATS
-from ringscope.nodes.cpp.cache import CACHE_VARIABLE
 from ringscope.scenario.capabilities import Capabilities
 from ringscope.scenario.recorded import load_run
 from ringscope.simulation import hosts
@@ -360,7 +358,7 @@ FEATURES = [
 
 
 @pytest.fixture(scope="module", params=each_host(HOSTS))
-def doors(request, tmp_path_factory, cpp_cache):
+def doors(request, tmp_path_factory):
     peers, folder = HOSTS[request.param], tmp_path_factory.mktemp("matrix")
     if "C++" in request.param and not any(map(shutil.which, ("g++", "clang++"))):
         pytest.skip("needs a C++ compiler")
@@ -371,7 +369,6 @@ def doors(request, tmp_path_factory, cpp_cache):
     served = [*filter(None, [peers.node]), *(f"{name}.conf" for name in peers.timelines)]
     served += ["--membership", peers.membership] if peers.membership else []
     with pytest.MonkeyPatch.context() as patch:
-        patch.setenv(CACHE_VARIABLE, str(cpp_cache))
         patch.chdir(folder)
         with serving(folder / "instance", *served) as server:
             yield Doors(peers, server.url)

@@ -10,11 +10,9 @@ import pytest
 from playwright.sync_api import Page, expect
 from tests.browser.diagnostics import serving
 from tests.browser.workbench import expect_text
-from tests.cpp.conftest import cpp_cache as cpp_cache
 from tests.cpp.conftest import edited, line_of
 
 from ringscope.benchmarks.browser import ask
-from ringscope.nodes.cpp.cache import CACHE_VARIABLE
 
 pytestmark = [
     pytest.mark.skipif(not any(map(shutil.which, ("g++", "clang++"))), reason="needs a compiler"),
@@ -27,11 +25,9 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.fixture(scope="module")
-def address(folder: Path, cpp_cache: Path) -> Iterator[str]:
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setenv(CACHE_VARIABLE, str(cpp_cache))
-        with serving(folder.parent / "instance", str(folder)) as found:
-            yield found
+def address(folder: Path) -> Iterator[str]:
+    with serving(folder.parent / "instance", str(folder)) as found:
+        yield found
 
 
 def test_the_page_speaks_the_language_of_the_student_and_follows_each_save(

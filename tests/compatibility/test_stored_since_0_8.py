@@ -12,12 +12,10 @@ from click.testing import CliRunner
 from tests.compatibility.store import PHONES, write_class
 from tests.compatibility.test_stored import since_0_8, since_0_9
 from tests.compatibility.test_stored_server import as_then, check_all, seen
-from tests.cpp.conftest import cpp_cache as cpp_cache
 from tests.grader.programs.conftest import NEEDS_MAKE
 from tests.server.conftest import application
 
 from ringscope.cli import main
-from ringscope.nodes.cpp.cache import CACHE_VARIABLE
 from ringscope.server.web.factory import Config
 
 
@@ -37,8 +35,7 @@ def test_runs_open_with_equal_histories_also_if_their_node_is_served_no_more(rel
 @pytest.mark.slow
 @since_0_9
 @pytest.mark.posix("C++")
-def test_a_run_of_cpp_opens_with_an_equal_history(release, folder, cpp_cache, monkeypatch):
-    monkeypatch.setenv(CACHE_VARIABLE, str(cpp_cache))
+def test_a_run_of_cpp_opens_with_an_equal_history(release, folder):
     then = release.expected["cpp"]
     with application(Config(folder)) as client:
         assert {run: seen(client, run) for run in then} == then

@@ -8,9 +8,6 @@ from tests.compatibility.releases import RELEASES, Release
 from tests.compatibility.test_stored import each_release
 from tests.compatibility.test_stored_server import as_then
 from tests.compatibility.use import outcome, uses_of
-from tests.cpp.conftest import cpp_cache as cpp_cache
-
-from ringscope.nodes.cpp.cache import CACHE_VARIABLE
 
 USES = {use.line: use for release in RELEASES for use in uses_of(release.folder)}
 
@@ -26,11 +23,10 @@ def test_each_line_is_recorded_with_each_release_that_took_it(release: Release) 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("line", USES)
-def test_a_line_does_what_it_did(line: str, cpp_cache, monkeypatch) -> None:
+def test_a_line_does_what_it_did(line: str) -> None:
     is_cpp = any(word.endswith("/") for word in line.split())
     if is_cpp and not any(map(shutil.which, ("g++", "clang++"))):
         pytest.skip("needs a C++ compiler")
-    monkeypatch.setenv(CACHE_VARIABLE, str(cpp_cache))
     # Only a user's scenario or a stored file makes a line differ from release to release.
     varies, today = ".conf" in line or "{stored}" in line, None
     for release in (one for one in RELEASES if line in used(one)):

@@ -1,13 +1,11 @@
 """Solutions in C++, written for these tests against the course's interface, and built once."""
 
-import os
 import shutil
 from collections.abc import Iterable
 from pathlib import Path
 
 import pytest
 
-from ringscope.nodes.cpp.cache import CACHE_VARIABLE
 from ringscope.nodes.loading.code import LOADED
 from ringscope.scenario.with_node import node_code, parse_with_node
 from ringscope.simulation.inputs import RunInputs
@@ -16,19 +14,10 @@ SOLUTION = Path(__file__).with_name("solution")
 READ = 'void MP2Node::clientRead(string key) { ask(READ, key, ""); }'
 
 
-@pytest.fixture(scope="session")
-def cpp_cache(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """One for all processes of the session, unless the developer names one that lasts."""
-    base = tmp_path_factory.getbasetemp()
-    shared = base.parent if "PYTEST_XDIST_WORKER" in os.environ else base
-    return Path(os.environ.get(CACHE_VARIABLE) or shared / "cpp-cache")
-
-
 @pytest.fixture(autouse=True)
-def compiler(cpp_cache: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def compiler() -> None:
     if not any(map(shutil.which, ("g++", "clang++"))):
         pytest.skip("needs a C++ compiler")
-    monkeypatch.setenv(CACHE_VARIABLE, str(cpp_cache))
 
 
 @pytest.fixture(autouse=True)

@@ -6,12 +6,10 @@ from functools import cache
 import msgspec
 import pytest
 from tests.cpp.conftest import SOLUTION, each_host
-from tests.cpp.conftest import cpp_cache as cpp_cache
 
 import ringscope as rs
 from ringscope.events import OperationStarted
 from ringscope.history.properties import judge_run
-from ringscope.nodes.cpp.cache import CACHE_VARIABLE
 from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.settings import SETTINGS
 from ringscope.testcases import TESTCASES_DIR
@@ -117,12 +115,9 @@ def test_every_setting_is_tried():
 
 
 @pytest.mark.parametrize("host", each_host(HOSTS))
-def test_a_noted_setting_changes_no_event_and_any_other_has_an_effect(
-    host, folder, cpp_cache, monkeypatch
-):
+def test_a_noted_setting_changes_no_event_and_any_other_has_an_effect(host, folder, monkeypatch):
     if "C++" in host and not any(map(shutil.which, ("g++", "clang++"))):
         pytest.skip("needs a C++ compiler")
-    monkeypatch.setenv(CACHE_VARIABLE, str(cpp_cache))
     monkeypatch.chdir(folder)
     texts = [one for one in SCENARIOS if host != "program" or "CRUD_TEST" not in one]
     scenarios = [rs.load(text, **HOSTS[host]) for text in texts]

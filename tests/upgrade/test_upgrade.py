@@ -12,12 +12,9 @@ from pathlib import Path
 
 import pytest
 from tests.compatibility.releases import RELEASES, Release
-from tests.cpp.conftest import cpp_cache as cpp_cache
 from tests.upgrade.examples import ROOT, extract_release, list_examples, run_example
 from tests.upgrade.pages import run_page
 from tests.upgrade.results import list_differences
-
-from ringscope.nodes.cpp.cache import CACHE_VARIABLE
 
 ACCEPTED = tomllib.loads(Path(__file__).with_name("accepted.toml").read_text("utf-8"))["change"]
 RECORDS = {
@@ -27,6 +24,21 @@ RECORDS = {
 # The releases of one example are neighbours, so that one worker runs them and can reuse results.
 CASES = sorted((example, release) for release, record in RECORDS.items() for example in record)
 NEEDS_BASH = pytest.mark.posix("bash")
+#: These examples search for failures or compile C++, which takes 5 to 30 seconds in each release.
+#: CI runs the newest version of each, and `make release` runs the older versions.
+SLOWEST_EXAMPLES = {
+    "docs/how-to/grade-a-class.md",
+    "docs/how-to/lost-points.md",
+    "docs/reference/assumptions.md",
+    "docs/reference/search.md",
+    "docs/tutorials/failure-detector.md",
+    "docs/tutorials/from-the-template.md",
+    "docs/tutorials/lock.md",
+    "docs/tutorials/program.md",
+    "docs/tutorials/store.md",
+    "docs/tutorials/your-own-mp2.md",
+    "testcases/lessons/detective.toml",
+}
 
 
 @pytest.fixture(scope="module")
@@ -45,27 +57,21 @@ def list_accepted(release: Release, example: str) -> list[str]:
     ]
 
 
+def as_parameter(example: str, release: Release):
+    marks = [NEEDS_BASH] if example.endswith(".md") else []
+    newer_releases = RELEASES[RELEASES.index(release) + 1 :]
+    if example in SLOWEST_EXAMPLES and any(example in RECORDS[newer] for newer in newer_releases):
+        marks.append(pytest.mark.release)
+    return pytest.param(example, release, id=f"{release.name}-{example}", marks=marks)
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("example", "release"),
-    [
-        pytest.param(
-            example,
-            release,
-            id=f"{release.name}-{example}",
-            marks=[NEEDS_BASH] if example.endswith(".md") else [],
-        )
-        for example, release in CASES
-    ],
-)
-def test_an_example_gives_the_results_of_its_release(
-    example, release, source_of, cpp_cache, tmp_path, monkeypatch
-):
+@pytest.mark.parametrize(("example", "release"), [as_parameter(*case) for case in CASES])
+def test_an_example_gives_the_results_of_its_release(example, release, source_of, tmp_path):
     source = source_of(release)
     has_compiler = any(map(shutil.which, ("g++", "clang++")))
     if "<!-- folder " in (source / example).read_text("utf-8") and not has_compiler:
         pytest.skip("needs a C++ compiler")
-    monkeypatch.setenv(CACHE_VARIABLE, str(cpp_cache))
     today = run_example(release, source, example, tmp_path)
     for output in sorted(tmp_path.glob("*.output")):
         print(output.read_text("utf-8", "replace")[-2000:])
