@@ -71,7 +71,8 @@ def copy(tmp_path: Path) -> Path:
 def result(copy: Path, monkeypatch: pytest.MonkeyPatch) -> Result:
     """What the kernels return with these constants, in a process of their own."""
     monkeypatch.setenv("HOME", str(copy.parent / "home"))
-    monkeypatch.delenv("NUMBA_CACHE_DIR", raising=False)
+    for variable in "NUMBA_CACHE_DIR", "XDG_CACHE_HOME":
+        monkeypatch.delenv(variable, raising=False)
 
     def result(before: str = "", **constants: int) -> str:
         (copy / "inner" / "called.py").write_text(CALLED.format(**constants))
