@@ -97,6 +97,7 @@ class Doors:
 
     def __init__(self, peers: Peers, url: str) -> None:
         self.peers, self.url = peers, url
+        self._played: dict[str, dict] = {}
         given = {"node": peers.node, "membership": peers.membership}
         self.values = {name: value for name, value in given.items() if value}
         self.options = [word for name, one in self.values.items() for word in (f"--{name}", one)]
@@ -127,8 +128,11 @@ class Doors:
         return json.loads(self.text(path, **sent))
 
     def played(self, scenario: str = "passed") -> dict:
-        """Return a finished run of a served scenario."""
-        return self.rest("runs", scenario=scenario, seed=SEED, tick=200, paused=True)
+        """Return a finished run of a served scenario. The cells of a row share it."""
+        if scenario not in self._played:
+            run = self.rest("runs", scenario=scenario, seed=SEED, tick=200, paused=True)
+            self._played[scenario] = run
+        return self._played[scenario]
 
 
 def shell(*words: str):
