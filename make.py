@@ -328,7 +328,7 @@ def pytest(markers: str, *options: str, spare_workers: int = 1) -> None:
 
 def test() -> None:
     """Run the linters, the type checks, the quick tests and a few end-to-end tests."""
-    together(compiled, test_types, test_page)
+    together(test_page, test_types, compiled)
     pytest(LANES["quick"], spare_workers=0)
 
 
