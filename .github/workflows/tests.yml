@@ -30,7 +30,7 @@ jobs:
           || github.event_name == 'push' && github.ref_type == 'branch')
           && '["run"]' || '["run", "release"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     # Ringscope is developed on Debian 12, and the tests of the grader's sandbox need root.
     container:
       image: python:3.11-bookworm
