@@ -127,7 +127,7 @@ class Tabs:
     ) -> None:
         self._browser, self._address, self._timeout = browser, address, timeout
         self._warm_context = warm_context
-        self._contexts: list[BrowserContext] = []
+        self._to_close: list[Page | BrowserContext] = []
         self._errors: list[str] = []
         self._search_requests: list[Request] = []
 
@@ -143,11 +143,13 @@ class Tabs:
     def _new_page(self, viewport: Any = LAPTOP, **options: Any) -> Page:
         if self._warm_context and options.keys() <= MEDIA_OPTIONS:
             page, self._warm_context = self._warm_context.new_page(), None
+            self._to_close.append(page)
             page.set_viewport_size(viewport)
             page.emulate_media(**options)
             return page
-        self._contexts.append(self._browser.new_context(viewport=viewport, **options))
-        return self._contexts[-1].new_page()
+        context = self._browser.new_context(viewport=viewport, **options)
+        self._to_close.append(context)
+        return context.new_page()
 
     def _note_refusal(self, message: ConsoleMessage) -> None:
         if message.type == "error" and "Content Security" in message.text:
@@ -174,8 +176,8 @@ class Tabs:
 
     def close(self) -> None:
         self.cancel_searches()
-        while self._contexts:
-            self._contexts.pop().close()
+        while self._to_close:
+            self._to_close.pop().close()
 
 
 def pause_runs(address: str) -> None:
@@ -186,7 +188,7 @@ def pause_runs(address: str) -> None:
 
 
 @pytest.fixture(scope="session")
-def keeper(browser: Browser, shared_address: str) -> Page:
+def idle_tab(browser: Browser, shared_address: str) -> Page:
     """A tab that keeps its context and process alive, because the page loads slowly in new ones."""
     tab = browser.new_context(viewport=LAPTOP).new_page()
     tab.goto(f"{shared_address}/api/health")
@@ -194,15 +196,18 @@ def keeper(browser: Browser, shared_address: str) -> Page:
 
 
 @pytest.fixture
-def warm_context(keeper: Page, shared_address: str) -> Iterator[BrowserContext]:
-    """The context of `keeper`, which has no other page and nothing stored when a test begins."""
-    context = keeper.context
+def warm_context(idle_tab: Page, shared_address: str) -> Iterator[BrowserContext]:
+    """The context of `idle_tab`, which is reset after each test.
+
+    Local storage is cleared only for the shared server. Any other server has its own origin.
+    """
+    context = idle_tab.context
     yield context
     for page in context.pages[1:]:
         page.close()
     context.set_offline(False)
     context.clear_cookies()
-    keeper.evaluate("localStorage.clear()")
+    idle_tab.evaluate("localStorage.clear()")
     pause_runs(shared_address)
 
 
