@@ -3,7 +3,7 @@
 from collections.abc import Callable, Mapping, Sequence
 from typing import Annotated, Any, Literal
 
-from msgspec import Meta
+from msgspec import UNSET, Meta, UnsetType
 
 from ringscope.course.campaign import runs_to_grade, scenarios_to_grade
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
@@ -17,6 +17,7 @@ from ringscope.server.commands.scenario_choice import (
     ConfText,
     Membership,
     NodeName,
+    NotEmpty,
     choose_scenario,
     served_run,
 )
@@ -39,12 +40,19 @@ LineNumber = Annotated[int, Meta(ge=1, le=2**53)]
 MAX_WAIT = 3600.0
 Seeds = Annotated[str, Meta(max_length=64, description="for example 1-200")] | None
 Wait = Annotated[float, Meta(ge=0, le=MAX_WAIT, description="seconds to wait for the end")] | None
-Scenarios = Annotated[Sequence[Conf | str], Meta(description="texts with names, or stored names")]
-StoredNames = Annotated[Sequence[str] | str, Meta(description="names of stored scenarios")]
+Scenarios = (
+    Annotated[Sequence[Conf | str], Meta(description="texts with names, or stored names")]
+    | UnsetType
+)
+StoredNames = (
+    Annotated[Sequence[str] | str, Meta(description="names of stored scenarios")] | UnsetType
+)
 GradingId = Annotated[str, Meta(description="id of the grading")]
-Column = Annotated[str, Meta(max_length=300, description="of Canvas: TITLE, or mp2=TITLE")]
+Column = Annotated[NotEmpty, Meta(max_length=300, description="of Canvas: TITLE, or mp2=TITLE")]
 Exported = Annotated[Literal["mp1", "mp2", "both"], Meta(description="for a platform's table")]
-ConfOfLogs = Annotated[str, Meta(description="scenario of logs whose names do not tell it")] | None
+ConfOfLogs = (
+    Annotated[NotEmpty, Meta(description="scenario of logs whose names do not tell it")] | None
+)
 
 
 def reports(
@@ -66,11 +74,11 @@ def reports(
 @rest("POST /api/grade", status=202, location="/api/grade/{job}", upload=CONFS)
 def grade_scenarios(
     server: Services,
-    scenarios: Scenarios = (),
+    scenarios: Scenarios = UNSET,
     seed: Seed | None = None,
     seeds: Seeds = None,
     wait: Wait = None,
-    scenario: StoredNames = (),
+    scenario: StoredNames = UNSET,
     text: ConfText = None,
     name: ConfName = None,
     node: NodeName = None,
@@ -80,11 +88,16 @@ def grade_scenarios(
     if seed is not None and seeds is not None:
         raise invalid("give either seed or seeds, not both")
     seeds = seeds if seed is None else str(seed)
-    given = [*([scenario] if isinstance(scenario, str) else scenario), *scenarios]
+    given = [*([scenario] if isinstance(scenario, str) else scenario or ()), *(scenarios or ())]
     if text is not None:
         given.append(Conf("unnamed" if name is None else name, text))
     elif name is not None:
         raise invalid("name is what to call one text or file; choose a stored one with scenario")
+    if not given and (scenario, scenarios) != (UNSET, UNSET):
+        raise invalid(
+            "the list of scenarios is empty; name at least one, or leave the list out to grade "
+            "those of the course"
+        )
     server.gradings.check_count(len(given))
     if membership and not (given or node):
         given = [Conf(one, server.library.shipped_text(one)) for one in COURSE_SCENARIOS]
@@ -119,11 +132,11 @@ def _own_scenarios(server: Services, node: str, membership: str | None) -> list[
 @rest("POST /api/grade/junit.xml", media="text/xml", upload=CONFS)
 def grade_for_ci(
     server: Services,
-    scenarios: Scenarios = (),
+    scenarios: Scenarios = UNSET,
     seed: Seed | None = None,
     seeds: Seeds = None,
     wait: Wait = MAX_WAIT,
-    scenario: StoredNames = (),
+    scenario: StoredNames = UNSET,
     text: ConfText = None,
     name: ConfName = None,
     node: NodeName = None,

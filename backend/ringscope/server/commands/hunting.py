@@ -12,6 +12,7 @@ from ringscope.server.commands.scenario_choice import (
     ConfText,
     Membership,
     NodeName,
+    NotEmpty,
     StoredName,
     choose_scenario,
 )
@@ -30,7 +31,7 @@ def start_hunt(
     text: ConfText = None,
     name: ConfName = None,
     seed: Seed = 1,
-    faults: Annotated[Sequence[str], Meta(description="classes of faults; none: all")] = (),
+    faults: Annotated[Sequence[NotEmpty], Meta(description="classes of faults; none: all")] = (),
     promise: Annotated[
         Sequence[str],
         Meta(description="properties that must hold; none: what the store guarantees"),

@@ -23,9 +23,14 @@ from ringscope.simulation.run_name import RunName
 StoredName = Annotated[str, Meta(description="name of a shipped or uploaded scenario")] | None
 ConfText = Annotated[str, Meta(description="text of a .conf, instead of a stored one")] | None
 ConfName = Annotated[str, Meta(max_length=70, description="what to call the scenario")] | None
-NodeName = Annotated[str, Meta(max_length=64, description="served node that the peers run")] | None
+#: An empty text often comes from an unset variable, so it must not select a default.
+NotEmpty = Annotated[str, Meta(min_length=1)]
+NodeName = (
+    Annotated[NotEmpty, Meta(max_length=64, description="served node that the peers run")] | None
+)
 Membership = (
-    Annotated[str, Meta(max_length=40, description="built-in protocol for the member lists")] | None
+    Annotated[NotEmpty, Meta(max_length=40, description="built-in protocol for the member lists")]
+    | None
 )
 
 _LINE_START = re.compile(

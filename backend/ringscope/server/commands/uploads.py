@@ -5,12 +5,13 @@ from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple, get_args
 
 import msgspec
-from flask import Request, Response, after_this_request
+from flask import Request
 from werkzeug.datastructures import FileStorage, MultiDict
 from werkzeug.exceptions import RequestEntityTooLarge
 
 from ringscope.grader import RUBRICS, Rubric
 from ringscope.intake import IntakeError, clean_name, decode
+from ringscope.server.commands.forms import MULTIPART, add_note
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, bad_request, invalid, no_code
 from ringscope.testcases import is_node_name
@@ -74,12 +75,8 @@ def json_body(request: Request) -> dict[str, Any]:
 def _decoded(data: bytes, parameters: Mapping[str, str], name: str = "the body") -> str:
     """Return the text of a body or file; the answer gets a header for what was assumed."""
     text, notes = decode(data, parameters.get("charset"))
-
-    @after_this_request
-    def add_notes(response: Response) -> Response:
-        response.headers.extend(("Ringscope-Note", f"{name} {note}") for note in notes)
-        return response
-
+    for note in notes:
+        add_note(f"{name} {note}")
     return text
 
 
@@ -148,17 +145,24 @@ def _is_form(request: Request) -> bool:
 
 def _confs(request: Request, _: ServerLimits) -> dict[str, Any]:
     """Read scenarios: files, or one as the body. JSON may have all other arguments, too."""
-    if request.mimetype == "multipart/form-data":
-        if "file" not in request.form and not request.files:
-            return {}
+    if request.mimetype == MULTIPART:
+        if not request.files:
+            return {} if request.form else _without_body(request)
         files = [_conf(file) for file in _form(request, "file", *request.form)]
         if len(files) > 1:
             return {"scenarios": files}
         is_named = "name" in request.args or "name" in request.form
         return {"text": files[0]["text"]} if is_named else files[0]
     body = content(request)
-    if not body or (request.mimetype == _URL_ENCODED and _is_form(request)):
+    if not body:
+        return _without_body(request)
+    if request.mimetype == _URL_ENCODED and _is_form(request):
         return {}
+    if re.match(rb"(?i)--\S+\s+content-disposition:", body):
+        raise bad_request(
+            f"the body is a form, but its Content-Type is not {MULTIPART}; let your client write "
+            "that header"
+        )
     is_text = request.mimetype in ("text/plain", "application/octet-stream", _URL_ENCODED, "")
     if request.mimetype == "application/json" or (
         request.mimetype != "text/plain" and body.startswith(b"{") and b"\n{" not in body
@@ -169,9 +173,24 @@ def _confs(request: Request, _: ServerLimits) -> dict[str, Any]:
     return {"text": _text(body, request.mimetype_params)}
 
 
+def _without_body(request: Request) -> dict[str, Any]:
+    """Return no arguments; raises `ProblemError` if the empty body was meant to be the scenario.
+
+    Clients announce a text or a form only if they were given one, such as an empty file. Many of
+    them announce JSON in every request.
+    """
+    is_chosen = not request.args.keys().isdisjoint(("scenario", "scenarios", "text"))
+    if request.mimetype not in ("", "application/json") and not is_chosen:
+        raise bad_request(
+            "the body is empty; send a scenario, or else no body and no Content-Type, as "
+            "`curl -X POST` does"
+        )
+    return {}
+
+
 def _one_conf(request: Request, limits: ServerLimits) -> dict[str, Any]:
     """Read one scenario, as `_confs` does."""
-    is_form = request.mimetype == "multipart/form-data"
+    is_form = request.mimetype == MULTIPART
     if is_form and (files := len(request.files.getlist("file"))) > 1:
         raise bad_request(f"expected one .conf, found {files}")
     return _confs(request, limits)
@@ -221,7 +240,7 @@ def _logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
     if rubric not in get_args(Rubric):
         raise bad_request(f"rubric is {', '.join(RUBRICS)}, not {rubric[:40]!r}")
     chosen = {"rubric": rubric} if "rubric" in request.form else {}
-    return {"log": logs, "conf": request.form.get("conf") or None, **tables, **chosen}
+    return {"log": logs, "conf": request.form.get("conf"), **tables, **chosen}
 
 
 LOGS = Upload(

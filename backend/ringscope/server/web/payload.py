@@ -15,6 +15,7 @@ from ringscope.server.problems import bad_request
 S = TypeVar("S", bound=msgspec.Struct)
 
 _FIELD_ERROR = re.compile(r"Object (?:(contains unknown)|missing required) field `(.*)`")
+_EMPTY_ERROR = re.compile(r"Expected `\w+` of length >= 1")
 
 
 def parse_payload(payload: object, kind: type[S]) -> S:
@@ -77,6 +78,8 @@ def _describe(error: str, fields: Sequence[str] = ()) -> str:
         known = f"; choose among {', '.join(fields)}" if fields and not field else ""
         field = f"{field}.{found[2]}".strip(".")
         reason = f"there is no such field{known}" if found[1] else "it is missing"
+    elif _EMPTY_ERROR.fullmatch(reason):
+        reason = "it is empty; give it a value, or leave it out if it is optional"
     return f"{field}: {reason[0].lower()}{reason[1:]}" if field else reason
 
 

@@ -17,6 +17,7 @@ from werkzeug.exceptions import HTTPException
 
 from ringscope.server.access import Caller
 from ringscope.server.commands import ROUTES, Route, execute
+from ringscope.server.commands.forms import StrictRequest
 from ringscope.server.commands.uploads import content, json_body, text_fields
 from ringscope.server.problems import INTERNAL_ERROR, ProblemError, bad_request, invalid
 from ringscope.server.services import INTERNAL_CALLER, Services
@@ -43,6 +44,7 @@ _json = msgspec.json.Encoder().encode
 
 def serve_rest(app: Flask, server: Services, auth: AuthMiddleware, clients: RateLimiter) -> None:
     """Add all routes to `app`, and problems, security headers and compression to its answers."""
+    app.request_class = StrictRequest
     for route in ROUTES:
         name = f"{route.method} {route.path}"
         handler = _handler(route, server, clients, auth.guests)
@@ -85,7 +87,10 @@ def _caller(guests: bool) -> Caller:
 
 def _query(route: Route) -> dict[str, Any]:
     """Return the arguments that are sent as text: in the query, and perhaps in a form."""
-    texts = request.args.copy()
+    try:
+        texts = request.args.copy()
+    except UnicodeDecodeError:
+        raise bad_request("the query is not UTF-8; send its values as UTF-8") from None
     if route.upload is not None and route.upload.query is None:
         texts.update(text_fields(request))
         if texts.poplist("file"):

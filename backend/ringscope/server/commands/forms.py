@@ -1,0 +1,143 @@
+"""Parses the form of a request, or refuses the request with the cause.
+
+Werkzeug's parser returns an empty form for a body that it cannot parse. A command would then use
+its defaults, and grade the shipped scenarios in place of the uploaded one.
+"""
+
+from collections.abc import Iterator
+from contextlib import ExitStack
+from io import BytesIO
+from string import punctuation
+from typing import IO, Any
+from urllib.parse import quote
+
+from flask import Request, Response, after_this_request
+from werkzeug.datastructures import FileStorage, Headers, MultiDict
+from werkzeug.exceptions import RequestEntityTooLarge
+from werkzeug.formparser import FormDataParser, MultiPartParser
+from werkzeug.sansio import multipart
+
+from ringscope.intake.decoding import encoding_of_names
+from ringscope.server.problems import ProblemError, bad_request
+
+MULTIPART = "multipart/form-data"
+_CHUNK_BYTES = 1 << 16
+_HOW_TO_SEND = (
+    "let your client write both the form and its Content-Type, as curl does with -F file=@NAME"
+)
+
+
+def add_note(note: str) -> None:
+    """Add a header `Ringscope-Note` to the answer, to report what was assumed about the request.
+
+    A header can hold only printable ASCII, so other characters are percent-encoded.
+    """
+
+    @after_this_request
+    def add_header(response: Response) -> Response:
+        response.headers.add("Ringscope-Note", quote(note, f" {punctuation}", errors="replace"))
+        return response
+
+
+def _unreadable(cause: str) -> ProblemError:
+    return bad_request(f"the form cannot be read: {cause}; {_HOW_TO_SEND}")
+
+
+class _Decoder(multipart.MultipartDecoder):
+    """Also reads file names that are not UTF-8, as clients on Windows send them."""
+
+    def __init__(self, boundary: str, parser: FormDataParser) -> None:
+        super().__init__(
+            boundary.encode(), parser.max_form_memory_size, max_parts=parser.max_form_parts
+        )
+        self.guessed_encodings: set[str] = set()
+
+    def events_in(self, stream: IO[bytes]) -> Iterator[multipart.Event]:
+        """Yield the events of a whole body; raises `ProblemError` if it is damaged."""
+        self.receive_data(stream.read(_CHUNK_BYTES))
+        if not self.buffer:
+            return
+        while not isinstance(event := self._next_event(), multipart.Epilogue):
+            if isinstance(event, multipart.NeedData):
+                self.receive_data(stream.read(_CHUNK_BYTES) or None)
+            else:
+                yield event
+
+    def _parse_headers(self, data: bytes | bytearray) -> Headers:
+        encoding = encoding_of_names([bytes(data)])
+        if encoding != "UTF-8":
+            self.guessed_encodings.add(encoding)
+        return super()._parse_headers(data.decode(encoding).encode())
+
+    def _next_event(self) -> multipart.Event:
+        try:
+            event = self.next_event()
+        except ValueError:
+            if self.state is multipart.State.PREAMBLE:
+                raise _unreadable("the boundary of its Content-Type is not in the body") from None
+            if self.complete:
+                raise _unreadable("it ends before its last boundary") from None
+            raise _unreadable("a part has no Content-Disposition") from None
+        if isinstance(event, multipart.Field | multipart.File) and not event.name:
+            raise _unreadable("a part has no name")
+        ignored = event.data if isinstance(event, multipart.Preamble | multipart.Epilogue) else b""
+        if b"content-disposition:" in ignored.lower():
+            raise _unreadable("a part is before the first boundary or after the last")
+        return event
+
+
+class _StrictParser(FormDataParser):
+    def parse(
+        self,
+        stream: IO[bytes],
+        mimetype: str,
+        content_length: int | None,
+        options: dict[str, str] | None = None,
+    ) -> tuple[IO[bytes], MultiDict[str, Any], MultiDict[str, Any]]:
+        """Return the stream, the texts and the files; raises `ProblemError` for a damaged form."""
+        if mimetype == MULTIPART:
+            return stream, *self._read_parts(stream, (options or {}).get("boundary", ""))
+        self.silent = False
+        try:
+            return super().parse(stream, mimetype, content_length, options)
+        except UnicodeDecodeError:
+            raise bad_request("the form is not UTF-8; send its values as UTF-8") from None
+
+    def _read_parts(
+        self, stream: IO[bytes], boundary: str
+    ) -> tuple[MultiDict[str, str], MultiDict[str, FileStorage]]:
+        if not boundary and stream.read(1):
+            raise _unreadable("its Content-Type names no boundary")
+        texts, files = MultiDict[str, str](), MultiDict[str, FileStorage]()
+        decoder = _Decoder(boundary, self)
+        with ExitStack() as open_files:
+            for event in decoder.events_in(stream):
+                if isinstance(event, multipart.File):
+                    part: multipart.File | multipart.Field = event
+                    content = open_files.enter_context(self.stream_factory(None, None, None))
+                elif isinstance(event, multipart.Field):
+                    part, content = event, BytesIO()
+                elif isinstance(event, multipart.Data):
+                    content.write(event.data)
+                    limit = self.max_form_memory_size
+                    if isinstance(part, multipart.Field) and limit and content.tell() > limit:
+                        raise RequestEntityTooLarge
+                    if event.more_data:
+                        continue
+                    content.seek(0)
+                    if isinstance(part, multipart.File):
+                        file = FileStorage(content, part.filename, part.name, headers=part.headers)
+                        files.add(part.name, file)
+                    else:
+                        charset = MultiPartParser().get_part_charset(part.headers)
+                        texts.add(part.name, content.read().decode(charset, "replace"))
+            open_files.pop_all()  # The request closes them when it ends.
+        for encoding in sorted(decoder.guessed_encodings):
+            add_note(f"a file name is not UTF-8 and was read as {encoding}")
+        return texts, files
+
+
+class StrictRequest(Request):
+    """A request whose `form` and `files` raise `ProblemError` if the body is damaged."""
+
+    form_data_parser_class = _StrictParser
