@@ -13,7 +13,7 @@ import click
 
 from ringscope import __version__
 from ringscope.cli.node_output import ResultStream
-from ringscope.cli.option_types import ReadingCommand
+from ringscope.cli.option_types import NOT_EMPTY, ReadingCommand
 from ringscope.parallel.start import MAX_JOBS, import_and_freeze
 from ringscope.system.files import is_closed_pipe, reason_of
 
@@ -82,6 +82,7 @@ _GIVEN = click.core.ParameterSource.COMMANDLINE
 
 membership_option = click.option(
     "--membership",
+    type=NOT_EMPTY,
     metavar="NAME",
     help="Keep the member lists with this built-in protocol, such as gossip, in place of your MP1.",
 )

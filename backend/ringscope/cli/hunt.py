@@ -25,6 +25,7 @@ from ringscope.cli.group import (
     main,
     refuse_options,
 )
+from ringscope.cli.option_types import NOT_EMPTY
 from ringscope.cli.parallel import open_executor
 from ringscope.cli.scenarios import announce, load, takes_runs
 from ringscope.parallel.start import usable_cores
@@ -52,9 +53,9 @@ def _quiet_scenario() -> "list[Scenario]":
 
 @main.command()
 @takes_runs(default=_quiet_scenario, has_seed=False)
-@click.option("--faults", metavar="A,B,...", help="Use only these classes of faults, or verbs.")
+@click.option("--faults", type=NOT_EMPTY, metavar="A,B,...", help="Use only these classes of faults, or verbs.")
 @click.option("--every", metavar="FAULT", help="Try one fault at each tick instead, such as FAIL.")
-@click.option("--ticks", metavar="A-B", help="With --every: from tick A to tick B.")
+@click.option("--ticks", type=NOT_EMPTY, metavar="A-B", help="With --every: from tick A to tick B.")
 @click.option(
     "--operations", type=click.IntRange(0, 10_000), default=_DEFAULT_OPERATIONS, show_default=True,
     help="Operations added to each schedule.",

@@ -22,6 +22,17 @@ class ReadingCommand(click.Command):
                     parameter.type = _Number(kind.min, kind.max, kind.min_open, kind.max_open)
 
 
+class _NotEmpty(click.types.StringParamType):
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
+        if value == "":
+            self.fail("it is empty; give it a value, or leave it out", param, ctx)
+        return super().convert(value, param, ctx)
+
+
+#: A text that selects what is run.  An unset variable of the shell must not select the default.
+NOT_EMPTY = _NotEmpty()
+
+
 class _Reading(click.ParamType):  # type: ignore[type-arg]
     """Reads the text, and leaves the bounds to click's type."""
 

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from ringscope.cli.group import MAX_SEED, BadInput, membership_option
+from ringscope.cli.option_types import NOT_EMPTY
 from ringscope.parallel.start import ENGINE, import_and_freeze
 from ringscope.system.limits import physical_memory
 from ringscope.testcases import Named, assignments_in, look_up
@@ -27,7 +28,7 @@ GRADED_LOG_BYTES = 450
 
 _Command = Callable[..., None]
 _node_option = click.option(
-    "--node", metavar="FILE", help="Let all peers run this .py file or folder of C++."
+    "--node", type=NOT_EMPTY, metavar="FILE", help="Let all peers run this .py file or folder of C++."
 )
 _seed_option = click.option(
     "--seed", type=click.IntRange(0, MAX_SEED), help="Seed, instead of the scenario's own."
@@ -61,12 +62,13 @@ def takes_runs(
                 sources, node = [look_up(node)] if node else [*default()], None
             found = look_up(node) if node else None
             seed, rules = options.pop("seed") if has_seed else None, options.pop("rules", None)
-            names = [RunName(one, found, membership or None, seed, rules) for one in sources]
+            names = [RunName(one, found, membership, seed, rules) for one in sources]
             command(**options, **{"names": names} if several else {"name": names[0]})
 
         is_needed, metavar = default is None, "CONF..." if several else "CONF"
         argument = click.argument(
             "confs" if several else "conf",
+            type=NOT_EMPTY,
             metavar=metavar if is_needed else f"[{metavar}]",
             nargs=-1 if several else 1,
             required=is_needed,

@@ -46,6 +46,8 @@ def hunt(
     result tells what the search has reached.
     """
     if plan is None or isinstance(plan, Scenario | PathLike | str | type):
+        if node == "":
+            logging.getLogger("ringscope").warning("node is empty, so it is ignored")
         own = node or quiet_scenario()
         named = {"node": node or None, "rules": rules}
         given: dict[str, Any] = {name: one for name, one in named.items() if one is not None}

@@ -54,6 +54,8 @@ class RunName:
         **fields: Any,
     ) -> "RunName":
         """Return the name with its words looked up on the disk; never pass it a client's words."""
+        if source == "":  # As a path it would be the current folder, which may hold a solution.
+            raise ScenarioError("the name of the scenario is empty; give a name, a path or a text")
         return cls(
             look_up(source) if isinstance(source, str | PathLike) else source,
             look_up(node) if isinstance(node, str | PathLike) else node,
