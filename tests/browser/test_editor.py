@@ -205,14 +205,14 @@ def test_a_text_is_saved_under_a_name_and_downloaded(page: Page, text: Locator) 
     page.get_by_role("button", name="Save …").click()
     name = page.get_by_label("Name", exact=True)
     expect(name).to_be_focused()
-    page.keyboard.type("two of ten")
+    page.keyboard.type("Zoë - 副本")
     page.get_by_role("button", name="Save", exact=True).click()
-    expect(page.get_by_role("status").filter(has_text="Saved")).to_contain_text("two-of-ten.conf")
+    expect(page.get_by_role("status").filter(has_text="Saved")).to_contain_text("Zoë - 副本.conf")
     with page.expect_download() as download:
         page.get_by_role("button", name="Download").click()
-    assert download.value.suggested_filename == "two-of-ten.conf"
+    assert download.value.suggested_filename == "Zoë - 副本.conf"
     assert download.value.path().read_text(encoding="utf-8") == RUN_CONF + "AT 250 FAIL 2"
-    stored = page.request.get(page.url.split("/runs")[0] + "/api/scenarios/two-of-ten")
+    stored = page.request.get(page.url.split("/runs")[0] + "/api/scenarios/Zoë - 副本")
     assert stored.json()["text"] == RUN_CONF + "AT 250 FAIL 2"
 
 

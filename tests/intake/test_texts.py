@@ -82,4 +82,4 @@ def test_the_name_counts_only_where_the_content_does_not_tell() -> None:
 
 def test_any_file_gives_a_valid_name() -> None:
     names = ["MINE.CONF", "C:\\my scenario.conf", "mine.conf.txt", "計.cfg", "a--b_.conf"]
-    assert [*map(clean_name, names)] == ["MINE", "my-scenario", "mine", "unnamed", "a--b_"]
+    assert [*map(clean_name, names)] == ["MINE", "my scenario", "mine", "計", "a--b_"]

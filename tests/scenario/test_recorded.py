@@ -46,7 +46,7 @@ def test_what_cannot_be_played_again_is_refused(recording: Path, change, complai
 def test_the_name_in_a_recording_is_no_path(recording: Path) -> None:
     text = recording.read_text("utf-8").replace('"name":"scenario"', '"name":"../my run"')
     recording.write_text(text, "utf-8")
-    assert load_run(recording).name == "my-run"
+    assert load_run(recording).name == "my run"
 
 
 @pytest.mark.posix("a named pipe")

@@ -53,7 +53,12 @@ def _quiet_scenario() -> "list[Scenario]":
 
 @main.command()
 @takes_runs(default=_quiet_scenario, has_seed=False)
-@click.option("--faults", type=NOT_EMPTY, metavar="A,B,...", help="Use only these classes of faults, or verbs.")
+@click.option(
+    "--faults",
+    type=NOT_EMPTY,
+    metavar="A,B,...",
+    help="Use only these classes of faults, or verbs.",
+)
 @click.option("--every", metavar="FAULT", help="Try one fault at each tick instead, such as FAIL.")
 @click.option("--ticks", type=NOT_EMPTY, metavar="A-B", help="With --every: from tick A to tick B.")
 @click.option(

@@ -28,7 +28,10 @@ GRADED_LOG_BYTES = 450
 
 _Command = Callable[..., None]
 _node_option = click.option(
-    "--node", type=NOT_EMPTY, metavar="FILE", help="Let all peers run this .py file or folder of C++."
+    "--node",
+    type=NOT_EMPTY,
+    metavar="FILE",
+    help="Let all peers run this .py file or folder of C++.",
 )
 _seed_option = click.option(
     "--seed", type=click.IntRange(0, MAX_SEED), help="Seed, instead of the scenario's own."

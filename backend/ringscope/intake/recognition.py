@@ -1,6 +1,7 @@
 """Tells what a file is by its content; the name counts only where the content does not tell."""
 
 import re
+import unicodedata
 from typing import Literal
 
 from ringscope.intake.decoding import decode_leniently
@@ -36,6 +37,11 @@ _ENDINGS: dict[FileKind, str] = {
     "node": "py",
     "log": "log",
 }
+_TEXT_ENDINGS = f"{_ENDINGS['scenario']}|toml|txt"
+#: Signs with a meaning in paths, addresses or lists of names, then controls and invisible signs.
+_UNFIT = lazy_pattern(
+    r"[\0-\x1f!-&*,/:-@\[-^`{-\xa0\u200b\u2028-\u202e\u2060-\u206f\ud800-\udfff\ufeff\ufffe\uffff]+"
+)
 _RECORD = lazy_pattern(r"\d\]\s{1,20}(APP\b|Node\s|[A-Z]+\s+OPERATION|server:|coordinator:)")
 
 
@@ -76,13 +82,21 @@ def code_in(text: str) -> str | None:
     return None
 
 
+def file_stem(name: str) -> str:
+    """Return the name of a file without folders and known endings, with its accents composed."""
+    base = unicodedata.normalize("NFC", re.split(r"[/\\]", name)[-1])
+    return re.sub(rf"(?i)(\.({_TEXT_ENDINGS})){{1,3}}\Z", "", base)
+
+
 def clean_name(name: str) -> str:
-    """Return a valid name for the scenario or lesson in the file `name`."""
-    base = re.split(r"[/\\]", name)[-1]
-    stem = re.sub(rf"(?i)(\.({_ENDINGS['scenario']}|toml|txt)){{1,3}}$", "", base)
-    if re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9_-]{0,63}", stem):
-        return stem
-    return re.sub(r"[^A-Za-z0-9_]+", "-", stem).strip("-_")[:64] or "unnamed"
+    """Return a valid name for the scenario or lesson in the file `name`.
+
+    The result is the `file_stem` if that is valid. A valid name may be in any script, and can name
+    a folder on every system.
+    """
+    kept = _UNFIT.sub("-", file_stem(name)).lstrip(" .-")[:64].rstrip(" .")
+    # With such an ending, the name would be shortened again or be taken for code.
+    return re.sub(rf"(?i)\.(?=({_TEXT_ENDINGS}|py)$)", "-", kept) or "unnamed"
 
 
 def _sample(data: bytes) -> str:

@@ -9,7 +9,15 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from ringscope.actions.line_parser import ScenarioError
-from ringscope.intake import KIND_BYTES, KIND_NAMES, DiskFile, head_of, kind_of, read_lines
+from ringscope.intake import (
+    KIND_BYTES,
+    KIND_NAMES,
+    DiskFile,
+    clean_name,
+    head_of,
+    kind_of,
+    read_lines,
+)
 from ringscope.scenario.rules import NEWEST_RULES, rules_of
 from ringscope.scenario.run_id import run_to_conf
 from ringscope.scenario.scenario import Scenario, parse_scenario, read_conf
@@ -34,7 +42,7 @@ def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
     events = (line for line in map(str.strip, lines) if line.startswith("{"))
     try:
         start = json.loads(next(events, ""))
-        name = re.sub(r"[^A-Za-z0-9_-]+", "-", start["name"]).strip("-_")[:64] or "unnamed"
+        name = clean_name(re.sub(r"[/\\]", "-", start["name"]))
         rules = rules_of(start["engine"])
         actions = [json.loads(line) for line in events if _INJECTED in line]
         injected = [action["line"] for action in actions if action.get("injected")]

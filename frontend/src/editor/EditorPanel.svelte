@@ -4,7 +4,7 @@
   import { lastTickOf, formatUrl } from "../routing/routes";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import { onDestroy, tick as settled } from "svelte";
-  import { freeName, readScenarios, ApiError, runName, storeScenario } from "../run/api";
+  import { freeName, readScenarios, ApiError, storeScenario } from "../run/api";
   import FindFailure from "../hunt/FindFailure.svelte";
   import { copy, showToast } from "../ui/toasts.svelte";
   import Icon from "../ui/Icon.svelte";
@@ -80,7 +80,7 @@
   async function save(event: SubmitEvent) {
     event.preventDefault();
     try {
-      const stored = await storeScenario(runName(name), draft.text);
+      const stored = await storeScenario(name.trim(), draft.text);
       saving = false;
       draft.name = stored.name;
       const link = await linkTo(stored);
@@ -154,7 +154,7 @@
     {/if}
     <FindFailure name={draft.name} text={draft.text} />
     <button aria-expanded={saving} onclick={openSaveForm}>Save …</button>
-    <button onclick={() => download(`${runName(draft.name)}.conf`, new Blob([draft.text], { type: "text/plain" }))}>
+    <button onclick={() => download(`${draft.name}.conf`, new Blob([draft.text], { type: "text/plain" }))}>
       Download
     </button>
     <button onclick={() => copy(draft.text, "scenario")}>Copy</button>

@@ -4,6 +4,7 @@
   import { encodeLink } from "../routing/shareLink";
   import { type RunRoute, runRoute, formatUrl } from "../routing/routes";
   import { router } from "../routing/router.svelte";
+  import { shortName } from "../run/api";
   import { namesNode } from "../run/confSettings";
   import { capitalize, plural } from "../run/phrasing";
   import Modal from "../ui/Modal.svelte";
@@ -64,7 +65,7 @@
       return onfound(finding, moment);
     }
     const view = formatUrl(moment).split("?")[1]!;
-    const packed = await encodeLink({ name: `${name.slice(0, 56)}-failure`, conf, view, run_id: run });
+    const packed = await encodeLink({ name: `${shortName(name, 56)}-failure`, conf, view, run_id: run });
     close();
     router.go({ name: "play", packed });
   }

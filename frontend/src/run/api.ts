@@ -150,21 +150,14 @@ export const inputsOf = (text: string): string =>
         .join("\n")
     : text;
 
-/** Derive a valid name of a run from a file's name: letters, digits, - and _, at most 64, first a letter or digit. */
-export function runName(file: string): string {
-  const name = file
-    .replace(/\.(conf|txt|toml)$/i, "")
-    .replace(/[^a-z0-9_]+/gi, "-")
-    .replace(/^[-_]+|-+$/g, "");
-  return name.slice(0, 64) || "unnamed";
-}
+/** Return the start of a name. Unlike `slice`, this never cuts a character in two. */
+export const shortName = (name: string, characters: number): string => [...name].slice(0, characters).join("");
 
 /** Return `name`, with a number appended if it is taken. */
 export function freeName(name: string, taken: ReadonlySet<string>): string {
-  const base = runName(name);
-  for (let n = 2, free = base; ; n++) {
+  for (let n = 2, free = name; ; n++) {
     if (!taken.has(free)) return free;
-    free = `${base.slice(0, 60)}-${n}`;
+    free = `${shortName(name, 60)}-${n}`;
   }
 }
 

@@ -53,7 +53,9 @@ export function deleteDraft(name: string): void {
 
 /** Open a new draft; no other one is written over. */
 export function beginDraft(wanted: string, source: string): void {
-  const node = freeName(wanted.slice(0, 36), new Set(drafts.keys()));
+  // The name of a node is a word of a scenario, which has only these characters.
+  const word = wanted.replace(/[^a-z0-9_]+/gi, "-").replace(/^[-_]+|-+$/g, "");
+  const node = freeName(word.slice(0, 36) || "unnamed", new Set(drafts.keys()));
   writeDraft(node, source);
   router.go({ name: "write", node });
 }

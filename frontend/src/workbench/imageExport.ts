@@ -40,7 +40,7 @@ export interface ImageDetails {
 
 /** Return a file name such as `ringscope-read-seed42-tick226-ring`, valid on every file system. */
 export const imageName = ({ run, seed, tick, view }: ImageDetails): string =>
-  `ringscope-${run.replace(/[^a-z0-9_-]+/gi, "-")}-seed${seed}-tick${tick}-${view}`;
+  `ringscope-${run.replace(/[^\p{L}\p{M}\p{N}_-]+/gu, "-")}-seed${seed}-tick${tick}-${view}`;
 
 /** Margin around the image, and height of the caption's line, in pixels. */
 const [MARGIN, LINE] = [16, 20];

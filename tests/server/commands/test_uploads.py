@@ -34,7 +34,7 @@ def test_a_scenario_is_the_same_everywhere_and_a_guess_is_said(
     name, data = "my own.CONF.txt", CONF.encode(encoding)
     stored, dropped = (send(client, path, name, data) for path in ("scenarios", "recognize"))
     for answer in (stored, dropped):
-        assert (answer.json["name"], answer.json["text"]) == ("my-own", CONF)
+        assert (answer.json["name"], answer.json["text"]) == ("my own", CONF)
     assert load_run(written(tmp_path, {name: data}) / name).text == CONF
     body = json.dumps({"name": "other", "text": CONF}, ensure_ascii=False).encode(encoding)
     posted: Any = client.post("/api/scenarios", data=body, content_type="application/json")

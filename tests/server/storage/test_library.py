@@ -36,7 +36,7 @@ def test_an_uploaded_scenario_can_be_read_and_replaced(library: ScenarioLibrary)
     [
         ("", "MAX_NNB: 3\n", "cannot be the name"),
         ("../../etc/passwd", "MAX_NNB: 3\n", "cannot be the name"),
-        ("a b", "MAX_NNB: 3\n", "cannot be the name"),
+        ("a?b", "MAX_NNB: 3\n", "cannot be the name"),
         ("x" * 65, "MAX_NNB: 3\n", "cannot be the name"),
         ("mine", "", "is empty"),
         ("mine", "MAX_NBB: 3\n", "MAX_NNB"),

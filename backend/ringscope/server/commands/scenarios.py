@@ -21,7 +21,12 @@ from ringscope.server.commands.scenario_choice import (
     has_lost_line_ends,
 )
 from ringscope.server.commands.table import rest
-from ringscope.server.commands.uploads import ANY_FILE, ONE_CONF
+from ringscope.server.commands.uploads import (
+    ANY_FILE,
+    ONE_CONF,
+    notes_on_chosen_name,
+    renaming_notes,
+)
 from ringscope.server.jobs.custom_lessons import invalid_lesson
 from ringscope.server.problems import ProblemError, bad_request, invalid, not_found
 from ringscope.server.services import Services
@@ -83,7 +88,15 @@ def keep_scenario(
     if name is None and text is not None:
         raise bad_request("name: it is missing; a text needs one, as in ?name=mine")
     conf = choose_scenario(server, scenario, text, name)
-    return server.library.save(name or conf.name, conf.text)
+    name, notes = name or conf.name, notes_on_chosen_name()
+    taken = server.library.find_exactly(name) if notes else None
+    if taken and taken.text != conf.text:
+        raise invalid(
+            f"the file {notes[0]}; another scenario has that name, so rename the file, or choose "
+            "a name as in ?name=mine"
+        )
+    saved = taken or server.library.save(name, conf.text)
+    return msgspec.structs.replace(saved, notes=(*notes, *saved.notes))
 
 
 @rest("DELETE /api/scenarios/<name>")
@@ -119,7 +132,8 @@ def recognize_file(server: Services, file: Any) -> RecognizedFile:
     if kind == "scenario":
         with suppress(ProblemError):  # starting it names the mistakes
             notes += server.library.check(saved.text, name).notes
-    return RecognizedFile(kind, name, saved.text, (*decoded.notes, *notes, *saved.notes))
+    renamed = renaming_notes(given) if kind in ("scenario", "lesson") else ()
+    return RecognizedFile(kind, name, saved.text, (*renamed, *decoded.notes, *notes, *saved.notes))
 
 
 @rest("GET /api/words")

@@ -5,15 +5,17 @@ from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple, get_args
 
 import msgspec
-from flask import Request
+from flask import Request, g
 from werkzeug.datastructures import FileStorage, MultiDict
 from werkzeug.exceptions import RequestEntityTooLarge
 
 from ringscope.grader import RUBRICS, Rubric
 from ringscope.intake import IntakeError, clean_name, decode
+from ringscope.intake.recognition import file_stem
 from ringscope.server.commands.forms import MULTIPART, add_note
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, bad_request, invalid, no_code
+from ringscope.server.storage.library import NAME_RULE
 from ringscope.testcases import is_node_name
 
 
@@ -122,9 +124,29 @@ def _text(data: bytes, parameters: Mapping[str, str], name: str = "the body") ->
         raise invalid(f"{name}: {error}", "invalid-scenario") from None
 
 
-def _conf(file: FileStorage) -> dict[str, str]:
+def renaming_notes(file_name: str) -> tuple[str, ...]:
+    """Return a note if the scenario or lesson in a file cannot have the file's name."""
+    if (name := clean_name(file_name)) == file_stem(file_name):
+        return ()
+    return (f"was renamed to {name!r}, because {NAME_RULE}",)
+
+
+def notes_on_chosen_name() -> tuple[str, ...]:
+    """Return the `renaming_notes` of the file that has named the scenario of this request."""
+    notes: tuple[str, ...] = g.get("renaming_notes", ())
+    return notes
+
+
+def _conf(file: FileStorage, *, is_named: bool) -> dict[str, str]:
+    """Return the text of a file, and its name unless the request `is_named` by an argument."""
     name = clean_name(file.filename or "")
-    return {"name": name, "text": _text(file.read(), file.mimetype_params, f"{name}.conf")}
+    text = _text(file.read(), file.mimetype_params, f"{name}.conf")
+    if is_named:
+        return {"text": text}
+    g.renaming_notes = renaming_notes(file.filename or "")
+    for note in g.renaming_notes:
+        add_note(f"a file {note}")
+    return {"name": name, "text": text}
 
 
 def text_fields(request: Request) -> MultiDict[str, str]:
@@ -148,11 +170,10 @@ def _confs(request: Request, _: ServerLimits) -> dict[str, Any]:
     if request.mimetype == MULTIPART:
         if not request.files:
             return {} if request.form else _without_body(request)
-        files = [_conf(file) for file in _form(request, "file", *request.form)]
+        files = _form(request, "file", *request.form)
         if len(files) > 1:
-            return {"scenarios": files}
-        is_named = "name" in request.args or "name" in request.form
-        return {"text": files[0]["text"]} if is_named else files[0]
+            return {"scenarios": [_conf(file, is_named=False) for file in files]}
+        return _conf(files[0], is_named="name" in request.args or "name" in request.form)
     body = content(request)
     if not body:
         return _without_body(request)

@@ -6,10 +6,12 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from functools import lru_cache
 from pathlib import Path
+from unicodedata import normalize
 
 from msgspec.structs import replace
 
 from ringscope.actions.line_parser import ScenarioError
+from ringscope.intake import clean_name
 from ringscope.nodes.loading.files import load_node
 from ringscope.phrasing import pluralize
 from ringscope.scenario.conf_syntax import yield_hook
@@ -35,7 +37,10 @@ from ringscope.server.wire import CheckedConf, ConfProblem, ScenarioGroup, Scena
 from ringscope.simulation.inputs import RunInputs
 from ringscope.testcases import COURSE_SCENARIOS, is_node_file, is_node_name, shipped
 
-_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_-]{0,63}")
+NAME_RULE = (
+    "a name has 1 to 64 letters of any script, digits, spaces and signs among _-.+'(), "
+    "with no space, dot or hyphen first, and no space, dot or file ending last"
+)
 _PYTHON = re.compile(r"^(from [\w.]+ import |import \w|class \w+[(:]|def \w+\()", re.MULTILINE)
 
 
@@ -87,17 +92,31 @@ class ScenarioLibrary:
         return ScenarioInfo(name, text, shipped, _summary(name, text), group)
 
     def find(self, name: str) -> ScenarioInfo:
-        """Return the scenario `name`; raises `ProblemError` if it does not exist."""
+        """Return the scenario `name`; raises `ProblemError` if it does not exist.
+
+        Scripts for release 0.11 call the upload `my own.conf` by the name `my-own`. Such a name
+        still works if it fits only one upload.
+        """
+        if found := self.find_exactly(name):
+            return found
+        uploads = self._storage.scenarios()
+        if len(meant := [kept for kept in uploads if _name_in_0_11(kept) == name]) == 1:
+            return self._info(meant[0], uploads[meant[0]], False)
+        raise not_found(
+            f"there is no scenario called {name[:64]!r}; GET /api/scenarios lists them",
+            "unknown-scenario",
+        )
+
+    def find_exactly(self, name: str) -> ScenarioInfo | None:
+        """Return the scenario that is listed under `name`, or None."""
+        name = normalize("NFC", name)
         uploaded = self._storage.scenario(name)
         if uploaded is not None:
             return self._info(name, uploaded, False)
         if name in self._shipped:
             return self._info(name, self._shipped[name], True)
-        if found := next((one for one in self._of_files() if one.name == name), None):
-            return found
-        raise not_found(
-            f"there is no scenario called {name[:64]!r}; GET /api/scenarios lists them",
-            "unknown-scenario",
+        return next(
+            (file for file in self._of_files() if normalize("NFC", file.name) == name), None
         )
 
     def shipped_text(self, name: str) -> str:
@@ -106,7 +125,7 @@ class ScenarioLibrary:
 
     def save(self, name: str, text: str) -> ScenarioInfo:
         """Check and store an uploaded scenario; replaces or hides the one with this name."""
-        name = name.removesuffix(".conf")
+        name = normalize("NFC", name.removesuffix(".conf"))
         self.check_name(name)
         stored = self._storage.scenarios()
         if text == self._shipped.get(name):
@@ -117,6 +136,8 @@ class ScenarioLibrary:
             raise too_many(
                 f"{len(stored)} scenarios are stored, which is the most; delete one first"
             )
+        if (former := _name_in_0_11(name)) != name and former in stored:
+            notes = (f"does not replace the scenario {former!r}, which has another name", *notes)
         self._storage.save_scenario(name, text)
         return replace(self._info(name, text, False), notes=notes)
 
@@ -125,17 +146,14 @@ class ScenarioLibrary:
         if (found := self.find(name)).shipped:
             origin = "is a served file" if found.group == "served" else "ships with Ringscope"
             raise conflict(f"{name} {origin} and cannot be deleted", "shipped-scenario")
-        self._storage.delete_scenario(name)
+        self._storage.delete_scenario(found.name)
 
     def check_name(self, name: str) -> None:
         """Raise `ProblemError` if `name` is not valid for a scenario."""
         if is_node_name(name):
             raise no_code()
-        if not _NAME.fullmatch(name):
-            raise invalid(
-                f"{name[:64]!r} cannot be the name of a scenario; use up to 64 letters, digits, "
-                "- and _"
-            )
+        if clean_name(name) != normalize("NFC", name):
+            raise invalid(f"{name[:64]!r} cannot be the name of a scenario; {NAME_RULE}")
 
     def check(self, text: str, name: str) -> Scenario:
         """Return the scenario `text`; raises `ProblemError` if it has an error or is too large."""
@@ -213,6 +231,11 @@ class ScenarioLibrary:
             yield
         finally:
             yield_hook.reset(before)
+
+
+def _name_in_0_11(name: str) -> str:
+    """Return what release 0.11 made of a file's name, unless that lost letters."""
+    return re.sub(r"\W+", "-", name).strip("-_") if name.isascii() else name
 
 
 def _file_info(scenario: Scenario, is_node: bool, group: ScenarioGroup) -> ScenarioInfo:
