@@ -2,10 +2,12 @@
 
 import subprocess
 import sys
+from contextlib import closing
+from http.client import HTTPConnection
 from pathlib import Path
 
 import pytest
-from tests.server.conftest import PATIENCE
+from tests.server.conftest import PATIENCE, Server
 
 pytestmark = pytest.mark.slow
 
@@ -56,3 +58,11 @@ def test_the_process_ends_when_serving_does(tmp_path: Path, error: str) -> None:
     done = play("from ringscope.server.web.app import serve; serve(port=0)", error, tmp_path)
     assert done.returncode == 2
     assert "ringscope: the server accepts no connections any more" in done.stderr
+
+
+@pytest.mark.parametrize(("size", "status"), [(9_000, 200), (65_000, 200), (66_000, 431)])
+def test_large_cookies_are_accepted_up_to_the_limit(server: Server, size: int, status: int) -> None:
+    with closing(HTTPConnection(server.url.removeprefix("http://"), timeout=PATIENCE)) as client:
+        client.request("GET", "/api/health", headers={"Cookie": "a=" + "x" * size})
+        answer = client.getresponse()
+        assert (answer.status, bool(answer.read())) == (status, True)

@@ -27,6 +27,9 @@ _MAX_UNANSWERED = 500
 _READS_PER_MESSAGE = 3
 #: Seconds after which a connection is closed on which nothing is sent or received.
 _IDLE_SECONDS = 60
+#: All headers of a request.  Browsers send the cookies of every port of a host, and eventlet takes
+#: only 8 kB of them.  Python itself refuses a single header of more than 64 KiB, with the reason.
+_MAX_HEADER_BYTES = 1 << 17
 #: Connections that the system accepts before the server does.
 _BACKLOG = 1024
 #: After this many new connections the server yields.
@@ -56,6 +59,7 @@ class EventletServer:
         import eventlet.websocket
         import eventlet.wsgi
 
+        eventlet.wsgi.MAX_HEADER_LINE = eventlet.wsgi.MAX_TOTAL_HEADER_SIZE = _MAX_HEADER_BYTES
         # Windows has this further word for a client that has gone; eventlet would log a traceback.
         for gone in eventlet.wsgi.BROKEN_SOCK, eventlet.websocket.ACCEPTABLE_CLIENT_ERRORS:
             gone.add(errno.ECONNABORTED)
