@@ -10,6 +10,8 @@
 
   export const token = (): string | null => sessionStorage.getItem(STORAGE_KEY);
 
+  export const forgetToken = (): void => sessionStorage.removeItem(STORAGE_KEY);
+
   /** The headers that tell the server who asks. */
   export const credentials = (): Record<string, string> => ({
     ...guestHeader(),
@@ -45,7 +47,7 @@
   let entered = $state("");
 
   function close(with_: boolean) {
-    if (!with_) sessionStorage.removeItem(STORAGE_KEY); // it was wrong, and would bar a guest
+    if (!with_) forgetToken(); // it was wrong, and would bar a guest
     pending?.done(with_);
     pending = null;
     entered = "";

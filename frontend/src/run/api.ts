@@ -38,7 +38,7 @@ import type {
 } from "../wire";
 import { IS_SITE, ROOT } from "../routing/routes";
 import type { Answers, Topic } from "./source";
-import { askToken, credentials } from "./TokenDialog.svelte";
+import { askToken, credentials, forgetToken } from "./TokenDialog.svelte";
 import { transport } from "./transport";
 
 export class ApiError extends Error {
@@ -84,13 +84,39 @@ export async function fetchResponse(path: string, init: RequestInit = {}): Promi
   } finally {
     openQueries.delete(query);
   }
-  if (answer.status === UNAUTHORIZED && (await askToken())) return fetchResponse(path, init);
   if (answer.ok) return answer;
-  throw new ApiError(problemOf(answer.status, answer.statusText, await answer.json().catch(() => null)));
+  await prepareRetry(answer, await answer.json().catch(() => null), headers);
+  return fetchResponse(path, init);
 }
 
-const problemOf = (status: number, title: string, body: unknown): Problem =>
-  userMessage(isProblem(body) ? body : problem(status, title, "The server could not process the request."));
+/** After a refusal, ask for the token if that can help; otherwise raise `ApiError`. `sent`: the request's headers. */
+async function prepareRetry(
+  { status, statusText }: Pick<Response, "status" | "statusText">,
+  body: unknown,
+  sent: object,
+): Promise<void> {
+  // The server answers every refusal with a problem, so any other body comes from a proxy.
+  if (isProblem(body)) {
+    if (status === UNAUTHORIZED && (await askToken())) return;
+    throw new ApiError(userMessage(body));
+  }
+  let detail = PROXY_REFUSALS[status] ?? "The server could not process the request.";
+  if (status === UNAUTHORIZED && "Authorization" in sent) {
+    forgetToken(); // With the token, the proxy would refuse all further requests of this tab.
+    detail = TOKEN_REPLACES_LOGIN;
+  }
+  throw new ApiError(problem(status, statusText, detail));
+}
+
+const PROXY_REFUSALS: Readonly<Record<number, string>> = {
+  401: "A proxy in front of the server asks for a login. Reload the page and log in.",
+  413:
+    "The upload is too large for a proxy in front of the server. Send fewer or smaller files, or ask whoever runs " +
+    "the server to raise the proxy's limit (client_max_body_size in nginx).",
+};
+const TOKEN_REPLACES_LOGIN =
+  "A proxy in front of the server asks for its own login, which a browser cannot send together with the token. " +
+  "Reload the page to continue without the token, and ask whoever runs the server to use only one of the two.";
 
 /** Status of a request without a valid token. */
 export const UNAUTHORIZED = 401;
@@ -305,15 +331,18 @@ export function sendFiles<T>(
   const request = new XMLHttpRequest();
   request.open("POST", `${ROOT}/api${path}`);
   request.responseType = "json";
-  for (const header of Object.entries(credentials())) request.setRequestHeader(...header);
+  const headers = credentials();
+  for (const header of Object.entries(headers)) request.setRequestHeader(...header);
   request.upload.onprogress = (event) => onProgress(event.lengthComputable ? event.loaded / event.total : 0);
   request.upload.onload = () => onProgress(1);
   signal.addEventListener("abort", () => request.abort());
   return new Promise((resolve, reject) => {
-    request.onload = async () => {
-      if (request.status === UNAUTHORIZED && (await askToken())) resolve(sendFiles(path, form, onProgress, signal));
-      else if (request.status < 300) resolve(request.response as T);
-      else reject(new ApiError(problemOf(request.status, request.statusText, request.response)));
+    request.onload = () => {
+      if (request.status < 300) resolve(request.response as T);
+      else
+        resolve(
+          prepareRetry(request, request.response, headers).then(() => sendFiles<T>(path, form, onProgress, signal)),
+        );
     };
     request.onerror = () => reject(new ApiError(NO_ANSWER));
     request.onabort = () => reject(new DOMException("cancelled", "AbortError"));

@@ -1,0 +1,48 @@
+"""The page tells the refusals of a proxy from those of the server. The proxy is a mock."""
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import Browser, Page, Route, expect
+from tests.browser.diagnostics import serving
+
+
+@pytest.fixture(scope="module")
+def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
+    with serving(tmp_path_factory.mktemp("refusals") / "instance") as url:
+        yield url
+
+
+@pytest.fixture
+def tab(browser: Browser) -> Iterator[Page]:
+    with browser.new_context() as context:
+        yield context.new_page()
+
+
+def refuse(route: Route, status: int) -> None:
+    route.fulfill(status=status, content_type="text/html", body=f"<h1>{status}</h1>nginx")
+
+
+def test_upload_that_a_proxy_refuses_is_called_too_large(tab: Page, address: str) -> None:
+    tab.route("**/api/grade-log", lambda route: refuse(route, 413))
+    tab.goto(address)
+    with tab.expect_file_chooser() as chooser:
+        tab.get_by_text("Choose logs or a zip").first.click()
+    chooser.value.set_files(Path(__file__).parents[1] / "golden/create.log")
+    expect(tab.get_by_text("too large for a proxy")).to_be_visible()
+
+
+def test_login_of_a_proxy_is_not_called_a_wrong_token(tab: Page, address: str) -> None:
+    def check_login(route: Route) -> None:
+        if "authorization" in route.request.headers:
+            refuse(route, 401)
+        else:
+            route.continue_()
+
+    tab.route("**/api/**", check_login)
+    tab.goto(f"{address}/#token=secret")
+    expect(tab.get_by_text("cannot send together with the token").first).to_be_visible()
+    expect(tab.get_by_text("That token is wrong")).to_have_count(0)
+    tab.reload()
+    expect(tab.get_by_role("button", name="read ").first).to_be_visible()
