@@ -7,7 +7,7 @@ from http.client import HTTPConnection
 from pathlib import Path
 
 import pytest
-from tests.server.conftest import PATIENCE, Server
+from tests.server.conftest import PATIENCE, Server, serving
 
 pytestmark = pytest.mark.slow
 
@@ -60,9 +60,21 @@ def test_the_process_ends_when_serving_does(tmp_path: Path, error: str) -> None:
     assert "ringscope: the server accepts no connections any more" in done.stderr
 
 
-@pytest.mark.parametrize(("size", "status"), [(9_000, 200), (65_000, 200), (66_000, 431)])
-def test_large_cookies_are_accepted_up_to_the_limit(server: Server, size: int, status: int) -> None:
+def test_large_cookies_are_accepted_up_to_the_limit(tmp_path: Path) -> None:
+    with serving(tmp_path / "instance") as server:
+        for size, status in (9_000, 200), (65_000, 200), (66_000, 431):
+            address = server.url.removeprefix("http://")
+            with closing(HTTPConnection(address, timeout=PATIENCE)) as client:
+                client.request("GET", "/api/health", headers={"Cookie": "a=" + "x" * size})
+                answer = client.getresponse()
+                assert (answer.status, bool(answer.read())) == (status, True)
+        assert "Line too long" in server.log.read_text()
+
+
+@pytest.mark.parametrize(("headers", "status"), [({}, 200), ({"Content-Type": "text/plain"}, 422)])
+def test_grading_without_a_body_is_not_taken_for_an_empty_file(
+    server: Server, headers: dict[str, str], status: int
+) -> None:
     with closing(HTTPConnection(server.url.removeprefix("http://"), timeout=PATIENCE)) as client:
-        client.request("GET", "/api/health", headers={"Cookie": "a=" + "x" * size})
-        answer = client.getresponse()
-        assert (answer.status, bool(answer.read())) == (status, True)
+        client.request("POST", "/api/grade", headers=headers)
+        assert client.getresponse().status == status

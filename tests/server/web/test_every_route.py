@@ -9,6 +9,7 @@ import re
 import shutil
 from functools import cached_property
 from itertools import count
+from typing import NamedTuple
 
 import pytest
 import schemathesis
@@ -177,13 +178,19 @@ def schema():
     return schemathesis.openapi.from_dict(DOCUMENT)
 
 
+def shape_of(content):
+    """Return the schema of a body."""
+    shape = content["schema"]
+    if "$ref" in shape:
+        return DOCUMENT["components"]["schemas"][shape["$ref"].rpartition("/")[2]]
+    return shape
+
+
 def arguments(media, content, special):
     """Return the arguments of Flask's client for a body."""
     if media == "text/plain":
         return {"data": CONF, "content_type": media}
-    shape = content["schema"]
-    if "$ref" in shape:
-        shape = DOCUMENT["components"]["schemas"][shape["$ref"].rpartition("/")[2]]
+    shape = shape_of(content)
     fields = chosen(shape["properties"], shape.get("required", ()), special)
     if media == "application/json":
         return {"json": fields}
@@ -203,12 +210,22 @@ def chosen(names, required, special):
     return {name: (VALUES | special)[name] for name in names if name in {*required, *special}}
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("method", "path"),
-    [pytest.param(*one, marks=NEEDS_MAKE if "grade-program" in one[1] else ()) for one in ROUTES],
-)
-def test_a_valid_request_succeeds_as_documented(made, schema, method, path):
+class ValidRequest(NamedTuple):
+    """A request that succeeds.
+
+    Attributes:
+        media: The type of the body, or None if there is no body.
+        body: The arguments of Flask's client for the body.
+    """
+
+    path_parameters: dict
+    query: dict
+    media: str | None
+    body: dict
+
+
+def valid_requests(made, method, path):
+    """Yield a request for each type of body that the route takes."""
     operation = DOCUMENT["paths"][path][method.lower()]
     bodies = operation.get("requestBody", {}).get("content", {})
     for media in bodies or [None]:
@@ -224,14 +241,27 @@ def test_a_valid_request_succeeds_as_documented(made, schema, method, path):
         # Nothing is given twice: a file or plain text stands for `text`.
         given = {"text", *body.get("json", ()), *(body["data"] if "form" in str(media) else ())}
         query = {name: as_text(query[name]) for name in query if name not in given}
+        yield ValidRequest(within, query, media, body)
+
+
+for_every_route = pytest.mark.parametrize(
+    ("method", "path"),
+    [pytest.param(*one, marks=NEEDS_MAKE if "grade-program" in one[1] else ()) for one in ROUTES],
+)
+
+
+@pytest.mark.slow
+@for_every_route
+def test_a_valid_request_succeeds_as_documented(made, schema, method, path):
+    for request in valid_requests(made, method, path):
         answer = made.client.open(
-            path.format(**within),
+            path.format(**request.path_parameters),
             method=method,
-            query_string=query,
+            query_string=request.query,
             headers=PHONES[0],
             buffered=True,
-            **body,
+            **request.body,
         )
         assert answer.status_code < 300, answer.text
-        case = schema[path][method].Case(path_parameters=within)
+        case = schema[path][method].Case(path_parameters=request.path_parameters)
         case.validate_response(answer, checks=CONFORMS)

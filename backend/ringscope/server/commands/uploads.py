@@ -202,7 +202,7 @@ def _without_body(request: Request) -> dict[str, Any]:
     """
     is_chosen = not request.args.keys().isdisjoint(("scenario", "scenarios", "text"))
     if request.mimetype not in ("", "application/json") and not is_chosen:
-        raise bad_request(
+        raise invalid(
             "the body is empty; send a scenario, or else no body and no Content-Type, as "
             "`curl -X POST` does"
         )

@@ -210,6 +210,10 @@ def with_connection_info(app: Wsgi) -> Wsgi:
         environ[IS_CONNECTED] = is_connected
         if "HTTP_TRANSFER_ENCODING" in environ:
             environ["wsgi.input_terminated"] = True
+        sent_headers = {name.lower() for name, _ in environ.get("headers_raw", ())}
+        if "content-type" not in sent_headers and environ.get("CONTENT_LENGTH", "0") == "0":
+            # eventlet fills in text/plain, so a request without a body would seem an empty file.
+            environ.pop("CONTENT_TYPE", None)
         return app(environ, start_response)
 
     return informed
