@@ -213,6 +213,7 @@ lines of the log up to {grade_peers:,} |
 | requests of a client | {rate} per second, and {burst} in a burst; more are delayed |
 | weight of a request | one request for each kB of its body, up to 100 |
 | body of a request | {upload:,} bytes |
+| headers of a request | 64 KiB in one, such as all cookies of the host, and 128 KiB in all |
 | idle connection | 60 s |
 | one socket | {waiting} unanswered commands, and {watched} watched runs |
 | one answer | {events:,} events, {messages:,} messages, or {log_lines} lines of a log |

@@ -91,8 +91,8 @@ def file_stem(name: str) -> str:
 def clean_name(name: str) -> str:
     """Return a valid name for the scenario or lesson in the file `name`.
 
-    The result is the `file_stem` if that is valid. A valid name may be in any script, and can name
-    a folder on every system.
+    The result is the `file_stem` if that is valid. A valid name may be in any script, and has no
+    character that Windows forbids in the name of a folder.
     """
     kept = _UNFIT.sub("-", file_stem(name)).lstrip(" .-")[:64].rstrip(" .")
     # With such an ending, the name would be shortened again or be taken for code.

@@ -121,7 +121,7 @@ def test_run_keeps_its_name_in_its_recording_and_lesson(
 
 
 @given(st.lists(st.text(max_size=30) | st.sampled_from([".py", ".conf", ".", " ", "-", "\u0308"])))
-def test_clean_name_is_stable_and_can_name_a_folder_on_windows(pieces: list[str]) -> None:
+def test_clean_name_is_stable_and_has_only_signs_that_windows_takes(pieces: list[str]) -> None:
     name = clean_name("".join(pieces))
     assert clean_name(name) == name
     assert 0 < len(name) <= 64

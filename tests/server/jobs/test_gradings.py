@@ -90,7 +90,7 @@ def test_the_default_seed_is_that_of_the_scenario(
     [
         ({"scenarios": [conf("x"), conf("x")]}, "same name"),
         ({"scenarios": [conf("x"), conf("y", CREATE + "SEED: 9\n")]}, "different SEEDs"),
-        ({"scenarios": [conf("a b")]}, "cannot be the name"),
+        ({"scenarios": [conf("a?b")]}, "cannot be the name"),
         ({"scenarios": [conf(f"x{n}") for n in range(33)]}, "at most 32"),
     ],
 )
