@@ -1476,8 +1476,10 @@ export interface Report {
  * could not be graded; then `kind` may be null. `notes`: what else is worth knowing.
  * `page`: id of a grading with only this student's grades. `missing`: scenarios without a log.
  * `to_mend`: the distinct causes of lost points, by rubric.
- * `uncorrected`: the grade as it was, if staff have corrected it; the first note says why.
+ * `uncorrected`: the grade as it was, if the final grade differs; the first note says why.
  * `needs_scenario`: the error is that the log does not tell its scenario.
+ * `maximum`: the full marks, if it has other tests than the assignment; else 0.
+ * `verdict`: what decides about passing beside the checks, such as a correction.
  */
 export interface LogSetGrade {
   path: string;
@@ -1492,6 +1494,8 @@ export interface LogSetGrade {
   to_mend: Readonly<Record<string, readonly ToMend[]>>;
   uncorrected: LogSetGrade | null;
   needs_scenario: boolean;
+  maximum: number;
+  verdict: Check | null;
 }
 
 /**
@@ -1502,6 +1506,7 @@ export interface LogSetGrade {
  * remarks: what staff have to know before they import it, apart from the `changes`.
  * problem: why there is no table; else "".
  * maxima: by column, the platform's maximum, to which the points are scaled; none if not known.
+ * doubts: what staff have to settle, although there is a table.
  */
 export interface PlatformTable {
   form: string;
@@ -1513,9 +1518,10 @@ export interface PlatformTable {
   remarks: readonly string[];
   problem: string;
   maxima: Readonly<Record<string, number>>;
+  doubts: readonly string[];
 }
 
-/** The marks of a class, with the full marks of each assignment. */
+/** The marks of a class.  `maxima`: the full marks of each assignment that it is graded for. */
 export interface MarkSheet {
   marks: readonly PersonMark[];
   maxima: Readonly<Record<string, number>>;
@@ -2971,6 +2977,7 @@ export interface ExerciseStep {
  * `similar`: solutions of different students that share most of their code.
  * `inventory`, `roster`, `choices`: of a class, for its staff.
  * `has_staff_mp1`: the staff have named an MP1 for the stores.
+ * `maxima`: the full marks of each assignment.  Release 0.11 did not store them.
  */
 export interface GradeBook {
   edition: "2014" | "2014-first" | "2015" | "2015-accuracy" | "2023";
@@ -2982,6 +2989,7 @@ export interface GradeBook {
   roster: Roster | null;
   choices: StaffChoices;
   has_staff_mp1: boolean;
+  maxima: Readonly<Record<string, number>>;
 }
 
 /**
@@ -3151,9 +3159,10 @@ export interface GradeChange {
 /**
  * The points of one person before any correction, by assignment.
  *
- * is_certain: they may be handed out.
+ * is_certain: all of the person's submissions could be graded.
  * has_other: the person handed in something that is of no assignment, and earns nothing.
- * paths: those of the graded sets that are this person's alone.
+ * paths: those of the person's graded sets.  folders: the names under which they were handed in.
+ * counted: by assignment, where "" is an unknown one.  Release 0.11 did not store it.
  */
 export interface PersonMark {
   name: string;
@@ -3163,6 +3172,8 @@ export interface PersonMark {
   is_certain: boolean;
   has_other: boolean;
   paths: readonly string[];
+  folders: readonly string[];
+  counted: Readonly<Record<string, CountedWork>>;
 }
 
 /**
@@ -3170,6 +3181,7 @@ export interface PersonMark {
  *
  * platform: whose ids they have: Canvas, Moodle, or "".
  * maxima: the platform's full marks, by the heading of each column of grades; "": not known.
+ * If Moodle grades by a scale, these are the words of the scale, a line each.
  */
 export interface Roster {
   students: readonly Enrolled[];
@@ -3415,11 +3427,12 @@ export interface StepTest {
  * totals: official points of the first runs of all scenarios together, of the second ones, ….
  * counted, counted_run, points, checks: which run counts, its number from 1, and its results.
  * platform: whose id `student_id` is.  members: who gets the grade, if a group or roster says so.
- * doubt: why the grader's machine may have cost points, although it tried twice; else "".
+ * doubt: why `points` are no grade, such as a file that cannot be read; else "".
  * live: if C++ has lost points, the command that shows such a scenario, in its folder.
  * built_with: the compiler of C++, as in `g++ 12.2.0`; "" if none was used.
  * lacks_mp1: it is a store that ran without an MP1, or on the blank template.
  * staff_mp1: it is a store, and the points are those that it earned on the staff's MP1.
+ * is_superseded: another submission of the student counts instead.
  */
 export interface ProgramGrade {
   path: string;
@@ -3452,6 +3465,7 @@ export interface ProgramGrade {
   built_with: string;
   lacks_mp1: boolean;
   staff_mp1: boolean;
+  is_superseded: boolean;
 }
 
 /** Two solutions by name.  `share`: the part of the shorter one that both have, up to 1. */
@@ -3512,11 +3526,25 @@ export interface QuestionSource {
 }
 
 /**
+ * The best of a person's `submissions` for one assignment.
+ *
+ * max: the full marks, if it has other tests than the assignment; else 0.
+ * doubt: why one of the submissions could not be graded; else "".
+ */
+export interface CountedWork {
+  path: string;
+  max: number;
+  doubt: string;
+  submissions: number;
+}
+
+/**
  * A student of a roster.
  *
  * aliases: other ids, such as a login.
  * modified: when Moodle's grade last changed, in its words.
  * grades: those that the platform has, by the heading of their column; "": none yet.
+ * is_locked: Moodle does not let the grade be changed.
  */
 export interface Enrolled {
   name: string;
@@ -3526,6 +3554,7 @@ export interface Enrolled {
   section: string;
   modified: string;
   grades: Readonly<Record<string, string>>;
+  is_locked: boolean;
 }
 
 /** The words of a grading worksheet; Moodle imports only those of its user's language. */

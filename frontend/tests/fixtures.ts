@@ -224,6 +224,8 @@ export const logSet = (path: string, over: Partial<LogSetGrade> = {}): LogSetGra
   to_mend: {},
   uncorrected: null,
   needs_scenario: false,
+  maximum: 0,
+  verdict: null,
   ...over,
 });
 

@@ -21,8 +21,8 @@ from tests.cli.test_grade_program import BROKEN
 from tests.grader.programs.conftest import NEEDS_MAKE
 from tests.waiting import PATIENCE
 
+from ringscope.course.official import TESTS
 from ringscope.exports.debug_log import DebugLog
-from ringscope.grader.logs.log_sets import TESTS
 from ringscope.scenario import load_scenario, shipped
 from ringscope.simulation.run import run
 

@@ -117,7 +117,7 @@ def test_logs_go_back_too(invoke):
     result = invoke("grade-log", "class", "--format", "canvas")
     assert [*imported_by_canvas(result.stdout, [101])] == [(101, "MP2")]
     assert (result.exit_code, "no student: notes.txt" in result.stderr) == (2, True)
-    assert "certain grade: bakerbob" in result.stderr
+    assert "bakerbob, since their grades are in doubt" in result.stderr
 
 
 def test_dated_logs_are_not_taken_for_those_of_canvas(invoke):
@@ -260,7 +260,7 @@ def test_a_correction_outlasts_the_next_grading_and_settles_who_has_dropped(invo
     with open("class-grades/corrections.csv", "a") as file:
         file.write("alee,,81,5,two days late\ndan,,dropped,left in October\n")
     for options in (), ("--regrade",):
-        assert invoke(*ONCE, "--roster", "roster.csv", *options).exit_code == 0
+        assert invoke(*ONCE, "--roster", "roster.csv", *options).exit_code == 1
         assert imported_by_canvas(book("canvas.csv"), [101]) == {(101, 77): 81.5}
         assert rows("student", "total")[0] == ("Lee, Ann", "81.5")
         assert json.loads(book("gradescope/Lee__Ann_101/results.json"))["score"] == 81.5

@@ -16,9 +16,9 @@ from tests.intake.forms import golden, zipped
 from ringscope.cli import grade_log as grade_submissions
 from ringscope.cli import main
 from ringscope.cli.formats import FORMATS
+from ringscope.course.official import TESTS
 from ringscope.course.rubric import RULES
 from ringscope.exports.debug_log import DebugLog
-from ringscope.grader.logs.log_sets import TESTS
 from ringscope.scenario import COURSE_SCENARIOS, load_scenario, shipped
 from ringscope.simulation.run import run
 
@@ -231,11 +231,11 @@ def test_junit_is_well_formed_whatever_the_log_has(invoke: Invoke, group: Path) 
     result = invoke("class", "--format", "junit")
     suites = ElementTree.fromstring(result.stdout)
     assert [suite.get("name") for suite in suites] == [
-        "class/ann (mp2)", "class/bob (mp2)", "class/eve (mp2)", "class/zoe (unknown)",
+        "class/ann (mp2)", "class/bob (mp2)", "class/eve (mp2)", "class/zoe (unknown)", "class",
     ]  # fmt: skip
-    assert [suite.get("failures") for suite in suites] == ["0", "2", "1", "0"]
-    assert [len(suite.findall("testcase")) for suite in suites] == [15, 15, 15, 1]
-    assert suites.get("tests") == "46"
+    assert [suite.get("failures") for suite in suites] == ["0", "2", "1", "0", "0"]
+    assert [len(suite.findall("testcase")) for suite in suites] == [15, 15, 15, 1, 1]
+    assert suites.get("tests") == "47"
     failure = suites[2].find("testcase/failure")
     assert failure is not None
     assert "<script>alert(1)</script>" in str(failure.text)
@@ -287,10 +287,10 @@ def test_a_report_names_paths_with_slashes_on_each_system(invoke: Invoke, group:
 def test_gradescope_results_of_a_class_have_a_folder_each(invoke: Invoke, group: Path) -> None:
     invoke("class", "--format", "gradescope", "--out", "results")
     scores = {
-        path.parent.name: json.loads(path.read_text())["score"]
+        path.parent.name: json.loads(path.read_text()).get("score")
         for path in Path("results").rglob("results.json")
     }
-    assert scores == {"ann": 90, "bob": 83, "eve": 87, "zoe": 0}
+    assert scores == {"ann": 90, "bob": 83, "eve": 87, "zoe": None}
 
 
 def test_markdown_shows_hostile_lines_as_they_are(invoke: Invoke, group: Path) -> None:

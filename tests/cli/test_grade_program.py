@@ -210,7 +210,7 @@ def test_a_download_becomes_a_grade_book_and_only_changes_are_regraded(invoke: I
     assert rows("student", "id", "mp1", "mp2", "total") == [
         ("'=Bob", "12", "", "0", "0"),
         ("Ann Lee", "11", "90", "90", "180"),
-        ("Cid", "13", "", "", "0"),
+        ("Cid", "13", "", "0", "0"),
     ]
     assert rows("error")[0] == ("MP2Node.cpp:3: error: <b>",)
     page = Path("class-grades/students/_Bob_12.html").read_text()

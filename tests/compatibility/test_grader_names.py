@@ -1,9 +1,12 @@
-"""What the grader's classes offered in release 0.8, in programs and in stored replays."""
+"""What the grader's classes offered in earlier releases, in programs and in stored replays."""
 
 import msgspec
+from tests.intake.forms import golden, written
 
+from ringscope import grader
 from ringscope.grader import LoggedRun
 from ringscope.grader.logs.grade import ClassSummary
+from ringscope.intake import read_roster
 
 
 def test_a_stored_replay_keeps_its_count_of_unread_lines():
@@ -14,3 +17,19 @@ def test_a_stored_replay_keeps_its_count_of_unread_lines():
 def test_the_summary_of_a_class_keeps_its_figures():
     summary = ClassSummary("mp2", "official", 90, [90, 60], [])
     assert summary.figures.startswith("2 log sets, 1 with full marks; mean 75.0 of 90")
+
+
+def test_a_class_of_logs_is_graded_with_the_calls_of_0_11(tmp_path):
+    files = {f"class/{login}/read.log": golden("read") for login in ("alee", "bb")}
+    written(tmp_path, files | {"r.csv": "Student,ID,Section,Login\nAnn,1,A,alee\nBob,2,A,bb"})
+    found = grader.LogClass.of(
+        [grader.find_log_class(tmp_path / "class", None, tmp_path / "r.csv")]
+    )
+    inventory, students = found.call_roll(roster := read_roster(tmp_path / "r.csv"))
+    graded = [*map(grader.grade_log_set, found.sets)]
+    choices = grader.StaffChoices(corrections=[grader.Correction("bb", 70, "seen")])
+    sheet = grader.MarkSheet.of_logs(zip(students, graded, strict=True), roster, choices, inventory)
+    assert [(mark.name, mark.points) for mark in sheet.marks] == [
+        ("Ann", {"mp2": 43}), ("Bob", {"mp2": 43}),
+    ]  # fmt: skip
+    assert [sheet.corrected(grade).section.total for grade in graded] == [43, 70]

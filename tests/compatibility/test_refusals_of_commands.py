@@ -238,7 +238,7 @@ def grade_for_canvas(maximum: str, options: str = "") -> Result:
 
 def test_column_for_extra_credit_gets_the_unscaled_points():
     result = grade_for_canvas("0.00")
-    assert (result.exit_code, result.stdout.splitlines()[-1]) == (0, '"Student, A",101,A,3')
+    assert (result.exit_code, result.stdout.splitlines()[-1]) == (1, '"Student, A",101,A,3')
     assert "cannot be scaled" in result.stderr
 
 

@@ -13,6 +13,7 @@ from ringscope.course.official import TESTS, Assignment
 from ringscope.course.report import Section
 from ringscope.course.rubric import RULES
 from ringscope.grader.logs import grade as log_grade
+from ringscope.grader.logs.evidence import Evidence
 from ringscope.grader.logs.grade import GradedLogSet, Rubric, grade_log_set
 from ringscope.grader.logs.log_sets import LogSet
 from ringscope.intake import IntakeError, UserFile
@@ -35,7 +36,7 @@ class MemoryLog:
 
 def log_set(kind: Assignment, logs: dict[str, bytes | Exception]) -> LogSet:
     files: dict[str, UserFile] = {name: MemoryLog(data) for name, data in logs.items()}
-    return LogSet("ann", kind, files, tuple(TESTS[kind]))
+    return LogSet("ann", kind, dict.fromkeys(TESTS[kind], Evidence())).with_logs(files)
 
 
 def written(perfect: dict[str, Lines], kind: Assignment) -> dict[str, bytes | Exception]:
@@ -79,7 +80,7 @@ def test_a_missing_log_loses_its_points_and_is_named(perfect: dict[str, Lines]) 
 
 def test_a_set_of_one_scenario_has_only_its_points(perfect: dict[str, Lines]) -> None:
     logs = written(perfect, "mp2")
-    grade = grade_log_set(LogSet("ann", "mp2", {"read": MemoryLog(logs["read"])}, ("read",)))
+    grade = grade_log_set(LogSet("ann", "mp2").with_logs({"read": MemoryLog(logs["read"])}))
     assert (grade.section.total, grade.section.max) == (40, 40)
 
 
@@ -91,7 +92,7 @@ def test_the_rules_are_scaled_to_the_number_of_peers(scenarios: dict[str, Scenar
         b" 2.0.0.0:0 [100] Node failed at time=100\n"
         b" 1.0.0.0:0 [120] Node 2.0.0.0:0 removed at time 120\n"
     )
-    one = LogSet("ann", "mp1", {"two": MemoryLog(log)}, ("two",), scenario=scenario)
+    one = LogSet("ann", "mp1", scenario=scenario).with_logs({"two": MemoryLog(log)})
     grade = grade_log_set(one, "both")
     assert points(grade) == {"single.join": 10, "single.completeness": 10, "single.accuracy": 10}
     assert grade.strict is not None
@@ -199,7 +200,7 @@ def test_the_time_limit_is_processor_time(
     perfect: dict[str, Lines], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     read = MemoryLog("\n".join(perfect["read"]).encode())
-    logs = LogSet("ann", "mp2", {"read": read}, ("read",))
+    logs = LogSet("ann", "mp2").with_logs({"read": read})
     # The real work is done beforehand, so that only the waiting happens under the short limit.
     result = grade_log_set(logs, seconds=PATIENCE)
 

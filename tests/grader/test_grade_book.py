@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from ringscope.course.report import Check, LogEvidence, LostPoints
-from ringscope.grader import GradeBook, Submission
+from ringscope.grader import GradeBook, StaffChoices, Submission
 from ringscope.grader.programs.own_tests import HIDDEN
 from ringscope.grader.programs.program import Build
 from ringscope.grader.programs.program_grade import ProgramResults, summarize_submission
@@ -15,7 +15,7 @@ from ringscope.intake import Student
 
 def grade(name, points, student="ann", kind="mp1", **fields):
     submission = Submission(name, Path(name), Student(student, "", ""), {})
-    results = ProgramResults(kind, Build(False, "", (), 0.0))
+    results = ProgramResults(kind, Build(False, "make failed", (), 0.0), max=90)
     unbuilt = summarize_submission(submission, results, 1, "median", {})
     return replace(unbuilt, **{"points": points, "built": True} | fields)
 
@@ -41,7 +41,9 @@ def test_programs_of_other_students_or_assignments_are_no_rivals():
 
 def test_a_platform_gets_the_better_assignment_unless_the_course_names_both():
     both = book(grade("a", 31), grade("b", 30, kind="mp2"))
-    assert (counted(both.of_one(False)), counted(both.of_one(True))) == (["a"], ["a", "b"])
+    for named, kinds in ((), ["mp1"]), (("mp1", "mp2"), ["mp1", "mp2"]):
+        chosen = replace(both, choices=StaffChoices(named))
+        assert [graded.kind for graded in chosen.list_scored_sets(chosen.rows[0])] == kinds
 
 
 def test_a_student_sees_only_the_points_of_a_hidden_test_and_all_of_another():

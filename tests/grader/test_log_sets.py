@@ -75,7 +75,7 @@ def test_a_folder_of_both_assignments_is_two_sets(tmp_path: Path) -> None:
 
 def test_a_missing_log_is_still_wanted(tmp_path: Path) -> None:
     [log_set] = find_log_sets(fill(tmp_path, "read.log"))
-    assert (list(log_set.logs), log_set.wanted) == (["read"], MP2)
+    assert (list(log_set.logs), (*log_set.evidence,)) == (["read"], MP2)
 
 
 def test_the_folder_that_ringscope_run_writes_is_a_set(tmp_path: Path) -> None:
@@ -204,7 +204,7 @@ def test_an_unnamed_log_is_graded_as_its_likeliest_scenario(
 def test_the_name_of_a_file_can_be_its_scenario(tmp_path: Path) -> None:
     fill(tmp_path, "update.log")
     [log_set] = find_log_sets(tmp_path / "update.log")
-    assert log_set.wanted == ("update",)
+    assert [*log_set.evidence] == ["update"]
 
 
 def test_the_named_scenario_applies_to_every_dbg_log_of_a_class(tmp_path: Path) -> None:

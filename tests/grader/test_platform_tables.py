@@ -158,23 +158,25 @@ def test_a_correction_is_on_our_scale_and_may_have_a_fraction():
     sheet = sheet_of([{"mp2": 90}], {"MP2 (5)": []}, full="10.00", corrections=corrections)
     assert cells(sheet) == {"Ann": {"MP2 (5)": "7.5"}}
     assert "Ann gets 7.5 of 10 for 67.5 of 90" in platform_tables(sheet)[0].remarks[1]
-    checks = [Check("read.1", "", 90, 90, True, "")]
-    sets = [sheet.corrected(GradedLogSet("Ann", "mp2", Section.of(checks)))]
+    graded = GradedLogSet("Ann", "mp2", Section.of([Check("read.1", "", 90, 90, True, "")]))
+    sheet = MarkSheet.of_logs([(Student("Ann", "", ""), graded)], None, sheet.choices)
+    sets = sheet.list_final_sets([graded])
     for write, score in (write_gradescope, 67.5), (write_prairielearn, 0.75):
         write(sets, out := StringIO(), "")
         assert json.loads(out.getvalue())["score"] == score
 
 
-@pytest.mark.parametrize(("platform", "title", "most"), [
-    ("Canvas", "MP2 (5)", 180), ("Moodle", "Grade", 90),
+@pytest.mark.parametrize(("platform", "title", "most", "said"), [
+    ("Canvas", "MP2 (5)", 180, "Warning"), ("Moodle", "Grade", 90, "Ann, since Moodle skips"),
 ])  # fmt: skip
-def test_a_correction_that_the_platform_cannot_mean_gets_a_warning(platform, title, most):
+def test_a_correction_that_the_platform_cannot_mean_is_named(platform, title, most, said):
     for points in most, most + 0.5:
         corrections = [Correction("Ann", points, "bonus")]
         sheet = sheet_of([{"mp2": 9}], {title: []}, platform, "10.00", corrections=corrections)
         [table] = platform_tables(sheet)
         assert not table.problem
-        assert any(remark.startswith("Warning") for remark in table.remarks) == (points > most)
+        assert any(said in remark for remark in table.remarks) == (points > most)
+        assert bool(cells(sheet, table.form)) == (points == most or platform == "Canvas")
 
 
 @pytest.mark.parametrize("row", ["67.5,late", '"67,5",late', "67,5,late", "67.4999999,late"])
@@ -194,12 +196,12 @@ def test_a_grade_in_doubt_is_left_out_unless_staff_correct_it():
 
 
 @pytest.mark.parametrize("order", [1, -1])
-def test_of_two_marks_for_one_id_the_better_counts(order):
-    marks = [
-        PersonMark("Ann", "1", "Canvas", {"mp2": 9}),
-        PersonMark("Ann", "1", "Canvas", {"mp2": 70}),
+def test_one_id_has_one_row_also_under_two_names(order):
+    graded = [
+        (Student(name, "1", "Canvas"), GradedLogSet(name, "mp2", Section(total, 90, ())))
+        for name, total in [("Ann Lee", 9), ("Ann Young", 70)][::order]
     ]
-    assert cells(MarkSheet(marks[::order], {"mp2": 90})) == {"Ann": {"MP2": "70"}}
+    assert [*cells(MarkSheet.of_logs(graded, None)).values()] == [{"MP2": "70"}]
 
 
 @pytest.mark.parametrize("order", [1, -1])
@@ -231,7 +233,6 @@ def test_corrections_replace_excuse_drop_and_add():
 @pytest.mark.parametrize(("points", "correction"), [
     ([{"mp2": 9}], Correction("Zed", 5, "nobody")),
     ([{"mp2": 9}], Correction("Ann", 5, "another assignment", "mp1")),
-    ([BOTH], Correction("Ann", 5, "either assignment")),
 ])  # fmt: skip
 def test_a_correction_that_cannot_be_applied_is_a_problem(points, correction):
     sheet = sheet_of(points, corrections=[correction])

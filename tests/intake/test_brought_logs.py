@@ -44,7 +44,11 @@ def graded(folder: Path, files: Files, conf: str | None = None) -> list[GradedLo
     on_disk = find_log_sets(folder if len(files) > 1 else folder.joinpath(*files), scenario)
     uploaded = uploaded_log_sets(paths, scenario)
     for one, other in zip(on_disk, uploaded, strict=True):
-        assert (one.logs, one.wanted, one.notes) == (other.logs, other.wanted, other.notes)
+        assert (one.logs, [*one.evidence], one.notes) == (
+            other.logs,
+            [*other.evidence],
+            other.notes,
+        )
     return [*map(grade_log_set, uploaded)]
 
 

@@ -3,52 +3,38 @@
 import errno
 import os
 import sys
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, TextIO
 
 import click
 
-from ringscope.cli.group import (
-    FAILED,
-    PASSED,
-    BadInput,
-    edition_option,
-    jobs_option,
-    main,
-)
+from ringscope.cli.group import BadInput, edition_option, jobs_option, main
+from ringscope.cli.option_types import NOT_EMPTY, NotEmptyPath
 from ringscope.cli.parallel import open_executor, progress
 from ringscope.cli.scenarios import load
-from ringscope.cli.staff_options import print_account, staff_choices, staff_options
+from ringscope.cli.staff_options import finish_grading, print_account, staff_choices, staff_options
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
-from ringscope.course.official import TESTS, Assignment
+from ringscope.course.official import TESTS
 from ringscope.output import check_output
 from ringscope.parallel.map import map_parallel
 from ringscope.parallel.start import usable_cores
-from ringscope.phrasing import escape_unprintable
 from ringscope.system.files import move_over
 
 if TYPE_CHECKING:
-    from ringscope.grader import (
-        GradedLogSet,
-        LogSet,
-        Rubric,
-    )
-    from ringscope.scenario import Scenario
+    from ringscope.grader import GradedLogSet, LogSet, MarkSheet, Rubric
 
     Writer = Callable[[Iterable[GradedLogSet], TextIO], None]
+    Save = Callable[[Iterable[GradedLogSet], Writer], None]
 
-BAD_INPUT = BadInput.exit_code
 #: From this number of log sets, or bytes of logs, on, more processes are worth starting.
 WORTH_PROCESSES = 40
 WORTH_PROCESSES_BYTES = 50_000_000
 
 
 @main.command("grade-log")
-@click.argument(
-    "paths", metavar="PATH...", nargs=-1, required=True, type=click.Path(path_type=Path)
-)
+@click.argument("paths", metavar="PATH...", nargs=-1, required=True, type=NotEmptyPath())
 @click.option(
     "--rubric",
     type=click.Choice(["official", "strict", "both"]),
@@ -78,7 +64,9 @@ WORTH_PROCESSES_BYTES = 50_000_000
     help="Output format.",
 )
 @click.option("--out", type=click.Path(path_type=Path), help="Output file, or folder.")
-@click.option("--conf", metavar="NAME|FILE", help="Scenario of logs that do not tell it.")
+@click.option(
+    "--conf", metavar="NAME|FILE", type=NOT_EMPTY, help="Scenario of logs that do not tell it."
+)
 @click.option(
     "--kind",
     type=click.Choice(["mp1", "mp2", "both", "auto"]),
@@ -108,122 +96,76 @@ def grade_log(
     PATH is a log, or a folder or archive with logs, such as the download of a class.  The name or
     the content of a log tells its scenario.
     """
-    from ringscope.grader import IntakeError, grade_log_set, scenario_assignment
+    from ringscope import grader
 
     scenario = load([conf])[0] if conf is not None else None
     try:
         if scenario is not None:
-            scenario_assignment(scenario)
+            grader.scenario_assignment(scenario)
+        found = grader.find_log_class(paths, scenario, roster, corrections)
         kinds = [one for one in TESTS if kind in (one, "both")]
-        class_ = _Class(paths, scenario, roster, corrections, kinds, columns)
-        found = class_.sets
-        write = _destination(form, class_.writer(form), out, len({one.path for one in found}))
-    except IntakeError as error:
+        choices = staff_choices(kinds, columns, found.roster, corrections)
+        students = [log_set.student for log_set in found.sets]
+        if form in grader.IMPORTERS:
+            people = (who for student in students for who in student.people)
+            grader.check_importable(people, form, found.roster)
+        save = _destination(form, out, len({log_set.path for log_set in found.sets}) > 1)
+        graded = _grade_all(found.sets, rubric, edition, jobs)
+        maxima = grader.compute_maxima(edition, is_strict=rubric == "strict")
+        owned = zip(students, graded, strict=True)
+        sheet = grader.MarkSheet.of_logs(owned, found.roster, choices, found.inventory, maxima)
+        sets = sheet.list_final_sets(graded)
+        if len({shown.path for shown in sets}) > 1:  # corrections may have added students
+            save = _destination(form, out, may_be_many=True)
+        problems = _report(sheet, sets, form, save)
+    except grader.IntakeError as error:
         raise BadInput(str(error)) from None
-    tally = _Tally()
-    if any(one.problem is None for one in found):
-        with progress("grading", len(found), shown=len(found) > 1) as advance:
-            work = partial(grade_log_set, rubric=rubric, edition=edition)
-            processes, batch = shares(found, jobs or usable_cores())
-            with open_executor(processes) as executor:
-                grades = tally.seen(map_parallel(work, found, executor, batch), advance)
-                try:
-                    write(class_.corrected(grades, form))
-                except IntakeError as error:
-                    raise BadInput(str(error)) from None
-    else:
-        list(tally.seen(map(grade_log_set, found), lambda: None))
-    tally.problems = [one for one in tally.problems if one[0] not in class_.decided]
-    for path, problem in tally.problems:
-        click.echo(f"Error: {escape_unprintable(path)}: {escape_unprintable(problem)}", err=True)
-    print_account(class_.remarks, class_.problems)
-    context.exit(BAD_INPUT if class_.problems else tally.exit_code)
+    if found.inventory is None and not choices.corrections:  # advice for staff would not help
+        problems = [f"{shown.path}: {shown.problem}" for shown in sets if shown.problem]
+    finish_grading(context, sets, problems)
 
 
-class _Class:
-    """The log sets at all paths, whose they are, and what staff have to know; see `Inventory`.
+def _grade_all(
+    sets: "Sequence[LogSet]", rubric: "Rubric", edition: EditionName, jobs: int | None
+) -> "list[GradedLogSet]":
+    from ringscope.grader import grade_log_set
 
-    decided: the paths of the sets that staff have corrected.
-    """
-
-    def __init__(
-        self,
-        paths: Sequence[Path],
-        scenario: "Scenario | None",
-        roster: Path | None,
-        corrections: Path | None,
-        kinds: Sequence[Assignment],
-        columns: Sequence[str],
-    ) -> None:
-        from ringscope.grader import LogClass, MarkSheet, find_log_class
-        from ringscope.intake import read_roster
-
-        whole = LogClass.of([find_log_class(one, scenario, roster, corrections) for one in paths])
-        enrolled = read_roster(roster) if roster else None
-        self.sets, (self._inventory, self._students) = whole.sets, whole.call_roll(enrolled)
-        choices = staff_choices(kinds, columns, enrolled, corrections)
-        self._sheet = MarkSheet((), {}, enrolled, choices)
-        self.remarks = self._inventory.remarks if self._inventory.is_notable else []
-        self.problems = self._inventory.problems
-        self.decided: set[str] = set()
-
-    def writer(self, form: str) -> "Writer":
-        """Return the function that writes a format; raises `IntakeError`."""
-        from ringscope.cli.formats import FORMATS
-        from ringscope.grader import IMPORTERS, check_importable, write_platform_table
-
-        if form not in IMPORTERS:
-            return FORMATS[form]
-        people = (who for one in self._students for who in one.people)
-        check_importable(people, form, self._sheet.roster)
-        return lambda _, out: write_platform_table(self._sheet, form, out)
-
-    def corrected(self, grades: "Iterable[GradedLogSet]", form: str) -> "Iterable[GradedLogSet]":
-        """Return the grades with the corrections; raises `IntakeError` if `form` could do harm."""
-        from ringscope.grader import IMPORTERS, IntakeError, MarkSheet, platform_tables
-
-        roster, choices = self._sheet.roster, self._sheet.choices
-        if form not in IMPORTERS and not choices.corrections:
-            return grades  # each can be written as soon as it is known
-        graded = [*grades]
-        owned = zip(self._students, graded, strict=True)
-        sheet = self._sheet = MarkSheet.of_logs(owned, roster, choices, self._inventory)
-        self.decided = {one.path for one in graded if sheet.correction_of(one.path, one.kind)}
-        self.remarks += sheet.remarks
-        self.problems = sheet.problems
-        for table in platform_tables(sheet):
-            if table.form == form and table.problem:
-                raise IntakeError(table.problem)
-            self.remarks += table.account if table.form == form else ()
-        print_account(self.remarks, [])  # what an import will do, before there is a table for it
-        self.remarks = []
-        return map(sheet.corrected, graded)
-
-
-class _Tally:
-    """Counts what decides the exit code, while grades go by."""
-
-    def __init__(self) -> None:
-        self.problems: list[tuple[str, str]] = []
-        self._lost = 0
-
-    def seen(
-        self, grades: "Iterable[GradedLogSet]", advance: Callable[[], object]
-    ) -> "Iterator[GradedLogSet]":
-        """Pass grades on."""
-        for grade in grades:
+    work, graded = partial(grade_log_set, rubric=rubric, edition=edition), []
+    processes, batch = shares(sets, jobs or usable_cores())
+    with (
+        progress("grading", len(sets), shown=len(sets) > 1) as advance,
+        open_executor(processes) as executor,
+    ):
+        for grade in map_parallel(work, sets, executor, batch):
+            graded.append(grade)
             advance()
-            if grade.problem is not None:
-                self.problems.append((grade.path, grade.problem))
-            self._lost += not grade.full_marks
-            yield grade
+    return graded
 
-    @property
-    def exit_code(self) -> int:
-        """Bad input outweighs lost points."""
-        if self.problems:
-            return BAD_INPUT
-        return FAILED if self._lost else PASSED
+
+def _report(
+    sheet: "MarkSheet", sets: "Sequence[GradedLogSet]", form: str, save: "Save"
+) -> list[str]:
+    """Write the final grades, and return what staff have to settle; raises `IntakeError`."""
+    from ringscope.cli.formats import FORMATS
+    from ringscope.grader import IntakeError, platform_tables, write_junit, write_platform_table
+
+    remarks = [*(sheet.inventory.remarks if sheet.inventory.is_notable else ()), *sheet.remarks]
+    problems = sheet.problems
+    for table in platform_tables(sheet):
+        if table.form == form:
+            if table.problem:
+                raise IntakeError(table.problem)
+            remarks, problems = remarks + table.account, problems + table.problems
+    print_account(remarks, [])  # what an import will do, before there is a table for it
+    if form == "gradescope" and sheet.choices.assignments:
+        sets = [shown for shown in sets if shown.kind in (None, *sheet.choices.assignments)]
+    if all(shown.problem for shown in sets):
+        return problems or ["nobody has handed in the assignment that --kind names"]
+    if form == "junit":
+        save(sets, partial(write_junit, problems=problems))
+    else:
+        save(sets, FORMATS.get(form) or (lambda _, out: write_platform_table(sheet, form, out)))
+    return problems
 
 
 def shares(found: "Sequence[LogSet]", jobs: int) -> tuple[int, int]:
@@ -234,25 +176,23 @@ def shares(found: "Sequence[LogSet]", jobs: int) -> tuple[int, int]:
     return min(jobs, len(found)), max(1, min(8, len(found) // (8 * jobs)))
 
 
-def _destination(
-    form: str, write: "Writer", out: Path | None, submissions: int
-) -> "Callable[[Iterable[GradedLogSet]], None]":
-    """Return the function that writes the grades to the chosen output."""
+def _destination(form: str, out: Path | None, may_be_many: bool) -> "Save":
+    """Return the function that writes grades to the chosen output, which is checked first."""
     from ringscope.grader import GRADESCOPE_FILE, write_gradescope_folders
 
     if form == "gradescope":
-        if out is not None and submissions > 1:
-            return lambda grades: write_gradescope_folders(grades, out)
-        if submissions > 1:
+        if out is not None and may_be_many:
+            return lambda grades, _: write_gradescope_folders(grades, out)
+        if may_be_many:
             raise BadInput(
-                f"--format gradescope writes a {GRADESCOPE_FILE} for each of these {submissions} "
-                "submissions; name a folder for them with --out"
+                f"--format gradescope writes a {GRADESCOPE_FILE} for each submission; name a "
+                "folder for them with --out"
             )
         if out is not None and out.suffix != ".json":
             out.mkdir(parents=True, exist_ok=True)
             out /= GRADESCOPE_FILE
     if out is None:
-        return lambda grades: write(grades, sys.stdout)
+        return lambda grades, write: write(grades, sys.stdout)
     file = out
     if file.is_dir():
         raise BadInput(f"--out {file} is a folder; name a file in it")
@@ -262,7 +202,7 @@ def _destination(
     special = file.exists() and not file.is_file()  # such as /dev/stdout
     place = file if special else file.with_name(f"{file.name}.{os.getpid()}.unfinished")
 
-    def write_file(grades: "Iterable[GradedLogSet]") -> None:
+    def write_file(grades: "Iterable[GradedLogSet]", write: "Writer") -> None:
         # To a temporary file first: the output may be one of the logs, or an older report.
         with open(place, "w", encoding="utf-8", newline="\n") as stream:
             write(grades, stream)

@@ -14,16 +14,15 @@ import msgspec
 from click.core import ParameterSource
 
 from ringscope.cli.group import (
-    FAILED,
-    PASSED,
     BadInput,
     edition_option,
     jobs_option,
     main,
 )
+from ringscope.cli.option_types import NOT_EMPTY
 from ringscope.cli.parallel import progress
 from ringscope.cli.program_tables import print_grade, print_summary
-from ringscope.cli.staff_options import print_account, staff_choices, staff_options
+from ringscope.cli.staff_options import finish_grading, print_account, staff_choices, staff_options
 from ringscope.course.editions import NEWEST_EDITION
 from ringscope.output import check_output
 from ringscope.parallel.start import usable_cores
@@ -165,7 +164,12 @@ def _refusing() -> Iterator[None]:
     expose_value=False,
     help="Rubric.",
 )
-@click.option("--student", metavar="NAME", help="Take all of DIR for the work of this student.")
+@click.option(
+    "--student",
+    metavar="NAME",
+    type=NOT_EMPTY,
+    help="Take all of DIR for the work of this student.",
+)
 @click.option(
     "--logs/--no-logs",
     default=None,
@@ -256,10 +260,7 @@ def grade_program(
             file = stack.enter_context(_opened(out, form))
             jobs = jobs or usable_cores()
             graded = _grade(found, options, choices, logs, jobs, folder, form, file)
-    print_account([], graded.problems)
-    if graded.problems:
-        context.exit(BadInput.exit_code)
-    context.exit(PASSED if all(grade.passed for grade in graded.grades) else FAILED)
+    finish_grading(context, graded.sets, graded.problems)
 
 
 def _check_kept_logs(submissions: "Sequence[Submission]", options: "BatchOptions") -> None:
@@ -297,7 +298,10 @@ def _grade(
             "as root with these in a folder of mode 700.",
             err=True,
         )
-    grades, is_streamed = [], form == "json" and not choices.corrections
+    # A line of JSON is final at once, unless a correction or a second submission may change it.
+    people = [who.key for submission in submissions for who in submission.student.people]
+    is_streamed = form == "json" and not choices.corrections and len({*people}) == len(people)
+    grades = []
     with (
         progress("grading", len(submissions)) as advance,
         closing(batch.grades()) as coming,  # in any case, so that no program outlives this command
@@ -320,8 +324,7 @@ def _grade(
         kept = f"; {len(batch.unchanged)} unchanged kept their runs" if batch.unchanged else ""
         click.echo(f"Grade book: {folder.folder / 'index.html'}{kept}", err=True)
     if form != "text" and not is_streamed:
-        shown = book.of_one(len(choices.assignments) > 1) if form in _OF_ONE else book
-        BOOK_FORMATS[form](shown, file)
+        BOOK_FORMATS[form](book, file)
     return book
 
 

@@ -1,5 +1,6 @@
 """Numbers and choices of all options are read as in a scenario; see `ringscope.intake.values`."""
 
+from pathlib import Path
 from typing import Any
 
 import click
@@ -31,6 +32,14 @@ class _NotEmpty(click.types.StringParamType):
 
 #: A text that selects what is run.  An unset variable of the shell must not select the default.
 NOT_EMPTY = _NotEmpty()
+
+
+class NotEmptyPath(click.Path):
+    """A path that need not exist.  An empty text would be the current folder, and is refused."""
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
+        """Return the path."""
+        return Path(NOT_EMPTY.convert(value, param, ctx))
 
 
 class _Reading(click.ParamType):  # type: ignore[type-arg]

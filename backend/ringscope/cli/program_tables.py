@@ -37,7 +37,7 @@ def print_summary(book: "GradeBook", file: TextIO) -> None:
     """Print the class, which run counts, and how programs were isolated."""
     console = _console(file)
     if len(book.grades) > 1:
-        _show_class(console, book.grades)
+        _show_class(console, book.lines)
     for pair in book.similar[:_PAIRS]:
         console.print(escape(f"Similar ({pair.share:.0%}): {pair.first} and {pair.second}"))
     if more := book.similar[_PAIRS:]:
@@ -74,6 +74,8 @@ def print_grade(grade: "ProgramGrade", file: TextIO, in_detail: bool) -> None:
 
 
 def _verdict(grade: "ProgramGrade") -> str:
+    if grade.doubt:
+        return f"[yellow]in doubt[/yellow]: {escape(grade.doubt)}"
     if not grade.built:
         return f"[red]not graded[/red]: {escape(grade.reason)}"
     colour = COLOURS[grade.verdict]
@@ -110,15 +112,16 @@ def _show_class(console: Console, grades: "Sequence[ProgramGrade]") -> None:
         checks = [c for one in grade.scenarios for c in one.checks if c.verdict != "pass"]
         shown = ", ".join(f"{c.id} ({c.passed}/{c.runs})" for c in checks)
         colour = COLOURS[grade.verdict]
-        verdict = grade.verdict if grade.built else "not built"
+        verdict: str = grade.verdict if grade.built else "not built"
+        verdict = "in doubt" if grade.doubt else "replaced" if grade.is_superseded else verdict
         row = (
             f"[{colour}]{verdict}[/{colour}]",
-            _points(grade),
-            shown or grade.error or grade.reason,
+            "-" if grade.doubt else _points(grade),
+            grade.doubt or shown or grade.error or grade.reason,
         )
         table.add_row(escape(grade.name), *row[:2], escape(row[2]))
     console.print(table)
-    counts = Counter(grade.points for grade in grades)
+    counts = Counter(grade.points for grade in grades if not (grade.doubt or grade.is_superseded))
     spread = ", ".join(f"{points:g} ({n}×)" for points, n in sorted(counts.items(), reverse=True))
     built = sum(grade.built for grade in grades)
     counted = grades[0].counted.capitalize()

@@ -6,18 +6,20 @@ from typing import TYPE_CHECKING
 
 import click
 
-from ringscope.cli.group import roster_option
+from ringscope.cli.group import FAILED, PASSED, BadInput, roster_option
+from ringscope.cli.option_types import NOT_EMPTY
 from ringscope.phrasing import escape_unprintable
 
 if TYPE_CHECKING:
     from ringscope.course.official import Assignment
-    from ringscope.grader import StaffChoices
+    from ringscope.grader import GradedLogSet, StaffChoices
     from ringscope.intake import Roster
 
 _COLUMN = click.option(
     "--column",
     "columns",
     metavar="[KIND=]TITLE",
+    type=NOT_EMPTY,
     multiple=True,
     help="Canvas's column for the points: its title or id in the roster, or `new`.",
 )
@@ -52,3 +54,13 @@ def print_account(remarks: Iterable[str], problems: Iterable[str]) -> None:
     """Tell staff what became of the files and people of a class."""
     for line in (*remarks, *(f"Error: {problem}" for problem in problems)):
         click.echo(escape_unprintable(line), err=True)
+
+
+def finish_grading(
+    context: click.Context, sets: "Iterable[GradedLogSet]", problems: Sequence[str]
+) -> None:
+    """Print the problems, and exit by the final grades; a problem outweighs lost points."""
+    print_account([], problems)
+    if problems:
+        context.exit(BadInput.exit_code)
+    context.exit(FAILED if any(graded.has_failed for graded in sets) else PASSED)

@@ -2,7 +2,7 @@
 
 `cli` and `server` import only from this module, and no other package imports the grader.
 Logs: `find_log_class` or `uploaded_log_class`, then `grade_log_set`, or `logged_run` and `Replay`.
-Programs: `find_class`, then `Batch`, then `GradeBook`.
+Programs: `find_class`, then `Batch`, then `GradeBook`.  Final grades of both: `MarkSheet`.
 A student's own code, played live: `standing_of`.
 """
 
@@ -35,6 +35,7 @@ if TYPE_CHECKING:
     )
     from ringscope.grader.logs.logged_run import LoggedRun, logged_run
     from ringscope.grader.logs.replay import Replay
+    from ringscope.grader.maximum import compute_maxima
     from ringscope.grader.programs.batch import Batch, BatchOptions, log_path
     from ringscope.grader.programs.janitor import Janitor
     from ringscope.grader.programs.mishaps import GraderError
@@ -74,7 +75,7 @@ if TYPE_CHECKING:
     )
     from ringscope.grader.reports.grade_book import BOOK_FORMATS, GradeBook
     from ringscope.grader.reports.logs_in_book import counting_logs
-    from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
+    from ringscope.grader.reports.mark_sheet import CountedWork, MarkSheet, StaffChoices
     from ringscope.grader.reports.platform_tables import (
         IMPORTERS,
         PlatformTable,
@@ -110,6 +111,7 @@ __all__ = [
     "CheckRate",
     "Correction",
     "CountedRun",
+    "CountedWork",
     "FoundClass",
     "GradeBook",
     "GradedLogSet",
@@ -141,6 +143,7 @@ __all__ = [
     "check_importable",
     "class_in",
     "comparison_of",
+    "compute_maxima",
     "counting_logs",
     "find_class",
     "find_log_class",
@@ -187,7 +190,7 @@ CannotGradeError, LogFile = IntakeError, UserFile
 #: Each run of a student's code asks where it stands, and only staff grade a class.
 _MODULES = (
     "standing", "at_once", "causes.summary", "logs.grade", "logs.log_sets", "logs.logged_run",
-    "logs.replay", "inventory", "programs.batch", "programs.janitor", "programs.mishaps",
+    "logs.replay", "maximum", "inventory", "programs.batch", "programs.janitor", "programs.mishaps",
     "programs.own_tests", "programs.program_grade", "programs.sandbox", "programs.submissions",
     "programs.staff_mp1", "programs.visible", "reports.book_folder", "reports.corrections",
     "reports.formats", "reports.grade_book", "reports.logs_in_book", "reports.mark_sheet",

@@ -1,7 +1,7 @@
 """The one way in for the files of users, behind shell, REST, page and library.
 
 Text: `read_file` or `decode`, then `unwrap`.  Folders and archives: `open_tree` or `uploaded_tree`,
-then `by_student`, and `call_roll` with a roster.  Logs: `runs_in`.  Any file: `kind_of`.
+then `by_student`, `Owners`, and `call_roll` with a roster.  Logs: `runs_in`.  Any file: `kind_of`.
 Each step returns notes that say what it assumed, or raises `IntakeError`.
 """
 

@@ -53,32 +53,34 @@ def call_roll(roster: Roster, handed_in: Iterable[Student]) -> RollCall:
 class RosterIndex:
     """The places of the students of a roster, by all that they may be called."""
 
-    def __init__(self, roster: Roster) -> None:
-        self._roster = roster
+    def __init__(self, roster: Roster | None) -> None:
+        self._roster = roster = roster or Roster(())
         self._around = ""
         self._ids: dict[str, set[int]] = defaultdict(set)
+        self._exact: dict[str, set[int]] = defaultdict(set)
         self._aliases: dict[str, set[int]] = defaultdict(set)
-        self._names: dict[str, set[int]] = defaultdict(set)
         self._groups: dict[str, set[int]] = defaultdict(set)
         for place, one in enumerate(roster.students):
+            logins = [alias.partition("@")[0] for alias in one.aliases]
             for table, keys in (
                 (self._ids, [one.id]),
-                (self._aliases, [key for alias in one.aliases for key in _alias_keys(alias)]),
-                (self._names, _name_keys(one.name)),
-                (self._groups, [plain_key(one.group)]),
+                (self._exact, [alias.casefold() for alias in (*one.aliases, *logins)]),
+                (self._aliases, [*_keys(one.name, *one.aliases, *logins), *_name_keys(one.name)]),
+                (self._groups, _keys(one.group)),
             ):
                 for key in filter(None, keys):
                     table[key].add(place)
 
     def learn_assignment(self, folders: Sequence[str]) -> None:
         """Find the words that most folders have around a student, as in `kv-store-ann`."""
-        names = [folder.rpartition("/")[2] for folder in folders]
+        names = [folder.rpartition("/")[2] for folder in sorted(folders)]
         fitting = Counter(
             around
             for name in names
             if not self.called(name)
             for around, rest in _splits(name)
-            if self.called(rest) or plain_key(rest) in self._groups
+            # In `ann_bob`, neither name is that of the assignment.
+            if (self.called(rest) or self.group(rest)) and not self.called(around.strip("-"))
         )
         for around, times in fitting.most_common(1):
             having = sum(around in dict(_splits(name)) for name in names)
@@ -90,16 +92,15 @@ class RosterIndex:
         name = who.name.rpartition("/")[2]
         shorter = re.sub(r"(?i)^mp[12][-_ ]|[-_ ]mp[12]$", "", name)
         names = name, dict(_splits(name)).get(self._around, shorter)
-        for key in map(plain_key, names):
-            if group := self._groups.get(key):
-                return sorted(group)
+        if group := self.group(names[0]) or self.group(names[1]):
+            return group
         if who.platform and who.platform == self._roster.platform:
             # Moodle writes the number of a group just as that of a participant.
             found = self._ids.get(who.id, set())
             return [place for place in found if who.platform != "Moodle" or self._is(place, name)]
         # The numbers of these platforms are in no other table.
         has_id = who.platform not in ("Moodle", "Brightspace")
-        by_id = [*self._aliases.get(who.id.casefold(), ())] if has_id else []
+        by_id = [*self._exact.get(who.id.casefold(), ())] if has_id else []
         fitting = by_id or self.called(names[0]) or self.called(names[1])
         if not fitting and who.platform == "Brightspace":  # some schools add the user's name
             fitting = [*{place for part in name.split(" - ") for place in self.called(part)}]
@@ -107,9 +108,11 @@ class RosterIndex:
 
     def called(self, name: str) -> list[int]:
         """Return all who have this name, id or address."""
-        key = plain_key(name)
-        found = self._aliases.get(name.casefold()) or self._aliases.get(key) or self._names.get(key)
-        return sorted(found or ())
+        return sorted(self._exact.get(name.casefold()) or self._aliases.get(_key(name)) or ())
+
+    def group(self, name: str) -> list[int]:
+        """Return the members of the group that has this name."""
+        return sorted(self._groups.get(_key(name), ()))
 
     def _is(self, place: int, name: str) -> bool:
         own, word = self._roster.students[place].name, plain_key(self._roster.words.participant)
@@ -130,8 +133,17 @@ def _splits(name: str) -> Iterator[tuple[str, str]]:
         yield f"-{after}", before
 
 
-def _alias_keys(alias: str) -> tuple[str, ...]:
-    return alias.casefold(), plain_key(alias), plain_key(alias.partition("@")[0])
+def _key(name: str) -> str:
+    """Return a name without case, accents and signs, but with a short number at its end apart.
+
+    Systems number the copies of a folder in this way, so `ab (2)` must not be the login `ab2`.
+    """
+    found = re.fullmatch(r"(.*?)[\W_]+(\d\d?)\W*", name)
+    return f"{plain_key(found[1])} {found[2]}" if found else plain_key(name)
+
+
+def _keys(*names: str) -> list[str]:
+    return [key for name in names for key in (_key(name), plain_key(name))]
 
 
 def _name_keys(name: str) -> Iterator[str]:

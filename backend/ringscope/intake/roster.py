@@ -22,7 +22,7 @@ _HEADINGS = {
     "role": "role",
     "grade": "grade bewertung",
     "modified": "lastmodifiedgrade zuletztgeandertbewertung",
-    "maximum": "maximumgrade bestwertung",
+    "maximum": "maximumgrade bestwertung scale skala",
 }
 #: The columns whose values may be the name of a student's folder.
 _IDS = {
@@ -41,6 +41,10 @@ _ASSIGNMENT = re.compile(r"\(\d+\)$")
 _PARTICIPANT, _FULL_MARKS = re.compile(r"([^\W\d][^\d@]*)\d+"), re.compile(r"\d+[.,]\d\d+")
 #: `Ann Lee <ann@example.edu>`, as programs for mail list people.
 _ADDRESSEE = re.compile(r"[<(\[](?:mailto:)?([^\s<>()\[\]@]+@[^\s<>()\[\]@]+)[>)\]]")
+#: The answer in Moodle's column "Grade can be changed" for a locked grade, in common languages.
+_NO = re.compile(
+    r"(?i)no|nein|non|não|nee|nej|nei|nie|ne|nem|nu|ei|hayır|нет|ні|否|いいえ|아니[오요]"
+)
 _TITLE = re.compile(
     r"(?i)^#|:$|\b(roster|students|participants|class list|export(ed)?|cs ?425|mp ?[12]"
     r"|(fall|spring|summer|winter) 20\d\d)\b"
@@ -53,6 +57,7 @@ class Enrolled(msgspec.Struct, frozen=True):
     aliases: other ids, such as a login.
     modified: when Moodle's grade last changed, in its words.
     grades: those that the platform has, by the heading of their column; "": none yet.
+    is_locked: Moodle does not let the grade be changed.
     """
 
     name: str
@@ -62,6 +67,7 @@ class Enrolled(msgspec.Struct, frozen=True):
     section: str = ""
     modified: str = ""
     grades: Mapping[str, str] = {}
+    is_locked: bool = False
 
 
 class MoodleWords(msgspec.Struct, frozen=True):
@@ -79,6 +85,7 @@ class Roster(msgspec.Struct, frozen=True):
 
     platform: whose ids they have: Canvas, Moodle, or "".
     maxima: the platform's full marks, by the heading of each column of grades; "": not known.
+    If Moodle grades by a scale, these are the words of the scale, a line each.
     """
 
     students: Sequence[Enrolled]
@@ -117,6 +124,9 @@ def _parse(text: str) -> Roster:
     graded = [n for n, title in enumerate(titles) if is_canvas and _ASSIGNMENT.search(title)]
     if platform == "Moodle" and places["grade"] is not None:
         graded = [places["grade"]]
+    # Whether a grade can be changed follows the maximum, or the state of the marking after that.
+    after = places["maximum"] if platform == "Moodle" else None
+    locks = slice(0) if after is None else slice(after + 1, after + 3)
     students, maxima, words = [], {titles[place]: "" for place in graded}, MoodleWords()
     for row in rows:
         cell = {what: "" if place is None else row[place] for what, place in places.items()}
@@ -134,8 +144,9 @@ def _parse(text: str) -> Roster:
                     continue
                 words = _words(titles, places, participant[1] if participant else words.participant)
                 known_as, maxima = re.sub(r"\D", "", known_as), {words.grade: cell["maximum"]}
-            group, section, modified = cell["group"], cell["section"], cell["modified"]
-            students.append(Enrolled(name, known_as, aliases, group, section, modified, grades))
+            details = cell["group"], cell["section"], cell["modified"], grades
+            is_locked = any(map(_NO.fullmatch, row[locks]))
+            students.append(Enrolled(name, known_as, aliases, *details, is_locked))
     return Roster(students, platform, maxima, words)
 
 
@@ -152,7 +163,8 @@ def _places_of_worksheet(titles: Sequence[str], rows: Sequence[Sequence[str]]) -
     for place in reversed(range(2, bracketed[-1])):
         full, *others = {row[place] for row in own}
         is_timed = plain_key(titles[place - 1])[:4] in plain_key(titles[bracketed[-1]])
-        if not others and (_FULL_MARKS.fullmatch(full) or (full.isdigit() and is_timed)):
+        is_maximum = _FULL_MARKS.fullmatch(full) or ((full.isdigit() or "\n" in full) and is_timed)
+        if not others and is_maximum:
             found = {"id": 0, "name": 1, "maximum": place, "modified": bracketed[-1]}
             return found | {"grade": place - 1}
     return {}

@@ -2,13 +2,45 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 from posixpath import basename
 
 from ringscope.intake.downloads import Download, Entry, download_in, is_paper
-from ringscope.intake.trees import FileTree, parent_of, upwards
+from ringscope.intake.files import DiskFile
+from ringscope.intake.trees import FileTree, open_tree, parent_of, upwards
 
 #: A download lies within at most this many folders.
 _MAX_DEPTH = 8
+
+
+def group_inputs(paths: Sequence[Path], tables: Sequence[Path]) -> dict[Path, list[str]]:
+    """Return the inputs of a command, each with the entries to read if it is only a part.
+
+    A shell turns `download/*` into the platform's files, whose names only make sense together.
+    Those become one input again. The staff's `tables` are no input.
+    """
+    siblings: dict[Path, list[Path]] = defaultdict(list)
+    for path in dict.fromkeys(paths):
+        if path.resolve() not in map(Path.resolve, tables):
+            siblings[path.parent].append(path)
+    inputs: dict[Path, list[str]] = {}
+    for parent, entries in siblings.items():
+        files = {path.name: DiskFile(path) for path in entries if path.is_file()}
+        names = [path.name for path in entries if path.exists()]
+        listing = FileTree({**files}, {*names} - files.keys())
+        is_listed = len(paths) > 1 and len(entries) == len(names)
+        is_download = is_listed and download_in(listing, "", sorted(names))
+        inputs |= {parent: names} if is_download else {path: [] for path in entries}
+    return inputs
+
+
+def open_input(path: Path, only: Sequence[str], tables: Sequence[Path]) -> FileTree:
+    """Return the tree of an input of `group_inputs`, without the staff's `tables` in it."""
+    tree = open_tree(path, only=only)
+    for table in map(Path.resolve, tables):
+        if table.is_relative_to(path.resolve()):
+            tree.discard(table.relative_to(path.resolve()).as_posix())
+    return tree
 
 
 def by_student(tree: FileTree) -> FileTree:
@@ -97,5 +129,5 @@ def _moves(download: Download, tree: FileTree, grouped: FileTree) -> dict[str, s
             name = entry.name if entry.name and times[entry.name] == 1 else basename(path)
             moves[path] = folder if path == folder else f"{folder}/{name}"
         is_late = any(entry.student.is_late for entry in counted.values())
-        grouped.students[folder] = first.student._replace(is_late=is_late)
+        grouped.students[folder] = first.student._replace(is_late=is_late, attempt=last)
     return moves

@@ -2,7 +2,7 @@
 
 import os
 import shutil
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
@@ -32,11 +32,17 @@ class Member(NamedTuple):
     id: str
     platform: str
 
+    @property
+    def key(self) -> tuple[str, str]:
+        """What identifies the person. A name may change between two downloads; an id does not."""
+        return self.platform if self.platform and self.id else self.name, self.id
+
 
 class Student(NamedTuple):
     """Who made a submission, as a learning platform says; `id` is the platform's.
 
     members: those of a group, or the student as a roster has it.
+    attempt: when it was handed in, as a text that sorts by time; "" if the platform does not say.
     """
 
     name: str
@@ -44,6 +50,12 @@ class Student(NamedTuple):
     platform: str
     is_late: bool = False
     members: tuple[Member, ...] = ()
+    attempt: str = ""
+
+    @property
+    def key(self) -> tuple[tuple[str, str], ...]:
+        """What identifies all who get the grade."""
+        return tuple(person.key for person in self.people)
 
     @property
     def people(self) -> tuple[Member, ...]:
@@ -110,14 +122,15 @@ def upwards(path: str) -> Iterator[str]:
     yield ""
 
 
-def open_tree(path: Path, limits: ZipLimits | None = None) -> FileTree:
+def open_tree(path: Path, limits: ZipLimits | None = None, only: Collection[str] = ()) -> FileTree:
     """Return what is in a folder or archive, or else the one file; raises `IntakeError`, `OSError`.
 
     limits: for each archive on the disk.
+    only: the entries of a folder that are read; none: all.
     """
     tree, limits = FileTree(), limits or ZipLimits()
     if path.is_dir():
-        _add_folder(tree, path)
+        _add_folder(tree, path, only)
         for name, file in _archives(tree.files):
             _open_within(tree, name, Allowance(limits, file.size), 1, keep_ending=True)
     elif not path.exists():
@@ -164,8 +177,10 @@ def uploaded_tree(files: Mapping[str, Path], limits: ZipLimits | None = None) ->
     return tree
 
 
-def _add_folder(tree: FileTree, root: Path) -> None:
+def _add_folder(tree: FileTree, root: Path, only: Collection[str]) -> None:
     for folder, subfolders, names in os.walk(root):
+        if only and Path(folder) == root:
+            subfolders[:], names = {*subfolders}.intersection(only), [*{*names}.intersection(only)]
         subfolders[:] = sorted(name for name in subfolders if not is_hidden(name))
         here = Path(folder).relative_to(root)
         tree.folders.update((here / name).as_posix() for name in subfolders)

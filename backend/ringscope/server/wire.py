@@ -18,7 +18,7 @@ from typing import Literal
 import msgspec
 
 from ringscope.course.official import Assignment
-from ringscope.course.report import Report, Section
+from ringscope.course.report import Check, Report, Section
 from ringscope.course.verdict import GradingVerdict
 from ringscope.faults.palette import ConfWord
 from ringscope.grader import GradeBook, MarkSheet, PlatformTable, ToMend
@@ -216,8 +216,10 @@ class LogSetGrade(msgspec.Struct, frozen=True):
     could not be graded; then `kind` may be null. `notes`: what else is worth knowing.
     `page`: id of a grading with only this student's grades. `missing`: scenarios without a log.
     `to_mend`: the distinct causes of lost points, by rubric.
-    `uncorrected`: the grade as it was, if staff have corrected it; the first note says why.
+    `uncorrected`: the grade as it was, if the final grade differs; the first note says why.
     `needs_scenario`: the error is that the log does not tell its scenario.
+    `maximum`: the full marks, if it has other tests than the assignment; else 0.
+    `verdict`: what decides about passing beside the checks, such as a correction.
     """
 
     path: str
@@ -232,6 +234,8 @@ class LogSetGrade(msgspec.Struct, frozen=True):
     to_mend: dict[str, Sequence[ToMend]] = {}
     uncorrected: "LogSetGrade | None" = None
     needs_scenario: bool = False
+    maximum: int = 0
+    verdict: Check | None = None
 
 
 class LogGrading(msgspec.Struct, frozen=True):

@@ -126,9 +126,13 @@
               </td>
             {/each}
             <td class="lost">
-              {#if submission.error}<span class="bad small wrap">{submission.error}</span>{:else}{@render lost(
-                  submission,
-                )}{/if}
+              {#if submission.error}<span class="bad small wrap">
+                  {submission.error}
+                </span>{:else if !sections.some(({ kind, rubric }) => sectionOf(submission, kind, rubric))}<span
+                  class="quiet small wrap"
+                >
+                  {submission.sets[0]?.notes[0]}
+                </span>{:else}{@render lost(submission)}{/if}
             </td>
           </tr>
         {:else}

@@ -39,6 +39,7 @@
   const causes = $derived(sets.flatMap((set) => set.to_mend?.[shown] ?? []));
   const notes = $derived(submission.sets.flatMap((set) => (rules && set.error ? [] : set.notes)));
   const compiler = $derived(submission.sets.flatMap((set) => (rules && set.error ? set.notes : [])));
+  const isCorrected = $derived(submission.sets.some((set) => set.verdict?.id === "correction"));
   const logs = $derived(submission.sets.flatMap((set) => set.logs));
   const only = $derived(!rules && all.length === 1 && logs.length === 1 ? logs[0]! : null);
   /** A log that can be graded as another scenario. */
@@ -58,7 +59,13 @@
   <span class="rubric">
     <strong>{RUBRICS[name].title}</strong>
     <span class="points"><strong>{points.total}</strong> <span class="quiet">/ {points.max}</span></span>
-    <span class="small quiet">{lost ? `${plural(lost, "check")} lost points` : "no points lost"}</span>
+    <span class="small quiet">
+      {isCorrected && name === graded[0]
+        ? "corrected by staff"
+        : lost
+          ? `${plural(lost, "check")} lost points`
+          : "no points lost"}
+    </span>
   </span>
 {/snippet}
 
@@ -143,7 +150,7 @@
       <p class="quiet">{RUBRICS[shown].words}</p>
       {#if graded.length > 1 && pointsOf(submission, "strict")!.total > pointsOf(submission, "official")!.total}<StrictCanGiveMore
         />{/if}
-      {#if !lostChecks(submission, shown).length}
+      {#if !lostChecks(submission, shown).length && sets.every((set) => set[shown]!.total >= set[shown]!.max)}
         <p class="good"><strong>Full marks.</strong> No points were lost in the {shown} rubric.</p>
       {/if}
       {#if causes.length}

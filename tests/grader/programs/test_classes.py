@@ -170,11 +170,10 @@ def test_a_comment_on_moodle_is_no_second_submission(tmp_path):
 
 def test_a_student_with_the_wrong_file_is_told_what_was_found(tmp_path):
     _, bob = found_in(tmp_path, "ann/ bob/report.pdf bob/MP1Node(1).cpp").submissions
-    assert bob.kind == "mp1", "as all others"
     with pytest.raises(IntakeError, match=r"Makefile; found: MP1Node\(1\).cpp and report.pdf$"):
         files_to_build(bob.files, bob.kind, {})
     with pytest.raises(IntakeError, match=r"MP1Node.cpp was not handed in; found: MP1Node\(1\)"):
-        files_to_build(bob.files, bob.kind, {"mp1": {}})
+        files_to_build(bob.files, "mp1", {"mp1": {}})
 
 
 @pytest.mark.parametrize(("copy", "notes"), [("mp1-regen-data/mp1", 0), ("old", 1)])

@@ -70,14 +70,14 @@ def test_a_store_gets_the_staffs_mp1_if_it_has_none_or_earns_more(mp1, mp2, poin
 @pytest.mark.slow
 def test_the_staffs_mp1_lowers_no_grade_and_is_not_quoted():
     write("class/ann", MP1Node_cpp=HALF, MP2Node_cpp=WORKS)
-    for worse in "// create", BROKEN:
-        write("staff", MP1Node_cpp=worse)
-        grade = graded("--staff-mp1", "staff")
-        assert (grade.points, grade.staff_mp1, bool(grade.doubt)) == (50, False, worse == BROKEN)
-    Path("class/ann/MP1Node.cpp").unlink()
+    write("staff", MP1Node_cpp="// create")
     grade = graded("--staff-mp1", "staff")
-    assert "the staff's MP1 must build" in grade.doubt
-    assert "quoted" not in repr(grade)
+    assert (grade.points, grade.staff_mp1, grade.doubt) == (50, False, "")
+    write("staff", MP1Node_cpp=BROKEN)
+    refused = invoke("grade-program", "class/ann", "--staff-mp1", "staff")
+    assert (refused.exit_code, refused.stdout) == (2, "")
+    assert "--staff-mp1 does not build with the skeleton" in refused.stderr
+    assert "quoted" not in refused.stderr
 
 
 @pytest.mark.slow

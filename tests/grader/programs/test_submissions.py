@@ -54,7 +54,9 @@ def test_each_program_has_its_student(tmp_path: Path, programs: str, students: s
 def test_namesakes_with_the_same_assignment_stay_apart(tmp_path: Path) -> None:
     folders = [tmp_path / section / "ann" for section in "ab"]
     put(*(folder / "Makefile" for folder in folders))
-    assert [one.student.name for one in find_submissions(folders, None)] == ["ann", "ann-2"]
+    assert [one.student.name for one in find_submissions(folders, None)] == [
+        *map(Path.as_posix, folders)
+    ]
 
 
 def test_one_folder_serves_both_assignments_of_a_skeleton(tmp_path: Path) -> None:

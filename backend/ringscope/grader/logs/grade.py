@@ -1,12 +1,13 @@
 """Grades log sets by the official rubric, the strict one, or both, and summarizes a class."""
 
 import os
-from collections.abc import Iterable, Iterator, Sequence
-from functools import cache
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import cache, partial
 from statistics import mean, median
 from typing import Literal, NamedTuple
 
 import msgspec
+from msgspec.structs import replace
 
 from ringscope.course.editions import EDITION_OF_LOGS, EDITIONS, EditionName
 from ringscope.course.official import Assignment, evaluate_rules
@@ -16,9 +17,11 @@ from ringscope.grader.causes import defects
 from ringscope.grader.causes.explain import explain_section
 from ringscope.grader.causes.summary import ToMend, what_to_mend
 from ringscope.grader.logs.course_log import CourseLog
-from ringscope.grader.logs.log_sets import LogSet, open_log
+from ringscope.grader.logs.evidence import LogSet
+from ringscope.grader.logs.log_scenarios import ASSIGNMENT_OF
+from ringscope.grader.logs.log_sets import open_log
 from ringscope.grader.strict import grade_strict
-from ringscope.intake import IntakeError, RestoredLog
+from ringscope.intake import IntakeError, RestoredLog, UserFile
 from ringscope.phrasing import capitalize, escape_undecoded
 from ringscope.scenario import Scenario, load_scenario, shipped
 from ringscope.system.signals import TimeLimitError, time_limit
@@ -42,6 +45,9 @@ class GradedLogSet(msgspec.Struct, frozen=True):
     missing: scenarios without a log.
     notes: peculiarities of the logs, and what the grade assumes.
     problem: sentence that says why the set could not be graded, else None.
+    maximum: the full marks, if the set has other tests than the assignment; else 0.
+    verdict: what decides about passing beside the checks, such as a correction by staff.
+    counted: the log that was graded, for each scenario that had several.
 
     All texts can be encoded: bytes that are not UTF-8 appear as `\\x9d`.
     """
@@ -53,6 +59,9 @@ class GradedLogSet(msgspec.Struct, frozen=True):
     missing: Sequence[str] = ()
     notes: Sequence[str] = ()
     problem: str | None = None
+    maximum: int = 0
+    verdict: Check | None = None
+    counted: Mapping[str, UserFile] = {}
 
     @property
     def section(self) -> Section:
@@ -91,6 +100,18 @@ class GradedLogSet(msgspec.Struct, frozen=True):
     def full_marks(self) -> bool:
         """Whether the set was graded and lost no points."""
         return bool(self.sections) and not self.lost
+
+    @property
+    def deciding_checks(self) -> list[Check]:
+        """The checks that decide about passing; a passed `verdict` overrules the failed ones."""
+        if self.verdict is None:
+            return self.checks
+        return [*(c for c in self.checks if c.passed or not self.verdict.passed), self.verdict]
+
+    @property
+    def has_failed(self) -> bool:
+        """Whether it could not be graded, or a deciding check has failed."""
+        return bool(self.problem) or not all(check.passed for check in self.deciding_checks)
 
 
 def grade_log_set(
@@ -131,7 +152,12 @@ def grade_official(
     The explanations of lost points have no causes yet; `explain_section` adds them.
     """
     results = evaluate_rules(scenario or _course_scenario(log.test), log.printed, edition)
-    return Section.of([result.with_explanation for result in results])
+    checks = [result.with_explanation for result in results]
+    if log.test == "create" and not any(check.evidence for check in checks):
+        # The course's rule gives its points to an empty log, but a pass needs evidence.
+        reason = "The log has no create operations. The rule gives its points, but it is no pass."
+        checks = [replace(c, passed=False, reason=reason) if c.passed else c for c in checks]
+    return Section.of(checks)
 
 
 def with_causes(section: Section, log: CourseLog) -> Section:
@@ -163,9 +189,15 @@ def _course_scenario(test: str) -> Scenario:
 def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSet:
     checks: dict[Rubric, list[Check]] = {"official": [], "strict": []}
     notes = [*log_set.notes]
-    missing = [test for test in log_set.wanted if test not in log_set.logs]
+    missing = [test for test, found in log_set.evidence.items() if found.state == "missing"]
+    counted = {}
     needs_log = log_set.kind == "mp2" and EDITIONS[edition].punishes_crash
-    for test in log_set.wanted:
+    for test, found in log_set.evidence.items():
+        if len(found.logs) > 1:
+            count_points = partial(_count_points, log_set, test, rubric, edition)
+            best = max(found.logs, key=lambda log: count_points(log.file))
+            counted[test], log_set = best.file, log_set.with_logs({test: best.file})
+            notes.append(f"{test}: of {len(found.logs)} logs the best counts, {best.name}")
         log, excerpt = open_log(log_set, test)
         notes += (f"{test}: the log {note}" for note in excerpt.notes)
         if len(log.lines) > MAX_EXPLAINED:
@@ -184,14 +216,27 @@ def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSe
                 section = without_points(section.checks, defects.A_LOG, "there is no log")
             checks[name] += with_causes(section, log).checks
     notes += (f"{test}: no log, which counts as an empty one" for test in missing if not needs_log)
-    return GradedLogSet(
+    graded = GradedLogSet(
         escape_undecoded(log_set.path),
         log_set.kind,
         None if rubric == "strict" else Section.of(checks["official"]),
         None if rubric == "official" else Section.of(checks["strict"]),
         tuple(missing),
         tuple(map(escape_undecoded, notes)),
+        counted=counted,
     )
+    has_other_test = log_set.scenario is not None and log_set.scenario.name not in ASSIGNMENT_OF
+    return replace(graded, maximum=graded.section.max) if has_other_test else graded
+
+
+def _count_points(
+    log_set: LogSet, test: str, rubric: Rubric, edition: EditionName, file: UserFile
+) -> float:
+    log, _ = open_log(log_set.with_logs({test: file}), test)
+    is_strict = rubric == "strict"
+    return (
+        grade_strict(log) if is_strict else grade_official(log, log_set.scenario, edition)
+    ).total
 
 
 def _notes_on_unrestored_file(
@@ -200,17 +245,16 @@ def _notes_on_unrestored_file(
     """Yield a note if the file as it was handed in has other points than its restored log."""
     restored = log_set.logs.get(test)
     if isinstance(restored, RestoredLog):
-        log, _ = open_log(msgspec.structs.replace(log_set, logs={test: restored.given}), test)
-        given = grade_official(log, log_set.scenario, edition)
-        if given.total != section.total:
+        given = _count_points(log_set, test, "official", edition, restored.given)
+        if given != section.total:
             yield (
                 f"{test}: the log within the file has {section.total} of {section.max} points; the "
-                f"course's script would give {given.total} for the unchanged file"
+                f"course's script would give {given} for the unchanged file"
             )
 
 
 def _without_explanation(check: Check) -> Check:
-    return msgspec.structs.replace(check, explanation=None)
+    return replace(check, explanation=None)
 
 
 def _printable(check: Check) -> Check:
@@ -220,7 +264,7 @@ def _printable(check: Check) -> Check:
     ]
     lost = check.explanation
     if lost is not None:
-        lost = msgspec.structs.replace(
+        lost = replace(
             lost,
             rule=escape_undecoded(lost.rule),
             expected=escape_undecoded(lost.expected),
@@ -229,7 +273,7 @@ def _printable(check: Check) -> Check:
             causes=tuple(map(escape_undecoded, lost.causes)),
         )
     reason = escape_undecoded(check.reason)
-    return msgspec.structs.replace(check, reason=reason, evidence=tuple(evidence), explanation=lost)
+    return replace(check, reason=reason, evidence=tuple(evidence), explanation=lost)
 
 
 # --- a class --------------------------------------------------------------------------------------

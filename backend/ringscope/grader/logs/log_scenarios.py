@@ -22,7 +22,7 @@ ASSIGNMENT_OF: Mapping[str, Assignment] = {
     name: kind for kind, tests in TESTS.items() for name in tests
 }
 #: A log does not show whether messages were lost.
-_ONE_FAILURE = ("singlefailure", "msgdropsinglefailure")
+ONE_FAILURE = ("singlefailure", "msgdropsinglefailure")
 
 _ENDING = r"(?:\.log){1,2}(?:\.txt)?"
 _NAMED = re.compile(rf"({'|'.join(ASSIGNMENT_OF)}){_ENDING}")
@@ -67,6 +67,7 @@ class FoundLog(NamedTuple):
     test: its scenario, None if unknown.
     rank: how plainly its path names `test`, 0: not at all.  Of two logs the higher one is graded.
     run: its number, if the file has several.
+    folder: the one whose logs it is among, such as `ann` for ann/read/dbg.log.
     """
 
     path: str
@@ -75,6 +76,12 @@ class FoundLog(NamedTuple):
     rank: int = 0
     guess: Guess = Guess()
     run: int = 0
+    folder: str = ""
+
+    @property
+    def name(self) -> str:
+        """What notes call it."""
+        return f"run {self.run} of {self.path}" if self.run else self.path
 
 
 #: Ranks of `ann_read.log` and `dbg.2.log`, of `read/dbg.log`, and of `read.log`.
@@ -117,13 +124,15 @@ def owner_of(path: str) -> str:
     return "_".join(re.findall(r"[^\W_]+", re.sub(r"\(\d+\)", "", rest)))
 
 
-def identify_logs(files: Mapping[str, UserFile], by_folder: bool = True) -> list[FoundLog]:
-    """Return the runs in the log files of one submission, each with its scenario.
+def identify_logs(
+    folder: str, files: Mapping[str, UserFile], by_folder: bool = True
+) -> list[FoundLog]:
+    """Return the runs in the log files of one folder, each with its scenario.
 
     by_folder: whether the name of its folder gives the scenario of a dbg.log.
     """
     found = [log for path in sorted(files) for log in _identify(path, files[path], by_folder)]
-    return _in_course_order(_by_numbers(found))
+    return [log._replace(folder=folder) for log in _by_numbers(found)]
 
 
 def guess_scenario(file: UserFile) -> Guess:
@@ -147,7 +156,7 @@ def _guess(records: Records) -> Guess:
         return Guess(("multifailure",), f"{pluralize(failed, 'peer')} failed")
     if failed:
         return Guess(
-            _ONE_FAILURE, "one peer failed (a log does not show whether messages were lost)"
+            ONE_FAILURE, "one peer failed (a log does not show whether messages were lost)"
         )
     if kinds and records.last_tick > TEST_TICKS[0]:
         return Guess(("create",), "a client asks to create keys only", True)
@@ -210,15 +219,15 @@ def _by_numbers(found: Sequence[FoundLog]) -> list[FoundLog]:
     return max(ways, key=lambda logs: sum(log.rank for log in logs))
 
 
-def _in_course_order(found: list[FoundLog]) -> list[FoundLog]:
-    """Of three logs of MP1, the second with one failure is that with lost messages."""
-    places = [place for place, log in enumerate(found) if log.test in _ONE_FAILURE]
-    is_complete = len(places) == 2 and any(log.test == "multifailure" for log in found)
-    if is_complete and not any(found[place].rank for place in places):
-        second = found[places[1]]
-        guess = second.guess._replace(why="it is the second log in which one peer failed")
-        found[places[1]] = second._replace(test=_ONE_FAILURE[1], guess=guess)
-    return found
+def in_course_order(found: Sequence[FoundLog]) -> list[FoundLog]:
+    """Return a student's logs; of unnamed ones of MP1, the last with one failure lost messages."""
+    logs = sorted(found, key=lambda log: (_base(log.path), log.path, log.run))
+    single = [log for log in logs if log.test in ONE_FAILURE]
+    is_complete = len(single) > 1 and any(log.test == "multifailure" for log in logs)
+    if is_complete and not any(log.rank or log.test == ONE_FAILURE[1] for log in single):
+        guess = single[-1].guess._replace(why="it is the last log in which one peer failed")
+        logs[logs.index(single[-1])] = single[-1]._replace(test=ONE_FAILURE[1], guess=guess)
+    return logs
 
 
 def _base(path: str) -> str:

@@ -2,30 +2,36 @@
 
 A log set has the logs of one submission for one assignment, such as create.log, delete.log,
 read.log and update.log.  A folder or archive may contain those of a whole class.
+
+1. Each input is searched for logs, and `Owners` says whose they are.
+2. What one student has in several folders or inputs is joined.
+3. `collect_evidence` decides which logs count.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
-from functools import reduce
+import re
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import partial, reduce
 from pathlib import Path
+from posixpath import basename
 from typing import NamedTuple
 
-import msgspec
 from msgspec.structs import replace
 
-from ringscope.course.official import TESTS, Assignment, course_test
-from ringscope.grader.folder_names import own_part
+from ringscope.course.official import course_test
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.course_log import CourseLog, RunConditions
+from ringscope.grader.logs.evidence import LogSet as LogSet
+from ringscope.grader.logs.evidence import collect_evidence, set_of_scenario
+from ringscope.grader.logs.evidence import scenario_assignment as scenario_assignment
 from ringscope.grader.logs.log_file import LogExcerpt, read_log_file
 from ringscope.grader.logs.log_scenarios import (
     ASSIGNMENT_OF,
-    HINTED,
-    IN_FOLDER,
     FoundLog,
     UnreadableLog,
-    guess_scenario,
     has_log_name,
     identify_logs,
+    in_course_order,
     owner_of,
     scenario_hinted_by_folder,
     scenario_of_folder,
@@ -41,6 +47,7 @@ from ringscope.intake import (
     IntakeError,
     RestoredLog,
     Roster,
+    RosterIndex,
     Student,
     UserFile,
     ZipLimits,
@@ -48,11 +55,14 @@ from ringscope.intake import (
     head_of,
     is_log,
     kind_of,
-    open_tree,
     parent_of,
+    read_roster,
     uploaded_tree,
     upwards,
 )
+from ringscope.intake.folder_names import own_part
+from ringscope.intake.owners import Owners, name_owner, reconcile_inputs
+from ringscope.intake.students import group_inputs, open_input
 from ringscope.scenario import Scenario
 
 NO_LOGS = (
@@ -60,37 +70,10 @@ NO_LOGS = (
     "`ringscope grade-program` grades sources"
 )
 _OF_A_PROJECT = ("Makefile", ".cpp", ".py")
+#: A log that was printed, pasted into a document or photographed, such as read.log.pdf.
+_DOCUMENT = re.compile(r"(?i)(.*?)(\.log)?(\.txt)?\.(pdf|docx?|rtf|odt|pages|png|jpe?g|heic)")
 #: Stands for a missing log.
 NO_LOG = LogExcerpt([], 0, 0, 0, ())
-
-
-class LogSet(msgspec.Struct, frozen=True):
-    """The logs of one submission for one assignment.
-
-    path: name for messages and results.
-    logs: by scenario.
-    wanted: scenarios that are graded; a missing log counts as an empty one.
-    scenario: of the only log, if the user named it; None: the logs are of the course's scenarios.
-    problem: sentence that says why the set cannot be graded; then it has no logs, and `kind` may be
-    None.
-    student: who handed it in, if it is a part of a folder or archive.
-    needs_scenario: the problem is that the log does not tell its scenario.
-    """
-
-    path: str
-    kind: Assignment | None
-    logs: Mapping[str, UserFile] = {}
-    wanted: tuple[str, ...] = ()
-    notes: tuple[str, ...] = ()
-    scenario: Scenario | None = None
-    problem: str | None = None
-    student: Student | None = None
-    needs_scenario: bool = False
-
-    @property
-    def size(self) -> int:
-        """Total size of its logs, in bytes."""
-        return sum(log.size for log in self.logs.values())
 
 
 class LogClass(NamedTuple):
@@ -98,48 +81,72 @@ class LogClass(NamedTuple):
 
     sets: list[LogSet]
     inventory: Inventory | None = None
+    roster: Roster | None = None
 
     @classmethod
     def of(cls, parts: Sequence["LogClass"]) -> "LogClass":
-        """Return several as one."""
+        """Return several as one, for programs of release 0.11; it joins nobody's logs."""
         accounts = (part.inventory for part in parts if part.inventory)
-        sets = [one for part in parts for one in part.sets]
+        sets = [log_set for part in parts for log_set in part.sets]
         return cls(sets, reduce(Inventory.plus, accounts, Inventory()))
 
     def call_roll(self, roster: Roster | None) -> tuple[Inventory, list[Student]]:
-        """Return the account with the missing and the unknown, and the student of each set."""
-        students = [one.student or Student(Path(one.path).stem, "", "") for one in self.sets]
+        """Return the account and the student of each set, for programs of release 0.11."""
+        students = [log_set.student for log_set in self.sets]
         inventory, known = (self.inventory or Inventory()).with_roster(roster, students)
-        return inventory, [known[one] for one in students]
+        return inventory, [known[student] for student in students]
+
+
+class _HandIn(NamedTuple):
+    """What a student has in the folder or file `path` of the input `origin`.
+
+    Attributes:
+        unread: A sentence on each file that may hold logs, but could not be read.
+        is_file: The user has named this one file, so other logs do not count as missing.
+    """
+
+    origin: Path
+    path: str
+    student: Student
+    logs: Sequence[FoundLog] = ()
+    unread: Sequence[str] = ()
+    notes: Sequence[str] = ()
+    is_file: bool = False
 
 
 def find_log_class(
-    path: Path,
+    paths: Path | Sequence[Path],
     scenario: Scenario | None = None,
     roster: Path | None = None,
     corrections: Path | None = None,
 ) -> LogClass:
-    """Return the log sets at `path`, in the order of their names.
+    """Return the log sets at `paths`; raises `IntakeError` if the roster cannot be read.
 
-    scenario: of a single log, and of logs whose names and content allow it.
-    roster, corrections: files that are no submissions.
     What cannot be graded is a `LogSet` with a problem, so that each submission has a result.
+
+    Args:
+        paths: Logs, folders or archives.
+        scenario: That of a single log, and of logs whose names and content allow it.
+        roster: The table of the enrolled students.
+        corrections: A further file that is no submission.
     """
-    name = path.as_posix()  # reports take it apart at its slashes
-    try:
-        tree = open_tree(path)
-        if path.is_file() and (file := _only_file(tree, path.name)):
-            return LogClass(_sets_of_file(name, file, scenario))
-        for table in filter(None, (roster, corrections)):
-            if table.resolve().is_relative_to(path.resolve()):
-                tree.discard(table.resolve().relative_to(path.resolve()).as_posix())
-        sets, inventory = _class_of_tree(by_student(tree), scenario)
-        named = [replace(one, path=f"{name}/{one.path}" if one.path else name) for one in sets]
-        return LogClass(named, inventory)
-    except IntakeError as error:
-        return LogClass([_without_logs(name, str(error))])
-    except OSError as error:
-        return LogClass([_without_logs(name, f"it cannot be read: {error.strerror or error}")])
+    finder = _Finder(scenario, read_roster(roster) if roster else None)
+    tables = [*filter(None, (roster, corrections))]
+    for path, only in group_inputs([paths] if isinstance(paths, Path) else paths, tables).items():
+        name = path.as_posix()  # reports take it apart at its slashes
+        try:
+            if scenario is not None:
+                scenario_assignment(scenario)
+            tree = open_input(path, only, tables)
+            if path.is_file() and (file := _only_file(tree, path.name)):
+                finder.add_file(path, name, file)
+            else:
+                finder.add_tree(path, tree, partial(_join, name))
+        except IntakeError as error:
+            finder.add_unreadable(path, str(error))
+        except OSError as error:
+            finder.add_unreadable(path, f"it cannot be read: {error.strerror or error}")
+    return finder.finish()
 
 
 def find_log_sets(path: Path, scenario: Scenario | None = None) -> Iterator[LogSet]:
@@ -148,21 +155,25 @@ def find_log_sets(path: Path, scenario: Scenario | None = None) -> Iterator[LogS
 
 
 def uploaded_log_class(
-    files: Mapping[str, Path], scenario: Scenario | None = None, limits: ZipLimits | None = None
+    files: Mapping[str, Path],
+    scenario: Scenario | None = None,
+    limits: ZipLimits | None = None,
+    roster: Roster | None = None,
 ) -> LogClass:
     """Return the log sets in uploaded files and archives, as `find_log_class` does.
 
     files: by the name from the browser, which is never opened as a path.
     Raises `IntakeError` for names and archives that could be harmful.
     """
-    tree, label = uploaded_tree(files, limits), "upload"
+    finder, tree, label = _Finder(scenario, roster), uploaded_tree(files, limits), "upload"
     if len(files) == 1:
         [name] = files
-        if file := _only_file(tree, name):
-            return LogClass(_sets_of_file(next(iter(tree.files)), file, scenario))
         label = ARCHIVE_ENDING.sub("", name)
-    sets, inventory = _class_of_tree(by_student(tree), scenario)
-    return LogClass([replace(one, path=one.path or label) for one in sets], inventory)
+    if len(files) == 1 and (file := _only_file(tree, name)):
+        finder.add_file(Path(label), next(iter(tree.files)), file)
+    else:
+        finder.add_tree(Path(label), tree, lambda path: path or label)
+    return finder.finish()
 
 
 def uploaded_log_sets(
@@ -173,11 +184,11 @@ def uploaded_log_sets(
 
 
 def log_sets_among(files: Mapping[str, UserFile]) -> list[LogSet]:
-    """Return the log sets in the files of one student."""
-    tree = FileTree()
-    for path, file in files.items():
-        tree.add(path, file)
-    return _class_of_tree(tree, None).sets
+    """Return the log sets in the files of one student of a class."""
+    tree = FileTree({**files})
+    logs = [log for found in _find_logs(tree, None).values() for log in found]
+    unread = [*_unread(tree).values()]
+    return _build_sets([_HandIn(Path(), "", Student("", "", ""), logs, unread)], None, True)
 
 
 def open_log(log_set: LogSet, test: str) -> tuple[CourseLog, LogExcerpt]:
@@ -201,21 +212,6 @@ def open_log(log_set: LogSet, test: str) -> tuple[CourseLog, LogExcerpt]:
     ), excerpt
 
 
-def scenario_assignment(scenario: Scenario) -> Assignment:
-    """Return the assignment that a scenario belongs to; raises `IntakeError` if none."""
-    test = course_test(scenario)
-    if test is None:
-        raise IntakeError(
-            f"{scenario.name} has neither SINGLE_FAILURE nor CRUD_TEST, so the course's rules have "
-            "nothing to grade"
-        )
-    return ASSIGNMENT_OF[test]
-
-
-def _without_logs(path: str, problem: str) -> LogSet:
-    return LogSet(path, None, problem=problem)
-
-
 def _notes_on_restoring(log: UserFile | None) -> tuple[str, ...]:
     if isinstance(log, RestoredLog):
         return log.notes
@@ -223,9 +219,6 @@ def _notes_on_restoring(log: UserFile | None) -> tuple[str, ...]:
     return (
         (f"is larger than {MAX_RESTORED >> 20} MiB and was taken as one run",) if is_large else ()
     )
-
-
-# --- one file -------------------------------------------------------------------------------------
 
 
 def _only_file(tree: FileTree, name: str) -> UserFile | None:
@@ -236,140 +229,138 @@ def _only_file(tree: FileTree, name: str) -> UserFile | None:
     return file if isinstance(file, DiskFile) or path == ARCHIVE_ENDING.sub("", name) else None
 
 
-def _sets_of_file(path: str, file: UserFile, scenario: Scenario | None) -> list[LogSet]:
-    """Return the sets of a single file; the assignment's other logs do not count as missing."""
-    kind = kind_of(head_of(file, KIND_BYTES))
-    if kind != "log" and kind in KIND_NAMES:
-        return [_without_logs(path, f"it is {KIND_NAMES[kind]}, not the dbg.log of a run")]
-    logs = identify_logs({ARCHIVE_ENDING.sub("", path): file})
-    if scenario is not None and len(logs) == 1:
-        return [_set_of_scenario(path, logs[0], scenario)]
-    sets = _sets_of_submission(path, logs, scenario)
-    return [replace(one, wanted=tuple(one.logs)) for one in sets]
+def _join(folder: str, path: str) -> str:
+    return f"{folder}/{path}" if path else folder
 
 
-def _set_of_scenario(path: str, log: FoundLog, scenario: Scenario) -> LogSet:
-    """Return the set of a log whose scenario the user has named."""
-    kind, name = scenario_assignment(scenario), scenario.name
-    guess = log.guess if log.guess.why else guess_scenario(log.file)
-    notes = []
-    if not _may_be_of(log._replace(guess=guess), scenario):
-        notes = [f"graded as {name}, as asked; it looks like {guess.tests[0]}, because {guess.why}"]
-    return LogSet(path, kind, {name: log.file}, (name,), tuple(notes), scenario)
+class _Finder:
+    """Collects what the students have handed in, one input after the other."""
 
+    def __init__(self, scenario: Scenario | None, roster: Roster | None) -> None:
+        self._scenario, self._roster, self._index = scenario, roster, RosterIndex(roster)
+        self._hand_ins: list[_HandIn] = []
+        self._inventory = Inventory() if roster else None
 
-def _may_be_of(log: FoundLog, scenario: Scenario) -> bool:
-    # A timeline may add any failure and operation.
-    return bool(scenario.timeline) or log.guess.allows(course_test(scenario))
-
-
-# --- one submission -------------------------------------------------------------------------------
-
-
-def _sets_of_submission(
-    path: str, logs: Sequence[FoundLog], scenario: Scenario | None
-) -> list[LogSet]:
-    """Return a set for each assignment that there are logs of; notes name all other logs."""
-    asked = []
-    if scenario is not None and not any(log.rank for log in logs):
-        asked = [log for log in logs if _may_be_of(log, scenario)]
-    # Beside logs named after their scenarios, a dbg.log of the other assignment is left over.
-    deciding = [log for log in logs if log.rank] or logs
-    kinds = sorted({ASSIGNMENT_OF[log.test] for log in deciding if log.test})
-    if scenario is not None and asked:
-        sets, used = [_set_of_scenario(path, asked[-1], scenario)], asked[-1:]
-    elif kinds:
-        own = {kind: [log for log in logs if log.test in TESTS[kind]] for kind in kinds}
-        sets = [_log_set(path, kind, own[kind], scenario) for kind in kinds]
-        used = [log for kind in kinds for log in own[kind]]
-    elif isinstance(logs[0].file, UnreadableLog):
-        return [_without_logs(path, logs[0].file.problem)]
-    else:
-        advice = "the log does not name its scenario; name it, as in --conf read"
-        return [LogSet(path, None, problem=f"{advice} ({logs[0].guess.why})", needs_scenario=True)]
-    graded = {log.file for log in used}
-    others = (
-        f"{_log_name(log)} is not graded: {log.guess.why}" for log in logs if log.file not in graded
-    )
-    return [replace(sets[0], notes=(*sets[0].notes, *others)), *sets[1:]]
-
-
-def _log_set(
-    path: str, kind: Assignment, logs: Sequence[FoundLog], asked: Scenario | None
-) -> LogSet:
-    """Return the set of these logs.  Of two with the same rank the later one is graded."""
-    best = {log.test: log for log in sorted(logs, key=lambda log: log.rank)}
-    chosen = {test: best[test] for test in TESTS[kind] if test in best}
-    notes = []
-    for test, log in chosen.items():
-        if not log.rank:
-            name = "the log" if len(logs) == 1 else _log_name(log)
-            other = f" and not as {asked.name}" if asked and not _may_be_of(log, asked) else ""
-            notes.append(
-                f"{name} does not name its scenario; graded as {test}{other}, "
-                f"because {log.guess.why}"
-            )
-        elif log.rank == HINTED and not has_log_name(log.path):
-            notes.append(f"{_log_name(log)} is graded as {test}")
-        rivals = (one for one in logs if one.test == test and one is not log)
-        notes += (f"{_log_name(log)} is graded and {_log_name(rival)} is not" for rival in rivals)
-    is_whole = any(log.rank for log in logs) or len({log.path for log in chosen.values()}) > 1
-    files = {test: log.file for test, log in chosen.items()}
-    return LogSet(path, kind, files, tuple(TESTS[kind] if is_whole else files), tuple(notes))
-
-
-def _log_name(log: FoundLog) -> str:
-    name = "/".join(log.path.split("/")[-2 if log.rank == IN_FOLDER else -1 :])
-    return f"run {log.run} of {name}" if log.run else name
-
-
-# --- a class --------------------------------------------------------------------------------------
-
-
-def _class_of_tree(tree: FileTree, scenario: Scenario | None) -> LogClass:
-    """Return the log sets by their paths in `tree`, and a problem for a submission without any."""
-    folders = _log_files(tree, by_folder=scenario is None)
-    leftovers = _take_leftovers(folders)
-    found = []
-    for folder, files in folders.items():
-        for path, own in _by_owner(folder, files, folder in tree.students).items():
-            logs = identify_logs(own, by_folder=scenario is None)
-            if scenario and len(folders) == len(files) == len(logs) == 1 and not logs[0].rank:
-                found.append(_set_of_scenario(path, logs[0], scenario))
-            else:
-                found += _sets_of_submission(path, logs, scenario)
-    closed = _closed_archives(tree, found)
-    found += (_without_logs(path, tree.problems[path]) for path in closed.pop(None, ()))
-    covered = {above for one in found for above in upwards(one.path)}
-    expected = {*_submissions(tree, folders), *tree.students} or {""}
-    found += (_without_logs(folder, NO_LOGS) for folder in expected - covered)
-
-    def notes(path: str) -> Iterator[str]:
-        for student in filter(None, map(tree.students.get, upwards(path))):
-            late = ", late" if student.is_late else ""
-            yield f"submitted by {student.name} ({student.platform} {student.id}){late}"
-        yield from tree.notes_on(path)
-        yield from (f"{one} was not opened: {tree.problems[one]}" for one in closed.get(path, ()))
-        yield from (
-            f"{one} is not graded: its name has no scenario" for one in leftovers.get(path, ())
+    def add_unreadable(self, origin: Path, problem: str) -> None:
+        self._hand_ins.append(
+            _HandIn(origin, origin.as_posix(), self._owner(origin), (), [problem])
         )
 
-    def student(path: str) -> Student | None:
-        known = next(filter(None, map(tree.students.get, upwards(path))), None)
-        names = [name for name in path.split("/") if own_part(name)] or [path]
-        return known or (Student(ARCHIVE_ENDING.sub("", names[-1]), "", "") if path else None)
+    def add_file(self, origin: Path, path: str, file: UserFile) -> None:
+        kind = kind_of(head_of(file, KIND_BYTES))
+        if kind != "log" and kind in KIND_NAMES:
+            self.add_unreadable(origin, f"it is {KIND_NAMES[kind]}, not the dbg.log of a run")
+        else:
+            logs = identify_logs(path, {ARCHIVE_ENDING.sub("", path): file})
+            self._hand_ins.append(_HandIn(origin, path, self._owner(origin), logs, is_file=True))
 
-    noted = [
-        replace(one, notes=(*notes(one.path), *one.notes), student=student(one.path))
-        for one in found
-    ]
-    read = [path for files in (*folders.values(), *leftovers.values()) for path in files]
-    inventory = Inventory.of(tree, [*(one.path for one in found), *expected - {""}, *read])
-    # Beside sources, several folders with logs are the runs of one student.
-    names = {own_part(one.student.name) for one in noted if one.student} - {""}
-    is_project = any(path.endswith(_OF_A_PROJECT) for path in inventory.unassigned)
-    is_class = tree.downloads or (len(names) > 1 and not is_project)
-    return LogClass(sorted(noted, key=lambda one: one.path), inventory if is_class else None)
+    def _owner(self, origin: Path) -> Student:
+        stem = Path(ARCHIVE_ENDING.sub("", origin.name)).stem
+        name = stem if self._index.called(stem) else owner_of(stem)
+        return Student(name_owner(origin, name, self._index) or stem, "", "")
+
+    def add_tree(self, origin: Path, files: FileTree, show: Callable[[str], str]) -> None:
+        """Add the students of a folder; `show` returns the name of a path in reports."""
+        tree = by_student(files)
+        logs, unread = _find_logs(tree, self._scenario), _unread(tree)
+        owners = Owners(tree, logs, partial(_can_be_one_students, logs), origin, self._index).find()
+        owned: dict[str | None, list[str]] = defaultdict(list)
+        for path in sorted({*logs, *unread}):
+            owned[next((up for up in upwards(path) if up in owners), None)].append(path)
+        for home, student in owners.items():
+            parts = {home: (student, owned[home])}
+            work = [path for path in owned[home] if path in logs]
+            is_somebody = self._roster or student.platform or own_part(basename(home))
+            if not (is_somebody or _can_be_one_students(logs, work)):
+                # Folders such as old and new are runs to compare, so each gets its own result.
+                parts = {path: (Student(show(path), "", ""), [path]) for path in owned[home]}
+            for folder, (who, paths) in parts.items():
+                found = [log for path in paths for log in logs.get(path, ())]
+                found = [
+                    log._replace(path=show(log.path), folder=show(log.folder)) for log in found
+                ]
+                doubts = [unread[path] for path in paths if path in unread]
+                doubts = [tree.problems[folder]] if folder in tree.problems else doubts
+                notes = [note for path in (folder, *paths) for note in tree.notes_on(path)]
+                self._hand_ins.append(_HandIn(origin, show(folder), who, found, doubts, notes))
+        read = (log.path for path in logs if path not in owned[None] for log in logs[path])
+        inventory = Inventory.of(tree, [*owners, *read])
+        # Beside sources, several folders with logs are the runs of one student.
+        is_project = any(path.endswith(_OF_A_PROJECT) for path in inventory.unassigned)
+        names = {own_part(student.name) for student in owners.values()} - {""}
+        if self._roster or tree.downloads or (len(names) > 1 and not is_project):
+            self._inventory = (self._inventory or Inventory()).plus(inventory)
+
+    def finish(self) -> LogClass:
+        """Return the sets of each student, from all inputs together."""
+        students = reconcile_inputs([
+            (hand_in.origin, hand_in.student, ASSIGNMENT_OF.get(test or ""))
+            for hand_in in self._hand_ins
+            for test in [log.test for log in hand_in.logs] or [None]
+        ])  # fmt: skip
+        inventory, known = (self._inventory or Inventory()).with_roster(
+            self._roster, students.values()
+        )
+        joined = defaultdict(list)
+        for hand_in in self._hand_ins:
+            if student := students.get((hand_in.origin, hand_in.student)):
+                joined[known[student].key].append(hand_in._replace(student=known[student]))
+        sets = [
+            log_set
+            for parts in joined.values()
+            for log_set in _build_sets(parts, self._scenario, self._roster is not None)
+        ]
+        return LogClass(sets, inventory if self._inventory else None, self._roster)
+
+
+def _build_sets(
+    parts: Sequence[_HandIn], scenario: Scenario | None, is_course: bool
+) -> list[LogSet]:
+    """Return the sets of one student.
+
+    With a roster (`is_course`) or a platform, the grade is for the whole assignment, however few
+    logs there are.
+    """
+    parts = sorted(parts, key=lambda part: (not part.logs, part.path))
+    first, logs = parts[0], [log for part in parts for log in part.logs]
+    unread = [sentence for part in parts for sentence in part.unread]
+    student = first.student._replace(is_late=any(part.student.is_late for part in parts))
+    is_whole = True if is_course or student.platform else False if first.is_file else None
+    is_only_log = first.path == first.origin.as_posix() and not any(log.rank for log in logs)
+    if not logs:
+        sets = [LogSet(first.path, None, problem=[*unread, NO_LOGS][0])]
+    elif scenario and len(logs) == 1 and not is_whole and (first.is_file or is_only_log):
+        sets = [set_of_scenario(first.path, logs[0], scenario)]
+    else:
+        sets = collect_evidence(first.path, logs, unread, scenario, is_whole)
+    notes = [*dict.fromkeys(note for part in parts for note in part.notes)]
+    if student.platform:
+        late = ", late" if student.is_late else ""
+        notes.insert(0, f"submitted by {student.name} ({student.platform} {student.id}){late}")
+    if len(parts) > 1:
+        notes.append(f"the files in {' and '.join(part.path for part in parts)} count together")
+    return [replace(found, notes=(*notes, *found.notes), student=student) for found in sets]
+
+
+def _unread(tree: FileTree) -> dict[str, str]:
+    """Return a sentence on each file that may hold logs but cannot be read, by its path."""
+    unread = {
+        path: f"{basename(path)} was not opened: {why}" for path, why in tree.problems.items()
+    }
+    for path in tree.files:
+        if (found := _DOCUMENT.fullmatch(path)) and has_log_name(f"{found[1]}.log"):
+            unread[path] = f"{basename(path)} is not plain text; bring the log itself"
+    return unread
+
+
+def _find_logs(tree: FileTree, scenario: Scenario | None) -> dict[str, list[FoundLog]]:
+    """Return the logs by their folder; a name in a file's name, as in ann_read.log, is a folder."""
+    by_folder = scenario is None
+    logs: dict[str, list[FoundLog]] = {}
+    for folder, all_files in _log_files(tree, by_folder).items():
+        for path, files in _split_by_names(folder, all_files).items():
+            logs.setdefault(path, []).extend(identify_logs(path, files, by_folder))
+    return logs
 
 
 def _log_files(tree: FileTree, by_folder: bool) -> dict[str, dict[str, UserFile]]:
@@ -387,64 +378,32 @@ def _log_files(tree: FileTree, by_folder: bool) -> dict[str, dict[str, UserFile]
             folders.setdefault(parent_of(folder), {}).update(folders.pop(folder))
     filled = set(map(parent_of, tree.files))
     for path in sorted(filter(has_log_name, tree.folders - filled - tree.problems.keys())):
-        problem = f"{path.rpartition('/')[2]} is not a file"
+        problem = f"{basename(path)} is not a file"
         folders.setdefault(parent_of(path), {})[path] = UnreadableLog(problem)
     return folders
 
 
-def _is_submission(files: Mapping[str, UserFile]) -> bool:
-    """Return whether these logs are named as the course or `ringscope run` names them."""
-    named = scenarios_in_names(filter(has_log_name, files))
-    return len(named) > 1 or any(map(scenario_of_folder, files))
-
-
-def _take_leftovers(folders: dict[str, dict[str, UserFile]]) -> dict[str, list[str]]:
-    """Take out unnamed logs below a submission, such as build/dbg.log, and return them."""
-    submissions = {folder for folder, files in folders.items() if _is_submission(files)}
-    taken: dict[str, list[str]] = {}
-    for folder in [folder for folder, files in folders.items() if not scenarios_in_names(files)]:
-        around = next((above for above in upwards(folder) if above in submissions), None)
-        if around is not None:
-            taken.setdefault(around, []).extend(folders.pop(folder))
-    return taken
-
-
-def _by_owner(
-    folder: str, files: dict[str, UserFile], is_one: bool
-) -> dict[str, dict[str, UserFile]]:
-    """Split a folder with ann_read.log and bob_read.log, unless it `is_one` student's."""
+def _split_by_names(folder: str, files: dict[str, UserFile]) -> dict[str, dict[str, UserFile]]:
+    """Split a folder with ann_read.log and bob_read.log, unless its logs have the usual names."""
     owners: dict[str, dict[str, UserFile]] = {}
     for path, file in files.items():
         owners.setdefault(f"{folder}/{owner_of(path)}".strip("/"), {})[path] = file
     # Numbers beside different scenarios are dates rather than students.
     has_names = any(map(str.isalpha, "".join(map(owner_of, files))))
-    is_one |= _is_submission(files) or (
-        not has_names and len(scenarios_in_names(files)) == len(files)
-    )
+    is_one = not has_names and len(scenarios_in_names(files)) == len(files)
+    is_one |= len(scenarios_in_names(filter(has_log_name, files))) > 1
+    is_one |= any(map(scenario_of_folder, files))
     return {folder: files} if is_one or len(owners.keys() - {folder}) < 2 else owners
 
 
-def _closed_archives(tree: FileTree, found: Sequence[LogSet]) -> dict[str | None, list[str]]:
-    """Return the unopened archives by the log set that contains each; None: it is a submission."""
-    paths = {one.path for one in found}
-    closed: dict[str | None, list[str]] = {}
-    for path in tree.problems:
-        around = next((above for above in upwards(path) if above and above in paths), None)
-        closed.setdefault(around, []).append(path)
-    return closed
-
-
-def _submissions(tree: FileTree, with_logs: Mapping[str, object]) -> list[str]:
-    """Return the folders of single submissions: those in the first folder that has several."""
-    children: dict[str, list[str]] = {}
-    for folder in tree.folders:
-        children.setdefault(parent_of(folder), []).append(folder)
-    top = ""
-    while top not in with_logs and top not in tree.students:
-        below = children.get(top, [])
-        if any(folder.rpartition("/")[2] in ASSIGNMENT_OF for folder in below):
-            break  # the folder was written by `ringscope run`
-        if len(below) != 1:
-            return below
-        [top] = below
-    return []
+def _can_be_one_students(logs: Mapping[str, Sequence[FoundLog]], folders: Sequence[str]) -> bool:
+    """Return whether no scenario is in two folders, apart from leftovers such as build/dbg.log."""
+    outer = {*folders}
+    found = [
+        log
+        for folder in folders
+        for log in logs[folder]
+        if log.rank or not folder or outer.isdisjoint(upwards(parent_of(folder)))
+    ]
+    places = {(log.test, log.folder) for log in in_course_order(found)}
+    return all(count == 1 for count in Counter(test for test, _ in places).values())

@@ -29,7 +29,8 @@ from ringscope.events import (
     TickEnded,
 )
 from ringscope.grader.logs.course_log import CourseLog, LoggedRequest, LoggedRequests, RunConditions
-from ringscope.grader.logs.log_sets import LogSet, open_log
+from ringscope.grader.logs.evidence import LogSet
+from ringscope.grader.logs.log_sets import open_log
 from ringscope.grader.logs.records import (
     UNNAMED,
     CreatedRecord,

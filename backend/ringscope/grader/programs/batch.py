@@ -14,11 +14,13 @@ from threading import Lock
 from typing import NamedTuple
 
 import msgspec
+from msgspec.structs import replace
 
 from ringscope import __version__
 from ringscope.course.editions import NEWEST_EDITION, EditionName
 from ringscope.course.official import Assignment
 from ringscope.grader.causes import defects
+from ringscope.grader.maximum import compute_maxima
 from ringscope.grader.programs.crash import find_crash
 from ringscope.grader.programs.janitor import Janitor
 from ringscope.grader.programs.mishaps import (
@@ -60,6 +62,7 @@ from ringscope.grader.programs.sandbox import (
     new_sandbox,
     remove,
 )
+from ringscope.grader.programs.staff_files import check_assignment, check_staff_files
 from ringscope.grader.programs.staff_mp1 import (
     better_grade,
     doubted,
@@ -72,6 +75,7 @@ from ringscope.grader.programs.staff_mp1 import (
 from ringscope.grader.programs.submissions import SOLUTION, Files, Submission, read_skeleton
 from ringscope.grader.programs.toolchain import compiler_in, has_compiled, with_compiler
 from ringscope.grader.programs.workspace import (
+    IncompleteError,
     files_to_build,
     install_scenarios,
     skeleton_notes,
@@ -127,6 +131,11 @@ class BatchOptions(NamedTuple):
     all_runs: bool = True
     secrets: tuple[Path, ...] = ()
     staff_mp1: Path | None = None
+
+    @property
+    def maxima(self) -> Mapping[Assignment, int]:
+        """The full marks of each assignment."""
+        return compute_maxima(self.edition, self.tests)
 
     @classmethod
     def of(
@@ -199,6 +208,7 @@ class Batch:
         self._submissions, self._options, self._jobs, self._wait = submissions, options, jobs, wait
         self._skeleton = read_skeleton(options.skeleton)
         self._staff_mp1 = read_staff_mp1(options.staff_mp1)
+        check_assignment(options.kind, options.maxima, self._skeleton)
         self.unchanged: list[str] = []
         self._recalled: set[Path] = set()  # the folders of submissions with remembered results
         self._played: set[Path] = set()  # and of those whose programs have run
@@ -230,9 +240,11 @@ class Batch:
     def grades(self) -> Generator[ProgramGrade, None, None]:
         """Yield the grades in the order of the submissions, each as soon as it is known.
 
-        A node that solves both assignments has two.
+        A node that solves both assignments has two.  Before the first, `IntakeError` is raised if
+        the skeleton or the staff's MP1 cannot work.
         """
         try:
+            check_staff_files(self._submissions, self._skeleton, self._staff_mp1, self._try_files)
             with ThreadPoolExecutor(2 * self._jobs + 2) as pool:
                 try:
                     for grades in pool.map(self._grade, range(len(self._submissions))):
@@ -244,6 +256,24 @@ class Batch:
             self._sandboxes.close()
             self._janitor.close()
             remove(self.base)
+
+    def _try_files(self, files: Files, should_run: bool) -> tuple[Build, tuple[str, ...]]:
+        """Build files of the staff; return the build, and what one run of it has printed."""
+        folder, options = self.base / "staff", self._options
+        write_files(files, work := new_sandbox(folder / "build"))
+        folder.chmod(0o711)
+        try:
+            with self._runner(None) as run:
+                compiling = with_compiler(run, self._compiler)
+                built = build(folder / "build", compiling, options.build_limits, self._objects)
+                if not (built.built and should_run):
+                    return built, ()
+                [test, *_] = program_tests("mp2", False, options.edition, OwnTests())
+                return built, run_scenario(
+                    test, work, folder / "run", run, options.limits
+                ).last_lines
+        finally:
+            remove(folder)
 
     def _grade(self, number: int) -> list[ProgramGrade]:
         submission = self._submissions[number]
@@ -287,7 +317,8 @@ class Batch:
         try:
             return self._results(submission, folder)
         except IntakeError as error:
-            reason = str(error)
+            reason = blank_unprintable(str(error))
+            doubt = "" if isinstance(error, IncompleteError) else reason
         except OSError as error:
             self._check_room()
             if is_of_the_machine(error):
@@ -295,11 +326,11 @@ class Batch:
                     f"grading has stopped, since this machine says: {error.strerror}; make room or "
                     "lower --jobs, and repeat the command"
                 ) from None
-            reason = f"cannot be read: {error.strerror}"
-            self._doubt(folder, f"a file {reason}")
+            reason = doubt = f"a file cannot be read: {error.strerror}"
+            self._doubt(folder, doubt)
         finally:
             remove(folder)
-        return [self._unbuilt(submission, Build(False, blank_unprintable(reason), (), 0.0))]
+        return [replace(self._unbuilt(submission, Build(False, reason, (), 0.0)), doubt=doubt)]
 
     def _doubt(self, folder: Path, why: str) -> None:
         if folder not in self._doubts:
@@ -308,7 +339,7 @@ class Batch:
 
     def _results(self, submission: Submission, folder: Path) -> list[ProgramResults]:
         if submission.problem:
-            raise IntakeError(submission.problem)
+            raise IncompleteError(submission.problem)
         if submission.is_node:
             return self._results_with(submission.files, submission, folder)
         files = files_to_build(submission.files, submission.kind, self._skeleton)
@@ -365,7 +396,7 @@ class Batch:
             built = built._replace(compiler=self._compiler.name)
         notes = skeleton_notes(submission.files, files, built.built)
         if not built.built:
-            return msgspec.structs.replace(self._unbuilt(submission, built), notes=notes)
+            return replace(self._unbuilt(submission, built), notes=notes)
         (runs, skipped), crashes = self._run_tests(submission, folder), {}
         scenarios = (test.scenario for test in self._tests(submission) if test.own is None)
         crashed = [one for one in scenarios if any(run.crashed for run in runs[one.name])]
@@ -427,7 +458,11 @@ class Batch:
         why = defects.A_PROGRAM, "the program was not built", [built.error or built.reason]
         sections = [test.without_points(*why) for test in self._tests(submission)]
         checks = [check for section in sections for check in section.checks]
-        return ProgramResults(submission.kind, built, unbuilt=checks)
+        # Work for an assignment without tests is no better than other files, and earns nothing.
+        maxima, kind = self._options.maxima, submission.kind
+        kind = kind if kind and maxima[kind] else None
+        most = maxima[kind] if kind else max(maxima.values())
+        return ProgramResults(kind, built, unbuilt=checks, max=most)
 
     def _tests(self, submission: Submission) -> list[ProgramTest]:
         options = self._options
@@ -437,7 +472,7 @@ class Batch:
         """Run all scenarios in rounds; return the runs, and the number of rounds left out."""
         tests, left = self._tests(submission), self._options.runs
         if not tests:
-            raise IntakeError("the course has no test for this kind of program")
+            raise IncompleteError("the course has no test for this kind of program")
         runs = {test.scenario.name: list[ProgramRun]() for test in tests}
         with ThreadPoolExecutor(min(len(tests), 4 * self._jobs)) as pool:
             while True:

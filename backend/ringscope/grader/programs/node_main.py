@@ -6,8 +6,11 @@ node_main NODE SEED CONF            writes the log of a run
 node_main NODE SEED CONF DEMANDS    writes a `NodeReport` instead
 """
 
+import signal
 import sys
+from functools import partial
 from pathlib import Path
+from types import FrameType
 
 import msgspec
 
@@ -15,6 +18,7 @@ from ringscope.exports.debug_log import DebugLog
 from ringscope.grader.programs.node_report import Demands, NodeReport
 from ringscope.history.node_errors import NodeErrors
 from ringscope.nodes.assumptions import Recovery
+from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.loading.files import load_node
 from ringscope.scenario import ScenarioError
 from ringscope.scenario.with_node import default_scenario, parse_with_node
@@ -29,6 +33,7 @@ def play(node: str, seed: str = "", conf: str = "", demanded: str = "") -> None:
     """Write dbg.log; raises `ScenarioError` for an error in the node."""
     code, written = load_node(Path(node)), Path("dbg.log")
     code.has_limits = False  # only those of the sandbox may cost points
+    signal.signal(signal.SIGXCPU, partial(_report_line, code))
     if not conf:
         is_store = bool(code.operations) and not code.workload  # it would bring its own judge
         if kinds := "mp1 " * code.keeps_members + "mp2" * is_store:
@@ -51,6 +56,15 @@ def play(node: str, seed: str = "", conf: str = "", demanded: str = "") -> None:
     written.write_text(log.text(), "utf-8")
     if errors.events:
         raise ScenarioError(errors.text)
+
+
+def _report_line(code: NodeCode, number: int, frame: FrameType | None) -> None:
+    """Print the node's line that runs when its time is up, and end by that signal."""
+    for caller in code.callers(frame)[:1] if frame else ():
+        # While a handler runs, `sys.stderr` collects what the node prints.
+        print(f"error: {caller.file}:{caller.line}: stopped here", file=sys.__stderr__, flush=True)
+    signal.signal(number, signal.SIG_DFL)
+    signal.raise_signal(number)
 
 
 if __name__ == "__main__" and sys.argv[1:]:

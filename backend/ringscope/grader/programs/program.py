@@ -107,9 +107,15 @@ def build_node(
         written = log.read(_CHARACTERS)
     kinds = [kind for kind in TESTS if kind.encode() in written]
     reason = "" if kinds else "the node neither sets self.members nor handles an operation"
-    if outcome.code:
+    if stopped := _stopped(outcome, limits, 0):
+        reason = _excess(stopped, limits)
+    elif outcome.code:
         reason = "the node cannot be loaded"
-    return _build_result(reason, printed, outcome.seconds), kinds
+    built = _build_result(reason, printed, outcome.seconds)
+    # Reports show the error in place of the reason, and the line alone does not name the limit.
+    return built._replace(
+        error=f"{built.error}; {reason}"
+    ) if stopped and built.error else built, kinds
 
 
 def _build_result(reason: str, printed: Path, seconds: float) -> Build:

@@ -19,8 +19,6 @@ from ringscope.testcases import COURSE_SCENARIOS
 PassVerdict = Literal["pass", "fail", "lucky"]
 #: Which run counts.  Of an even number, the median is the lower of the two in the middle.
 CountedRun = Literal["median", "worst", "best"]
-#: Points of a whole assignment.
-FULL_MARKS = 90
 _COUNTED: Mapping[CountedRun, Callable[[Sequence[int]], int]] = {
     "median": median_low,
     "worst": min,
@@ -92,6 +90,8 @@ class ProgramResults(msgspec.Struct, frozen=True):
     unbuilt: its checks if it was not built.
     skipped: runs of each scenario that were left out, since the points were certain.
     lacks_mp1: it is a store, and its MP1 is missing or the blank template.
+    max: the full marks, if no test applies to it.
+    doubt: why its files could not be read; else "".
     """
 
     kind: Assignment | None
@@ -102,6 +102,8 @@ class ProgramResults(msgspec.Struct, frozen=True):
     notes: Sequence[str] = ()
     skipped: int = 0
     lacks_mp1: bool = False
+    max: int = 0
+    doubt: str = ""
 
 
 class GradedPerson(msgspec.Struct, frozen=True):
@@ -120,11 +122,12 @@ class ProgramGrade(msgspec.Struct, frozen=True):
     totals: official points of the first runs of all scenarios together, of the second ones, ….
     counted, counted_run, points, checks: which run counts, its number from 1, and its results.
     platform: whose id `student_id` is.  members: who gets the grade, if a group or roster says so.
-    doubt: why the grader's machine may have cost points, although it tried twice; else "".
+    doubt: why `points` are no grade, such as a file that cannot be read; else "".
     live: if C++ has lost points, the command that shows such a scenario, in its folder.
     built_with: the compiler of C++, as in `g++ 12.2.0`; "" if none was used.
     lacks_mp1: it is a store that ran without an MP1, or on the blank template.
     staff_mp1: it is a store, and the points are those that it earned on the staff's MP1.
+    is_superseded: another submission of the student counts instead.
     """
 
     path: str
@@ -157,6 +160,7 @@ class ProgramGrade(msgspec.Struct, frozen=True):
     built_with: str = ""
     lacks_mp1: bool = False
     staff_mp1: bool = False
+    is_superseded: bool = False
 
 
 def summarize_submission(
@@ -186,12 +190,10 @@ def summarize_submission(
     if len({*totals}) > 1:
         has_hidden = any(check.id.startswith(HIDDEN) for check in checks)
         notes.append(f"The runs differ; the {count} counts." if has_hidden else luck)
-    most = Section.of(checks).max or FULL_MARKS
+    most = Section.of(checks).max or found.max
     if points > most:
         notes.append(f"The scripts of this edition give {points} points; {most} count.")
         points = most
-    if doubt := doubt * (points < most):
-        notes.append(f"This grade is in doubt: {doubt}.")
     notes += (*built.slips, *built.warnings) if points < most else built.warnings
     if built.compiler:
         notes.append(f"The compiler was {built.compiler}.")
@@ -223,7 +225,7 @@ def summarize_submission(
         members=tuple(
             GradedPerson(*map(blank_unprintable, one)) for one in submission.student.members
         ),
-        doubt=doubt,
+        doubt=(doubt or found.doubt or submission.doubt) if points < most else "",
         built_with=built.compiler,
         live=_live_command(submission, scenarios, found.lacks_mp1),
         lacks_mp1=found.lacks_mp1,

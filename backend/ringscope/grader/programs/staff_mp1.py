@@ -165,4 +165,4 @@ def doubted(grade: ProgramGrade, lent: ProgramGrade, staff: Files) -> ProgramGra
     if grade.doubt or not _is_about(lent.error, staff):
         return grade
     doubt = f"the staff's MP1 must build with the unchanged framework, and does not ({lent.error})"
-    return replace(grade, doubt=doubt, notes=(*grade.notes, f"This grade is in doubt: {doubt}."))
+    return replace(grade, doubt=doubt)

@@ -1,27 +1,29 @@
 """Finds the programs of a class in folders and archives, and the student who handed in each."""
 
 import re
-from collections import Counter, defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Mapping, Sequence
 from pathlib import Path
-from posixpath import basename, commonpath
+from posixpath import basename
 from typing import Literal, NamedTuple
 
 from ringscope.course.official import TESTS, Assignment
-from ringscope.grader.folder_names import is_section, own_part
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.programs.node_files import NodeFiles
 from ringscope.intake import (
     FileTree,
     IntakeError,
     Roster,
+    RosterIndex,
     Student,
     UserFile,
     by_student,
-    open_tree,
     read_roster,
 )
 from ringscope.intake.archives import ARCHIVE_ENDING
+from ringscope.intake.folder_names import is_section, own_part, without_ending
+from ringscope.intake.owners import Owners, is_outside_tools, reconcile_inputs
+from ringscope.intake.students import group_inputs, open_input
 from ringscope.intake.trees import parent_of, upwards
 from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES as SUBMITTED_FILES
 from ringscope.phrasing import blank_unprintable, join_words
@@ -38,8 +40,6 @@ SOLUTION: Mapping[Assignment, str] = {"mp1": "MP1Node.cpp", "mp2": "MP2Node.cpp"
 MAKEFILES = ("GNUmakefile", "makefile", "Makefile")
 #: A folder that has this one is a grade book.
 BOOK_STATE = ".ringscope-book"
-#: Folders of tools, which are no submissions.
-_IGNORED = {"testcases", "__pycache__", "site-packages", "node_modules"}
 #: Names of folders for one assignment of a student.
 _ASSIGNMENT = re.compile(r"mp[12]\b|mp[12]_", re.IGNORECASE)
 #: The folder into which the course's script unpacks its own copy of the template.
@@ -58,6 +58,7 @@ class Submission(NamedTuple):
     is_node: its first file is a node in Python, which needs the others.
     problem: why it cannot be built, "" if that is not known yet.
     lent: those of its files that are the staff's, and that no report may quote.
+    doubt: why it may be worth more than its files earn, such as an archive that cannot be opened.
     """
 
     name: str
@@ -69,6 +70,7 @@ class Submission(NamedTuple):
     notes: tuple[str, ...] = ()
     problem: str = ""
     lent: tuple[str, ...] = ()
+    doubt: str = ""
 
 
 class FoundClass(NamedTuple):
@@ -105,24 +107,38 @@ def find_class(
     Each student of a class has one, even if nothing can be built.  Raises `IntakeError`.
     """
     given, enrolled = read_skeleton(skeleton), read_roster(roster) if roster else None
-    found, inventory, errors = list[Submission](), Inventory(), list[IntakeError]()
-    for folder in folders:
+    index, tables = RosterIndex(enrolled), [roster] if roster else []
+    found, inventory, errors = list[tuple[Path, Submission]](), Inventory(), list[IntakeError]()
+    inputs = group_inputs(folders, tables)
+    for folder, only in inputs.items():
         try:
-            here = class_in(_open(folder, roster), folder, given, student, language)
+            layout = _Layout(_open(folder, only, tables), given, student)
+            here = layout.find_class(folder, language, index)
+            if not (student or layout.programs[""] or _is_one_archive(folder, here)):
+                errors.append(_refuse_empty(folder, given))
         except IntakeError as error:
-            errors += [] if ARCHIVE_ENDING.search(folder.name) else [error]
-            if len(errors) == len(folders):
-                raise errors[0] from None
-            if folder.is_file() and not ARCHIVE_ENDING.search(folder.name):  # as by `class/*`
-                strays = [] if roster and folder.samefile(roster) else [folder.name]
-                inventory = inventory.plus(Inventory(unassigned=strays))
-                continue
-            name = _without_ending(folder.name)  # one student's, which must not stop the others
-            who = Student(student or name, "", "")
-            here = FoundClass([Submission(name, folder, who, {}, problem=str(error))])
-        found += here.submissions if student else _apart_from(found, here.submissions)
+            here = FoundClass([], Inventory(unassigned=[folder.name]))  # as by `class/*`
+            if ARCHIVE_ENDING.search(folder.name):  # one student's, which must not stop the others
+                name, why = without_ending(folder.name), str(error)
+                who = Student(student or name, "", "")
+                here = FoundClass([Submission(name, folder, who, {}, problem=why, doubt=why)])
+            else:
+                errors.append(error)
+        found += ((folder, submission) for submission in here.submissions)
         inventory = inventory.plus(here.inventory)
-    return FoundClass(_with_unique_names(found), inventory).with_roster(enrolled)
+    if len(errors) == len(inputs):
+        raise errors[0] if errors else IntakeError("only the roster was named; add the submissions")
+    students = reconcile_inputs([(Path() if student else at, s.student, s.kind) for at, s in found])
+    submissions = [
+        submission._replace(student=owner)
+        for folder, submission in found
+        if (owner := students.get((Path() if student else folder, submission.student)))
+    ]
+    return FoundClass(_with_unique_names(submissions), inventory).with_roster(enrolled)
+
+
+def _is_one_archive(path: Path, found: FoundClass) -> bool:
+    return found.students == 1 and ARCHIVE_ENDING.search(path.name) is not None
 
 
 def find_submissions(
@@ -136,7 +152,7 @@ def read_skeleton(path: Path | None) -> Skeleton:
     """Return the skeleton in a folder or archive, which may have a folder for each assignment."""
     if path is None:
         return {}
-    layout = _Layout(_open(path), MAKEFILES)
+    layout = _Layout(_open(path), {}, "the staff")
     found = [layout.files(one) for one in layout.programs[""] if one not in layout.tree.files]
     skeleton = {assignment_of(files): files for files in found}
     if not found or len(skeleton) < len(found):
@@ -160,33 +176,22 @@ def class_in(
     skeleton: Skeleton,
     student: str | None = None,
     language: Language = "auto",
+    roster: Roster | None = None,
 ) -> FoundClass:
     """Return the submissions in the tree of `origin`; see `find_class`."""
-    markers = SUBMITTED_FILES if skeleton else MAKEFILES
-    layout = _Layout(by_student(tree), markers, may_be_class=student is None)
-    if language == "auto":
-        language = "cpp" if skeleton else "any"
+    layout = _Layout(tree, skeleton, student)
     if student is None and not layout.programs[""]:
-        hint = "" if skeleton else " (--skeleton adds the assignment's own files)"
-        raise IntakeError(
-            f"{origin}: neither it nor a folder in it has "
-            f"{'an MP1Node.cpp or MP2Node.cpp' if skeleton else 'a Makefile'} or a node in Python; "
-            f"name a submission's folder, or a folder of submissions{hint}"
-        )
-    whole = origin.resolve()
-    label = _without_ending(whole.name)
-    owner = whole.parent.name if label.lower() in TESTS and whole.is_dir() else label
-    found: list[Submission] = []
-    rows = [("", student)] if student else [*filter(layout.is_row, layout.students())]
-    for folder, name in rows:
-        who = layout.tree.students.get(folder) or Student(name or owner, "", "")
-        who = who._replace(name=blank_unprintable(who.name), id=blank_unprintable(who.id))
-        paths = layout.programs[folder] or [folder]
-        own = [layout.submission(path, origin, who, folder) for path in paths]
-        own = _in_language([one._replace(name=one.name or label) for one in own], language)
-        found += _for_skeleton(own, skeleton) if skeleton else own
-    inventory = Inventory.of(layout.tree, layout.owned([folder for folder, _ in rows], found))
-    return FoundClass(_with_unique_names(_of_the_only_assignment(found)), inventory)
+        raise _refuse_empty(origin, skeleton)
+    return layout.find_class(origin, language, RosterIndex(roster)).with_roster(roster)
+
+
+def _refuse_empty(origin: Path, skeleton: Skeleton) -> IntakeError:
+    hint = "" if skeleton else " (--skeleton adds the assignment's own files)"
+    return IntakeError(
+        f"{origin}: neither it nor a folder in it has "
+        f"{'an MP1Node.cpp or MP2Node.cpp' if skeleton else 'a Makefile'} or a node in Python; "
+        f"name a submission's folder, or a folder of submissions{hint}"
+    )
 
 
 def files_found(files: Files) -> str:
@@ -210,17 +215,6 @@ def _in_language(own: Sequence[Submission], language: Language) -> list[Submissi
     files = {path: file for one in own for path, file in one.files.items()}
     problem = own[0].problem or f"the course takes {wanted}; {files_found(files)}"
     return [own[0]._replace(problem=problem)]
-
-
-def _of_the_only_assignment(found: Sequence[Submission]) -> list[Submission]:
-    """Count what holds no program for the assignment that all others solve."""
-    kinds = {one.kind for one in found} - {None}
-    only = kinds.pop() if len(kinds) == 1 else None
-    has_program = (one.is_node or any(name in one.files for name in MAKEFILES) for one in found)
-    return [
-        one if is_program else one._replace(kind=one.kind or only)
-        for one, is_program in zip(found, has_program, strict=True)
-    ]
 
 
 def _with_unique_names(found: Sequence[Submission]) -> list[Submission]:
@@ -252,10 +246,15 @@ def unique_name(name: str, taken: set[str]) -> str:
 
 
 class _Layout:
-    """Where a tree has programs: the outermost folders with one of `markers`, and nodes."""
+    """Where a tree has programs: nodes, and the outermost folders with a Makefile.
 
-    def __init__(self, tree: FileTree, markers: Sequence[str], may_be_class: bool = False) -> None:
-        self.tree = tree
+    With a skeleton, a solution's file stands for the Makefile.  `student`: who made all of it.
+    """
+
+    def __init__(self, files: FileTree, skeleton: Skeleton, student: str | None) -> None:
+        self.tree = tree = by_student(files)
+        self._skeleton, self._student = skeleton, student
+        markers = SUBMITTED_FILES if skeleton else MAKEFILES
         #: By folder: the programs, files, and folders or nodes in it.
         self.programs: dict[str, list[str]] = defaultdict(list)
         self._files: dict[str, list[str]] = defaultdict(list)
@@ -264,16 +263,16 @@ class _Layout:
         for path in tree.files:
             for folder in upwards(parent_of(path)):
                 self._files[folder].append(path)
-        paths = list(filter(_counts, tree.files))
+        paths = list(filter(is_outside_tools, tree.files))
         self._nodes = NodeFiles(tree, paths)
         nodes = self._nodes.mains
         marked = {parent_of(path) for path in paths if basename(path) in markers}
         marked = nodes | {folder for folder in marked if not self._nodes.is_only_python(folder)}
-        for path in sorted(nodes.union(filter(_counts, tree.folders))):
+        for path in sorted(nodes.union(filter(is_outside_tools, tree.folders))):
             self._children[parent_of(path)].append(path)
         solving = nodes | {path for path in paths if basename(path) in SOLUTION.values()}
         solved = marked & {path if path in nodes else parent_of(path) for path in solving}
-        if may_be_class:  # a stray source beside the students does not make them one
+        if student is None:  # a stray source beside the students does not make them one
             holding = {above for path in solved for above in upwards(path)}
             marked -= {one for one in marked if self._holds_students(one, one in solved, holding)}
         for path in sorted(marked):
@@ -293,15 +292,21 @@ class _Layout:
         is_class = bool(solvers) and len(others) > 1 and (is_top or is_section(basename(folder)))
         return is_class or folder in self._above_students
 
-    def is_row(self, student: tuple[str, str]) -> bool:
-        """Return whether what `students` yields is a student's, and not kept beside them."""
-        folder = student[0]
-        if folder in self.tree.students or self.programs[folder] == self.programs[""]:
-            return True
-        is_named = bool(own_part(basename(folder)))
-        if self.tree.downloads:  # work that came by mail
-            return is_named and bool(self.programs[folder]) and folder not in self.tree.files
-        return bool(self.programs[folder]) or (is_named and not is_section(basename(folder)))
+    def find_class(self, origin: Path, language: Language, roster: RosterIndex) -> FoundClass:
+        """Return a submission for each program, and one for each student who has none."""
+        if language == "auto":
+            language = "cpp" if self._skeleton else "any"
+        owners = {"": Student(self._student, "", "")} if self._student else {}
+        owners = owners or Owners(self.tree, self.programs[""], self._fit, origin, roster).find()
+        label, found = without_ending(origin.resolve().name), list[Submission]()
+        for folder, who in owners.items():
+            who = who._replace(name=blank_unprintable(who.name), id=blank_unprintable(who.id))
+            paths = self.programs[folder] or [folder]
+            own = [self.submission(path, origin, who, folder) for path in paths]
+            own = _in_language([one._replace(name=one.name or label) for one in own], language)
+            found += _for_skeleton(own, self._skeleton) if self._skeleton else own
+        inventory = Inventory.of(self.tree, self.owned([*owners], found))
+        return FoundClass(_with_unique_names(found), inventory)
 
     def owned(self, rows: Sequence[str], found: Sequence[Submission]) -> list[str]:
         """Return the paths that belong to these rows; a single one owns the notes beside it."""
@@ -322,55 +327,8 @@ class _Layout:
         """Return the files of a folder."""
         return {one[len(path) :].lstrip("/"): self.tree.files[one] for one in self._files[path]}
 
-    def students(self, top: str = "") -> Iterator[tuple[str, str]]:
-        """Yield the folder and the name of each student; "": the whole tree is one student's."""
-        children, programs = self._children[top], self.programs[top]
-        if programs == [top] or top in self.tree.students:
-            yield top, _without_ending(basename(top))
-        elif len(children) == 1:
-            for folder, name in self.students(children[0]):
-                yield (top, basename(top)) if name.lower() in TESTS else (folder, name)
-        elif self._is_student(top, is_top=True) and self._has_no_classmates(top):
-            yield top, basename(top)
-        else:
-            for child in children:
-                for folder in self._students_below(child):
-                    *above, last = map(_without_ending, folder[len(top) :].lstrip("/").split("/"))
-                    yield folder, "/".join([*(up for up in above if up.lower() not in TESTS), last])
-
-    def _has_no_classmates(self, top: str) -> bool:
-        """Return whether the folders in `top` are assignments and notes, rather than students."""
-        with_program = [child for child in self._children[top] if self.programs[child]]
-        names = {own_part(basename(child)) for child in with_program}
-        if len(with_program) == 1 and with_program == self.programs[top]:
-            others = {*self._files[top], *self._children[top]} - {*self._files[with_program[0]]}
-            beside = (own_part(basename(one)) for one in self._children[top] if one in others)
-            is_among_named = names != {""} and bool({*beside} - names - {""})
-            return not is_among_named and not any(
-                one.endswith(SUBMITTED_FILES) or ARCHIVE_ENDING.search(one) for one in others
-            )
-        are_assignments = all(_ASSIGNMENT.match(basename(child)) for child in with_program)
-        return names == {""} or (are_assignments and len(names - {""}) < 2)
-
-    def _students_below(self, folder: str) -> Iterator[str]:
-        if self._is_student(folder):
-            yield folder
-            return
-        for child in self._children[folder]:
-            yield from self._students_below(child)
-
-    def _is_student(self, folder: str, is_top: bool = False) -> bool:
-        """Two programs for one assignment are two students', unless a platform or names say no."""
-        if folder in self.tree.students or folder in self._above_students:
-            return folder in self.tree.students
-        holding = [child for child in self._children[folder] if self.programs[child]]
-        names = {own_part(basename(child), with_dates=is_top) for child in holding} - {""}
-        if names and not is_top and is_section(basename(folder)):
-            return False
-        kinds = Counter(map(self._likely_kind, self.programs[folder]))
-        if all(times == 1 for times in kinds.values()):
-            return True
-        return len(names) < 2 and all(map(self._is_student, holding))
+    def _fit(self, programs: Sequence[str]) -> bool:
+        return len({*map(self._likely_kind, programs)}) == len(programs)
 
     def _likely_kind(self, program: str) -> str | None:
         if program in self.tree.files:
@@ -392,20 +350,25 @@ class _Layout:
         copies = [one for one in dict.fromkeys(inner) if one and not _OF_COURSE.match(one)]
         if "" in inner and copies:
             notes.append(f"Not graded: the sources in {join_words(copies, _NAMED)}.")
-        broken = [
+        # An archive inside a folder that has the solution is no further submission.
+        closed = [
             f"{basename(archive)} cannot be unpacked: {why}"
             for archive, why in self.tree.problems.items()
-            if commonpath([archive, path]) == path and not self.programs[path]
+            if home in upwards(archive) and not ("" in inner and path in upwards(archive))
         ]
+        doubts = closed
+        if inner and not (self.programs[path] or self._student):
+            doubts = [*closed, "there are sources without a Makefile; --skeleton adds the course's"]
         return Submission(
-            name=_without_ending(shown),
+            name=without_ending(shown),
             folder=origin if origin.name == path and origin.is_file() else origin / shown,
             student=student,
             files=files,
             kind=None if is_node else assignment_of(files),
             is_node=is_node,
             notes=tuple(map(blank_unprintable, notes)),
-            problem="; ".join(broken),
+            problem="" if self.programs[path] else "; ".join(closed),
+            doubt=blank_unprintable("; ".join(doubts)),
         )
 
 
@@ -422,18 +385,9 @@ def _for_skeleton(own: Sequence[Submission], skeleton: Skeleton) -> list[Submiss
     return found or [one._replace(kind=next(iter(skeleton)) or one.kind) for one in own]
 
 
-def _apart_from(earlier: Sequence[Submission], new: Sequence[Submission]) -> list[Submission]:
-    """Number students without an id whose namesakes have handed in the same assignment."""
-    handed_in = {(one.student, one.kind) for one in earlier if not one.student.id}
-    taken = {one.student.name.casefold() for one in (*earlier, *new)}
-    namesakes = dict.fromkeys(one.student for one in new if (one.student, one.kind) in handed_in)
-    renamed = {who: who._replace(name=unique_name(who.name, taken)) for who in namesakes}
-    return [one._replace(student=renamed.get(one.student, one.student)) for one in new]
-
-
-def _open(path: Path, roster: Path | None = None) -> FileTree:
+def _open(path: Path, only: Sequence[str] = (), tables: Sequence[Path] = ()) -> FileTree:
     try:
-        tree = open_tree(path)
+        tree = open_input(path, only, tables)
     except IntakeError as error:
         raise IntakeError(f"{path}: {error}") from None
     is_source = path.name in SUBMITTED_FILES or path.suffix == ".py"
@@ -443,14 +397,4 @@ def _open(path: Path, roster: Path | None = None) -> FileTree:
         names = (one.name for one in book.parent.rglob("*"))
         if not any(name.endswith((*MAKEFILES, *SUBMITTED_FILES, ".py")) for name in names):
             tree.discard(book.parent.name)
-    if roster and roster.resolve().is_relative_to(path.resolve()):
-        tree.discard(roster.resolve().relative_to(path.resolve()).as_posix())
     return tree
-
-
-def _counts(path: str) -> bool:
-    return _IGNORED.isdisjoint(path.split("/"))
-
-
-def _without_ending(path: str) -> str:
-    return blank_unprintable(ARCHIVE_ENDING.sub("", path).removesuffix(".py"))

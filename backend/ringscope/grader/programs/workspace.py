@@ -29,18 +29,22 @@ _SOURCES = (".h", ".hh", ".hpp", ".hxx", ".inc", ".inl", ".ipp", ".tpp", ".cpp",
 _NAMED = 8
 
 
+class IncompleteError(IntakeError):
+    """A submission can be read, and certainly has no program that the course takes."""
+
+
 def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> Files:
     """Return a submission's files; with a skeleton, its `SUBMITTED_FILES` among those of that.
 
     What these files include comes along, unless the skeleton has a file of that name.
-    Raises `IntakeError` if something is missing: the skeleton may hold a solution, which must
+    Raises `IncompleteError` if something is missing: the skeleton may hold a solution, which must
     not be graded instead of the student's.
     """
     own = _plain(own)
     if not skeleton and not any(name in own for name in MAKEFILES):
         has_sources = any(name in own for name in SUBMITTED_FILES)
         hint = "; --skeleton adds the assignment's own files" if has_sources else ""
-        raise IntakeError(f"there is no Makefile; {files_found(own)}{hint}")
+        raise IncompleteError(f"there is no Makefile; {files_found(own)}{hint}")
     if kind is None:
         raise IntakeError(
             "neither MP1Node.cpp nor MP2Node.cpp nor the scenarios of one assignment are there; "
@@ -49,7 +53,7 @@ def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> F
     if not skeleton:
         return own
     if SOLUTION[kind] not in own:
-        raise IntakeError(f"{SOLUTION[kind]} was not handed in; {files_found(own)}")
+        raise IncompleteError(f"{SOLUTION[kind]} was not handed in; {files_found(own)}")
     given = skeleton.get(kind) or next(iter(skeleton.values()))
     files = _plain(given) | {name: own[name] for name in SUBMITTED_FILES if name in own}
     # A Makefile of the student's must never come along, nor anything else but sources.

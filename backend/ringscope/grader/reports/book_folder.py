@@ -3,24 +3,24 @@
 import hashlib
 import os
 import weakref
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, suppress
+from functools import partial
 from io import StringIO
 from pathlib import Path
+from typing import TextIO
 
 from ringscope.grader.programs.submissions import BOOK_STATE, unique_name
 from ringscope.grader.reports.corrections import CORRECTIONS_FILE, NO_CORRECTIONS
-from ringscope.grader.reports.formats import write_html
-from ringscope.grader.reports.grade_book import BOOK_FORMATS, GradeBook
+from ringscope.grader.reports.grade_book import BOOK_FORMATS, GradeBook, write_book_page
 from ringscope.grader.reports.platform_tables import IMPORTERS, platform_tables
 from ringscope.grader.reports.platforms import GRADESCOPE_FILE, folder_name
 from ringscope.intake import IntakeError
 from ringscope.output import replace_file
 from ringscope.system.files import lock_folder
 
-_PAGE = "students/{}.html"
+_INDEX, _PAGE = "index.html", "students/{}.html"
 _FOR_STAFF = {
-    "index.html": "index",
     "grades.csv": "csv",
     "excel.csv": "excel",
     "grades.jsonl": "json",
@@ -44,7 +44,7 @@ class BookFolder:
         self._written: set[str] = set()
         with suppress(FileNotFoundError):
             self._written = {*self._journal.read_text("utf-8").splitlines()}
-        self._check([*_FOR_STAFF, *(f"{form}.csv" for form in IMPORTERS)])
+        self._check([_INDEX, *_FOR_STAFF, *(f"{form}.csv" for form in IMPORTERS)])
         self.results.mkdir(0o700, parents=True, exist_ok=True)
         lock = ExitStack()
         self.close = weakref.finalize(self, lock.close)
@@ -66,7 +66,7 @@ class BookFolder:
 
     def write(self, book: GradeBook) -> None:
         """Write all files, and delete those of students who are no longer in the book."""
-        files = {name: _content(part, form) for name, part, form in _files(book)}
+        files = {name: _content(write) for name, write in _files(book)}
         self._check(files)
         self._written |= {_entry(name, content) for name, content in files.items()}
         replace_file(self._journal, "".join(f"{one}\n" for one in sorted(self._written)).encode())
@@ -93,31 +93,22 @@ class BookFolder:
                 )
 
 
-def _files(book: GradeBook) -> Iterator[tuple[str, GradeBook, str]]:
-    """Yield the path of each file, what it shows, and its format."""
-    yield from ((name, book, form) for name, form in _FOR_STAFF.items())
-    tables = (table.form for table in platform_tables(book.sheet) if not table.problem)
-    yield from ((f"{form}.csv", book, form) for form in tables)
-    for row, name in zip(book.rows, _names(book), strict=True):
-        own = book.of_student(row)
-        yield _PAGE.format(name), own.without_secrets(), "html"
-        yield f"gradescope/{name}/{GRADESCOPE_FILE}", own, "gradescope"
-
-
-def _names(book: GradeBook) -> list[str]:
-    """Return the name of each row's files."""
+def _files(book: GradeBook) -> Iterator[tuple[str, Callable[[TextIO], None]]]:
+    """Yield the path of each file, and the function that writes it."""
     taken: set[str] = set()
     students = (f"{row.first.student} {row.first.student_id}".strip() for row in book.rows)
-    return [unique_name(folder_name(who), taken) for who in students]
+    names = [unique_name(folder_name(who), taken) for who in students]
+    yield _INDEX, partial(write_book_page, book, pages=[*map(_PAGE.format, names)])
+    tables = (table.form for table in platform_tables(book.sheet) if not table.problem)
+    for path, form in (*_FOR_STAFF.items(), *((f"{form}.csv", form) for form in tables)):
+        yield path, partial(BOOK_FORMATS[form], book)
+    for name, row, public in zip(names, book.rows, book.without_secrets().rows, strict=True):
+        yield _PAGE.format(name), partial(write_book_page, book, row=public)
+        yield f"gradescope/{name}/{GRADESCOPE_FILE}", partial(book.write_gradescope, row)
 
 
-def _content(book: GradeBook, form: str) -> bytes:
-    text = StringIO()
-    if form == "index":
-        pages = [_PAGE.format(name) for name in _names(book)]
-        write_html(book.sets, text, "grade_book.html", book=book, pages=pages)
-    else:
-        BOOK_FORMATS[form](book, text)
+def _content(write: Callable[[TextIO], None]) -> bytes:
+    write(text := StringIO())
     return text.getvalue().encode()
 
 

@@ -31,11 +31,6 @@ def kind_title(grade: GradedLogSet) -> str:
     return "unknown" if grade.kind is None else KIND_TITLES[grade.kind]
 
 
-def capped(grade: GradedLogSet) -> float:
-    """Return the points that are handed out; the oldest scripts can give more than full marks."""
-    return min(grade.section.total, grade.section.max)
-
-
 def tidy(points: float) -> float:
     """Return points with at most two decimals, as the platforms have them; whole ones as an int."""
     rounded = Decimal(f"{points:.9f}").quantize(Decimal("0.01"), ROUND_HALF_UP)
@@ -51,6 +46,8 @@ def outcome(grade: GradedLogSet) -> str:
     """Return the first checks that lost points, or why there are none."""
     if grade.problem is not None:
         return f"not graded: {grade.problem}"
+    if not grade.sections:  # the student is excused
+        return "".join(grade.notes[:1])
     named = " ".join(check.id for check in grade.lost[:10])
     return f"{named} and {len(grade.lost) - 10} more" if len(grade.lost) > 10 else named
 
@@ -59,16 +56,15 @@ def outcome(grade: GradedLogSet) -> str:
 
 
 def write_json(grades: Iterable[GradedLogSet], out: TextIO) -> None:
-    """Write an object for each set on a line of its own, as soon as it is graded."""
-    for grade in grades:
-        out.write(msgspec.json.encode(_grade_value(grade)).decode() + "\n")
-        out.flush()
+    """Write an object for each set on a line of its own."""
+    out.writelines(msgspec.json.encode(_grade_value(grade)).decode() + "\n" for grade in grades)
 
 
 def _grade_value(grade: GradedLogSet) -> dict[str, object]:
     """Return the JSON value of a grade, with the strict section beside the official one."""
     section = grade.section
     whole: dict[str, object] = {"path": grade.path, "kind": grade.kind, **_section_value(section)}
+    whole["total"] = section.total if grade.sections else None
     whole["rubric"] = "strict" if grade.strict is section else "official"
     if grade.official is not None and grade.strict is not None:
         whole["strict"] = _section_value(grade.strict)
@@ -101,7 +97,7 @@ def write_csv(grades: Iterable[GradedLogSet], out: TextIO) -> None:
     table.writerow(["path", "kind", "total", "max", *columns, "missing", "notes", "error"])
     for grade in rows:
         points = {check.id: check.points for check in grade.checks}
-        totals = ("", "") if grade.problem else (grade.section.total, grade.section.max)
+        totals = (grade.section.total, grade.section.max) if grade.sections else ("", "")
         texts = " ".join(grade.missing), "; ".join(grade.notes), grade.problem or ""
         checks = (points.get(name, "") for name in columns)
         table.writerow([csv_cell(grade.path), grade.kind, *totals, *checks, *map(csv_cell, texts)])
@@ -123,17 +119,23 @@ def for_excel(write: Callable[[T, TextIO], None]) -> Callable[[T, TextIO], None]
     return marked
 
 
-def write_junit(grades: Iterable[GradedLogSet], out: TextIO, command: str = "grade-log") -> None:
-    """Write JUnit's XML: a suite for each set."""
-    suites = (
+def write_junit(
+    grades: Iterable[GradedLogSet],
+    out: TextIO,
+    command: str = "grade-log",
+    problems: Sequence[str] = (),
+) -> None:
+    """Write JUnit's XML: a suite for each set, and one for the `problems` of the class."""
+    suites = [
         Suite(
             f"{grade.path} ({grade.kind or 'unknown'})",
-            () if grade.problem else grade.checks,
+            () if grade.problem else grade.deciding_checks,
             grade.notes,
             grade.problem,
         )
         for grade in grades
-    )
+    ]
+    suites += [Suite("class", (), error=" ".join(problems))] if problems else []
     out.write(junit(f"ringscope {command}", suites))
 
 

@@ -1,20 +1,29 @@
 """The grades of a class's programs: a row for each student, and the formats made of these."""
 
 import csv
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import cached_property
+from pathlib import Path
 from typing import NamedTuple, TextIO
 
 import msgspec
 from msgspec.structs import replace
 
 from ringscope.course.editions import EditionName
-from ringscope.course.official import TESTS, Assignment
+from ringscope.course.official import Assignment
 from ringscope.course.report import Check, Section
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.grade import GradedLogSet
+from ringscope.grader.maximum import compute_maxima
 from ringscope.grader.programs.batch import BatchOptions
 from ringscope.grader.programs.own_tests import HIDDEN
-from ringscope.grader.programs.program_grade import CountedRun, ProgramGrade
+from ringscope.grader.programs.program import Build
+from ringscope.grader.programs.program_grade import (
+    CountedRun,
+    ProgramGrade,
+    ProgramResults,
+    summarize_submission,
+)
 from ringscope.grader.programs.similarity import SimilarPair, fingerprint, similar_pairs
 from ringscope.grader.programs.submissions import (
     SOLUTION,
@@ -24,6 +33,7 @@ from ringscope.grader.programs.submissions import (
     read_skeleton,
     unique_name,
 )
+from ringscope.grader.reports.final_grade import FinalGrade
 from ringscope.grader.reports.formats import (
     csv_cell,
     for_excel,
@@ -32,10 +42,10 @@ from ringscope.grader.reports.formats import (
     write_junit,
     write_markdown,
 )
-from ringscope.grader.reports.mark_sheet import MarkSheet, PersonMark, StaffChoices
+from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
 from ringscope.grader.reports.platform_tables import platform_tables, write_platform_table
 from ringscope.grader.reports.platforms import write_github, write_gradescope, write_prairielearn
-from ringscope.intake import Roster
+from ringscope.intake import Member, Roster, Student, label_of
 from ringscope.intake.files import head_of
 from ringscope.phrasing import pluralize
 
@@ -44,20 +54,23 @@ _COMPARED = 1 << 18
 
 
 class StudentRow(NamedTuple):
-    """A student, and the grade that counts for each assignment.  `label`: unique in the book."""
+    """A student's final grade for each assignment.
+
+    Attributes:
+        label: Unique in the book.
+        grades: The program that counts, with the final points.
+        sets: The same as graded logs, in the same order.
+    """
 
     label: str
+    finals: Mapping[Assignment | None, FinalGrade]
     grades: dict[Assignment | None, ProgramGrade]
+    sets: list[GradedLogSet]
 
     @property
     def first(self) -> ProgramGrade:
         """One of the grades; all name the student."""
         return next(iter(self.grades.values()))
-
-    @property
-    def points(self) -> float:
-        """Those of all assignments."""
-        return tidy(sum(grade.points for grade in self.grades.values()))
 
     @property
     def is_late(self) -> bool:
@@ -69,27 +82,14 @@ class StudentRow(NamedTuple):
         """Whether the student's store was graded on the staff's MP1."""
         return any(grade.staff_mp1 for grade in self.grades.values())
 
-    @property
-    def sets(self) -> list[GradedLogSet]:
-        """The runs that count, as graded logs."""
-        return [
-            GradedLogSet(
-                self.label,
-                grade.kind,
-                Section(grade.points, grade.max, grade.checks),
-                notes=(*grade.notes, *grade.compiler),
-                problem=None if grade.built else grade.error or grade.reason,
-            )
-            for grade in self.grades.values()
-        ]
 
-
-class GradeBook(msgspec.Struct, frozen=True):
+class GradeBook(msgspec.Struct, frozen=True, dict=True):
     """The grades of programs, by the scripts of `edition`; of `runs`, the `counted` one counts.
 
     `similar`: solutions of different students that share most of their code.
     `inventory`, `roster`, `choices`: of a class, for its staff.
     `has_staff_mp1`: the staff have named an MP1 for the stores.
+    `maxima`: the full marks of each assignment.  Release 0.11 did not store them.
     """
 
     edition: EditionName
@@ -101,6 +101,7 @@ class GradeBook(msgspec.Struct, frozen=True):
     roster: Roster | None = None
     choices: StaffChoices = StaffChoices()
     has_staff_mp1: bool = False
+    maxima: Mapping[Assignment, int] = {}
 
     @classmethod
     def of(
@@ -112,26 +113,21 @@ class GradeBook(msgspec.Struct, frozen=True):
         """Return the book of a batch."""
         similar = [*_similar(submissions, options)] if len(submissions) > 1 else []
         book = cls(options.edition, options.runs, options.counted, grades, similar)
-        return replace(book, has_staff_mp1=options.staff_mp1 is not None)
+        return replace(book, has_staff_mp1=options.staff_mp1 is not None, maxima=options.maxima)
 
     def of_class(self, found: FoundClass, choices: StaffChoices | None = None) -> "GradeBook":
         """Return the book with the account of its class; a lone submission needs none."""
         choices = choices or self.choices
         if found.students > 1 or found.roster or found.inventory.is_notable or choices.corrections:
             return replace(self, inventory=found.inventory, roster=found.roster, choices=choices)
-        return self
+        return replace(self, choices=choices)
 
     @property
     def remarks(self) -> list[str]:
         """What staff should know of the class, in sentences."""
         if self.inventory is None:
             return []
-        remarks, sheet = self.inventory.remarks, self.sheet
-        if len(sheet.maxima) > 1:
-            remarks.append(
-                f"Both assignments count, so full marks are {sum(sheet.maxima.values())}."
-            )
-        rows = self.graded_rows
+        remarks, rows = self.inventory.remarks, self.rows
         if lent := [row.label for row in rows if row.has_staff_mp1]:
             remarks.append(f"Graded on the staff's MP1: {'; '.join(lent)}.")
         lacking = [row.label for row in rows if any(one.lacks_mp1 for one in row.grades.values())]
@@ -140,7 +136,7 @@ class GradeBook(msgspec.Struct, frozen=True):
                 f"Stores without an MP1: {'; '.join(lacking)}. To grade them on yours, name it "
                 "with --staff-mp1."
             )
-        return remarks + sheet.remarks
+        return remarks + self.sheet.remarks
 
     @property
     def account(self) -> list[str]:
@@ -151,36 +147,16 @@ class GradeBook(msgspec.Struct, frozen=True):
     @property
     def problems(self) -> list[str]:
         """What staff have to settle before the grades are complete, in sentences."""
-        sheet = self.sheet
-        doubts = {one.name: one.doubt for row in self.rows for one in row.grades.values()}
-        return [
-            *sheet.problems,
-            *(
-                f"The grade of {name} is in doubt: {doubt}. Grade it again."
-                for name, doubt in doubts.items()
-                if doubt
-            ),
-            *(table.problem for table in platform_tables(sheet) if table.problem),
-        ]
+        tables = platform_tables(self.sheet)
+        return self.sheet.problems + [line for table in tables for line in table.problems]
 
-    @property
+    @cached_property
     def sheet(self) -> MarkSheet:
-        """The points for a learning platform."""
-        marks = [
-            PersonMark(
-                row.first.student,
-                row.first.student_id,
-                row.first.platform,
-                {kind: grade.points for kind, grade in row.grades.items() if kind},
-                is_certain=not any(grade.doubt for grade in row.grades.values()),
-                has_other=None in row.grades,
-                paths=[row.label],
-            )
-            for row in self.graded_rows
-        ]
-        return MarkSheet(
-            marks, self.maxima, self.roster, self.choices, self.inventory or Inventory()
-        )
+        """The final grades."""
+        graded = ((_student_of(grade), _as_set(grade)) for grade in self.grades)
+        stored = {grade.kind: grade.max for grade in self.grades if grade.kind}
+        maxima = self.maxima or {**compute_maxima(self.edition), **stored}
+        return MarkSheet.of_logs(graded, self.roster, self.choices, self.inventory, maxima)
 
     @property
     def rules(self) -> str:
@@ -190,54 +166,55 @@ class GradeBook(msgspec.Struct, frozen=True):
         compiler = next((one.built_with for one in self.grades if one.built_with), "")
         return f"{rule}; C++ was built with {compiler}." if compiler else f"{rule}."
 
-    @property
-    def maxima(self) -> dict[Assignment, int]:
-        """The full marks of each assignment that someone handed in."""
-        each = {kind: [one.max for one in self.grades if one.kind == kind] for kind in TESTS}
-        return {kind: max(found) for kind, found in each.items() if found}
-
-    @property
+    @cached_property
     def rows(self) -> list[StudentRow]:
-        """A row for each student, and for each member of a group, with the corrections of staff."""
-        if not self.choices.corrections:
-            return self.graded_rows
-        sheet = self.sheet
-        return [_corrected(row, sheet) for row in self.graded_rows]
+        """A row for each student who has a final grade, also for each member of a group."""
+        sources = {(grade.name, grade.kind): grade for grade in self.grades}
+        rows, taken = [], set[str]()
+        for who, finals in self.sheet.final_grades.items():
+            rows.append(row := StudentRow(unique_name(label_of(who), taken), finals, {}, []))
+            for kind, final in finals.items():
+                grade = _of_member(sources.get(final.source) or self._grade_nothing(who), who)
+                row.sets.append(shown := final.apply(replace(_as_set(grade), path=row.label)))
+                row.grades[kind] = _with_final(grade, final, has_passed=not shown.has_failed)
+        return rows
 
-    @property
-    def graded_rows(self) -> list[StudentRow]:
-        """The rows without the corrections."""
-        students: dict[tuple[str, str], dict[Assignment | None, list[ProgramGrade]]] = {}
-        for grade in (own for one in self.grades for own in _of_each_member(one)):
-            own = students.setdefault((grade.student, grade.student_id), {})
-            own.setdefault(grade.kind, []).append(grade)
-        taken: set[str] = set()
-        return [
-            StudentRow(
-                unique_name(f"{name} ({known_as})" if known_as not in ("", name) else name, taken),
-                {kind: _best(own[kind]) for kind in (*TESTS, None) if kind in own},
-            )
-            for (name, known_as), own in students.items()
-        ]
+    def _grade_nothing(self, who: Member) -> ProgramGrade:
+        nothing = ProgramResults(None, Build(False, "nothing was handed in", (), 0.0))
+        submission = Submission(who.name, Path(), Student(*who), {})
+        return summarize_submission(submission, nothing, 1, self.counted, {})
 
     @property
     def sets(self) -> list[GradedLogSet]:
         """The runs that count, of all students."""
-        return [one for row in self.rows for one in row.sets]
+        return [graded for row in self.rows for graded in row.sets]
 
-    def of_student(self, row: StudentRow) -> "GradeBook":
-        """Return the book with nothing about the other students."""
-        return GradeBook(self.edition, self.runs, self.counted, [*row.grades.values()])
+    @property
+    def lines(self) -> list[ProgramGrade]:
+        """The grade of each submission.  With corrections, which are about people, of each row."""
+        if self.choices.corrections:
+            return [grade for row in self.rows for grade in row.grades.values()]
+        finals = {final.source: final for row in self.rows for final in row.finals.values()}
+        return [
+            replace(grade, doubt=finals[source].doubt)
+            if (source := (grade.name, grade.kind)) in finals
+            else replace(grade, is_superseded=True)
+            for grade in self.grades
+        ]
 
-    def of_one(self, has_both: bool) -> "GradeBook":
-        """Return the book of one submission.  Of two assignments one counts, unless `has_both`."""
-        [row, *_] = self.rows
-        grades = [*row.grades.values()]
-        if len(grades) > 1 and not has_both:
-            best = max(grades, key=lambda grade: (grade.points, grade.built, grade.kind or ""))
-            note = "The course names no assignment, so only the one with the most points counts."
-            grades = [replace(best, notes=(note, *best.notes))]
-        return replace(self.of_student(row), grades=grades)
+    def list_scored_sets(self, row: StudentRow) -> list[GradedLogSet]:
+        """Return the sets for a platform that has one score: both only if the course names both."""
+        if len(row.sets) == 1 or len(self.choices.assignments) > 1:
+            return row.sets
+        # An assignment in doubt may be the better one, unless the other has full marks.
+        best = max(row.sets, key=lambda s: (s.full_marks, not s.sections, s.section.total, s.kind))
+        note = "The course names no assignment, so only the one with the most points counts."
+        return [replace(best, notes=(note, *best.notes))]
+
+    def write_gradescope(self, row: StudentRow, out: TextIO) -> None:
+        """Write the results of one student for Gradescope."""
+        extra = {"staff_mp1": True} if row.has_staff_mp1 else None
+        write_gradescope(self.list_scored_sets(row), out, self.rules, extra=extra)
 
     def without_secrets(self) -> "GradeBook":
         """Return the book with only the points of hidden tests."""
@@ -248,35 +225,39 @@ class GradeBook(msgspec.Struct, frozen=True):
         return replace(self, grades=grades)
 
 
-def _of_each_member(grade: ProgramGrade) -> list[ProgramGrade]:
-    notes = grade.notes
-    if len(grade.members) > 1:
-        notes = f"Handed in by the group {grade.student}.", *notes
-    return [
-        replace(
-            grade,
-            student=who.name,
-            student_id=who.id,
-            platform=who.platform,
-            members=(),
-            notes=notes,
-        )
-        for who in grade.members
-    ] or [grade]
+def _student_of(grade: ProgramGrade) -> Student:
+    members = tuple(Member(who.name, who.id, who.platform) for who in grade.members)
+    return Student(grade.student, grade.student_id, grade.platform, members=members)
 
 
-def _corrected(row: StudentRow, sheet: MarkSheet) -> StudentRow:
-    grades: dict[Assignment | None, ProgramGrade] = {}
-    for kind, grade in row.grades.items():
-        correction = sheet.correction_of(row.label, kind)
-        if correction is None or (kind is None and len(row.grades) > 1):
-            grades[kind] = grade
-            continue
-        points = grade.points if correction.given is None else correction.given
-        own = kind or correction.assignment or sheet.assignments[0]
-        notes = correction.note(grade.points, grade.max), *grade.notes
-        grades[own] = replace(grade, kind=own, points=points, notes=notes, doubt="")
-    return StudentRow(row.label, grades)
+def _as_set(grade: ProgramGrade) -> GradedLogSet:
+    verdict = None
+    if not grade.passed and all(check.passed for check in grade.checks):
+        reason = "The run that counts has full marks, but another run has lost points."
+        verdict = Check("runs", "Every run passes", 0, 0, False, reason)
+    return GradedLogSet(
+        grade.name,
+        grade.kind,
+        None if grade.doubt else Section(grade.points, grade.max, grade.checks),
+        notes=(*grade.notes, *grade.compiler),
+        problem=grade.doubt or (None if grade.built else grade.error or grade.reason),
+        maximum=grade.max,
+        verdict=verdict if grade.built else None,
+    )
+
+
+def _of_member(grade: ProgramGrade, who: Member) -> ProgramGrade:
+    notes = [f"Handed in by the group {grade.student}."] * (len(grade.members) > 1)
+    person = {"student": who.name, "student_id": who.id, "platform": who.platform}
+    return replace(grade, **person, members=(), notes=(*notes, *grade.notes))
+
+
+def _with_final(grade: ProgramGrade, final: FinalGrade, has_passed: bool) -> ProgramGrade:
+    if final.correction and final.points is not None:
+        verdict = "pass" if has_passed else "fail"
+        grade = replace(grade, points=final.points, passed=has_passed, verdict=verdict)
+    notes = *final.notes, *grade.notes
+    return replace(grade, kind=final.kind, max=final.max, doubt=final.doubt, notes=notes)
 
 
 def _conceal(check: Check) -> Check:
@@ -286,19 +267,13 @@ def _conceal(check: Check) -> Check:
     return replace(check, reason="This test is hidden.", evidence=(), tick=None, explanation=None)
 
 
-def _best(grades: Sequence[ProgramGrade]) -> ProgramGrade:
-    best = max(grades, key=lambda grade: (grade.points, grade.built))
-    note = f"Of {len(grades)} programs for this assignment the best counts, {best.name}."
-    return best if len(grades) == 1 else replace(best, notes=(note, *best.notes))
-
-
 def _similar(submissions: Sequence[Submission], options: BatchOptions) -> Iterator[SimilarPair]:
     def of(files: Files, name: str) -> frozenset[int]:
         source = head_of(files[name], _COMPARED) if name in files else b""
         return fingerprint(source.decode(errors="replace"))
 
     skeleton = read_skeleton(options.skeleton)
-    students = {one.name: one.student[:2] for one in submissions}
+    students = {one.name: one.student.key for one in submissions}
     for kind, name in SOLUTION.items():
         own = (one for one in submissions if one.kind == kind and name in one.files)
         solutions = {one.name: of(one.files, name) for one in own}
@@ -308,8 +283,8 @@ def _similar(submissions: Sequence[Submission], options: BatchOptions) -> Iterat
 
 
 def _write_csv(book: GradeBook, out: TextIO) -> None:
-    """Write a row for each student; a cell is empty if the assignment was not handed in."""
-    maxima, ordered = book.maxima, sorted(book.grades, key=lambda grade: grade.kind or "")
+    """Write a row for each student; a cell is empty if there is no final grade for it."""
+    maxima, ordered = book.sheet.maxima, sorted(book.grades, key=lambda grade: grade.kind or "")
     checks = list(dict.fromkeys(check.id for grade in ordered for check in grade.checks))
     table = csv.writer(out, lineterminator="\n")
     lent = ["staff_mp1"] if book.has_staff_mp1 else []
@@ -318,30 +293,41 @@ def _write_csv(book: GradeBook, out: TextIO) -> None:
         *checks,
     ])  # fmt: skip
     for row in book.rows:
-        grades = row.grades.values()
-        points = {check.id: check.points for grade in grades for check in grade.checks}
+        points = {check.id: check.points for graded in row.sets for check in graded.checks}
+        finals = [final.points for final in row.finals.values() if final.points is not None]
+        named = {kind: maxima[kind] for kind in book.choices.assignments}
+        most = named | {kind: final.max for kind, final in row.finals.items() if kind or not named}
         table.writerow([
             csv_cell(row.first.student), csv_cell(row.first.student_id), "late" * row.is_late,
-            row.points, sum(maxima.values()) or row.first.max,
-            *(row.grades[kind].points if kind in row.grades else "" for kind in maxima),
+            tidy(sum(finals)) if len(finals) == len(row.finals) else "",
+            sum(most.values()),
+            *(row.finals[kind].points if kind in row.finals else "" for kind in maxima),
             f"{book.counted} of {book.runs}",
             *("yes" * row.has_staff_mp1 for _ in lent),
-            csv_cell("; ".join(one.problem for one in row.sets if one.problem)),
-            csv_cell(" ".join(note for grade in grades for note in grade.notes)),
+            csv_cell("; ".join(graded.problem for graded in row.sets if graded.problem)),
+            csv_cell(" ".join(note for grade in row.grades.values() for note in grade.notes)),
             *(points.get(check, "") for check in checks),
         ])  # fmt: skip
 
 
 def _write_json(book: GradeBook, out: TextIO) -> None:
-    grades = book.grades
-    if book.choices.corrections:  # they are about people, so a group has a line for each member
-        grades = [grade for row in book.rows for grade in row.grades.values()]
-    out.writelines(msgspec.json.encode(grade).decode() + "\n" for grade in grades)
+    out.writelines(msgspec.json.encode(grade).decode() + "\n" for grade in book.lines)
 
 
-def _write_gradescope(book: GradeBook, out: TextIO) -> None:
-    is_lent = any(row.has_staff_mp1 for row in book.rows)
-    write_gradescope(book.sets, out, book.rules, extra={"staff_mp1": True} if is_lent else None)
+def _write_prairielearn(book: GradeBook, out: TextIO) -> None:
+    write_prairielearn(book.list_scored_sets(book.without_secrets().rows[0]), out, book.rules)
+
+
+def write_book_page(
+    book: GradeBook, out: TextIO, row: StudentRow | None = None, pages: Sequence[str] = ()
+) -> None:
+    """Write the page for staff, or with `row` one that has nothing about the other students.
+
+    pages: for staff, the path of each row's page.
+    """
+    rows = [row] if row else book.rows
+    sets = (graded for shown in rows for graded in shown.sets)
+    write_html(sets, out, "grade_book.html", book=book, rows=rows, pages=pages, for_staff=not row)
 
 
 #: Every format of a grade book by name.
@@ -351,12 +337,10 @@ BOOK_FORMATS: dict[str, Callable[[GradeBook, TextIO], None]] = {
     "excel": for_excel(_write_csv),
     "canvas": lambda book, out: write_platform_table(book.sheet, "canvas", out),
     "moodle": lambda book, out: write_platform_table(book.sheet, "moodle", out),
-    "html": lambda book, out: write_html(book.sets, out, "grade_book.html", book=book),
-    "junit": lambda book, out: write_junit(book.sets, out, "grade-program"),
+    "html": write_book_page,
+    "junit": lambda book, out: write_junit(book.sets, out, "grade-program", book.problems),
     "markdown": lambda book, out: write_markdown(book.sets, out),
-    "gradescope": _write_gradescope,
-    "prairielearn": lambda book, out: write_prairielearn(
-        book.without_secrets().sets, out, book.rules
-    ),
-    "github": lambda book, out: write_github(book.sets, out),
+    "gradescope": lambda book, out: book.write_gradescope(book.rows[0], out),
+    "prairielearn": _write_prairielearn,
+    "github": lambda book, out: write_github(book.list_scored_sets(book.rows[0]), out),
 }

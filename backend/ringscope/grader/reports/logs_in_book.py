@@ -6,12 +6,11 @@ from posixpath import basename
 
 from msgspec.structs import replace
 
-from ringscope.grader.logs.grade import GradedLogSet, grade_log_set
-from ringscope.grader.logs.log_sets import LogSet, log_sets_among
+from ringscope.grader.logs.grade import grade_log_set
+from ringscope.grader.logs.log_sets import NO_LOGS, LogSet, log_sets_among
 from ringscope.grader.programs.batch import BatchOptions, log_path
 from ringscope.grader.programs.program_grade import ProgramGrade, Spread
 from ringscope.grader.programs.submissions import MAKEFILES, SOLUTION, Submission
-from ringscope.grader.reports.formats import capped
 
 _BY_LOGS = "Graded by the logs that were handed in; no program was run."
 _UNDECIDED = "there are logs, and no program; --logs counts the logs, and --no-logs does not"
@@ -29,26 +28,22 @@ def counting_logs(
     a skeleton; with one, their grade is in doubt.  They never pass a course's own tests.
     """
     by_name = {one.name: one for one in submissions}
-    with_program = {one.student for one in submissions if _has_program(one)}
+    with_program = {one.student.key for one in submissions if _has_program(one)}
     is_class = len({one.student for one in submissions}) > 1
     may_count = (is_class if logs is None else logs) and not options.tests.test
     for grade in grades:
         submission, sets = by_name[grade.name], []
-        if may_count and submission.student not in with_program:
-            found = log_sets_among(submission.files)
+        if may_count and submission.student.key not in with_program:
             only = options.kind or (submission.kind if options.skeleton else None)
-            sets = [one for one in found if one.kind and only in (None, one.kind)]
-        if sets and logs is None and options.skeleton:
-            notes = *grade.notes, f"This grade is in doubt: {_UNDECIDED}."
-            yield replace(grade, doubt=_UNDECIDED, notes=notes)
-            continue
-        graded = [(one, grade_log_set(one, edition=options.edition)) for one in sets]
-        usable = [(one, result) for one, result in graded if not result.problem]
-        for one, result in usable:
-            _keep(one, grade.name, options)
-            yield _of_logs(grade, result)
-        if not usable:
+            found = (one for one in log_sets_among(submission.files) if one.problem != NO_LOGS)
+            sets = [one for one in found if only in (None, one.kind or only)]
+        if not sets:
             yield grade
+        elif logs is None and options.skeleton:
+            yield replace(grade, doubt=_UNDECIDED)
+        else:
+            for log_set in sets:
+                yield _of_logs(grade, log_set, options)
 
 
 def _has_program(submission: Submission) -> bool:
@@ -65,8 +60,12 @@ def _keep(logs: LogSet, name: str, options: BatchOptions) -> None:
             shutil.copyfileobj(source, kept)
 
 
-def _of_logs(unbuilt: ProgramGrade, graded: GradedLogSet) -> ProgramGrade:
-    points = capped(graded)
+def _of_logs(unbuilt: ProgramGrade, logs: LogSet, options: BatchOptions) -> ProgramGrade:
+    graded = grade_log_set(logs, edition=options.edition)
+    if graded.problem:
+        return replace(unbuilt, kind=graded.kind or unbuilt.kind, doubt=graded.problem)
+    _keep(logs.with_logs(graded.counted), unbuilt.name, options)
+    points = min(graded.section.total, graded.section.max)
     return replace(
         unbuilt,
         kind=graded.kind,
@@ -74,8 +73,9 @@ def _of_logs(unbuilt: ProgramGrade, graded: GradedLogSet) -> ProgramGrade:
         reason="",
         error="",
         compiler=(),
-        passed=graded.full_marks,
-        verdict="pass" if graded.full_marks else "fail",
+        doubt=unbuilt.doubt if graded.missing else "",
+        passed=not graded.has_failed,
+        verdict="fail" if graded.has_failed else "pass",
         max=graded.section.max,
         total=Spread.of([points]),
         totals=(points,),

@@ -1,21 +1,27 @@
-"""The points of each person in a class, with what staff have decided about them."""
+"""Computes the final grades of a class, for logs and programs alike.
 
-from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+The sheet stores what each person has earned, and what staff have decided. Only
+`MarkSheet.final_grades` combines the two; reports, tables and exit codes read its result.
+"""
+
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
+from posixpath import basename
 from typing import NamedTuple
 
 import msgspec
 from msgspec.structs import replace
 
 from ringscope.course.official import TESTS, Assignment
-from ringscope.course.report import Section
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.grade import GradedLogSet
-from ringscope.grader.programs.program_grade import FULL_MARKS
+from ringscope.grader.maximum import compute_maxima
 from ringscope.grader.reports.corrections import Correction
-from ringscope.grader.reports.formats import capped
+from ringscope.grader.reports.final_grade import FinalGrade
 from ringscope.intake import Enrolled, Member, Roster, RosterIndex, Student, label_of
+
+_UNCLEAR_CORRECTION = "a correction that may mean this grade is not applied"
 
 
 class StaffChoices(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -40,12 +46,26 @@ class StaffChoices(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         return titles
 
 
+class CountedWork(msgspec.Struct, frozen=True):
+    """The best of a person's `submissions` for one assignment.
+
+    max: the full marks, if it has other tests than the assignment; else 0.
+    doubt: why one of the submissions could not be graded; else "".
+    """
+
+    path: str = ""
+    max: int = 0
+    doubt: str = ""
+    submissions: int = 1
+
+
 class PersonMark(msgspec.Struct, frozen=True):
     """The points of one person before any correction, by assignment.
 
-    is_certain: they may be handed out.
+    is_certain: all of the person's submissions could be graded.
     has_other: the person handed in something that is of no assignment, and earns nothing.
-    paths: those of the graded sets that are this person's alone.
+    paths: those of the person's graded sets.  folders: the names under which they were handed in.
+    counted: by assignment, where "" is an unknown one.  Release 0.11 did not store it.
     """
 
     name: str
@@ -55,6 +75,26 @@ class PersonMark(msgspec.Struct, frozen=True):
     is_certain: bool = True
     has_other: bool = False
     paths: Sequence[str] = ()
+    folders: Sequence[str] = ()
+    counted: Mapping[str, CountedWork] = {}
+
+    @classmethod
+    def of(cls, who: Member, graded: Sequence[tuple[Student, GradedLogSet]]) -> "PersonMark":
+        """Return the mark of a person's sets.  A set without a section is in doubt."""
+        grades = sorted((grade for _, grade in graded), key=_merit, reverse=True)
+        points, counted = {}, dict[str, CountedWork]()
+        for kind in dict.fromkeys(grade.kind for grade in grades):
+            best, *_ = rivals = [grade for grade in grades if grade.kind == kind]
+            worst = rivals[-1] if best.sections else best
+            doubt = f"{worst.path}: " * (worst is not best) + str(worst.problem)
+            doubt = "" if worst.sections else doubt
+            counted[kind or ""] = CountedWork(best.path, best.maximum, doubt, len(rivals))
+            if kind and best.sections:  # the oldest scripts can give more than full marks
+                points[kind] = min(best.section.total, best.section.max)
+        is_certain = all(grade.sections for grade in grades)
+        has_other = any(grade.sections and not grade.kind for grade in grades)
+        names = [grade.path for grade in grades], [student.name for student, _ in graded]
+        return cls(*who, points, is_certain, has_other, *names, counted)
 
     @property
     def who(self) -> Member:
@@ -62,15 +102,24 @@ class PersonMark(msgspec.Struct, frozen=True):
         return Member(self.name, self.id, self.platform)
 
 
+def _merit(grade: GradedLogSet) -> tuple[object, ...]:
+    is_graded = bool(grade.sections)
+    return is_graded, grade.section.total, not grade.problem, not grade.has_failed, grade.path
+
+
 class Decisions(NamedTuple):
-    """The corrections of each person by assignment, and why others could not be applied."""
+    """The corrections of each person by assignment, and why others could not be applied.
+
+    unclear: the people whom one of those others may mean.
+    """
 
     of: Mapping[Member, Mapping[Assignment, Correction]]
     problems: Sequence[str]
+    unclear: set[Member]
 
 
 class MarkSheet(msgspec.Struct, frozen=True, dict=True):
-    """The marks of a class, with the full marks of each assignment."""
+    """The marks of a class.  `maxima`: the full marks of each assignment that it is graded for."""
 
     marks: Sequence[PersonMark]
     maxima: Mapping[Assignment, int]
@@ -85,43 +134,41 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         roster: Roster | None,
         choices: StaffChoices | None = None,
         inventory: Inventory | None = None,
+        maxima: Mapping[Assignment, int] | None = None,
     ) -> "MarkSheet":
-        """Return the sheet of graded logs; of two sets for one assignment the better counts."""
-        points: dict[Member, dict[Assignment, float]] = {}
-        paths: dict[Member, list[str]] = {}
-        maxima: dict[Assignment, int] = {}
+        """Return the sheet of graded sets; `maxima`: that of `compute_maxima`."""
+        people, sets = {}, defaultdict(list)
         for student, grade in graded:
             for who in student.people:
-                own = points.setdefault(who, {})
-                paths.setdefault(who, []).extend([grade.path] if len(student.people) == 1 else [])
-                if grade.kind and not grade.problem:
-                    own[grade.kind] = max(own.get(grade.kind, 0), capped(grade))
-                    maxima[grade.kind] = max(maxima.get(grade.kind, 0), grade.section.max)
-        marks = [PersonMark(*who, own, paths=paths[who]) for who, own in points.items()]
-        maxima = dict(sorted(maxima.items()))
-        return cls(marks, maxima, roster, choices or StaffChoices(), inventory or Inventory())
+                people[who.key] = who
+                sets[who.key].append((student, grade))
+        marks = [PersonMark.of(who, sets[key]) for key, who in people.items()]
+        choices, maxima = choices or StaffChoices(), maxima or compute_maxima()
+        kinds = {*choices.assignments, *choices.titles, *(k for m in marks for k in m.counted)}
+        maxima = {kind: most for kind, most in maxima.items() if kind in kinds}
+        return cls(marks, maxima, roster, choices, inventory or Inventory())
 
     @cached_property
     def assignments(self) -> list[Assignment]:
         """Those that go to the platform.  Old work beside the new must not replace its grade."""
         if self.choices.assignments:
-            return sorted({*self.choices.assignments})
-        counts = Counter(kind for one in self.marks for kind in one.points)
-        students = sum(bool(one.points) for one in self.marks)
-        usual = [kind for kind, count in counts.items() if 2 * count > students] or [*counts]
-        return sorted({*usual, *(kind for kind in self.choices.titles if kind)})
+            return sorted(self.maxima.keys() & self.choices.assignments)
+        counts = Counter(kind for mark in self.marks for kind in mark.points)
+        students = sum(bool(mark.points) for mark in self.marks)
+        usual = [kind for kind, count in counts.items() if 2 * count > students] or [*self.maxima]
+        return sorted({*usual, *(kind for kind in self.maxima if kind in self.choices.titles)})
 
     @cached_property
     def everybody(self) -> list[PersonMark]:
         """The marks, and an empty one for each student of the roster who handed in nothing."""
         if self.roster is None:
             return [*self.marks]
-        ids = {one.id for one in self.marks if one.platform == self.roster.platform} - {""}
-        names = {one.name for one in self.marks}
+        ids = {mark.id for mark in self.marks if mark.platform == self.roster.platform} - {""}
+        names = {mark.name for mark in self.marks}
         absent = (
-            PersonMark(one.name, one.id, self.roster.platform)
-            for one in self.roster.students
-            if (one.id not in ids if self.roster.platform else one.name not in names)
+            PersonMark(student.name, student.id, self.roster.platform)
+            for student in self.roster.students
+            if (student.id not in ids if self.roster.platform else student.name not in names)
         )
         return [*self.marks, *absent]
 
@@ -129,83 +176,140 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     def decisions(self) -> Decisions:
         """Whom each correction means.  Of two for one grade, the later counts."""
         decided: dict[Member, dict[Assignment, Correction]] = {}
-        problems = []
-        for one in self.choices.corrections:
-            people = {self.everybody[place].who for place in self._index.called(one.student)}
-            kinds = [one.assignment] if one.assignment else [*TESTS]
-            if not one.assignment and one.given is not None:
-                kinds = self.assignments
-            about = f"The correction for {one.student} is not applied"
+        problems, unclear = [], set()
+        for correction in self.choices.corrections:
+            found = (index.called(correction.student) for index in self._indexes)
+            people = {self.everybody[index].who for index in next(filter(None, found), ())}
+            kinds = [correction.assignment] if correction.assignment else [*TESTS]
+            if not correction.assignment and correction.given is not None:
+                kinds = self.assignments if self.choices.assignments else [*self.maxima]
+            about = f"The correction for {correction.student} is not applied"
             if len(people) != 1:
                 fits = "; ".join(sorted(map(label_of, people))) or "no student"
                 problems.append(f"{about}, since it fits {fits}. Name the student by the id.")
-            elif len(kinds) != 1 and one.given is not None:
+                unclear |= people
+            elif len(kinds) != 1 and correction.given is not None:
                 problems.append(f"{about}. Name its assignment, mp1 or mp2.")
-            elif one.assignment and one.assignment not in (*self.maxima, *self.assignments):
-                problems.append(f"{about}, since nobody has handed in {one.assignment.upper()}.")
+                unclear |= people
+            elif correction.assignment and correction.assignment not in self.maxima:
+                problems.append(f"{about}, since nobody has handed in {kinds[0].upper()}.")
             else:
-                decided.setdefault(people.pop(), {}).update(dict.fromkeys(kinds, one))
-        return Decisions(decided, problems)
+                decided.setdefault(people.pop(), {}).update(dict.fromkeys(kinds, correction))
+        return Decisions(decided, problems, unclear)
 
     @cached_property
-    def _index(self) -> RosterIndex:
-        aliases = {one.name: one.aliases for one in self.roster.students} if self.roster else {}
-        namesakes = Counter(one.name for one in self.everybody)
-        people = []
-        for one in self.everybody:
-            own = aliases.get(one.name, ()) if namesakes[one.name] == 1 else ()
-            folders = (path.rpartition("/")[2] for path in one.paths)
-            people.append(Enrolled(one.name, one.id, [one.id, label_of(one.who), *own, *folders]))
-        return RosterIndex(Roster(people))
+    def _indexes(self) -> list[RosterIndex]:
+        """The people by their own names and ids, and then by the names of their folders."""
+        enrolled = self.roster.students if self.roster else ()
+        by_id = {(student.name, student.id): student.aliases for student in enrolled}
+        by_name = {student.name: student.aliases for student in enrolled}
+        namesakes = Counter(mark.name for mark in self.everybody)
+        people, folders = [], []
+        for mark in self.everybody:
+            aliases = by_name.get(mark.name, ()) if namesakes[mark.name] == 1 else ()
+            aliases = [mark.id, label_of(mark.who), *by_id.get((mark.name, mark.id), aliases)]
+            people.append(Enrolled(mark.name, aliases=aliases))
+            folders.append(Enrolled("", aliases=[*map(basename, (*mark.folders, *mark.paths))]))
+        return [RosterIndex(Roster(people)), RosterIndex(Roster(folders))]
 
     @cached_property
-    def _by_path(self) -> dict[str, Mapping[Assignment, Correction]]:
+    def final_grades(self) -> dict[Member, dict[Assignment | None, FinalGrade]]:
+        """By person and assignment, for everybody who has handed in work or has a correction."""
         return {
-            path: self.decisions.of.get(one.who, {}) for one in self.marks for path in one.paths
+            mark.who: grades
+            for mark in self.everybody
+            if (grades := {final.kind: final for final in self._finalize(mark)})
         }
 
-    def full_marks(self, kinds: Iterable[Assignment]) -> int:
-        """Return those of these assignments together."""
-        return sum(self.maxima.get(kind) or FULL_MARKS for kind in kinds)
+    def _finalize(self, mark: PersonMark) -> Iterator[FinalGrade]:
+        stored = CountedWork(doubt="" if mark.is_certain else "the machine has disturbed a run")
+        works = mark.counted or dict.fromkeys((*mark.points, *[""] * mark.has_other), stored)
+        other, corrections = works.get(""), self.decisions.of.get(mark.who, {})
+        # Work that shows no assignment was meant for the class's, if that has only one.
+        is_placed = len(self.assignments) == 1
+        kinds: list[Assignment | None] = [
+            kind
+            for kind in TESTS
+            if kind in works
+            or (kind in corrections and corrections[kind].given is not None)
+            or (kind in self.assignments and (kind in corrections or (other and is_placed)))
+        ]
+        if other and not (corrections or is_placed) and (other.doubt or not kinds):
+            kinds.append(None)
+        for kind in kinds:
+            work = works.get(kind or "") or other or CountedWork()
+            earned = mark.points.get(kind) if kind else None
+            most = self.maxima[kind] if kind and (work is other or not work.max) else work.max
+            doubt = work.doubt or (f"{other.path}: {other.doubt}" if other and other.doubt else "")
+            if earned is not None and earned >= most:
+                doubt = ""  # what could not be graded cannot be better
+            earned = None if doubt else 0 if work is other and not earned else earned
+            correction = corrections.get(kind) if kind else None
+            if mark.who in self.decisions.unclear:
+                earned, correction, doubt = None, None, _UNCLEAR_CORRECTION
+            source = work.path, kind if kind in works else None
+            doubt = "" if correction else doubt
+            yield FinalGrade(kind, most, source, earned, doubt, correction, work.submissions)
 
-    def correction_of(self, path: str, kind: Assignment | None) -> Correction | None:
-        """Return what staff have decided about a graded set."""
-        own = self._by_path.get(path, {})
-        return next(
-            (own[one] for one in ([kind] if kind else self.assignments) if one in own), None
-        )
+    def pair_final_sets(
+        self, graded: Iterable[GradedLogSet]
+    ) -> Iterator[tuple[GradedLogSet | None, GradedLogSet]]:
+        """Yield each set that counts, with the same set as reports show it.
+
+        A group's set comes once for each member if their grades differ. A correction for somebody
+        who has handed in nothing comes last, without a graded set.
+        """
+        owners = defaultdict(list)
+        for who, grades in self.final_grades.items():
+            for final in grades.values():
+                owners[final.source].append((who, final))
+        known = {path for mark in self.marks for path in mark.paths}
+        for grade in graded:
+            shared = owners[grade.path, grade.kind]
+            if grade.path not in known:  # release 0.11 stored no path for the members of a group
+                yield grade, grade
+            elif len({(final.points, final.doubt, *final.notes) for _, final in shared}) > 1:
+                for who, final in shared:
+                    yield grade, final.apply(replace(grade, path=f"{grade.path} ({who.name})"))
+            else:
+                by_kind = {final.kind: final for _, final in shared}
+                yield from ((grade, final.apply(grade)) for final in by_kind.values())
+        for who, final in owners["", None]:
+            yield None, final.apply(GradedLogSet(label_of(who), final.kind))
+
+    def list_final_sets(self, graded: Iterable[GradedLogSet]) -> list[GradedLogSet]:
+        """Return the sets that reports show; see `pair_final_sets`."""
+        return [shown for _, shown in self.pair_final_sets(graded)]
 
     def corrected(self, grade: GradedLogSet) -> GradedLogSet:
-        """Return a set with the points that staff have given it, and their reason."""
-        correction = self.correction_of(grade.path, grade.kind)
-        if correction is None:
-            return grade
-        most = grade.section.max or FULL_MARKS
-        notes = correction.note(None if grade.problem else capped(grade), most), *grade.notes
-        if correction.given is None:
-            return replace(grade, notes=notes)
-        section = Section(correction.given, most, grade.section.checks)
-        rubric = "strict" if grade.strict and not grade.official else "official"
-        kind = grade.kind or correction.assignment or self.assignments[0]
-        return replace(grade, kind=kind, notes=notes, problem=None, **{rubric: section})
+        """Return one set with its final grade, for programs of release 0.11."""
+        return next((shown for source, shown in self.pair_final_sets([grade]) if source), grade)
 
     @property
     def problems(self) -> list[str]:
-        """What staff have to settle about files, people and corrections, in sentences."""
+        """What staff have to settle about files, people, corrections and grades, in sentences."""
         settled = {
             label_of(who)
-            for who, own in self.decisions.of.items()
-            if all(one.given is None for one in own.values())
+            for who, corrections in self.decisions.of.items()
+            if all(correction.given is None for correction in corrections.values())
         }
-        return [*self.inventory.without(settled).problems, *self.decisions.problems]
+        doubts = dict.fromkeys(
+            f"{final.source[0] or label_of(who)}: {final.doubt.rstrip('.')}. This grade is in "
+            "doubt; remove the cause and grade again, or enter a correction."
+            for who, grades in self.final_grades.items()
+            for final in grades.values()
+            if final.doubt not in ("", _UNCLEAR_CORRECTION)
+        )
+        return [*self.inventory.without(settled).problems, *self.decisions.problems, *doubts]
 
     @property
     def remarks(self) -> list[str]:
         """A sentence for each correction, with the points that the grader gave."""
         remarks = (
-            f"{label_of(mark.who)}{f', {kind.upper()}' if one.assignment else ''}. "
-            f"{one.note(mark.points.get(kind), self.full_marks([kind]))}"
-            for mark in self.everybody
-            for kind, one in self.decisions.of.get(mark.who, {}).items()
+            f"{label_of(who)}{f', {kind.upper()}' if final.correction.assignment else ''}. "
+            f"{final.notes[0]}"
+            for who, grades in self.final_grades.items()
+            for kind, final in grades.items()
+            if kind and final.correction
         )
         return [*dict.fromkeys(remarks)]

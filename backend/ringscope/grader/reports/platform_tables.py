@@ -2,6 +2,7 @@
 
 import csv
 import re
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from math import inf
 from typing import TextIO
@@ -9,8 +10,9 @@ from typing import TextIO
 import msgspec
 
 from ringscope.course.official import Assignment
+from ringscope.grader.reports.final_grade import FinalGrade
 from ringscope.grader.reports.formats import csv_cell, tidy
-from ringscope.grader.reports.mark_sheet import MarkSheet, PersonMark, StaffChoices
+from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
 from ringscope.intake import Enrolled, IntakeError, Member, Roster, label_of
 from ringscope.intake.tables import plain_key
 from ringscope.intake.values import UnreadableError, read_number, shown
@@ -36,6 +38,7 @@ _HARMLESS = re.compile(
 _ID = re.compile(r"\s*\((\d+)\)$")
 #: A correction beyond this many times the full marks is a slip, and no bonus.
 _MAX_BONUS = 2
+_Grades = Mapping[Assignment | None, FinalGrade]
 _GROUPS = (
     "Moodle numbers groups like participants, so if groups handed in, grade again with the grading "
     "worksheet as the roster."
@@ -59,6 +62,7 @@ class PlatformTable(msgspec.Struct, frozen=True):
     remarks: what staff have to know before they import it, apart from the `changes`.
     problem: why there is no table; else "".
     maxima: by column, the platform's maximum, to which the points are scaled; none if not known.
+    doubts: what staff have to settle, although there is a table.
     """
 
     form: str
@@ -70,6 +74,12 @@ class PlatformTable(msgspec.Struct, frozen=True):
     remarks: Sequence[str] = ()
     problem: str = ""
     maxima: Mapping[str, float] = {}
+    doubts: Sequence[str] = ()
+
+    @property
+    def problems(self) -> list[str]:
+        """All that staff have to settle, in sentences."""
+        return [self.problem] if self.problem else [*self.doubts]
 
     @property
     def account(self) -> list[str]:
@@ -90,7 +100,7 @@ def platform_tables(sheet: MarkSheet) -> list[PlatformTable]:
     """Return the account of the table for each platform whose ids somebody has."""
     tables = []
     for form, platform in IMPORTERS.items():
-        if sheet.assignments and any(can_import(one.who, form) for one in sheet.marks):
+        if sheet.assignments and any(can_import(who, form) for who in sheet.final_grades):
             try:
                 tables.append(_Export(sheet, form).table())
             except IntakeError as error:
@@ -104,7 +114,7 @@ def platform_tables(sheet: MarkSheet) -> list[PlatformTable]:
 
 def write_platform_table(sheet: MarkSheet, form: str, out: TextIO) -> None:
     """Write the table of one of `IMPORTERS`; raises `IntakeError` if it could do harm."""
-    check_importable((one.who for one in sheet.marks), form)
+    check_importable(sheet.final_grades, form)
     csv.writer(out, lineterminator="\n").writerows(_Export(sheet, form).lines())
 
 
@@ -114,7 +124,8 @@ def can_import(who: Member, form: str) -> bool:
 
 
 def check_importable(people: Iterable[Member], form: str, roster: Roster | None = None) -> None:
-    """Raise `IntakeError` if a platform knows none of `people` by their ids."""
+    """Raise `IntakeError` if a platform knows none of `people` by their ids, or takes no points."""
+    _check_worksheet(roster if form == "moodle" else None)
     if any(can_import(who, form) for who in people):
         return
     platform = IMPORTERS[form]
@@ -134,6 +145,17 @@ def check_columns(choices: StaffChoices, roster: Roster | None) -> None:
     """Raise `IntakeError` for a chosen column that does not exist, before any grading."""
     for title in choices.titles.values():
         _chosen_column(title, _roster_of(roster, "canvas"))
+
+
+def _check_worksheet(roster: Roster | None) -> None:
+    """Raise `IntakeError` if Moodle grades by a scale; it then skips every row that has points."""
+    for text in _roster_of(roster, "moodle").maxima.values():
+        if "\n" in text or (text and _number(text.replace(",", ".")) is None):
+            raise IntakeError(
+                f"the assignment is graded by the scale {shown(', '.join(text.splitlines()))}, and "
+                "Moodle imports no points for it; choose the grade type Point there, and export "
+                "the worksheet again"
+            )
 
 
 def _roster_of(roster: Roster | None, form: str) -> Roster:
@@ -171,16 +193,13 @@ class _Export:
         self._columns = self._of_canvas() if form == "canvas" else self._of_moodle()
         self._titles = [*dict.fromkeys(self._columns.values())]
         self._maxima = {title: most for title in self._titles if (most := self._maximum(title))}
-        self._corrected: list[str] = []
-        self._bonus_warnings: list[str] = []
-        self._rows: dict[str, tuple[PersonMark, list[str]]] = {}
-        self._left_out: list[str] = []
-        self._incomplete: list[str] = []
-        # Of two marks for one id, the better comes last and stays.
-        for mark in sorted(sheet.everybody, key=lambda one: sum(one.points.values())):
-            self._add(mark)
-        order = {one.id: place for place, one in enumerate(sheet.everybody)}
-        self._rows = dict(sorted(self._rows.items(), key=lambda row: order[row[0]]))
+        self._scaled: list[str] = []
+        self._warnings: list[str] = []
+        self._rows: dict[Member, list[str]] = {}
+        self._left_out: dict[str, list[str]] = defaultdict(list)  # by the reason
+        for who, grades in sheet.final_grades.items():
+            if reason := self._add(who, grades):
+                self._left_out[reason].append(who.name)
 
     def _of_canvas(self) -> dict[Assignment, str]:
         kinds, asked = self._sheet.assignments, self._sheet.choices.titles
@@ -203,8 +222,9 @@ class _Export:
     def _of_moodle(self) -> dict[Assignment, str]:
         """A worksheet is that of one assignment there, so ours are added up."""
         sheet, title = self._sheet, self._roster.words.grade
+        _check_worksheet(self._roster)
         most = self._roster.maxima.get(title)
-        total = sheet.full_marks(sheet.assignments)
+        total = self._full_marks(sheet.assignments, {})
         is_meant = sheet.choices.assignments or not most or self._maximum(title) == total
         if len(sheet.assignments) > 1 and not is_meant:
             raise IntakeError(
@@ -227,69 +247,65 @@ class _Export:
     def _kinds(self, title: str) -> list[Assignment]:
         return [kind for kind, own in self._columns.items() if own == title]
 
-    def _add(self, mark: PersonMark) -> None:
-        decided = self._sheet.decisions.of.get(mark.who, {})
-        has_dropped = any(one.points == "dropped" for one in decided.values())
-        if has_dropped or not (mark.points or mark.paths or decided):
-            return
-        cells = [self._cell(mark, title) for title in self._titles]
-        if not can_import(mark.who, self._form) or not any(cells):
-            is_excused = any(one.points == "excused" for one in decided.values())
-            self._left_out += [] if is_excused else [mark.name]
-            return
+    def _full_marks(self, kinds: Iterable[Assignment], grades: _Grades) -> int:
+        return sum(
+            grades[kind].max if kind in grades else self._sheet.maxima[kind] for kind in kinds
+        )
+
+    def _add(self, who: Member, grades: _Grades) -> str:
+        """Add the row of a person; return why there is none, or ""."""
+        decided = {final.correction.points for final in grades.values() if final.correction}
+        if "dropped" in decided:
+            return "they have dropped the course"
+        if not can_import(who, self._form):
+            return f"no id of {self._platform} is known for them"
+        if self._enrolled.get(who.id, Enrolled("")).is_locked:
+            return "their grades are locked there, and stay as they are"
+        cells = [self._cell(who, grades, title) for title in self._titles]
+        if not any(cells):
+            if any(final.doubt for final in grades.values()):
+                return "their grades are in doubt"
+            if "excused" in decided:
+                return "they are excused"
+            return f"they have handed in no {' or '.join(map(str.upper, self._columns))}"
+        most = self._maxima.get(self._titles[0], inf)
+        if self._form == "moodle" and float(cells[0]) > most:
+            return f"Moodle skips a grade above its maximum of {most}; correct it to full marks"
         # Canvas takes an empty cell for a deleted grade, so the roster's own has to be repeated.
-        before = [self._before(mark, title) for title in self._titles]
+        before = [self._before(who, title) for title in self._titles]
         whole = [new or old for new, old in zip(cells, before, strict=True)]
         if None in whole:
-            self._incomplete.append(mark.name)
-        else:
-            self._rows[mark.id] = mark, [cell or "" for cell in whole]
+            return "an empty cell would delete the other assignment's grade; choose one with --kind"
+        self._rows[who] = [cell or "" for cell in whole]
+        return ""
 
-    def _cell(self, mark: PersonMark, title: str) -> str:
+    def _cell(self, who: Member, grades: _Grades, title: str) -> str:
         """Return what a person gets in a column; "" if there is nothing to say."""
-        decided, before = self._sheet.decisions.of.get(mark.who, {}), self._before(mark, title)
-        kinds, points = self._kinds(title), list[float]()
-        for kind in kinds:
-            if kind in decided:
-                if (given := decided[kind].given) is None:
-                    return EXCUSED if self._form == "canvas" else ""
-                points.append(given)
-            elif _is_excused(before):
-                return EXCUSED
-            elif not mark.is_certain:
-                return ""
-            elif kind in mark.points:
-                points.append(mark.points[kind])
-            elif mark.has_other and (len(self._titles) == 1 or before == ""):
-                points.append(0)
-        if not points:
-            return ""
-        total, ours = tidy(sum(points)), self._sheet.full_marks(kinds)
+        kinds, before = self._kinds(title), self._before(who, title)
+        finals = [grades[kind] for kind in kinds if kind in grades]
+        is_corrected = any(final.correction for final in finals)
+        if _is_excused(before) and not is_corrected:
+            return EXCUSED
+        if not finals and None in grades and (len(self._titles) == 1 or before == ""):
+            finals = [grades[None]]
+        points = [final.points for final in finals if final.points is not None]
+        if not finals or len(points) < len(finals):
+            return EXCUSED if is_corrected and self._form == "canvas" else ""
+        total, ours = tidy(sum(points)), self._full_marks(kinds, grades)
         theirs = self._maxima.get(title, ours)
         cell = str(tidy(total * theirs / ours))
-        if not decided.keys().isdisjoint(kinds):
-            self._check_bonus(mark, total, ours)
-            if theirs != ours:
-                self._corrected.append(f"{mark.name} gets {cell} of {theirs} for {total} of {ours}")
+        if is_corrected and theirs != ours:
+            self._scaled.append(f"{who.name} gets {cell} of {theirs} for {total} of {ours}")
+        if total > ours * _MAX_BONUS:
+            self._warnings.append(
+                f"Warning: the correction gives {who.name} {total} of {ours} points. Check that "
+                "this is not a typing mistake."
+            )
         return cell
 
-    def _check_bonus(self, mark: PersonMark, points: float, most: int) -> None:
-        """Record a warning if a correction is so high that it may be a typing mistake.
-
-        Moodle silently skips a grade above the maximum, and Canvas takes any grade.
-        """
-        limit = most * _MAX_BONUS if self._form == "canvas" else most if self._maxima else inf
-        if points > limit and can_import(mark.who, self._form):
-            advice = f"Moodle will skip this grade; enter at most {limit}"
-            if self._form == "canvas":
-                advice = "Check that this is not a typing mistake"
-            self._bonus_warnings.append(
-                f"Warning: the correction gives {mark.name} {points} of {most} points. {advice}."
-            )
-
-    def _before(self, mark: PersonMark, title: str) -> str | None:
+    def _before(self, who: Member, title: str) -> str | None:
         """Return the grade that the platform has; "": none; None: the roster does not tell."""
-        return self._enrolled.get(mark.id, Enrolled("")).grades.get(title)
+        return self._enrolled.get(who.id, Enrolled("")).grades.get(title)
 
     def lines(self) -> Iterator[Sequence[str]]:
         """Yield the rows.  Canvas gets no `Points Possible`, which would change its assignment."""
@@ -298,39 +314,53 @@ class _Export:
             yield "Student", "ID", "Section", *map(csv_cell, self._titles)
         else:
             yield [*map(csv_cell, (words.identifier, words.name, words.grade, words.modified))]
-        for known_as, (mark, cells) in self._rows.items():
-            enrolled, name = self._enrolled.get(known_as, Enrolled("")), csv_cell(mark.name)
+        for who, cells in self._rows.items():
+            enrolled, name = self._enrolled.get(who.id, Enrolled("")), csv_cell(who.name)
             if self._form == "canvas":
                 kept = (cell if _number(cell) is not None else csv_cell(cell) for cell in cells)
-                yield name, known_as, csv_cell(enrolled.section), *kept
+                yield name, who.id, csv_cell(enrolled.section), *kept
             else:  # Moodle keeps a grade that has changed since the time in the last column
                 since = "-" if enrolled.modified in ("", "-") else csv_cell(enrolled.modified)
-                yield csv_cell(words.participant + known_as), name, *cells, since
+                yield csv_cell(words.participant + who.id), name, *cells, since
 
     def table(self) -> PlatformTable:
         """Return what the table does on the platform."""
         changes = [
-            GradeChange(label_of(mark.who), title, before, cell)
-            for mark, cells in self._rows.values()
+            GradeChange(label_of(who), title, before, cell)
+            for who, cells in self._rows.items()
             for title, cell in zip(self._titles, cells, strict=True)
-            if (before := self._before(mark, title)) and not _is_same(before, cell)
+            if (before := self._before(who, title)) and not _is_same(before, cell)
         ]
         choices = [*self._roster.maxima] if self._form == "canvas" else []
         remarks = [*self._remarks_on_columns(), *self._remarks_on_people()]
         columns = {str(kind): title for kind, title in self._columns.items()}
         return PlatformTable(
             self._form, self._platform, [*self._columns], columns, choices, changes, remarks,
-            maxima=self._maxima,
+            maxima=self._maxima, doubts=self._list_doubts(),
         )  # fmt: skip
+
+    def _list_doubts(self) -> list[str]:
+        """The classmates' work must not decide that somebody gets no grade."""
+        sheet, kinds = self._sheet, self._columns.keys()
+        if sheet.choices.assignments or not any(
+            mark.points and kinds.isdisjoint(mark.points) for mark in sheet.marks
+        ):
+            return []
+        return [
+            f"The table for {self._platform} has the assignment that most students have handed in, "
+            "but some have only the other one. Confirm or change the choice with --kind."
+        ]
 
     def _remarks_on_columns(self) -> Iterator[str]:
         sheet, platform, theirs = self._sheet, self._platform, self._roster.maxima
         for title in self._titles:
             kinds = self._kinds(title)
             ours = f"The points of {join_words(kind.upper() for kind in kinds)}"
-            most = sheet.full_marks(kinds)
+            # A program in C++ has no tests for nodes, so it may have lower full marks.
+            maxima = {self._full_marks(kinds, sheet.final_grades[who]) for who in self._rows}
+            most = " or ".join(map(str, sorted(maxima or {self._full_marks(kinds, {})})))
             if worth := self._maxima.get(title):
-                scale = "" if worth == most else f", scaled from {most} to {worth}"
+                scale = "" if str(worth) == most else f", scaled from {most} to {worth}"
                 yield f"{ours} go into {platform}'s column {title}, which is worth {worth}{scale}."
             elif text := theirs.get(title):
                 yield f"{ours} go into {platform}'s column {title}, whose maximum is {shown(text)}."
@@ -352,38 +382,29 @@ class _Export:
                 yield f"They cannot be scaled to that maximum, so full marks are {most} points."
             elif not worth:
                 yield f"They are not scaled, so that column must be worth {most} points."
-        if self._corrected:
-            yield f"Corrections are scaled, too: {'; '.join(self._corrected)}."
-        yield from self._bonus_warnings
+        if self._scaled:
+            yield f"Corrections are scaled, too: {'; '.join(self._scaled)}."
+        yield from self._warnings
         for kind in sorted(sheet.maxima.keys() - self._columns.keys()):
-            names = "; ".join(one.name for one in sheet.marks if kind in one.points)
+            names = [who.name for who, grades in sheet.final_grades.items() if kind in grades]
             yield (
                 f"{kind.upper()} is not in the table for {platform}, though it was handed in by "
-                f"{names}. With --kind {kind} it is."
+                f"{'; '.join(names)}. With --kind {kind} it is."
             )
         if self._form == "moodle" and not self._roster.students:
             yield _GROUPS
 
     def _remarks_on_people(self) -> Iterator[str]:
         excused = [
-            mark.name
-            for mark, _ in self._rows.values()
-            if mark.who not in self._sheet.decisions.of
-            if any(_is_excused(self._before(mark, title)) for title in self._titles)
+            who.name
+            for who in self._rows
+            if who not in self._sheet.decisions.of
+            if any(_is_excused(self._before(who, title)) for title in self._titles)
         ]
         if excused:
             yield f"Excused in {self._platform}, and left so: {'; '.join(excused)}."
-        if self._left_out:
-            yield (
-                f"Not in the table for {self._platform}, for want of its id or of a certain grade: "
-                f"{'; '.join(self._left_out)}."
-            )
-        if self._incomplete:
-            yield (
-                f"Not in the table for {self._platform}, since an empty cell would delete the "
-                f"grade of the other assignment: {'; '.join(self._incomplete)}. Write a table for "
-                "each assignment with --kind."
-            )
+        for reason, names in self._left_out.items():
+            yield f"Not in the table for {self._platform}: {'; '.join(names)}, since {reason}."
 
 
 def _is_excused(grade: str | None) -> bool:

@@ -12,7 +12,7 @@ from ringscope.course.report import Check, Section, check_details
 from ringscope.grader.logs.grade import GradedLogSet
 from ringscope.grader.programs.own_tests import HIDDEN
 from ringscope.grader.programs.submissions import unique_name
-from ringscope.grader.reports.formats import capped, kind_title, tidy
+from ringscope.grader.reports.formats import kind_title, tidy
 from ringscope.output import check_output
 from ringscope.phrasing import escape_unprintable
 
@@ -30,6 +30,7 @@ def write_gradescope(
     """Write the results of one submission; several are an error.
 
     If both rubrics were graded, the official points count and the strict checks have no weight.
+    Without a final grade there is no score, since Gradescope would record any number.
     extra: further fields for its `extra_data`.
     """
     sets = list(grades)
@@ -39,13 +40,14 @@ def write_gradescope(
         for rubric, section in grade.sections.items()
         for check in section.checks
     ]
+    is_final = all(grade.sections for grade in sets)
     results = {
-        "score": tidy(sum(map(capped, sets))),
+        **({"score": _whole(sets).total} if is_final else {}),
         "output": "\n".join([*remarks, *_notes(sets)]),
         "output_format": "text",
         "visibility": "visible",
         "stdout_visibility": "hidden",
-        "tests": tests,
+        "tests": tests if is_final else [],
         "extra_data": {
             "path": [escape_unprintable(grade.path) for grade in sets],
             "max_score": sum(grade.section.max for grade in sets),
@@ -77,8 +79,8 @@ def write_gradescope_folders(grades: Iterable[GradedLogSet], folder: Path) -> No
     for grade in grades:
         submissions.setdefault(grade.path, []).append(grade)
     try:  # the folder that all of them lie in says nothing about any
-        common = commonpath({path.rpartition("/")[0] for path in submissions}) + "/"
-    except ValueError:  # some are absolute and some are not
+        common = commonpath({path.rpartition("/")[0] for path in submissions if "/" in path}) + "/"
+    except ValueError:  # some are absolute and some are not, or none is in a folder
         common = ""
     taken: set[str] = set()
     for path, sets in submissions.items():
@@ -111,14 +113,14 @@ def write_prairielearn(sets: Sequence[GradedLogSet], out: TextIO, message: str) 
     ]
     results: dict[str, object] = {
         "grader": "ringscope",
-        "gradable": not all(grade.problem for grade in sets),
-        "score": min(1.0, whole.total / whole.max),
+        "gradable": all(grade.sections for grade in sets) and not all(g.problem for g in sets),
+        "score": min(1.0, whole.total / (whole.max or 1)),
         "message": message,
         "output": "\n".join(_notes(sets)),
         "tests": tests,
     }
     if not results["gradable"]:
-        results["format_errors"] = [grade.problem for grade in sets]
+        results["format_errors"] = [*filter(None, (grade.problem for grade in sets))]
     _write_results(results, out)
 
 
@@ -128,24 +130,24 @@ def write_github(sets: Sequence[GradedLogSet], out: TextIO) -> None:
     Each text of a student is the message of a command, so it cannot be a command itself.
     """
     whole = _whole(sets)
-    total = min(whole.total, whole.max)
-    points = {"totalPoints": total, "maxPoints": whole.max}
+    points = {"totalPoints": whole.total, "maxPoints": whole.max}
     lost = [check for grade in sets if not grade.problem for check in grade.lost]
     annotations = [
         ("warning", "Ringscope", "\n".join(_notes(sets))),
         *(("error", f"{one.id} ({one.points}/{one.max})", _details(one)) for one in lost),
-        ("notice", "Autograding complete", f"Points {total}/{whole.max}"),
-        ("notice", "Autograding report", msgspec.json.encode(points).decode()),
     ]
+    if all(grade.sections for grade in sets):
+        annotations.append(("notice", "Autograding complete", f"Points {whole.total}/{whole.max}"))
+        annotations.append(("notice", "Autograding report", msgspec.json.encode(points).decode()))
     for level, title, text in annotations:
         if message := text.replace("%", "%25").replace("\n", "%0A"):
             out.write(f"::{level} title={title}::{message}\n")
 
 
 def _whole(sets: Sequence[GradedLogSet]) -> Section:
-    whole = Section.of([check for grade in sets for check in grade.section.checks])
-    total = tidy(sum(grade.section.total for grade in sets))  # with the corrections of staff
-    return Section(total, whole.max, whole.checks) if whole.checks else sets[0].section
+    parts = [grade.section for grade in sets]
+    checks = [check for part in parts for check in part.checks]
+    return Section(tidy(sum(part.total for part in parts)), sum(part.max for part in parts), checks)
 
 
 def _notes(sets: Sequence[GradedLogSet]) -> list[str]:

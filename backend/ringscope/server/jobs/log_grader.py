@@ -25,10 +25,12 @@ from ringscope.grader import (
     StaffChoices,
     UserFile,
     ZipLimits,
+    compute_maxima,
     grade_log_set,
     logged_run,
     uploaded_log_class,
 )
+from ringscope.intake import Roster
 from ringscope.phrasing import escape_undecoded
 from ringscope.runs.engine import RunGrade
 from ringscope.scenario import parse_scenario
@@ -89,12 +91,15 @@ def grade_logs(
         roster, choices = uploaded_tables(upload.tables, upload.choices)
     except IntakeError as error:
         raise invalid(str(error)) from None
-    found = _log_class(upload, limits)
-    grades, sheet = [*map(grade, found.sets)], None
-    if found.inventory or roster or choices.corrections:
-        inventory, students = found.call_roll(roster)
-        sheet = MarkSheet.of_logs(zip(students, grades, strict=True), roster, choices, inventory)
-    yield from archiver.results([*zip(found.sets, grades, strict=True)], sheet=sheet)
+    found = _log_class(upload, limits, roster)
+    grades = [*map(grade, found.sets)]
+    owned = zip((log_set.student for log_set in found.sets), grades, strict=True)
+    maxima = compute_maxima(upload.edition, is_strict=upload.rubric == "strict")
+    sheet = MarkSheet.of_logs(owned, roster, choices, found.inventory, maxima)
+    if found.inventory or choices.corrections:  # staff may decide more, so the sheet is stored
+        yield from archiver.results([*zip(found.sets, grades, strict=True)], sheet=sheet)
+    else:
+        yield from archiver.results([*zip(found.sets, sheet.list_final_sets(grades), strict=True)])
 
 
 def zip_limits(limits: ServerLimits) -> ZipLimits:
@@ -102,21 +107,21 @@ def zip_limits(limits: ServerLimits) -> ZipLimits:
     return ZipLimits(members=_MAX_ZIP_MEMBERS, unpacked=limits.log_unpacked)
 
 
-def _log_class(upload: LogUpload, limits: ServerLimits) -> LogClass:
+def _log_class(upload: LogUpload, limits: ServerLimits, roster: Roster | None) -> LogClass:
     max_sets = limits.log_sets
     scenario = parse_scenario(upload.conf[1], upload.conf[0]) if upload.conf else None
     files = {name: Path(path) for name, path in upload.files.items()}
     try:
-        log_sets, inventory = uploaded_log_class(files, scenario, zip_limits(limits))
+        found = uploaded_log_class(files, scenario, zip_limits(limits), roster)
     except IntakeError as error:
         raise invalid(str(error), "invalid-logs") from None
-    if len(log_sets) > max_sets:
+    if len(found.sets) > max_sets:
         raise invalid(
-            f"this server grades at most {max_sets} log sets at once, not {len(log_sets)}; "
+            f"this server grades at most {max_sets} log sets at once, not {len(found.sets)}; "
             "`ringscope grade-log` takes more",
             "too-large",
         )
-    return LogClass(log_sets, inventory)
+    return found
 
 
 class _ReadLog(NamedTuple):
@@ -156,7 +161,8 @@ class UploadArchiver:
         grades = []
         for log_set, graded in sets:
             page = ids[graded.path]
-            logs = [self._read(log_set, test, graded, page) for test in log_set.wanted]
+            counted = log_set.with_logs(graded.counted)
+            logs = [self._read(counted, test, graded, page) for test in counted.evidence]
             yield from (log.archived for log in logs if log.archived is not None)
             grades.append(_log_set_grade(graded, logs, page, log_set.needs_scenario))
         rules, problems = (book.rules, book.problems) if book else (None, [])
@@ -228,4 +234,5 @@ def _log_set_grade(
         graded.missing,
         dict(graded.to_mend.items()),
         needs_scenario=needs_scenario,
+        maximum=graded.maximum,
     )

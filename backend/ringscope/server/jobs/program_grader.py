@@ -6,6 +6,7 @@ from contextlib import closing
 from pathlib import Path
 
 import msgspec
+from msgspec.structs import replace
 
 from ringscope.course.editions import EditionName
 from ringscope.course.official import TESTS, Assignment
@@ -139,7 +140,10 @@ def _read(
     tests = _tests(private / "tests") if upload.files["tests"] else OwnTests()
     language = tests.language if rules.language == "auto" else rules.language
     given = read_skeleton(skeleton)
-    found = class_in(tree("file"), origin, given, rules.student, language)
+    kinds = [rules.kind] if rules.kind else [kind for kind in given if kind]
+    chosen = StaffChoices(kinds, [rules.column] if rules.column else [])
+    roster, choices = uploaded_tables(upload.files, chosen)
+    found = class_in(tree("file"), origin, given, rules.student, language, roster)
     submissions = found.submissions
     if len(submissions) > upload.most:
         raise invalid(
@@ -147,9 +151,6 @@ def _read(
             "`ringscope grade-program` takes more",
             "too-large",
         )
-    kinds = [rules.kind] if rules.kind else [kind for kind in given if kind]
-    chosen = StaffChoices(kinds, [rules.column] if rules.column else [])
-    roster, choices = uploaded_tables(upload.files, chosen)
     options = BatchOptions.of(rules.kind, rules.runs or 5, skeleton, None)
     all_runs = rules.runs is not None or found.students == 1
     if upload.files["staff_mp1"]:
@@ -157,7 +158,7 @@ def _read(
     options = options._replace(
         counted=rules.count, edition=rules.edition, tests=tests, all_runs=all_runs
     )
-    return found.with_roster(roster), options, choices
+    return found, options, choices
 
 
 def _tests(folder: Path) -> OwnTests:
@@ -176,10 +177,11 @@ def _tests(folder: Path) -> OwnTests:
 
 
 def _counted_runs(book: GradeBook, logs: Path) -> Iterator[tuple[LogSet, GradedLogSet]]:
-    for row in book.without_secrets().graded_rows:
+    # The stored sets are without corrections, so that staff can take those back.
+    for row in replace(book, choices=replace(book.choices, corrections=())).without_secrets().rows:
         for grade, graded in zip(row.grades.values(), row.sets, strict=True):
             tests = TESTS[grade.kind] if grade.kind else ()
             name = name_with_staff_mp1(grade.name) if grade.staff_mp1 else grade.name
             paths = {test: log_path(logs, name, test, grade.counted_run) for test in tests}
             files = {test: DiskFile(path) for test, path in paths.items() if path.exists()}
-            yield LogSet(graded.path, grade.kind, files, tuple(files)), graded
+            yield LogSet(graded.path, grade.kind).with_logs(files), graded

@@ -38,7 +38,6 @@ BOOK_REPORTS: dict[str, tuple[str, str]] = {
     **{form: (f"{form}.csv", "text/csv") for form in ("excel", *IMPORTERS)},
 }
 _WRITERS: dict[str, Callable[[Iterable[GradedLogSet], TextIO], None]] = {
-    "junit": write_junit,
     "html": write_html,
     "csv": write_csv,
     "excel": for_excel(write_csv),
@@ -62,7 +61,9 @@ def book_report(context: TaskContext, stored: bytes, form: BookFormat) -> Iterat
 def logs_report(context: TaskContext, stored: bytes, form: BookFormat) -> Iterator[str]:
     """Yield the report of a stored `LogGrading`."""
     grading, out = msgspec.json.decode(gzip.decompress(stored), type=LogGrading), StringIO()
-    if form in _WRITERS:
+    if form == "junit":
+        write_junit(map(graded_set, grading.sets), out, problems=grading.problems)
+    elif form in _WRITERS:
         _WRITERS[form](map(graded_set, grading.sets), out)
     else:
         try:

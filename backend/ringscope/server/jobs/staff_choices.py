@@ -1,13 +1,15 @@
 """Applies what staff decide about a class to its stored grades, and to the students' pages."""
 
 import gzip
-from collections.abc import Iterator, Mapping
+import hashlib
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
 import msgspec
 from msgspec.structs import replace
 
 from ringscope.grader import (
+    CountedWork,
     GradeBook,
     GradedLogSet,
     IntakeError,
@@ -22,6 +24,8 @@ from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.problems import invalid
 from ringscope.server.storage.log_storage import GradedUpload
 from ringscope.server.wire import LogGrading, LogSetGrade
+
+_SPLIT = "the members of this group have different grades; ask the staff for the link to yours"
 
 
 def uploaded_tables(
@@ -56,27 +60,45 @@ def apply_choices(
         check_columns(choices, grading.sheet.roster)
     except IntakeError as error:
         raise invalid(str(error)) from None
-    grading = replace(grading, sheet=replace(grading.sheet, choices=choices))
-    yield to_store(grading, book and replace(book, choices=choices))
+    book = book and replace(book, choices=choices)
+    sheet = book.sheet if book else replace(_with_paths(grading), choices=choices)
+    yield to_store(replace(grading, sheet=sheet), book)
+
+
+def _with_paths(grading: LogGrading) -> MarkSheet:
+    """Return the sheet with the set that counts for each mark, which release 0.11 did not store."""
+    assert grading.sheet is not None
+    sets = sorted(map(graded_set, _list_uncorrected(grading)), key=lambda s: s.section.total)
+    marks = []
+    for mark in grading.sheet.marks:
+        counted = {
+            graded.kind or "": CountedWork(graded.path, doubt=graded.problem or "")
+            for graded in sets
+            if graded.path in mark.paths
+        }
+        marks.append(mark if mark.counted else replace(mark, counted=counted))
+    return replace(grading.sheet, marks=marks)
 
 
 def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
-    """Return a grading with the choices of its sheet applied, and a page for each student."""
+    """Return a grading with its final grades, and a page for each student."""
+    pages: dict[str, list[LogSetGrade]] = {}
     if sheet := grading.sheet:
         exports = platform_tables(sheet)
-        refusals = [one.problem for one in exports if one.problem]
         grading = replace(
             grading,
-            sets=[_corrected(one.uncorrected or one, sheet) for one in grading.sets],
+            sets=[*_list_final(grading, book)],
             remarks=book.remarks if book else [*sheet.inventory.remarks, *sheet.remarks],
-            problems=book.problems if book else [*sheet.problems, *refusals],
+            problems=sheet.problems + [line for table in exports for line in table.problems],
             tables=["excel.csv", *(f"{one.form}.csv" for one in exports if not one.problem)],
             exports=exports,
         )
-    pages: dict[str, list[LogSetGrade]] = {}
-    for one in grading.sets:
-        if one.page and one.page != grading.id:
-            pages.setdefault(one.page, []).append(one)
+    for shown in grading.sets:
+        if shown.page and shown.page != grading.id:
+            pages.setdefault(shown.page, []).append(shown)
+    for shown in grading.sets:  # members must not see each other's corrections on the group's page
+        if (group := shown.uncorrected) and group.page and group.page != shown.page:
+            pages.setdefault(group.page, [replace(group, official=None, strict=None, error=_SPLIT)])
     stored = {
         page: _compress(LogGrading(page, grading.created, own, grading.rules))
         for page, own in pages.items()
@@ -86,23 +108,46 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
 
 def graded_set(one: LogSetGrade) -> GradedLogSet:
     """Return a stored grade as the grader has it."""
-    sections = one.official, one.strict
-    return GradedLogSet(one.path, one.kind, *sections, one.missing, one.notes, one.error)
+    details = one.missing, one.notes, one.error, one.maximum, one.verdict
+    return GradedLogSet(one.path, one.kind, one.official, one.strict, *details)
 
 
-def _corrected(one: LogSetGrade, sheet: MarkSheet) -> LogSetGrade:
-    if sheet.correction_of(one.path, one.kind) is None:
-        return one
-    new = sheet.corrected(graded_set(one))
-    return replace(
-        one,
-        kind=new.kind,
-        official=new.official,
-        strict=new.strict,
-        notes=new.notes,
-        error=new.problem,
-        uncorrected=one,
-    )
+def _list_uncorrected(grading: LogGrading) -> list[LogSetGrade]:
+    """Return the sets as they were graded, each once, without rows that a correction has added."""
+    sets = (shown.uncorrected or shown for shown in grading.sets)
+    return [*{(graded.path, graded.kind): graded for graded in sets if graded.path}.values()]
+
+
+def _list_final(grading: LogGrading, book: GradeBook | None) -> Iterator[LogSetGrade]:
+    stored = {(graded.path, graded.kind): graded for graded in _list_uncorrected(grading)}
+    pairs: Iterable[tuple[LogSetGrade | None, GradedLogSet]]
+    if book:
+        pairs = (
+            (stored.get((final.path, final.kind)) or stored.get((final.path, None)), final)
+            for final in book.without_secrets().sets
+        )
+    else:
+        assert grading.sheet is not None
+        found = grading.sheet.pair_final_sets(map(graded_set, stored.values()))
+        pairs = ((stored[g.path, g.kind] if g else None, final) for g, final in found)
+    for source, final in pairs:
+        source = source or LogSetGrade("", None, None, None, (), None, ())
+        page = source.page
+        if final.path != source.path:  # only who has the id of the class can compute this one
+            page = hashlib.sha256(f"{grading.id} {final.path}".encode()).hexdigest()[:32]
+        shown = replace(
+            source,
+            path=final.path,
+            kind=final.kind,
+            official=final.official,
+            strict=final.strict,
+            notes=final.notes,
+            error=final.problem,
+            verdict=final.verdict,
+            page=page,
+        )
+        is_same = msgspec.json.encode(shown) == msgspec.json.encode(source)
+        yield source if is_same else replace(shown, uncorrected=source)
 
 
 def _compress(value: object) -> bytes:

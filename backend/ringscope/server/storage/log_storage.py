@@ -121,8 +121,9 @@ class LogStorage:
                 "WHERE id = ?",
                 len(grading.content), grading.content, grading.book, grading.id,
             )  # fmt: skip
+            write("DELETE FROM student_pages WHERE grading = ?", grading.id)
             for page, content in grading.pages.items():
-                write("UPDATE student_pages SET page = ? WHERE id = ?", content, page)
+                write("INSERT INTO student_pages VALUES (?, ?, ?)", page, grading.id, content)
 
     def _make_room(self, max_gradings: int, room: int, of_guests: bool) -> None:
         alike = "FROM log_gradings WHERE (owner != '') = ?"

@@ -2,7 +2,8 @@
 
 import re
 
-from ringscope.intake import ARCHIVE_ENDING
+from ringscope.intake.archives import ARCHIVE_ENDING
+from ringscope.phrasing import blank_unprintable
 
 _COPY = "v|version|old|older|new|final|copy|backup|bak|orig|original|draft|try|attempt|fixed"
 _KIND = (
@@ -21,10 +22,14 @@ _SECTION = re.compile(
 )
 
 
+def without_ending(path: str) -> str:
+    """Return the printable name of a folder, an archive or a node, without `.zip` or `.py`."""
+    return blank_unprintable(ARCHIVE_ENDING.sub("", path).removesuffix(".py"))
+
+
 def own_part(name: str, with_dates: bool = True) -> str:
     """Return what may be somebody's name: `ann` of `mp1_ann_final`, and nothing of `mp1 (2)`."""
-    name = ARCHIVE_ENDING.sub("", name).removesuffix(".py")
-    name = name if with_dates else _DATE.sub("", name)
+    name = without_ending(name) if with_dates else _DATE.sub("", without_ending(name))
     return " ".join(re.findall(r"[^\W_]+", _COMMON.sub("", re.sub("[-_.]", " ", name.casefold()))))
 
 

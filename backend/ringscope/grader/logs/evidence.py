@@ -1,0 +1,252 @@
+"""Decides which of a student's logs count for each scenario.
+
+The logs may lie in any of the student's folders. For each scenario the evidence is:
+
+- present: one log counts. A log that is named after the scenario goes before any other.
+- duplicate: several logs have an equal claim, and the best of them counts.
+- missing: there is no log, which counts as an empty one.
+- unreadable: the log, or a file that may hold it, cannot be read. Then there is no grade.
+"""
+
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from posixpath import basename
+from typing import Literal, NamedTuple
+
+import msgspec
+from msgspec.structs import replace
+
+from ringscope.course.official import TESTS, Assignment, course_test
+from ringscope.grader.logs.log_scenarios import (
+    ASSIGNMENT_OF,
+    HINTED,
+    ONE_FAILURE,
+    FoundLog,
+    UnreadableLog,
+    guess_scenario,
+    has_log_name,
+    in_course_order,
+)
+from ringscope.intake import (
+    MAX_RESTORED,
+    IntakeError,
+    Student,
+    UserFile,
+    head_of,
+    parent_of,
+    upwards,
+)
+from ringscope.scenario import Scenario
+
+
+class Evidence(NamedTuple):
+    """The logs that may count for one scenario."""
+
+    logs: tuple[FoundLog, ...] = ()
+
+    @property
+    def state(self) -> Literal["present", "missing", "unreadable", "duplicate"]:
+        """See the module's description."""
+        if any(isinstance(log.file, UnreadableLog) for log in self.logs):
+            return "unreadable"
+        return "duplicate" if len(self.logs) > 1 else "present" if self.logs else "missing"
+
+
+class LogSet(msgspec.Struct, frozen=True):
+    """The logs of one student or group for one assignment.
+
+    Attributes:
+        path: The name for messages and results.
+        kind: The assignment. It may be None if there is a `problem`.
+        evidence: For each scenario that is graded.
+        scenario: That of the only log, if the user named it. None means the course's scenarios.
+        problem: Why the set cannot be graded at all.
+        needs_scenario: The problem is that the log does not show its scenario.
+    """
+
+    path: str
+    kind: Assignment | None
+    evidence: Mapping[str, Evidence] = {}
+    notes: tuple[str, ...] = ()
+    scenario: Scenario | None = None
+    problem: str | None = None
+    student: Student = Student("", "", "")
+    needs_scenario: bool = False
+
+    @property
+    def logs(self) -> dict[str, UserFile]:
+        """The first log of each scenario that has one."""
+        return {test: found.logs[0].file for test, found in self.evidence.items() if found.logs}
+
+    @property
+    def size(self) -> int:
+        """Total size of its logs, in bytes."""
+        return sum(log.size for log in self.logs.values())
+
+    def with_logs(self, files: Mapping[str, UserFile]) -> "LogSet":
+        """Return the set with these files as the only logs of their scenarios."""
+        given = {test: Evidence((FoundLog(test, file, test),)) for test, file in files.items()}
+        return replace(self, evidence={**self.evidence, **given})
+
+
+def scenario_assignment(scenario: Scenario) -> Assignment:
+    """Return the assignment that a scenario belongs to; raises `IntakeError` if none."""
+    test = course_test(scenario)
+    if test is None:
+        raise IntakeError(
+            f"{scenario.name} has neither SINGLE_FAILURE nor CRUD_TEST, so the course's rules have "
+            "nothing to grade"
+        )
+    return ASSIGNMENT_OF[test]
+
+
+def collect_evidence(
+    path: str,
+    found: Sequence[FoundLog],
+    unread: Sequence[str],
+    scenario: Scenario | None,
+    is_whole: bool | None,
+) -> list[LogSet]:
+    """Return a set for each assignment that a student has logs of; notes name all other logs.
+
+    Args:
+        path: The student's folder.
+        found: At least one log.
+        unread: A sentence on each further file that may hold logs, but could not be read.
+        scenario: The one that the user has named for logs that do not show theirs.
+        is_whole: Whether scenarios without a log are graded, too. None: unless there is only one
+            log, without a scenario in its name.
+    """
+    logs, notes, doubts = _with_short_paths(found), list[str](), [*unread]
+    # Innermost folders first, because each may hold a complete series of runs.
+    for folder in sorted({up for log in logs for up in upwards(log.folder)}, reverse=True):
+        inside = [log for log in logs if folder in upwards(log.folder)]
+        others = [log for log in logs if folder not in upwards(log.folder)]
+        logs = others + in_course_order(_drop_copies(inside, notes, doubts))
+    doubts += (f"{log.name}: {log.guess.why}" for log in logs if _is_unidentified(log))
+    asked = []
+    if scenario is not None and not any(log.rank for log in logs):
+        asked = [log for log in logs if may_be_of(log, scenario)]
+    if scenario and asked and is_whole and scenario.name in ASSIGNMENT_OF:
+        # A grade for the course covers all scenarios, so the name only identifies a log.
+        logs = [log._replace(test=scenario.name) if log is asked[-1] else log for log in logs]
+        asked = []
+    # Beside logs named after their scenarios, a dbg.log of the other assignment is left over.
+    named = {log.folder for log in logs if log.rank}
+    deciding = [log for log in logs if log.rank or named.isdisjoint(upwards(log.folder))]
+    kinds = sorted({ASSIGNMENT_OF[log.test] for log in deciding if log.test})
+    if scenario is not None and asked:
+        sets, used = [set_of_scenario(path, asked[-1], scenario)], asked[-1:]
+    elif kinds:
+        of_kind = {kind: [log for log in logs if log.test in TESTS[kind]] for kind in kinds}
+        sets = [_build_set(path, kind, of_kind[kind], doubts, scenario, is_whole) for kind in kinds]
+        used = [log for kind in kinds for log in of_kind[kind]]
+    elif isinstance(logs[0].file, UnreadableLog):
+        return [LogSet(path, None, problem=logs[0].file.problem)]
+    else:
+        advice = "the log does not name its scenario; name it, as in --conf read"
+        return [LogSet(path, None, problem=f"{advice} ({logs[0].guess.why})", needs_scenario=True)]
+    notes += (f"{log.name} is not graded: {log.guess.why}" for log in logs if log not in used)
+    return [replace(sets[0], notes=(*sets[0].notes, *notes, *unread)), *sets[1:]]
+
+
+def set_of_scenario(path: str, log: FoundLog, scenario: Scenario) -> LogSet:
+    """Return the set of a log whose scenario the user has named."""
+    kind, name = scenario_assignment(scenario), scenario.name
+    guess = log.guess if log.guess.why else guess_scenario(log.file)
+    notes = []
+    if not may_be_of(log._replace(guess=guess), scenario):
+        notes = [f"graded as {name}, as asked; it looks like {guess.tests[0]}, because {guess.why}"]
+    return LogSet(path, kind, {name: Evidence((log,))}, tuple(notes), scenario)
+
+
+def may_be_of(log: FoundLog, scenario: Scenario) -> bool:
+    """Return whether the content of a log allows a scenario; a timeline may add anything."""
+    return bool(scenario.timeline) or log.guess.allows(course_test(scenario))
+
+
+def _is_unidentified(log: FoundLog) -> bool:
+    return log.test is None and isinstance(log.file, UnreadableLog)
+
+
+def _with_short_paths(logs: Sequence[FoundLog]) -> list[FoundLog]:
+    top = next(up for up in upwards(parent_of(logs[0].path)) if _are_in(up, logs))
+    return [log._replace(path=log.path.removeprefix(f"{top}/")) for log in logs]
+
+
+def _are_in(folder: str, logs: Sequence[FoundLog]) -> bool:
+    return all(folder in upwards(log.path) for log in logs)
+
+
+def _drop_copies(logs: Sequence[FoundLog], notes: list[str], doubts: list[str]) -> list[FoundLog]:
+    """Return the logs with each run once, and add to the notes and the doubts."""
+    sizes, alike = Counter(log.file.size for log in logs), defaultdict(list)
+    for log in logs:
+        if sizes[log.file.size] > 1:
+            alike[log.file.size, head_of(log.file, MAX_RESTORED)].append(log)
+    kept = [*logs]
+    for group in (group for group in alike.values() if len(group) > 1):
+        # A program that stops early writes the same log in each scenario.
+        if len((guess := guess_scenario(group[0].file)).tests) not in (1, 2):
+            continue
+        original = min(
+            group, key=lambda log: (not guess.allows(log.test), -log.rank, len(log.path))
+        )
+        for copy in (log for log in group if log is not original):
+            kept.remove(copy)
+            same = f"has the same bytes as {original.name}"
+            # Lost messages need not change a log, so two such runs can be alike.
+            is_claimed = copy.rank and copy.test != original.test
+            is_twin = not original.rank and basename(copy.path) == basename(original.path)
+            if guess.tests == ONE_FAILURE and (is_claimed or is_twin):
+                doubts.append(f"{copy.name} {same}, and may be a copy; run that scenario again")
+            notes.append(f"{copy.name} is not graded: it {same}")
+    return kept
+
+
+def _build_set(
+    path: str,
+    kind: Assignment,
+    logs: Sequence[FoundLog],
+    doubts: Sequence[str],
+    asked: Scenario | None,
+    is_whole: bool | None,
+) -> LogSet:
+    evidence = {test: _select(test, logs) for test in TESTS[kind]}
+    counted = [log for found in evidence.values() for log in found.logs]
+    if is_whole is None:
+        is_whole = any(log.rank for log in logs) or len({log.path for log in counted}) > 1
+    for test in [test for test, found in evidence.items() if found.state == "missing"]:
+        if not is_whole:
+            del evidence[test]
+        elif doubts:
+            problem = f"there is no log that can be read, but {doubts[0]}"
+            evidence[test] = Evidence((FoundLog(test, UnreadableLog(problem), test),))
+    folder = min(log.folder for log in logs)
+    is_in_one_folder = all(folder in upwards(log.folder) for log in logs)
+    notes = tuple(_describe_choice(counted, logs, asked))
+    return LogSet(folder if is_in_one_folder else path, kind, evidence, notes)
+
+
+def _select(test: str, logs: Sequence[FoundLog]) -> Evidence:
+    rivals = [log for log in logs if log.test == test]
+    rank = max((log.rank for log in rivals), default=0)
+    # The order of runs in one file is the order of time; that of file names is not.
+    last_runs = {log.path: log for log in rivals if log.rank == rank}
+    return Evidence(tuple(reversed(last_runs.values())))
+
+
+def _describe_choice(
+    counted: Collection[FoundLog], logs: Sequence[FoundLog], asked: Scenario | None
+) -> Iterator[str]:
+    for log in counted:
+        if not log.rank:
+            other = f" and not as {asked.name}" if asked and not may_be_of(log, asked) else ""
+            yield (
+                f"{'the log' if len(logs) == 1 else log.name} does not name its scenario; graded "
+                f"as {log.test}{other}, because {log.guess.why}"
+            )
+        elif log.rank == HINTED and not has_log_name(log.path):
+            yield f"{log.name} is graded as {log.test}"
+        rivals = (rival for rival in logs if rival.test == log.test and rival not in counted)
+        yield from (f"{log.name} is graded and {rival.name} is not" for rival in rivals)

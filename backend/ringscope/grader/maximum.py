@@ -1,0 +1,39 @@
+"""The full marks of each assignment, which follow from its tests and never from a submission."""
+
+from collections.abc import Mapping
+from functools import cache
+from typing import TYPE_CHECKING
+
+from ringscope.course.editions import EDITION_OF_LOGS, EditionName
+from ringscope.course.official import TESTS, Assignment, evaluate_rules
+from ringscope.grader.logs.course_log import CourseLog
+from ringscope.grader.strict import grade_strict
+from ringscope.scenario import load_scenario, shipped
+
+if TYPE_CHECKING:
+    from ringscope.grader.programs.own_tests import OwnTests
+
+
+@cache
+def compute_maxima(
+    edition: EditionName = EDITION_OF_LOGS, tests: "OwnTests | None" = None, is_strict: bool = False
+) -> Mapping[Assignment, int]:
+    """Return the full marks by assignment, which are 0 if the course has no test for it.
+
+    Args:
+        edition: That of the course's scripts; an older MP1 has 80 or 100 points.
+        tests: The course's own tests.
+        is_strict: Whether only the strict rubric is graded.
+    """
+
+    def compute_worth(test: str) -> int:
+        if is_strict:
+            return grade_strict(CourseLog(test, [])).max
+        results = evaluate_rules(load_scenario(shipped()[test]), [], edition)
+        return sum(result.with_explanation.max for result in results)
+
+    return {
+        kind: sum(map(compute_worth, names if tests is None or tests.official else ()))
+        + sum(test.points for test in (tests.test if tests else ()) if test.assignment == kind)
+        for kind, names in TESTS.items()
+    }

@@ -1,0 +1,100 @@
+"""Checks the staff's files before any student is graded, so that their faults cost no points."""
+
+import re
+from collections.abc import Callable, Mapping, Sequence
+from io import BytesIO
+from itertools import islice
+from typing import BinaryIO, NamedTuple
+
+from ringscope.course.official import Assignment
+from ringscope.grader.programs.program import Build
+from ringscope.grader.programs.submissions import (
+    SOLUTION,
+    SUBMITTED_FILES,
+    Files,
+    Skeleton,
+    Submission,
+)
+from ringscope.grader.programs.workspace import source_text
+from ringscope.intake import IntakeError
+
+#: Builds files, and runs them once if asked to; returns the build and what the run has printed.
+TryFiles = Callable[[Files, bool], tuple[Build, Sequence[str]]]
+
+#: An error in the code that students write, which a skeleton may leave unfinished.
+_OF_STUDENT = re.compile(r"MP[12]Node(\.cpp|::|['’])")
+_UPDATE_RING = re.compile(r"(?m)^\s*void\s+MP2Node::updateRing\s*\([^)]*\)\s*\{")
+_NO_RING, _RING = "ringscope: no ring", "ringscope: ring"
+#: Replaces what `updateRing` does. The keys are created at tick 100, and need three replicas.
+_PROBE = f"""
+if (par->getcurrtime() >= 99 && memberNode->memberList.size() < 3) {{
+    fputs("{_NO_RING}\\n", stderr); exit(0);
+}}
+if (par->getcurrtime() >= 100) {{ fputs("{_RING}\\n", stderr); exit(0); }}
+return;
+"""
+#: Without a skeleton, the staff's MP1 is tried in the frameworks of this many students.
+_MAX_FRAMEWORKS = 3
+
+
+class _Source(NamedTuple):
+    content: bytes
+
+    @property
+    def size(self) -> int:
+        return len(self.content)
+
+    def open(self) -> BinaryIO:
+        return BytesIO(self.content)
+
+
+def check_assignment(
+    kind: Assignment | None, maxima: Mapping[Assignment, int], skeleton: Skeleton
+) -> None:
+    """Raise `IntakeError` if the tests or the skeleton are not for the assignment `kind`."""
+    kinds = [kind] if kind else [named for named in skeleton if named]
+    if kinds and not any(maxima[named] for named in kinds):
+        raise IntakeError(f"--tests has no test for {kinds[0].upper()}; add one, or change --kind")
+    if kind == "mp2" and [*skeleton] == ["mp1"]:
+        raise IntakeError("--skeleton is that of MP1, and runs no store; name the folder of MP2")
+
+
+def check_staff_files(
+    submissions: Sequence[Submission], skeleton: Skeleton, staff_mp1: Files, try_files: TryFiles
+) -> None:
+    """Raise `IntakeError` if the skeleton does not build, or the staff's MP1 serves no store."""
+    programs = [one for one in submissions if one.files and not one.is_node]
+    for files in skeleton.values() if programs else ():
+        built, _ = try_files(files, False)
+        lacking = (name for name in SUBMITTED_FILES if name not in files)
+        why = built.error or built.reason
+        if not (built.built or _OF_STUDENT.search(why) or any(name in why for name in lacking)):
+            raise IntakeError(
+                f"--skeleton does not build ({why}), so nobody was graded; name the assignment's "
+                "complete folder"
+            )
+    stores = (one.files for one in programs if SOLUTION["mp2"] in one.files)
+    frameworks = [skeleton["mp2"]] if "mp2" in skeleton else [*islice(stores, _MAX_FRAMEWORKS)]
+    defect = ""
+    for files in frameworks if staff_mp1 else ():
+        built, printed = try_files({**files, **staff_mp1, **_probe(files)}, True)
+        if _RING in printed:
+            return
+        if _NO_RING in printed:
+            defect = (
+                "does not keep its members in memberNode->memberList, from which a store builds "
+            )
+            defect += "its ring"
+        # Without a skeleton, the student's changes to the framework may be to blame.
+        elif skeleton and built.error.removeprefix("./").partition(":")[0] in staff_mp1:
+            defect = f"does not build with the skeleton ({built.error})"
+    if defect:
+        raise IntakeError(f"--staff-mp1 {defect}, so nobody was graded; name another MP1")
+
+
+def _probe(files: Files) -> Files:
+    """Return a store that only reports whether its MP1 knows enough members."""
+    name = SOLUTION["mp2"]
+    code = source_text(files[name]) if name in files else ""
+    probed = _UPDATE_RING.sub(lambda found: found[0] + _PROBE, code)
+    return {name: _Source(probed.encode())} if probed != code else {}

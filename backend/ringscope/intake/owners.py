@@ -1,0 +1,210 @@
+"""Finds the owner of each file in a class, in one way for logs and for programs.
+
+A grade is only as good as its owner, so the evidence is used in this order:
+
+1. A learning platform has named the file (see `by_student`).
+2. A folder has exactly the name, id or login of one student on the roster.
+3. The layout: a folder is one student's, unless it holds the same work twice under two names.
+
+The outermost such folder owns everything in it, whatever the folders inside are called.
+"""
+
+import re
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterator, Sequence
+from pathlib import Path
+from posixpath import basename
+
+from ringscope.intake.archives import ARCHIVE_ENDING
+from ringscope.intake.folder_names import is_section, own_part, without_ending
+from ringscope.intake.roll_call import RosterIndex
+from ringscope.intake.trees import FileTree, Student, parent_of, upwards
+
+#: Folders of tools, which are no submissions.
+_IGNORED = {"testcases", "__pycache__", "site-packages", "node_modules"}
+_ASSIGNMENT = re.compile(r"(?i)mp[12]")
+#: How the folders for the parts of one student's work begin.
+_PART = re.compile(r"(?i)mp[12](\b|_)|(test|run|part|case|scenario|log)s?[-_ ]?\d$")
+_SOLUTION = re.compile(r"MP[12]Node\.(cpp|h)$")
+
+
+def is_outside_tools(path: str) -> bool:
+    """Return whether a path is not in a folder such as `__pycache__`."""
+    return _IGNORED.isdisjoint(path.split("/"))
+
+
+class Owners:
+    """The students in the tree of one input.
+
+    Args:
+        tree: The files, after `by_student`.
+        work: The paths of all that can be graded, such as programs or folders with logs.
+        can_be_one_students: Returns whether several paths of `work` have no part of the
+            assignment twice.
+        origin: The folder or archive that the tree was read from.
+        roster: The enrolled students; it may be empty.
+    """
+
+    def __init__(
+        self,
+        tree: FileTree,
+        work: Collection[str],
+        can_be_one_students: Callable[[Sequence[str]], bool],
+        origin: Path,
+        roster: RosterIndex,
+    ) -> None:
+        self._tree, self._work, self._fits = tree, work, can_be_one_students
+        self._origin, self._roster = origin, roster
+        self._label = without_ending(origin.resolve().name)
+        self._above_students = {up for path in tree.students for up in upwards(parent_of(path))}
+        self._work_in: dict[str, list[str]] = defaultdict(list)
+        for path in sorted(work):
+            for folder in upwards(path):
+                self._work_in[folder].append(path)
+        self._children: dict[str, list[str]] = defaultdict(list)
+        for path in sorted({*self._work_in, *filter(is_outside_tools, tree.folders)} - {""}):
+            self._children[parent_of(path)].append(path)
+
+    def find(self) -> dict[str, Student]:
+        """Return the students by their folders. What lies outside of these has no owner."""
+        names = {folder: name for folder, name in self._search("") if self._is_work(folder)}
+        if len(names) == 1:  # a folder such as `src` names nobody, but one above it may
+            above = (without_ending(basename(up)) for up in upwards(*names))
+            named = (name for name in above if own_part(name) or self._roster.called(name))
+            names = dict.fromkeys(names, next(named, ""))
+        fallback = name_owner(self._origin, self._label, self._roster)
+        return {
+            folder: self._tree.students.get(folder) or Student(name or fallback, "", "")
+            for folder, name in names.items()
+        }
+
+    def _search(self, top: str) -> Iterator[tuple[str, str]]:
+        """Yield the folder and the name of each student, from the first folder that branches."""
+        children = self._children[top]
+        is_named = top in self._tree.students or self._is_enrolled(top)
+        if is_named or self._work_in[top] == [top] or not children:
+            yield top, without_ending(basename(top))
+        elif len(children) == 1 and top not in self._work:
+            for folder, name in self._search(children[0]):
+                yield (top, basename(top)) if _ASSIGNMENT.fullmatch(name) else (folder, name)
+        elif self._is_student(top, is_top=True) and (top in self._work or self._is_alone(top)):
+            yield top, basename(top)
+        else:
+            yield from [(top, basename(top))] if top in self._work else []
+            for folder in (found for child in children for found in self._students_below(child)):
+                *above, last = map(without_ending, folder[len(top) :].lstrip("/").split("/"))
+                yield (
+                    folder,
+                    "/".join([*(up for up in above if not _ASSIGNMENT.fullmatch(up)), last]),
+                )
+
+    def _students_below(self, folder: str) -> Iterator[str]:
+        is_student = self._is_student(folder)
+        if is_student or folder in self._work:
+            yield folder
+        for child in [] if is_student else self._children[folder]:
+            yield from self._students_below(child)
+
+    def _is_student(self, folder: str, is_top: bool = False) -> bool:
+        if folder in self._tree.students or folder in self._above_students:
+            return folder in self._tree.students
+        if self._is_enrolled(folder):
+            return True
+        if self._has_classmates(folder) and not self._roster.group(self._name(folder)):
+            return False
+        holding = [child for child in self._children[folder] if self._work_in[child]]
+        inside = holding or self._children[folder]
+        names = {own_part(basename(child), with_dates=is_top) for child in inside} - {""}
+        if names and not (is_top and holding) and is_section(self._name(folder)):
+            return False
+        if self._fits(self._work_in[folder]):
+            return True
+        return len(names) < 2 and all(map(self._is_student, holding))
+
+    def _is_alone(self, top: str) -> bool:
+        """Return whether the folders in `top` are parts and notes, rather than students."""
+        holding = [child for child in self._children[top] if self._work_in[child]]
+        names = {own_part(basename(child)) for child in holding} - {""}
+        if len(holding) == 1 and holding == self._work_in[top]:
+            others = [child for child in self._children[top] if child not in holding]
+            beside = {own_part(basename(child)) for child in others} - names - {""}
+            others += (path for path in self._tree.files if holding[0] not in upwards(path))
+            is_submitted = (
+                _SOLUTION.search(path) or ARCHIVE_ENDING.search(path) for path in others
+            )
+            return not (names and beside) and not any(is_submitted)
+        parts = [name for child in holding if _PART.match(name := basename(child))]
+        is_numbered = not any(map(_ASSIGNMENT.match, parts))
+        return not names or (len(parts) == len(holding) and (len(names) < 2 or is_numbered))
+
+    def _is_work(self, folder: str) -> bool:
+        """Return whether a folder is a student's, and not something kept beside the students."""
+        if folder in self._tree.students:
+            return True
+        if self._is_enrolled(folder) and self._has_classmates(folder):
+            return False  # it may as well be a section, so staff have to decide
+        if self._work_in[folder] == self._work_in[""]:
+            return True
+        is_named = bool(own_part(basename(folder))) or folder in self._tree.problems
+        if self._tree.downloads:  # work that came by mail
+            return is_named and bool(self._work_in[folder]) and folder not in self._tree.files
+        return bool(self._work_in[folder]) or (is_named and not is_section(basename(folder)))
+
+    def _is_enrolled(self, folder: str) -> bool:
+        # A class's own folder may have the name of a student by chance.
+        is_class = folder in self._above_students or (not folder and self._has_classmates(folder))
+        return len(self._roster.called(self._name(folder))) == 1 and not is_class
+
+    def _has_classmates(self, folder: str) -> bool:
+        """Return whether the folders in it are named after two other enrolled students."""
+        itself, *inside = (
+            {*self._roster.called(self._name(path))} for path in (folder, *self._children[folder])
+        )
+        return len(set[int]().union(*inside) - itself) > 1
+
+    def _name(self, folder: str) -> str:
+        return without_ending(basename(folder)) or self._label
+
+
+def name_owner(origin: Path, name: str, roster: RosterIndex) -> str:
+    """Return who owns all of an input, such as `ann` for ann/mp2 or for ann/read.log.
+
+    Args:
+        origin: The input.
+        name: The part of its name that may be a person's.
+        roster: The enrolled students. Only they are looked for in the folders above.
+    """
+    if own_part(name) or roster.called(name):
+        return name
+    if _ASSIGNMENT.fullmatch(name) and origin.is_dir():
+        name = origin.resolve().parent.name
+    return next(filter(roster.called, (folder.name for folder in origin.parents[:2])), name)
+
+
+def reconcile_inputs(
+    found: Sequence[tuple[Path, Student, object]],
+) -> dict[tuple[Path, Student], Student]:
+    """Return the students of several inputs, without the attempts that a later one replaces.
+
+    Two inputs may have namesakes, or one student's work twice. Only a roster can tell, so both
+    get the name of their input as a prefix, which the roster ignores.
+
+    Args:
+        found: The input, the student and the assignment of each submission.
+    """
+    attempts, origins = defaultdict(set), defaultdict(set)
+    for origin, student, kind in found:
+        attempts[student.key].add(student.attempt)
+        origins[student, kind].add(origin)
+    namesakes = {student for (student, _), inputs in origins.items() if len(inputs) > 1}
+
+    def rename(origin: Path, student: Student) -> Student:
+        folder = origin.parent if origin.name == student.name else origin
+        is_unclear = student in namesakes and not student.id
+        return student._replace(name=(folder / student.name).as_posix()) if is_unclear else student
+
+    return {
+        (origin, student): rename(origin, student)
+        for origin, student, _ in found
+        if not student.attempt or student.attempt == max(attempts[student.key])
+    }

@@ -1,0 +1,200 @@
+"""Single cases in which a default, a loose match or a classmate must not decide a grade."""
+
+import csv
+import json
+import shutil
+from io import StringIO
+from pathlib import Path
+
+import pytest
+from tests.cli.conftest import invoke as invoke
+from tests.cli.test_grade_book import STORE_LOGS, logs_of
+from tests.cli.test_grade_program import hand_in
+from tests.grader.programs.conftest import NEEDS_MAKE
+from tests.intake.forms import golden, written
+from tests.server.conftest import client as client
+from tests.server.jobs.test_program_gradings import form
+
+from ringscope.grader import compute_maxima
+from ringscope.intake import Enrolled, Roster, Student, call_roll
+from ringscope.testcases import NODES_DIR
+
+ROSTER = (
+    "Student,ID,SIS Login ID,Section,MP2 (501)\nPoints Possible,,,,100\n"
+    "Ann,101,sa,A,\nBob,102,sb,A,88\nCy,103,sa2,A,\n"
+)
+CANVAS = "--roster", "roster.csv", "--format", "canvas"
+NODES_ONLY = (
+    'official = false\n[[test]]\nconf = "short.conf"\npoints = 10\nnodes = true\n'
+    'text = "MAX_NNB: 4\\nTICKS: 50\\nAT 20 CREATE a b\\nAT 30 READ a"\n'
+)
+
+
+@pytest.fixture(autouse=True)
+def roster(invoke):
+    Path("roster.csv").write_text(ROSTER)
+
+
+def cells(result):
+    return {row[0]: row[3] for row in [*csv.reader(StringIO(result.stdout))][1:]}
+
+
+def test_the_maximum_follows_the_edition():
+    maxima = [compute_maxima(edition)["mp1"] for edition in ("2014", "2015", "2015-accuracy")]
+    assert maxima == [80, 90, 100]
+
+
+@pytest.mark.parametrize("options", [(), ("--conf", "create")])
+def test_one_log_of_four_is_scaled_from_the_whole_assignment(invoke, options):
+    written(Path("late"), {"bob_102_7002001_dbg.log": golden("create")})
+    result = invoke("grade-log", "late", *CANVAS, *options)
+    assert (cells(result), result.exit_code) == ({"Bob": "3.33"}, 1)
+
+
+@pytest.mark.slow
+@NEEDS_MAKE
+def test_a_classmate_without_a_program_does_not_change_the_maximum(invoke):
+    written(Path(), {"tests.toml": NODES_ONLY, "class/sb/report.txt": "Not finished."})
+    written(Path("class/sa"), {"store.py": (NODES_DIR / "store.py").read_text()})
+    options = "--tests", "tests.toml", "--runs", "1", *CANVAS
+    assert cells(invoke("grade-program", "class", *options)) == {"Ann": "100", "Bob": "0"}
+    refused = invoke("grade-program", "class", "--kind", "mp1", *options)
+    assert (refused.exit_code, "has no test for MP1" in refused.stderr) == (2, True)
+
+
+@pytest.mark.parametrize(("folder", "name"), [
+    ("SA2", "Cy"), ("sa (2)", None), ("sa-2", None), ("sa_sb", None), ("Ann Lee", None),
+    ("annlee", "Anna Lee"), ("team_1", "Dee"), ("team1 (2)", None),
+])  # fmt: skip
+def test_a_name_with_two_readings_is_nobodys(folder, name):
+    students = [
+        Enrolled("Ann Lee", aliases=["sa"]), Enrolled("Bob", aliases=["sb"]),
+        Enrolled("Cy", aliases=["sa2"]), Enrolled("Anna Lee", aliases=["annlee"]),
+        Enrolled("Dee", group="Team 1"), Enrolled("Eve", group="Team 12"),
+    ]  # fmt: skip
+    called = call_roll(Roster(students), [Student(folder, "", ""), Student("sb", "", "")])
+    assert called.unknown == ([] if name else [folder])
+    assert [student.people[0].name for student in called.known.values()] == [name or folder, "Bob"]
+
+
+def test_a_students_folder_with_two_classmates_in_it_is_left_to_staff(invoke):
+    for folder in "class/sa/sb", "class/sa/sa2", "class/sb":
+        written(Path(folder), logs_of("read"))
+    result = invoke("grade-log", "class", *CANVAS)
+    assert (cells(result), result.exit_code) == ({"Bob": "47.78"}, 2)
+    assert "no student: sa/" in result.stderr
+
+
+def test_one_run_counts_once(invoke):
+    single, multi = golden("singlefailure"), golden("multifailure")
+    written(Path("sa"), {"dbg.log": single, "dbg (1).log": single, "dbg2.txt": multi})
+    assert json.loads(invoke("grade-log", "sa", "--format", "json").stdout)["total"] == 60
+    written(Path("sb"), {"singlefailure.log": single, "msgdropsinglefailure.log": single})
+    result = invoke("grade-log", "sb")
+    assert (result.exit_code, "may be a copy" in result.stderr) == (2, True)
+
+
+def test_an_empty_log_keeps_its_points_and_does_not_pass(invoke):
+    Path("create.log").touch()
+    result = invoke("grade-log", "create.log", "--format", "junit")
+    assert (result.exit_code, 'failures="1"' in result.stdout) == (1, True)
+    assert json.loads(invoke("grade-log", "create.log", "--format", "json").stdout)["total"] == 3
+
+
+def test_old_and_new_runs_in_one_folder_are_graded_apart(invoke):
+    written(Path("runs"), {"old/read.log": golden("read"), "new/read.log": "131\n"})
+    lines = invoke("grade-log", "runs", "--format", "json").stdout.splitlines()
+    assert [json.loads(line)["total"] for line in lines] == [3, 43]
+
+
+def test_an_empty_argument_is_not_the_current_folder(invoke):
+    written(Path(), logs_of(*STORE_LOGS))
+    assert invoke("grade-log", "").exit_code == 2
+
+
+@pytest.mark.slow
+@NEEDS_MAKE
+def test_a_book_gives_gradescope_the_score_of_the_autograder(invoke):
+    for folder in "sa/mp1", "sa/mp2", "sb/mp2":
+        hand_in(folder)
+    written(Path("class/sa2"), {"MP2Node.cpp": ""})
+    result = invoke("grade-program", "class", "--runs", "1", "--book", "book")
+    scores = {
+        path.parent.name: json.loads(path.read_text()).get("score")
+        for path in Path("book").rglob("results.json")
+    }
+    assert scores == {"sa": 90, "sb": 90, "sa2": None}
+    assert (result.exit_code, "sa2: there are sources without a" in result.stderr) == (2, True)
+
+
+@pytest.mark.slow
+@NEEDS_MAKE
+def test_junit_fails_with_the_exit_code_if_only_the_best_run_passes(invoke):
+    store = (NODES_DIR / "store.py").read_text()
+    crash = "import sys\nif sys.argv[2:3] == ['2']: raise SystemExit(255)\n"
+    written(Path(), {"tests.toml": NODES_ONLY, "sa/store.py": store + crash})
+    options = "--tests", "tests.toml", "--runs", "2", "--count", "best", "--format", "junit"
+    result = invoke("grade-program", "sa", *options)
+    assert (result.exit_code, "another run has lost points" in result.stdout) == (1, True)
+
+
+@pytest.mark.slow
+@NEEDS_MAKE
+def test_a_node_that_runs_out_of_time_is_told_the_limit_and_the_line(invoke):
+    node = (
+        "import ringscope as rs\nclass Waits(rs.Node):\n    def start(self):\n"
+        "        self.members = {}\n        while True: sorted(range(3000))\n"
+    )
+    written(Path("sa"), {"waits.py": node})
+    result = invoke("grade-program", "sa", "--time", "4", "--format", "json")
+    grade = json.loads(result.stdout)
+    assert "after 4 s of processor time" in grade["reason"]
+    assert "waits.py:5" in grade["error"]
+
+
+@pytest.mark.slow
+@NEEDS_MAKE
+def test_a_broken_skeleton_is_refused_before_anybody_is_graded(invoke):
+    hand_in("sa")
+    shutil.copytree("class/sa", "skeleton")
+    Path("skeleton/program.sh").unlink()
+    result = invoke("grade-program", "class", "--skeleton", "skeleton", *CANVAS)
+    assert (result.exit_code, result.stdout) == (2, "")
+    assert "--skeleton does not build" in result.stderr
+
+
+@pytest.mark.parametrize(("headings", "row", "code", "said"), [
+    ("Grade,Maximum grade,Grade can be changed", "5.00,20.00,No", 0, "are locked there"),
+    ("Grade,Maximum grade,Marking workflow state,Grade can be changed", ",20.00,Released,No", 0,
+     "are locked there"),
+    ("Grade,Scale,Grade can be changed", ',"Fail\nPass",Yes', 2, "the scale 'Fail, Pass'"),
+    ("Grade,Scale,Grade can be changed", ',"1\n100",Yes', 2, "the scale '1, 100'"),
+])  # fmt: skip
+def test_moodle_gets_no_row_that_it_would_skip(invoke, headings, row, code, said):
+    written(Path("class/Ann_201_assignsubmission_file_"), logs_of(*STORE_LOGS))
+    worksheet = (
+        f"Identifier,Full name,{headings},Last modified (grade)\nParticipant 201,Ann,{row},-"
+    )
+    Path("roster.csv").write_text(worksheet)
+    result = invoke("grade-log", "class", "--roster", "roster.csv", "--format", "moodle")
+    assert (result.exit_code, "201" in result.stdout) == (code, False)
+    assert (said in result.stderr, "This replaces" in result.stderr) == (True, False)
+
+
+@pytest.mark.slow
+def test_members_with_different_grades_get_pages_of_their_own(client):
+    logs = {f"{team}/read.log": golden("read") for team in ("red", "blue")}
+    groups = {"groups.csv": "name,id,group\nAnn,1,red\nBob,2,red\nCy,3,blue\nDee,4,green\n"}
+    grading = client.post("/api/grade-log", data=form(log=logs, roster=groups)).json
+    address = f"/api/grade-log/{grading['id']}"
+    corrections = [
+        {"student": "Ann", "points": "excused", "reason": "was ill"},
+        {"student": "Dee", "points": 50, "reason": "by mail"},
+    ]
+    changed = client.post(f"{address}/choices", json={"corrections": corrections}).json
+    shown = {row["path"]: row["official"] and row["official"]["total"] for row in changed["sets"]}
+    assert shown == {"blue": 43, "red (Ann)": None, "red (Bob)": 43, "Dee (4)": 50}
+    for row in *changed["sets"], *grading["sets"]:
+        page = client.get(f"/api/grade-log/{row['page']}")
+        assert (page.status_code, "was ill" in page.text) == (200, row["path"] == "red (Ann)")
+    assert client.post(f"{address}/choices", json={}).json["sets"] == grading["sets"]
