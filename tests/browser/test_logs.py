@@ -303,7 +303,8 @@ def test_a_zip_of_zips_is_built_if_it_has_programs_and_else_read_for_logs(
         expect(account).to_contain_text(re.compile(r"no student: a.txt.*Canvas.*Cy \(103\)", re.S))
         with page.expect_download() as saved:
             page.get_by_role("button", name="For Canvas").click()
-        assert saved.value.path().read_text().splitlines()[1:] == ["Ann,101,A,0", "Bob,102,A,0"]
+        assert saved.value.path().read_text().splitlines()[1:] == ["Ann,101,A,0"]
+        expect(account).to_contain_text("bob: there are sources without a Makefile")
 
 
 def test_staff_choose_a_column_and_correct_a_grade(page: Page, perfect: Logs) -> None:

@@ -68,7 +68,9 @@
       <span class="check mono small" title={check.title}>{name}</span>
     {/if}
   {:else}
-    <span class="quiet">none</span>
+    <span class="quiet">
+      {submission.sets.some((set) => set.verdict?.id === "correction") ? "corrected by staff" : "none"}
+    </span>
   {/each}
   {#if checks.length > MAX_LISTED}<span class="quiet">+{checks.length - MAX_LISTED}</span>{/if}
 {/snippet}

@@ -148,7 +148,7 @@
     />
     <div class="stack box checks" role="tabpanel" id="checks" aria-labelledby="checks-{shown}">
       <p class="quiet">{RUBRICS[shown].words}</p>
-      {#if graded.length > 1 && pointsOf(submission, "strict")!.total > pointsOf(submission, "official")!.total}<StrictCanGiveMore
+      {#if !isCorrected && graded.length > 1 && pointsOf(submission, "strict")!.total > pointsOf(submission, "official")!.total}<StrictCanGiveMore
         />{/if}
       {#if !lostChecks(submission, shown).length && sets.every((set) => set[shown]!.total >= set[shown]!.max)}
         <p class="good"><strong>Full marks.</strong> No points were lost in the {shown} rubric.</p>

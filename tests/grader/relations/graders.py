@@ -128,10 +128,12 @@ class WithLibrary(Graded):
         written(folder, {"r.csv": roster_of(course), "c.csv": corrections_of(course)})
         kinds = [option.removeprefix("--kind=") for option in course.options]
         choices = grader.StaffChoices(kinds, (), grader.read_corrections(folder / "c.csv"))
-        if course.what == "logs":
-            self._grade_logs(root, folder / "r.csv", choices)
-        else:
-            self._grade_programs(root, folder / "r.csv", choices)
+        grade = self._grade_logs if course.what == "logs" else self._grade_programs
+        try:
+            grade(root, folder / "r.csv", choices)
+        except grader.IntakeError as error:
+            self.cells, self.said, self.is_incomplete = {}, str(error), True
+            return
         tables = grader.platform_tables(self._sheet)
         problems = [*self._sheet.problems, *(line for table in tables for line in table.problems)]
         self.said = " ".join([*problems, *(line for table in tables for line in table.remarks)])

@@ -163,6 +163,7 @@ def packaging_changes_nothing(course, result, grade, chance):
 
 @relation("logs")
 def copying_a_log_adds_no_points(course, result, grade, chance):
+    course = course.with_first(layout=chance.choice(["dbg{n}.txt", course.works[0].layout]))
     first = course.works[0]
     kept = first.results[:2]
     before = grade(course.with_first(results=kept))
@@ -187,7 +188,7 @@ def deleting_a_log_does_not_lead_to_a_pass(course, result, grade, chance):
 def an_empty_log_does_not_pass(course, result, grade, chance):
     empty, *good = chance.sample(TESTS[course.kind], len(TESTS[course.kind]))
     changes = {"results": tuple((test, True) for test in good), "extra": ((f"{empty}.log", ""),)}
-    works = tuple(replace(work, **changes) for work in course.works)
+    works = tuple(replace(work, layout="{test}.log", **changes) for work in course.works)
     assert not grade(replace(course, works=works)).is_green
 
 
