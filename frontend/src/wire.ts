@@ -3433,6 +3433,8 @@ export interface StepTest {
  * lacks_mp1: it is a store that ran without an MP1, or on the blank template.
  * staff_mp1: it is a store, and the points are those that it earned on the staff's MP1.
  * is_superseded: another submission of the student counts instead.
+ * unread: what else the student has handed in, and could not be graded; else "".
+ * is_excused: the student is excused or has dropped, so `points` are no grade.
  */
 export interface ProgramGrade {
   path: string;
@@ -3466,6 +3468,8 @@ export interface ProgramGrade {
   lacks_mp1: boolean;
   staff_mp1: boolean;
   is_superseded: boolean;
+  unread: string;
+  is_excused: boolean;
 }
 
 /** Two solutions by name.  `share`: the part of the shorter one that both have, up to 1. */

@@ -16,7 +16,7 @@ from tests.server.conftest import client as client
 from tests.server.jobs.test_program_gradings import form
 
 from ringscope.grader import compute_maxima
-from ringscope.intake import Enrolled, Roster, Student, call_roll
+from ringscope.intake import Enrolled, Roster, Student, call_roll, read_roster
 from ringscope.testcases import NODES_DIR
 
 ROSTER = (
@@ -83,6 +83,121 @@ def test_a_students_folder_with_two_classmates_in_it_is_left_to_staff(invoke):
     result = invoke("grade-log", "class", *CANVAS)
     assert (cells(result), result.exit_code) == ({"Bob": "47.78"}, 2)
     assert "no student: sa/" in result.stderr
+
+
+def test_a_folder_that_may_be_a_group_or_a_section_is_left_to_staff(invoke):
+    Path("roster.csv").write_text(
+        "name,canvas_user_id,login_id,group\nAnn,1,sa,Wed\nBob,2,sb,Wed\nCy,3,sc,"
+    )
+    for folder in "class/Wed/sa", "class/sc":
+        written(Path(folder), logs_of("read"))
+    result = invoke("grade-log", "class", *CANVAS)
+    assert (cells(result), "no student: Wed/" in result.stderr) == ({"Cy": "43"}, True)
+
+
+@pytest.mark.parametrize(("roster_text", "students", "unknown"), [
+    ("name,login\nLi Zhang,lzh\nWei Chen,wei", [("li_zhang", "", ""), ("wei_zhang", "", "")],
+     "wei_zhang"),
+    ("name,sid\nAnn Lee,9001", [("Ann Lee", sid, "Gradescope") for sid in ("9001", "9777")],
+     "Ann Lee (9777)"),
+    ("name,id,group\nAnn,1,2\nBob,2,1", [("1", "", "")], "1"),
+    ("name,group\nAnn,Team 1-1\nBob,Team 11", [("team11", "", "")], "team11"),
+])  # fmt: skip
+def test_a_stranger_is_not_taken_for_an_enrolled_student(roster_text, students, unknown):
+    Path("roster.csv").write_text(roster_text)
+    called = call_roll(read_roster(Path("roster.csv")), [Student(*who) for who in students])
+    assert called.unknown == [unknown]
+
+
+def totals(result):
+    return {row["path"]: row["total"] for row in csv.DictReader(StringIO(result.stdout))}
+
+
+def test_namesakes_keep_their_own_rows(invoke):
+    Path("list.txt").write_text("Ann Lee <sa@x.edu>\nAnn Lee <sa2@x.edu>\n")
+    written(Path("class"), {"sa/read.log": golden("read"), "sa2/create.log": golden("create")})
+    result = invoke("grade-log", "class", "--roster", "list.txt", "--format", "csv")
+    assert totals(result) == {"class/sa": "43", "class/sa2": "3"}
+    written(Path("other"), {"sa/report.txt": "", "sb/read.log": golden("read")})
+    assert totals(invoke("grade-log", "class", "other", "--format", "csv"))["other/sa"] == ""
+
+
+@pytest.mark.parametrize("name", ["Ann Lee", "9001", "sa"])
+def test_a_correction_finds_a_student_of_a_download_by_the_rosters_names(invoke, name):
+    logs = {
+        f"MP2_{login}_attempt_2026-10-20-10-00-00_read.log": golden("read")
+        for login in ("sa", "sb")
+    }
+    written(Path("class"), logs)
+    Path("roster.csv").write_text("Name,Username,Student ID\nAnn Lee,sa,9001\nBob,sb,9002")
+    Path("fix.csv").write_text(f"student,points,reason\n{name},0,Copied")
+    options = "--roster", "roster.csv", "--corrections", "fix.csv", "--format", "csv"
+    assert totals(invoke("grade-log", "class", *options)) == {"class/sa": "0", "class/sb": "43"}
+
+
+def test_a_log_in_another_folder_does_not_win_by_its_name(invoke):
+    written(Path("class/sa"), {"ann_read.log": golden("read"), "old/read.log": "131\n"})
+    assert cells(invoke("grade-log", "class", *CANVAS)) == {"Ann": "47.78"}
+
+
+def test_two_series_of_two_runs_have_no_run_with_lost_messages(invoke):
+    for folder, extra in ("v1", ""), ("v2", "\n"):
+        logs = {
+            "dbg.log": golden("singlefailure") + extra,
+            "dbg2.log": golden("multifailure") + extra,
+        }
+        written(Path("class/sa", folder), logs)
+    assert cells(invoke("grade-log", "class", *CANVAS)) == {"Ann": "60"}
+
+
+@pytest.mark.parametrize("name", ["class/sa/read_log.pdf", "class/sa/sa_read.log", "late/sa.rar"])
+def test_a_file_that_may_hold_the_missing_log_is_a_doubt(invoke, name):
+    for login in "sa", "sb":
+        written(Path("class", login), logs_of("create"))
+    written(Path(), {name: b"Rar!\x1a\x07\0" if name.endswith("rar") else b"%PDF-1.4\n"})
+    result = invoke("grade-log", "class", *map(str, Path().glob("late")), *CANVAS)
+    assert (cells(result), result.exit_code) == ({"Bob": "3.33"}, 2)
+
+
+@pytest.mark.slow
+@NEEDS_MAKE
+@pytest.mark.parametrize(("files", "is_in_doubt"), [
+    ({"mp1.rar": b"Rar!\x1a\x07\0"}, True), ({"report/Makefile": "all:"}, False),
+])  # fmt: skip
+def test_a_closed_archive_may_be_the_other_assignment(invoke, files, is_in_doubt):
+    hand_in("sa/mp2", "true")
+    hand_in("sb/mp2")
+    for login in "sa", "sb":
+        written(Path("class", login), files)
+    result = invoke("grade-program", "class", "--runs", "1", "--kind", "both", "--format", "csv")
+    found = [row["total"] for row in csv.DictReader(StringIO(result.stdout))]
+    assert found == (["", ""] if is_in_doubt else ["0", "90"])
+
+
+@pytest.mark.slow
+@NEEDS_MAKE
+def test_a_misnamed_solution_is_no_certain_0(invoke):
+    hand_in("sa")
+    shutil.copytree("class/sa", "skeleton")
+    written(Path("class/sb"), {"MP2Node (1).cpp": ""})
+    options = "--skeleton", "skeleton", "--runs", "1", *CANVAS
+    assert cells(invoke("grade-program", "class", *options)) == {"Ann": "100"}
+    for kind in "mp1", "both":
+        refused = invoke("grade-program", "class", "--kind", kind, *options)
+        assert (refused.exit_code, refused.stdout) == (2, "")
+
+
+@pytest.mark.slow
+@NEEDS_MAKE
+def test_two_nodes_with_the_same_files_keep_their_own_results_in_a_book(invoke):
+    store = (NODES_DIR / "store.py").read_text() + "\nHERE = __file__\n"
+    silent = "import ringscope as rs\nHERE = __file__\n"
+    silent += "class Silent(rs.Node):\n    def read(self, client, key): pass\n"
+    written(Path(), {"tests.toml": NODES_ONLY, "sa/store.py": store, "sa/store_old.py": silent})
+    options = "--tests", "tests.toml", "--runs", "1", "--book", "book", "--format", "json"
+    for _ in range(2):
+        lines = invoke("grade-program", "sa", *options).stdout.splitlines()
+        assert [json.loads(line)["points"] for line in lines] == [10, 0]
 
 
 def test_one_run_counts_once(invoke):

@@ -134,6 +134,8 @@ def _assignments(kind: Any, skeleton: Path | None) -> "list[Assignment]":
 
     if kind == "auto":
         return [one for one in read_skeleton(skeleton) if one]
+    if kind == "both" and [*read_skeleton(skeleton)] in (["mp1"], ["mp2"]):
+        raise BadInput("--kind both needs a --skeleton with a folder for each assignment")
     return ["mp1", "mp2"] if kind == "both" else [kind]
 
 
@@ -240,7 +242,9 @@ def grade_program(
                 "for a class, or --student NAME if all is the work of one"
             )
         if students > 1 and not (book or form or out) and os.access(".", os.W_OK):
-            book = Path(f"{folders[0].resolve().stem}-grades")
+            # An existing book has the corrections, in whatever order its folders are named now.
+            books = [Path(f"{folder.resolve().stem}-grades") for folder in folders]
+            book = next(filter(Path.exists, books), books[0])
         if (
             book
             and students > 1

@@ -36,7 +36,8 @@ _MOODLE = re.compile(r"((.+?)(?:_(\d+))?_assignsubmission_([a-z]+)_?)(.*)")
 _BLACKBOARD = re.compile(r"([^_]*_.+?)_attempt_(\d{4}(?:-\d\d){5})(?:_(.*)|\.txt)")
 #: The ids of user and assignment, the user, the time, and perhaps the name of a file.
 _BRIGHTSPACE = re.compile(
-    r"(?P<user>\d+)-\d+ ?- ?(?P<name>.+?) ?- (?P<time>(?P<day>[^-]*\b20\d\d|20\d\d-\d\d-\d\d),? "
+    r"(?P<user>\d+)-(?P<task>\d+) ?- ?(?P<name>.+?) ?- "
+    r"(?P<time>(?P<day>[^-]*\b20\d\d|20\d\d-\d\d-\d\d),? "
     r"(?P<hour>\d\d?)[:_h]?(?P<minute>\d\d)(?:\s?(?P<half>[AP])M)?)(?: - (?P<own>.+))?"
 )
 _MONTHS = "jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"
@@ -108,9 +109,13 @@ def _blackboard(_: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry]
     # The title is the words with which all names begin.
     columns = zip(*(found[1].split("_")[:-1] for found in named.values()), strict=False)
     title = len(list(takewhile(lambda words: len(set(words)) == 1, columns)))
+    if len({found[1] for found in named.values()}) == 1:
+        title = 1  # a guess that cuts `a_lee` down to `lee` could name another student
     for path, found in named.items():
-        user = found[1].split("_", title)[-1].lstrip(".") or found[1]
-        yield path, Entry(Student(user, user, "Blackboard"), user, _own(found[3], path), found[2])
+        *words, user = found[1].split("_", title)
+        user = user.lstrip(".") or found[1]
+        student = Student(user, user, "Blackboard", task="_".join(words))
+        yield path, Entry(student, user, _own(found[3], path), found[2])
 
 
 def _brightspace(_: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry]]:
@@ -120,7 +125,7 @@ def _brightspace(_: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry
     for path, found in fitting.items():
         name, own = found["name"].lstrip(". "), _own(found["own"] or found["time"], path)
         attempt = "" if found["user"] in unordered else _sortable_time(found)
-        student = Student(name, found["user"], "Brightspace")
+        student = Student(name, found["user"], "Brightspace", task=found["task"])
         yield path, Entry(student, name or found["user"], own, attempt)
 
 

@@ -13,7 +13,7 @@ import re
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Sequence
 from pathlib import Path
-from posixpath import basename
+from posixpath import basename, commonpath
 
 from ringscope.intake.archives import ARCHIVE_ENDING
 from ringscope.intake.folder_names import is_section, own_part, without_ending
@@ -26,6 +26,13 @@ _ASSIGNMENT = re.compile(r"(?i)mp[12]")
 #: How the folders for the parts of one student's work begin.
 _PART = re.compile(r"(?i)mp[12](\b|_)|(test|run|part|case|scenario|log)s?[-_ ]?\d$")
 _SOLUTION = re.compile(r"MP[12]Node\.(cpp|h)$")
+
+
+def count_names(paths: Sequence[str]) -> int:
+    """Return how many different people the folders could be named after, where paths branch."""
+    depth = len(commonpath(paths).split("/")) if paths and commonpath(paths) else 0
+    names = {name for path in paths for name in path.split("/")[depth : depth + 1]}
+    return len({own_part(name) for name in names if not _PART.match(name)} - {""})
 
 
 def is_outside_tools(path: str) -> bool:
@@ -72,7 +79,9 @@ class Owners:
             above = (without_ending(basename(up)) for up in upwards(*names))
             named = (name for name in above if own_part(name) or self._roster.called(name))
             names = dict.fromkeys(names, next(named, ""))
-        fallback = name_owner(self._origin, self._label, self._roster)
+        # A node that is named alone lacks the files beside it, so it is not its folder's work.
+        is_node = self._origin.suffix == ".py"
+        fallback = self._label if is_node else name_owner(self._origin, self._label, self._roster)
         return {
             folder: self._tree.students.get(folder) or Student(name or fallback, "", "")
             for folder, name in names.items()
@@ -81,7 +90,7 @@ class Owners:
     def _search(self, top: str) -> Iterator[tuple[str, str]]:
         """Yield the folder and the name of each student, from the first folder that branches."""
         children = self._children[top]
-        is_named = top in self._tree.students or self._is_enrolled(top)
+        is_named = top in self._tree.students or self._is_enrolled(top) or self._is_group(top)
         if is_named or self._work_in[top] == [top] or not children:
             yield top, without_ending(basename(top))
         elif len(children) == 1 and top not in self._work:
@@ -108,14 +117,14 @@ class Owners:
     def _is_student(self, folder: str, is_top: bool = False) -> bool:
         if folder in self._tree.students or folder in self._above_students:
             return folder in self._tree.students
-        if self._is_enrolled(folder):
+        if self._is_enrolled(folder) or self._is_group(folder):
             return True
-        if self._has_classmates(folder) and not self._roster.group(self._name(folder)):
+        if self._find_others(folder):
             return False
         holding = [child for child in self._children[folder] if self._work_in[child]]
-        inside = holding or self._children[folder]
-        names = {own_part(basename(child), with_dates=is_top) for child in inside} - {""}
-        if names and not (is_top and holding) and is_section(self._name(folder)):
+        inside, is_part = holding or self._children[folder], is_section(self._name(folder))
+        names = {own_part(basename(child), with_dates=is_top or is_part) for child in inside} - {""}
+        if names and is_part and not (is_top and holding):
             return False
         if self._fits(self._work_in[folder]):
             return True
@@ -141,7 +150,8 @@ class Owners:
         """Return whether a folder is a student's, and not something kept beside the students."""
         if folder in self._tree.students:
             return True
-        if self._is_enrolled(folder) and self._has_classmates(folder):
+        others = len(self._find_others(folder))
+        if (others > 1 and self._is_enrolled(folder)) or (others and self._is_group(folder)):
             return False  # it may as well be a section, so staff have to decide
         if self._work_in[folder] == self._work_in[""]:
             return True
@@ -151,16 +161,27 @@ class Owners:
         return bool(self._work_in[folder]) or (is_named and not is_section(basename(folder)))
 
     def _is_enrolled(self, folder: str) -> bool:
-        # A class's own folder may have the name of a student by chance.
-        is_class = folder in self._above_students or (not folder and self._has_classmates(folder))
-        return len(self._roster.called(self._name(folder))) == 1 and not is_class
+        """Return whether a folder is named after one student, perhaps as in `kv-store-ann`."""
+        name, others = self._name(folder), len(self._find_others(folder))
+        if folder in self._above_students:
+            return False
+        if len(self._roster.called(name)) == 1:
+            return bool(folder) or others < 2  # a class's folder may have that name by chance
+        return others < 2 and self._roster.is_mentioned_in(name)
 
-    def _has_classmates(self, folder: str) -> bool:
-        """Return whether the folders in it are named after two other enrolled students."""
-        itself, *inside = (
-            {*self._roster.called(self._name(path))} for path in (folder, *self._children[folder])
-        )
-        return len(set[int]().union(*inside) - itself) > 1
+    def _is_group(self, folder: str) -> bool:
+        """A roster may call sections groups; then each member has the same work."""
+        if folder in self._above_students or not self._roster.group(self._name(folder)):
+            return False
+        return len(self._find_others(folder)) < 2 or self._fits(self._work_in[folder])
+
+    def _find_others(self, folder: str) -> set[int]:
+        """Return the other enrolled students after whom folders in this one are named."""
+        found: set[int] = set()
+        for child in self._children[folder]:
+            if self._work_in[child] or not self._work_in[folder]:
+                found.update(self._roster.called(self._name(child)) or self._find_others(child))
+        return found.difference(self._roster.called(self._name(folder)))
 
     def _name(self, folder: str) -> str:
         return without_ending(basename(folder)) or self._label
@@ -190,13 +211,17 @@ def reconcile_inputs(
     get the name of their input as a prefix, which the roster ignores.
 
     Args:
-        found: The input, the student and the assignment of each submission.
+        found: The input, the student and the assignment of each submission; None may be any.
     """
     attempts, origins = defaultdict(set), defaultdict(set)
     for origin, student, kind in found:
-        attempts[student.key].add(student.attempt)
+        attempts[student.key, student.task].add(student.attempt)
         origins[student, kind].add(origin)
-    namesakes = {student for (student, _), inputs in origins.items() if len(inputs) > 1}
+    namesakes = {
+        student
+        for (student, _), inputs in origins.items()
+        if len(inputs | origins.get((student, None), set())) > 1
+    }
 
     def rename(origin: Path, student: Student) -> Student:
         folder = origin.parent if origin.name == student.name else origin
@@ -206,5 +231,5 @@ def reconcile_inputs(
     return {
         (origin, student): rename(origin, student)
         for origin, student, _ in found
-        if not student.attempt or student.attempt == max(attempts[student.key])
+        if not student.attempt or student.attempt == max(attempts[student.key, student.task])
     }

@@ -29,10 +29,19 @@ def call_roll(roster: Roster, handed_in: Iterable[Student]) -> RollCall:
     index.learn_assignment([who.name for one in students for who in one.people])
     strangers: dict[str, bool] = {}
     present: set[int] = set()
+    proven = {
+        (who.platform, place)
+        for one in students
+        for who in one.people
+        for place in index.by_id(who)
+    }
     for student in students:
         members: list[Member] = []
         for member in student.people:
             places = index.places(member)
+            # A namesake has another id than the one with which that student has handed in.
+            is_taken = len(places) == 1 and (member.platform, places[0]) in proven
+            places = [] if is_taken and member.id and not index.by_id(member) else places
             present.update(places)
             if not places:
                 has_id = member.platform == roster.platform == "Canvas" and member.id.isdecimal()
@@ -83,8 +92,8 @@ class RosterIndex:
             if (self.called(rest) or self.group(rest)) and not self.called(around.strip("-"))
         )
         for around, times in fitting.most_common(1):
-            having = sum(around in dict(_splits(name)) for name in names)
-            if times > 1 or having > 1 or len(names) == 1:
+            having = sum(around in dict(_splits(name)) for name in names if not self.called(name))
+            if times > 1 or 2 * having > len(names):
                 self._around = around
 
     def places(self, who: Member) -> list[int]:
@@ -93,26 +102,37 @@ class RosterIndex:
         shorter = re.sub(r"(?i)^mp[12][-_ ]|[-_ ]mp[12]$", "", name)
         names = name, dict(_splits(name)).get(self._around, shorter)
         if group := self.group(names[0]) or self.group(names[1]):
-            return group
+            is_also_person = not who.platform and self.called(name) not in ([], group)
+            return [] if is_also_person else group
         if who.platform and who.platform == self._roster.platform:
             # Moodle writes the number of a group just as that of a participant.
             found = self._ids.get(who.id, set())
             return [place for place in found if who.platform != "Moodle" or self._is(place, name)]
-        # The numbers of these platforms are in no other table.
-        has_id = who.platform not in ("Moodle", "Brightspace")
-        by_id = [*self._exact.get(who.id.casefold(), ())] if has_id else []
-        fitting = by_id or self.called(names[0]) or self.called(names[1])
+        fitting = self.by_id(who) or self.called(names[0]) or self.called(names[1])
         if not fitting and who.platform == "Brightspace":  # some schools add the user's name
             fitting = [*{place for part in name.split(" - ") for place in self.called(part)}]
         return fitting if len(fitting) == 1 else []
+
+    def by_id(self, who: Member) -> list[int]:
+        """Return all who have this id, in any column."""
+        if who.platform == self._roster.platform != "":
+            return [*self._ids.get(who.id, ())]
+        # The numbers of these platforms are in no other table.
+        has_id = who.platform not in ("Moodle", "Brightspace")
+        return [*self._exact.get(who.id.casefold(), ())] if has_id else []
+
+    def is_mentioned_in(self, name: str) -> bool:
+        """Return whether a name begins or ends with that of a student."""
+        return any(self.called(rest) for _, rest in _splits(name) if not rest.isdecimal())
 
     def called(self, name: str) -> list[int]:
         """Return all who have this name, id or address."""
         return sorted(self._exact.get(name.casefold()) or self._aliases.get(_key(name)) or ())
 
     def group(self, name: str) -> list[int]:
-        """Return the members of the group that has this name."""
-        return sorted(self._groups.get(_key(name), ()))
+        """Return the members of the group that has this name; nobody if two groups have it."""
+        found = sorted(self._groups.get(_key(name), ()))
+        return found if len({_key(self._roster.students[n].group) for n in found}) == 1 else []
 
     def _is(self, place: int, name: str) -> bool:
         own, word = self._roster.students[place].name, plain_key(self._roster.words.participant)

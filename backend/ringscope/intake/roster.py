@@ -2,10 +2,12 @@
 
 import csv
 import re
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 import msgspec
+from msgspec.structs import replace
 
 from ringscope.intake.files import IntakeError
 from ringscope.intake.tables import plain_key, rows_of, table_text
@@ -102,7 +104,15 @@ def read_roster(path: Path) -> Roster:
         raise IntakeError(f"{path.name}: {error}") from None
     if not roster.students:
         raise IntakeError(f"{path.name}: it names no student; export the grade book as CSV")
-    return roster
+    # Namesakes without an id differ only in their login or address, which then serves as one.
+    names = Counter(student.name for student in roster.students if not student.id)
+    students = [
+        replace(student, id=min({*student.aliases} - {student.name}))
+        if not student.id and names[student.name] > 1 and {*student.aliases} - {student.name}
+        else student
+        for student in roster.students
+    ]
+    return replace(roster, students=students)
 
 
 def _parse(text: str) -> Roster:

@@ -43,6 +43,7 @@ class Student(NamedTuple):
 
     members: those of a group, or the student as a roster has it.
     attempt: when it was handed in, as a text that sorts by time; "" if the platform does not say.
+    task: the platform's title or id of the assignment, if it has attempts.
     """
 
     name: str
@@ -51,6 +52,7 @@ class Student(NamedTuple):
     is_late: bool = False
     members: tuple[Member, ...] = ()
     attempt: str = ""
+    task: str = ""
 
     @property
     def key(self) -> tuple[tuple[str, str], ...]:
@@ -67,7 +69,7 @@ class Student(NamedTuple):
 class FileTree:
     """Files and folders by their paths, which have slashes and never lead out; the root is "".
 
-    problems: why an archive within was not opened; it is an empty folder.
+    problems: why an archive or a linked folder within was not opened; it is an empty folder.
     notes: sentences that say what was assumed about a folder and all in it.
     students: by their folders, after `by_student`.
     downloads: the platform of each folder that is a download, after `by_student`.
@@ -184,6 +186,8 @@ def _add_folder(tree: FileTree, root: Path, only: Collection[str]) -> None:
         subfolders[:] = sorted(name for name in subfolders if not is_hidden(name))
         here = Path(folder).relative_to(root)
         tree.folders.update((here / name).as_posix() for name in subfolders)
+        for name in filter(lambda name: Path(folder, name).is_symlink(), subfolders):
+            tree.problems[(here / name).as_posix()] = "it is a link, which is not followed"
         for name in sorted(name for name in names if not is_hidden(name)):
             path = Path(folder, name)
             tree.files[(here / name).as_posix()] = DiskFile(path, _links_outside(path, root))

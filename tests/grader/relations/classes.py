@@ -156,7 +156,7 @@ def pack(course):
             prefix = {
                 "folders": f"{work.folder or work.login}/",
                 "canvas": f"student{work.login}_{id_of(work.login)}_{file_id}_",
-                "blackboard": f"MP_{work.login}_attempt_2026-10-0{work.day}-10-00-00_",
+                "blackboard": f"{work.kind}_{work.login}_attempt_2026-10-0{work.day}-10-00-00_",
             }[course.platform]
             packed[f"{work.source}/{prefix}{path}"] = content
     return packed

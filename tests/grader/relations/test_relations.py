@@ -133,6 +133,23 @@ def the_last_attempt_counts_in_whichever_download_it_is(course, result, grade, c
 
 
 @relation()
+def the_other_assignments_download_replaces_no_attempt(course, result, grade, chance):
+    kind = other_kind(course)
+    works = [draw_work(chance, course.what, work.login, kind) for work in course.works]
+    later = (replace(work, source="later", day=2) for work in works)
+    changed = grade(replace(course, platform="blackboard").plus(*later))
+    added = {(work.login, kind): cell_for(true_points(work)) for work in works}
+    assert changed.cells == result.cells | added
+
+
+@relation()
+def sections_change_nothing(course, result, grade, chance):
+    sections = ["A", "Wed", "extensions", "AL1", course.kind]
+    works = (replace(w, folder=f"{chance.choice(sections)}/{w.login}") for w in course.works)
+    assert grade(replace(course, works=tuple(works), platform="folders")).cells == result.cells
+
+
+@relation()
 def splitting_the_class_changes_nothing(course, result, grade, chance):
     works = (replace(work, source=chance.choice(["class", "late"])) for work in course.works)
     changed = grade(replace(course, works=tuple(works)))

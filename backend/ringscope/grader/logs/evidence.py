@@ -2,7 +2,8 @@
 
 The logs may lie in any of the student's folders. For each scenario the evidence is:
 
-- present: one log counts. A log that is named after the scenario goes before any other.
+- present: one log counts. One that is named after the scenario goes before the others in its
+  folder and below.
 - duplicate: several logs have an equal claim, and the best of them counts.
 - missing: there is no log, which counts as an empty one.
 - unreadable: the log, or a file that may hold it, cannot be read. Then there is no grade.
@@ -122,7 +123,11 @@ def collect_evidence(
     for folder in sorted({up for log in logs for up in upwards(log.folder)}, reverse=True):
         inside = [log for log in logs if folder in upwards(log.folder)]
         others = [log for log in logs if folder not in upwards(log.folder)]
-        logs = others + in_course_order(_drop_copies(inside, notes, doubts))
+        ordered = in_course_order(inside := _drop_copies(inside, notes, doubts))
+        if len({log.origin for log in inside}) > 1 and {*ordered} != {*inside}:
+            doubts.append("a later log with one failure may be that of another run; name each")
+            ordered = inside
+        logs = others + ordered
     doubts += (f"{log.name}: {log.guess.why}" for log in logs if _is_unidentified(log))
     asked = []
     if scenario is not None and not any(log.rank for log in logs):
@@ -131,6 +136,9 @@ def collect_evidence(
         # A grade for the course covers all scenarios, so the name only identifies a log.
         logs = [log._replace(test=scenario.name) if log is asked[-1] else log for log in logs]
         asked = []
+    elif scenario and not asked and is_whole and scenario.name not in ASSIGNMENT_OF:
+        problem = f"the grade is for {scenario.name}, and its logs are of the course's scenarios"
+        return [LogSet(path, None, problem=f"{problem}; rename the log, or leave out --conf")]
     # Beside logs named after their scenarios, a dbg.log of the other assignment is left over.
     named = {log.folder for log in logs if log.rank}
     deciding = [log for log in logs if log.rank or named.isdisjoint(upwards(log.folder))]
@@ -230,9 +238,14 @@ def _build_set(
 
 def _select(test: str, logs: Sequence[FoundLog]) -> Evidence:
     rivals = [log for log in logs if log.test == test]
-    rank = max((log.rank for log in rivals), default=0)
     # The order of runs in one file is the order of time; that of file names is not.
-    last_runs = {log.path: log for log in rivals if log.rank == rank}
+    last_runs = {
+        log.path: log
+        for log in rivals
+        if not any(
+            rival.rank > log.rank and rival.folder in upwards(log.folder) for rival in rivals
+        )
+    }
     return Evidence(tuple(reversed(last_runs.values())))
 
 

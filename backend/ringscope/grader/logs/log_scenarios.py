@@ -68,6 +68,7 @@ class FoundLog(NamedTuple):
     rank: how plainly its path names `test`, 0: not at all.  Of two logs the higher one is graded.
     run: its number, if the file has several.
     folder: the one whose logs it is among, such as `ann` for ann/read/dbg.log.
+    origin: the input that it is from.
     """
 
     path: str
@@ -77,6 +78,7 @@ class FoundLog(NamedTuple):
     guess: Guess = Guess()
     run: int = 0
     folder: str = ""
+    origin: str = ""
 
     @property
     def name(self) -> str:
@@ -223,7 +225,7 @@ def in_course_order(found: Sequence[FoundLog]) -> list[FoundLog]:
     """Return a student's logs; of unnamed ones of MP1, the last with one failure lost messages."""
     logs = sorted(found, key=lambda log: (_base(log.path), log.path, log.run))
     single = [log for log in logs if log.test in ONE_FAILURE]
-    is_complete = len(single) > 1 and any(log.test == "multifailure" for log in logs)
+    is_complete = len(single) > sum(log.test == "multifailure" for log in logs) > 0
     if is_complete and not any(log.rank or log.test == ONE_FAILURE[1] for log in single):
         guess = single[-1].guess._replace(why="it is the last log in which one peer failed")
         logs[logs.index(single[-1])] = single[-1]._replace(test=ONE_FAILURE[1], guess=guess)

@@ -10,7 +10,7 @@ read.log and update.log.  A folder or archive may contain those of a whole class
 
 import re
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from functools import partial, reduce
 from pathlib import Path
 from posixpath import basename
@@ -60,8 +60,9 @@ from ringscope.intake import (
     uploaded_tree,
     upwards,
 )
+from ringscope.intake.files import format_of
 from ringscope.intake.folder_names import own_part
-from ringscope.intake.owners import Owners, name_owner, reconcile_inputs
+from ringscope.intake.owners import Owners, count_names, name_owner, reconcile_inputs
 from ringscope.intake.students import group_inputs, open_input
 from ringscope.scenario import Scenario
 
@@ -102,6 +103,7 @@ class _HandIn(NamedTuple):
 
     Attributes:
         unread: A sentence on each file that may hold logs, but could not be read.
+        has_archive: One of those is an archive, which may also hold better logs.
         is_file: The user has named this one file, so other logs do not count as missing.
     """
 
@@ -111,6 +113,7 @@ class _HandIn(NamedTuple):
     logs: Sequence[FoundLog] = ()
     unread: Sequence[str] = ()
     notes: Sequence[str] = ()
+    has_archive: bool = False
     is_file: bool = False
 
 
@@ -187,7 +190,7 @@ def log_sets_among(files: Mapping[str, UserFile]) -> list[LogSet]:
     """Return the log sets in the files of one student of a class."""
     tree = FileTree({**files})
     logs = [log for found in _find_logs(tree, None).values() for log in found]
-    unread = [*_unread(tree).values()]
+    unread = [*_unread(tree, ()).values()]
     return _build_sets([_HandIn(Path(), "", Student("", "", ""), logs, unread)], None, True)
 
 
@@ -242,9 +245,9 @@ class _Finder:
         self._inventory = Inventory() if roster else None
 
     def add_unreadable(self, origin: Path, problem: str) -> None:
-        self._hand_ins.append(
-            _HandIn(origin, origin.as_posix(), self._owner(origin), (), [problem])
-        )
+        is_archive = bool(ARCHIVE_ENDING.search(origin.name))
+        path, owner = origin.as_posix(), self._owner(origin)
+        self._hand_ins.append(_HandIn(origin, path, owner, (), [problem], (), is_archive))
 
     def add_file(self, origin: Path, path: str, file: UserFile) -> None:
         kind = kind_of(head_of(file, KIND_BYTES))
@@ -262,7 +265,8 @@ class _Finder:
     def add_tree(self, origin: Path, files: FileTree, show: Callable[[str], str]) -> None:
         """Add the students of a folder; `show` returns the name of a path in reports."""
         tree = by_student(files)
-        logs, unread = _find_logs(tree, self._scenario), _unread(tree)
+        logs = _find_logs(tree, self._scenario)
+        unread = _unread(tree, logs)
         owners = Owners(tree, logs, partial(_can_be_one_students, logs), origin, self._index).find()
         owned: dict[str | None, list[str]] = defaultdict(list)
         for path in sorted({*logs, *unread}):
@@ -282,7 +286,8 @@ class _Finder:
                 doubts = [unread[path] for path in paths if path in unread]
                 doubts = [tree.problems[folder]] if folder in tree.problems else doubts
                 notes = [note for path in (folder, *paths) for note in tree.notes_on(path)]
-                self._hand_ins.append(_HandIn(origin, show(folder), who, found, doubts, notes))
+                details = found, doubts, notes, not tree.problems.keys().isdisjoint(paths)
+                self._hand_ins.append(_HandIn(origin, show(folder), who, *details))
         read = (log.path for path in logs if path not in owned[None] for log in logs[path])
         inventory = Inventory.of(tree, [*owners, *read])
         # Beside sources, several folders with logs are the runs of one student.
@@ -322,7 +327,8 @@ def _build_sets(
     logs there are.
     """
     parts = sorted(parts, key=lambda part: (not part.logs, part.path))
-    first, logs = parts[0], [log for part in parts for log in part.logs]
+    first = parts[0]
+    logs = [log._replace(origin=part.path) for part in parts for log in part.logs]
     unread = [sentence for part in parts for sentence in part.unread]
     student = first.student._replace(is_late=any(part.student.is_late for part in parts))
     is_whole = True if is_course or student.platform else False if first.is_file else None
@@ -333,6 +339,9 @@ def _build_sets(
         sets = [set_of_scenario(first.path, logs[0], scenario)]
     else:
         sets = collect_evidence(first.path, logs, unread, scenario, is_whole)
+        if is_whole and all(found.kind for found in sets):
+            closed = (part for part in parts if part.has_archive)
+            sets += [LogSet(part.path, None, problem=part.unread[0]) for part in closed]
     notes = [*dict.fromkeys(note for part in parts for note in part.notes)]
     if student.platform:
         late = ", late" if student.is_late else ""
@@ -342,14 +351,22 @@ def _build_sets(
     return [replace(found, notes=(*notes, *found.notes), student=student) for found in sets]
 
 
-def _unread(tree: FileTree) -> dict[str, str]:
-    """Return a sentence on each file that may hold logs but cannot be read, by its path."""
+def _unread(tree: FileTree, folders: Collection[str]) -> dict[str, str]:
+    """Return a sentence on each file that may hold logs but cannot be read.
+
+    The key is its path, or that of the `folders` with logs which its name points to.
+    """
     unread = {
         path: f"{basename(path)} was not opened: {why}" for path, why in tree.problems.items()
     }
-    for path in tree.files:
-        if (found := _DOCUMENT.fullmatch(path)) and has_log_name(f"{found[1]}.log"):
-            unread[path] = f"{basename(path)} is not plain text; bring the log itself"
+    for path, file in tree.files.items():
+        found = _DOCUMENT.fullmatch(path)
+        name = f"{found[1]}.log" if found else path
+        is_like_log = name.endswith(".log") and (has_log_name(name) or scenarios_in_names([name]))
+        if is_like_log and (found or (not has_log_name(path) and format_of(head_of(file)))):
+            named = f"{parent_of(path)}/{owner_of(name)}".strip("/")
+            key = named if owner_of(name) and named in folders else path
+            unread[key] = f"{basename(path)} is not plain text; bring the log itself"
     return unread
 
 
@@ -406,4 +423,6 @@ def _can_be_one_students(logs: Mapping[str, Sequence[FoundLog]], folders: Sequen
         if log.rank or not folder or outer.isdisjoint(upwards(parent_of(folder)))
     ]
     places = {(log.test, log.folder) for log in in_course_order(found)}
+    if count_names(folders) > 1:  # two students may have handed in different scenarios
+        places = {(ASSIGNMENT_OF.get(test or ""), folder) for test, folder in places}
     return all(count == 1 for count in Counter(test for test, _ in places).values())

@@ -342,6 +342,9 @@ class Batch:
             raise IncompleteError(submission.problem)
         if submission.is_node:
             return self._results_with(submission.files, submission, folder)
+        others = (one for one in self._submissions if one.student == submission.student)
+        if submission.kind is None and any(one.kind or one.is_node for one in others):
+            raise IncompleteError("it has a Makefile, but no solution of MP1 or MP2")
         files = files_to_build(submission.files, submission.kind, self._skeleton)
         [found] = self._results_with(files, submission, folder)
         return [explained(submission, files, found) if submission.kind == "mp2" else found]
@@ -382,6 +385,8 @@ class Batch:
         tools = compiler and (compiler, compiler.flags)
         inputs = rules, tools, submission.student[:2], submission.kind
         digest = hashlib.sha256(repr(inputs).encode())
+        if submission.is_node and len(submission.files) > 1:  # two nodes may have the same files
+            digest.update(next(iter(submission.files)).encode(errors="surrogateescape"))
         for path in sorted(filter(Path.is_file, work.rglob("*"))):
             digest.update(repr((path.relative_to(work), path.stat().st_size)).encode())
             digest.update(path.read_bytes())

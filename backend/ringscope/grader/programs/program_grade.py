@@ -128,6 +128,8 @@ class ProgramGrade(msgspec.Struct, frozen=True):
     lacks_mp1: it is a store that ran without an MP1, or on the blank template.
     staff_mp1: it is a store, and the points are those that it earned on the staff's MP1.
     is_superseded: another submission of the student counts instead.
+    unread: what else the student has handed in, and could not be graded; else "".
+    is_excused: the student is excused or has dropped, so `points` are no grade.
     """
 
     path: str
@@ -161,6 +163,8 @@ class ProgramGrade(msgspec.Struct, frozen=True):
     lacks_mp1: bool = False
     staff_mp1: bool = False
     is_superseded: bool = False
+    unread: str = ""
+    is_excused: bool = False
 
 
 def summarize_submission(
@@ -226,6 +230,7 @@ def summarize_submission(
             GradedPerson(*map(blank_unprintable, one)) for one in submission.student.members
         ),
         doubt=(doubt or found.doubt or submission.doubt) if points < most else "",
+        unread=submission.doubt,
         built_with=built.compiler,
         live=_live_command(submission, scenarios, found.lacks_mp1),
         lacks_mp1=found.lacks_mp1,

@@ -55,8 +55,10 @@ def check_assignment(
     kinds = [kind] if kind else [named for named in skeleton if named]
     if kinds and not any(maxima[named] for named in kinds):
         raise IntakeError(f"--tests has no test for {kinds[0].upper()}; add one, or change --kind")
-    if kind == "mp2" and [*skeleton] == ["mp1"]:
-        raise IntakeError("--skeleton is that of MP1, and runs no store; name the folder of MP2")
+    if kind and skeleton and skeleton.keys().isdisjoint((kind, None)):
+        raise IntakeError(
+            f"--skeleton is not that of {kind.upper()}; name that assignment's folder"
+        )
 
 
 def check_staff_files(

@@ -2,7 +2,7 @@
 
 import re
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from posixpath import basename
 from typing import Literal, NamedTuple
@@ -128,13 +128,20 @@ def find_class(
         inventory = inventory.plus(here.inventory)
     if len(errors) == len(inputs):
         raise errors[0] if errors else IntakeError("only the roster was named; add the submissions")
-    students = reconcile_inputs([(Path() if student else at, s.student, s.kind) for at, s in found])
+    return _reconcile([(Path() if student else at, one) for at, one in found], inventory, enrolled)
+
+
+def _reconcile(
+    found: Sequence[tuple[Path, Submission]], inventory: Inventory, roster: Roster | None
+) -> FoundClass:
+    kinds = [(at, one.student, one.kind or ("node" if one.is_node else None)) for at, one in found]
+    students = reconcile_inputs(kinds)
     submissions = [
         submission._replace(student=owner)
-        for folder, submission in found
-        if (owner := students.get((Path() if student else folder, submission.student)))
+        for origin, submission in found
+        if (owner := students.get((origin, submission.student)))
     ]
-    return FoundClass(_with_unique_names(submissions), inventory).with_roster(enrolled)
+    return FoundClass(_with_unique_names(submissions), inventory).with_roster(roster)
 
 
 def _is_one_archive(path: Path, found: FoundClass) -> bool:
@@ -182,7 +189,8 @@ def class_in(
     layout = _Layout(tree, skeleton, student)
     if student is None and not layout.programs[""]:
         raise _refuse_empty(origin, skeleton)
-    return layout.find_class(origin, language, RosterIndex(roster)).with_roster(roster)
+    submissions, inventory, _ = layout.find_class(origin, language, RosterIndex(roster))
+    return _reconcile([(origin, submission) for submission in submissions], inventory, roster)
 
 
 def _refuse_empty(origin: Path, skeleton: Skeleton) -> IntakeError:
@@ -302,6 +310,8 @@ class _Layout:
         for folder, who in owners.items():
             who = who._replace(name=blank_unprintable(who.name), id=blank_unprintable(who.id))
             paths = self.programs[folder] or [folder]
+            if language == "python":  # also a node inside a folder of C++
+                paths = sorted({*paths, *self._nodes.mains.intersection(self._files[folder])})
             own = [self.submission(path, origin, who, folder) for path in paths]
             own = _in_language([one._replace(name=one.name or label) for one in own], language)
             found += _for_skeleton(own, self._skeleton) if self._skeleton else own
@@ -336,6 +346,17 @@ class _Layout:
         named = _ASSIGNMENT.match(basename(program))
         return assignment_of(self.files(program)) or (named[0][:3].lower() if named else None)
 
+    def _list_doubts(self, path: str, files: Files) -> Iterator[str]:
+        """Yield why the sources of a submission may hold a solution that is not graded."""
+        for solution in SOLUTION.values():
+            like = re.compile(rf"(?i){solution.removesuffix('.cpp')}[^/]*\.cpp(\.txt)?$")
+            found = [name for name in files if like.search(name) and not _OF_COURSE.match(name)]
+            if found and not (self.programs[path] or self._skeleton):
+                yield "there are sources without a Makefile; --skeleton adds the course's"
+                return
+            if found and solution not in files:
+                yield f"{found[0]} is not graded; it must be {solution} in the submission's folder"
+
     def submission(self, path: str, origin: Path, student: Student, home: str) -> Submission:
         """Return the submission at `path`; one that is alone in an archive has the name of that.
 
@@ -350,15 +371,15 @@ class _Layout:
         copies = [one for one in dict.fromkeys(inner) if one and not _OF_COURSE.match(one)]
         if "" in inner and copies:
             notes.append(f"Not graded: the sources in {join_words(copies, _NAMED)}.")
-        # An archive inside a folder that has the solution is no further submission.
+        # An archive inside a complete project is no further submission.
+        is_project = "" in inner and any(name in files for name in MAKEFILES)
         closed = [
-            f"{basename(archive)} cannot be unpacked: {why}"
+            f"{basename(archive)} was not opened: {why}"
             for archive, why in self.tree.problems.items()
-            if home in upwards(archive) and not ("" in inner and path in upwards(archive))
+            if home in upwards(archive) and not (is_project and path in upwards(archive))
         ]
-        doubts = closed
-        if inner and not (self.programs[path] or self._student):
-            doubts = [*closed, "there are sources without a Makefile; --skeleton adds the course's"]
+        # The only student of an autograder reads the reason for 0 points, and hands in again.
+        doubts = [*closed, *(() if self._student else self._list_doubts(path, files))]
         return Submission(
             name=without_ending(shown),
             folder=origin if origin.name == path and origin.is_file() else origin / shown,

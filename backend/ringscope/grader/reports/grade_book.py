@@ -153,7 +153,12 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
     @cached_property
     def sheet(self) -> MarkSheet:
         """The final grades."""
-        graded = ((_student_of(grade), _as_set(grade)) for grade in self.grades)
+        graded = [(_student_of(grade), _as_set(grade)) for grade in self.grades]
+        graded += (  # it may be the other assignment
+            (_student_of(grade), GradedLogSet(grade.name, None, problem=grade.unread))
+            for grade in self.grades
+            if grade.unread and grade.built and not grade.doubt
+        )
         stored = {grade.kind: grade.max for grade in self.grades if grade.kind}
         maxima = self.maxima or {**compute_maxima(self.edition), **stored}
         return MarkSheet.of_logs(graded, self.roster, self.choices, self.inventory, maxima)
@@ -256,6 +261,8 @@ def _with_final(grade: ProgramGrade, final: FinalGrade, has_passed: bool) -> Pro
     if final.correction and final.points is not None:
         verdict = "pass" if has_passed else "fail"
         grade = replace(grade, points=final.points, passed=has_passed, verdict=verdict)
+    elif final.correction:
+        grade = replace(grade, is_excused=True)
     notes = *final.notes, *grade.notes
     return replace(grade, kind=final.kind, max=final.max, doubt=final.doubt, notes=notes)
 
@@ -295,7 +302,7 @@ def _write_csv(book: GradeBook, out: TextIO) -> None:
     for row in book.rows:
         points = {check.id: check.points for graded in row.sets for check in graded.checks}
         finals = [final.points for final in row.finals.values() if final.points is not None]
-        named = {kind: maxima[kind] for kind in book.choices.assignments}
+        named = {kind: maxima[kind] for kind in book.choices.assignments if kind in maxima}
         most = named | {kind: final.max for kind, final in row.finals.items() if kind or not named}
         table.writerow([
             csv_cell(row.first.student), csv_cell(row.first.student_id), "late" * row.is_late,

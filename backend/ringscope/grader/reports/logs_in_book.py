@@ -1,6 +1,7 @@
 """Grades the students of a class of programs who have handed in logs instead."""
 
 import shutil
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from posixpath import basename
 
@@ -11,6 +12,7 @@ from ringscope.grader.logs.log_sets import NO_LOGS, LogSet, log_sets_among
 from ringscope.grader.programs.batch import BatchOptions, log_path
 from ringscope.grader.programs.program_grade import ProgramGrade, Spread
 from ringscope.grader.programs.submissions import MAKEFILES, SOLUTION, Submission
+from ringscope.intake import UserFile
 
 _BY_LOGS = "Graded by the logs that were handed in; no program was run."
 _UNDECIDED = "there are logs, and no program; --logs counts the logs, and --no-logs does not"
@@ -29,13 +31,18 @@ def counting_logs(
     """
     by_name = {one.name: one for one in submissions}
     with_program = {one.student.key for one in submissions if _has_program(one)}
-    is_class = len({one.student for one in submissions}) > 1
+    students = {one.student for one in submissions}
+    is_class = len(students) > 1 or any(one.platform or one.members for one in students)
+    files: dict[object, dict[str, UserFile]] = defaultdict(dict)  # of all of a student's folders
+    for one in submissions:
+        files[one.student.key] |= {f"{one.name}/{path}": file for path, file in one.files.items()}
     may_count = (is_class if logs is None else logs) and not options.tests.test
     for grade in grades:
         submission, sets = by_name[grade.name], []
         if may_count and submission.student.key not in with_program:
             only = options.kind or (submission.kind if options.skeleton else None)
-            found = (one for one in log_sets_among(submission.files) if one.problem != NO_LOGS)
+            own = files.pop(submission.student.key, {})
+            found = (one for one in log_sets_among(own) if one.problem != NO_LOGS)
             sets = [one for one in found if only in (None, one.kind or only)]
         if not sets:
             yield grade
@@ -73,7 +80,7 @@ def _of_logs(unbuilt: ProgramGrade, logs: LogSet, options: BatchOptions) -> Prog
         reason="",
         error="",
         compiler=(),
-        doubt=unbuilt.doubt if graded.missing else "",
+        doubt=unbuilt.doubt if points < graded.section.max else "",
         passed=not graded.has_failed,
         verdict="fail" if graded.has_failed else "pass",
         max=graded.section.max,

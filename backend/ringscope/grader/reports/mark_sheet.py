@@ -145,7 +145,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         marks = [PersonMark.of(who, sets[key]) for key, who in people.items()]
         choices, maxima = choices or StaffChoices(), maxima or compute_maxima()
         kinds = {*choices.assignments, *choices.titles, *(k for m in marks for k in m.counted)}
-        maxima = {kind: most for kind, most in maxima.items() if kind in kinds}
+        maxima = {kind: most for kind, most in maxima.items() if kind in kinds and most}
         return cls(marks, maxima, roster, choices, inventory or Inventory())
 
     @cached_property
@@ -161,16 +161,28 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     @cached_property
     def everybody(self) -> list[PersonMark]:
         """The marks, and an empty one for each student of the roster who handed in nothing."""
-        if self.roster is None:
-            return [*self.marks]
-        ids = {mark.id for mark in self.marks if mark.platform == self.roster.platform} - {""}
-        names = {mark.name for mark in self.marks}
-        absent = (
-            PersonMark(student.name, student.id, self.roster.platform)
-            for student in self.roster.students
-            if (student.id not in ids if self.roster.platform else student.name not in names)
+        return [mark for mark, _ in self._people]
+
+    @cached_property
+    def _people(self) -> list[tuple[PersonMark, Enrolled]]:
+        """Everybody, with the roster's entry; an empty entry for those who are not on it."""
+        roster, index, people = self.roster or Roster(()), RosterIndex(self.roster), []
+        absent, strangers = (
+            dict(enumerate(roster.students)),
+            {*self.inventory.unknown, *self.inventory.left},
         )
-        return [*self.marks, *absent]
+        for mark in self.marks:
+            found = (
+                []
+                if label_of(mark.who) in strangers
+                else index.by_id(mark.who) or index.places(mark.who)
+            )
+            people.append((mark, roster.students[found[0]] if len(found) == 1 else Enrolled("")))
+            absent.pop(found[0] if len(found) == 1 else -1, None)
+        return people + [
+            (PersonMark(student.name, student.id, roster.platform), student)
+            for student in absent.values()
+        ]
 
     @cached_property
     def decisions(self) -> Decisions:
@@ -179,10 +191,15 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         problems, unclear = [], set()
         for correction in self.choices.corrections:
             found = (index.called(correction.student) for index in self._indexes)
-            people = {self.everybody[index].who for index in next(filter(None, found), ())}
+            marks = [self._people[index][0] for index in next(filter(None, found), ())]
+            people = {mark.who for mark in marks}
             kinds = [correction.assignment] if correction.assignment else [*TESTS]
             if not correction.assignment and correction.given is not None:
-                kinds = self.assignments if self.choices.assignments else [*self.maxima]
+                # With --kind, only the student's own work can make it ambiguous.
+                meant = {*self.choices.assignments, *(kind for m in marks for kind in m.counted)}
+                kinds = [
+                    kind for kind in self.maxima if kind in meant or not self.choices.assignments
+                ]
             about = f"The correction for {correction.student} is not applied"
             if len(people) != 1:
                 fits = "; ".join(sorted(map(label_of, people))) or "no student"
@@ -200,16 +217,13 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     @cached_property
     def _indexes(self) -> list[RosterIndex]:
         """The people by their own names and ids, and then by the names of their folders."""
-        enrolled = self.roster.students if self.roster else ()
-        by_id = {(student.name, student.id): student.aliases for student in enrolled}
-        by_name = {student.name: student.aliases for student in enrolled}
-        namesakes = Counter(mark.name for mark in self.everybody)
         people, folders = [], []
-        for mark in self.everybody:
-            aliases = by_name.get(mark.name, ()) if namesakes[mark.name] == 1 else ()
-            aliases = [mark.id, label_of(mark.who), *by_id.get((mark.name, mark.id), aliases)]
-            people.append(Enrolled(mark.name, aliases=aliases))
-            folders.append(Enrolled("", aliases=[*map(basename, (*mark.folders, *mark.paths))]))
+        for mark, enrolled in self._people:
+            aliases = [mark.id, label_of(mark.who), label_of(enrolled), *enrolled.aliases]
+            people.append(Enrolled(enrolled.name or mark.name, aliases=aliases))
+            folders.append(
+                Enrolled("", aliases=[*map(basename, (mark.name, *mark.folders, *mark.paths))])
+            )
         return [RosterIndex(Roster(people)), RosterIndex(Roster(folders))]
 
     @cached_property
@@ -225,16 +239,17 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         stored = CountedWork(doubt="" if mark.is_certain else "the machine has disturbed a run")
         works = mark.counted or dict.fromkeys((*mark.points, *[""] * mark.has_other), stored)
         other, corrections = works.get(""), self.decisions.of.get(mark.who, {})
-        # Work that shows no assignment was meant for the class's, if that has only one.
-        is_placed = len(self.assignments) == 1
+        # Work that shows no assignment may be for any of the class's.  It earns a certain 0 only
+        # if the class has just one.
+        is_placed = other and (other.doubt or len(self.assignments) == 1)
         kinds: list[Assignment | None] = [
             kind
             for kind in TESTS
             if kind in works
             or (kind in corrections and corrections[kind].given is not None)
-            or (kind in self.assignments and (kind in corrections or (other and is_placed)))
+            or (kind in self.assignments and (kind in corrections or is_placed))
         ]
-        if other and not (corrections or is_placed) and (other.doubt or not kinds):
+        if other and not (kinds or corrections):
             kinds.append(None)
         for kind in kinds:
             work = works.get(kind or "") or other or CountedWork()
@@ -272,10 +287,11 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
                 for who, final in shared:
                     yield grade, final.apply(replace(grade, path=f"{grade.path} ({who.name})"))
             else:
-                by_kind = {final.kind: final for _, final in shared}
+                by_kind = {final.doubt or final.kind: final for _, final in shared}
                 yield from ((grade, final.apply(grade)) for final in by_kind.values())
-        for who, final in owners["", None]:
-            yield None, final.apply(GradedLogSet(label_of(who), final.kind))
+        for who, final in (pair for kind in (None, *TESTS) for pair in owners["", kind]):
+            if final.correction:
+                yield None, final.apply(GradedLogSet(label_of(who), final.kind))
 
     def list_final_sets(self, graded: Iterable[GradedLogSet]) -> list[GradedLogSet]:
         """Return the sets that reports show; see `pair_final_sets`."""

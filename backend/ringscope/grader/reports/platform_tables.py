@@ -254,7 +254,8 @@ class _Export:
 
     def _add(self, who: Member, grades: _Grades) -> str:
         """Add the row of a person; return why there is none, or ""."""
-        decided = {final.correction.points for final in grades.values() if final.correction}
+        finals = [grades[kind] for kind in self._columns if kind in grades]
+        decided = {final.correction.points for final in finals if final.correction}
         if "dropped" in decided:
             return "they have dropped the course"
         if not can_import(who, self._form):

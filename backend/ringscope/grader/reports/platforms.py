@@ -1,5 +1,6 @@
 """The grade of one student as Gradescope, PrairieLearn and GitHub Actions read it."""
 
+import logging
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
@@ -89,6 +90,11 @@ def write_gradescope_folders(grades: Iterable[GradedLogSet], folder: Path) -> No
         check_output(results := folder / name / GRADESCOPE_FILE, "gradescope")
         with open(results, "w", encoding="utf-8", newline="\n") as file:
             write_gradescope(sets, file)
+    older = (path.parent.name for path in sorted(folder.glob(f"*/{GRADESCOPE_FILE}")))
+    if stale := [name for name in older if name.casefold() not in taken]:
+        logging.getLogger("ringscope.grader").warning(
+            "%s also has results of an earlier grading; delete these: %s", folder, "; ".join(stale)
+        )
 
 
 def folder_name(path: str) -> str:

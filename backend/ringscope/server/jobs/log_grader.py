@@ -99,7 +99,9 @@ def grade_logs(
     if found.inventory or choices.corrections:  # staff may decide more, so the sheet is stored
         yield from archiver.results([*zip(found.sets, grades, strict=True)], sheet=sheet)
     else:
-        yield from archiver.results([*zip(found.sets, sheet.list_final_sets(grades), strict=True)])
+        by_grade = {id(grade): log_set for log_set, grade in zip(found.sets, grades, strict=True)}
+        pairs = sheet.pair_final_sets(grades)
+        yield from archiver.results([(by_grade[id(source)], final) for source, final in pairs])
 
 
 def zip_limits(limits: ServerLimits) -> ZipLimits:
