@@ -313,3 +313,11 @@ def test_members_with_different_grades_get_pages_of_their_own(client):
         page = client.get(f"/api/grade-log/{row['page']}")
         assert (page.status_code, "was ill" in page.text) == (200, row["path"] == "red (Ann)")
     assert client.post(f"{address}/choices", json={}).json["sets"] == grading["sets"]
+
+
+def test_a_student_in_two_sections_has_one_corrected_row(invoke):
+    Path("roster.csv").write_text(ROSTER + "Ann,101,sa,B,\n")
+    written(Path("class"), {"ann_101_7002001_read.log": golden("read")})
+    Path("fix.csv").write_text("student,points,reason\n101,5,Late")
+    options = "--roster", "roster.csv", "--corrections", "fix.csv", "--format", "csv"
+    assert totals(invoke("grade-log", "class", *options)) == {"class/ann": "5"}

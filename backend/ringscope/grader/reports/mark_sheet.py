@@ -166,23 +166,20 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     @cached_property
     def _people(self) -> list[tuple[PersonMark, Enrolled]]:
         """Everybody, with the roster's entry; an empty entry for those who are not on it."""
-        roster, index, people = self.roster or Roster(()), RosterIndex(self.roster), []
-        absent, strangers = (
-            dict(enumerate(roster.students)),
-            {*self.inventory.unknown, *self.inventory.left},
-        )
+        roster, index = self.roster or Roster(()), RosterIndex(self.roster)
+        strangers = {*self.inventory.unknown, *self.inventory.left}
+        people, present = [], set()
         for mark in self.marks:
-            found = (
-                []
-                if label_of(mark.who) in strangers
-                else index.by_id(mark.who) or index.places(mark.who)
-            )
-            people.append((mark, roster.students[found[0]] if len(found) == 1 else Enrolled("")))
-            absent.pop(found[0] if len(found) == 1 else -1, None)
-        return people + [
-            (PersonMark(student.name, student.id, roster.platform), student)
-            for student in absent.values()
-        ]
+            # A roster may list a student twice, as for two sections.
+            found = [roster.students[n] for n in index.by_id(mark.who) or index.places(mark.who)]
+            keys = {(student.name, student.id) for student in found}
+            is_enrolled = len(keys) == 1 and label_of(mark.who) not in strangers
+            people.append((mark, found[0] if is_enrolled else Enrolled("")))
+            present |= keys if is_enrolled else set()
+        absent = (
+            student for student in roster.students if (student.name, student.id) not in present
+        )
+        return people + [(PersonMark(who.name, who.id, roster.platform), who) for who in absent]
 
     @cached_property
     def decisions(self) -> Decisions:
@@ -236,6 +233,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         }
 
     def _finalize(self, mark: PersonMark) -> Iterator[FinalGrade]:
+        # Release 0.11 stored only whether all of a person's grades were certain.
         stored = CountedWork(doubt="" if mark.is_certain else "the machine has disturbed a run")
         works = mark.counted or dict.fromkeys((*mark.points, *[""] * mark.has_other), stored)
         other, corrections = works.get(""), self.decisions.of.get(mark.who, {})
@@ -254,7 +252,9 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         for kind in kinds:
             work = works.get(kind or "") or other or CountedWork()
             earned = mark.points.get(kind) if kind else None
-            most = self.maxima[kind] if kind and (work is other or not work.max) else work.max
+            most = (
+                self.maxima.get(kind, 0) if kind and (work is other or not work.max) else work.max
+            )
             doubt = work.doubt or (f"{other.path}: {other.doubt}" if other and other.doubt else "")
             if earned is not None and earned >= most:
                 doubt = ""  # what could not be graded cannot be better
