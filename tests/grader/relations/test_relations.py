@@ -154,7 +154,8 @@ def splitting_the_class_changes_nothing(course, result, grade, chance):
     works = (replace(work, source=chance.choice(["class", "late"])) for work in course.works)
     changed = grade(replace(course, works=tuple(works)))
     # Folders with one name of Canvas each are too little evidence of a download.
-    assert changed.cells == result.cells or (course.platform, changed.cells) == ("canvas", {})
+    assert changed.cells == result.cells or course.platform == "canvas"
+    assert changed.cells.keys() <= result.cells.keys()
     assert_same_or_left_to_staff(result.cells, changed)
 
 

@@ -82,6 +82,10 @@ def test_every_lost_point_is_explained(
         ]
         for check in explained.checks:
             assert 0 <= check.points <= check.max
+            if check.id == "create.1" and check.points and not check.evidence:
+                # The course's rule gives its points to a log without creates, which is no pass.
+                assert (check.passed, "no create operations" in check.reason) == (False, True)
+                continue
             assert check.passed == (check.points == check.max)
             assert len(check.evidence) <= MAX_EVIDENCE
             if check.passed:
