@@ -23,6 +23,7 @@ MOVED = {
     "ringscope.emulnet.effects": "ringscope.emulnet.effect",
     "ringscope.emulnet.rules": "ringscope.emulnet.fates",
     "ringscope.grader.course_log": "ringscope.grader.logs.course_log",
+    "ringscope.grader.folder_names": "ringscope.intake.folder_names",
     "ringscope.grader.grade": "ringscope.grader.logs.grade",
     "ringscope.grader.log_file": "ringscope.grader.logs.log_file",
     "ringscope.grader.log_scenarios": "ringscope.grader.logs.log_scenarios",

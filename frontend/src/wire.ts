@@ -1478,7 +1478,7 @@ export interface Report {
  * `to_mend`: the distinct causes of lost points, by rubric.
  * `uncorrected`: the grade as it was, if the final grade differs; the first note says why.
  * `needs_scenario`: the error is that the log does not tell its scenario.
- * `maximum`: the full marks, if it has other tests than the assignment; else 0.
+ * `maximum`: the full marks of the whole assignment; 0 if unknown.
  * `verdict`: what decides about passing beside the checks, such as a correction.
  */
 export interface LogSetGrade {
@@ -3532,7 +3532,7 @@ export interface QuestionSource {
 /**
  * The best of a person's `submissions` for one assignment.
  *
- * max: the full marks, if it has other tests than the assignment; else 0.
+ * max: the full marks of the tests that it was graded by; 0 if unknown.
  * doubt: why one of the submissions could not be graded; else "".
  */
 export interface CountedWork {

@@ -33,3 +33,13 @@ def test_a_class_of_logs_is_graded_with_the_calls_of_0_11(tmp_path):
         ("Ann", {"mp2": 43}), ("Bob", {"mp2": 43}),
     ]  # fmt: skip
     assert [sheet.corrected(grade).section.total for grade in graded] == [43, 70]
+
+
+def test_a_sheet_that_is_given_no_maxima_takes_those_of_the_graded_edition(tmp_path):
+    [log_set] = grader.find_log_sets(
+        written(tmp_path, {"multifailure.log": golden("multifailure")})
+    )
+    assert log_set.wanted == ("singlefailure", "multifailure", "msgdropsinglefailure")
+    graded = grader.grade_log_set(log_set, edition="2015-accuracy")
+    [grades] = grader.MarkSheet.of_logs([(log_set.student, graded)], None).final_grades.values()
+    assert grades["mp1"].max == 100

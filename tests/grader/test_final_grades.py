@@ -321,3 +321,9 @@ def test_a_student_in_two_sections_has_one_corrected_row(invoke):
     Path("fix.csv").write_text("student,points,reason\n101,5,Late")
     options = "--roster", "roster.csv", "--corrections", "fix.csv", "--format", "csv"
     assert totals(invoke("grade-log", "class", *options)) == {"class/ann": "5"}
+
+
+def test_logs_of_another_assignment_than_the_named_one_are_no_pass(invoke):
+    written(Path("sa"), logs_of(*STORE_LOGS))
+    result = invoke("grade-log", "sa", "--kind", "mp1", "--format", "gradescope")
+    assert (result.exit_code, result.stdout) == (2, "")

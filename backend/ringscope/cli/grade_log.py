@@ -121,7 +121,7 @@ def grade_log(
     except grader.IntakeError as error:
         raise BadInput(str(error)) from None
     if found.inventory is None and not choices.corrections:  # advice for staff would not help
-        problems = [f"{shown.path}: {shown.problem}" for shown in sets if shown.problem]
+        problems = [f"{shown.path}: {shown.problem}" for shown in sets if shown.problem] or problems
     finish_grading(context, sets, problems)
 
 

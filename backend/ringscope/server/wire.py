@@ -218,7 +218,7 @@ class LogSetGrade(msgspec.Struct, frozen=True):
     `to_mend`: the distinct causes of lost points, by rubric.
     `uncorrected`: the grade as it was, if the final grade differs; the first note says why.
     `needs_scenario`: the error is that the log does not tell its scenario.
-    `maximum`: the full marks, if it has other tests than the assignment; else 0.
+    `maximum`: the full marks of the whole assignment; 0 if unknown.
     `verdict`: what decides about passing beside the checks, such as a correction.
     """
 

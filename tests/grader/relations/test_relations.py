@@ -151,10 +151,11 @@ def sections_change_nothing(course, result, grade, chance):
 
 @relation()
 def splitting_the_class_changes_nothing(course, result, grade, chance):
-    works = (replace(work, source=chance.choice(["class", "late"])) for work in course.works)
-    changed = grade(replace(course, works=tuple(works)))
+    works = tuple(replace(work, source=chance.choice(["class", "late"])) for work in course.works)
+    changed = grade(replace(course, works=works))
     # Folders with one name of Canvas each are too little evidence of a download.
-    assert changed.cells == result.cells or course.platform == "canvas"
+    is_one_per_folder = len({work.source for work in works}) == len(works)
+    assert changed.cells == result.cells or (course.platform == "canvas" and is_one_per_folder)
     assert changed.cells.keys() <= result.cells.keys()
     assert_same_or_left_to_staff(result.cells, changed)
 

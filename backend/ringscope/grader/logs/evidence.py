@@ -80,6 +80,11 @@ class LogSet(msgspec.Struct, frozen=True):
         return {test: found.logs[0].file for test, found in self.evidence.items() if found.logs}
 
     @property
+    def wanted(self) -> tuple[str, ...]:
+        """The scenarios that are graded, for programs of release 0.11."""
+        return tuple(self.evidence)
+
+    @property
     def size(self) -> int:
         """Total size of its logs, in bytes."""
         return sum(log.size for log in self.logs.values())

@@ -20,6 +20,7 @@ from ringscope.grader.logs.course_log import CourseLog
 from ringscope.grader.logs.evidence import LogSet
 from ringscope.grader.logs.log_scenarios import ASSIGNMENT_OF
 from ringscope.grader.logs.log_sets import open_log
+from ringscope.grader.maximum import compute_maxima
 from ringscope.grader.strict import grade_strict
 from ringscope.intake import IntakeError, RestoredLog, UserFile
 from ringscope.phrasing import capitalize, escape_undecoded
@@ -45,7 +46,7 @@ class GradedLogSet(msgspec.Struct, frozen=True):
     missing: scenarios without a log.
     notes: peculiarities of the logs, and what the grade assumes.
     problem: sentence that says why the set could not be graded, else None.
-    maximum: the full marks, if the set has other tests than the assignment; else 0.
+    maximum: the full marks of the whole assignment, by this edition and rubric; 0 if unknown.
     verdict: what decides about passing beside the checks, such as a correction by staff.
     counted: the log that was graded, for each scenario that had several.
 
@@ -225,8 +226,10 @@ def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSe
         tuple(map(escape_undecoded, notes)),
         counted=counted,
     )
-    has_other_test = log_set.scenario is not None and log_set.scenario.name not in ASSIGNMENT_OF
-    return replace(graded, maximum=graded.section.max) if has_other_test else graded
+    if log_set.kind is None or (log_set.scenario and log_set.scenario.name not in ASSIGNMENT_OF):
+        return replace(graded, maximum=graded.section.max)  # the user's scenario is the only test
+    maxima = compute_maxima(edition, is_strict=rubric == "strict")
+    return replace(graded, maximum=maxima[log_set.kind])
 
 
 def _count_points(

@@ -83,10 +83,7 @@ def check_staff_files(
         if _RING in printed:
             return
         if _NO_RING in printed:
-            defect = (
-                "does not keep its members in memberNode->memberList, from which a store builds "
-            )
-            defect += "its ring"
+            defect = "does not keep its members in memberNode->memberList, which a store needs"
         # Without a skeleton, the student's changes to the framework may be to blame.
         elif skeleton and built.error.removeprefix("./").partition(":")[0] in staff_mp1:
             defect = f"does not build with the skeleton ({built.error})"

@@ -49,7 +49,7 @@ class StaffChoices(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 class CountedWork(msgspec.Struct, frozen=True):
     """The best of a person's `submissions` for one assignment.
 
-    max: the full marks, if it has other tests than the assignment; else 0.
+    max: the full marks of the tests that it was graded by; 0 if unknown.
     doubt: why one of the submissions could not be graded; else "".
     """
 
