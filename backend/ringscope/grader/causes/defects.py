@@ -35,6 +35,8 @@ STOPS = Defect("stops", "The program stops early")
 CRASHES = Defect("crashes", "The program crashes")
 OVER_LIMIT = Defect("over-limit", "The program exceeds a limit")
 DRIVER_ABORTS = Defect("driver-aborts", "The course's driver aborts")
+FULL_NETWORK = Defect("full-network", "Messages to failed peers fill the network")
+MEMORY_ERROR = Defect("memory-error", "A memory checker finds an error")
 REFUSED = Defect("refused", "The network refuses messages", link="sent")
 
 # --- its log --------------------------------------------------------------------------------------

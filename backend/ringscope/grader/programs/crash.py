@@ -31,7 +31,7 @@ MAX_ERRORS = 3
 #: Ticks by which a crash may move with the seed; the steps of the course's tests are 25 apart.
 _SAME_TIME = 10
 
-_SANITIZERS = "-w -g1 -O0 -fsanitize-recover=address -fsanitize=address"
+SANITIZERS = "-w -g1 -O0 -fsanitize-recover=address -fsanitize=address"
 _OPTIONS = (
     "log_path=../tmp/report:halt_on_error=0:handle_abort=1:handle_sigill=1:print_stacktrace=1"
     ":detect_leaks=0:alloc_dealloc_mismatch=0:new_delete_type_mismatch=0:quarantine_size_mb=64"
@@ -71,16 +71,25 @@ _DAMAGING = {
 
 
 class FaultyLine(NamedTuple):
-    """A line of the student's code.  `source`: its text; `error`: what it does, in words."""
+    """A line of the student's code.  `source`: its text; `error`: what it does, in words.
+
+    freed_at: as `file:line`, where the student's code had freed the memory; else "".
+    """
 
     file: str
     line: int
     function: str
     source: str
     error: str
+    freed_at: str = ""
+
+    @property
+    def place(self) -> str:
+        """The location as `file:line`."""
+        return f"{self.file}:{self.line}"
 
     def __str__(self) -> str:
-        return f"{self.file}:{self.line} in {self.function}: `{self.source}` {self.error}."
+        return f"{self.place} in {self.function}: `{self.source}` {self.error}."
 
 
 class CrashReport(NamedTuple):
@@ -130,7 +139,7 @@ def find_crash(
         work, printed = new_sandbox(sandbox), sandbox.with_suffix(".txt")
         copy_tree(sources, work, (".o",))
         code = _own_code(work, lent)  # before a Makefile can replace files with links
-        sanitizing = with_compiler(run, compiler or find_compiler(), _SANITIZERS)
+        sanitizing = with_compiler(run, compiler or find_compiler(), SANITIZERS)
         if not build(sandbox, sanitizing, build_limits, objects).built:
             return {}
         # The sanitizer reserves terabytes of address space, so it has to limit memory itself.
@@ -186,10 +195,17 @@ def _faulty_lines(
     for report in reports:
         stack, _, origin = report.partition("\n\n")
         error = next((errors[kind] for kind in errors if re.match(kind, stack, re.DOTALL)), "")
-        if error and (line := _innermost(stack, code)):
-            if freed := _innermost(origin.partition("freed by")[2].partition("\n\n")[0], code):
-                error += f" at {freed.file}:{freed.line}"
+        if not error:
+            continue
+        line = _innermost(stack, code)
+        freed = _innermost(origin.partition("freed by")[2].partition("\n\n")[0], code)
+        if line and freed:
+            yield line._replace(error=f"{error} at {freed.place}", freed_at=freed.place)
+        elif line:
             yield line._replace(error=error)
+        elif freed:
+            error = "frees memory that the course's framework uses or frees later"
+            yield freed._replace(error=error, freed_at=freed.place)
 
 
 def _innermost(stack: str, code: Mapping[str, Sequence[bytes]]) -> FaultyLine | None:

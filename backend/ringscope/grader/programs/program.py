@@ -17,6 +17,7 @@ import msgspec
 from ringscope.course.official import TESTS, Assignment
 from ringscope.course.report import Section
 from ringscope.grader.causes import defects
+from ringscope.grader.programs.full_network import blame_full_network, find_full_tick
 from ringscope.grader.programs.object_cache import ObjectCache
 from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.grader.programs.sandbox import CommandResult, Runner, SandboxLimits, new_sandbox
@@ -206,10 +207,24 @@ def run_scenario(
             section = test.without_points(defects.A_LOG, f"the program left no dbg.log ({ended})")
         else:
             section = test.grade(log)
+            if section.total < section.max and test.own is None:
+                section = _with_full_network(section, test, sandbox)
     return ProgramRun(
         ended, bool(stopped), outcome.seconds, section, digest if size else "", output, crashed,
         tick, ended_well=not (stopped or outcome.code),
     )  # fmt: skip
+
+
+def _with_full_network(section: Section, test: ProgramTest, sandbox: Path) -> Section:
+    with log_of(sandbox, "msgcount.log") as counts:
+        full_tick = find_full_tick(counts)
+    if full_tick is None:
+        return section
+    with log_of(sandbox) as log:
+        text = log.read()
+    later = (line.start() for line in _TICK.finditer(text) if int(line[1]) >= full_tick)
+    before = test.grade(BytesIO(text[: next(later, len(text))]))
+    return blame_full_network(section, before, full_tick)
 
 
 def _excess(limit: str, limits: SandboxLimits) -> str:
@@ -221,11 +236,11 @@ def _excess(limit: str, limits: SandboxLimits) -> str:
     )
 
 
-def log_of(sandbox: Path) -> BufferedReader | BytesIO:
-    """Open the dbg.log of a run; a missing one, or a link, pipe or device, is empty."""
+def log_of(sandbox: Path, name: str = "dbg.log") -> BufferedReader | BytesIO:
+    """Open a log of a run; a missing one, or a link, pipe or device, is empty."""
     with suppress(OSError):
         flags = os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK
-        file = os.open(sandbox / "work" / "dbg.log", flags)
+        file = os.open(sandbox / "work" / name, flags)
         opened = os.fdopen(file, "rb") if stat.S_ISREG(os.fstat(file).st_mode) else None
         if opened is not None:
             return opened

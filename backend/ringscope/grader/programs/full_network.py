@@ -1,0 +1,71 @@
+"""Detect that a run has filled the course's network, from the counts in its `msgcount.log`.
+
+The course's network keeps a message until its target receives it, which a failed peer never does.
+Once the network is full, it refuses all further messages. The log then looks like that of a peer
+that gossips too little, and the advice for such a log would make things worse.
+"""
+
+import re
+from collections import Counter
+from typing import BinaryIO
+
+from msgspec.structs import replace
+
+from ringscope.course.report import Cause, Check, Section
+from ringscope.grader.causes import defects
+from ringscope.nodes.cpp.wire import MAX_SENT
+
+#: The file of a run with ten peers has about 100,000 bytes.
+_MAX_BYTES = 1 << 20
+_PEER = re.compile(rb"(?m)^node +\d+ +(?=\()")
+_SENT_AND_RECEIVED = re.compile(rb"\( *(\d{1,9}), *(\d{1,9})\)")
+
+
+def find_full_tick(counts: BinaryIO) -> int | None:
+    """Return the first tick at whose end the network is full, or None if that never happens.
+
+    Args:
+        counts: The `msgcount.log` of a run. For each peer and tick, it has the number of messages
+            that the network accepted from the peer, and the number that the peer received.
+    """
+    growth: Counter[int] = Counter()
+    for rows in _PEER.split(counts.read(_MAX_BYTES))[1:]:
+        for tick, (sent, received) in enumerate(_SENT_AND_RECEIVED.findall(rows)):
+            growth[tick] += int(sent) - int(received)
+    held = 0
+    for tick in range(len(growth)):
+        held += growth[tick]
+        # A burst among live peers can fill the network too, but it is received in the next tick.
+        if held >= MAX_SENT and held + growth[tick + 1] >= MAX_SENT:
+            return tick
+    return None
+
+
+def full_network_cause(tick: int, details: str = "") -> Cause:
+    """Return the cause for a network that is full from `tick` on."""
+    finding = (
+        "The course's network keeps every message to a failed peer or an unknown address. From "
+        f"about tick {tick} on it refuses all messages, also those to live peers, because it holds "
+        f"{MAX_SENT:,}. {details}"
+    )
+    reason = "peers go on sending to members that have failed; send only to members that are alive"
+    return defects.FULL_NETWORK.cause(finding.strip(), reasons=(reason,), tick=tick)
+
+
+def blame_full_network(section: Section, before: Section, tick: int) -> Section:
+    """Return `section` with the full network as the cause of the points that it has cost.
+
+    Args:
+        section: The checks of the whole log.
+        before: The checks of the log up to `tick`. A check that fails there has another cause.
+        tick: The result of `find_full_tick`.
+    """
+    cause = full_network_cause(tick)
+
+    def blame(check: Check, earlier: Check) -> Check:
+        if check.passed or not earlier.passed or check.explanation is None:
+            return check
+        why = replace(check.explanation, causes=(cause.text,), specific=True, defects=(cause,))
+        return replace(check, explanation=why)
+
+    return Section.of([*map(blame, section.checks, before.checks)])
