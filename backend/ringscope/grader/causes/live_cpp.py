@@ -49,6 +49,7 @@ class LiveCppRun(LiveRun):
         "join": ("MP1Node::introduceSelfToGroup", "MP1Node::nodeStart"),
         "receive": ("MP1Node::recvCallBack", "MP1Node::checkMessages", "MP1Node::nodeLoop"),
         "take": ("MP1Node::checkMessages", "MP1Node::nodeLoop"),
+        "loop": ("MP1Node::nodeLoop",),
         "tick": ("MP1Node::nodeLoopOps", "MP1Node::nodeLoop"),
         "ring": ("MP2Node::updateRing",),
         "place": ("MP2Node::findNodes",),

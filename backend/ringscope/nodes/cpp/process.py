@@ -39,11 +39,15 @@ class Launch(NamedTuple):
     is_scrambled: with other addresses, and other values in uninitialised memory.
     tool: a command that runs it, and makes it much slower.
     tapes: if it is given, each process adds a list with the requests that it gets.
+    program: a build with probes, which runs in place of the solution's own.
+    trace: the file into which these probes write; see `tracing.py`.
     """
 
     is_scrambled: bool = False
     tool: Sequence[str] = ()
     tapes: list[list[bytes]] | None = None
+    program: Path | None = None
+    trace: Path | None = None
 
 
 class ProcessEndedError(Exception):
@@ -67,7 +71,9 @@ class Process:
         settings |= {"SCRAMBLED": launch.is_scrambled, "TOOL": bool(launch.tool)}
         variables = {f"RINGSCOPE_{name}": f"{value:020}" for name, value in settings.items()}
         variables |= {name: os.environ[name] for name in _LIBRARY_PATHS if name in os.environ}
-        null = subprocess.DEVNULL
+        if launch.trace:
+            variables["RINGSCOPE_TRACE"] = str(launch.trace)
+        program, null = launch.program or program, subprocess.DEVNULL
         processes: list[subprocess.Popen[bytes]] = []
         self._processes = processes
         self._tape: list[bytes] | None = None

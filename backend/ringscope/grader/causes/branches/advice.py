@@ -1,0 +1,223 @@
+"""Add the deciding branch to the cause of a broken link.
+
+Every sentence here states what a trace has recorded. Whether the branch itself is the mistake, or
+only gets wrong values, is left to the student.
+"""
+
+import re
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from textwrap import shorten
+
+from msgspec.structs import replace
+
+from ringscope.course.report import Cause
+from ringscope.grader.causes import defects
+from ringscope.grader.causes.branches.control import Branch, ControlFlow
+from ringscope.grader.causes.branches.questions import MissingStep, WrongStep, find_question
+from ringscope.grader.causes.branches.trace import CallGraph, instrument, record_trace
+from ringscope.grader.causes.live_cpp import LiveCppRun
+from ringscope.nodes.cpp.statements import Statement
+from ringscope.nodes.cpp.tracing import Instrumented
+from ringscope.phrasing import blank_unprintable, join_words
+
+#: With more candidates than these, naming them would be another list of possibilities.
+_MAX_BRANCHES = 2
+_MAX_VALUES = 3
+_MAX_QUOTED_CHARACTERS = 120
+_TIME = re.compile("time|tick|expir|elapsed|deadline", re.IGNORECASE)
+_THRESHOLD = re.compile(r"(?<![<>-])[<>](?![<>])|[=!]=\s*(?:[1-9]\d*|[A-Z_]{3,})\s*$")
+_CALLED_BY_DRIVER = re.compile(
+    "MP[12]Node|nodeStart|nodeLoop|recvLoop|finishUpThisNode|updateRing|checkMessages|client[A-Z].*"
+)
+
+
+def with_branch(cause: Cause, live: LiveCppRun) -> Cause:
+    """Return `cause` with the branch that explains it, or unchanged if none is found.
+
+    This compiles the student's files once more and repeats the run, which takes some seconds.
+    """
+    question = find_question(cause, live)
+    if question is None or not cause.place or not live.is_plain:
+        return cause
+    code = instrument(live, cause.place.rpartition(":")[0])
+    if isinstance(question, WrongStep):
+        return _explain_wrong_step(cause, live, code, question)
+    return _explain_missing_step(cause, live, code, question)
+
+
+def _explain_wrong_step(
+    cause: Cause, live: LiveCppRun, code: Instrumented, step: WrongStep
+) -> Cause:
+    at_place = [s for s in code.statements if s.place == step.place and s.kind != "block"]
+    trace = record_trace(live, code, step.peer, step.ticks) if at_place else None
+    if trace is None:
+        return cause
+    flow = ControlFlow(trace, CallGraph(code.statements))
+    ran = [statement for statement in at_place if trace.counts[statement]]
+    enablers = flow.find_enablers(ran[-1]) if ran else ()
+    branch = next((b for b in enablers if _is_threshold(b) and not _is_dispatch(b, live)), None)
+    if branch is None:
+        return cause
+    sentence = f"In that tick {step.place} runs because {_describe_condition(branch, code)}."
+    # The age and the limit show which of the two is wrong.
+    is_settled = cause.id == defects.TOO_SOON.id and len(_values(branch)) > 1
+    return replace(
+        cause,
+        finding=f"{cause.finding} {sentence}",
+        place=branch.statement.place,
+        reasons=() if is_settled else cause.reasons,
+    )
+
+
+def _explain_missing_step(
+    cause: Cause, live: LiveCppRun, code: Instrumented, step: MissingStep
+) -> Cause:
+    calls = CallGraph(code.statements)
+    root = live.function(step.task).name
+    functions = calls.reachable_from(root)
+    reachable = (statement for statement in code.statements if statement.function in functions)
+    targets = [statement for statement in reachable if re.search(step.pattern, statement.code)]
+    if not targets:
+        return _explain_uncalled(cause, code, calls, step)
+    if (trace := record_trace(live, code, step.peer, step.ticks)) is None:
+        return cause
+    flow = ControlFlow(trace, calls)
+    functions |= calls.leading_to(root)  # A branch in these may have skipped the whole task.
+    blockers = dict(_find_relevant_blockers(flow, calls, live, targets, functions))
+    fitting = {
+        statement: found
+        for statement, found in blockers.items()
+        if bool(_TIME.search(statement.code)) == step.is_timeout
+    }
+    blockers = fitting or blockers
+    if not 0 < len(blockers) <= _MAX_BRANCHES:
+        return cause
+    branches, sentences = [], []
+    for branch, target in blockers.values():
+        sentences.append(f"{target.place} does not run, because {_describe(branch, code)}.")
+        is_guard = branch.jump is None and branch.statement.kind == "if" and len(blockers) == 1
+        if is_guard and (early_exit := flow.find_early_exit(branch.statement)):
+            sentences.append(f"Its loop ends early: {_describe(early_exit, code)}.")
+            branch = early_exit
+        elif is_guard and (filtered := flow.find_filter(branch.statement)):
+            is_about_same_value = _values(filtered).keys() & _values(branch).keys()
+            if is_about_same_value:
+                sentences.append(f"It is not even tested when {_describe(filtered, code)}.")
+        branches.append(branch)
+    first, last = step.ticks[0], step.ticks[-1]
+    when = f"At tick {first}" if first == last else f"From tick {first} to {last}"
+    finding = f"{cause.finding} {when}, on peer {step.peer}, {' '.join(sentences)}"
+    if len(branches) > 1:
+        return replace(cause, finding=finding)
+    is_settled = _shows_mistake(branches[0]) and not any(trace.counts[s] for s in targets)
+    place = (branches[0].jump or branches[0].statement).place
+    return replace(cause, finding=finding, place=place, reasons=() if is_settled else cause.reasons)
+
+
+def _find_relevant_blockers(
+    flow: ControlFlow,
+    calls: CallGraph,
+    live: LiveCppRun,
+    targets: Sequence[Statement],
+    functions: set[str],
+) -> Iterator[tuple[Statement, tuple[Branch, Statement]]]:
+    """Yield each blocking statement, with its branch and the line that it kept from running."""
+    for target in targets:
+        found = [] if flow.has_run(target) else [*flow.find_blockers(target, functions)]
+        relevant = [(branch, target) for branch in found if not _is_dispatch(branch, live)]
+        if not relevant:
+            # The line is in a helper that served another purpose, so look at its other callers.
+            callers = (c for c in calls.callers[target.function] if c.function in functions)
+            relevant = [
+                (branch, caller)
+                for caller in callers
+                if not flow.has_run(caller)
+                for branch in flow.find_blockers(caller, functions)
+                if not _is_dispatch(branch, live)
+            ]
+        for branch, skipped in relevant:
+            yield branch.statement, (branch, skipped)
+
+
+def _explain_uncalled(
+    cause: Cause, code: Instrumented, calls: CallGraph, step: MissingStep
+) -> Cause:
+    """Name the only function that leads to the missing step and that nothing calls, if any."""
+    with_step = {s.function for s in code.statements if re.search(step.pattern, s.code)}
+    uncalled = [
+        body
+        for body in code.statements
+        if body.parent is None and not calls.callers[body.function]
+        if not _CALLED_BY_DRIVER.fullmatch(body.function)
+        if with_step & calls.reachable_from(body.function)
+    ]
+    if len(uncalled) != 1:
+        return cause
+    [body] = uncalled
+    sentence = f"{body.function} ({body.place}) {step.does}, but nothing calls it."
+    return replace(cause, finding=f"{cause.finding} {sentence}", reasons=())
+
+
+def _is_dispatch(branch: Branch, live: LiveCppRun) -> bool:
+    """Return whether a branch only chooses the handler for a kind of message."""
+    kinds = {name for names in live.code.names for name in names.values()}
+    tests = [tested.test.text for tested in branch.evaluations] or [branch.statement.code]
+    is_about_kind = all(kinds.intersection(re.findall(r"\w+", test)) for test in tests)
+    return branch.statement.kind == "switch" or (is_about_kind and branch.statement.kind == "if")
+
+
+def _is_threshold(branch: Branch) -> bool:
+    """Return whether a branch compares a number with a limit, and not two ids with each other."""
+    tests = (tested.test.text for tested in branch.evaluations if tested.operands)
+    return any(map(_THRESHOLD.search, tests))
+
+
+def _shows_mistake(branch: Branch) -> bool:
+    """Return whether the trace rules out that the branch only gets stale input.
+
+    A counter that stays at 0 may never be updated, so the other possible causes remain.
+    """
+    return branch.jump is not None or any(low < high for low, high in _values(branch).values())
+
+
+def _values(branch: Branch) -> dict[str, tuple[float, float]]:
+    """Return the lowest and the highest value of each operand, by its text."""
+    seen: dict[str, list[float]] = defaultdict(list)
+    for tested in branch.evaluations:
+        for text, value in tested.operands.items():
+            seen[text].append(value)
+    return {text: (min(values), max(values)) for text, values in seen.items()}
+
+
+def _describe(branch: Branch, code: Instrumented) -> str:
+    statement, jump = branch.statement, branch.jump
+    if jump is None:
+        if statement.kind == "loop":
+            head = _quote(code.text_of(statement, statement.span).partition("{")[0])
+            return f"the loop {head} ({statement.place}) runs zero times{_describe_values(branch)}"
+        return _describe_condition(branch, code)
+    keyword = re.split(r"\W", jump.code)[0]
+    taken = f"the `{keyword}` at {jump.place} is taken"
+    return taken if jump is statement else f"{_describe_condition(branch, code)}, so {taken}"
+
+
+def _describe_condition(branch: Branch, code: Instrumented) -> str:
+    statement = branch.statement
+    text = code.text_of(statement, statement.condition) if statement.condition else statement.code
+    outcome = "true" if branch.outcome else "false"
+    return f"{_quote(text)} ({statement.place}) is {outcome}{_describe_values(branch)}"
+
+
+def _describe_values(branch: Branch) -> str:
+    described = [
+        f"{_quote(text)} = {low:.15g}"
+        if low == high
+        else f"{_quote(text)} from {low:.15g} to {high:.15g}"
+        for text, (low, high) in [*_values(branch).items()][-_MAX_VALUES:]
+    ]
+    return f", with {join_words(described)}" if described else ""
+
+
+def _quote(text: str) -> str:
+    return f"`{blank_unprintable(shorten(text, _MAX_QUOTED_CHARACTERS, placeholder=' …'))}`"

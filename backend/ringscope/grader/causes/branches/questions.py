@@ -1,0 +1,137 @@
+"""For each defect of a link, which lines should or should not have run, and when."""
+
+from typing import NamedTuple
+
+from ringscope.course.report import Cause
+from ringscope.grader.causes import defects
+from ringscope.grader.causes.live_run import LiveRun
+
+#: The course's tests wait this many ticks for the result of an operation.
+_RESULT_TICKS = 49
+#: A request and its reply take one tick each, and a coordinator may count in the next one.
+_REPLY_TICKS = 3
+
+_LOGS_REMOVAL, _LOGS_JOIN = r"[.>]\s*logNodeRemove\b", r"[.>]\s*logNodeAdd\b"
+_SENDS = r"[.>]\s*ENsend\b"
+_STORES_TIME = r"(?i)\bset_?timestamp\b|timestamp\s*=(?!=)"
+_RAISES_HEARTBEAT = r"(?i)heartbeat\w*(?:\(\))?\s*\+|\+\+[\w\s(>.-]*heartbeat"
+_STORES_HEARTBEAT = r"(?i)\bset_?heartbeat\b|heartbeat\s*=(?!=)"
+_JOINS_GROUP = r"\binGroup\s*=\s*(?:true|1)\b"
+_ERASES = r"[.>]\s*(?:erase|pop_back)\b"
+_STORES_KEY = r"[.>]\s*(?:create|emplace|insert)\s*\("
+_STORES_RING = r"\bring\s*(?:=(?!=)|\.\s*(?:assign|swap|push_back|emplace_back|erase)\b)"
+
+
+class MissingStep(NamedTuple):
+    """Why did no statement that matches `pattern` run on `peer` in `ticks`?
+
+    Attributes:
+        task: Only the function of this task, and those that it calls, are searched.
+        does: What such a statement does, to follow the name of a function.
+        is_timeout: Whether the step is due to a timeout, or is not. If several branches are found,
+            this decides among them. None: either may be the case.
+    """
+
+    peer: int
+    ticks: range
+    pattern: str
+    task: str
+    does: str
+    is_timeout: bool | None = None
+
+
+class WrongStep(NamedTuple):
+    """Why did the statement at `place` run on `peer` in `ticks`?"""
+
+    peer: int
+    ticks: range
+    place: str
+
+
+#: By defect: pattern, task and words of a step that was due in the tick of the cause.
+_DUE_AT_ONCE = {
+    defects.SILENT_INTRODUCER.id: (_SENDS, "receive", "sends a message"),
+    defects.NO_JOIN_REQUEST.id: (_SENDS, "join", "sends a message"),
+    defects.NOT_IN_GROUP.id: (_JOINS_GROUP, "loop", "sets inGroup"),
+    defects.JOIN_UNLOGGED.id: (_LOGS_JOIN, "loop", "logs a join"),
+    defects.MEMBER_NOT_STORED.id: (_LOGS_JOIN, "receive", "logs a join"),
+    defects.REMOVAL_UNLOGGED.id: (_LOGS_REMOVAL, "loop", "logs a removal"),
+    defects.NOT_STORED.id: (_STORES_TIME, "receive", "stores a timestamp"),
+    defects.OLD_TIMESTAMP.id: (_STORES_TIME, "receive", "stores a timestamp"),
+    defects.OWN_ENTRY.id: (_STORES_HEARTBEAT, "tick", "stores a heartbeat"),
+    defects.NOT_RAISED.id: (_RAISES_HEARTBEAT, "tick", "raises the heartbeat"),
+    defects.NOT_ERASED.id: (_ERASES, "loop", "erases an entry"),
+    defects.NO_REPLIES.id: (_SENDS, "serve", "sends a message"),
+    defects.NOT_KEPT.id: (_STORES_KEY, "serve", "stores a key"),
+    defects.COPY_NOT_KEPT.id: (_STORES_KEY, "serve", "stores a key"),
+}
+#: The same for steps that were due at some time between the first failure and that tick.
+_REMOVAL = _LOGS_REMOVAL, "loop", "logs a removal"
+_DUE_AFTER_FAILURE = {
+    defects.NOT_TIMED_OUT.id: _REMOVAL,
+    defects.NOT_REMOVED.id: _REMOVAL,
+    defects.NOT_EVERYWHERE.id: _REMOVAL,
+    defects.NOT_REPLACED.id: (_SENDS, "ring", "sends a copy"),
+    defects.STALE_RING.id: (_STORES_RING, "ring", "changes the ring"),
+}
+#: Defects whose place is a line that should not have run.
+_UNWANTED = {
+    defect.id
+    for defect in (
+        defects.TOO_SOON, defects.REMOVED_ON_MESSAGE, defects.COMES_BACK,
+        defects.LOGGED_TWICE, defects.NO_QUORUM, defects.REPEATED_RESULTS, defects.LATE_RESULTS,
+        defects.FALSE_SUCCESS, defects.FALSE_FAIL,
+    )
+}  # fmt: skip
+
+
+def find_question(cause: Cause, live: LiveRun) -> MissingStep | WrongStep | None:
+    """Return what to ask about the code for a cause, or None if no branch can explain it."""
+    if cause.peer is None or cause.tick is None or cause.kind:
+        return None
+    peer, tick, kind = cause.peer, cause.tick, live.log.test
+    at_once = range(tick, tick + 1)
+    if cause.id in _DUE_AT_ONCE:
+        return MissingStep(peer, at_once, *_DUE_AT_ONCE[cause.id])
+    if cause.id in _DUE_AFTER_FAILURE:
+        failures = [record.tick for record in live.log.group.failed.values() if record.tick < tick]
+        # A store may well have repaired the first failure, so only the last one counts.
+        ticks = range(max(failures, default=0) + 1, tick + 1)
+        return MissingStep(peer, ticks, *_DUE_AFTER_FAILURE[cause.id])
+    if cause.id in _UNWANTED:
+        return WrongStep(peer, at_once, cause.place)
+    if cause.id == defects.NO_HEARTBEATS.id:
+        ticks = range(tick + 1, min(tick + _RESULT_TICKS, live.end))
+        return MissingStep(peer, ticks, _SENDS, "tick", "sends a message")
+    if cause.id == defects.not_sent(kind).id:
+        return MissingStep(peer, at_once, _SENDS, kind, "sends a message")
+    if cause.id in (defects.not_logged(kind).id, defects.not_handled(kind).id):
+        return _missing_result(peer, at_once, f"log{kind.title()}Success")
+    if cause.id == defects.NO_REFUSAL.id:
+        return _missing_result(peer, at_once, f"log{kind.title()}Fail")
+    return _ask_about_coordinator(cause, peer, tick, live)
+
+
+def _ask_about_coordinator(
+    cause: Cause, peer: int, tick: int, live: LiveRun
+) -> MissingStep | WrongStep | None:
+    started = [op for op in live.operations if op.coordinator == peer and op.tick <= tick]
+    if not started:
+        return None
+    start, kind = started[-1].tick, started[-1].kind.title()
+    first_reply = start + 2
+    upon_replies = range(first_reply, start + _REPLY_TICKS + 1)
+    if cause.id == defects.QUORUM_IGNORED.id and cause.line and tick <= first_reply:
+        return WrongStep(peer, range(tick, tick + 1), cause.place)  # It has logged a fail at once.
+    if cause.id == defects.QUORUM_IGNORED.id:
+        return _missing_result(peer, upon_replies, f"log{kind}Success")._replace(is_timeout=False)
+    if cause.id == defects.REFUSALS_IGNORED.id:
+        return _missing_result(peer, upon_replies, f"log{kind}Fail")._replace(is_timeout=False)
+    if cause.id == defects.NO_FAIL.id:
+        ticks = range(first_reply, start + _RESULT_TICKS + 1)
+        return _missing_result(peer, ticks, f"log{kind}Fail")._replace(is_timeout=True)
+    return None
+
+
+def _missing_result(peer: int, ticks: range, logger: str) -> MissingStep:
+    return MissingStep(peer, ticks, rf"[.>]\s*{logger}\b", "serve", f"calls {logger}")

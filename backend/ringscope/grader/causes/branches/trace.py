@@ -1,0 +1,131 @@
+"""Repeat a live run of C++ with probes, and look up what its statements and conditions did."""
+
+import re
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Sequence
+from contextlib import closing, suppress
+from posixpath import basename
+from typing import NamedTuple
+
+from ringscope.events import NodeFailed
+from ringscope.exports.debug_log import DebugLog
+from ringscope.grader.causes.live_cpp import LiveCppRun
+from ringscope.nodes.cpp.build import build
+from ringscope.nodes.cpp.process import Launch
+from ringscope.nodes.cpp.statements import Statement
+from ringscope.nodes.cpp.tracing import Instrumented, Probe, TraceEvent, create_trace
+from ringscope.nodes.scratch import ScratchFolder
+from ringscope.scenario import ScenarioError
+from ringscope.simulation.hosts.cpp_host import CppHost
+from ringscope.simulation.play import deferred_gc
+
+
+class Evaluation(NamedTuple):
+    """One evaluation of a part of a condition.
+
+    Attributes:
+        position: Its index in the trace.
+        operands: The numbers that it compared, by the student's text of each.
+    """
+
+    position: int
+    test: Probe
+    outcome: bool
+    operands: dict[str, float]
+
+
+class Trace:
+    """What one peer did in some ticks.
+
+    Attributes:
+        order: The statements that ran, each with its position in the trace.
+        counts: How often each statement ran.
+        evaluations: By `if` or loop, the evaluations of the parts of its condition.
+    """
+
+    def __init__(self, code: Instrumented, events: Sequence[TraceEvent]) -> None:
+        self.code = code
+        self.order: list[tuple[int, Statement]] = []
+        self.evaluations: dict[Statement, list[Evaluation]] = defaultdict(list)
+        operands: dict[Statement, dict[str, float]] = defaultdict(dict)
+        for index, (probe, value) in enumerate(events):
+            if probe.kind == "statement":
+                self.order.append((index, probe.statement))
+            elif probe.kind == "value":
+                operands[probe.statement][probe.text] = value
+            else:
+                compared = operands.pop(probe.statement, {})
+                evaluation = Evaluation(index, probe, bool(value), compared)
+                self.evaluations[probe.statement].append(evaluation)
+        self.counts = Counter(statement for _, statement in self.order)
+
+
+class CallGraph:
+    """Which statements call which of the student's functions. Overloads count as one function."""
+
+    def __init__(self, statements: Sequence[Statement]) -> None:
+        functions = {statement.function for statement in statements}
+        self.callers: dict[str, list[Statement]] = defaultdict(list)
+        self._callees: dict[str, set[str]] = defaultdict(set)
+        for statement in statements:
+            # Any mention counts, since a function may be called through a pointer.
+            for name in functions.intersection(re.findall(r"\w+", statement.code)):
+                self.callers[name].append(statement)
+                self._callees[statement.function].add(name)
+
+    def leading_to(self, function: str) -> set[str]:
+        """Return all functions that call `function`, also indirectly."""
+        return {name for name in list(self._callees) if function in self.reachable_from(name)}
+
+    def reachable_from(self, function: str) -> set[str]:
+        """Return `function` and all that it calls, also indirectly."""
+        found, waiting = {function}, [function]
+        while waiting:
+            new = self._callees[waiting.pop()] - found
+            found |= new
+            waiting += new
+        return found
+
+
+def instrument(live: LiveCppRun, file: str) -> Instrumented:
+    """Add probes to the student's files, except those of the assignment that `file` is not in."""
+    sources = live.code.sources
+    assert sources is not None
+    other = "MP1Node." if basename(file).startswith("MP2Node.") else "MP2Node."
+    own = (path for path in sources.modules if live.code.lines.own(path, 1))
+    is_code = re.compile(r"\.(?:c|cc|cpp|cxx|h|hh|hpp)$").search
+    return Instrumented(sources, [p for p in own if is_code(p) and other not in basename(p)])
+
+
+def record_trace(live: LiveCppRun, code: Instrumented, peer: int, ticks: range) -> Trace | None:
+    """Build `code`, repeat the run with it, and return what `peer` did in `ticks`.
+
+    Returns None if the copy does not build, or if its run differs from the original one. Probes
+    move variables in memory, so that can happen to a program with a memory error.
+    """
+    had_run_away = live.code.has_run_away
+    with suppress(ScenarioError, OSError), ScratchFolder() as folder:
+        program = build(live.code.name, code.sources).program
+        create_trace(path := folder / "trace", peer, ticks)
+        try:
+            logged = [*_logged_lines(live, Launch(program=program, trace=path), ticks.stop)]
+        finally:
+            # Probes slow the code down, which must not count against the original.
+            live.code.has_run_away = had_run_away
+        if logged == [line.text for line in live.log.lines if line.tick < ticks.stop]:
+            events = code.read_trace(path)
+            return Trace(code, events) if events else None
+    return None
+
+
+def _logged_lines(live: LiveCppRun, launch: Launch, end_tick: int) -> Iterator[str]:
+    log = DebugLog(store=live.inputs.scenario.crud_test is not None)
+    with deferred_gc(), closing(live.inputs.cluster()) as cluster:
+        assert isinstance(cluster.hosting, CppHost)
+        cluster.hosting.launch = launch
+        while cluster.tick < end_tick and not cluster.finished:
+            for event in cluster.step():
+                if isinstance(event, NodeFailed):
+                    raise ScenarioError(event.text)
+                log.on_event(event)
+    return (line.text for line in log.lines if line.tick < end_tick)

@@ -1,0 +1,196 @@
+"""Split the functions in a C++ file into statements, without a compiler.
+
+Advice needs to know which conditions and jumps decide whether a line runs. That takes only the
+nesting of statements, so expressions, declarations and lambdas are not parsed. Macros are not
+expanded, and both sides of an `#if` are read. Code that confuses this parser gives fewer
+statements, or an instrumented copy that does not compile, and the advice then names no branch.
+"""
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from typing import Literal, NamedTuple
+
+StatementKind = Literal["block", "if", "loop", "switch", "label", "jump", "simple"]
+
+_NOT_CODE = re.compile(
+    r"""//[^\n]*|/\*.*?\*/|^[ \t]*\#(?:\\\n|[^\n])*"""
+    r"""|(?P<literal>"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])+')""",
+    re.DOTALL | re.MULTILINE,
+)
+_BRACKET_OR_END = re.compile(r"[][(){};]")
+_WORD = re.compile(r"\s*(\w*)")
+_LABEL = re.compile(r"(?:case\b(?:::|[^:;{}])*|\w+\s*):(?!:)")
+_FUNCTION_HEAD = re.compile(
+    r"[^(]*?(\w+|operator\s*\S+?)\s*\(.*[)}](?:\s*(?:const|noexcept|override|final))*\s*", re.DOTALL
+)
+_SCOPE_HEAD = re.compile(r"(?!.*\benum\b)[^(=]*\b(?:class|struct|namespace)\b[^(=]*", re.DOTALL)
+_JUMPS = ("break", "continue", "return", "goto", "throw")
+
+
+class Span(NamedTuple):
+    """A part of a file, as offsets of characters."""
+
+    start: int
+    end: int
+
+
+@dataclass(eq=False)
+class Statement:
+    """A statement in the body of a function.
+
+    Attributes:
+        function: The name of the function, without its class.
+        code: The statement's own text without comments and literals. That of an `if`, a loop or a
+            `switch` is only its head, and that of a block is empty.
+        condition: The expression that an `if`, a loop or a `switch` tests, if it has one.
+        parent: None for the body of the function.
+        children: The statements of a block, the body of a loop or a `switch`, or the one or two
+            branches of an `if`.
+    """
+
+    kind: StatementKind
+    file: str
+    function: str
+    line: int
+    span: Span
+    code: str = ""
+    condition: Span | None = None
+    parent: "Statement | None" = None
+    children: "list[Statement]" = field(default_factory=list)
+
+    @property
+    def place(self) -> str:
+        """The location as `file:line`."""
+        return f"{self.file}:{self.line}"
+
+    def walk(self) -> "Iterator[Statement]":
+        """Yield this statement and all that it contains, in the order of the text."""
+        yield self
+        for child in self.children:
+            yield from child.walk()
+
+    def ancestors(self) -> "Iterator[Statement]":
+        """Yield the statements that contain this one, the innermost first."""
+        if self.parent:
+            yield self.parent
+            yield from self.parent.ancestors()
+
+
+def mask_non_code(text: str) -> str:
+    """Return `text` with comments and directives as spaces, and literals as runs of `0`.
+
+    Every character keeps its offset and its line.
+    """
+    return _NOT_CODE.sub(
+        lambda found: re.sub(r"[^\n]", "0" if found["literal"] else " ", found[0]), text
+    )
+
+
+def find_closing(code: str, start: int) -> int:
+    """Return the offset after the bracket that closes the one at `start`, or else the end."""
+    depth = 0
+    for token in _BRACKET_OR_END.finditer(code, start):
+        depth += (token[0] in "([{") - (token[0] in ")]}")
+        if depth <= 0:
+            return token.end()
+    return len(code)
+
+
+def parse_functions(file: str, text: str) -> list[Statement]:
+    """Return the body of each function that a file defines, also inside of classes."""
+    code, bodies, head_start, position = mask_non_code(text), [], 0, 0
+    while token := _BRACKET_OR_END.search(code, position):
+        head, position = code[head_start : token.start()], token.end()
+        if token[0] in "([":
+            position = find_closing(code, token.start())
+        elif token[0] != "{" or _SCOPE_HEAD.fullmatch(head):
+            head_start = position
+        elif function := _FUNCTION_HEAD.fullmatch(head):
+            body = _Parser(file, function[1], code).parse(token.start())
+            if "constexpr" not in head:  # A probe would not compile in such a function.
+                bodies.append(body)
+            head_start = position = body.span.end
+        else:  # The braces belong to an enum or an initializer.
+            position = find_closing(code, token.start())
+    return bodies
+
+
+class _Parser:
+    def __init__(self, file: str, function: str, code: str) -> None:
+        self._file, self._function, self._code = file, function, code
+        self._counted_to, self._line = 0, 1
+
+    def parse(self, position: int) -> Statement:
+        """Return the statement that begins at `position`, or after the spaces there."""
+        code, (word, start) = self._code, self._word_at(position)
+        self._line += code.count("\n", self._counted_to, start)
+        self._counted_to = start
+        statement = Statement("simple", self._file, self._function, self._line, Span(start, start))
+        if code.startswith("{", start):
+            end = self._parse_block(statement)
+        elif word in ("if", "for", "while", "switch"):
+            end = self._parse_control(statement, word)
+        elif word == "do":
+            statement.kind = "loop"
+            end = self._find_end(self._add_child(statement, start + len(word)))
+        elif word == "try":
+            end = self._parse_try(statement)
+        elif label := _LABEL.match(code, start):
+            statement.kind, statement.code, end = "label", label[0], label.end()
+        else:
+            end = max(self._find_end(start), start + 1)
+            statement.kind, statement.code = "jump" if word in _JUMPS else "simple", code[start:end]
+        statement.span = Span(start, end)
+        return statement
+
+    def _parse_block(self, block: Statement) -> int:
+        block.kind, position = "block", block.span.start + 1
+        while (position := self._word_at(position)[1]) < len(self._code):
+            if self._code[position] == "}":
+                break
+            position = self._add_child(block, position)
+        return position + 1
+
+    def _parse_control(self, statement: Statement, keyword: str) -> int:
+        code, start = self._code, statement.span.start
+        opening = max(code.find("(", start), start)
+        closing = find_closing(code, opening)
+        statement.kind = "if" if keyword == "if" else "switch" if keyword == "switch" else "loop"
+        statement.code = code[start:closing]
+        parts = code[opening + 1 : closing - 1].split(";")
+        if len(parts) == (3 if keyword == "for" else 1):
+            first = opening + 1 + (len(parts[0]) + 1 if keyword == "for" else 0)
+            tested = parts[len(parts) // 2]
+            statement.condition = Span(first, first + len(tested)) if tested.strip() else None
+        end = self._add_child(statement, closing)
+        word, after = self._word_at(end)
+        if keyword == "if" and word == "else":
+            end = self._add_child(statement, after + len(word))
+        return end
+
+    def _parse_try(self, statement: Statement) -> int:
+        end = self._add_child(statement, statement.span.start + len("try"))
+        while (following := self._word_at(end))[0] == "catch":
+            opening = max(self._code.find("(", following[1]), end)
+            end = self._add_child(statement, find_closing(self._code, opening))
+        return end
+
+    def _add_child(self, parent: Statement, position: int) -> int:
+        child = self.parse(position)
+        child.parent = parent
+        parent.children.append(child)
+        return child.span.end
+
+    def _word_at(self, position: int) -> tuple[str, int]:
+        """Return the word after any spaces at `position`, which may be empty, and its offset."""
+        found = _WORD.match(self._code, min(position, len(self._code)))
+        assert found is not None
+        return found[1], found.start(1)
+
+    def _find_end(self, position: int) -> int:
+        while token := _BRACKET_OR_END.search(self._code, position):
+            if token[0] not in "([{":
+                return token.end() if token[0] == ";" else token.start()
+            position = find_closing(self._code, token.start())
+        return len(self._code)
