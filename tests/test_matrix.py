@@ -183,10 +183,7 @@ def course(doors: Doors):
     expected = doors.library(test).id
     alone = shell("grade", *doors.options[bool(doors.peers.node) :], "--seed", str(SEED))
     for output in result.stdout, alone.stdout:
-        assert f"{test} is run {expected}" in output
-        for words in re.findall("name a run like this: (.*)", output):
-            assert run_id_of(f"ringscope run {words}") == [expected]
-    assert bool(doors.peers.node) == ("name a run like this" in alone.stdout)
+        assert re.search(rf"(?m)^{test} .* run {expected}$", output)
     return None
 
 

@@ -681,7 +681,8 @@ export interface NodeScenario {
  *
  * next: the one thing to mend next; None: there is nothing.
  * scenario: the name of the one that shows it; "": none does, as for an error of `make`.
- * warnings: of the compiler about the student's lines, if points are lost; they come first.
+ * warnings: of the compiler or a memory checker about the student's lines; they come first.
+ * confirmation: what the course's own driver says of C++; None: it is a node in Python.
  */
 export interface Standing {
   source: string;
@@ -690,6 +691,7 @@ export interface Standing {
   next: Cause | null;
   scenario: string;
   warnings: readonly Cause[];
+  confirmation: Confirmation | null;
 }
 
 /**
@@ -2959,6 +2961,23 @@ export interface Cause {
   task: "create" | "delete" | "join" | "read" | "receive" | "ring" | "serve" | "stabilise" | "tick" | "update" | null;
   detector: string;
   link: "answered" | "arrived" | "counted" | "joined" | "logged" | "raised" | "removed" | "repaired" | "sent" | "stored" | "timed-out" | null;
+}
+
+/**
+ * What the official runs of a C++ solution say: those of its own `make` and `Application`.
+ *
+ * state: "pending": the points are provisional. "unconfirmed": the official runs were impossible
+ * or prove nothing, so the points are those of Ringscope's driver.
+ * summary: the result in sentences; empty while it is pending, or if the advice says it all.
+ * done, total: the number of official runs so far, and of all that are planned.
+ * notes: sentences on what limits the result, or may explain it.
+ */
+export interface Confirmation {
+  state: "failed" | "passed" | "pending" | "unconfirmed";
+  summary: string;
+  done: number;
+  total: number;
+  notes: readonly string[];
 }
 
 /** A step.  `goal`: what its tests demand.  `solution`: methods to add or to replace. */

@@ -11,6 +11,7 @@ from playwright.sync_api import Page, expect
 from tests.browser.diagnostics import serving
 from tests.browser.workbench import expect_text
 from tests.cpp.conftest import edited, line_of
+from tests.cpp.test_confirmation import FREES_MEMBER, store_with_framework
 
 from ringscope.benchmarks.browser import ask
 
@@ -60,3 +61,25 @@ def test_the_page_speaks_the_language_of_the_student_and_follows_each_save(
     expect(page).not_to_have_url(re.compile(run))
     crash = page.get_by_text(re.compile(f"{where}.*throws std::out_of_range"))
     expect(crash.first).to_be_visible()
+
+
+def test_points_are_provisional_until_the_official_runs_decide(
+    open_page: Callable[..., Page], tmp_path: Path
+) -> None:
+    folder = store_with_framework(tmp_path / "store")
+    with serving(tmp_path / "instance", str(folder)) as address:
+        run = json.loads(ask(f"{address}/api/runs", {"scenario": "store", "tick": 200}))["id"]
+        page = open_page(f"{address}/runs/{run}")
+        advice = page.get_by_role("region", name="Where you are")
+        expect(advice).to_contain_text("Passed. All 32 runs with the course's driver")
+
+        edited(folder, *FREES_MEMBER)
+        expect(advice).to_contain_text("90 of 90 points (provisional)")
+        expect(advice).not_to_contain_text("Passed")
+        expect(advice).to_contain_text("crash in")
+        expect(advice).to_contain_text(
+            f"MP1Node.cpp:{line_of(folder, 'delete member', 'MP1Node.cpp')}"
+        )
+        advice.get_by_role("link", name="0 of 90 points", exact=True).click()
+        heading = page.get_by_role("heading", level=1)
+        expect(heading).to_have_text("store/ earns 0 of 90 points with the course's driver")

@@ -10,20 +10,12 @@ from tests.cli.conftest import Invoke, process
 
 import ringscope as rs
 from ringscope.cli import grade
-from ringscope.cli.grade import (
-    Rate,
-    by_check,
-    full_marks,
-    grade_seeds,
-    number_range,
-    print_summary,
-    processes_for,
-)
+from ringscope.cli.grade import grade_seeds, number_range, processes_for
+from ringscope.cli.grade_report import Rate, by_check, full_marks, print_summary
 from ringscope.course.report import Check, Report, Section
 from ringscope.scenario import COURSE_SCENARIOS, load_scenario, shipped
 from ringscope.scenario.run_id import run_id
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.run_name import RunName
 
 
 @pytest.mark.slow
@@ -61,12 +53,33 @@ def test_many_seeds_give_rates_and_the_worst_seed(
     result = invoke("grade", str(small), "--seeds", "1-5")
     assert result.exit_code == 0
     assert "5/5 = 100.0% (56.6% to 100.0%)" in result.output
-    assert "Worst seed" not in result.output
+    assert "worst seed" not in result.output
     result = invoke("grade", str(losing), "--seeds", "3-5")
     assert result.exit_code == 1
     assert "0/3 = 0.0% (0.0% to 56.1%)" in result.output
-    assert "Worst seed: 3 with MP2 0/3" in result.output
+    assert "0/3  failed  0/3 = 0.0% (0.0% to 56.1%) pass; worst seed 3" in result.output
     assert f"See it again: ringscope grade {losing} --seed 3" in result.output
+
+
+def test_report_has_one_line_per_scenario_and_the_verdict_last(invoke: Invoke) -> None:
+    *lines, verdict = invoke("grade").output.splitlines()
+    assert tuple(line.split()[0] for line in lines) == COURSE_SCENARIOS
+    assert verdict == "Passed (90 + 90 of 90 + 90 points)."
+    assert "%" not in "".join(lines)
+
+
+def test_lost_check_is_explained_once(invoke: Invoke, losing: Path) -> None:
+    scenario, reason, *properties, verdict = invoke("grade", str(losing)).output.splitlines()
+    assert all(line.startswith("  losing.") for line in properties)
+    assert scenario.split()[1:3] == ["0/3", "failed"]
+    assert reason.startswith("  create.1 (0/3): Expected 20")
+    assert verdict == "Failed (0 of 3 points)."
+
+
+def test_table_has_the_checks_that_passed(invoke: Invoke, small: Path) -> None:
+    assert "create.1" not in invoke("grade", str(small)).output
+    *table, verdict = invoke("grade", str(small), "--table").output.splitlines()
+    assert ("create.1" in "".join(table), verdict) == (True, "Passed (3 of 3 points).")
 
 
 def test_one_json_line_per_seed(invoke: Invoke, small: Path) -> None:
@@ -160,6 +173,7 @@ def report(seed: int, *points: int) -> Report:
     [
         (0, 10, "0/10 = 0.0% (0.0% to 27.8%)"),
         (188, 200, "188/200 = 94.0% (89.8% to 96.5%)"),
+        (1, 1, "1/1"),
         (0, 0, "0/0 = 0.0% (0.0% to 100.0%)"),
     ],
 )
@@ -167,18 +181,16 @@ def test_a_rate_has_wilsons_interval(passed: int, total: int, text: str) -> None
     assert str(Rate(passed, total)) == text
 
 
-def test_a_summary_tells_rates_first_losses_and_the_worst_seed(
+def test_a_summary_tells_rates_and_first_losses(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     reports = [report(1, 3, 3), report(2, 3, 0), report(3, 0, 0), report(4, 0, 0)]
-    print_summary(reports, [RunName.parse("x")])
+    print_summary(reports)
     said = capsys.readouterr().out
     assert "2/4 = 50.0%" in said
     assert "seed 3: saw 0" in said
     assert "1/4 = 25.0%" in said
     assert "seed 2: saw 0" in said
-    assert "Worst seed: 3 with MP2 0/6" in said
-    assert "See it again: ringscope grade x --seed 3" in said
 
 
 def test_two_files_with_the_same_checks_are_told_apart() -> None:

@@ -64,5 +64,7 @@ def test_the_properties_alone_give_the_exit_code_of_their_option_and_it_says_so(
     judged, graded = invoke("run", "slow.conf", "--properties"), invoke("grade", "slow.conf")
     assert (judged.exit_code, graded.exit_code) == (0, 1)
     summary, remark = judged.stdout.splitlines()[-2:]
-    assert summary == graded.stdout.splitlines()[-1]
+    _, reason, verdict = graded.stdout.splitlines()
+    assert summary.startswith(verdict)
+    assert summary.endswith(reason.partition(": ")[2])
     assert remark.endswith("of the properties alone: passed.")

@@ -103,7 +103,7 @@ IN_MP1 = {
     "single.accuracy timed-out too-soon": (
         "in this very tick", "logNodeRemove", ("> TREMOVE", "< TREMOVE")),
     "single.completeness timed-out not-timed-out": (
-        "is never reached", "logNodeRemove", ("> TREMOVE", "< -TREMOVE")),
+        "does not run, because", "-TREMOVE", ("> TREMOVE", "< -TREMOVE")),
     "multi.completeness timed-out not-everywhere": (
         "number 1 of", "::nodeLoopOps", ("> TREMOVE", "> TREMOVE && i"),
         ("memberNode->memberList.push_back(heard);",
@@ -211,7 +211,7 @@ IN_MP2 = {
          "  for (auto it = pending.begin()")),
 }  # fmt: skip
 #: The only causes that are called certain, since the text of the code or the line proves them.
-PROVEN = {"join-unlogged", "removal-unlogged"}
+PROVEN = {"join-unlogged", "removal-unlogged", "no-quorum"}
 
 
 def assert_link(folder: Path, file: str, case: str, words: str, line: str) -> None:

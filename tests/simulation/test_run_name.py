@@ -134,4 +134,4 @@ def test_the_course_tests_get_what_was_varied_in_a_nodes_own_scenario():
 
 def test_a_scenario_with_the_name_of_its_node_is_still_the_users_file(invoke):
     Path("store.conf").write_text(rs.load("store").text)
-    assert invoke("grade", "store.conf").stdout.count(" is run ") == 1
+    assert invoke("grade", "store.conf").stdout.count(", run ") == 1

@@ -11,7 +11,7 @@ from rich.console import Console
 from rich.markup import escape
 from rich.table import Table
 
-from ringscope.cli.grade import checks_table
+from ringscope.cli.grade_report import checks_table
 from ringscope.cli.group import console_on
 from ringscope.course.report import check_details
 from ringscope.grader import (

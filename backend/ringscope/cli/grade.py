@@ -1,34 +1,37 @@
 """`ringscope grade`, by the course's rules over one seed or many, and `ringscope lesson`."""
 
-import sys
-from collections import Counter
-from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
+from collections.abc import Generator, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
 from functools import partial
 from itertools import islice
 from pathlib import Path
 from textwrap import shorten
-from typing import TYPE_CHECKING, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING
 
 import click
 import msgspec
 
-from ringscope.cli.group import MAX_SEED, BadInput, console_on, exit_code_of, jobs_option, main
+from ringscope.cli.grade_report import (
+    confirmation_progress,
+    print_advice,
+    print_report,
+    print_scenarios,
+    print_summary,
+    print_verdict,
+)
+from ringscope.cli.group import MAX_SEED, BadInput, exit_code_of, jobs_option, main
 from ringscope.cli.parallel import dask_option, open_executor, progress
-from ringscope.cli.scenarios import announce, load, takes_runs
-from ringscope.course.report import Check, Report, Section, wilson_interval
-from ringscope.course.verdict import all_checks, summary_of, verdict_of, worst_of
+from ringscope.cli.scenarios import announce, load, print_remarks, takes_runs
+from ringscope.course.report import Check, Report
+from ringscope.course.verdict import verdict_of, worst_of
 from ringscope.intake.values import UnreadableError, read_range
 from ringscope.parallel.map import map_parallel
 from ringscope.parallel.start import usable_cores
 from ringscope.phrasing import escape_unprintable, pluralize
-from ringscope.system.shell import command_line
 from ringscope.testcases import COURSE_SCENARIOS, shipped_scenario
 
 if TYPE_CHECKING:
-    from rich.table import Table
-
     from ringscope.grader import Standing
     from ringscope.scenario import Scenario
     from ringscope.simulation.run_name import RunName
@@ -36,14 +39,13 @@ if TYPE_CHECKING:
 MAX_SEEDS = 1_000_000
 #: Below this many runs starting further processes costs more than it saves.
 WORTH_PROCESSES = 40
-#: That of each student's code, with its runs.
-_Standings: TypeAlias = "list[tuple[Standing, list[RunName]]]"
 
 
 @main.command()
 @takes_runs(several=True, default=lambda: map(shipped_scenario, COURSE_SCENARIOS))
 @click.option("--seeds", metavar="A-B", help="Grade each of these seeds, and summarize.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per seed.")
+@click.option("--table", "shows_table", is_flag=True, help="Also print a table of all checks.")
 @jobs_option
 @dask_option
 @click.pass_context
@@ -52,6 +54,7 @@ def grade(
     names: "list[RunName]",
     seeds: str | None,
     as_json: bool,
+    shows_table: bool,
     jobs: int | None,
     dask: str | None,
 ) -> None:
@@ -59,14 +62,15 @@ def grade(
 
     Without CONF the seven scenarios of the course, 90 points for each assignment. A node gets
     those of the assignments that it implements. Scenarios with faults of your own, or without a
-    test of the course, must also keep their properties.
+    test of the course, must also keep their properties. A folder of C++ is also built with make,
+    and run with its own Application and 8 seeds; those runs decide.
     """
-    from ringscope.course.campaign import has_test, runs_to_grade
+    from ringscope.course.campaign import runs_to_grade
 
     if (seed := names[0].seed) is not None and seeds is not None:
         raise click.UsageError("give either --seed or --seeds, not both")
     with advice_if_unbuilt(is_shown=not as_json):
-        load(names)
+        load(names, examined=False, reviewed=True)
     runs = [one for name in names for one in runs_to_grade(name)]
     scenarios = [one.scenario for one in runs]
     if seed is None and seeds is None:
@@ -74,6 +78,8 @@ def grade(
     chosen = number_range(str(seed) if seeds is None else seeds)
     announce(scenarios, processes_for(scenarios, chosen, jobs), graded=True)
     reports: list[Report] = []
+    # The official runs of C++ may still change a report, so its JSON has to wait for them.
+    has_cpp = any(scenario.capabilities.is_remote for scenario in scenarios)
     try:
         with (
             progress("grading", len(chosen), shown=len(chosen) > 1) as advance,
@@ -82,32 +88,100 @@ def grade(
             for report in graded:
                 advance()
                 reports.append(report)
-                if as_json:
+                if as_json and not has_cpp:
                     click.echo(report_json(report, run_ids(scenarios, report.seed)))
+        decided, standings = _decide(runs, reports, jobs, explains=not as_json)
     except KeyboardInterrupt:
-        if reports and not as_json:
-            print_summary(reports, names)
+        _print_interrupted(scenarios, reports, as_json, has_cpp)
         raise
-    if not as_json:
-        worst = min(reports, key=lambda one: one.mp1.total + one.mp2.total)
-        standings = print_standing(runs, worst)
-        if len(chosen) == 1:
-            print_report(reports[0])
-            for name, run in run_ids(scenarios, chosen[0]).items():
-                click.echo(f"{name} is run {run}")
-            if scenarios[0].code and has_test(scenarios[0]):
-                words = command_line(replace(runs[0], seed=chosen[0]).words())
-                click.echo(f"To run, export or ask why, name a run like this: {words}")
-        else:
-            print_summary(reports, names)
-        if elsewhere := scenarios[0].capabilities.words.official_grade:
-            print_comparisons(standings, reports)
-            click.echo(elsewhere)
-        click.echo(summary_of(reports))
-    broken = ((one.seed, c) for one in reports for c in one.properties if c.passed is False)
-    for number, error in islice(broken, 1):
-        click.secho(f"{error.title}, seed {number}: {error.reason}", fg="red", err=True)
-    context.exit(exit_code_of(verdict_of(reports)))
+    if as_json:
+        _print_json(runs, decided if has_cpp else [], standings)
+        _print_first_violation(decided)
+    else:
+        _print_text(names, runs, decided, reports[0], standings, shows_table)
+    context.exit(exit_code_of(verdict_of(decided)))
+
+
+def _decide(
+    runs: "Sequence[RunName]", reports: list[Report], jobs: int | None, explains: bool
+) -> "tuple[list[Report], list[Standing]]":
+    """Return the reports as the official runs of C++ decide them, and the students' standings."""
+    scenarios = [run.scenario for run in runs]
+    if not any(scenario.code for scenario in scenarios):
+        return reports, []
+    from ringscope.grader import decide_grading, folders_of
+
+    folders = folders_of(runs)
+    with confirmation_progress() as show:
+        return decide_grading(
+            scenarios, reports, folders, explains=explains, jobs=jobs, on_progress=show
+        )
+
+
+def _print_text(
+    names: "Sequence[RunName]",
+    runs: "Sequence[RunName]",
+    reports: Sequence[Report],
+    live_report: Report,
+    standings: "Sequence[Standing]",
+    shows_table: bool,
+) -> None:
+    scenarios = [run.scenario for run in runs]
+    by_source = {standing.source: standing for standing in standings}
+    for code in dict.fromkeys(scenario.code for scenario in scenarios if scenario.code):
+        own = [run for run in runs if run.scenario.code is code]
+        print_advice(by_source.get(own[0].scenario.capabilities.words.source), own)
+    if shows_table and len(reports) == 1:
+        print_report(reports[0])
+    elif shows_table:
+        print_summary(reports)
+    print_scenarios(scenarios, reports, live_report, any(standing.next for standing in standings))
+    if len(reports) > 1 and verdict_of(reports) != "passed":
+        again = replace(names[0], seed=worst_of(reports).seed).command("grade", others=names[1:])
+        click.echo(f"See it again: {again}")
+    print_verdict(reports, standings)
+
+
+def _print_json(
+    runs: "Sequence[RunName]", reports: Sequence[Report], standings: "Sequence[Standing]"
+) -> None:
+    scenarios = [run.scenario for run in runs]
+    for report in reports:
+        click.echo(report_json(report, run_ids(scenarios, report.seed)))
+    for scenario in {scenario.code: scenario for scenario in reversed(scenarios)}.values():
+        print_remarks(scenario)
+    for standing in standings:
+        if standing.confirmation and standing.confirmation.summary:
+            click.echo(escape_unprintable(standing.confirmation.summary), err=True)
+
+
+def _print_first_violation(reports: Sequence[Report]) -> None:
+    broken = ((r.seed, check) for r in reports for check in r.properties if check.passed is False)
+    for seed, check in islice(broken, 1):
+        click.secho(f"{check.title}, seed {seed}: {check.reason}", fg="red", err=True)
+
+
+def _print_interrupted(
+    scenarios: "Sequence[Scenario]", reports: Sequence[Report], as_json: bool, has_cpp: bool
+) -> None:
+    """Print the seeds that are done. C++ has not passed, since nothing has confirmed it."""
+    if has_cpp:
+        reason = "The grading was interrupted before the course's driver confirmed these points."
+        pending = [
+            Check(f"{scenario.name}.official", "Official runs", 0, 0, None, reason)
+            for scenario in scenarios
+            if scenario.capabilities.is_remote
+        ]
+        reports = [
+            msgspec.structs.replace(report, properties=[*report.properties, *pending])
+            for report in reports
+        ]
+    if reports and not as_json:
+        print_scenarios(scenarios, reports, reports[0])
+        click.echo(f"Interrupted after {pluralize(len(reports), 'seed')}.")
+    elif has_cpp:
+        for report in reports:
+            click.echo(report_json(report, run_ids(scenarios, report.seed)))
 
 
 def common_seed(scenarios: "Sequence[Scenario]") -> int:
@@ -161,11 +235,6 @@ def grade_seeds(
         yield from map_parallel(grade_one, seeds, executor, batch)
 
 
-def full_marks(report: Report) -> bool:
-    """Return whether no point was lost."""
-    return all(check.passed for check in (*report.mp1.checks, *report.mp2.checks))
-
-
 def run_ids(scenarios: "Sequence[Scenario]", seed: int) -> dict[str, str]:
     """Return the id of the run of each scenario with this seed, by name."""
     from ringscope.scenario.run_id import run_id
@@ -192,43 +261,7 @@ def report_json(report: Report, runs: Mapping[str, str]) -> str:
     ).decode()
 
 
-# --- grades on a terminal -------------------------------------------------------------------------
-
-
-class Rate(NamedTuple):
-    """How often something passed, with its 95 % interval after Wilson."""
-
-    passed: int
-    total: int
-
-    def __str__(self) -> str:
-        low, high = wilson_interval(self.passed, self.total)
-        share = self.passed / self.total if self.total else 0.0
-        return f"{self.passed}/{self.total} = {share:.1%} ({low:.1%} to {high:.1%})"
-
-
-def print_standing(runs: "Sequence[RunName]", report: Report) -> _Standings:
-    """Print the points of a student's code and what to mend next, if tests of the course ran it."""
-    from ringscope.course.campaign import has_test
-
-    standings: _Standings = []
-    for code in dict.fromkeys(one.scenario.code for one in runs if one.scenario.code):
-        from ringscope.grader import standing_in
-
-        own = [one for one in runs if one.scenario.code is code]
-        if all(map(has_test, scenarios := [one.scenario for one in own])):
-            standings.append((standing := standing_in(scenarios, report), own))
-            _print_lines(standing, err=False)
-    return standings
-
-
-def print_comparisons(standings: _Standings, reports: Sequence[Report]) -> None:
-    """Print whether lost points are lost in the course, too; it takes seconds, so it comes late."""
-    for standing, runs in standings:
-        from ringscope.grader import comparison_of
-
-        for line in comparison_of(standing, runs, reports):
-            click.secho(escape_unprintable(line), bold=not line.startswith(" "))
+# --- a student's code in other commands -----------------------------------------------------------
 
 
 def print_standings(names: "Sequence[RunName]", err: bool) -> None:
@@ -262,92 +295,6 @@ def _print_lines(standing: "Standing", err: bool) -> None:
     heading, *advice = map(escape_unprintable, standing.lines())
     click.secho(heading, bold=True, err=err)
     click.echo("".join(f"{line}\n" for line in advice), err=err)
-
-
-def print_report(report: Report) -> None:
-    """Show the checks of one seed with points and reasons."""
-
-    console = console_on(sys.stdout)
-    console.print(f"Seed {report.seed}", highlight=False)
-    titles = ("MP1 membership", report.mp1), ("MP2 key-value store", report.mp2)
-    for title, section in titles:
-        if section.checks:
-            console.print(checks_table(title, section))
-    if report.properties:
-        console.print(_properties_table(report))
-
-
-def _properties_table(report: Report) -> "Table":
-    from rich.markup import escape
-    from rich.table import Table
-
-    words = {True: "[green]holds[/]", False: "[red]violated[/]", None: "[yellow]undecided[/]"}
-    table = Table("Property", "Verdict", "Reason", title="Properties", title_justify="left")
-    for check in report.properties:
-        word = "not checked" if check.id in report.unchecked else words[check.passed]
-        table.add_row(escape(check.title), word, escape(check.reason))
-    return table
-
-
-def checks_table(title: str, section: Section, safe: Callable[[str], str] | None = None) -> "Table":
-    """Return a table of checks; `safe` makes a reason harmless for a terminal."""
-    from rich.markup import escape
-    from rich.table import Table
-
-    safe = safe or escape
-    table = Table(title=title, title_justify="left", show_footer=True)
-    table.add_column("Check", footer="Total", no_wrap=True)
-    table.add_column("Points", footer=f"{section.total}/{section.max}", justify="right")
-    table.add_column("Reason")
-    for check in section.checks:
-        colour = "green" if check.points >= check.max else "red"
-        table.add_row(check.id, f"[{colour}]{check.points}/{check.max}[/]", safe(check.reason))
-    return table
-
-
-def print_summary(reports: Sequence[Report], names: "Sequence[RunName]") -> None:
-    """Print how often each check passed, and a command that repeats the worst seed of `names`."""
-    from rich.markup import escape
-    from rich.table import Table
-
-    console = console_on(sys.stdout)
-    table = Table(title=f"{len(reports)} seeds", title_justify="left")
-    table.add_column("Check", no_wrap=True)
-    table.add_column("Max", justify="right")
-    table.add_column("Passed (95 % interval)")
-    table.add_column("First loss")
-    for name, results in by_check(reports).items():
-        lost = [(seed, check) for seed, check in results if not check.passed]
-        rate = Rate(len(results) - len(lost), len(results))
-        colour, loss = "green", ""
-        if lost:
-            colour, loss = "red", f"seed {lost[0][0]}: {lost[0][1].reason}"
-        table.add_row(name, str(results[0][1].max), f"[{colour}]{rate}[/]", escape(loss))
-    console.print(table)
-    full = sum(map(full_marks, reports))
-    if reports[0].mp1.checks or reports[0].mp2.checks:
-        console.print(f"Full marks: {Rate(full, len(reports))}", highlight=False)
-    if verdict_of(reports) != "passed":
-        worst = worst_of(reports)
-        sections = ("MP1", worst.mp1), ("MP2", worst.mp2)
-        totals = " and ".join(f"{name} {s.total}/{s.max}" for name, s in sections if s.checks)
-        click.echo(f"Worst seed: {worst.seed}{totals and f' with {totals}'}")
-        again = replace(names[0], seed=worst.seed).command("grade", others=names[1:])
-        click.echo(f"See it again: {again}")
-
-
-def by_check(reports: Sequence[Report]) -> dict[str, list[tuple[int, Check]]]:
-    """Return seed and result of every check, numbering equal ids within a report."""
-    results: dict[str, list[tuple[int, Check]]] = {}
-    for report in reports:
-        seen: Counter[str] = Counter()
-        for check in all_checks(report):
-            if check.id in report.unchecked:
-                continue
-            seen[check.id] += 1
-            name = check.id if seen[check.id] == 1 else f"{check.id} ({seen[check.id]})"
-            results.setdefault(name, []).append((report.seed, check))
-    return results
 
 
 # --- Lessons --------------------------------------------------------------------------------------

@@ -10,7 +10,7 @@ from rich.markup import escape
 from rich.table import Table
 
 from ringscope.cli.formats import print_what_to_mend
-from ringscope.cli.grade import Rate
+from ringscope.cli.grade_report import Rate
 from ringscope.cli.group import console_on
 from ringscope.grader import what_to_mend
 from ringscope.phrasing import escape_unprintable, pluralize

@@ -14,12 +14,12 @@ import click
 import msgspec
 
 from ringscope.cli.grade import (
-    Rate,
     advice_if_unbuilt,
     number_range,
     print_standings,
     processes_for,
 )
+from ringscope.cli.grade_report import Rate
 from ringscope.cli.group import (
     FAILED,
     PASSED,

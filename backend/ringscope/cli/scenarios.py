@@ -1,7 +1,7 @@
 """Name and load the runs of a command, and warn early about memory and speed."""
 
 import sys
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import suppress
 from functools import partial, wraps
 from typing import TYPE_CHECKING, Any
@@ -15,7 +15,6 @@ from ringscope.system.limits import physical_memory
 from ringscope.testcases import Named, assignments_in, look_up
 
 if TYPE_CHECKING:
-    from ringscope.nodes.loading.code import NodeCode
     from ringscope.scenario import Scenario
     from ringscope.simulation.run_name import RunName, Source
 
@@ -96,10 +95,13 @@ def say_what_was_taken(files: Iterable[Named]) -> None:
             click.echo(f"This is {both[1]}; for MP1, name {both[0]}.", err=True)
 
 
-def load(names: "Sequence[RunName | str]", examined: bool = True) -> "list[Scenario]":
+def load(
+    names: "Sequence[RunName | str]", examined: bool = True, reviewed: bool = False
+) -> "list[Scenario]":
     """Load and validate all of them before anything runs; raises `ScenarioError`.
 
     examined: whether to tell, after the command's result, what a look at the code has found.
+    reviewed: start that look even so, because the command calls `print_remarks` itself.
     """
     import_and_freeze(ENGINE)
     from ringscope.intake.decoding import NotedText
@@ -121,24 +123,36 @@ def load(names: "Sequence[RunName | str]", examined: bool = True) -> "list[Scena
     for code, scenario in {one.code: one for one in reversed(scenarios) if one.code}.items():
         if how := code.describe_build():
             click.echo(how, err=True)
-            if context and examined:
+            if context:
                 from concurrent.futures import ThreadPoolExecutor
 
                 # The compiler reviews the code on another core, while the command plays it.
-                context.with_resource(ThreadPoolExecutor(1)).submit(code.obstacles)
-                context.call_on_close(partial(_remark_on, code, scenario))
+                if examined or reviewed:
+                    context.with_resource(ThreadPoolExecutor(1)).submit(code.obstacles)
+                if examined:
+                    context.call_on_close(partial(_print_remarks_unless_failed, scenario))
     return scenarios
 
 
-def _remark_on(code: "NodeCode", scenario: "Scenario") -> None:
-    """Print what takes seconds to find out, unless the command has broken off."""
+def _print_remarks_unless_failed(scenario: "Scenario") -> None:
+    if isinstance(sys.exception(), click.exceptions.Exit | None):
+        print_remarks(scenario)
+
+
+def print_remarks(scenario: "Scenario", told: Collection[str] = ()) -> None:
+    """Print what the compiler and a memory check say about a scenario's C++, if it has any.
+
+    Args:
+        told: Locations as `file:line` that the advice names. Remarks on them are left out.
+    """
     from ringscope.scenario import ScenarioError
     from ringscope.simulation.determinism import find_luck
 
-    if not isinstance(sys.exception(), click.exceptions.Exit | None):
+    if (code := scenario.code) is None or not code.describe_build():
         return
     for remark in (*code.warnings(), *code.obstacles()):
-        click.secho(remark, fg="yellow", err=True)
+        if not any(f"{place}: " in remark for place in told):
+            click.secho(remark, fg="yellow", err=True)
     with suppress(ScenarioError):  # the machine cannot play it once more
         if finding := find_luck(scenario):
             click.secho(finding, fg="yellow", err=True)

@@ -1,5 +1,6 @@
 """Grades several scenarios that run with the same seed."""
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import closing, suppress
 from dataclasses import fields
@@ -8,8 +9,9 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from ringscope.course.official import combine, course_test, grade_run
-from ringscope.course.report import Report, Section
+from ringscope.course.official import EMPTY, combine, course_test, grade_run
+from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
+from ringscope.course.report import Check, Report, Section
 from ringscope.course.run_verdict import counts_properties, run_report
 from ringscope.course.verdict import never_at_stake
 from ringscope.exports.debug_log import DebugLog
@@ -50,6 +52,36 @@ def grade_seed(
     return replace(
         report, properties=checks, unchecked=unchecked, unchanged=never_at_stake(reports)
     )
+
+
+def sections_by_scenario(scenarios: Sequence[Scenario], report: Report) -> list[Section]:
+    """Split the checks with points in a report of `grade_seed` into one section per scenario.
+
+    A scenario without a test of the course gets an empty section.
+    """
+    tests = (course_test(scenario) or "" for scenario in scenarios)
+    prefixes = [MEMBERSHIP_TESTS.get(test, test) for test in tests]
+    checks: list[list[Check]] = [[] for _ in scenarios]
+    seen: Counter[str] = Counter()
+    for check in (*report.mp1.checks, *report.mp2.checks):
+        # Scenarios with the same test have the same ids, and their checks keep their order.
+        prefix = check.id.partition(".")[0]
+        owners = [index for index, other in enumerate(prefixes) if other == prefix]
+        checks[owners[seen[check.id]]].append(check)
+        seen[check.id] += 1
+    return [*map(Section.of, checks)]
+
+
+def with_sections(
+    scenarios: Sequence[Scenario], report: Report, sections: Sequence[Section]
+) -> Report:
+    """Return `report` with other checks; this is the inverse of `sections_by_scenario`."""
+    pairs = (
+        (EMPTY, section) if scenario.single_failure is None else (section, EMPTY)
+        for scenario, section in zip(scenarios, sections, strict=True)
+    )
+    combined = combine(report.seed, pairs)
+    return replace(report, mp1=combined.mp1, mp2=combined.mp2)
 
 
 def runs_to_grade(name: RunName) -> list[RunName]:

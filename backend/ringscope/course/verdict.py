@@ -56,6 +56,12 @@ def never_at_stake(reports: Sequence[Report]) -> list[str]:
 
 def summary_of(reports: Sequence[Report]) -> str:
     """Return the verdict in words, with the points of the worst seed and the first reason."""
+    first = deciding_check(worst_of(reports))
+    return headline_of(reports) + (f" {first.title}: {first.reason}" if first else "")
+
+
+def headline_of(reports: Sequence[Report]) -> str:
+    """Return what `summary_of` does, but without the reason of a check that has not passed."""
     verdict, alike, worst = verdict_of(reports), _alike(reports), worst_of(reports)
     head = verdict.capitalize()
     if len(reports) > 1:
@@ -65,8 +71,8 @@ def summary_of(reports: Sequence[Report]) -> str:
         won = " + ".join(str(section.total) for section in sections)
         most = " + ".join(str(section.max) for section in sections)
         head += f" ({won} of {most} points)"
-    if first := deciding_check(worst):
-        return f"{head}. {first.title}: {first.reason}"
+    if deciding_check(worst):
+        return f"{head}."
     if unchanged := never_at_stake(reports):
         head += f", but {quoted(unchanged)} {verb(len(unchanged), 'was', 'were')} never at stake"
     missed = [one for one in worst.properties if one.id.endswith(".faults")]

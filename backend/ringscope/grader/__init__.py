@@ -3,7 +3,7 @@
 `cli` and `server` import only from this module, and no other package imports the grader.
 Logs: `find_log_class` or `uploaded_log_class`, then `grade_log_set`, or `logged_run` and `Replay`.
 Programs: `find_class`, then `Batch`, then `GradeBook`.  Final grades of both: `MarkSheet`.
-A student's own code, played live: `standing_of`.
+A student's own code, played live: `standing_of`.  The official runs of C++: `confirm_standing`.
 """
 
 from typing import TYPE_CHECKING
@@ -15,6 +15,13 @@ if TYPE_CHECKING:
     from ringscope.grader.at_once import grade_at_once
     from ringscope.grader.autograder import PLATFORMS, autograder_zip
     from ringscope.grader.causes.summary import ToMend, what_to_mend
+    from ringscope.grader.confirming.grading import (
+        comparison_of,
+        confirm_standing,
+        decide_grading,
+        folders_of,
+    )
+    from ringscope.grader.confirming.result import Confirmation
     from ringscope.grader.inventory import Inventory
     from ringscope.grader.logs.grade import (
         KIND_TITLES,
@@ -92,7 +99,6 @@ if TYPE_CHECKING:
     from ringscope.grader.standing import (
         Standing,
         causes_of_check,
-        comparison_of,
         is_for_the_course,
         standing_in,
         standing_of,
@@ -109,6 +115,7 @@ __all__ = [
     "BatchOptions",
     "BookFolder",
     "CheckRate",
+    "Confirmation",
     "Correction",
     "CountedRun",
     "CountedWork",
@@ -144,11 +151,14 @@ __all__ = [
     "class_in",
     "comparison_of",
     "compute_maxima",
+    "confirm_standing",
     "counting_logs",
+    "decide_grading",
     "find_class",
     "find_log_class",
     "find_log_sets",
     "find_submissions",
+    "folders_of",
     "for_excel",
     "grade_at_once",
     "grade_log_set",
@@ -189,7 +199,8 @@ CannotGradeError, LogFile = IntakeError, UserFile
 
 #: Each run of a student's code asks where it stands, and only staff grade a class.
 _MODULES = (
-    "standing", "at_once", "causes.summary", "logs.grade", "logs.log_sets", "logs.logged_run",
+    "standing", "at_once", "confirming.grading",
+    "causes.summary", "logs.grade", "logs.log_sets", "logs.logged_run",
     "logs.replay", "maximum", "inventory", "programs.batch", "programs.janitor", "programs.mishaps",
     "programs.own_tests", "programs.program_grade", "programs.sandbox", "programs.submissions",
     "programs.staff_mp1", "programs.visible", "reports.book_folder", "reports.corrections",

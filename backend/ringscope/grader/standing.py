@@ -20,6 +20,7 @@ from ringscope.grader.causes import defects
 from ringscope.grader.causes.explain import explain_crash, explain_section
 from ringscope.grader.causes.live_run import LiveRun
 from ringscope.grader.causes.summary import in_mending_order, scenario_of_check, what_to_mend
+from ringscope.grader.confirming.result import Confirmation
 from ringscope.grader.logs.grade import MAX_EXPLAINED, grade_official
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.scenario import Scenario, ScenarioError
@@ -29,6 +30,7 @@ from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run_name import RunName
 
 if TYPE_CHECKING:
+    from ringscope.grader.causes.live_cpp import LiveCppRun
     from ringscope.nodes.cpp.code import CppCode
     from ringscope.nodes.cpp.compiler_errors import Diagnostic
     from ringscope.nodes.cpp.review import Review
@@ -52,7 +54,8 @@ class Standing(msgspec.Struct, frozen=True):
 
     next: the one thing to mend next; None: there is nothing.
     scenario: the name of the one that shows it; "": none does, as for an error of `make`.
-    warnings: of the compiler about the student's lines, if points are lost; they come first.
+    warnings: of the compiler or a memory checker about the student's lines; they come first.
+    confirmation: what the course's own driver says of C++; None: it is a node in Python.
     """
 
     source: str
@@ -61,6 +64,7 @@ class Standing(msgspec.Struct, frozen=True):
     next: Cause | None = None
     scenario: str = ""
     warnings: Sequence[Cause] = ()
+    confirmation: Confirmation | None = None
 
     @property
     def heading(self) -> str:
@@ -75,12 +79,20 @@ class Standing(msgspec.Struct, frozen=True):
             return f"{self.source} would earn {points} of {most} points, but for this ({each})."
         if self.next and self.next.kind == "stop":
             return f"{self.source} earns {points} of {most} points until it is stopped ({each})."
-        return f"{self.source} earns {points} of {most} points ({each})."
+        is_provisional = self.confirmation and self.confirmation.state == "pending"
+        ending = " This is provisional." if is_provisional and not self.next else ""
+        return f"{self.source} earns {points} of {most} points ({each}).{ending}"
 
     def lines(self) -> Iterator[str]:
         """Yield the heading and the advice, as lines of text."""
         yield self.heading
-        yield from (f"{one.title} ({one.place}): {one.finding}" for one in self.warnings)
+        yield from self.advice()
+
+    def advice(self) -> Iterator[str]:
+        """Yield the warnings and the advice, as lines of text."""
+        for warning in self.warnings:
+            where = f" ({warning.place})" if warning.place else ""
+            yield f"{warning.title}{where}: {warning.finding}"
         if (cause := self.next) is None:
             return
         where = f" ({cause.place})" if cause.place else ""
@@ -107,6 +119,7 @@ def standing_of(code: NodeCode, membership: str | None = None, remembers: bool =
 
     membership: a built-in protocol that runs in place of its own.
     remembers: whether the cache of C++ builds keeps the result of the runs for later processes.
+    The points of C++ are provisional, and its advice names no branch; `confirm_standing` adds both.
     """
     scenarios = [one.scenario for one in RunName(code, membership=membership).course_tests()]
     first, seed = scenarios[0], scenarios[0].seed
@@ -115,7 +128,7 @@ def standing_of(code: NodeCode, membership: str | None = None, remembers: bool =
         with ThreadPoolExecutor(1) as compiler:  # its review takes as long as the runs
             compiler.submit(_review, code)
             played = _remembered(scenarios) if remembers else _played(scenarios)
-        return _reviewed(played, code)
+        return replace(_reviewed(played, code), confirmation=Confirmation("pending"))
     with redirect_stdout(None):  # nobody has asked to see these runs
         report, flaw = grade_seed(scenarios, seed), find_nondeterminism(first)
     standing = standing_in(scenarios, report)
@@ -129,19 +142,13 @@ def standing_in(scenarios: Sequence[Scenario], report: Report) -> Standing:
     return _reviewed(_by_runs(scenarios, report), scenarios[0].code)
 
 
-def comparison_of(
-    standing: Standing, runs: Sequence[RunName], reports: Sequence[Report]
-) -> Iterator[str]:
-    """Yield lines on whether C++ loses its points with its own `Application`, too.
-
-    Code that is at its beginning has nothing to compare, and code that runs away would take long.
-    """
-    is_lost = any(one.points < one.max for one in standing.scenarios)
-    is_worth_it = not (standing.next and standing.next.kind in ("start", "stop"))
-    if is_lost and is_worth_it:
-        from ringscope.grader.own_application import compare_with_own
-
-        yield from compare_with_own(runs, reports)
+def with_named_branch(standing: Standing, scenarios: Sequence[Scenario]) -> Standing:
+    """Return a standing whose advice on C++ names the deciding branch; this takes some seconds."""
+    shown = next((scenario for scenario in scenarios if scenario.name == standing.scenario), None)
+    if shown is None or standing.next is None or standing.next.kind:
+        return standing
+    [cause] = _with_branch([standing.next], _play(RunInputs.of(shown, standing.seed)))
+    return replace(standing, next=cause)
 
 
 def _played(scenarios: Sequence[Scenario]) -> Standing:
@@ -210,7 +217,16 @@ def causes_of_check(inputs: RunInputs, check: str) -> Sequence[Cause]:
     if inputs.scenario.code is None or course_test(inputs.scenario) is None:
         return []
     with redirect_stdout(None):
-        return _causes(_play(inputs), check)
+        live = _play(inputs)
+        return _with_branch(_causes(live, check), live)
+
+
+def _with_branch(causes: list[Cause], live: LiveRun) -> list[Cause]:
+    if not (causes and live.inputs.scenario.capabilities.is_remote):
+        return causes
+    from ringscope.grader.causes.branches.advice import with_branch
+
+    return [with_branch(causes[0], cast("LiveCppRun", live)), *causes[1:]]
 
 
 def _play(inputs: RunInputs) -> LiveRun:

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ringscope.server.access import Caller
+from ringscope.server.jobs.confirmations import Confirmations
 from ringscope.server.jobs.custom_lessons import CustomLessons
 from ringscope.server.jobs.gradings import GradingJobs
 from ringscope.server.jobs.hunts import HuntJobs
@@ -137,7 +138,7 @@ def create_services(
         library,
         workers,
         runs,
-        GradingJobs(storage, library, workers, limits, runtime),
+        GradingJobs(storage, library, workers, limits, runtime, files.find_folder),
         logs,
         ProgramGradingJobs(storage.logs, logs, workers, limits, runtime, hidden),
         HuntJobs(workers, limits, runtime),
@@ -146,7 +147,7 @@ def create_services(
         sender,
         files,
         checks,
-        Standings(checks, files),
+        Standings(checks, Confirmations(workers, runtime, files), files),
         CustomLessons(workers, files, limits),
         Lectures(storage.lectures, limits, runtime),
     )

@@ -3,6 +3,7 @@
 
   /** By node and scenario. Whoever comes back from one of the runs finds the grades again. */
   const known: Record<string, RunGrade> = $state({});
+  const writtenInCpp: Record<string, boolean> = $state({});
 </script>
 
 <script lang="ts">
@@ -14,6 +15,7 @@
   import { joinWords, verdict } from "../run/phrasing";
   import { checksOf, whyCheck } from "../run/results";
   import { servedFiles } from "../run/servedFiles.svelte";
+  import { standings, sumOf } from "../run/standings.svelte";
   import { type Assignment, ASSIGNMENT_IDS, ASSIGNMENTS, SCENARIOS } from "../run/submissions";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import Header from "../ui/Header.svelte";
@@ -29,6 +31,7 @@
   const served = $derived(nodeName ? servedFiles.ofNode(nodeName) : undefined);
   /** What its runs call the node. */
   let source: string | undefined = $state();
+  const isCpp = $derived(!!node && writtenInCpp[node]);
   const file = $derived(nodeName && (served?.source || source || served?.file || nodeName));
   /** Only the built-in store needs no name, and only while no code is served. */
   const whose = $derived(file ?? (servedFiles.named.length ? "The built-in store" : ""));
@@ -55,6 +58,18 @@
     scenariosOf(assignment).reduce((sum, { name }) => sum + (grades[name]?.[assignment][part] ?? 0), 0);
   const both = (part: "total" | "max") => assignments.map((assignment) => sum(assignment, part)).join(" + ");
 
+  /** The rows are live runs, but the points of C++ are decided by the official runs. */
+  const resultOfCpp = $derived.by(() => {
+    const standing = standings.of(node!);
+    const state = standing?.confirmation?.state ?? (standings.failure ? "unconfirmed" : "pending");
+    if (state === "pending") return `earns ${both("total")} of ${both("max")} points (provisional)`;
+    if (state === "unconfirmed") return `earns ${both("total")} of ${both("max")} points (not confirmed)`;
+    const [points, max] = [sumOf(standing!, "points"), sumOf(standing!, "max")];
+    return state === "passed"
+      ? `has passed: ${points} points`
+      : `earns ${points} of ${max} points with the course's driver`;
+  });
+
   const routeOf = (run: string, check: Check) =>
     check.passed === false
       ? runRoute(run, { why: whyCheck(check) })
@@ -77,6 +92,7 @@
         });
         const { id, ticks } = run;
         source = run.node?.source;
+        if (node && run.node?.language === "C++") writtenInCpp[node] = true;
         if (node && (refusal = (await readDeterminism(id)).difference)) return;
         await stepRun(id, ticks);
         known[keyOf(name)] = await fetchTopic(id, "grade");
@@ -97,6 +113,7 @@
     <h1 class="headline">
       {#if node && (problem || refusal)}{file} is not graded
       {:else if !isDone}Grading {file ?? "the course's scenarios"}…
+      {:else if isCpp}{file} {resultOfCpp}
       {:else if both("total") === both("max")}{whose ? `${whose} has passed` : "Passed"}: {both("total")} points
       {:else}{whose ? `${whose} earns ` : ""}{both("total")} of {both("max")} points{/if}
     </h1>
@@ -105,6 +122,7 @@
         ? "Every peer runs this node in the course's scenarios"
         : "The built-in store plays each of the seven scenarios"}, and the course's own rules grade its log. A row opens
       its run; that of a lost check says why.
+      {#if isCpp}The rows use Ringscope's driver and one seed. The course's own driver decides the points.{/if}
     </p>
     {#if uploaded.length}
       <p class="notice">

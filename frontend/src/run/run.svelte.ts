@@ -208,7 +208,9 @@ export class Run extends Cursor {
   readonly status: readonly Headline[] = $derived.by(() => {
     // While a user's code is served, a verdict must not be taken for that of other code.
     const isServing = !this.isReplay && servedFiles.all?.some(({ node }) => node !== null);
-    const whose = isServing ? (this.node?.source ?? "The built-in store") : "";
+    const code = isServing ? (this.node?.source ?? "The built-in store") : "";
+    // One run does not show that C++ would pass in the course; its confirmation does.
+    const whose = code && this.node?.language === "C++" ? `This run of ${code}` : code;
     // The verdict is about the whole run, so it is left out where it would belie the points that were kept.
     const own = this.model.grade;
     if (this.hasEnded && (!this.keptGrade || scoreOf(own)?.won === scoreOf(this.keptGrade)?.won))

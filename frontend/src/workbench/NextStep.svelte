@@ -1,8 +1,4 @@
 <script lang="ts" module>
-  import type { Standing } from "../wire";
-
-  /** The last one, which stays on the page while a save is graded, and while another run opens. */
-  let known: { readonly node: string; readonly standing: Standing } | null = $state.raw(null);
   let isOpen = $state(true);
 </script>
 
@@ -10,35 +6,24 @@
   /** The points of a node in the course's scenarios, the one thing to mend next, and a way to see it. */
   import { link, router } from "../routing/router.svelte";
   import { runRoute, snapshotAfter } from "../routing/routes";
-  import { ApiError, readStanding, startRun, stepRun } from "../run/api";
+  import { ApiError, startRun, stepRun } from "../run/api";
+  import { standings, sumOf } from "../run/standings.svelte";
   import { showToast } from "../ui/toasts.svelte";
 
   /** `node`: its reference. `withPoints`: false where the page has them anyway. */
   let { node, withPoints = true }: { node: string; withPoints?: boolean } = $props();
 
-  /** The status with which the server says that no scenario of the course is for this node. */
-  const NO_ASSIGNMENT = 404;
   const CAVEATS: Record<string, string> = { build: ", but only here", stop: ", until it is stopped" };
-  const nameIn = (reference: string) => reference.split("@")[0];
-  const standing = $derived(known && nameIn(known.node) === nameIn(node) ? known.standing : null);
+  const standing = $derived(standings.latestOf(node));
   const next = $derived(standing?.next);
-  const sum = (part: "points" | "max") => standing?.scenarios.reduce((sum, one) => sum + one[part], 0);
-  let failure: string | null = $state(null);
+  const confirmation = $derived(standing?.confirmation);
+  const isPending = $derived(confirmation?.state === "pending");
+  const failure = $derived(standings.failure);
   let isOpening = $state(false);
-  const isStale = $derived(known?.node !== node && !failure);
+  const isStale = $derived(!standings.of(node) && !failure);
+  const notes = $derived(isStale || (next && !isOpen) ? [] : (confirmation?.notes ?? []));
 
-  $effect(() => {
-    const asked = node;
-    failure = null;
-    readStanding(asked).then(
-      (answer) => asked === node && (known = { node: asked, standing: answer }),
-      (error: ApiError) => {
-        if (asked !== node || error.problem.type.endsWith(":outdated")) return;
-        known = null;
-        if (error.problem.status !== NO_ASSIGNMENT) failure = error.message;
-      },
-    );
-  });
+  $effect(() => standings.follow(node));
 
   async function show() {
     const { name, text } = standing!.scenarios.find((one) => one.name === standing!.scenario)!;
@@ -62,10 +47,20 @@
 
 {#if failure}
   <p class="banner" role="alert">The course's scenarios could not be graded. {failure}</p>
-{:else if standing && (next || withPoints)}
-  <section class="banner" class:stale={isStale} class:done={!next} aria-label="Where you are" aria-busy={isStale}>
+{:else if standing && (next || withPoints || confirmation)}
+  <section
+    class="banner"
+    class:stale={isStale}
+    class:done={!next && !standing.warnings.length}
+    aria-label="Where you are"
+    aria-busy={isStale}
+  >
     {#each standing.warnings as { title, place, finding } (place + finding)}
-      <p class="details small"><strong>{title}</strong> <code>{place}</code> {finding}</p>
+      <p class="details small">
+        <strong>{title}</strong>
+        {#if place}<code>{place}</code>{/if}
+        {finding}
+      </p>
     {/each}
     <p class="first" aria-live="polite">
       {#if withPoints}
@@ -73,16 +68,33 @@
           {...link({ name: "course", node })}
           title={standing.scenarios.map(({ name, points, max }) => `${name} ${points}/${max}`).join(", ")}
         >
-          {sum("points")} of {sum("max")} points{CAVEATS[next?.kind ?? ""] ?? ""}
+          {sumOf(standing, "points")} of {sumOf(standing, "max")} points{CAVEATS[next?.kind ?? ""] ??
+            (isPending ? " (provisional)" : "")}
         </a>
       {/if}
       {#if next}
         <strong>{next.kind === "start" ? "First step" : "Mend next"}: {next.title}</strong>
         {#if next.place}<code>{next.place}</code>{/if}
-      {:else}
+      {:else if !confirmation}
         <span>Nothing to mend in the course's scenarios with seed {standing.seed}.</span>
       {/if}
-      {#if isStale}<span class="quiet">Grading the new version…</span>{/if}
+      {#if isStale}
+        <span class="quiet">Grading the new version…</span>
+      {:else if isPending}
+        <span class="quiet">
+          Confirming with the course's driver…
+          {#if confirmation!.total}
+            <progress aria-label="Official runs" max={confirmation!.total} value={confirmation!.done}></progress>
+          {:else}
+            <progress aria-label="Building with make"></progress>
+          {/if}
+        </span>
+      {:else if confirmation?.summary}
+        <span data-confirmation={confirmation.state}>
+          {#if confirmation.state === "passed" && withPoints}<strong>Passed.</strong>{/if}
+          {confirmation.summary}
+        </span>
+      {/if}
     </p>
     {#if next}
       <div class="actions">
@@ -107,6 +119,9 @@
         </div>
       {/if}
     {/if}
+    {#each notes as note (note)}
+      <p class="details small">{note}</p>
+    {/each}
   </section>
 {/if}
 
@@ -127,6 +142,11 @@
   ul {
     padding-left: 1.25rem;
     list-style: disc;
+  }
+  progress {
+    width: 5rem;
+    vertical-align: middle;
+    accent-color: var(--accent);
   }
   .done {
     background: var(--sunk);

@@ -8,11 +8,13 @@ import hashlib
 import re
 import shutil
 from collections import defaultdict
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from pathlib import Path
 from threading import Lock
 
 from ringscope.grader.programs.sandbox import Runner, SandboxLimits, new_sandbox, remove
+from ringscope.nodes.cpp import cache
 
 #: Flags that name no file and start no other program.
 _FLAGS = r"(?: -(?:g\d?|w|W[a-z][a-z-]+|std=[a-z+0-9]+|O[0-3s]?))*"
@@ -40,10 +42,23 @@ class ObjectCache:
     """Compiled files in `folder`, by their command and sources.  Thread-safe.
 
     Files are compiled without debugging information, which changes no code and slows the linker.
+
+    Args:
+        folder: A folder that does not exist yet.
+        toolchain: If given, objects are also kept in the user's cache of C++ builds, so that later
+            processes find them. The value must change with the compiler and with the flags that the
+            runner adds. Use it only for the user's own code.
+        map_units: Used in place of `map` to compile the files of one program. With a concurrent
+            one, the runner must be thread-safe.
     """
 
-    def __init__(self, folder: Path) -> None:
-        self._folder = folder
+    def __init__(
+        self,
+        folder: Path,
+        toolchain: Sequence[object] = (),
+        map_units: Callable[..., Iterable[Path | None]] = map,
+    ) -> None:
+        self._folder, self._toolchain, self._map = folder, toolchain, map_units
         self._locks: dict[str, Lock] = defaultdict(Lock)
         folder.mkdir()
         folder.chmod(0o711)
@@ -59,15 +74,19 @@ class ObjectCache:
         commands = [" ".join(line.split()) for line in lines]
         if not all(_COMPILE.fullmatch(one) or _LINK.fullmatch(one) for one in commands):
             return ""
-        warnings = ""
-        for command in filter(None, map(_COMPILE.fullmatch, commands)):
-            stem, own = command.groups()
-            if not (sources := _sources(work, f"{stem}.cpp")):
+
+        def compile_unit(command: re.Match[str]) -> Path | None:
+            stem, flags = command.groups()
+            sources = _sources(work, f"{stem}.cpp")
+            return self._object(stem, f"{flags} -g0", sources, run, limits) if sources else None
+
+        units, warnings = [*filter(None, map(_COMPILE.fullmatch, commands))], ""
+        for unit, kept in zip(units, self._map(compile_unit, units), strict=True):
+            if kept is None:
                 continue
-            kept = self._object(stem, f"{own} -g0", sources, run, limits)
             if not (compiled := kept.read_bytes()):  # make will show the error
                 break
-            with suppress(FileExistsError), open(work / f"{stem}.o", "xb") as file:
+            with suppress(FileExistsError), open(work / f"{unit[1]}.o", "xb") as file:
                 file.write(compiled)
             warnings += kept.with_suffix(".txt").read_text("utf-8", "replace")
         return warnings
@@ -79,19 +98,40 @@ class ObjectCache:
         command = f"g++ -c {stem}.cpp {flags}"
         kept = self._path(command, sources, ".o")
         with self._locks[kept.name]:
-            if not kept.exists():
+            if not (kept.exists() or self._restore(kept)):
                 work = _sandbox_with(kept.with_suffix(""), sources)
                 if _begins_with_header(f"{stem}.cpp", sources):
                     self._lend_header(work, flags, sources[_HEADER], run, limits)
                     command += f" -include {_HEADER}"
                 _compile(command, work / f"{stem}.o", kept, run, limits)
+                self._store(kept)
         return kept
+
+    def _restore(self, kept: Path) -> bool:
+        """Copy an object from the user's cache; return whether it was there."""
+        if not self._toolchain:
+            return False
+        with suppress(OSError):
+            stored = cache.entry(self._toolchain, kept.name) / kept.name
+            if (warnings := cache.note_on(stored)) is not None:
+                kept.with_suffix(".txt").write_text(warnings, "utf-8")
+                shutil.copyfile(stored, kept)
+                return True
+        return False
+
+    def _store(self, kept: Path) -> None:
+        if not (self._toolchain and kept.stat().st_size):
+            return
+        with suppress(OSError):
+            stored = cache.entry(self._toolchain, kept.name) / kept.name
+            shutil.copyfile(kept, draft := cache.draft_of(stored))
+            cache.keep(draft, stored, kept.with_suffix(".txt").read_text("utf-8", "replace"))
 
     def _lend_header(
         self, work: Path, flags: str, text: bytes, run: Runner, limits: SandboxLimits
     ) -> None:
         """Put the precompiled header into `work`; without it, the compiler reads the text."""
-        command, name = f"g++ -x c++-header {_HEADER} {flags}", f"{_HEADER}.gch"
+        command, name = f"g++ -c -x c++-header {_HEADER} {flags}", f"{_HEADER}.gch"
         kept = self._path(command, {_HEADER: text}, ".gch")
         with self._locks[kept.name], suppress(OSError):
             if not kept.exists():

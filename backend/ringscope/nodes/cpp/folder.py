@@ -121,6 +121,19 @@ def folder_of(sources: NodeSources, path: Path) -> Path | None:
     return None
 
 
+def files_of(sources: NodeSources, path: Path) -> dict[str, UserFile]:
+    """Return all files of the folder or zip that `sources` were read from, also those not built.
+
+    Their paths begin in the same folder as those of `sources`.
+
+    Raises:
+        IntakeError, OSError, ScenarioError: If `path` can no longer be read.
+    """
+    files = open_tree(path).files
+    top = _main_file(path, files).removesuffix(sources.main)
+    return {name.removeprefix(top): file for name, file in files.items() if name.startswith(top)}
+
+
 def _main_file(path: Path, files: Mapping[str, UserFile]) -> str:
     """Return the main file of the one solution; of a repository with MP1 and MP2, that of MP2."""
     detectors, stores = solutions_among(files)

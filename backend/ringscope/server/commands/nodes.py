@@ -97,7 +97,10 @@ def read_standing(
     server: Services,
     node: Annotated[str, Meta(max_length=64, description="its name, as in `NODE`")],
 ) -> Standing:
-    """Grade a node by the course's scenarios, and name the one thing to mend next."""
+    """Grade a node by the course's scenarios, and name the one thing to mend next.
+
+    For C++, ask again while the `state` of its `confirmation` is "pending".
+    """
     server.files.refresh(may_build=False)
     return server.standings.of(node)
 

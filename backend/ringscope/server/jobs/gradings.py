@@ -1,13 +1,16 @@
 """Grading jobs: scenarios over a range of seeds, run in a worker process."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from pathlib import Path
 
+import msgspec
 from msgspec.structs import replace
 
 from ringscope.course.campaign import grade_seed
 from ringscope.course.report import Report
 from ringscope.course.verdict import summary_of, verdict_of
 from ringscope.intake.values import UnreadableError, read_range
+from ringscope.nodes.loading.code import NodeCode
 from ringscope.scenario import COURSE_SCENARIOS, Scenario, parse_scenario
 from ringscope.server.ids import new_id
 from ringscope.server.jobs.job import Jobs
@@ -18,6 +21,7 @@ from ringscope.server.problems import invalid, not_found, too_many
 from ringscope.server.runtime import Runtime
 from ringscope.server.storage.database import StorageFullError
 from ringscope.server.storage.library import ScenarioLibrary
+from ringscope.server.storage.served_files import SavedFolder
 from ringscope.server.storage.storage import Storage
 from ringscope.server.wire import Grading
 from ringscope.simulation.determinism import first_complaint
@@ -39,6 +43,29 @@ def grade_seeds(
         yield grade_seed(parsed, seed)
 
 
+class Decided(msgspec.Struct, frozen=True):
+    """The reports of a grading after the official runs of its C++, and what these runs say."""
+
+    reports: Sequence[Report]
+    summaries: Sequence[str]
+
+
+@task("gradings")
+def confirm_reports(
+    context: TaskContext,
+    scenarios: Sequence[tuple[str, str]],
+    reports: Sequence[Report],
+    folders: Mapping[str, str],
+) -> Iterator[Decided]:
+    """Yield the result of `decide_grading`. scenarios: names and texts."""
+    from ringscope.grader import decide_grading
+
+    parsed = [parse_scenario(text, name) for name, text in scenarios]
+    paths = {reference: Path(folder) for reference, folder in folders.items()}
+    decided = decide_grading(parsed, reports, paths, explains=False)
+    yield Decided(decided.reports, [found.summary for found in decided.confirmations])
+
+
 class GradingJobs(Jobs[Grading]):
     """The gradings of scenarios.
 
@@ -54,10 +81,12 @@ class GradingJobs(Jobs[Grading]):
         workers: WorkerPool,
         limits: ServerLimits,
         runtime: Runtime,
+        find_folder: Callable[[NodeCode], SavedFolder | None] = lambda code: None,
     ) -> None:
         super().__init__(runtime)
         self._storage = storage
         self._library = library
+        self._find_folder = find_folder
         self._workers = workers
         self._limits = limits
         for grading in storage.gradings():
@@ -93,8 +122,18 @@ class GradingJobs(Jobs[Grading]):
         except StorageFullError:
             worker.close()
             raise
-        reports = grade_seeds([(one.name, one.text) for one in scenarios], first, last)
-        return self._launch(grading, _states(grading, worker.results(reports)), worker.close)
+        texts = [(one.name, one.text) for one in scenarios]
+
+        def decide(reports: Sequence[Report]) -> Decided:
+            solutions = {s.code for s in scenarios if s.code and s.capabilities.is_remote}
+            if not solutions:
+                return Decided(reports, ())
+            saved = {code.reference: self._find_folder(code) for code in solutions}
+            folders = {reference: str(found.path) for reference, found in saved.items() if found}
+            return worker.run(confirm_reports(texts, reports, folders))
+
+        states = _states(grading, worker.results(grade_seeds(texts, first, last)), decide)
+        return self._launch(grading, states, worker.close)
 
     def check_count(self, scenarios: int) -> None:
         """Raise `ProblemError` if a grading cannot take so many scenarios."""
@@ -131,13 +170,18 @@ class GradingJobs(Jobs[Grading]):
         return scenario
 
 
-def _states(grading: Grading, reports: Iterator[Report]) -> Iterator[Grading]:
+def _states(
+    grading: Grading, reports: Iterator[Report], decide: Callable[[Sequence[Report]], Decided]
+) -> Iterator[Grading]:
     for report in reports:
         done = grading.done + len(grading.scenarios)
         grading = replace(grading, done=done, reports=(*grading.reports, report))
         if done < grading.total:
             yield grading
-    yield replace(grading, verdict=verdict_of(grading.reports), summary=summary_of(grading.reports))
+    decided = decide(grading.reports)
+    summary = " ".join(filter(None, (summary_of(decided.reports), *decided.summaries)))
+    verdict = verdict_of(decided.reports)
+    yield replace(grading, reports=tuple(decided.reports), verdict=verdict, summary=summary)
 
 
 def _own_seed(scenarios: Sequence[Scenario]) -> tuple[int, int]:

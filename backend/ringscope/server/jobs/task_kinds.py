@@ -65,6 +65,10 @@ def task_kinds(limits: ServerLimits) -> dict[str, TaskKind]:
             "graded the node", 1, "{} node is being graded already", caches=True, takes_spare=False,
             lingers=_BETWEEN_SAVES,
         ),
+        "confirmations": TaskKind(
+            "ran the course's driver", 1, "{} solution is being confirmed already",
+            takes_spare=False, memory=0,  # as for programs
+        ),
         "programs": TaskKind(
             "graded them", limits.program_jobs, "programs of {} uploads are being graded already",
             wait=limits.log_wait, seconds=limits.grade_seconds,

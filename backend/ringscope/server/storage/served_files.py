@@ -14,6 +14,7 @@ from time import monotonic
 from typing import NamedTuple
 
 from ringscope.history.properties import properties_of
+from ringscope.nodes.cpp.folder import REPLACED
 from ringscope.nodes.loading.code import NodeCode, reference_of
 from ringscope.nodes.loading.files import has_node, load_node, offering, write_source
 from ringscope.scenario import Scenario, ScenarioError
@@ -30,6 +31,7 @@ _log = logging.getLogger(__name__)
 #: Seconds after which a file is loaded again if the machine was to blame, as for a full disk.
 RETRY_SECONDS = 5.0
 
+_DRIVER_FILES = [f"{stem}{ending}" for stem in REPLACED for ending in (".cpp", ".h")]
 _NODE_LINE = re.compile(r"^[^#\n]*\bNODE\s*:\s*([\w-]+)", re.MULTILINE)
 
 
@@ -45,6 +47,13 @@ class FileOffer(NamedTuple):
     folders: Sequence[Path] = ()
     is_public: bool = False
     membership: str | None = None
+
+
+class SavedFolder(NamedTuple):
+    """The folder or zip of a C++ solution, and a `stamp` that changes whenever it is saved."""
+
+    path: Path
+    stamp: object
 
 
 class ServedFiles:
@@ -101,6 +110,21 @@ class ServedFiles:
         """Return today's version of the served node `name`."""
         codes = (one.code for path, one in self.scenarios.items() if is_node_file(path))
         return next((code for code in filter(None, codes) if code.name == name), None)
+
+    def find_folder(self, code: NodeCode) -> SavedFolder | None:
+        """Return where a C++ solution is, or None unless `code` is what was last saved there."""
+        for path, file in self._files.items():
+            if file.node == code.reference and not file.error and is_solution(path):
+                # Live runs do not read the course's driver, but the official runs do.
+                homes = sorted({needed.parent for needed in self._needed.get(path, ())})
+                driver = [_stamp(home / name) for home in homes for name in _DRIVER_FILES]
+                return SavedFolder(path, (code.reference, self._stamps.get(path), driver))
+        return None
+
+    def is_loading(self, name: str) -> bool:
+        """Return whether a solution is being built, or the node `name` has an unread save."""
+        paths = (path for path in self._files if _name(path) == name)
+        return self._is_building or any(self._stamp(p) != self._stamps.get(p) for p in paths)
 
     def name_of(self, code: NodeCode) -> RunName:
         """Return the run of a node's own scenario; a named node has the membership of the offer."""

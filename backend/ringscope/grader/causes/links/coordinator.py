@@ -107,10 +107,13 @@ def _reasons(way: Journey, defect: defects.Defect) -> list[str]:
             "it gives up before the replies can arrive",
         ][: 2 + _is_early(way)]
     if defect == defects.NO_QUORUM:
-        other = (
-            "the timeout logs success" if way.should_succeed else "a refusal counts as a success"
-        )
-        return ["fewer than two successes are taken for a quorum", other]
+        if not way.should_succeed:  # No replica has succeeded, so no threshold is too low.
+            return [
+                "a refusal counts as a success",
+                "the result is logged as a success in any case",
+            ]
+        too_few = "fewer than two successes are taken for a quorum"
+        return [too_few] if _is_early(way) else [too_few, "the timeout logs success"]
     if defect == defects.NO_FAIL:
         return ["there is no timeout", "it is only checked when a message arrives, or never fires"]
     return []

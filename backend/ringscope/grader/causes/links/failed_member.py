@@ -85,7 +85,7 @@ def follow_removal(live: LiveRun, peer: int, member: int) -> LossCause | None:
     if not entry:
         reasons += ["old news of the failed peer counts as a sign of life"]
     elif len(calls) == 1 and not group.removals:
-        finding, reasons = f"{finding} The line {calls[0].quote} is never reached.", []
+        finding, reasons = f"{finding} No peer ever calls logNodeRemove.", []
     else:
         reasons += ["an overdue entry is neither erased nor logged"]
     if live.has_introducer and not calls:

@@ -9,7 +9,8 @@ REPLACE(time_t, time, (time_t *to)) {
   timespec now;
   clock_gettime(CLOCK_MONOTONIC, &now);
   static const timespec start = now;
-  time_t seconds = 1400000000 + atol(getenv("RINGSCOPE_SEED"));
+  static const char *seed = getenv("RINGSCOPE_SEED");
+  time_t seconds = 1400000000 + (seed ? strtoull(seed, 0, 10) % 100000000 : 0);
   seconds += now.tv_sec - start.tv_sec - (now.tv_nsec < start.tv_nsec);
   return to ? *to = seconds : seconds;
 }

@@ -1,0 +1,244 @@
+"""Print the result of `ringscope grade`: advice, one line per scenario, and the verdict last."""
+
+import sys
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import ExitStack, contextmanager
+from dataclasses import replace
+from typing import TYPE_CHECKING, NamedTuple
+
+import click
+
+from ringscope.cli.group import console_on
+from ringscope.cli.parallel import progress
+from ringscope.cli.scenarios import print_remarks
+from ringscope.course.report import Check, Report, Section, wilson_interval
+from ringscope.course.verdict import all_checks, headline_of, verdict_of, worst_of
+from ringscope.phrasing import escape_unprintable, join_words
+
+if TYPE_CHECKING:
+    from rich.table import Table
+
+    from ringscope.grader import Standing
+    from ringscope.scenario import Scenario
+    from ringscope.simulation.run_name import RunName
+
+#: Later checks of a scenario build on earlier ones, so more reasons would only repeat these.
+_MAX_REASONS = 2
+
+
+@contextmanager
+def confirmation_progress() -> "Iterator[Callable[[Standing], None]]":
+    """Return a context with a function that shows how far a pending confirmation is."""
+    with ExitStack() as bars:
+        advance: Callable[[], object] | None = None
+        total = 0
+
+        def show(standing: "Standing") -> None:
+            nonlocal advance, total
+            step = standing.confirmation
+            if step is None or step.state != "pending":
+                bars.close()
+            elif not step.total:
+                points = sum(scenario.points for scenario in standing.scenarios)
+                click.echo(
+                    f"Provisional points: {points}. Building {escape_unprintable(standing.source)} "
+                    "with make, to confirm them with the course's driver ...",
+                    err=True,
+                )
+                total = 0
+            elif advance and step.total == total:
+                advance()
+            else:
+                bars.close()
+                total = step.total
+                advance = bars.enter_context(progress("official runs", total, done=step.done))
+
+        yield show
+
+
+def print_advice(standing: "Standing | None", runs: "Sequence[RunName]") -> None:
+    """Print what to fix in the code of `runs`. Exact lines come before possible causes."""
+    causes = (*standing.warnings, standing.next) if standing else ()
+    print_remarks(runs[0].scenario, {cause.place for cause in causes if cause and cause.place})
+    if standing is None:
+        return
+    lines = [*standing.advice()]
+    if shown := next((run for run in runs if run.scenario.name == standing.scenario), None):
+        lines.append(f"  See the run: {replace(shown, seed=standing.seed).command('run')}")
+    lines += standing.confirmation.notes if standing.confirmation else ()
+    if lines:
+        click.echo("".join(f"{escape_unprintable(line)}\n" for line in lines))
+
+
+def print_scenarios(
+    scenarios: "Sequence[Scenario]",
+    reports: Sequence[Report],
+    live_report: Report,
+    has_advice: bool = False,
+) -> None:
+    """Print a line for each scenario, and below it the checks that have not passed.
+
+    Args:
+        live_report: The first report as it was before any official runs changed it.
+        has_advice: Whether advice was printed. It has the first error of the code already.
+    """
+    from ringscope.course.campaign import sections_by_scenario
+    from ringscope.scenario.run_id import run_id
+
+    width = max(len(scenario.name) for scenario in scenarios)
+    sections = [sections_by_scenario(scenarios, report) for report in reports]
+    live_sections, printed = sections_by_scenario(scenarios, live_report), set[str]()
+    for index, scenario in enumerate(scenarios):
+        own = [
+            _of_scenario(scenario, report, row[index], is_first=index == 0)
+            for report, row in zip(reports, sections, strict=True)
+        ]
+        worst, result = worst_of(own), verdict_of(own)
+        points = f"{worst.mp1.total}/{worst.mp1.max}" if worst.mp1.checks else "-"
+        if len(own) == 1 and sections[0][index] != live_sections[index]:
+            ending = f"with the course's driver; {live_sections[index].total} with Ringscope's"
+        elif len(own) == 1:
+            ending = f"seed {worst.seed}, run {run_id(scenario, worst.seed)}"
+        else:
+            passed = sum(verdict_of([report]) == "passed" for report in own)
+            ending = f"{Rate(passed, len(own))} pass"
+            ending += "" if result == "passed" else f"; worst seed {worst.seed}"
+        word = click.style(f"{result:6}", fg="green" if result == "passed" else "red")
+        click.echo(f"{escape_unprintable(scenario.name):{width}}  {points:>5}  {word}  {ending}")
+        for line in _describe_lost_checks(worst, has_advice, printed):
+            click.echo(f"  {escape_unprintable(line)}")
+
+
+def _of_scenario(scenario: "Scenario", report: Report, section: Section, is_first: bool) -> Report:
+    """Return a report with the checks of one scenario; `mp1` has those with points."""
+    prefixes = [scenario.name, *([scenario.code.name] if scenario.code and is_first else [])]
+    properties = [check for check in report.properties if check.id.rpartition(".")[0] in prefixes]
+    return Report(report.seed, section, Section.of(()), properties, report.unchecked)
+
+
+def _describe_lost_checks(report: Report, has_advice: bool, printed: set[str]) -> Iterator[str]:
+    lost = [c for c in all_checks(report) if not c.passed and c.id not in report.unchecked]
+    if any(check.id.endswith((".code", ".make")) for check in lost):
+        lost = [check for check in lost if not check.max]  # The others follow from the error.
+    shown, others = 0, []
+    for check in lost:
+        is_error = check.id.endswith((".code", ".make"))
+        if check.reason in printed or (is_error and has_advice):
+            continue
+        if shown == _MAX_REASONS and check.max:
+            others.append(check.id)
+            continue
+        printed.add(check.reason)
+        shown += bool(check.max)
+        points = f" ({check.points}/{check.max})" if check.max else ""
+        yield f"{check.id}{points}: {check.reason}"
+    if others:
+        yield f"Also lost: {join_words(others)}."
+
+
+def print_verdict(reports: Sequence[Report], standings: "Sequence[Standing]") -> None:
+    """Print the last line, which for C++ says what the course's driver has confirmed."""
+    confirmations = [standing.confirmation for standing in standings if standing.confirmation]
+    summaries = dict.fromkeys(found.summary for found in confirmations if found.summary)
+    click.secho(escape_unprintable(" ".join([headline_of(reports), *summaries])), bold=True)
+
+
+# --- the full tables ------------------------------------------------------------------------------
+
+
+class Rate(NamedTuple):
+    """How often something passed, with its 95 % interval after Wilson."""
+
+    passed: int
+    total: int
+
+    def __str__(self) -> str:
+        if self.total == 1:  # An interval says nothing about a single run.
+            return f"{self.passed}/1"
+        low, high = wilson_interval(self.passed, self.total)
+        share = self.passed / self.total if self.total else 0.0
+        return f"{self.passed}/{self.total} = {share:.1%} ({low:.1%} to {high:.1%})"
+
+
+def full_marks(report: Report) -> bool:
+    """Return whether no point was lost."""
+    return all(check.passed for check in (*report.mp1.checks, *report.mp2.checks))
+
+
+def print_report(report: Report) -> None:
+    """Show the checks of one seed with points and reasons."""
+    console = console_on(sys.stdout)
+    console.print(f"Seed {report.seed}", highlight=False)
+    titles = ("MP1 membership", report.mp1), ("MP2 key-value store", report.mp2)
+    for title, section in titles:
+        if section.checks:
+            console.print(checks_table(title, section))
+    if report.properties:
+        console.print(_properties_table(report))
+
+
+def _properties_table(report: Report) -> "Table":
+    from rich.markup import escape
+    from rich.table import Table
+
+    words = {True: "[green]holds[/]", False: "[red]violated[/]", None: "[yellow]undecided[/]"}
+    table = Table("Property", "Verdict", "Reason", title="Properties", title_justify="left")
+    for check in report.properties:
+        word = "not checked" if check.id in report.unchecked else words[check.passed]
+        table.add_row(escape(check.title), word, escape(check.reason))
+    return table
+
+
+def checks_table(title: str, section: Section, safe: Callable[[str], str] | None = None) -> "Table":
+    """Return a table of checks; `safe` makes a reason harmless for a terminal."""
+    from rich.markup import escape
+    from rich.table import Table
+
+    safe = safe or escape
+    table = Table(title=title, title_justify="left", show_footer=True)
+    table.add_column("Check", footer="Total", no_wrap=True)
+    table.add_column("Points", footer=f"{section.total}/{section.max}", justify="right")
+    table.add_column("Reason")
+    for check in section.checks:
+        colour = "green" if check.points >= check.max else "red"
+        table.add_row(check.id, f"[{colour}]{check.points}/{check.max}[/]", safe(check.reason))
+    return table
+
+
+def print_summary(reports: Sequence[Report]) -> None:
+    """Print how often each check has passed."""
+    from rich.markup import escape
+    from rich.table import Table
+
+    console = console_on(sys.stdout)
+    table = Table(title=f"{len(reports)} seeds", title_justify="left")
+    table.add_column("Check", no_wrap=True)
+    table.add_column("Max", justify="right")
+    table.add_column("Passed (95 % interval)")
+    table.add_column("First loss")
+    for name, results in by_check(reports).items():
+        lost = [(seed, check) for seed, check in results if not check.passed]
+        rate = Rate(len(results) - len(lost), len(results))
+        colour, loss = "green", ""
+        if lost:
+            colour, loss = "red", f"seed {lost[0][0]}: {lost[0][1].reason}"
+        table.add_row(name, str(results[0][1].max), f"[{colour}]{rate}[/]", escape(loss))
+    console.print(table)
+    full = sum(map(full_marks, reports))
+    if reports[0].mp1.checks or reports[0].mp2.checks:
+        console.print(f"Full marks: {Rate(full, len(reports))}", highlight=False)
+
+
+def by_check(reports: Sequence[Report]) -> dict[str, list[tuple[int, Check]]]:
+    """Return seed and result of every check, numbering equal ids within a report."""
+    results: dict[str, list[tuple[int, Check]]] = {}
+    for report in reports:
+        seen: Counter[str] = Counter()
+        for check in all_checks(report):
+            if check.id in report.unchecked:
+                continue
+            seen[check.id] += 1
+            name = check.id if seen[check.id] == 1 else f"{check.id} ({seen[check.id]})"
+            results.setdefault(name, []).append((report.seed, check))
+    return results

@@ -1,0 +1,297 @@
+"""Make the official runs of a C++ solution, and let them decide its points and its verdict."""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from pathlib import Path
+from posixpath import basename
+from typing import NamedTuple, cast
+
+from msgspec.structs import replace
+
+from ringscope.course.campaign import sections_by_scenario, with_sections
+from ringscope.course.official import course_test
+from ringscope.course.report import Report, Section
+from ringscope.grader.causes import defects
+from ringscope.grader.confirming.explanation import (
+    describe_driver_differences,
+    explain_official_runs,
+)
+from ringscope.grader.confirming.official_runs import (
+    MIN_RUNS,
+    MIN_RUNS_IF_DOUBTED,
+    OfficialRuns,
+    has_passed,
+    pad_seeds,
+)
+from ringscope.grader.confirming.result import Confirmation
+from ringscope.grader.programs.mishaps import GraderError
+from ringscope.grader.programs.program import Build, ProgramRun
+from ringscope.grader.programs.run_grade import ProgramTest
+from ringscope.grader.programs.seeded_program import SeededProgram
+from ringscope.grader.programs.submissions import MAKEFILES, Files
+from ringscope.grader.programs.workspace import source_text
+from ringscope.grader.standing import Standing, with_named_branch
+from ringscope.intake import IntakeError
+from ringscope.nodes.cpp.code import CppCode
+from ringscope.nodes.cpp.folder import REPLACED, files_of, read_solution
+from ringscope.nodes.cpp.hand_in import changes_of_the_run
+from ringscope.nodes.loading.sources import NodeSources
+from ringscope.parallel.start import usable_cores
+from ringscope.phrasing import join_words, verb
+from ringscope.scenario import Scenario, ScenarioError
+from ringscope.scenario.run_id import run_id
+from ringscope.scenario.with_node import course_scenarios
+
+_DRIVER_FILES = tuple(f"{stem}.cpp" for stem in REPLACED)
+_MAX_NAMED_CHANGES = 4
+_ERRORS_OF_MACHINE = GraderError, IntakeError, OSError, ScenarioError
+
+
+class Confirmed(NamedTuple):
+    """A standing with its `confirmation`, and the official runs if they decide the points."""
+
+    standing: Standing
+    official: OfficialRuns | None = None
+
+
+class _ImpossibleError(Exception):
+    """There can be no official runs; the text is a clause with the reason."""
+
+
+def confirm(
+    live: Standing,
+    scenarios: Sequence[Scenario],
+    folder: Path | None,
+    seeds: Sequence[int],
+    *,
+    explains: bool = True,
+    jobs: int | None = None,
+) -> Iterator[Confirmed]:
+    """Yield the standing of a C++ solution after each step; all but the last one are pending.
+
+    Close the iterator to cancel the confirmation. A failure of the machine raises nothing, and
+    leaves the solution unconfirmed.
+
+    Args:
+        live: The standing with Ringscope's driver in `scenarios`, which all have the same code.
+        folder: The folder or zip that the code was read from; None if that is not known.
+        seeds: Those of the grading. The next numbers are added until there are enough.
+        explains: Whether to improve the advice, which can take as long as the runs.
+        jobs: How many commands may run at the same time; None for one on each core.
+    """
+    code = cast(CppCode, scenarios[0].code)
+    if (
+        code.make_error()
+        or code.has_run_away
+        or (live.next and live.next.kind in ("start", "stop"))
+    ):
+        # The advice says it all, and a program that runs away would take minutes.
+        yield Confirmed(replace(live, confirmation=Confirmation("unconfirmed")))
+        return
+    if explains:
+        live = with_named_branch(live, scenarios)
+    try:
+        files = _read_files(code, scenarios, folder)
+        yield Confirmed(replace(live, confirmation=Confirmation("pending")))
+        with SeededProgram(files, jobs or usable_cores()) as program:
+            by_name = {str(course_test(scenario)): scenario for scenario in scenarios}
+            yield from _Confirmer(live, by_name, files, program, seeds).run(explains)
+    except (_ImpossibleError, *_ERRORS_OF_MACHINE) as error:
+        reason = getattr(error, "strerror", None) or error
+        summary = (
+            f"Not confirmed with the course's driver: {reason}. So other seeds, a full network "
+            "and a crash after the last tick are not checked."
+        )
+        yield Confirmed(replace(live, confirmation=Confirmation("unconfirmed", summary)))
+
+
+def with_official_points(
+    reports: Sequence[Report], scenarios: Sequence[Scenario], code: object, official: OfficialRuns
+) -> list[Report]:
+    """Return the live reports with the checks of the official runs, wherever these differ.
+
+    Each report gets the official run with its own seed. The last one also stands for the seeds that
+    were added, and gets the worst of these runs.
+    """
+    is_passed = not official.failures
+    overruled = {f"{s.name}.code" for s in scenarios if s.code is code and is_passed}
+    later = {seed for runs in official.runs.values() for seed in runs if seed > reports[-1].seed}
+    tests = [course_test(scenario) if scenario.code is code else None for scenario in scenarios]
+    decided = []
+    for report in reports:
+        seeds = [report.seed, *(sorted(later) if report is reports[-1] else ())]
+        decisive = official.worst_sections(seeds)
+        pairs = zip(tests, sections_by_scenario(scenarios, report), strict=True)
+        sections = [_choose(live, decisive.get(test or "")) for test, live in pairs]
+        properties = [check for check in report.properties if check.id not in overruled]
+        decided.append(replace(with_sections(scenarios, report, sections), properties=properties))
+    return decided
+
+
+def _choose(live: Section, official: Section | None) -> Section:
+    """Keep the live checks if they agree, since those are of a run that the user can watch."""
+    if official is None:
+        return live
+    results = ([(c.points, c.passed) for c in section.checks] for section in (live, official))
+    return live if next(results) == next(results) else official
+
+
+def _read_files(code: CppCode, scenarios: Sequence[Scenario], folder: Path | None) -> Files:
+    if any(scenario.membership != "NODE" for scenario in scenarios):
+        raise _ImpossibleError("the store runs on a built-in membership, and not on an MP1")
+    of_course = {run_id(scenario, 0) for scenario in course_scenarios(code)}
+    if others := [scenario.name for scenario in scenarios if run_id(scenario, 0) not in of_course]:
+        raise _ImpossibleError(f"{others[0]} is not one of this assignment's scenarios")
+    if folder is None or code.sources is None:
+        raise _ImpossibleError("the folder of this version is not known")
+    files = files_of(code.sources, folder)
+    names = {basename(path) for path in files}
+    missing = [name for name in _DRIVER_FILES if name not in names]
+    missing += [] if files.keys() & MAKEFILES else ["Makefile"]
+    if missing:
+        raise _ImpossibleError(f"the folder has no {join_words(missing, last='or')}")
+    return files
+
+
+class _Confirmer:
+    """The steps of one confirmation, once the folder is copied."""
+
+    def __init__(
+        self,
+        live: Standing,
+        scenarios: Mapping[str, Scenario],
+        files: Files,
+        program: SeededProgram,
+        seeds: Sequence[int],
+    ) -> None:
+        self._live, self._scenarios, self._program, self._seeds = live, scenarios, program, seeds
+        self._official = OfficialRuns()
+        self._changed_scenarios = dict(_describe_changed_scenarios(files, scenarios))
+        losing = {points.name for points in live.scenarios if points.points < points.max}
+        self._doubted = [n for n, s in scenarios.items() if s.name in {*losing, live.scenario}]
+
+    def run(self, explains: bool) -> Iterator[Confirmed]:
+        code = cast(CppCode, next(iter(self._scenarios.values())).code)
+        if read_solution(self._program.sources, set()) != code.sources:
+            raise _ImpossibleError("the folder has changed since it was graded")
+        sources = read_solution(self._program.sources, set(), _DRIVER_FILES)
+        built = self._program.build()
+        if not built.built:
+            yield self._unbuilt(built)
+            return
+        official, standing, notes = self._official, self._live, list[str]()
+        try:
+            yield from self._add_runs(list(self._scenarios), MIN_RUNS)
+            if not official.failures:
+                yield from self._add_runs(self._doubted, MIN_RUNS_IF_DOUBTED)
+        except _ERRORS_OF_MACHINE:
+            if not official.failures:  # Otherwise the verdict is certain already.
+                raise
+        if explains:
+            with suppress(*_ERRORS_OF_MACHINE):  # The verdict stands without its explanation.
+                notes = self._check_seed()
+                standing = explain_official_runs(standing, self._scenarios, official, self._program)
+        yield self._conclude(standing, sources, notes)
+
+    def _add_runs(self, names: Sequence[str], count: int) -> Iterator[Confirmed]:
+        runs = self._official.runs
+        seeds = pad_seeds(self._seeds, count)
+        wanted = [(name, seed) for seed in seeds for name in names if seed not in runs[name]]
+        total = len(self._official) + len(wanted)
+        for (name, seed), run in zip(wanted, self._program.run_all(wanted), strict=True):
+            if run is not None:
+                runs[name][seed] = run
+                progress = Confirmation("pending", done=len(self._official), total=total)
+                yield Confirmed(replace(self._live, confirmation=progress))
+
+    def _unbuilt(self, built: Build) -> Confirmed:
+        if not built.error:  # The Makefile may well give the program another name.
+            raise _ImpossibleError(built.reason)
+        for name, scenario in self._scenarios.items():
+            why = defects.A_PROGRAM, "`make` fails", [built.error]
+            section = ProgramTest(scenario).without_points(*why)
+            not_run = ProgramRun("not built", False, 0.0, section, "", ())
+            self._official.runs[name] = dict.fromkeys(self._seeds, not_run)
+        place = re.match(r"[\w./-]+:\d+", built.error)
+        cause = defects.MAKE_FAILS.cause(built.error, place=place[0] if place else "")
+        standing = replace(self._live, next=cause, scenario="", warnings=())
+        return self._decided(standing, Confirmation("failed", "The course could not build it."))
+
+    def _conclude(self, standing: Standing, sources: NodeSources, notes: list[str]) -> Confirmed:
+        official, count = self._official, len(self._official)
+        changes = [*_describe_changed_driver(sources)]
+        notes = [*notes, *changes]
+        failed = {failure.scenario for failure in official.failures}
+        differing = [self._scenarios[name] for name in sorted(failed ^ {*self._doubted})]
+        notes += describe_driver_differences(differing, sources)
+        if failed:
+            notes += (
+                self._changed_scenarios[n] for n in sorted(failed & {*self._changed_scenarios})
+            )
+            summary = f"With the course's driver, {official.describe_failures()}."
+            return self._decided(standing, Confirmation("failed", summary, count, count, notes))
+        if self._doubted and changes:
+            summary = "Your own driver gives full points, but the course uses its own."
+            confirmation = Confirmation("unconfirmed", summary, count, count, notes)
+            return Confirmed(replace(standing, confirmation=confirmation))
+        if self._doubted:
+            notes.insert(
+                0,
+                f"With Ringscope's driver and seed {self._live.seed}, {join_words(self._doubted)} "
+                f"{verb(len(self._doubted), 'fails', 'fail')}. The advice is about that run.",
+            )
+        summary = f"All {count} runs with the course's driver earn full points."
+        return self._decided(standing, Confirmation("passed", summary, count, count, notes))
+
+    def _check_seed(self) -> list[str]:
+        """Repeat the failure of an unreliable scenario, since its seed is promised to do that."""
+        official = self._official
+        for name, seed, run in official.failures:
+            if official.is_unreliable(name) and not run.stopped:
+                if not has_passed(self._program.run(name, seed).section):
+                    return []
+                return [
+                    f"A second run of {name} with seed {seed} passed. So the result also depends "
+                    "on something else, such as std::random_device or uninitialized memory."
+                ]
+        return []
+
+    def _decided(self, standing: Standing, confirmation: Confirmation) -> Confirmed:
+        official = self._official
+        seeds = sorted({seed for runs in official.runs.values() for seed in runs})
+        sections = official.worst_sections(seeds)
+        by_name = {s.name: (s, sections.get(test)) for test, s in self._scenarios.items()}
+        points = []
+        for live in standing.scenarios:
+            scenario, section = by_name[live.name]
+            # The page opens this text to show the advice, which may be about another seed.
+            shown = (
+                scenario if standing.seed == scenario.seed else scenario.with_(seed=standing.seed)
+            )
+            total = int(section.total) if section else live.points
+            points.append(replace(live, points=total, text=shown.text))
+        return Confirmed(replace(standing, scenarios=points, confirmation=confirmation), official)
+
+
+def _describe_changed_driver(sources: NodeSources) -> Iterator[str]:
+    if changes := [f"{name} ({file}:{line})" for file, line, name in changes_of_the_run(sources)]:
+        yield (
+            f"{join_words(changes, _MAX_NAMED_CHANGES)} {verb(len(changes), 'is', 'are')} not as "
+            "in the editions of the course that Ringscope knows. The official runs here use your "
+            "version, and the course uses its own."
+        )
+
+
+def _describe_changed_scenarios(
+    files: Files, scenarios: Mapping[str, Scenario]
+) -> Iterator[tuple[str, str]]:
+    """Yield the name and a note for each scenario that the student's own runs have changed."""
+    for name, scenario in scenarios.items():
+        if (file := files.get(path := f"testcases/{name}.conf")) is None:
+            continue
+        usual = {"", *("".join(line.split()) for line in scenario.text.splitlines())}
+        for number, line in enumerate(source_text(file).splitlines(), 1):
+            if "".join(line.split()) not in usual:
+                yield name, f"{path}:{number} differs from the course's scenario, which counts."
+                break

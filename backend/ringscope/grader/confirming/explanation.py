@@ -1,0 +1,140 @@
+"""Choose the advice for a solution whose official runs are known.
+
+The strongest evidence comes first:
+
+1. the line at which a sanitizer sees the official program crash,
+2. the messages that fill the course's network,
+3. the broken link in a live run that fails, too, if need be with another seed,
+4. what the log of the official run suggests.
+"""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from posixpath import basename
+
+from msgspec.structs import replace
+
+from ringscope.course.campaign import grade_seed
+from ringscope.course.report import Cause
+from ringscope.course.verdict import verdict_of
+from ringscope.grader.causes import defects
+from ringscope.grader.causes.summary import what_to_mend
+from ringscope.grader.confirming.official_runs import FailedRun, OfficialRuns
+from ringscope.grader.confirming.undelivered import find_full_network
+from ringscope.grader.programs.crash import CrashReport, FaultyLine
+from ringscope.grader.programs.seeded_program import SeededProgram
+from ringscope.grader.standing import Standing, standing_in, with_named_branch
+from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES
+from ringscope.nodes.cpp.text import without_comments
+from ringscope.nodes.loading.sources import NodeSources
+from ringscope.scenario import Scenario
+from ringscope.simulation.inputs import RunInputs
+
+#: Further live seeds that are tried for a failure that only the official runs have shown.
+_LIVE_SEEDS = 12
+_RESULT_OF_SEND = re.compile(r"(?:[=(!<&|]|\breturn\b)\s*[\w>.-]+\bENsend\b")
+
+
+def explain_official_runs(
+    live: Standing,
+    scenarios: Mapping[str, Scenario],
+    official: OfficialRuns,
+    program: SeededProgram,
+) -> Standing:
+    """Return the live standing with the advice that fits the official runs."""
+    if (failure := _choose_failure(live, official)) is None:
+        return _with_harmless_crash(live, official, program)
+    name, seed, run = failure
+    report = program.find_crash(name, seed, run.last_tick) if run.crashed else None
+    errors = [_memory_error(line) for line in report.damaging] if report else []
+    is_live_failure_real = any(failed.scenario == live.scenario for failed in official.failures)
+    if live.next and is_live_failure_real:
+        # A live crash names its line, too. And the script of MP1 takes no points for a crash.
+        is_explained = live.next.kind == "crash" or not scenarios[name].crud_test
+        if report is None or is_explained:
+            return replace(live, warnings=(*errors, *live.warnings))
+    if network := _find_network_cause(failure, scenarios[name]):
+        network = replace(network, finding=f"In {name}: {network.finding}")
+        return replace(live, next=network, scenario="", warnings=errors)
+    if report:
+        return replace(live, next=_crash_cause(report), scenario="", warnings=())
+    if other := _find_failing_seed(scenarios[name], live.seed):
+        return replace(other, scenarios=live.scenarios)
+    cause = what_to_mend(run.section.checks)[0].cause
+    finding = f"In an official run of {name} with seed {seed}: {cause.finding}"
+    return replace(live, next=replace(cause, finding=finding), scenario="", warnings=())
+
+
+def describe_driver_differences(
+    scenarios: Sequence[Scenario], sources: NodeSources
+) -> Iterator[str]:
+    """Yield sentences on known reasons why these scenarios go differently with the two drivers."""
+    if not any(scenario.drop_messages for scenario in scenarios):
+        return
+    for file, text in sorted(sources.modules.items()):
+        code = without_comments(text) if basename(file) in SUBMITTED_FILES else ""
+        if found := _RESULT_OF_SEND.search(code):
+            line = code.count("\n", 0, found.end()) + 1
+            yield (
+                f"{file}:{line} uses the result of ENsend. For a lost message, that is 0 only with "
+                "the course's driver."
+            )
+
+
+def _choose_failure(live: Standing, official: OfficialRuns) -> FailedRun | None:
+    """Prefer a crash, and then the scenario that the live advice is about."""
+    return min(
+        official.failures,
+        key=lambda failure: (not failure.run.crashed, failure.scenario != live.scenario),
+        default=None,
+    )
+
+
+def _with_harmless_crash(
+    live: Standing, official: OfficialRuns, program: SeededProgram
+) -> Standing:
+    """The script of MP1 ignores a crash, but the same code would earn nothing in MP2."""
+    runs = ((name, *pair) for name, by_seed in official.runs.items() for pair in by_seed.items())
+    if (crashed := next((found for found in runs if found[2].crashed), None)) is None:
+        return live
+    name, seed, run = crashed
+    report = program.find_crash(name, seed, run.last_tick)
+    cause = _crash_cause(report) if report else defects.CRASHES.cause(f"It ends with {run.ended}.")
+    finding = f"{cause.finding} The script of MP1 ignores this, but that of MP2 gives no points."
+    return replace(live, warnings=(replace(cause, finding=finding), *live.warnings))
+
+
+def _memory_error(line: FaultyLine) -> Cause:
+    return defects.MEMORY_ERROR.cause(f"`{line.source}` {line.error}.", place=line.place)
+
+
+def _crash_cause(report: CrashReport) -> Cause:
+    fatal = report.fatal
+    if same_line := [line for line in report.damaging if fatal and line.place == fatal.place]:
+        report = CrashReport(None, same_line)  # The crash only repeats what the error says.
+    # Many solutions have harmless errors, too. One about freed memory rarely is.
+    freeing = [line for line in report.damaging if line.freed_at]
+    first = report.fatal or (freeing or report.damaging)[0]
+    finding = f"It crashes with the course's driver. {report.text}"
+    # Freeing too early is the likelier mistake, and the line that uses the memory only its victim.
+    return defects.CRASHES.cause(finding, place=first.freed_at or first.place, kind="crash")
+
+
+def _find_network_cause(failure: FailedRun, scenario: Scenario) -> Cause | None:
+    """Return the full network as the cause, but only if the official run failed after that."""
+    checks = [check for check in failure.run.section.checks if not check.passed]
+    causes = (cause for c in checks if c.explanation for cause in c.explanation.defects)
+    measured = next((cause for cause in causes if cause.id == defects.FULL_NETWORK.id), None)
+    counted = find_full_network(RunInputs.of(scenario, failure.seed))
+    if measured or counted is None or counted.tick is None:
+        return counted or measured
+    # MP2 has two networks, and `msgcount.log` has the counts of only one.
+    return counted if scenario.crud_test and failure.run.last_tick >= counted.tick else None
+
+
+def _find_failing_seed(scenario: Scenario, first_seed: int) -> Standing | None:
+    for seed in range(first_seed, first_seed + _LIVE_SEEDS):
+        report = grade_seed([scenario], seed)
+        if verdict_of([report]) == "failed":
+            return with_named_branch(standing_in([scenario], report), [scenario])
+    return None

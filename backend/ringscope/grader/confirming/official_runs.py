@@ -1,0 +1,90 @@
+"""The official runs of one solution, and the points that follow from them."""
+
+from collections import defaultdict
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from ringscope.course.report import Section
+from ringscope.grader.programs.program import ProgramRun
+from ringscope.phrasing import join_words, verb
+
+#: A solution that fails half of its runs passes this many with a chance of 1 in 256.
+MIN_RUNS = 8
+#: A scenario that has lost points live needs more runs before it counts as passed.
+MIN_RUNS_IF_DOUBTED = 24
+
+
+class FailedRun(NamedTuple):
+    """An official run that has lost points."""
+
+    scenario: str
+    seed: int
+    run: ProgramRun
+
+
+def has_passed(section: Section) -> bool:
+    """Return whether all checks of a run have passed."""
+    return all(check.passed for check in section.checks)
+
+
+def pad_seeds(seeds: Sequence[int], count: int) -> list[int]:
+    """Return `seeds`, followed by as many of the next numbers as it takes to have `count`."""
+    return [*seeds, *range(seeds[-1] + 1, seeds[-1] + 1 + count - len(seeds))]
+
+
+class OfficialRuns:
+    """The runs made so far.
+
+    Attributes:
+        runs: By the name of a scenario, and then by seed.
+    """
+
+    def __init__(self) -> None:
+        self.runs: dict[str, dict[int, ProgramRun]] = defaultdict(dict)
+
+    def __len__(self) -> int:
+        return sum(map(len, self.runs.values()))
+
+    @property
+    def failures(self) -> list[FailedRun]:
+        """The runs that have lost points, in the order of scenarios and seeds."""
+        return [
+            FailedRun(name, seed, run)
+            for name, by_seed in self.runs.items()
+            for seed, run in by_seed.items()
+            if not has_passed(run.section)
+        ]
+
+    def is_unreliable(self, scenario: str) -> bool:
+        """Return whether a scenario passes with some seeds and fails with others."""
+        return len({has_passed(run.section) for run in self.runs[scenario].values()}) > 1
+
+    def worst_sections(self, seeds: Sequence[int]) -> Mapping[str, Section]:
+        """Return the checks by scenario, for the first of `seeds` that loses the most points.
+
+        A scenario that was not run with that seed has the checks of the first seed, if any.
+        """
+
+        def sections_at(seed: int) -> dict[str, Section]:
+            return {name: runs[seed].section for name, runs in self.runs.items() if seed in runs}
+
+        def loss(seed: int) -> tuple[float, bool]:
+            sections = sections_at(seed).values()
+            return sum(s.max - s.total for s in sections), not all(map(has_passed, sections))
+
+        return sections_at(seeds[0]) | sections_at(max(seeds, key=loss))
+
+    def describe_failures(self) -> str:
+        """Return a clause such as "read fails in 4 of 8 runs (such as seed 427)"."""
+        groups: dict[tuple[bool, str], list[str]] = defaultdict(list)
+        for name, by_seed in self.runs.items():
+            if failed := [failure for failure in self.failures if failure.scenario == name]:
+                often = "every run"
+                if len(failed) < len(by_seed):
+                    often = f"{len(failed)} of {len(by_seed)} runs (such as seed {failed[0].seed})"
+                groups[all(failure.run.crashed for failure in failed), often].append(name)
+        clauses = []
+        for (crashes, often), names in groups.items():
+            forms = ("crashes", "crash") if crashes else ("fails", "fail")
+            clauses.append(f"{join_words(names)} {verb(len(names), *forms)} in {often}")
+        return "; ".join(clauses)

@@ -1,0 +1,58 @@
+"""Find the messages with which a solution fills the course's network.
+
+Ringscope's network drops a message to a failed peer, and the course's keeps it for good. So we
+count such messages in a live run, where the kind of each and the line that sends it are known.
+"""
+
+from collections import Counter
+from contextlib import closing
+from typing import cast
+
+from msgspec.structs import replace
+
+from ringscope.course.report import Cause
+from ringscope.grader.programs.full_network import full_network_cause
+from ringscope.nodes.cpp import wire
+from ringscope.nodes.cpp.code import UNNAMED, CppCode
+from ringscope.simulation.hosts.cpp_host import CppCall, CppHost
+from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.play import deferred_gc
+
+#: The course's network is full sooner than this count says, since it also holds the messages that
+#: are under way. And a run with another seed sends a few more or fewer.
+_NEARLY_FULL = wire.MAX_SENT * 9 // 10
+
+
+def find_full_network(inputs: RunInputs) -> Cause | None:
+    """Return the cause if a live run leaves enough messages to fill the course's network."""
+    code = cast(CppCode, inputs.scenario.code)
+    left: Counter[tuple[str, bytes]] = Counter()  # by kind and by the stack of the sender
+    running: set[int] = set()
+    failed: set[int] = set()
+
+    def count(call: CppCall) -> None:
+        left.update((sent.kind, sent.stack) for _, target, sent in call.sent if target in failed)
+        for kind, *fields in call.records:
+            if kind == wire.REFUSED and 0 <= fields[1] <= wire.MAX_PAYLOAD:
+                left[UNNAMED[0], fields[2]] += 1
+
+    with deferred_gc(), closing(inputs.cluster()) as cluster:
+        host = cast(CppHost, cluster.hosting)
+        host.watched, host.watcher, host.splits_mp1 = range(inputs.ticks), count, False
+        while not cluster.finished and left.total() < wire.MAX_SENT:
+            cluster.step()
+            running.update(host.running_peers())
+            failed.update(running.difference(host.running_peers()))
+        tick = cluster.tick - 1
+    if left.total() < _NEARLY_FULL:
+        return None
+    [((kind, stack), most)] = left.most_common(1)
+    messages = "messages" if kind in UNNAMED else f"{kind} messages"
+    details = f"{most / left.total():.0%} of them are {messages}"
+    places = code.lines.of(stack)
+    details += f" sent in {code.lines.origin(stack)}." if places else "."
+    # The innermost line is often a helper for all messages, and its caller chooses the target.
+    chooser = next((place for place in places if "send" not in place.function.lower()), None)
+    return replace(
+        full_network_cause(tick, details), place=str(chooser or "".join(map(str, places[:1])))
+    )

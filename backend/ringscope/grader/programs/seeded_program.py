@@ -1,0 +1,188 @@
+"""Build a user's own C++ folder as the grade book does, and run it with chosen seeds.
+
+The course's `Application` takes its seed from the clock, so the grade book waits a second between
+two runs, and cannot repeat one. Here the program is linked with `driver/clock.cpp`, whose clock
+starts at a second that depends on the seed. Nothing else differs from `grade-program`.
+"""
+
+import queue
+import shutil
+import tempfile
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from functools import partial
+from pathlib import Path
+from typing import Self
+
+from ringscope.course.editions import NEWEST_EDITION
+from ringscope.grader.programs.batch import BatchOptions
+from ringscope.grader.programs.crash import SANITIZERS, CrashReport, find_crash
+from ringscope.grader.programs.janitor import Janitor
+from ringscope.grader.programs.mishaps import NOT_STARTED, GraderError, check_room, symptom_of
+from ringscope.grader.programs.object_cache import ObjectCache
+from ringscope.grader.programs.program import Build, ProgramRun, build, run_scenario
+from ringscope.grader.programs.run_grade import ProgramTest
+from ringscope.grader.programs.sandbox import (
+    CommandResult,
+    Sandboxes,
+    SandboxLimits,
+    new_sandbox,
+    remove,
+)
+from ringscope.grader.programs.submissions import Files
+from ringscope.grader.programs.toolchain import with_compiler
+from ringscope.grader.programs.workspace import install_scenarios, write_files
+from ringscope.nodes.cpp import cache
+from ringscope.nodes.cpp.build import DRIVER
+from ringscope.nodes.cpp.compiler import find_compiler
+from ringscope.nodes.cpp.jobs import CompilerError, Job, run_jobs
+from ringscope.scenario import load_scenario, shipped
+
+#: The limits are the defaults of `grade-program`.
+_OPTIONS = BatchOptions.of(kind=None, runs=1, skeleton=None, keep=None)
+#: A usual run of a store takes half of this. A full network makes a run ten times slower.
+_SECONDS_PER_RUN = 0.7
+
+
+class SeededProgram:
+    """A copy of a folder in a temporary sandbox. Use it as a context manager.
+
+    Entering it, and all its methods, raise `GraderError`, `IntakeError` or `OSError` if the machine
+    is to blame for a failure.
+
+    Args:
+        files: The files of the folder, with its Makefile at the top.
+        jobs: How many commands may run at the same time.
+
+    Attributes:
+        sources: The folder with the copy, which no command changes.
+    """
+
+    def __init__(self, files: Files, jobs: int) -> None:
+        self._files, self._jobs, self._compiler = files, jobs, find_compiler()
+        self._tests: dict[str, ProgramTest] = {}
+        self._slots: queue.Queue[int] = queue.Queue()
+        for slot in range(jobs):
+            self._slots.put(slot)
+
+    def __enter__(self) -> Self:
+        with ExitStack() as cleanup:
+            self._base = Path(tempfile.mkdtemp(prefix="ringscope-"))
+            cleanup.callback(remove, self._base)
+            check_room(self._base)
+            janitor = Janitor(self._base)
+            cleanup.callback(janitor.close)
+            self._sandboxes = Sandboxes(self._base, slots=self._jobs, janitor=janitor)
+            cleanup.callback(self._sandboxes.close)
+            self._pool = ThreadPoolExecutor(self._jobs)
+            cleanup.callback(self._pool.shutdown, cancel_futures=True)
+            cleanup.callback(self._sandboxes.stop)
+            self.sources = new_sandbox(self._base / "sources")
+            write_files(self._files, self.sources)
+            # Compilers pass a `-Wl` argument on only when they link.
+            command = [*self._compiler.command, f"-Wl,{self._share_clock()}"]
+            self._with_clock = self._compiler._replace(command=command)
+            self._cleanup = cleanup.pop_all()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._cleanup.close()
+
+    def build(self) -> Build:
+        """Run `make clean` and `make`. Errors in the code are part of the result."""
+        sandbox = self._base / "build"
+        shutil.copytree(self.sources, new_sandbox(sandbox), dirs_exist_ok=True)
+        run = with_compiler(self._run_command, self._with_clock)
+        built = build(sandbox, run, _OPTIONS.build_limits, self._object_cache("objects"))
+        cache.trim()
+        return built
+
+    def run_all(self, wanted: Sequence[tuple[str, int]]) -> Iterator[ProgramRun | None]:
+        """Yield a run for each pair of a course scenario's name and a seed, in order.
+
+        Once a run has failed, further ones only show how often that happens. So if the runs are
+        slow, those that have not started are skipped, and None is yielded for them.
+        """
+        has_failed, seconds_left = False, _SECONDS_PER_RUN * len(wanted)
+
+        def run_if_useful(name_and_seed: tuple[str, int]) -> ProgramRun | None:
+            nonlocal has_failed, seconds_left
+            if has_failed and seconds_left < 0:
+                return None
+            result = self.run(*name_and_seed)
+            has_failed |= result.section.total < result.section.max
+            seconds_left -= result.seconds
+            return result
+
+        return self._pool.map(run_if_useful, wanted)
+
+    def run(self, name: str, seed: int) -> ProgramRun:
+        """Run one of the course's scenarios with the built program, and grade its log."""
+        sandbox, built = self._base / f"{name}-{seed}", self._base / "build" / "work"
+        try:
+            run = partial(self._run_command, seed=seed)
+            return run_scenario(self._test(name), built, sandbox, run, _OPTIONS.limits)
+        finally:
+            remove(sandbox)
+
+    def find_crash(self, name: str, seed: int, last_tick: int) -> CrashReport | None:
+        """Repeat a crashed run with sanitizers; return the student's lines that they report."""
+        install_scenarios(self.sources, [self._test(name).scenario])
+        reports = find_crash(
+            self.sources,
+            self._base / "sanitized",
+            {name: [last_tick]},
+            partial(self._run_command, seed=seed),
+            _OPTIONS.build_limits,
+            _OPTIONS.limits,
+            self._object_cache("sanitized-objects", SANITIZERS),
+            self._with_clock,
+        )
+        return reports.get(name)
+
+    def _test(self, name: str) -> ProgramTest:
+        if name not in self._tests:
+            self._tests[name] = ProgramTest(load_scenario(shipped()[name]), NEWEST_EDITION)
+        return self._tests[name]
+
+    def _object_cache(self, name: str, flags: str = "") -> ObjectCache:
+        toolchain = flags, self._compiler, self._compiler.flags
+        map_units: Callable[..., Iterable[Path | None]] = self._pool.map
+        return ObjectCache(self._base / name, toolchain, map_units)
+
+    def _share_clock(self) -> Path:
+        """Compile the clock, and return the path at which commands find its object file."""
+        source = DRIVER / "clock.cpp"
+        texts = [file.read_bytes() for file in (source, DRIVER / "system.h")]
+        command = [*self._compiler.command, "-fPIC", "-c", str(source)]
+        job = Job(cache.entry(self._compiler, texts) / "clock.o", command)
+        try:
+            run_jobs([job], self._base)
+        except CompilerError:
+            raise GraderError("the compiler cannot build Ringscope's clock") from None
+        (folder := self._base / "clock").mkdir()
+        folder.chmod(0o755)
+        Path(shutil.copy(job.made, folder)).chmod(0o444)
+        return self._sandboxes.share(folder) / job.made.name
+
+    def _run_command(
+        self,
+        command: Sequence[str],
+        sandbox: Path,
+        limits: SandboxLimits,
+        printed: Path,
+        seed: int = 0,
+    ) -> CommandResult:
+        seeded = ["/usr/bin/env", f"RINGSCOPE_SEED={seed}", *command]
+        slot = self._slots.get()
+        try:
+            outcome = self._sandboxes.run(seeded, sandbox, limits, printed, slot)
+        finally:
+            self._slots.put(slot)
+        check_room(self._base)
+        if outcome.code and not outcome.stopped and outcome.seconds < limits.cpu:
+            output = printed.read_text("utf-8", "replace")
+            if symptom := symptom_of(outcome.code, output) if outcome.started else NOT_STARTED:
+                raise GraderError(symptom)
+        return outcome

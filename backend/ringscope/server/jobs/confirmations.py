@@ -1,0 +1,74 @@
+"""Confirm the live points of served C++ in the background, with the course's own driver."""
+
+from collections.abc import Iterator
+from pathlib import Path
+from threading import Lock
+
+from msgspec.structs import replace
+
+from ringscope.grader import Confirmation, Standing, confirm_standing
+from ringscope.nodes.loading.code import NodeCode
+from ringscope.nodes.loading.files import find_node
+from ringscope.server.jobs.task import TaskContext, task
+from ringscope.server.jobs.worker_pool import WorkerPool
+from ringscope.server.problems import ProblemError
+from ringscope.server.runtime import ClientDisconnectedError, Runtime
+from ringscope.server.storage.served_files import SavedFolder, ServedFiles
+
+_REPLACED = "Not confirmed with the course's driver: a newer version has been saved."
+
+
+@task("confirmations")
+def confirm_node(
+    context: TaskContext, node: str, membership: str | None, folder: str, live: Standing
+) -> Iterator[Standing]:
+    """Yield the standing of the `node`, named with its digest, after each step."""
+    yield from confirm_standing(live, find_node(node), membership, Path(folder))
+
+
+class Confirmations:
+    """Runs one confirmation at a time, and cancels it as soon as one of its files is saved."""
+
+    def __init__(self, workers: WorkerPool, runtime: Runtime, files: ServedFiles) -> None:
+        self._workers, self._runtime, self._files = workers, runtime, files
+        self._latest: dict[str, tuple[SavedFolder, Standing]] = {}  # by the name of a node
+        self._one_at_a_time = Lock()
+
+    def follow(self, code: NodeCode, membership: str | None, live: Standing) -> Standing:
+        """Return the latest standing of `code` at once; the first call starts its confirmation."""
+        if self._files.is_loading(code.name):  # A new start would slow down that build.
+            return live
+        if (saved := self._files.find_folder(code)) is None:
+            return replace(live, confirmation=Confirmation("unconfirmed", _REPLACED))
+        known = self._latest.get(code.name)
+        if known is None or known[0] != saved:
+            known = self._latest[code.name] = saved, live
+            self._runtime.spawn(lambda: self._run(code, membership, saved, live))
+        return known[1]
+
+    def _run(
+        self, code: NodeCode, membership: str | None, saved: SavedFolder, live: Standing
+    ) -> None:
+        def is_wanted() -> bool:
+            return not self._files.is_loading(code.name) and self._files.find_folder(code) == saved
+
+        def publish(standing: Standing | None) -> None:
+            if (known := self._latest.get(code.name)) is None or known[0] is not saved:
+                return
+            if standing is None:
+                del self._latest[code.name]
+            else:
+                self._latest[code.name] = saved, standing
+
+        steps = confirm_node(code.reference, membership, str(saved.path), live)
+        try:
+            with self._one_at_a_time:
+                if not is_wanted():
+                    raise ClientDisconnectedError
+                for standing in self._workers.results(steps, wanted=is_wanted):
+                    publish(standing)
+        except ClientDisconnectedError:
+            publish(None)
+        except ProblemError as error:
+            summary = f"Not confirmed with the course's driver: {error.problem.detail}"
+            publish(replace(live, confirmation=Confirmation("unconfirmed", summary)))

@@ -1,0 +1,129 @@
+"""Advice names the condition or jump that kept a line from running, with its values."""
+
+from pathlib import Path
+
+import pytest
+from tests.cpp.conftest import edited, line_of
+from tests.cpp.test_advice import MENDED, mp1
+
+from ringscope.grader import standing_of
+from ringscope.grader.standing import with_named_branch
+from ringscope.nodes.cpp.statements import parse_functions
+from ringscope.nodes.cpp.tracing import Instrumented
+from ringscope.nodes.loading.sources import NodeSources
+from ringscope.scenario.with_node import course_scenarios, node_code
+
+AGE = "par->getcurrtime() - list[i].timestamp"
+LOOP = "  for (size_t i = list.size(); i--;)\n"
+END_OF_LOOP = "      list.erase(list.begin() + i);\n    }"
+
+
+def advice(folder: Path):
+    code = node_code(folder)
+    return with_named_branch(standing_of(code), course_scenarios(code)).next
+
+
+def before_the_timeout(line: str) -> list[tuple[str, str]]:
+    return [(LOOP, f"{LOOP}  {{\n    {line}\n"), (END_OF_LOOP, END_OF_LOOP + "}")]
+
+
+#: By mistake: words of the advice, words of the line that it names, and the changes.
+IN_MP1 = {
+    "negative age": (
+        "`list[i].timestamp - par->getcurrtime()` from -2", "> TREMOVE",
+        (f"{AGE} >", "list[i].timestamp - par->getcurrtime() >")),
+    "break in every pass": (
+        "is true, with `list[i].id` = 10, so the `break`", "break;",
+        *before_the_timeout("if (list[i].id > 0) break;")),
+    "break before some entries": (
+        "Its loop ends early", "break;",
+        *before_the_timeout(f"if ({AGE} > 10) break;")),
+    "continue at a shorter timeout": (
+        "It is not even tested when", "> TREMOVE",
+        *before_the_timeout(f"if ({AGE} > TFAIL) continue;")),
+    "early return": (
+        "so the `return` at", "if (heartbeat > 90)",
+        (LOOP, f"  if (heartbeat > 90) return tell(list[rand() % 9].id, GOSSIP);\n{LOOP}")),
+    "reversed timeout": (f"is true, with `{AGE}` = 0 and `TREMOVE` = 20", "< TREMOVE",
+        ("> TREMOVE", "< TREMOVE")),
+}  # fmt: skip
+IN_MP2 = {
+    "quorum of three": ("so the `return` at", "open.no) < 3", ("open.no) < 2", "open.no) < 3")),
+    "quorum of one": ("is false, with", "open.no) < 1", ("open.no) < 2", "open.no) < 1")),
+    "no repair after the start": (
+        "`par->getcurrtime()` from 2", "< 100",
+        ("  stabilizationProtocol();", "if (par->getcurrtime() < 100)\nstabilizationProtocol();")),
+    "repair is never called": (
+        "sends a copy, but nothing calls it", "::stabilizationProtocol",
+        ("  stabilizationProtocol();", "")),
+}  # fmt: skip
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("mistake", IN_MP1)
+def test_branch_of_an_mp1_is_named(tmp_path: Path, mistake: str) -> None:
+    words, line, *changes = IN_MP1[mistake]
+    cause = advice(folder := mp1(tmp_path, MENDED, *changes))
+    assert words in cause.finding
+    assert cause.place == f"MP1Node.cpp:{line_of(folder, line, 'MP1Node.cpp')}", cause.finding
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("mistake", IN_MP2)
+def test_branch_of_a_store_is_named(tmp_path: Path, mistake: str) -> None:
+    words, line, (old, new) = IN_MP2[mistake]
+    cause = advice(folder := edited(tmp_path / "mp2", old=old, new=new))
+    assert words in cause.finding
+    assert cause.place == f"MP2Node.cpp:{line_of(folder, line)}", cause.finding
+
+
+@pytest.mark.slow
+def test_advice_stays_if_the_probes_do_not_compile(tmp_path: Path) -> None:
+    clash = "const int TFAIL", "int ringscope_record;\nconst int TFAIL"
+    cause = advice(mp1(tmp_path, MENDED, clash, ("> TREMOVE", "< -TREMOVE")))
+    assert cause.finding.endswith("No peer ever calls logNodeRemove.")
+
+
+def test_statements_are_nested_as_the_compiler_nests_them() -> None:
+    text = """
+        #define OPEN {
+        enum Kind { A, B };
+        struct Node : Base { int size() const { return 1; } int table[2] = {1, 2}; };
+        Node::Node() : first{1}, second(2) { // if (no) {
+          if (a) if (b) f("};"); else g([] { return 1; });
+          switch (kind) { case Kind::A: break; default: do x++; while (x < 3); }
+        }
+    """
+    size, constructor = parse_functions("a.cpp", text)
+    assert (size.function, constructor.function) == ("size", "Node")
+    assert [(len([*s.ancestors()]), s.kind, s.line) for s in constructor.walk()] == [
+        (0, "block", 5),
+        (1, "if", 6), (2, "if", 6), (3, "simple", 6), (3, "simple", 6),
+        (1, "switch", 7), (2, "block", 7),
+        (3, "label", 7), (3, "jump", 7), (3, "label", 7), (3, "loop", 7), (4, "simple", 7),
+    ]  # fmt: skip
+
+
+@pytest.mark.parametrize(
+    ("condition", "tests", "values"),
+    [
+        ("a->b < c && (d || e != 3)", 3, 3),
+        ("p == NULL", 1, 1),
+        ("flags & mask == mask", 1, 0),
+        ("static_cast<int>(a) > b", 1, 0),
+        ("a && b ? c : d", 1, 0),
+        ("Node *found = find()", 0, 0),
+    ],
+)
+def test_probes_wrap_only_what_keeps_its_meaning(condition: str, tests: int, values: int) -> None:
+    sources = NodeSources("a.cpp", {"a.cpp": f"void f() {{\n if ({condition}) g();\n}}"})
+    text = Instrumented(sources, ["a.cpp"]).sources.modules["a.cpp"]
+    assert (text.count("ringscope_test"), text.count("ringscope_value")) == (tests, values)
+    assert text.partition("#line 1\n")[2].count("\n") == 2
+
+
+@pytest.mark.parametrize(
+    "text", ["void f() { if (", "void f() { else }", "}}) int f() { do", "f(){)}"]
+)
+def test_broken_code_is_parsed_without_an_error(text: str) -> None:
+    assert len(parse_functions("a.cpp", text)) == 1

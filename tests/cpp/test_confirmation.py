@@ -1,0 +1,270 @@
+"""C++ passes only if it earns its points with its own `make` and `Application`, too."""
+
+import json
+import math
+import re
+import shutil
+from pathlib import Path
+
+import pytest
+from tests.cli.conftest import Invoke
+from tests.cli.conftest import invoke as invoke
+from tests.cpp.conftest import SOLUTION, edited, line_of
+from tests.server.conftest import application
+from tests.waiting import wait_until
+
+from ringscope.course.campaign import grade_seed
+from ringscope.grader.programs import seeded_program
+from ringscope.grader.programs.seeded_program import SeededProgram
+from ringscope.nodes.cpp import hand_in
+from ringscope.nodes.loading.sources import NodeSources
+from ringscope.scenario.with_node import course_scenarios, node_code
+from ringscope.server.web.factory import Config
+
+pytestmark = pytest.mark.slow
+OVERDUE = "if (par->getcurrtime() - list"
+REMOVES_LATE = "MP1Node.cpp", "TREMOVE = 20", "TREMOVE = 650"
+RUNS_LONGER = "Application.cpp", "TIME 700", "TIME 900"
+FREES_MEMBER = "MP1Node.cpp", "{ return 0; }", "{ delete member; return 0; }"
+MISSES_EVEN_PEERS = "MP1Node.cpp", OVERDUE, OVERDUE.replace("(", "(list[i].id % 2 && ", 1)
+#: Peers go on sending small messages to all that they have ever known.
+FILLS_NETWORK = (
+    "MP1Node.cpp",
+    "  for (int i = 0; i < par->FANOUT",
+    "  Gossip empty = {GOSSIP};\n"
+    "  for (auto &known : heartbeats) for (int copy = 0; copy < 4; copy++) {\n"
+    "    Address to(known.first); net->ENsend(&member->addr, &to, (char *)&empty, 12); }\n"
+    "  for (int i = 0; i < par->FANOUT",
+)
+
+
+@pytest.fixture(autouse=True)
+def make_all_runs(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(seeded_program, "_SECONDS_PER_RUN", math.inf)
+
+
+def store_with_framework(folder: Path) -> Path:
+    # Without this `return`, the program would always crash with clang, and with g++ from 13 on.
+    edited(folder, "MP1Node.h", "ThisNode() {}", "ThisNode();")
+    finish = "int MP1Node::finishUpThisNode() { return 0; }\n"
+    edited(folder, "MP1Node.cpp", "void MP1Node::send", f"{finish}void MP1Node::send")
+    return shutil.copytree(SOLUTION.with_name("own"), folder, dirs_exist_ok=True)
+
+
+def mp1_with_framework(folder: Path) -> Path:
+    for file in store_with_framework(folder).glob("MP2Node.*"):
+        file.unlink()
+    return edited(folder, "Makefile", " MP2Node.o", "")
+
+
+@pytest.fixture
+def store(tmp_path: Path) -> Path:
+    return store_with_framework(tmp_path / "mine")
+
+
+@pytest.fixture
+def mp1(tmp_path: Path) -> Path:
+    return mp1_with_framework(tmp_path / "mine")
+
+
+def grade(invoke: Invoke, *words: str) -> tuple[int, list[str]]:
+    result = invoke("grade", *words, "--node", "mine")
+    return result.exit_code, result.stdout.splitlines()
+
+
+def test_finished_solution_is_confirmed_in_one_line_per_scenario(invoke: Invoke, mp1: Path) -> None:
+    result = invoke("grade", "mine")
+    *scenarios, verdict = result.stdout.splitlines()
+    assert [line.split()[1:3] for line in scenarios] == [["30/30", "passed"]] * 3
+    assert verdict == (
+        "Passed (90 of 90 points). All 24 runs with the course's driver earn full points."
+    )
+    assert (result.exit_code, "Provisional points: 90" in result.stderr) == (0, True)
+    assert not [*mp1.glob("*.o")]  # The student's folder does not change.
+
+
+def test_store_that_crashes_after_the_last_tick_gets_no_points(invoke: Invoke, store: Path) -> None:
+    line = line_of(edited(store, *FREES_MEMBER), "delete member", "MP1Node.cpp")
+    code, lines = grade(invoke, "create")
+    assert code == 1
+    assert lines[0] == f"Mend next: The program crashes (MP1Node.cpp:{line})"
+    assert lines[-1].startswith("Failed (0 of 3 points).")
+    assert lines[-1].endswith("create crashes in every run.")
+
+
+def test_json_keeps_its_fields_and_has_the_official_points(invoke: Invoke, store: Path) -> None:
+    [passed] = map(json.loads, grade(invoke, "create", "--json")[1])
+    edited(store, *FREES_MEMBER)
+    code, lines = grade(invoke, "create", "--json", "--seeds", "1-2")
+    reports = [*map(json.loads, lines)]
+    assert (passed["verdict"], passed["mp2"]["total"], passed["properties"]) == ("passed", 3, [])
+    assert [(r["seed"], r["verdict"], r["mp2"]["total"]) for r in reports] == [
+        (1, "failed", 0),
+        (2, "failed", 0),
+    ]
+    assert (code, list(reports[0])) == (1, list(passed))
+
+
+def test_mp1_that_crashes_after_the_last_tick_passes_with_a_warning(invoke, mp1: Path) -> None:
+    line = line_of(edited(mp1, *FREES_MEMBER), "delete member", "MP1Node.cpp")
+    code, lines = grade(invoke, "singlefailure")
+    assert (code, lines[0].startswith(f"The program crashes (MP1Node.cpp:{line})")) == (0, True)
+    assert "that of MP2 gives no points" in lines[0]
+
+
+def test_full_network_fails_with_the_line_that_sends(
+    invoke: Invoke, mp1: Path, monkeypatch
+) -> None:
+    monkeypatch.setattr(seeded_program, "_SECONDS_PER_RUN", 0)  # These runs are slow.
+    line = line_of(edited(mp1, *FILLS_NETWORK), "(char *)&empty", "MP1Node.cpp")
+    code, lines = grade(invoke, "multifailure")
+    assert code == 1
+    assert lines[0] == f"Mend next: Messages to failed peers fill the network (MP1Node.cpp:{line})"
+    assert "% of them are GOSSIP messages" in lines[1]
+    assert lines[-1].startswith("Failed (20 of 30 points).")
+
+
+def test_grade_book_blames_the_full_network_and_not_slow_gossip(invoke: Invoke, mp1: Path) -> None:
+    edited(mp1, *FILLS_NETWORK)
+    output = " ".join(invoke("grade-program", "mine", "--runs", "1").stdout.split())
+    assert "Messages to failed peers fill the network" in output
+    assert "more often" not in output
+    assert "% to " not in output  # A single run has no confidence interval.
+
+
+def test_unreliable_solution_fails_with_a_seed_that_repeats_it(invoke: Invoke, mp1: Path) -> None:
+    edited(mp1, *MISSES_EVEN_PEERS)
+    single = course_scenarios(node_code(mp1))[:1]
+    lucky = next(str(seed) for seed in range(30) if grade_seed(single, seed).mp1.total == 30)
+    code, lines = grade(invoke, "singlefailure", "--seed", lucky)
+    found = re.search(r"singlefailure fails in [1-7] of 8 runs \(such as seed (\d+)\)", lines[-1])
+    assert (code, bool(found)) == (1, True), lines
+    assert f"(MP1Node.cpp:{line_of(mp1, 'id % 2', 'MP1Node.cpp')})" in lines[0]
+    [command] = re.findall("See the run: ringscope (.*)", "\n".join(lines))
+    assert grade_seed(single, int(command.split()[-1])).mp1.total < 30
+    assert f"(such as seed {found[1]})" in grade(invoke, "singlefailure", "--seed", found[1])[1][-1]
+
+
+def test_official_runs_overrule_points_that_only_our_driver_loses(invoke, mp1: Path) -> None:
+    edited(mp1, "MP1Node.cpp", "  net->ENsend", "  has_seen_loss |= !net->ENsend")
+    edited(mp1, "MP1Node.cpp", "const int TREMOVE", "bool has_seen_loss;\nconst int TREMOVE")
+    edited(mp1, "MP1Node.cpp", OVERDUE, "if (has_seen_loss) " + OVERDUE)
+    code, lines = grade(invoke, "msgdropsinglefailure")
+    output = "\n".join(lines)
+    assert (code, lines[-1].startswith("Passed (30 of 30 points). All 24 runs")) == (0, True)
+    assert "With Ringscope's driver and seed 425, msgdropsinglefailure fails" in output
+    assert f"MP1Node.cpp:{line_of(mp1, 'ENsend', 'MP1Node.cpp')} uses the result" in output
+
+
+def test_changed_application_overrules_nothing(invoke: Invoke, mp1: Path, monkeypatch) -> None:
+    monkeypatch.setattr(hand_in, "_OF_THE_RUN", ["Application"])  # The rest is not the course's.
+    (mp1 / "stdincludes.h").touch()
+    edited(mp1, "Framework.h", "using namespace", '#include "stdincludes.h"\nusing namespace')
+    line = line_of(edited(edited(mp1, *REMOVES_LATE), *RUNS_LONGER), "TIME 900", "Application.cpp")
+    code, lines = grade(invoke, "singlefailure")
+    assert (code, lines[-1].startswith("Failed")) == (1, True)
+    assert f"TOTAL_RUNNING_TIME (Application.cpp:{line})" in "\n".join(lines)
+
+
+@pytest.mark.parametrize(
+    ("file", "text", "changes"),
+    [
+        ("Application.h", "#define TOTAL_RUNNING_TIME\t700 // ticks\n#define _H_", []),
+        ("EmulNet.h", "\n#define ENBUFFSIZE 90000", [("EmulNet.h", 2, "ENBUFFSIZE")]),
+        ("Params.cpp", "int Params::getcurrtime() { return globaltime; }", []),
+        ("Log.cpp", "Log::~Log() { par = 0; }", [("Log.cpp", 1, "Log::~Log")]),
+        ("MP1Node.h", "#define TREMOVE 5", []),
+    ],
+)
+def test_only_changes_of_the_framework_count(file: str, text: str, changes: list) -> None:
+    sources = NodeSources("MP1Node.cpp", {"stdincludes.h": "", file: text})
+    assert [*hand_in.changes_of_the_run(sources)] == changes
+
+
+def test_easier_scenario_in_the_folder_is_not_used(invoke: Invoke, mp1: Path) -> None:
+    edited(mp1, "MP1Node.cpp", "  auto &list", "  assert(!par->dropmsg);\n  auto &list")
+    (mp1 / "testcases").mkdir()
+    conf = "MAX_NNB: 10\r\nSINGLE_FAILURE:1\r\nDROP_MSG: 0\r\nMSG_DROP_PROB: 0.1"
+    (mp1 / "testcases/msgdropsinglefailure.conf").write_text(conf)
+    code, lines = grade(invoke, "msgdropsinglefailure")
+    assert (code, "testcases/msgdropsinglefailure.conf:3 differs" in "\n".join(lines)) == (1, True)
+    assert "\n".join(lines).count("fails the assertion") == 1
+
+
+def test_application_that_does_not_build_fails(invoke: Invoke, mp1: Path) -> None:
+    edited(mp1, "Application.cpp", "srand", "no C++\n  srand")
+    code, lines = grade(invoke, "singlefailure")
+    place = f"Application.cpp:{line_of(mp1, 'no C++', 'Application.cpp')}"
+    assert (code, lines[0]) == (1, f"Mend next: `make` fails ({place})")
+    assert lines[-1].startswith("Failed (0 of 30 points).")
+
+
+@pytest.mark.parametrize(
+    ("deleted", "words", "reason"),
+    [
+        ("Application.cpp", ["create"], "the folder has no Application.cpp"),
+        ("Makefile", ["create"], "the folder has no Makefile"),
+        ("", ["create", "--membership", "gossip"], "the store runs on a built-in membership"),
+        ("", ["./six.conf"], "six is not one of this assignment's scenarios"),
+    ],
+)
+def test_impossible_official_run_is_named(invoke: Invoke, store, deleted, words, reason) -> None:
+    Path("six.conf").write_text("MAX_NNB: 6\nCRUD_TEST: CREATE")
+    if deleted:
+        (store / deleted).unlink()
+    code, lines = grade(invoke, *words)
+    assert code == 0
+    assert f"Not confirmed with the course's driver: {reason}" in lines[-1]
+
+
+def test_endless_loop_is_not_run_once_more(invoke: Invoke, mp1: Path, monkeypatch) -> None:
+    monkeypatch.delattr(SeededProgram, "build")
+    edited(mp1, "MP1Node.cpp", "  auto &list", "  while (member->addr.id() == 3);\n  auto &list")
+    assert grade(invoke, "singlefailure")[0] == 1
+
+
+@pytest.mark.parametrize(("method", "code"), [("build", 0), ("find_crash", 1)])
+def test_failure_of_the_machine_undoes_no_known_result(invoke, store, monkeypatch, method, code):
+    def fail(*arguments: object) -> None:
+        raise OSError("the disk is full")
+
+    monkeypatch.setattr(SeededProgram, method, fail)
+    edited(store, *FREES_MEMBER)
+    exit_code, lines = grade(invoke, "create")
+    assert exit_code == code
+    assert ("Not confirmed" if code == 0 else "create crashes in every run") in lines[-1]
+
+
+def test_interrupted_confirmation_is_no_pass(invoke: Invoke, mp1: Path, monkeypatch) -> None:
+    def interrupt(program: SeededProgram) -> None:
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(SeededProgram, "build", interrupt)
+    code, [line] = grade(invoke, "singlefailure", "--json")
+    assert (code, json.loads(line)["verdict"]) == (130, "undecided")
+
+
+def test_server_confirms_in_the_background_and_follows_saves(tmp_path: Path, store: Path) -> None:
+    with application(Config(tmp_path / "instance", files=(store,))) as client:
+
+        def standing(node: str = "mine") -> dict:
+            client.get("/api/files")  # It waits for the build of a save.
+            return client.get(f"/api/nodes/{node}/standing").json
+
+        def total(found: dict) -> int:
+            return sum(scenario["points"] for scenario in found["scenarios"])
+
+        first, old = standing(), client.get("/api/files").json["files"][0]["node"]
+        assert (total(first), first["confirmation"]["state"]) == (90, "pending")
+        edited(store, *FREES_MEMBER)
+        assert "a newer version" in standing(old)["confirmation"]["summary"]
+        wait_until(lambda: standing()["confirmation"]["state"] != "pending", "it was confirmed")
+        last = standing()
+        assert (total(last), last["confirmation"]["state"]) == (0, "failed")
+        assert last["next"]["place"].startswith("MP1Node.cpp:")
+
+        job = client.post("/api/grade", json={"scenario": "create", "node": "mine"}).json["job"]
+        wait_until(lambda: client.get(f"/api/grade/{job}").json["verdict"], "it was graded")
+        grading = client.get(f"/api/grade/{job}").json
+        assert (grading["verdict"], grading["reports"][0]["mp2"]["total"]) == ("failed", 0)
+        assert 'verdict="failed"' in client.get(f"/api/grade/{job}/junit.xml").text
