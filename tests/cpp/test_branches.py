@@ -44,6 +44,11 @@ IN_MP1 = {
     "early return": (
         "so the `return` at", "if (heartbeat > 90)",
         (LOOP, f"  if (heartbeat > 90) return tell(list[rand() % 9].id, GOSSIP);\n{LOOP}")),
+    "search that finds nothing": (
+        "Its variable is set in", "find_if",
+        (f"{LOOP}    if ({AGE} > TREMOVE) {{\n",
+         "  auto old = find_if(list.begin(), list.end(), [](MemberListEntry) { return 0; });\n"
+         "  if (old != list.end()) {\n    size_t i = old - list.begin();\n")),
     "reversed timeout": (f"is true, with `{AGE}` = 0 and `TREMOVE` = 20", "< TREMOVE",
         ("> TREMOVE", "< TREMOVE")),
 }  # fmt: skip
@@ -51,7 +56,7 @@ IN_MP2 = {
     "quorum of three": ("so the `return` at", "open.no) < 3", ("open.no) < 2", "open.no) < 3")),
     "quorum of one": ("is false, with", "open.no) < 1", ("open.no) < 2", "open.no) < 1")),
     "no repair after the start": (
-        "`par->getcurrtime()` from 2", "< 100",
+        "`par->getcurrtime()` = 2", "< 100",
         ("  stabilizationProtocol();", "if (par->getcurrtime() < 100)\nstabilizationProtocol();")),
     "repair is never called": (
         "sends a copy, but nothing calls it", "::stabilizationProtocol",

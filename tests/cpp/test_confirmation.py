@@ -217,6 +217,15 @@ def test_impossible_official_run_is_named(invoke: Invoke, store, deleted, words,
     assert f"Not confirmed with the course's driver: {reason}" in lines[-1]
 
 
+def test_solution_that_is_too_slow_for_a_live_run_can_pass(invoke: Invoke, mp1: Path) -> None:
+    # Only Ringscope's driver sets this variable, so the official runs stay quick.
+    spin = 'if (getenv("RINGSCOPE_FROM")) for (volatile int i = 0; i < 9000000; i++);'
+    edited(mp1, "MP1Node.cpp", "  auto &list", f"  {spin}\n  auto &list")
+    code, lines = grade(invoke, "singlefailure")
+    assert lines[0].startswith("Mend next: The code takes too long")
+    assert (code, lines[-1].startswith("Passed (30 of 30 points). All 8 runs")) == (0, True)
+
+
 def test_endless_loop_is_not_run_once_more(invoke: Invoke, mp1: Path, monkeypatch) -> None:
     monkeypatch.delattr(SeededProgram, "build")
     edited(mp1, "MP1Node.cpp", "  auto &list", "  while (member->addr.id() == 3);\n  auto &list")

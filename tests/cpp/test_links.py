@@ -167,7 +167,7 @@ IN_MP2 = {
     "read.3.1 counted no-quorum": (
         "gets 1 reply", "report(true, ok", ("open.no) < 2", "open.no) < 1")),
     "read.3.1 counted no-fail": (
-        "logs no result up to tick 360", "::checkMessages", ("TIMEOUT = 10", "TIMEOUT = 999")),
+        "logs no result up to tick 275", "< TIMEOUT", ("TIMEOUT = 10", "TIMEOUT = 999")),
     "read.3.1 counted late-results": (
         "only at tick 280", "logReadFail", ("TIMEOUT = 10", "TIMEOUT = 55")),
     "create.1 counted shared-number": (

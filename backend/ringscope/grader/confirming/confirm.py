@@ -16,6 +16,7 @@ from ringscope.grader.causes import defects
 from ringscope.grader.confirming.explanation import (
     describe_driver_differences,
     explain_official_runs,
+    is_only_slow,
 )
 from ringscope.grader.confirming.official_runs import (
     MIN_RUNS,
@@ -81,11 +82,9 @@ def confirm(
         jobs: How many commands may run at the same time; None for one on each core.
     """
     code = cast(CppCode, scenarios[0].code)
-    if (
-        code.make_error()
-        or code.has_run_away
-        or (live.next and live.next.kind in ("start", "stop"))
-    ):
+    is_blank = live.next is not None and live.next.kind == "start"
+    has_run_away = code.has_run_away or (live.next is not None and live.next.kind == "stop")
+    if code.make_error() or is_blank or (has_run_away and not is_only_slow(live)):
         # The advice says it all, and a program that runs away would take minutes.
         yield Confirmed(replace(live, confirmation=Confirmation("unconfirmed")))
         return
@@ -183,7 +182,7 @@ class _Confirmer:
         official, standing, notes = self._official, self._live, list[str]()
         try:
             yield from self._add_runs(list(self._scenarios), MIN_RUNS)
-            if not official.failures:
+            if not (official.failures or is_only_slow(self._live)):
                 yield from self._add_runs(self._doubted, MIN_RUNS_IF_DOUBTED)
         except _ERRORS_OF_MACHINE:
             if not official.failures:  # Otherwise the verdict is certain already.

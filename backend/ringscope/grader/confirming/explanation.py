@@ -48,7 +48,7 @@ def explain_official_runs(
     report = program.find_crash(name, seed, run.last_tick) if run.crashed else None
     errors = [_memory_error(line) for line in report.damaging] if report else []
     is_live_failure_real = any(failed.scenario == live.scenario for failed in official.failures)
-    if live.next and is_live_failure_real:
+    if live.next and is_live_failure_real and not is_only_slow(live):
         # A live crash names its line, too. And the script of MP1 takes no points for a crash.
         is_explained = live.next.kind == "crash" or not scenarios[name].crud_test
         if report is None or is_explained:
@@ -62,7 +62,12 @@ def explain_official_runs(
         return replace(other, scenarios=live.scenarios)
     cause = what_to_mend(run.section.checks)[0].cause
     finding = f"In an official run of {name} with seed {seed}: {cause.finding}"
-    return replace(live, next=replace(cause, finding=finding), scenario="", warnings=())
+    return replace(live, next=replace(cause, finding=finding), scenario="")
+
+
+def is_only_slow(live: Standing) -> bool:
+    """Return whether a live run was stopped only for its time, which the course does not limit."""
+    return live.next is not None and live.next.id == "too-slow"
 
 
 def describe_driver_differences(
@@ -83,9 +88,10 @@ def describe_driver_differences(
 
 def _choose_failure(live: Standing, official: OfficialRuns) -> FailedRun | None:
     """Prefer a crash, and then the scenario that the live advice is about."""
+    advised = None if is_only_slow(live) else live.scenario
     return min(
         official.failures,
-        key=lambda failure: (not failure.run.crashed, failure.scenario != live.scenario),
+        key=lambda failure: (not failure.run.crashed, failure.scenario != advised),
         default=None,
     )
 
@@ -136,5 +142,6 @@ def _find_failing_seed(scenario: Scenario, first_seed: int) -> Standing | None:
     for seed in range(first_seed, first_seed + _LIVE_SEEDS):
         report = grade_seed([scenario], seed)
         if verdict_of([report]) == "failed":
-            return with_named_branch(standing_in([scenario], report), [scenario])
+            standing = standing_in([scenario], report)
+            return None if is_only_slow(standing) else with_named_branch(standing, [scenario])
     return None

@@ -24,7 +24,7 @@ from ringscope.phrasing import blank_unprintable, join_words
 #: With more candidates than these, naming them would be another list of possibilities.
 _MAX_BRANCHES = 2
 _MAX_VALUES = 3
-_MAX_QUOTED_CHARACTERS = 120
+_MAX_QUOTED_CHARACTERS = 160
 _TIME = re.compile("time|tick|expir|elapsed|deadline", re.IGNORECASE)
 _THRESHOLD = re.compile(r"(?<![<>-])[<>](?![<>])|[=!]=\s*(?:[1-9]\d*|[A-Z_]{3,})\s*$")
 _CALLED_BY_DRIVER = re.compile(
@@ -74,45 +74,54 @@ def _explain_missing_step(
     cause: Cause, live: LiveCppRun, code: Instrumented, step: MissingStep
 ) -> Cause:
     calls = CallGraph(code.statements)
-    root = live.function(step.task).name
-    functions = calls.reachable_from(root)
+    root = live.function(step.task).name if step.task else None
+    functions = calls.reachable_from(root) if root else {s.function for s in code.statements}
     reachable = (statement for statement in code.statements if statement.function in functions)
     targets = [statement for statement in reachable if re.search(step.pattern, statement.code)]
     if not targets:
         return _explain_uncalled(cause, code, calls, step)
     if (trace := record_trace(live, code, step.peer, step.ticks)) is None:
         return cause
+    called = tuple(f"{statement.function} is not called" for statement in trace.counts)
+    cause = replace(cause, reasons=[r for r in cause.reasons if not r.startswith(called)])
+
     flow = ControlFlow(trace, calls)
-    functions |= calls.leading_to(root)  # A branch in these may have skipped the whole task.
-    blockers = dict(_find_relevant_blockers(flow, calls, live, targets, functions))
-    fitting = {
-        statement: found
-        for statement, found in blockers.items()
-        if bool(_TIME.search(statement.code)) == step.is_timeout
-    }
-    blockers = fitting or blockers
+    if root:  # A branch further up may have skipped the whole task.
+        functions |= calls.leading_to(root)
+    found = dict(_find_relevant_blockers(flow, calls, live, targets, functions))
+    fitting = [found[s] for s in found if bool(_TIME.search(s.code)) == step.is_timeout]
+    blockers = fitting or [*found.values()]
     if not 0 < len(blockers) <= _MAX_BRANCHES:
         return cause
-    branches, sentences = [], []
-    for branch, target in blockers.values():
-        sentences.append(f"{target.place} does not run, because {_describe(branch, code)}.")
-        is_guard = branch.jump is None and branch.statement.kind == "if" and len(blockers) == 1
-        if is_guard and (early_exit := flow.find_early_exit(branch.statement)):
-            sentences.append(f"Its loop ends early: {_describe(early_exit, code)}.")
-            branch = early_exit
-        elif is_guard and (filtered := flow.find_filter(branch.statement)):
-            is_about_same_value = _values(filtered).keys() & _values(branch).keys()
-            if is_about_same_value:
-                sentences.append(f"It is not even tested when {_describe(filtered, code)}.")
-        branches.append(branch)
+
     first, last = step.ticks[0], step.ticks[-1]
     when = f"At tick {first}" if first == last else f"From tick {first} to {last}"
-    finding = f"{cause.finding} {when}, on peer {step.peer}, {' '.join(sentences)}"
-    if len(branches) > 1:
-        return replace(cause, finding=finding)
-    is_settled = _shows_mistake(branches[0]) and not any(trace.counts[s] for s in targets)
-    place = (branches[0].jump or branches[0].statement).place
-    return replace(cause, finding=finding, place=place, reasons=() if is_settled else cause.reasons)
+    (branch, target), *others = blockers
+    sentences = [
+        f"{cause.finding} {when}, on peer {step.peer}, {target.place} does not run, because "
+        f"{_describe(branch, code)}.",
+        *(
+            f"On the way to {skipped.place}, also {_describe(other, code)}."
+            for other, skipped in others
+        ),
+    ]
+    place = (branch.jump or branch.statement).place
+    if others:
+        return replace(cause, finding=" ".join(sentences), place=place)
+    is_settled = _shows_mistake(branch)
+    if branch.jump is None and branch.statement.kind == "if":
+        guard = branch.statement
+        if early_exit := flow.find_early_exit(guard):
+            sentences.append(f"Its loop ends early: {_describe(early_exit, code)}.")
+            place, is_settled = (early_exit.jump or guard).place, True
+        elif (filtered := flow.find_filter(guard)) and _values(filtered).keys() & _values(branch):
+            sentences.append(f"It is not even tested when {_describe(filtered, code)}.")
+        elif not _values(branch) and (source := flow.find_assignment(guard)):
+            sentences.append(f"Its variable is set in {_quote(code.text_of(source, source.span))}.")
+            place = source.place
+    is_settled = is_settled and not any(trace.counts[statement] for statement in targets)
+    reasons = () if is_settled else cause.reasons
+    return replace(cause, finding=" ".join(sentences), place=place, reasons=reasons)
 
 
 def _find_relevant_blockers(

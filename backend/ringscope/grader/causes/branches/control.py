@@ -94,6 +94,17 @@ class ControlFlow:
                 return self._branch(parent, outcome=inner is not parent.children[0])
         return None
 
+    def find_assignment(self, guard: Statement) -> Statement | None:
+        """Return the nearest statement before `guard` that sets the first variable that it tests.
+
+        For a test such as `found != list.end()`, the decision was really made there.
+        """
+        if variable := re.match(r"if\s*\([\s!(]*(\w+)\s*[!=)]", guard.code):
+            sets_it = re.compile(rf"\b{variable[1]}\s*=(?!=)(?!\s*(?:true|false)\b)").search
+            before = (earlier for earlier in _earlier_siblings(guard) if earlier.kind == "simple")
+            return next((earlier for earlier in before if sets_it(earlier.code)), None)
+        return None
+
     def find_enablers(self, target: Statement) -> Iterator[Branch]:
         """Yield the conditions that let `target` run for the first time, the innermost first.
 

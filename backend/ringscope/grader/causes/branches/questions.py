@@ -26,7 +26,8 @@ class MissingStep(NamedTuple):
     """Why did no statement that matches `pattern` run on `peer` in `ticks`?
 
     Attributes:
-        task: Only the function of this task, and those that it calls, are searched.
+        task: Only the function of this task, and those that it calls, are searched. If it is
+            empty, all functions are.
         does: What such a statement does, to follow the name of a function.
         is_timeout: Whether the step is due to a timeout, or is not. If several branches are found,
             this decides among them. None: either may be the case.
@@ -129,7 +130,8 @@ def _ask_about_coordinator(
         return _missing_result(peer, upon_replies, f"log{kind}Fail")._replace(is_timeout=False)
     if cause.id == defects.NO_FAIL.id:
         ticks = range(first_reply, start + _RESULT_TICKS + 1)
-        return _missing_result(peer, ticks, f"log{kind}Fail")._replace(is_timeout=True)
+        # Some solutions look for timeouts in `recvLoop` or `updateRing`.
+        return _missing_result(peer, ticks, f"log{kind}Fail")._replace(task="", is_timeout=True)
     return None
 
 

@@ -68,7 +68,8 @@ def _fault(way: Journey) -> tuple[defects.Defect, str, int | None] | None:
         defect = defects.REFUSALS_IGNORED if has_quorum else defects.NO_FAIL
         return (
             defects.QUORUM_IGNORED if is_ok else defect,
-            f"logs no result up to tick {way.live.end}",
+            # A much later line cannot be told from one for another operation.
+            f"logs no result up to tick {min(way.live.end, way.tick + _PATIENCE)}",
             None,
         )
     first = results[0]
@@ -115,5 +116,9 @@ def _reasons(way: Journey, defect: defects.Defect) -> list[str]:
         too_few = "fewer than two successes are taken for a quorum"
         return [too_few] if _is_early(way) else [too_few, "the timeout logs success"]
     if defect == defects.NO_FAIL:
-        return ["there is no timeout", "it is only checked when a message arrives, or never fires"]
+        return [
+            "there is no timeout",
+            "it is only checked when a message arrives, or never fires",
+            f"it is longer than the {_PATIENCE - 1} ticks that the test waits",
+        ]
     return []

@@ -67,4 +67,4 @@ def repaired(way: Journey, peer: int, lacks: str) -> LossCause | None:
     finding = f"{lacks}{has} Since the failure at tick {since}, {what}."
     if function.is_empty:
         finding, reasons = f"{finding} {function.name} is empty.", []
-    return cause(defects.NOT_REPLACED, finding, reasons)
+    return cause(defects.NOT_REPLACED, finding, reasons, peers=holders or [peer])
