@@ -138,7 +138,7 @@ def test_it_works_in_a_bare_environment(
     built = request.getfixturevalue(package)
     in_shell(tmp_path, uv, "pip", "install", "--python", bare, *pins, built)
 
-    assert in_shell(tmp_path, bare / "bin/ringscope", "grade").count("90/90") == 2
+    assert "Passed (90 + 90 of" in in_shell(tmp_path, bare / "bin/ringscope", "grade")
     [notes] = bare.glob("lib/*/site-packages/ringscope-*.dist-info/WHEEL")
     has_machine_code = any(bare.glob("lib/*/site-packages/ringscope/kernel/_built_*"))
     assert has_machine_code == (package != "wheel" and extension.installed() is not None)

@@ -69,7 +69,8 @@ def test_points_are_provisional_until_the_official_runs_decide(
     folder = store_with_framework(tmp_path / "store")
     with serving(tmp_path / "instance", str(folder)) as address:
         run = json.loads(ask(f"{address}/api/runs", {"scenario": "store", "tick": 200}))["id"]
-        page = open_page(f"{address}/runs/{run}")
+        page = open_page()
+        page.goto(f"{address}/runs/{run}")
         advice = page.get_by_role("region", name="Where you are")
         expect(advice).to_contain_text("Passed. All 32 runs with the course's driver")
 

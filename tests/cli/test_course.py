@@ -57,7 +57,7 @@ def test_many_seeds_give_rates_and_the_worst_seed(
     result = invoke("grade", str(losing), "--seeds", "3-5")
     assert result.exit_code == 1
     assert "0/3 = 0.0% (0.0% to 56.1%)" in result.output
-    assert "0/3  failed  0/3 = 0.0% (0.0% to 56.1%) pass; worst seed 3" in result.output
+    assert "0/3  failed  seeds that pass: 0/3 = 0.0% (0.0% to 56.1%); worst seed 3" in result.output
     assert f"See it again: ringscope grade {losing} --seed 3" in result.output
 
 

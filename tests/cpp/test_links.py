@@ -101,7 +101,7 @@ IN_MP1 = {
         ("memberNode->inGroup = true;",
          "memberNode->inGroup = true, memberNode->memberList.push_back({1});")),
     "single.accuracy timed-out too-soon": (
-        "in this very tick", "logNodeRemove", ("> TREMOVE", "< TREMOVE")),
+        "in this very tick", "< TREMOVE", ("> TREMOVE", "< TREMOVE")),
     "single.completeness timed-out not-timed-out": (
         "does not run, because", "-TREMOVE", ("> TREMOVE", "< -TREMOVE")),
     "multi.completeness timed-out not-everywhere": (
@@ -144,7 +144,7 @@ IN_MP2 = {
     "delete.1 sent different-rings": (
         "Their rings are", "::updateRing", ("  sort(ring.begin(), ring.end());", "")),
     "read.3.2 sent stale-ring": (
-        "but its ring does", "::updateRing",
+        "but its ring does", "ring.size() == 10",
         ("if (ring.size() == member->memberList.size())", "if (ring.size() == 10)")),
     "read.1 stored read-not-handled": (
         "neither logs nor sends", "::checkMessages",
@@ -163,17 +163,17 @@ IN_MP2 = {
         ('first + "::" + second',
          'first + (type == REPLY || type == DELETE ? "" : "::" + second)')),
     "read.2 counted quorum-ignored": (
-        "gets 2 replies", "report(true, ok", ("open.no) < 2", "open.no) < 3")),
+        "gets 2 replies", "open.no) < 3", ("open.no) < 2", "open.no) < 3")),
     "read.3.1 counted no-quorum": (
-        "gets 1 reply", "report(true, ok", ("open.no) < 2", "open.no) < 1")),
+        "gets 1 reply", "open.no) < 1", ("open.no) < 2", "open.no) < 1")),
     "read.3.1 counted no-fail": (
         "logs no result up to tick 275", "< TIMEOUT", ("TIMEOUT = 10", "TIMEOUT = 999")),
     "read.3.1 counted late-results": (
-        "only at tick 280", "logReadFail", ("TIMEOUT = 10", "TIMEOUT = 55")),
+        "only at tick 280", "< TIMEOUT", ("TIMEOUT = 10", "TIMEOUT = 55")),
     "create.1 counted shared-number": (
         "is also that of", "g_transID, type", ("pending[++g_transID]", "pending[g_transID]")),
     "delete.2 logged no-refusal": (
-        "logDeleteFail is due", "::checkMessages",
+        "logDeleteFail is due", "if (ok) report",
         ("  report(false, ok,", "  if (ok) report(false, ok,")),
     "delete.2 logged false-success": (
         "does not have the key", "logDeleteSuccess",

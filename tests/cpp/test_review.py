@@ -56,7 +56,8 @@ def test_a_grade_fails_if_make_does_although_the_runs_earn_all_points(
     folder = edited(tmp_path / "mine", old=READ, new=RANDOM)
     result = invoke("grade", "create", "--node", str(folder))
     assert result.exit_code == 1
-    assert "Failed (3 of 3 points). Build of mine: `make` fails" in result.stdout
+    assert result.stdout.startswith("Mend next: `make` fails")
+    assert result.stdout.endswith("Failed (3 of 3 points). `make` fails, so the course gives 0.\n")
     report = json.loads(invoke("grade", "create", "--node", str(folder), "--json").stdout)
     assert (report["verdict"], report["properties"][0]["id"]) == ("failed", "mine.make")
     assert invoke("grade", "create", "--node", str(SOLUTION)).exit_code == 0

@@ -24,8 +24,9 @@ def test_an_mp1_that_leaves_the_member_list_empty_is_refused(invoke, has_own_tab
     for folder in SOLUTION, SOLUTION.with_name("own"):
         shutil.copytree(folder, "skeleton", dirs_exist_ok=True)
     driver = Path("skeleton/Application.cpp").read_text()
-    call = "for (auto &member : members) MP2Node{&member, &par}.updateRing();\n    if (now != 100)"
-    driver = '#include "MP2Node.h"\n' + driver.replace("if (now != 100)", call)
+    tick = "    run_membership_tick();"
+    call = f"{tick} for (Member *member : members) MP2Node{{member, &params}}.updateRing();"
+    driver = driver.replace("#define HAS_STORE", "").replace(tick, call)
     written(Path("skeleton"), STORE | {"Application.cpp": driver})
     written(Path("ann"), STORE)
     mp1 = {name: (SOLUTION / name).read_text() for name in ("MP1Node.cpp", "MP1Node.h")}

@@ -46,7 +46,7 @@ def test_replicas_that_lack_the_key_are_named_with_what_to_mend(tmp_path):
     handled = {run.messages[one.id].transaction for step in later.steps for one in step.messages}
     assert told.transaction not in handled  # an earlier read is no attempt at a repair
     (cause,) = causes_of_check(run.inputs, "read.4")  # `invalidKey` is read in the same tick
-    assert cause.peer in later.facts[0].detail.lacking
+    assert cause.peer in later.facts[0].detail.agreed  # It should have sent the copies.
     told = checked(WhyOperation(told.transaction).answer(run.inputs.rerun()), run)
     assert told.facts[0].lacking
     assert (told.question.endswith("not succeed?"), told.steps[-1].fact.logged) == (True, "fail")

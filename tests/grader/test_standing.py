@@ -61,8 +61,9 @@ def test_an_operation_of_a_node_is_followed_too(tmp_path, old, new, link, line):
 def test_a_command_begins_with_it(tmp_path, monkeypatch, command):
     monkeypatch.chdir(tmp_path)
     Path("mine.py").write_text(DETECTOR, "utf-8")
-    heading, step = CliRunner().invoke(main, [command, "mine.py"]).stdout.splitlines()[:2]
-    assert ("singlefailure 0/30" in heading, step.startswith("First step")) == (True, True)
+    output = CliRunner().invoke(main, [command, "mine.py"]).stdout
+    assert any(line.startswith("First step") for line in output.splitlines()[:2])
+    assert "singlefailure 0/30" in " ".join(output.split())
 
 
 def test_the_runs_for_the_advice_print_nothing(tmp_path, capsys):

@@ -10,11 +10,16 @@ Results = dict[str, dict[str, Any]]
 #: A later release may write more files, and print more totals.
 _MAY_GROW = ("files", "points")
 _POINTS = re.compile(r"\bTotal\b\D{1,60}?(\d+)/(\d+)|\b(\d+) of (\d+) points")
+#: The verdict on both assignments, as in "90 + 58 of 90 + 90 points".
+_POINTS_OF_BOTH = re.compile(r"\b(\d+) \+ (\d+) of (\d+) \+ (\d+) points")
 
 
 def find_points(output: str) -> list[str]:
     """Return the different totals that a command has printed, each like "58/90"."""
-    return sorted({"/".join(filter(None, numbers)) for numbers in _POINTS.findall(output)})
+    totals = {"/".join(filter(None, numbers)) for numbers in _POINTS.findall(output)}
+    for mp1, mp2, mp1_max, mp2_max in _POINTS_OF_BOTH.findall(output):
+        totals |= {f"{mp1}/{mp1_max}", f"{mp2}/{mp2_max}"}
+    return sorted(totals)
 
 
 def list_differences(then: Results, now: Results) -> list[str]:

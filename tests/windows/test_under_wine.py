@@ -193,7 +193,7 @@ def test_run_writes_the_same_bytes_and_ids(wine, folder):
 
 
 def test_grade_gives_full_marks(wine):
-    assert wine.run(wine.ringscope, "grade", "--jobs", "1").count("90/90") == 2
+    assert "Passed (90 + 90 of" in wine.run(wine.ringscope, "grade", "--jobs", "1")
 
 
 def test_a_sweep_on_two_workers_writes_the_same_table(wine, folder):

@@ -65,7 +65,7 @@ def grade(
     test of the course, must also keep their properties. A folder of C++ is also built with make,
     and run with its own Application and 8 seeds; those runs decide.
     """
-    from ringscope.course.campaign import runs_to_grade
+    from ringscope.course.campaign import needs_confirmation, runs_to_grade
 
     if (seed := names[0].seed) is not None and seeds is not None:
         raise click.UsageError("give either --seed or --seeds, not both")
@@ -79,7 +79,7 @@ def grade(
     announce(scenarios, processes_for(scenarios, chosen, jobs), graded=True)
     reports: list[Report] = []
     # The official runs of C++ may still change a report, so its JSON has to wait for them.
-    has_cpp = any(scenario.capabilities.is_remote for scenario in scenarios)
+    has_cpp = any(map(needs_confirmation, scenarios))
     try:
         with (
             progress("grading", len(chosen), shown=len(chosen) > 1) as advance,
@@ -165,12 +165,13 @@ def _print_interrupted(
     scenarios: "Sequence[Scenario]", reports: Sequence[Report], as_json: bool, has_cpp: bool
 ) -> None:
     """Print the seeds that are done. C++ has not passed, since nothing has confirmed it."""
+    from ringscope.course.campaign import needs_confirmation
+
     if has_cpp:
         reason = "The grading was interrupted before the course's driver confirmed these points."
         pending = [
             Check(f"{scenario.name}.official", "Official runs", 0, 0, None, reason)
-            for scenario in scenarios
-            if scenario.capabilities.is_remote
+            for scenario in filter(needs_confirmation, scenarios)
         ]
         reports = [
             msgspec.structs.replace(report, properties=[*report.properties, *pending])

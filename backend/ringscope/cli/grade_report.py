@@ -102,7 +102,7 @@ def print_scenarios(
             ending = f"seed {worst.seed}, run {run_id(scenario, worst.seed)}"
         else:
             passed = sum(verdict_of([report]) == "passed" for report in own)
-            ending = f"{Rate(passed, len(own))} pass"
+            ending = f"seeds that pass: {Rate(passed, len(own))}"
             ending += "" if result == "passed" else f"; worst seed {worst.seed}"
         word = click.style(f"{result:6}", fg="green" if result == "passed" else "red")
         click.echo(f"{escape_unprintable(scenario.name):{width}}  {points:>5}  {word}  {ending}")
@@ -112,7 +112,7 @@ def print_scenarios(
 
 def _of_scenario(scenario: "Scenario", report: Report, section: Section, is_first: bool) -> Report:
     """Return a report with the checks of one scenario; `mp1` has those with points."""
-    prefixes = [scenario.name, *([scenario.code.name] if scenario.code and is_first else [])]
+    prefixes = [scenario.name, *([scenario.capabilities.name] if is_first else [])]
     properties = [check for check in report.properties if check.id.rpartition(".")[0] in prefixes]
     return Report(report.seed, section, Section.of(()), properties, report.unchecked)
 

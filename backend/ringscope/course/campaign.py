@@ -117,6 +117,11 @@ def _varied(scenario: Scenario, own: Scenario) -> dict[str, Any]:
     return varied | {name.lower(): value for name, value in given}
 
 
+def needs_confirmation(scenario: Scenario) -> bool:
+    """Return whether the course would grade a scenario with another driver than Ringscope's."""
+    return scenario.capabilities.is_remote and has_test(scenario)
+
+
 def has_test(scenario: Scenario) -> bool:
     """Return whether the course's rules can grade a scenario."""
     return course_test(scenario) is not None

@@ -30,7 +30,6 @@ from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run_name import RunName
 
 if TYPE_CHECKING:
-    from ringscope.grader.causes.live_cpp import LiveCppRun
     from ringscope.nodes.cpp.code import CppCode
     from ringscope.nodes.cpp.compiler_errors import Diagnostic
     from ringscope.nodes.cpp.review import Review
@@ -147,8 +146,8 @@ def with_named_branch(standing: Standing, scenarios: Sequence[Scenario]) -> Stan
     shown = next((scenario for scenario in scenarios if scenario.name == standing.scenario), None)
     if shown is None or standing.next is None or standing.next.kind:
         return standing
-    [cause] = _with_branch([standing.next], _play(RunInputs.of(shown, standing.seed)))
-    return replace(standing, next=cause)
+    live = _play(RunInputs.of(shown, standing.seed))
+    return replace(standing, next=live.with_branch(standing.next))
 
 
 def _played(scenarios: Sequence[Scenario]) -> Standing:
@@ -218,15 +217,8 @@ def causes_of_check(inputs: RunInputs, check: str) -> Sequence[Cause]:
         return []
     with redirect_stdout(None):
         live = _play(inputs)
-        return _with_branch(_causes(live, check), live)
-
-
-def _with_branch(causes: list[Cause], live: LiveRun) -> list[Cause]:
-    if not (causes and live.inputs.scenario.capabilities.is_remote):
-        return causes
-    from ringscope.grader.causes.branches.advice import with_branch
-
-    return [with_branch(causes[0], cast("LiveCppRun", live)), *causes[1:]]
+        causes = _causes(live, check)
+        return [*map(live.with_branch, causes[:1]), *causes[1:]]
 
 
 def _play(inputs: RunInputs) -> LiveRun:

@@ -10,7 +10,7 @@ from typing import ClassVar
 
 from ringscope.course.official import course_test
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
-from ringscope.course.report import LogEvidence, Task
+from ringscope.course.report import Cause, LogEvidence, Task
 from ringscope.events import PeerLogged
 from ringscope.grader.causes.live_run import (
     UNSEEN,
@@ -204,6 +204,12 @@ class LiveCppRun(LiveRun):
             for number, line in enumerate(text.split("\n"), 1)
             if re.search(pattern, line) and (place := lines.own(file, number))
         ]
+
+    def with_branch(self, cause: Cause) -> Cause:
+        """Repeat the run with probes, which takes some seconds; see `branches`."""
+        from ringscope.grader.causes.branches.advice import with_branch
+
+        return with_branch(cause, self)
 
     def origin(self, line: LogEvidence) -> tuple[str, str]:
         """Return the place of the call that logged a line, and a sentence on its callers."""

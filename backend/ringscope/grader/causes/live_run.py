@@ -11,7 +11,7 @@ from operator import itemgetter
 from typing import ClassVar, NamedTuple
 
 from ringscope.course.official import course_test
-from ringscope.course.report import LogEvidence, Task
+from ringscope.course.report import Cause, LogEvidence, Task
 from ringscope.events import (
     AnyEvent,
     CopyDropped,
@@ -311,6 +311,10 @@ class LiveRun:
     def lines_with(self, pattern: str) -> Sequence[Line]:
         """Return the student's lines of C++ for this test in which `pattern` is found."""
         return []
+
+    def with_branch(self, cause: Cause) -> Cause:
+        """Return a cause with the condition or jump that explains it, if one is found."""
+        return cause
 
     def origin(self, line: LogEvidence) -> tuple[str, str]:
         """Return the place of the code that logged a line, and a sentence on what it was doing."""

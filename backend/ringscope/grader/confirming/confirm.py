@@ -86,7 +86,8 @@ def confirm(
     has_run_away = code.has_run_away or (live.next is not None and live.next.kind == "stop")
     if code.make_error() or is_blank or (has_run_away and not is_only_slow(live)):
         # The advice says it all, and a program that runs away would take minutes.
-        yield Confirmed(replace(live, confirmation=Confirmation("unconfirmed")))
+        summary = "`make` fails, so the course gives 0." if code.make_error() else ""
+        yield Confirmed(replace(live, confirmation=Confirmation("unconfirmed", summary)))
         return
     if explains:
         live = with_named_branch(live, scenarios)

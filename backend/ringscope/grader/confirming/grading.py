@@ -4,7 +4,12 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from ringscope.course.campaign import has_test, sections_by_scenario, with_sections
+from ringscope.course.campaign import (
+    has_test,
+    needs_confirmation,
+    sections_by_scenario,
+    with_sections,
+)
 from ringscope.course.report import Report
 from ringscope.course.verdict import worst_of
 from ringscope.grader.confirming.result import Confirmation
@@ -47,11 +52,11 @@ def decide_grading(
     decided, standings = list(reports), []
     for code in dict.fromkeys(scenario.code for scenario in scenarios if scenario.code):
         own = [scenario for scenario in scenarios if scenario.code is code and has_test(scenario)]
-        if not own or not (explains or own[0].capabilities.is_remote):
+        if not own or not (explains or needs_confirmation(own[0])):
             continue
         worst = worst_of([_only(own, scenarios, report) for report in reports])
         standing = standing_in(own, worst)
-        if own[0].capabilities.is_remote:
+        if needs_confirmation(own[0]):
             from ringscope.grader.confirming.confirm import confirm, with_official_points
 
             seeds, official = [report.seed for report in reports], None

@@ -26,7 +26,7 @@ from ringscope.nodes.cpp.statements import (
 from ringscope.nodes.loading.sources import NodeSources
 
 #: The layouts of `Trace` and `Event` in `driver/probe.cpp`.
-_HEADER, _EVENT = struct.Struct("iiiiq"), struct.Struct("id")
+_HEADER, _EVENT = struct.Struct("iiiiiq"), struct.Struct("id")
 _MAX_EVENTS = 1_000_000
 _PROBE_HEADER = "ringscope_probe.h"
 
@@ -144,10 +144,14 @@ class Instrumented:
         return len(self._probes) - 1
 
 
-def create_trace(path: Path, peer: int, ticks: range) -> None:
-    """Create the file in which a program with probes records what one peer does in `ticks`."""
+def create_trace(path: Path, peer: int, ticks: range, *, only_messages: bool) -> None:
+    """Create the file in which a program with probes records what one peer does in `ticks`.
+
+    Args:
+        only_messages: Record only from taking a message until the queue is found empty.
+    """
     with path.open("wb") as file:
-        file.write(_HEADER.pack(peer, ticks.start, ticks.stop, _MAX_EVENTS, 0))
+        file.write(_HEADER.pack(peer, ticks.start, ticks.stop, only_messages, _MAX_EVENTS, 0))
         file.truncate(_HEADER.size + _MAX_EVENTS * _EVENT.size)
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.course.campaign import grade_seed
+from ringscope.course.campaign import grade_seed, needs_confirmation
 from ringscope.course.report import Report
 from ringscope.course.verdict import summary_of, verdict_of
 from ringscope.intake.values import UnreadableError, read_range
@@ -125,7 +125,7 @@ class GradingJobs(Jobs[Grading]):
         texts = [(one.name, one.text) for one in scenarios]
 
         def decide(reports: Sequence[Report]) -> Decided:
-            solutions = {s.code for s in scenarios if s.code and s.capabilities.is_remote}
+            solutions = {s.code for s in scenarios if s.code and needs_confirmation(s)}
             if not solutions:
                 return Decided(reports, ())
             saved = {code.reference: self._find_folder(code) for code in solutions}

@@ -8,6 +8,7 @@ import re
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from textwrap import shorten
+from typing import cast
 
 from msgspec.structs import replace
 
@@ -16,8 +17,9 @@ from ringscope.grader.causes import defects
 from ringscope.grader.causes.branches.control import Branch, ControlFlow
 from ringscope.grader.causes.branches.questions import MissingStep, WrongStep, find_question
 from ringscope.grader.causes.branches.trace import CallGraph, instrument, record_trace
-from ringscope.grader.causes.live_cpp import LiveCppRun
-from ringscope.nodes.cpp.statements import Statement
+from ringscope.grader.causes.live_run import LiveRun
+from ringscope.nodes.cpp.code import CppCode
+from ringscope.nodes.cpp.statements import Span, Statement
 from ringscope.nodes.cpp.tracing import Instrumented
 from ringscope.phrasing import blank_unprintable, join_words
 
@@ -27,12 +29,14 @@ _MAX_VALUES = 3
 _MAX_QUOTED_CHARACTERS = 160
 _TIME = re.compile("time|tick|expir|elapsed|deadline", re.IGNORECASE)
 _THRESHOLD = re.compile(r"(?<![<>-])[<>](?![<>])|[=!]=\s*(?:[1-9]\d*|[A-Z_]{3,})\s*$")
+#: The condition of a step that is repeated is often right, and what should follow it is missing.
+_REPETITIONS = defects.COMES_BACK.id, defects.LOGGED_TWICE.id, defects.REPEATED_RESULTS.id
 _CALLED_BY_DRIVER = re.compile(
     "MP[12]Node|nodeStart|nodeLoop|recvLoop|finishUpThisNode|updateRing|checkMessages|client[A-Z].*"
 )
 
 
-def with_branch(cause: Cause, live: LiveCppRun) -> Cause:
+def with_branch(cause: Cause, live: LiveRun) -> Cause:
     """Return `cause` with the branch that explains it, or unchanged if none is found.
 
     This compiles the student's files once more and repeats the run, which takes some seconds.
@@ -46,9 +50,7 @@ def with_branch(cause: Cause, live: LiveCppRun) -> Cause:
     return _explain_missing_step(cause, live, code, question)
 
 
-def _explain_wrong_step(
-    cause: Cause, live: LiveCppRun, code: Instrumented, step: WrongStep
-) -> Cause:
+def _explain_wrong_step(cause: Cause, live: LiveRun, code: Instrumented, step: WrongStep) -> Cause:
     at_place = [s for s in code.statements if s.place == step.place and s.kind != "block"]
     trace = record_trace(live, code, step.peer, step.ticks) if at_place else None
     if trace is None:
@@ -65,13 +67,13 @@ def _explain_wrong_step(
     return replace(
         cause,
         finding=f"{cause.finding} {sentence}",
-        place=branch.statement.place,
+        place=cause.place if cause.id in _REPETITIONS else branch.statement.place,
         reasons=() if is_settled else cause.reasons,
     )
 
 
 def _explain_missing_step(
-    cause: Cause, live: LiveCppRun, code: Instrumented, step: MissingStep
+    cause: Cause, live: LiveRun, code: Instrumented, step: MissingStep
 ) -> Cause:
     calls = CallGraph(code.statements)
     root = live.function(step.task).name if step.task else None
@@ -80,7 +82,8 @@ def _explain_missing_step(
     targets = [statement for statement in reachable if re.search(step.pattern, statement.code)]
     if not targets:
         return _explain_uncalled(cause, code, calls, step)
-    if (trace := record_trace(live, code, step.peer, step.ticks)) is None:
+    trace = record_trace(live, code, step.peer, step.ticks, only_messages=step.is_upon_request)
+    if trace is None:
         return cause
     called = tuple(f"{statement.function} is not called" for statement in trace.counts)
     cause = replace(cause, reasons=[r for r in cause.reasons if not r.startswith(called)])
@@ -88,7 +91,7 @@ def _explain_missing_step(
     flow = ControlFlow(trace, calls)
     if root:  # A branch further up may have skipped the whole task.
         functions |= calls.leading_to(root)
-    found = dict(_find_relevant_blockers(flow, calls, live, targets, functions))
+    found = dict(_find_relevant_blockers(flow, calls, live, step, targets, functions))
     fitting = [found[s] for s in found if bool(_TIME.search(s.code)) == step.is_timeout]
     blockers = fitting or [*found.values()]
     if not 0 < len(blockers) <= _MAX_BRANCHES:
@@ -127,7 +130,8 @@ def _explain_missing_step(
 def _find_relevant_blockers(
     flow: ControlFlow,
     calls: CallGraph,
-    live: LiveCppRun,
+    live: LiveRun,
+    step: MissingStep,
     targets: Sequence[Statement],
     functions: set[str],
 ) -> Iterator[tuple[Statement, tuple[Branch, Statement]]]:
@@ -135,7 +139,7 @@ def _find_relevant_blockers(
     for target in targets:
         found = [] if flow.has_run(target) else [*flow.find_blockers(target, functions)]
         relevant = [(branch, target) for branch in found if not _is_dispatch(branch, live)]
-        if not relevant:
+        if step.has_shared_helper and not relevant:
             # The line is in a helper that served another purpose, so look at its other callers.
             callers = (c for c in calls.callers[target.function] if c.function in functions)
             relevant = [
@@ -168,9 +172,9 @@ def _explain_uncalled(
     return replace(cause, finding=f"{cause.finding} {sentence}", reasons=())
 
 
-def _is_dispatch(branch: Branch, live: LiveCppRun) -> bool:
+def _is_dispatch(branch: Branch, live: LiveRun) -> bool:
     """Return whether a branch only chooses the handler for a kind of message."""
-    kinds = {name for names in live.code.names for name in names.values()}
+    kinds = {name for names in cast(CppCode, live.code).names for name in names.values()}
     tests = [tested.test.text for tested in branch.evaluations] or [branch.statement.code]
     is_about_kind = all(kinds.intersection(re.findall(r"\w+", test)) for test in tests)
     return branch.statement.kind == "switch" or (is_about_kind and branch.statement.kind == "if")
@@ -203,7 +207,8 @@ def _describe(branch: Branch, code: Instrumented) -> str:
     statement, jump = branch.statement, branch.jump
     if jump is None:
         if statement.kind == "loop":
-            head = _quote(code.text_of(statement, statement.span).partition("{")[0])
+            start = statement.span.start
+            head = _quote(code.text_of(statement, Span(start, start + len(statement.code))))
             return f"the loop {head} ({statement.place}) runs zero times{_describe_values(branch)}"
         return _describe_condition(branch, code)
     keyword = re.split(r"\W", jump.code)[0]

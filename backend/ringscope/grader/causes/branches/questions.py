@@ -40,6 +40,16 @@ class MissingStep(NamedTuple):
     does: str
     is_timeout: bool | None = None
 
+    @property
+    def is_upon_request(self) -> bool:
+        """Whether a replica should do it while it handles a message, and not in its other work."""
+        return self.task == "serve" and self.is_timeout is None
+
+    @property
+    def has_shared_helper(self) -> bool:
+        """Whether solutions often have one such statement, in a helper for several purposes."""
+        return self.pattern == _SENDS or self.does.startswith("calls log")
+
 
 class WrongStep(NamedTuple):
     """Why did the statement at `place` run on `peer` in `ticks`?"""
@@ -81,7 +91,6 @@ _UNWANTED = {
     for defect in (
         defects.TOO_SOON, defects.REMOVED_ON_MESSAGE, defects.COMES_BACK,
         defects.LOGGED_TWICE, defects.NO_QUORUM, defects.REPEATED_RESULTS, defects.LATE_RESULTS,
-        defects.FALSE_SUCCESS, defects.FALSE_FAIL,
     )
 }  # fmt: skip
 

@@ -5,12 +5,13 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from contextlib import closing, suppress
 from posixpath import basename
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
 from ringscope.events import NodeFailed
 from ringscope.exports.debug_log import DebugLog
-from ringscope.grader.causes.live_cpp import LiveCppRun
+from ringscope.grader.causes.live_run import LiveRun
 from ringscope.nodes.cpp.build import build
+from ringscope.nodes.cpp.code import CppCode
 from ringscope.nodes.cpp.process import Launch
 from ringscope.nodes.cpp.statements import Statement
 from ringscope.nodes.cpp.tracing import Instrumented, Probe, TraceEvent, create_trace
@@ -87,38 +88,42 @@ class CallGraph:
         return found
 
 
-def instrument(live: LiveCppRun, file: str) -> Instrumented:
+def instrument(live: LiveRun, file: str) -> Instrumented:
     """Add probes to the student's files, except those of the assignment that `file` is not in."""
-    sources = live.code.sources
+    code = cast(CppCode, live.code)
+    sources = code.sources
     assert sources is not None
     other = "MP1Node." if basename(file).startswith("MP2Node.") else "MP2Node."
-    own = (path for path in sources.modules if live.code.lines.own(path, 1))
+    own = (path for path in sources.modules if code.lines.own(path, 1))
     is_code = re.compile(r"\.(?:c|cc|cpp|cxx|h|hh|hpp)$").search
     return Instrumented(sources, [p for p in own if is_code(p) and other not in basename(p)])
 
 
-def record_trace(live: LiveCppRun, code: Instrumented, peer: int, ticks: range) -> Trace | None:
+def record_trace(
+    live: LiveRun, code: Instrumented, peer: int, ticks: range, *, only_messages: bool = False
+) -> Trace | None:
     """Build `code`, repeat the run with it, and return what `peer` did in `ticks`.
 
     Returns None if the copy does not build, or if its run differs from the original one. Probes
     move variables in memory, so that can happen to a program with a memory error.
     """
-    had_run_away = live.code.has_run_away
+    solution = cast(CppCode, live.code)
+    had_run_away = solution.has_run_away
     with suppress(ScenarioError, OSError), ScratchFolder() as folder:
-        program = build(live.code.name, code.sources).program
-        create_trace(path := folder / "trace", peer, ticks)
+        program = build(solution.name, code.sources).program
+        create_trace(path := folder / "trace", peer, ticks, only_messages=only_messages)
         try:
             logged = [*_logged_lines(live, Launch(program=program, trace=path), ticks.stop)]
         finally:
             # Probes slow the code down, which must not count against the original.
-            live.code.has_run_away = had_run_away
+            solution.has_run_away = had_run_away
         if logged == [line.text for line in live.log.lines if line.tick < ticks.stop]:
             events = code.read_trace(path)
             return Trace(code, events) if events else None
     return None
 
 
-def _logged_lines(live: LiveCppRun, launch: Launch, end_tick: int) -> Iterator[str]:
+def _logged_lines(live: LiveRun, launch: Launch, end_tick: int) -> Iterator[str]:
     log = DebugLog(store=live.inputs.scenario.crud_test is not None)
     with deferred_gc(), closing(live.inputs.cluster()) as cluster:
         assert isinstance(cluster.hosting, CppHost)

@@ -5,11 +5,11 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-extern int ringscope_tick, ringscope_peer;
+extern int ringscope_tick, ringscope_peer, ringscope_message;
 
 namespace {
 struct Event { int probe; double value; };
-struct Trace { int peer, first_tick, end_tick, capacity; long long count; Event events[1]; };
+struct Trace { int peer, first_tick, end_tick, only_messages, capacity; long long count; Event events[1]; };
 
 Trace *open_trace() {
   const char *path = getenv("RINGSCOPE_TRACE");
@@ -22,7 +22,7 @@ Trace *open_trace() {
 
 void ringscope_record(int probe, double value) {
   static Trace *trace = open_trace();
-  if (ringscope_peer != trace->peer) return;
+  if (ringscope_peer != trace->peer || (trace->only_messages && ringscope_message < 0)) return;
   if (ringscope_tick < trace->first_tick || ringscope_tick >= trace->end_tick) return;
   if (trace->count < trace->capacity) trace->events[trace->count] = {probe, value};
   trace->count++;
