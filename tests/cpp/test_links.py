@@ -173,7 +173,7 @@ IN_MP2 = {
     "create.1 counted shared-number": (
         "is also that of", "g_transID, type", ("pending[++g_transID]", "pending[g_transID]")),
     "delete.2 logged no-refusal": (
-        "logDeleteFail is due", "if (ok) report",
+        "logDeleteFail is due", "::checkMessages",
         ("  report(false, ok,", "  if (ok) report(false, ok,")),
     "delete.2 logged false-success": (
         "does not have the key", "logDeleteSuccess",

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, cast
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.course.campaign import grade_seed
+from ringscope.course.campaign import grade_seed, needs_confirmation
 from ringscope.course.editions import NEWEST_EDITION
 from ringscope.course.official import course_test
 from ringscope.course.official_mp2 import STORE_TESTS
@@ -122,7 +122,7 @@ def standing_of(code: NodeCode, membership: str | None = None, remembers: bool =
     """
     scenarios = [one.scenario for one in RunName(code, membership=membership).course_tests()]
     first, seed = scenarios[0], scenarios[0].seed
-    if first.capabilities.is_remote:
+    if needs_confirmation(first):
         code.prepare()
         with ThreadPoolExecutor(1) as compiler:  # its review takes as long as the runs
             compiler.submit(_review, code)
