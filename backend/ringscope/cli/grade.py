@@ -109,12 +109,28 @@ def _decide(
     scenarios = [run.scenario for run in runs]
     if not any(scenario.code for scenario in scenarios):
         return reports, []
-    from ringscope.grader import decide_grading, folders_of
+    from concurrent.futures import ThreadPoolExecutor
 
-    folders = folders_of(runs)
-    with confirmation_progress() as show:
+    from ringscope.course.campaign import needs_confirmation
+    from ringscope.grader import decide_grading, folders_of
+    from ringscope.simulation.determinism import find_luck
+
+    unexamined = [*{s.code: s for s in reversed(scenarios) if needs_confirmation(s)}.values()]
+    with confirmation_progress() as show, ThreadPoolExecutor(1) as examiner:
+
+        def on_progress(standing: "Standing") -> None:
+            show(standing)
+            # The build leaves a core idle, and `print_remarks` finds these results in the cache.
+            while unexamined:
+                examiner.submit(find_luck, unexamined.pop())
+
         return decide_grading(
-            scenarios, reports, folders, explains=explains, jobs=jobs, on_progress=show
+            scenarios,
+            reports,
+            folders_of(runs),
+            explains=explains,
+            jobs=jobs,
+            on_progress=on_progress,
         )
 
 

@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from pathlib import Path
 from threading import Lock
+from typing import NamedTuple
 
 from ringscope.grader.programs.sandbox import Runner, SandboxLimits, new_sandbox, remove
 from ringscope.nodes.cpp import cache
@@ -38,6 +39,16 @@ _FIRST_INCLUDE = re.compile(
 Sources = dict[str, bytes]
 
 
+class _Unit(NamedTuple):
+    stem: str
+    flags: str
+    sources: Sources
+
+    @property
+    def command(self) -> str:
+        return f"g++ -c {self.stem}.cpp {self.flags}"
+
+
 class ObjectCache:
     """Compiled files in `folder`, by their command and sources.  Thread-safe.
 
@@ -56,7 +67,7 @@ class ObjectCache:
         self,
         folder: Path,
         toolchain: Sequence[object] = (),
-        map_units: Callable[..., Iterable[Path | None]] = map,
+        map_units: Callable[..., Iterable[Path]] = map,
     ) -> None:
         self._folder, self._toolchain, self._map = folder, toolchain, map_units
         self._locks: dict[str, Lock] = defaultdict(Lock)
@@ -75,32 +86,32 @@ class ObjectCache:
         if not all(_COMPILE.fullmatch(one) or _LINK.fullmatch(one) for one in commands):
             return ""
 
-        def compile_unit(command: re.Match[str]) -> Path | None:
-            stem, flags = command.groups()
-            sources = _sources(work, f"{stem}.cpp")
-            return self._object(stem, f"{flags} -g0", sources, run, limits) if sources else None
+        matches = filter(None, map(_COMPILE.fullmatch, commands))
+        found = (_Unit(m[1], f"{m[2]} -g0", _sources(work, f"{m[1]}.cpp")) for m in matches)
+        units, warnings = [unit for unit in found if unit.sources], ""
+        missing = sum(not self._restore(self._path(u.command, u.sources, ".o")) for u in units)
+        # After a save of one file, precompiling would take longer than it saves.
+        precompiles = missing > 2 or not self._toolchain
 
-        units, warnings = [*filter(None, map(_COMPILE.fullmatch, commands))], ""
+        def compile_unit(unit: _Unit) -> Path:
+            return self._object(unit, precompiles, run, limits)
+
         for unit, kept in zip(units, self._map(compile_unit, units), strict=True):
-            if kept is None:
-                continue
             if not (compiled := kept.read_bytes()):  # make will show the error
                 break
-            with suppress(FileExistsError), open(work / f"{unit[1]}.o", "xb") as file:
+            with suppress(FileExistsError), open(work / f"{unit.stem}.o", "xb") as file:
                 file.write(compiled)
             warnings += kept.with_suffix(".txt").read_text("utf-8", "replace")
         return warnings
 
-    def _object(
-        self, stem: str, flags: str, sources: Sources, run: Runner, limits: SandboxLimits
-    ) -> Path:
+    def _object(self, unit: _Unit, precompiles: bool, run: Runner, limits: SandboxLimits) -> Path:
         """Return the object of a source, which is empty if it cannot be compiled."""
-        command = f"g++ -c {stem}.cpp {flags}"
+        (stem, flags, sources), command = unit, unit.command
         kept = self._path(command, sources, ".o")
         with self._locks[kept.name]:
-            if not (kept.exists() or self._restore(kept)):
+            if not kept.exists():
                 work = _sandbox_with(kept.with_suffix(""), sources)
-                if _begins_with_header(f"{stem}.cpp", sources):
+                if precompiles and _begins_with_header(f"{stem}.cpp", sources):
                     self._lend_header(work, flags, sources[_HEADER], run, limits)
                     command += f" -include {_HEADER}"
                 _compile(command, work / f"{stem}.o", kept, run, limits)

@@ -91,10 +91,14 @@ class SeededProgram:
 
     def build(self) -> Build:
         """Run `make clean` and `make`. Errors in the code are part of the result."""
-        sandbox = self._base / "build"
-        shutil.copytree(self.sources, new_sandbox(sandbox), dirs_exist_ok=True)
-        run = with_compiler(self._run_command, self._with_clock)
-        built = build(sandbox, run, _OPTIONS.build_limits, self._object_cache("objects"))
+        sandbox, objects = self._base / "build", self._object_cache("objects")
+        # The course's make runs one command at a time, and a sloppy Makefile may rely on that.
+        for jobs in dict.fromkeys((self._jobs, 1)):
+            remove(sandbox)
+            shutil.copytree(self.sources, new_sandbox(sandbox), dirs_exist_ok=True)
+            run = with_compiler(partial(self._run_command, make_jobs=jobs), self._with_clock)
+            if (built := build(sandbox, run, _OPTIONS.build_limits, objects)).built:
+                break
         cache.trim()
         return built
 
@@ -148,7 +152,7 @@ class SeededProgram:
 
     def _object_cache(self, name: str, flags: str = "") -> ObjectCache:
         toolchain = flags, self._compiler, self._compiler.flags
-        map_units: Callable[..., Iterable[Path | None]] = self._pool.map
+        map_units: Callable[..., Iterable[Path]] = self._pool.map
         return ObjectCache(self._base / name, toolchain, map_units)
 
     def _share_clock(self) -> Path:
@@ -173,8 +177,9 @@ class SeededProgram:
         limits: SandboxLimits,
         printed: Path,
         seed: int = 0,
+        make_jobs: int = 1,
     ) -> CommandResult:
-        seeded = ["/usr/bin/env", f"RINGSCOPE_SEED={seed}", *command]
+        seeded = ["/usr/bin/env", f"RINGSCOPE_SEED={seed}", f"MAKEFLAGS=-j{make_jobs}", *command]
         slot = self._slots.get()
         try:
             outcome = self._sandboxes.run(seeded, sandbox, limits, printed, slot)
