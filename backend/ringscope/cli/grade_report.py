@@ -139,8 +139,11 @@ def _describe_lost_checks(report: Report, has_advice: bool, printed: set[str]) -
 
 def print_verdict(reports: Sequence[Report], standings: "Sequence[Standing]") -> None:
     """Print the last line, which for C++ says what the course's driver has confirmed."""
-    confirmations = [standing.confirmation for standing in standings if standing.confirmation]
-    summaries = dict.fromkeys(found.summary for found in confirmations if found.summary)
+    summaries = [
+        f"{standing.source}: {found.summary}" if len(standings) > 1 else found.summary
+        for standing in standings
+        if (found := standing.confirmation) and found.summary
+    ]
     click.secho(escape_unprintable(" ".join([headline_of(reports), *summaries])), bold=True)
 
 

@@ -86,7 +86,10 @@ def _explain_missing_step(
     if trace is None:
         return cause
     called = tuple(f"{statement.function} is not called" for statement in trace.counts)
-    cause = replace(cause, reasons=[r for r in cause.reasons if not r.startswith(called)])
+    possible = [reason for reason in cause.reasons if not reason.startswith(called)]
+    if len(possible) == 1 < len(cause.reasons):  # Being the last one left proves nothing.
+        cause = replace(cause, finding=f"{cause.finding} Perhaps {possible.pop()}.")
+    cause = replace(cause, reasons=possible)
 
     flow = ControlFlow(trace, calls)
     if root:  # A branch further up may have skipped the whole task.
