@@ -64,7 +64,7 @@ def test_a_pipe_gets_utf_8_and_line_feeds_whatever_the_code_page(code_page, tmp_
     (conf := tmp_path / "Zoë 日本.conf").write_bytes(b"MAX_NNB: 10\r\nCRUD_TEST: CREATE\r\n")
     graded, refused = (
         subprocess.run(
-            python_command("ringscope.cli", "grade", str(file)),
+            python_command("ringscope.cli", "grade", "--table", str(file)),
             env=os.environ | {"PYTHONIOENCODING": code_page}, capture_output=True,
         )
         for file in (conf, tmp_path / "Zoë 日本 2.conf")
