@@ -27,6 +27,7 @@ def cpp_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilit
         no_error="The code has not crashed.",
         keeps_members="keeps its member lists",
         replay=REPLAY_WITH_CODE,
+        official_grade="The official grade, with your own Application.cpp: ringscope grade-program",
         source=f"{code.name}/",
         title=f"C++ in {code.name}/",
     )

@@ -29,6 +29,8 @@ class PeerWords(NamedTuple):
     no_error: a sentence that says that their code has not failed.
     keeps_members: what their code does if it has its own member lists.
     replay: a sentence on how to play a finding of the failure search.
+    official_grade: a sentence on where else they are graded; empty: nowhere.
+    Ringscope no longer prints it, but programs written for release 0.11 can read it.
     power_cut: a sentence after a verdict that may rest on the power cut of `{line}`; empty: they
     cannot tell one from `KILL`.
     source, title: the file or folder of a user's code, and what that code is called.
@@ -44,6 +46,7 @@ class PeerWords(NamedTuple):
     no_error: str
     keeps_members: str
     replay: str
+    official_grade: str = ""
     source: str = ""
     title: str = ""
     power_cut: str = ""
