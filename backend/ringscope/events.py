@@ -523,8 +523,19 @@ class OperationForwarded(Event, frozen=True, gc=False, tag=True):
     target: int
 
 
+class _OperationMessagesSent(Event, frozen=True, gc=False, tag=True):
+    """Messages that were sent for clients' operations; only if the host `reports_replies`.
+
+    messages: the transaction, kind, source and target of each. The target 0 is the client.
+    """
+
+    messages: Sequence[tuple[int, str, int, int]]
+
+
 #: Recordings and lists of events omit these, and so stay what earlier releases gave.
-FOR_OBSERVERS = InvariantsUnchanged, OperationAnsweredLate, OperationForwarded
+FOR_OBSERVERS = (
+    InvariantsUnchanged, OperationAnsweredLate, OperationForwarded, _OperationMessagesSent,
+)  # fmt: skip
 
 
 def to_json_value(value: object) -> object:
@@ -574,4 +585,5 @@ AnyEvent = (
     | InvariantsUnchanged
     | OperationAnsweredLate
     | OperationForwarded
+    | _OperationMessagesSent
 )

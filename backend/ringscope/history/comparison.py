@@ -225,7 +225,8 @@ def _as_of(operation: OperationView, until: int) -> OperationView:
     if operation.ended is None or operation.ended < until:
         return operation
     answers = [answer for answer in operation.answers if answer.tick < until]
-    return replace(operation, answers=answers, ended=None, outcome=None)
+    replies = operation.replies and tuple(hop for hop in operation.replies if hop.tick < until)
+    return replace(operation, answers=answers, replies=replies, ended=None, outcome=None)
 
 
 def _end(operation: OperationView | None) -> object:

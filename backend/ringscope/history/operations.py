@@ -14,10 +14,16 @@ from ringscope.events import (
     OperationStarted,
     Outcome,
     ReplicaAnswered,
+    _OperationMessagesSent,
 )
 
 #: Messages of one operation that its path has.
 MAX_PATH = 200
+#: The replies of at most this many operations are collected at a time. Nobody watches the single
+#: operations of a larger batch, and their replies would slow down the run.
+_MAX_FOLLOWED = 200
+#: Replies are collected for this many ticks after the end of their operation.
+_LATE_TICKS = 10
 
 
 class Hop(msgspec.Struct, frozen=True, gc=False):
@@ -42,6 +48,9 @@ class OperationView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     `request`, `reads`: as in `OperationStarted`; with a request, `value` is the answer.
     `logged`: as in `OperationEnded`.
     `path`: of a node with a `RingLayout`, the first `MAX_PATH` messages before its end.
+    `replies`: for each replica, the first message with which it has answered; the target 0 is the
+    client. Left out if the messages are not known, as in a log. `answers` are different: they say
+    what a replica did with its copy, whether or not it told any other peer.
     """
 
     transaction: int
@@ -60,6 +69,7 @@ class OperationView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     reads: bool = False
     logged: LoggedEnd = ""
     path: tuple[Hop, ...] = ()
+    replies: tuple[Hop, ...] | None = None
 
     # These properties of its event read only fields that it has, too.
     writes: ClassVar[bool] = vars(OperationStarted)["writes"]
@@ -67,14 +77,22 @@ class OperationView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 
 
 class OperationTracker:
-    """Collects `operations` by transaction."""
+    """Collects `operations` by transaction.
+
+    changed: the transactions whose view has changed, in order. The caller may clear it.
+    """
 
     def __init__(self) -> None:
         self.operations: dict[int, OperationView] = {}
+        self.changed: dict[int, None] = {}
+        #: By transaction, source and target: the kind of the first request between two peers.
+        self._requests: dict[int, dict[tuple[int, int], str]] = {}
+        self._last_start = -1
         self.handlers: dict[type[Any], Callable[[Any], None]] = {
             OperationStarted: self._started,
             ReplicaAnswered: self._answered,
             OperationForwarded: self._forwarded,
+            _OperationMessagesSent: self._sent,
             OperationEnded: self._ended,
         }
 
@@ -84,6 +102,12 @@ class OperationTracker:
             handler(event)
 
     def _started(self, event: OperationStarted) -> None:
+        if event.tick != self._last_start:
+            self._last_start = event.tick
+            self._forget_requests(event.tick - _LATE_TICKS)
+        if event.replicas and len(self._requests) < _MAX_FOLLOWED:
+            self._requests[event.transaction] = {}
+        self.changed[event.transaction] = None
         self.operations[event.transaction] = OperationView(
             transaction=event.transaction,
             kind=event.kind,
@@ -104,17 +128,49 @@ class OperationTracker:
     def _answered(self, event: ReplicaAnswered) -> None:
         if known := self.operations.get(event.transaction):
             answers = (*known.answers, ReplicaAnswer(event.tick, event.peer, event.ok))
-            self.operations[event.transaction] = replace(known, answers=answers)
+            self._update(replace(known, answers=answers))
 
     def _forwarded(self, event: OperationForwarded) -> None:
         known = self.operations.get(event.transaction)
         if known and len(known.path) < MAX_PATH:
             path = (*known.path, Hop(event.tick, event.source, event.target))
-            self.operations[event.transaction] = replace(known, path=path)
+            self._update(replace(known, path=path))
 
     def _ended(self, event: OperationEnded) -> None:
         if known := self.operations.get(event.transaction):
             value = known.value if event.value is None else event.value
-            self.operations[event.transaction] = replace(
-                known, ended=event.tick, outcome=event.outcome, value=value, logged=event.logged
-            )
+            ended, outcome, logged = event.tick, event.outcome, event.logged
+            self._update(replace(known, ended=ended, outcome=outcome, value=value, logged=logged))
+
+    def _sent(self, event: _OperationMessagesSent) -> None:
+        """Tell replies from requests.
+
+        A reply goes to the client, to the coordinator, or back to a peer that has sent a request.
+        In the last case it must be of another kind than the request, because the coordinator may
+        repeat a request to itself, and two replicas may send each other the same update.
+        """
+        for transaction, kind, source, target in event.messages:
+            if (requests := self._requests.get(transaction)) is None:
+                continue
+            known = self.operations[transaction]
+            if known.replies is None:
+                self._update(known := replace(known, replies=()))
+            is_to_coordinator = source != target == known.coordinator
+            is_sent_back = requests.get((target, source), kind) != kind
+            if not (target == 0 or is_to_coordinator or is_sent_back):
+                requests.setdefault((source, target), kind)
+            elif source in known.replicas:
+                replies = known.replies or ()
+                if source not in [reply.source for reply in replies]:
+                    self._update(
+                        replace(known, replies=(*replies, Hop(event.tick, source, target)))
+                    )
+
+    def _forget_requests(self, ended_before: int) -> None:
+        for transaction in [*self._requests]:
+            if (ended := self.operations[transaction].ended) is not None and ended < ended_before:
+                del self._requests[transaction]
+
+    def _update(self, operation: OperationView) -> None:
+        self.operations[operation.transaction] = operation
+        self.changed[operation.transaction] = None

@@ -82,7 +82,6 @@ class HistoryBuilder:
         self._attributes = AttributeTracker(self._marks.marks)
         self._output = OutputTracker(self._marks.marks)
         self._operations = OperationTracker()
-        self._changed: dict[int, None] = {}  # operations, since the last call of `changes`
         #: How many marks, ticks, properties, attributes and lines `changes` has returned.
         self._returned = (0, 0, 0, 0, 0)
         self._columns: dict[str, list[int]] = {name: [] for name in _COLUMNS}
@@ -98,8 +97,6 @@ class HistoryBuilder:
             handle(event)
         if type(event) is TickEnded:
             self._count(event)
-        elif type(event) in self._operations.handlers:
-            self._changed[event.transaction] = None  # type: ignore[union-attr]
 
     @property
     def last_mark(self) -> int | None:
@@ -117,8 +114,8 @@ class HistoryBuilder:
 
     def changes(self) -> History:
         """Return what is new or changed since the last call."""
-        changes = self._history(self._changed, *self._returned)
-        self._changed.clear()
+        changes = self._history(self._operations.changed, *self._returned)
+        self._operations.changed.clear()
         self._returned = (
             len(self._marks.marks),
             len(self._columns["sent"]),

@@ -31,6 +31,7 @@ from ringscope.events import (
     NodeSaid,
     OperationStarted,
     Outcome,
+    _OperationMessagesSent,
 )
 from ringscope.nodes.attributes import AttributeWatcher, attributes_of
 from ringscope.nodes.clients import NodeClients
@@ -78,6 +79,7 @@ class NodeEnvironment(Protocol):
     seed: int
     peers: range
     is_watched: bool
+    reports_replies: bool
     called: set[object] | None
     clients: NodeClients
     allowance: Allowance | None
@@ -580,6 +582,8 @@ class NodeRunner:
         if call and not call.started.writes and value is None:
             outcome = "failure"  # as after `reply(client, self.store.get(key))` for a missing key
         self._store.report(self._now, client)
+        if call and self._host.reports_replies and self._peer != call.started.coordinator:
+            self._host.emit(_OperationMessagesSent(self._now, [(client, "", self._peer, 0)]))
         text = answer_text if self._code.workload else as_text
         clients.end(self._now, client, outcome, None if value is None else text(value))
         if call and self._crash_points:

@@ -123,6 +123,14 @@ def _labels(labels: dict[int, str], angles: Sequence[float]) -> Iterator[str]:
 def _operation(operation: OperationView, angles: Sequence[float]) -> Iterator[str]:
     end = operation.ended
     heard = {one.peer for one in operation.answers if end is None or one.tick < end}
+    if operation.replies is not None:
+        # Only the coordinator can use its copy without sending a message.
+        heard &= {operation.coordinator}
+        heard |= {
+            reply.source
+            for reply in operation.replies
+            if end is None or reply.tick < end or reply.target == 0
+        }
     x, y = _at(angles[operation.coordinator - 1], PEERS)
     # A line through the words in the middle would seem to strike them out.
     outside = f"M0 0H{SIDE}V{SIDE}H0ZM{SIDE / 2 - 85} {SIDE / 2 - 36}h170v84h-170Z"

@@ -74,6 +74,7 @@ class RunEngine:
         self._inputs = inputs
         self._run = run
         self.cluster = inputs.cluster()
+        self.cluster.hosting.reports_replies = True
         self.history_builder = HistoryBuilder(inputs.scenario.placement)
         self._keys = KeyHistoryBuilder(inputs.scenario)
         self.judge = RunJudge(inputs)

@@ -29,6 +29,7 @@ from ringscope.events import (
     PeerStarted,
     RunStarted,
     TickEnded,
+    _OperationMessagesSent,
 )
 from ringscope.faults.fault import Fault
 from ringscope.protocol.membership.lists import DOWN, JOINING, LEAVING, MEMBER
@@ -547,6 +548,14 @@ class Cluster:
                 if tick < self.ticks:  # `schedule_turn`, without a call for each turn
                     self._alarms[tick].add(peer)
         network.send_store(now)
+        if self._host.reports_replies:
+            sent = [
+                (message.transaction, message.kind, source, target)
+                for source, target, message in network.store_sent
+                if message.transaction
+            ]
+            if sent:
+                self.events.append(_OperationMessagesSent(now, sent))
         if self.trace or (self.counted == "store" and (arriving or len(network.store.in_flight))):
             by_peer = [len(inboxes.get(peer, ())) for peer in range(1, self.size + 1)]
             self._count(now, "store", network.sent_by_peer(network.store), by_peer)

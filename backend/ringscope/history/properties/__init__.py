@@ -110,6 +110,7 @@ class PropertyChange(msgspec.Struct, frozen=True, gc=False):
     checked: how many cases it rests on; 0 if its kind is `unchecked`, None if it is no property.
     needed_timeout: the `OPERATION_TIMEOUT` for operations that had no time for their rounds.
     unchanged: the author's invariants that were never at stake: nothing that they read has changed.
+    deadline: if it is open, the last tick that recovery may take; null if there is no such limit.
     """
 
     tick: int
@@ -128,6 +129,7 @@ class PropertyChange(msgspec.Struct, frozen=True, gc=False):
     checked: int | None = None
     needed_timeout: int | None = None
     unchanged: tuple[str, ...] = ()
+    deadline: int | None = None
 
 
 #: A count is a change once it has grown by one part in so many, or a long run would have one in

@@ -82,6 +82,7 @@ class Verdict(NamedTuple):
     needed_timeout: the `OPERATION_TIMEOUT` that leaves time for the rounds of operations which
     have timed out for want of it; see `ShortTimeouts`.
     unchanged: the sentences of the invariants that were never at stake.
+    deadline: if it is open, the last tick that recovery may take; None if there is no such limit.
     """
 
     standing: PropertyStatus
@@ -97,12 +98,13 @@ class Verdict(NamedTuple):
     checked: int | None = None
     needed_timeout: int | None = None
     unchanged: tuple[str, ...] = ()
+    deadline: int | None = None
 
     def with_deadline(self, now: int, deadline: int) -> "Verdict":
         """Return the verdict after tick `now` on this problem, which may last until `deadline`."""
         if now <= deadline:
             text = f"{self.text} Recovery has time until tick {deadline}."
-            return self._replace(standing="open", text=text)
+            return self._replace(standing="open", text=text, deadline=deadline)
         text = f"{self.text} Recovery had time until tick {deadline}."
         return self._replace(standing="violated", text=text)
 

@@ -110,11 +110,13 @@ class Host(ABC, Generic[NodeT]):
     follows_rings: whether a peer needs a turn when its ring changes.
     is_watched: whether to report what only people look at; no violation depends on that.
     reports_prints: whether what peers print becomes events, too, which only the page needs.
+    reports_replies: whether the messages of operations become events, to draw who has answered.
     ends_with_run: whether the last tick ends any process of the peers; else `close` does.
     """
 
     follows_rings = is_watched = True
-    reports_prints, ends_with_run = False, True
+    reports_prints = reports_replies = False
+    ends_with_run = True
     answering: Container[int] = ()
 
     def __init__(self, capabilities: Capabilities, group: MemberLists) -> None:
