@@ -14,7 +14,7 @@ from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.scenario.settings import ScenarioSettings
 from ringscope.scenario.with_node import can_be_graded
 from ringscope.simulation.inputs import RunInputs
-from ringscope.why.deeds import deed_before_peers, deed_of
+from ringscope.why.deeds import deed_before_peers, deed_of, peers_of
 from ringscope.workloads.declared import DeclaredWorkload
 
 RunState = Literal["running", "paused", "finished", "broken"]
@@ -100,7 +100,7 @@ class ActionInfo(msgspec.Struct, frozen=True, gc=False):
 
 def action_info(action: Action) -> ActionInfo:
     """Return the parts of `action`."""
-    tick, text, peers, words = action.tick, action.text, action.peers, deed_of(action)
+    tick, text, peers, words = action.tick, action.text, peers_of(action), deed_of(action)
     if not isinstance(action, Fault):  # a workload's requests share one class, so ask the line
         return ActionInfo(tick, text.split()[0], peers, words, "", text, None, False)
     deed = deed_before_peers(action)

@@ -3,7 +3,13 @@
 from ringscope.actions.action import Action
 from ringscope.faults.fault import Fault
 from ringscope.faults.network import Cut
+from ringscope.faults.peers import Join
 from ringscope.phrasing import name_peers
+
+
+def peers_of(action: Action) -> tuple[int, ...]:
+    """Return the peers that an action is about; unlike `Action.peers`, also one that is new."""
+    return (action.peer,) if isinstance(action, Join) else action.peers
 
 
 def deed_before_peers(fault: Fault) -> str:
@@ -19,5 +25,5 @@ def deed_of(action: Action, is_undone: bool = False) -> str:
     if not isinstance(action, Fault):
         return f"sent {action.text}"
     if deed := deed_before_peers(action):
-        return f"{(is_undone and action.undone) or deed} {name_peers(action.peers)}"
+        return f"{(is_undone and action.undone) or deed} {name_peers(peers_of(action))}"
     return action.format_sentence(action.deed) or f"injected {action.text}"
