@@ -3,7 +3,8 @@
 After Lakshman and Malik, "Cassandra - A Decentralized Structured Storage System" (2009), which has
 the timestamps, the read repair, and a ring on which a peer that is down keeps its keys.  Hints are
 from Dynamo.  As in later Cassandra, the levels have names, a hint stays with the coordinator and
-counts for no level, and a read waits for its repair.
+counts for no level, and a read waits for the repair of the replicas that it has counted.  Replicas
+that answer later are repaired in the background.
 
 There are no Merkle trees, so only a hint heals a key that nobody reads.  It is therefore stored
 before the write is sent, and never expires.  No keys move to a peer that joins or has lost its
@@ -18,16 +19,16 @@ from ringscope import Assumptions, Cell, Look, Node
 from ringscope.workloads import LinKv
 
 SCENARIO = """
-# A replica misses a write, so a read at ONE is stale. A hint heals it, and later a read at QUORUM.
+# A replica misses two writes. A read at ONE is stale and one at QUORUM is not; both repair it.
 MAX_NNB: 5
 TICKS: 150
-AT 10 WRITE tea green ALL VIA 1
+AT 10 WRITE tea hot ALL VIA 1
 AT 25 FAIL 2
-AT 30 WRITE tea black QUORUM VIA 1
+AT 30 WRITE tea iced QUORUM VIA 1
 AT 52 RESTART 2 KEEP
 AT 54 READ tea ONE VIA 3
 AT 80 CUT FROM 1 TO 2 UNTIL 130
-AT 85 WRITE tea white QUORUM VIA 1
+AT 85 WRITE tea sweet QUORUM VIA 1
 AT 100 READ tea QUORUM VIA 3
 AT 115 READ tea ONE VIA 3
 """
@@ -96,6 +97,8 @@ class Cassandra(Node):
         self.store = self.disk.setdefault("copies", {})
         self.hints = self.disk.setdefault("hints", {})  # copies, by replica and key
         self.calls = {}  # by client that waits here
+        self.heard = {}  # by client of a recent read, the copy that each replica has sent
+        self.ignored = {}  # by key, the last write that lost against the stored copy; only drawn
         self.hand_off()
 
     # --- the coordinator: the peer that the client asks ---
@@ -122,11 +125,16 @@ class Cassandra(Node):
 
     def read(self, client, key, level):
         self.begin(client, "read", key, level)
+        self.heard[client] = {}
         self.send(self.replicas(key), "get", client=client, key=key)
 
     def on_copy(self, sender, client, key, copy):
+        if client not in self.heard:
+            return
+        self.heard[client][sender] = copy
         call = self.calls.get(client)
         if not call or call.copy:
+            self.repair_in_background(key, self.heard[client])
             return
         call.answers[sender] = copy
         if len(call.answers) < call.needed:
@@ -135,10 +143,20 @@ class Cassandra(Node):
         stale = [peer for peer in call.answers if call.answers[peer] < call.copy]
         if stale and self.READ_REPAIR:  # before the answer, or the next read could miss this copy
             self.say(f"The copies of {key} differ. I repair them with the newest, {call.copy[1]}.")
+            self.heard[client] = dict.fromkeys(call.answers, call.copy)
             call.answers = {peer: call.copy for peer in call.answers if peer not in stale}
             self.send(stale, "put", client=client, key=key, copy=call.copy)
         else:
             self.finish(client)
+
+    def repair_in_background(self, key, heard):
+        """A read has all the answers that it needs, but a later one may show a stale replica."""
+        newest = max(heard.values())
+        for peer in heard if self.READ_REPAIR else ():
+            if heard[peer] < newest:
+                self.say(f"Peer {peer} has an old copy of {key}. I repair it with {newest[1]}.")
+                self.send(peer, "repair", key=key, copy=newest)
+                heard[peer] = newest
 
     def on_ack(self, sender, client, key, copy):
         if self.hints.get((sender, key)) == copy:
@@ -150,11 +168,11 @@ class Cassandra(Node):
 
     def finish(self, client):
         call = self.calls.pop(client)
-        self.cancel(self.forget, client)
         self.reply(client, call.copy[1] if call.kind == "read" and call.copy else None)
 
     def forget(self, client):
-        del self.calls[client]  # nothing is undone: a write that timed out may still win
+        self.calls.pop(client, None)  # nothing is undone: a write that timed out may still win
+        self.heard.pop(client, None)
 
     def hand_off(self):
         for (peer, key), copy in self.hints.items():
@@ -170,7 +188,13 @@ class Cassandra(Node):
     def on_put(self, sender, client, key, copy):
         if copy > self.store.get(key, NOTHING):
             self.store[key] = copy
+            self.ignored.pop(key, None)
+        elif copy < self.store[key]:
+            self.ignored[key] = copy
         self.send(sender, "ack", client=client, key=key, copy=copy)
+
+    def on_repair(self, sender, key, copy):
+        self.on_put(sender, None, key, copy)
 
     def on_hint(self, sender, key, copy):
         if copy > self.store.get(key, NOTHING):
@@ -183,6 +207,8 @@ class Cassandra(Node):
         look = Look(cells={}, title="Copies and hints")
         for key, (time, value) in self.store.items():
             look.cells[key] = Cell(f"{value} @{time}", time)
+        for key, (time, value) in self.ignored.items():
+            look.cells[f"{key}: too old"] = Cell(f"{value} @{time}", "red", hollow=True)
         late = {to: copy for to, copy in self.hints.items() if self.now >= copy[0] + 2}
         for (peer, key), (time, value) in late.items():
             look.cells[f"{key} for {peer}"] = Cell(f"{value} @{time}", time, hollow=True)
