@@ -343,6 +343,8 @@ def lesson(files: tuple[Path, ...]) -> None:
             click.echo(f"{number:3}. tick {step.tick:4}  {shorten(text, 72, placeholder=' …')}")
             if prefix:
                 click.secho(f"{path.name}, step {number}: {prefix}{note}", fg="yellow", err=True)
+            for warning in step.warnings:
+                click.secho(f"{path.name}, step {number}: {warning}", fg="yellow", err=True)
             if step.hunt:
                 click.echo(f"              hunt: {_failure_of(step.hunt, path.name, number)}")
             if step.question:

@@ -62,6 +62,15 @@ class Highlight(msgspec.Struct, frozen=True):
     what: str
 
 
+class Carrier(msgspec.Struct, frozen=True):
+    """A message of `kind` from `source`, after which `target` listed `member`."""
+
+    kind: str
+    source: int
+    target: int
+    member: int
+
+
 class LessonStep(msgspec.Struct, frozen=True):
     """A step: the run plays until `tick` ticks are over, then text and question are shown.
 
@@ -75,6 +84,9 @@ class LessonStep(msgspec.Struct, frozen=True):
     suggest: action lines without `AT <tick>`, for the learner to try in a branch from here.
     values: peers and the values of their copies of the highlighted key.
     offers: the label of a button for each line of `suggest`.
+    carrier: the message that has just made the highlighted observer list the highlighted peer;
+    null if there is none. It is known only for users' code.
+    warnings: for the lesson's author, about highlights that change nothing.
     """
 
     tick: int
@@ -89,6 +101,8 @@ class LessonStep(msgspec.Struct, frozen=True):
     suggest: Sequence[str] = ()
     values: Sequence[tuple[int, str]] = ()
     offers: Sequence[str] = ()
+    carrier: Carrier | None = None
+    warnings: Sequence[str] = ()
 
 
 def button_labels(lines: Iterable[str]) -> list[str]:

@@ -13,11 +13,13 @@ from pathlib import Path
 
 import msgspec
 
-from ringscope.events import AnyEvent, CopyStored, TickEnded
+from ringscope.events import AnyEvent, CopyStored, MembersJoined, OperationStarted, TickEnded
 from ringscope.faults.registry import parse_action
+from ringscope.history.properties import properties_of
 from ringscope.phrasing import join_words
 from ringscope.protocol.store.buggy_stores import BUGGY_STORES, BuggyStore
 from ringscope.scenario import Scenario, ScenarioError
+from ringscope.scenario.capabilities import features_under
 from ringscope.scenario.conf_syntax import with_value
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import Rerun
@@ -28,8 +30,11 @@ from ringscope.teaching.lessons.conditions import (
     LessonError,
     TickWindow,
 )
+from ringscope.teaching.lessons.highlights import StepFacts, find_ineffective_highlights
 from ringscope.teaching.lessons.lesson_file import (
+    Carrier,
     Choice,
+    Highlight,
     Lesson,
     LessonInfo,
     LessonStep,
@@ -41,6 +46,8 @@ from ringscope.teaching.lessons.lesson_file import (
     read_lesson,
 )
 from ringscope.testcases import TESTCASES_DIR
+from ringscope.why.nodes import has_handlers
+from ringscope.why.nodes.handler_calls import HandlerTracker, changed_members
 from ringscope.why.operation_trace import OperationTrace, trace_operations
 
 # --- placeholders: {tick}, {crash}, {since crash}, {replicas of coffee} ---------------------------
@@ -139,6 +146,8 @@ class ConditionTracker:
         self.times: dict[str, list[int]] = {text: [] for text in self._conditions}
         self._keys = sorted({key for step in lesson.steps for key in keys_named(step.source)})
         self._stored: dict[str, list[CopyStored]] = defaultdict(list)
+        self._started: list[OperationStarted] = []
+        self._scenario = lesson.scenario
         self._test_conditions()
 
     def on_event(self, event: AnyEvent) -> None:
@@ -148,6 +157,23 @@ class ConditionTracker:
             self._test_conditions()
         elif isinstance(event, CopyStored):
             self._stored[event.key].append(event)
+        elif isinstance(event, OperationStarted):
+            self._started.append(event)
+
+    def _facts(self, ticks: int) -> StepFacts:
+        """Return what the page can show after the first `ticks`."""
+        scenario, code = self._scenario, self._scenario.code
+        properties = {kind.name for kind in properties_of(scenario)} | {"assumptions", "faults"}
+        views = {"ring", "messages", "counts"}
+        if "consistency" in properties:
+            views.add("history")
+        if code and scenario.capabilities.shows_variables:
+            views.add("attributes")
+        keeps_members = code and features_under(code, scenario.rules).keeps_members
+        if scenario.membership != "NODE" or keeps_members:
+            views.add("members")
+        started = [event for event in self._started if event.tick < ticks]
+        return StepFacts(views, properties, {event.key for event in started}, len(started))
 
     def values(self, key: str, ticks: int) -> list[tuple[int, str]]:
         """Return peers and the values of `key` that they stored last in the first `ticks`."""
@@ -268,10 +294,29 @@ def _steps(
         if source.hunt:
             hunt = lesson.scenario.with_(store=source.hunt, rules=lesson.scenario.rules).text
         key = next((h.what for h in step.highlights if h.kind == "key"), "")
+        facts = tracker._facts(tick)
+        warnings = [*find_ineffective_highlights(step.highlights, lesson.source.form, facts)]
         yield LessonStep(
             tick, text, step.highlights, question, source.chapter, since, traces, hunt,
             source.wrong, source.suggest, tracker.values(key, tick), button_labels(source.suggest),
+            _find_carrier(rerun, step.highlights, tick - 1), warnings,
         )  # fmt: skip
+
+
+def _find_carrier(rerun: Rerun, highlights: Sequence[Highlight], tick: int) -> Carrier | None:
+    """Return the message that made the highlighted observer list a highlighted peer in `tick`."""
+    observer = next((int(h.what) for h in highlights if h.kind == "observer"), None)
+    peers = {int(h.what) for h in highlights if h.kind == "peer"}
+    if observer is None or not peers or tick < 0 or not has_handlers(rerun.scenario):
+        return None
+    handlers = HandlerTracker(range(tick + 1)[-2:], detailed={observer})
+    handlers.play(rerun, tick + 1)
+    for call in handlers.calls(tick, tick):
+        added = peers.intersection(changed_members(call, MembersJoined))
+        if call.peer == observer and call.handled and added:
+            source, _, message = call.handled
+            return Carrier(message.kind, source, observer, min(added))
+    return None
 
 
 def _trace(rerun: Rerun, operation: int) -> OperationTrace:

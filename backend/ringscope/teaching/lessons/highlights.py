@@ -1,0 +1,86 @@
+"""Find the highlights of a lesson's step that would not change its picture.
+
+The page ignores such a highlight, so an author could believe that the picture shows something that
+it does not. These are warnings and not errors, because earlier releases accepted them.
+
+The rules here describe what `frontend/src/learn/ScenePicture.svelte` draws.
+"""
+
+from collections.abc import Container, Iterator, Sequence
+from typing import NamedTuple
+
+from ringscope.teaching.lessons.lesson_file import Highlight, LessonForm
+
+#: The kinds of highlights that each view can mark. `observer` is the ring as one peer sees it.
+_MARKED_BY_VIEW = {
+    "ring": ("peer", "key", "operation"),
+    "observer": ("observer",),
+    "members": ("peer", "observer"),
+    "messages": ("operation",),
+    "history": ("key", "operation"),
+    "attributes": (),
+    "counts": (),
+}
+
+
+class StepFacts(NamedTuple):
+    """What a run has to show at one step.
+
+    Attributes:
+        views: The views that the page offers for this run.
+        properties: The names of the properties that the run checks.
+        keys: The keys of the operations that have started.
+        operations: The number of operations that have started.
+    """
+
+    views: Container[str]
+    properties: Container[str]
+    keys: Container[str]
+    operations: int
+
+
+def find_ineffective_highlights(
+    highlights: Sequence[Highlight], form: LessonForm, facts: StepFacts
+) -> Iterator[str]:
+    """Yield a warning for each highlight that changes nothing, with the reason."""
+    for highlight in highlights:
+        if reason := _find_reason(highlight, highlights, form, facts):
+            yield f"The highlight '{highlight.kind} {highlight.what}' changes nothing: {reason}."
+
+
+def _find_reason(
+    highlight: Highlight, highlights: Sequence[Highlight], form: LessonForm, facts: StepFacts
+) -> str | None:
+    kind, what = highlight.kind, highlight.what
+    first = {other.kind: other.what for other in reversed(highlights)}
+    if kind in ("view", "observer", "key") and what != first[kind]:
+        return f"a step shows only one {kind}. Move it to another step"
+    if kind == "property" and what not in facts.properties:
+        return "this run does not check that property. Remove it"
+    if kind == "operation" and int(what) > facts.operations:
+        return f"the operation has not started yet. Wait for 'operation {what} starts'"
+    if kind == "key" and what not in facts.keys:
+        return "no client has used the key yet. Wait for an operation on it"
+    if form == "story":
+        # A story turns these two into a number in the middle of the ring.
+        is_counted = (kind, what) in (("view", "members"), ("panel", "operations"))
+        if kind in ("view", "panel", "observer") and what != "ring" and not is_counted:
+            return 'a story shows only the ring. Remove it, or the line form = "story"'
+        return None
+    if kind == "view" and what not in facts.views:
+        return "this run has no such view. Remove it"
+    if kind == "observer" and "members" not in facts.views:
+        return "these peers have no member lists. Remove it"
+    if highlight == Highlight("panel", "selected") and not first.keys() & {"peer", "key"}:
+        return "nothing is selected. Also highlight a peer or a key"
+    if kind not in ("peer", "observer", "key", "operation"):
+        return None
+    if kind in ("peer", "key") and Highlight("panel", "selected") in highlights:
+        return None
+    view = first["view"] if first.get("view", "") in facts.views else "ring"
+    if view == "ring" and "observer" in first and "members" in facts.views:
+        view = "observer"
+    if kind not in _MARKED_BY_VIEW[view]:
+        shown = "the ring of an observer" if view == "observer" else f"the view '{view}'"
+        return f"{shown} does not mark any {kind}. Remove one of the two"
+    return None
