@@ -601,7 +601,7 @@ export interface EventsPage {
   from: number;
   to: number;
   next: number | null;
-  events: readonly (RunStarted | ActionApplied | ActionRejected | PeerStarted | PeerFailed | PeerLeaving | PeerLeft | MembersJoined | MembersSuspected | MembersTrusted | MembersRemoved | FaultBegan | FaultEnded | FaultStruck | MessagesSent | BytesSent | MessagesHeld | MessagesReleased | MessagesCounted | TickEnded | OperationStarted | ReplicaAnswered | OperationEnded | CopyStored | CopyDropped | WaitChanged | NodeChanged | NodeSaid | NodePrinted | PeerLogged | NodeFailed | InvariantViolated | EventuallyChanged | InvariantsUnchanged | OperationAnsweredLate | OperationForwarded)[];
+  events: readonly (RunStarted | ActionApplied | ActionRejected | PeerStarted | PeerFailed | PeerLeaving | PeerLeft | MembersJoined | MembersSuspected | MembersTrusted | MembersRemoved | FaultBegan | FaultEnded | FaultStruck | MessagesSent | BytesSent | MessagesHeld | MessagesReleased | MessagesCounted | TickEnded | OperationStarted | ReplicaAnswered | OperationEnded | CopyStored | CopyDropped | WaitChanged | NodeChanged | NodeSaid | NodePrinted | PeerLogged | NodeFailed | InvariantViolated | EventuallyChanged | InvariantsUnchanged | OperationAnsweredLate | OperationForwarded | _OperationMessagesSent)[];
 }
 
 /**
@@ -1178,6 +1178,17 @@ export interface OperationForwarded {
 }
 
 /**
+ * Messages that were sent for clients' operations; only if the host `reports_replies`.
+ *
+ * messages: the transaction, kind, source and target of each. The target 0 is the client.
+ */
+export interface _OperationMessagesSent {
+  event: "_OperationMessagesSent";
+  tick: number;
+  messages: readonly (readonly [number, string, number, number])[];
+}
+
+/**
  * The node of a user that all peers run; `reference` is its `name@digest`.
  *
  * `operations`, `messages`: the kinds that it handles. `uses_ring`: it places keys on the ring.
@@ -1329,6 +1340,9 @@ export interface FaultField {
  * suggest: action lines without `AT <tick>`, for the learner to try in a branch from here.
  * values: peers and the values of their copies of the highlighted key.
  * offers: the label of a button for each line of `suggest`.
+ * carrier: the message that has just made the highlighted observer list the highlighted peer;
+ * null if there is none. It is known only for users' code.
+ * warnings: for the lesson's author, about highlights that change nothing.
  */
 export interface LessonStep {
   tick: number;
@@ -1343,6 +1357,8 @@ export interface LessonStep {
   suggest: readonly string[];
   values: readonly (readonly [number, string])[];
   offers: readonly string[];
+  carrier: Carrier | null;
+  warnings: readonly string[];
 }
 
 /** The content of a lesson's file.  `scenario`: a text, or the name of a shipped one. */
@@ -1696,6 +1712,9 @@ export interface Repair {
  * `request`, `reads`: as in `OperationStarted`; with a request, `value` is the answer.
  * `logged`: as in `OperationEnded`.
  * `path`: of a node with a `RingLayout`, the first `MAX_PATH` messages before its end.
+ * `replies`: for each replica, the first message with which it has answered; the target 0 is the
+ * client. Left out if the messages are not known, as in a log. `answers` are different: they say
+ * what a replica did with its copy, whether or not it told any other peer.
  */
 export interface OperationView {
   transaction: number;
@@ -1714,6 +1733,7 @@ export interface OperationView {
   reads?: boolean;
   logged?: "" | "fail" | "unclear";
   path?: readonly Hop[];
+  replies?: readonly Hop[] | null;
 }
 
 /**
@@ -1751,6 +1771,7 @@ export interface Series {
  * checked: how many cases it rests on; 0 if its kind is `unchecked`, None if it is no property.
  * needed_timeout: the `OPERATION_TIMEOUT` for operations that had no time for their rounds.
  * unchanged: the author's invariants that were never at stake: nothing that they read has changed.
+ * deadline: if it is open, the last tick that recovery may take; null if there is no such limit.
  */
 export interface PropertyChange {
   tick: number;
@@ -1769,6 +1790,7 @@ export interface PropertyChange {
   checked: number | null;
   needed_timeout: number | null;
   unchanged: readonly string[];
+  deadline: number | null;
 }
 
 /** The value of an attribute from the end of `tick` on; null also while its peer is down. */
@@ -3107,6 +3129,14 @@ export interface OperationTrace {
   messages: readonly OperationMessage[];
 }
 
+/** A message of `kind` from `source`, after which `target` listed `member`. */
+export interface Carrier {
+  kind: string;
+  source: number;
+  target: number;
+  member: number;
+}
+
 /**
  * A step.
  *
@@ -3869,7 +3899,8 @@ export type AnyEvent =
   | EventuallyChanged
   | InvariantsUnchanged
   | OperationAnsweredLate
-  | OperationForwarded;
+  | OperationForwarded
+  | _OperationMessagesSent;
 
 /** The events that the page may send over Socket.IO, with their acknowledgements. */
 export interface ClientEvents {

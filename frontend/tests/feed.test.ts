@@ -1,11 +1,11 @@
-import { expect, it } from "vitest";
-import { feedEvents, feedLines, newestLines } from "../src/views/events/feed";
-import type { Mark, OperationView } from "../src/wire";
+import { describe, expect, it } from "vitest";
+import { chooseLines, feedEvents, feedLines } from "../src/views/events/feed";
+import type { ActionInfo, Mark, OperationView, PropertyChange } from "../src/wire";
 import { mark, operation } from "./fixtures";
 
 function lines(marks: Mark[], operations: OperationView[], expected: number[] = [], wrong: number[] = []): string[] {
   const events = feedEvents(marks, operations, [], { expected: new Set(expected), wrong: new Set(wrong) });
-  return feedLines(events, events.length, 30).map(({ tick, text, tone }) => `${tick} ${tone}: ${text}`);
+  return feedLines(events, events.length).map(({ tick, text, tone }) => `${tick} ${tone}: ${text}`);
 }
 const crash = (tick: number, peer: number) => mark(tick, { peer, text: "Never read." });
 const creates = (ended: (n: number) => number) =>
@@ -30,7 +30,7 @@ it("no failure hides in a crowd of successes", () => {
   const all = creates(() => 104).map((one) => (one.transaction === 50 ? { ...one, outcome: "timeout" as const } : one));
   expect(lines([], all, [], [70])).toEqual([
     "104 bad: Create of a gets a wrong answer",
-    "104 bad: Create of a times out",
+    "104 doubtful: Create of a times out",
     "104 good: 98 creates succeed",
   ]);
 });
@@ -99,19 +99,37 @@ it("a violation is dated, and left to the guarantees", () => {
   expect(lines([violated], [])).toEqual(["61 bad: Accuracy is violated"]);
 });
 
-it("a wait of the store is dated, and left to the headline", () => {
+const NOT_JUDGED = { expected: new Set<number>(), wrong: new Set<number>() };
+
+it("a wait of the store names the peers, and leaves its cure to the headline", () => {
   const wait = mark(60, { kind: "wait", detail: "progress", text: "The store waits for peers 2 and 3. Restart them." });
-  expect(lines([wait], [])[0]).toMatch(/: The store waits for peers$/);
+  const change = { tick: 61, name: "progress", kind: "wait", peers: [2, 3] } as unknown as PropertyChange;
+  expect(feedEvents([wait], [], [change], NOT_JUDGED)[0]!.text).toBe("The store waits for peers 2 and 3");
 });
 
-it("the newest operation stays among the few lines, however much has happened since", () => {
-  const ticks = (ended: number) => {
-    const read = operation(1, { ended, outcome: "success" });
-    const marks = [20, 40, 60].map((tick, i) => crash(tick, i + 1));
-    const events = feedEvents(marks, [read], [], { expected: new Set(), wrong: new Set() });
-    return newestLines(feedLines(events, events.length, 30), 2).map(({ tick }) => tick);
-  };
-  expect(ticks(12)).toEqual([60, 12]);
-  expect(ticks(30)).toEqual([60, 30]);
-  expect(ticks(70)).toEqual([70, 60]);
+describe("a list that has no room for all lines", () => {
+  const split = mark(30, { kind: "fault-began", lane: "network", detail: "PARTITION", text: "It is split." });
+  const suspicions = [40, 50, 60, 70, 80].map((tick) => mark(tick, { kind: "suspected", lane: "detection", peer: 1 }));
+  const operations = [12, 24].map((ended, i) => operation(i + 1, { started: ended - 2, ended, outcome: "success" }));
+  const injected = [
+    { tick: 10, verb: "READ", text: "READ a", is_fault: false },
+    { tick: 30, verb: "PARTITION", text: "PARTITION 1 | 2", is_fault: true },
+  ] as ActionInfo[];
+  const events = feedEvents([crash(5, 2), split, ...suspicions], operations, [], NOT_JUDGED, injected);
+  const all = feedLines(events, events.length);
+  const ticks = (room: number, size = 1) => chooseLines(all, room, () => size).map(({ tick }) => tick);
+
+  it("knows the user's faults and operations", () => {
+    expect(all.filter(({ isOwn }) => isOwn).map(({ tick }) => tick)).toEqual([30, 12]);
+  });
+
+  it("keeps the faults, the user's actions and the newest line, even if they do not fit", () => {
+    expect(ticks(0)).toEqual([80, 30, 12, 5]);
+  });
+
+  it("fills the rest with the newest operation, and then with the newest lines", () => {
+    expect(ticks(5)).toEqual([80, 30, 24, 12, 5]);
+    expect(ticks(14, 2)).toEqual([80, 70, 60, 30, 24, 12, 5]);
+    expect(ticks(99)).toHaveLength(all.length);
+  });
 });

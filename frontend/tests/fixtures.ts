@@ -124,6 +124,7 @@ export const NO_SUBJECTS = {
   cures: [],
   needed_timeout: null,
   unchanged: [],
+  deadline: null,
   kind: "" as const,
   peers: [],
   transaction: null,

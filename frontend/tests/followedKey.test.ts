@@ -84,7 +84,12 @@ describe("the caption of an operation", () => {
 
   it("has an empty seat for each answer that the quorum lacks", () => {
     const timedOut = caption(done(2, "read", { outcome: "timeout", answers: answers(3) }));
-    expect([timedOut.seats, ...words(timedOut)]).toEqual([[3, null], "bad", "✕ timed out", "1 answered, 2 needed"]);
+    expect([timedOut.seats, ...words(timedOut)]).toEqual([
+      [3, null],
+      "doubtful",
+      "✕ timed out",
+      "1 answered, 2 needed",
+    ]);
   });
 
   it("has no seats for a write of which it is not known who replied", () => {

@@ -160,9 +160,37 @@ describe("the headline", () => {
   });
 });
 
-it("a timeout is red only once the grade could have said that the course's test expects it", () => {
+describe("the colour and the order of headlines", () => {
   const operations = [operation(1, { started: 40, ended: 50, outcome: "timeout" })];
-  const input = { shown: snapshot(51), keys: [], operations, properties: ALL_HOLD, marks: [], node: null };
-  const tone = (ungradedFrom: number) => headlines({ ...input, role: undefined, ungradedFrom })[0]!.tone;
-  expect([tone(40), tone(41)]).toEqual(["doubtful", "bad"]);
+  const input = {
+    shown: snapshot(51),
+    keys: [],
+    operations,
+    properties: ALL_HOLD,
+    marks: [],
+    node: null,
+    role: undefined,
+  };
+
+  it("a timeout is not red, unless it violates a guarantee", () => {
+    expect(headlines(input)[0]!.tone).toBe("doubtful");
+    const properties = [...ALL_HOLD, change("progress", { tick: 51, standing: "violated", text: "Nobody answers." })];
+    expect(headlines({ ...input, properties })[0]).toMatchObject({ tone: "bad", text: "Nobody answers." });
+  });
+
+  it("a timeout that the test expects says so, and is no warning", () => {
+    const [first] = headlines({ ...input, expected: new Set([1]) });
+    expect(first).toMatchObject({ tone: "plain", text: expect.stringContaining("The course's test expects that.") });
+  });
+
+  it("a membership test leads with the crash, and its operations are a note", () => {
+    const peers = input.shown.peers.map((one) =>
+      one.peer === 2 ? { ...one, state: "failed" as const, known_by: 1 } : one,
+    );
+    const crashed = { ...input, shown: { ...input.shown, peers } };
+    const order = (isMembershipTest: boolean) =>
+      headlines({ ...crashed, isMembershipTest }).map(({ text }) => text.slice(0, 14));
+    expect(order(false)).toEqual(["The read of a ", "Peer 2 is down"]);
+    expect(order(true)).toEqual(["Peer 2 is down", "The read of a "]);
+  });
 });

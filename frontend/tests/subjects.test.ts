@@ -18,12 +18,3 @@ it("a step shows its own operation, else the explained one while that is under w
   const shown = (one: ExplanationStep) => subjectsOf(explanation, one, OPERATIONS, one.tick).operation?.transaction;
   expect([steps[1]!, steps[2]!, steps[4]!].map(shown)).toEqual([1, 2, undefined]);
 });
-
-it("a write that timed out shows who replied to its query, unless that round had its quorum", () => {
-  const write = operation(2, { kind: "update", quorum: 2, answers: [], ended: 160, outcome: "timeout" });
-  const shown = (transaction: number, ...peers: number[]) => {
-    const steps = [step(151, { kind: "replicas-replied", tick: 151, transaction, peers })];
-    return subjectsOf({ ...explanation, steps }, undefined, [write], 160).operation!.answers.map(({ peer }) => peer);
-  };
-  expect([shown(2, 3), shown(2, 1, 3), shown(1, 3)]).toEqual([[3], [], []]);
-});

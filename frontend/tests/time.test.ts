@@ -24,7 +24,7 @@ describe("operations at a tick", () => {
 
   it("have one vote per replica", () => {
     expect(votes(done)).toEqual(["yes", "waiting", "no"]);
-    expect(votes({ ...done, ended: done.answers[0]!.tick })).toEqual(["waiting", "waiting", "waiting"]);
+    expect(votes({ ...done, ended: done.answers[0]!.tick })).toEqual(["late", "waiting", "late"]);
   });
 
   it("show no votes that would seem to deny a timeout", () => {

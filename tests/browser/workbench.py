@@ -30,9 +30,17 @@ def part(page: Page, name: str) -> Locator:
     return page.locator(f"[data-part={name}]")
 
 
-def unfold_checks(page: Page) -> None:
-    """List the checks that have not failed, too."""
-    part(page, "grade").get_by_role("button", name=re.compile(r"^\d+ checks? ")).click()
+def open_step(page: Page, lesson: str, index: int) -> None:
+    """Go to a step of the lesson that is open, without answering the questions before it."""
+    expect(page.locator(".story:not(.moving) .picture")).to_be_visible()
+    page.evaluate(
+        """([key, step]) => {
+            localStorage[key] = JSON.stringify({ ...JSON.parse(localStorage[key]), step });
+        }""",
+        [f"lesson.{lesson}", index],
+    )
+    visit(page, f"/learn/{lesson}")
+    expect(page.locator(".story:not(.moving) .picture")).to_be_visible()
 
 
 def open_share(page: Page) -> None:

@@ -20,10 +20,12 @@
       readonly question: QuizQuestion | null;
       readonly phase: "scene" | "guessing" | "playing" | "marked";
       readonly isOver: boolean;
+      readonly last: boolean;
       quizMode: boolean;
       votes: readonly number[] | null;
       showResults: (() => void) | null;
       present(presenting: boolean): void;
+      go(index: number): void;
     };
     title: string;
   } = $props();
@@ -37,6 +39,11 @@
   );
   const votes = $derived(stage.question && shown?.scene === stage.index ? shown.votes : null);
 
+  // The browser resumes a lesson where it was left, which is at its end after a rehearsal or an earlier class.
+  // This comes first, so that the phones are not told that it is over.
+  onMount(() => {
+    if (presenter.beginLesson(title) && stage.last) stage.go(0);
+  });
   $effect(() => {
     // While the run shows the answer, the phones have no question, so they can neither vote nor know more than the wall.
     const question = stage.phase === "playing" ? null : stage.question;

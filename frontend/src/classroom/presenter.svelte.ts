@@ -5,6 +5,7 @@ import { showToast } from "../ui/toasts.svelte";
 import type { Lecture, ShowQuestionBody } from "../wire";
 
 const STORAGE_KEY = "lecture";
+const PRESENTED_KEY = "lecture.presented";
 
 class Presenter {
   code: string | null = $state(sessionStorage.getItem(STORAGE_KEY));
@@ -26,6 +27,14 @@ class Presenter {
       if (!(error instanceof ApiError)) throw error;
       showToast(error.message, "The class was not invited", "bad");
     }
+  }
+
+  /** Note that the lecture presents a lesson. Returns false if it did so already, as before a reload of the page. */
+  beginLesson(title: string): boolean {
+    const lesson = `${this.code} ${title}`;
+    const isNew = sessionStorage.getItem(PRESENTED_KEY) !== lesson;
+    sessionStorage.setItem(PRESENTED_KEY, lesson);
+    return isNew;
   }
 
   /** Tell the phones what is on the wall. */

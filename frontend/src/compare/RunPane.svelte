@@ -2,6 +2,8 @@
   /** One of the two compared runs, with its ring. */
   import { lastTickOf, runRoute } from "../routing/routes";
   import { link } from "../routing/router.svelte";
+  import { collectMarksInSight } from "../ring/legend/inSight.svelte";
+  import Legend from "../ring/legend/Legend.svelte";
   import type { RingDifferences } from "../ring/Ring.svelte";
   import type { Run } from "../run/run.svelte";
   import Attributes from "../views/attributes/Attributes.svelte";
@@ -30,6 +32,7 @@
     onchoose: (id: string) => void;
   } = $props();
 
+  const marksInSight = collectMarksInSight();
   const info = $derived(run.info);
   const behind = $derived(run.model.live !== null && run.end < pair.cursor);
 </script>
@@ -60,7 +63,7 @@
     {#if run.shown && run.node && attributes}
       <Attributes {run} time={pair} />
     {:else if run.shown && info}
-      <div class="ring"><RunRing {run} {differs} /></div>
+      <div class="ring"><RunRing {run} {differs} /><Legend entries={marksInSight()} /></div>
       <p class="standing {run.headlines[0]!.tone}">{run.headlines[0]!.text}</p>
     {:else}
       <div class="blank" aria-hidden="true"></div>
@@ -111,6 +114,8 @@
   .ring {
     position: absolute;
     inset: 1.5rem 0 0.5rem;
+    display: grid;
+    grid-template: minmax(0, 1fr) auto / minmax(0, 1fr);
   }
   .standing {
     position: absolute;
@@ -140,7 +145,7 @@
       border-left: 0;
     }
     .stage {
-      height: 24rem;
+      height: 28rem;
     }
     .ring {
       inset: 2.5rem 0 1rem;

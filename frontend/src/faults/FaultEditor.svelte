@@ -19,6 +19,7 @@
     tick: run.cursor,
     ticks: run.horizon,
     messages: run.node?.messages,
+    key: run.followedKey ?? run.info!.tested_key ?? run.keys[0]?.key,
   });
   const values = $derived({ ...prefill(fault, context, run.selection), ...typed });
   const errors = $derived(validateForm(fault, values, context));
@@ -37,7 +38,9 @@
   async function act(event: SubmitEvent) {
     event.preventDefault();
     if (!isValid) return;
-    rejectedLine = (await run.act(line)) ? null : line;
+    // An accepted action closes the form, so its derived values must not be read afterwards.
+    const sent = line;
+    rejectedLine = (await run.act(sent)) ? null : sent;
   }
 </script>
 

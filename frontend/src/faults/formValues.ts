@@ -13,6 +13,8 @@ export interface FormContext {
   readonly ticks: number;
   /** The kinds of messages of a user's node. */
   readonly messages?: readonly string[] | undefined;
+  /** The key to offer unless one is selected. */
+  readonly key?: string | null | undefined;
 }
 
 /** Names of the faults that the palette shows first. */
@@ -165,7 +167,7 @@ export function prefill(fault: FaultForm, context: FormContext, selected: Select
   const target = fault.fields.find(({ kind, optional }) => kind === "peer" || (kind === "peers" && !optional));
   return Object.fromEntries(
     fault.fields.map((field) => {
-      if (field.kind === "key") return [field.name, selected?.type === "key" ? selected.key : ""];
+      if (field.kind === "key") return [field.name, selected?.type === "key" ? selected.key : (context.key ?? "")];
       if (field !== target) return [field.name, defaultOf(field, context)];
       return [field.name, String(selected?.type === "peer" ? selected.peer : defaultPeer(fault, context))];
     }),

@@ -77,6 +77,9 @@
     <button onclick={() => (asking = !draft.busy)}>{question ? "Change the question" : "Add a question"}</button>
     <button disabled={draft.source.steps.length === 1} onclick={() => draft.busy || drop()}>Drop this scene</button>
   </div>
+  {#each draft.checked.lesson.steps[index]?.warnings ?? [] as warning, i (i)}
+    <p class="notice doubtful wrap" role="status">{warning}</p>
+  {/each}
   {#if draft.refusal && !asking}<p class="notice bad wrap" role="alert">{draft.refusal.detail}</p>{/if}
   <label>
     Title of the lesson <input

@@ -3,12 +3,16 @@
   import { MediaQuery } from "svelte/reactivity";
   import FaultPalette from "../faults/FaultPalette.svelte";
   import Cells from "../ring/Cells.svelte";
+  import { collectMarksInSight } from "../ring/legend/inSight.svelte";
+  import Legend from "../ring/legend/Legend.svelte";
+  import { capitalize } from "../run/phrasing";
   import { groupsOf } from "../run/split";
   import { propertiesAt, statusOf } from "../run/history";
   import { viewIn } from "../views";
   import Events from "../views/events/Events.svelte";
   import Grade from "../views/grade/Grade.svelte";
   import Properties from "../views/grade/Properties.svelte";
+  import Members from "../views/members/Members.svelte";
   import WhyPanel from "../why/WhyPanel.svelte";
   import SelectionPanel from "../workbench/selection/SelectionPanel.svelte";
   import Timeline from "../workbench/timeline/Timeline.svelte";
@@ -20,6 +24,7 @@
   let { player }: { player: StoryPlayer } = $props();
 
   const TONES = { holds: "good", open: "doubtful", violated: "bad" };
+  const MAX_FACTS = 3;
   const narrow = new MediaQuery("max-width: 899px");
   const run = $derived(player.run);
   const step = $derived(player.pictured ?? NO_SCENE);
@@ -31,6 +36,21 @@
   const properties = $derived(
     propertiesAt(run.properties, run.shown!.tick).filter(({ name }) => highlightsOf(step, "property").includes(name)),
   );
+
+  const peers = $derived(highlightsOf(step, "peer").map(Number));
+  const marksInSight = collectMarksInSight();
+  /** A lesson names the active faults, and quotes what the peers that it is about have just said. */
+  const facts = $derived.by(() => {
+    if (!isLesson || step.hunt) return [];
+    const asked = run.operations.filter(({ transaction }) =>
+      highlightsOf(step, "operation").includes(`${transaction}`),
+    );
+    const speakers = [...peers, ...asked.map(({ coordinator }) => coordinator)];
+    const said = run.marks.filter(
+      ({ lane, tick, peer }) => lane === "said" && tick === run.tick && speakers.includes(peer!),
+    );
+    return [...run.faults.map(({ says }) => `${capitalize(says)}.`), ...said.map(({ text }) => text)].slice(-MAX_FACTS);
+  });
 
   /** Maximum number of rings side by side. */
   const MAX_RINGS = 4;
@@ -61,6 +81,17 @@
 <section class="picture" aria-label="State at tick {run.tick}">
   {#if step.hunt && step.question}
     <div class="view" data-own-keys><ViewTabs {run} /></div>
+  {:else if view?.name === "members"}
+    <div class="view single" data-own-keys>
+      <Members
+        {run}
+        highlights={{
+          observer: run.observer,
+          members: peers,
+          carrier: run.cursor === step.tick ? (step.carrier ?? null) : null,
+        }}
+      />
+    </div>
   {:else if view}
     {#key view}<div class="view single" data-own-keys><view.View {run} /></div>{/key}
   {:else}
@@ -68,14 +99,20 @@
       {#each sides.length ? sides : [null] as side, i (i)}
         <div class="world">
           {#if side && isLesson}<p>side {"ABCD"[i]}</p>{/if}
-          <div><StoryRing {run} {step} {side} time={player.moving ? player.time : run.shown!.tick} {scale} /></div>
+          <div>
+            <StoryRing {run} {step} {side} {isLesson} time={player.moving ? player.time : run.shown!.tick} {scale} />
+          </div>
         </div>
       {/each}
     </div>
     {#if run.cells}<div class="cells" class:beside={!sides.length && !hasAside}>
         <Cells table={run.cells} appearances={run.appearances} />
       </div>{/if}
+    {#if isLesson}<div class="legend"><Legend entries={marksInSight()} /></div>{/if}
   {/if}
+  {#if facts.length}<ul class="remarks" data-facts>
+      {#each facts as fact, i (i)}<li>{fact}</li>{/each}
+    </ul>{/if}
   {#each properties as row (row.name)}
     <p class="notice property {row.isUntested ? '' : TONES[row.standing]}" data-property={row.name}>
       <strong>{row.title}: {statusOf(row)}.</strong>
@@ -172,6 +209,16 @@
   .many .world:last-child:nth-child(odd) {
     grid-column: 1 / -1;
   }
+  .legend,
+  .remarks {
+    grid-column: 1 / -1;
+    padding-inline: 1em;
+  }
+  .remarks {
+    font-size: 1.15em;
+    font-weight: 600;
+    text-align: center;
+  }
   .property {
     grid-column: 1;
     justify-self: center;
@@ -218,7 +265,8 @@
       height: 27rem;
       margin: 0.5rem 0;
     }
-    .property {
+    .property,
+    .remarks {
       font-size: 0.9em;
     }
     .aside {

@@ -88,8 +88,17 @@
     });
   });
 
+  /** The client has read a value that some peer still holds, although another peer has a newer one. */
+  const isStale = $derived.by(() => {
+    const answer = operation && !meaningOf(operation).writes ? answerOf(operation) : null;
+    // The answer of a workload is JSON.
+    const isAnswer = (value: string | null) => value !== null && (answer === value || answer === JSON.stringify(value));
+    return key !== null && !isAnswer(key.value) && key.stale_values.some(isAnswer);
+  });
+
   const words = $derived.by(() => {
     if (!operation) return "";
+    if (!over && small) return `${operation.kind} waits`;
     if (!over) return seats ? quorumSoFar(operation, yes.length) : "waiting";
     const { stores, deletes } = meaningOf(operation);
     const done = stores
@@ -113,8 +122,12 @@
   const copies = $derived(
     `${plural(holders.length, "copy", "copies")}${old ? `, ${plural(old, "differs", "differ")}` : ""}`,
   );
-  const operationText = $derived(operation ? requestOf(operation) : "");
-  const operationSize = $derived(fits(operationText, 1.4 * hub, 1.15 * em));
+  /** The request in one line, or in two if there are no seats and it is long. */
+  const requestLines = $derived.by(() => {
+    const words = operation ? requestOf(operation).split(" ") : [];
+    return !seats && words.length > 2 ? [words.slice(0, 2).join(" "), words.slice(2).join(" ")] : [words.join(" ")];
+  });
+  const operationSize = $derived(Math.min(...requestLines.map((text) => fits(text, 1.4 * hub, 1.15 * em))));
   /** The text would be illegible; the caption contains it, too. */
   const small = $derived(operationSize < MIN_TEXT);
   const seat = $derived(Math.min(1.5 * em, hub * (small ? 0.4 : 0.3)));
@@ -142,6 +155,8 @@
   {#each connectors as { peer, state, connector, messages } (peer)}
     <path
       class="wire {state}"
+      data-reply={peer}
+      data-state={state}
       d={connector.path}
       stroke-width={0.16 * em}
       stroke-dasharray={state === "silent" ? `0.01 ${0.42 * em}` : null}
@@ -168,9 +183,10 @@
         <path class="bubble" d="M{a!.x} {a!.y}L{tip!.x} {tip!.y}L{b!.x} {b!.y}Z" />
       {/if}
       <circle class="bubble" r={hub} />
-      {#if !small}<text class="request" y={-hub * (seats ? 0.48 : 0.1)} font-size={operationSize}>
-          {operationText}
-        </text>{/if}
+      {#each small ? [] : requestLines as text, i (i)}
+        {@const y = -hub * (seats ? 0.48 : 0.1) - (requestLines.length - 1 - i) * 1.15 * operationSize}
+        <text class="request" {y} font-size={operationSize}>{text}</text>
+      {/each}
       {#each { length: seats } as _, i (i)}
         {@const x = (i - (seats - 1) / 2) * 2.5 * seat}
         {@const answer = yes[i] ?? (yes.length ? undefined : answers[i])}
@@ -192,11 +208,17 @@
         class:good
         class:value={good && answerOf(operation) !== null}
         class:bad={over && !good}
+        class:stale={isStale && good}
         y={hub * (seats ? 0.66 : small ? 0.12 : 0.32)}
         font-size={Math.max(MIN_TEXT, fits(words, 1.4 * hub, Math.min(1.15 * em, 0.38 * hub)))}
       >
         {words}
       </text>
+      {#if isStale && !seats && !small}
+        <text class="stale" y={0.66 * hub} font-size={Math.max(MIN_TEXT, fits("an old value", 1.2 * hub, 0.8 * em))}>
+          an old value
+        </text>
+      {/if}
     {:else if figure}
       {@render count(figure)}
     {:else if key}
@@ -317,6 +339,9 @@
   }
   .value {
     fill: var(--text);
+  }
+  .stale {
+    fill: var(--suspect-text);
   }
   .bad {
     fill: var(--failed);

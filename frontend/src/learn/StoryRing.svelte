@@ -3,18 +3,24 @@
   import { LARGE } from "../ring/ringLayout";
   import Ring from "../ring/Ring.svelte";
   import { leadersOf, termOf } from "../run/attributes";
+  import { detectionCaption } from "../ring/caption";
+  import { findDetection } from "../run/detection";
+  import { votes } from "../run/history";
+  import { groupsOf } from "../run/split";
   import { followKey } from "../run/followedKey";
   import { ageOf, isUp, type PeerAppearance, peerAppearances, describePace, sideAppearances } from "../run/peers";
   import type { Run } from "../run/run.svelte";
   import { roleOf } from "../run/messages";
-  import { meaningOf } from "../run/operations";
+  import { meaningOf, requestOf } from "../run/operations";
   import {
     type FaultView,
     type Highlight,
     type LessonStep,
     type MessageView,
     NOT_LISTED,
+    type OperationView,
     type PeerView,
+    type ReplicaAnswer,
   } from "../wire";
   import { highlightsOf } from "./scene";
   import StoryCenter, { type SceneFigure } from "./StoryCenter.svelte";
@@ -24,6 +30,7 @@
     step,
     time,
     side = null,
+    isLesson,
     scale,
   }: {
     run: Run;
@@ -32,8 +39,15 @@
     time: number;
     /** Peers of this side; null: there is no partition. */
     side?: readonly number[] | null;
+    /** false: a story, which says more in its caption and less in its picture. */
+    isLesson: boolean;
     scale: number;
   } = $props();
+
+  /** A peer counts as a newcomer for this many ticks. */
+  const NEW_TICKS = 15;
+  /** If the peer of a scene sends more messages than this in a tick, they are not labelled. */
+  const MAX_LABELLED = 2;
 
   const shown = $derived(run.shown!);
   const named = (kind: Highlight["kind"]) => highlightsOf(step, kind);
@@ -44,13 +58,17 @@
     ),
   );
   const operation = $derived(operations[0] ?? null);
-  const trace = $derived(
-    (run.has.ring &&
-      operation &&
-      !operation.path?.length &&
-      step.asked.find(({ transaction }) => transaction === operation.transaction)) ||
-      null,
-  );
+  const trace = $derived.by(() => {
+    const found = step.asked.find(({ transaction }) => transaction === operation?.transaction);
+    if (!found || !run.has.ring || operation!.path?.length) return null;
+    // The trace of users' code has what each replica did with its copy, which need not be what it has answered.
+    return run.node && operation!.replies ? { ...found, answers: answersOf(operation!) } : found;
+  });
+  function answersOf(one: OperationView): ReplicaAnswer[] {
+    return votes(one).flatMap((vote, i) =>
+      vote === "waiting" || vote === "late" ? [] : { tick: shown.tick - 1, peer: one.replicas[i]!, ok: vote !== "no" },
+    );
+  }
   /** null also in the replay of a log, which does not contain the copies. */
   const key = $derived(
     (!run.unknown.has("keys") && run.keys.find(({ key }) => key === (operation?.key ?? named("key")[0]))) || null,
@@ -79,14 +97,25 @@
     shown.peers.filter((peer) => peer.state === "member" && here(peer.peer)).map(({ peer }) => peer),
   );
   const others = $derived(observers.filter((peer) => !victims.includes(peer)));
+  /** Who has noticed the crashes of the scene. In a large group, it names only some peers that crashed in one tick. */
+  const detection = $derived.by(() => {
+    const named = victims.map((peer) => shown.peers[peer - 1]!);
+    if (operation || side || !run.has.lists || !named.length || named.some(({ state }) => state !== "failed"))
+      return null;
+    const alike = shown.peers.filter(({ state, since }) => state === "failed" && since === named[0]!.since);
+    return findDetection(shown, isLarge ? alike : named, run.info!);
+  });
+  /** The observers that suspect all peers of the scene, if these have not crashed. */
   const aware = $derived.by(() => {
     if (!victims.length || operation) return 0;
     if (!isLarge) return others.filter((peer) => suspectedBy(peer).length === victims.length).length;
-    // The scene names only some of the peers that crashed at the same tick.
-    const { state, since } = shown.peers[victims[0]! - 1]!;
-    const alike = shown.peers.filter((one) => one.state === "failed" && one.since === since);
-    const all = state === "failed" ? alike : victims.map((peer) => shown.peers[peer - 1]!);
-    return Math.min(...all.map(({ suspected_by }) => suspected_by));
+    return Math.min(...victims.map((peer) => shown.peers[peer - 1]!.suspected_by));
+  });
+  /** In a lesson about the members, the peer that has just started, and that the others have to learn about. */
+  const newcomer = $derived.by(() => {
+    const peer = shown.peers[Number(named("peer")[0]) - 1];
+    const isNew = peer && isUp(peer) && shown.tick - peer.since <= NEW_TICKS && others.some((one) => one !== peer.peer);
+    return isLesson && isNew && run.has.lists && !key && !operation && !side ? peer : null;
   });
   /** More operations of one tick than this are shown as a number. */
   const MAX_SINGLE = 8;
@@ -104,7 +133,20 @@
       return { figure: `${unanswered} of ${batch.length}`, words: "without an answer", color: "var(--failed)" };
     if (batch.length) return { figure: String(batch.length), words: "operations", color: "var(--accent)" };
     const doubt = "var(--suspect-text)";
-    if (aware)
+    if (detection && (!key || detection.suspecting)) {
+      const { main, details, tone } = detectionCaption(detection);
+      return { figure: main, words: details[0]!, color: tone === "plain" ? "var(--text)" : doubt };
+    }
+    if (newcomer) {
+      const members = others.filter((peer) => peer !== newcomer.peer);
+      const listing = members.filter((peer) => ageOf(shown, peer, newcomer.peer) !== NOT_LISTED);
+      return {
+        figure: `${listing.length} of ${members.length}`,
+        words: `list peer ${newcomer.peer}`,
+        color: "var(--text)",
+      };
+    }
+    if (aware && !detection)
       return {
         figure: `${aware} of ${others.length}`,
         words: `suspect ${victims.length > 1 ? "them" : "it"}`,
@@ -142,7 +184,7 @@
     new Set(
       operation
         ? [
-            operation.coordinator,
+            ...operations.map(({ coordinator }) => coordinator),
             ...(trace?.replicas ?? operation.replicas),
             ...(operation.path ?? []).map(({ target }) => target),
           ]
@@ -153,23 +195,28 @@
   /** Return the text beside a peer. */
   function note(peer: number, appearance: PeerAppearance): string {
     if (operation && trace) {
-      if (peer === operation.coordinator) return appearance.status === "crashed" ? "crashed" : "coordinator";
+      if (appearance.status === "crashed" && !trace.answers.some((answer) => answer.peer === peer)) return "crashed";
+      if (operations.some(({ coordinator }) => coordinator === peer)) return operations.length > 1 ? "" : "coordinator";
+      const vote = votes(operation)[operation.replicas.indexOf(peer)] ?? "waiting";
       const answer = trace.answers.find((answer) => answer.peer === peer && answer.tick <= shown.tick);
-      if (answer) return answer.ok ? (meaningOf(operation).writes ? "yes" : "has it") : "no";
-      if (trace.replicas.includes(peer) && shown.tick >= trace.since + 2)
-        return appearance.status === "crashed" ? "crashed" : "silent";
-      return "";
+      if (answer) return !answer.ok ? "no" : meaningOf(operation).writes && vote !== "replied" ? "yes" : "answered";
+      if (!trace.replicas.includes(peer) || shown.tick < trace.since + 2) return "";
+      // Its answer may have been lost, or belong to an earlier round.
+      return vote === "waiting" ? "silent" : vote === "late" ? "too late" : "not heard";
     }
     if (appearance.status === "crashed") return "crashed";
+    if (detection?.notes.has(peer) && !appearance.hasLook) return detection.notes.get(peer)!;
     const suspected = suspectedBy(peer);
-    if (suspected.length && suspected.length < 4) return suspected.map((one) => `${one}?`).join(" ");
+    if (suspected.length && suspected.length < 4) return `suspects ${suspected.join(", ")}`;
+    if (peer === 1 && isLesson && !run.node && !key && (newcomer?.state === "joining" || others.length === 1))
+      return "introducer";
     const pace = describePace(shown.peers[peer - 1]!);
     if (pace) return pace;
     return appearance.status === "left" || appearance.status === "joining" || appearance.status === "leaving"
       ? appearance.status
       : "";
   }
-  /** The key as the workbench draws it. Beside an operation, the answers of the peers stand in place of their values. */
+  /** The key as the workbench draws it. The answers to an operation replace the values, unless these tell more. */
   const followed = $derived.by(() => {
     const whole = key && followKey(key.key, shown, run.operations);
     if (!whole) return null;
@@ -177,25 +224,37 @@
       ({ peer, state }) =>
         here(peer) && state !== "gone" && (state !== "missing" || named("peer").includes(String(peer))),
     );
+    const hasSucceeded = operation?.outcome === "success" && copies.every(({ state }) => state === "newest");
+    const areTelling = isLesson && run.has.ring && !hasSucceeded;
     const replicas = side ? [] : (trace?.replicas ?? whole.replicas.filter((peer) => holders.includes(peer)));
     return {
       ...whole,
       replicas,
-      copies: trace || run.hasLook ? [] : copies,
+      copies: (trace || run.hasLook) && !areTelling ? [] : copies,
       repairs: trace ? [] : whole.repairs.filter(({ target }) => here(target)),
     };
   });
 
   const states = $derived(side ? sideAppearances(shown, side, run.info!) : peerAppearances(shown, null, run.info!));
+  /** The middle has room for one operation only, so with several each coordinator is labelled with its request. */
+  function requestAt(peer: number): Partial<PeerAppearance> {
+    const asked = operations.length > 1 && operations.find(({ coordinator }) => coordinator === peer);
+    return asked
+      ? { attributes: [requestOf(asked), ...(asked.value && meaningOf(asked).stores ? [asked.value] : [])] }
+      : {};
+  }
   const appearances = $derived(
     run.withNode(states).map((appearance, i) => ({
       ...(here(i + 1) ? appearance : states[i]!),
       note: note(i + 1, appearance),
-      isFaded: appearance.isFaded || (highlighted.size > 0 && !appearance.hasLook && !highlighted.has(i + 1)),
+      ...requestAt(i + 1),
+      isFaded:
+        appearance.isFaded ||
+        (highlighted.size > 0 && !(detection && !key) && !appearance.hasLook && !highlighted.has(i + 1)),
     })),
   );
   /** The scene is only about peers and links. */
-  const idle = $derived(!named("operation").length && !key && !figure);
+  const idle = $derived(!named("operation").length && !key && (!figure || newcomer !== null));
   /** The peer to highlight: the coordinator, else the one that the scene is about. */
   const chosen = $derived.by(() => {
     const known = named("peer")
@@ -204,14 +263,20 @@
     const [one, ...more] = known.length ? known : bridges;
     return operation?.coordinator ?? (more.length ? null : (one ?? null));
   });
-  /** Faults to draw: those of links on the ring, others in the center. A partition has its own rings. */
-  const faults = $derived(idle && !side ? run.faults : []);
+  /** The active faults, except for a partition, which has its own rings. */
+  const faults = $derived(
+    side ? run.faults.filter((fault) => fault.does !== "cuts" || !groupsOf(fault.links, run.size)) : run.faults,
+  );
   const isOnLinks = ({ links, peers }: FaultView) =>
     !peers.length && links.some(({ sources, targets }) => sources.length || targets.length);
   const onLinks = $derived(faults.filter(isOnLinks));
+  /** The fault that the center shows, if the scene has nothing else for it. The ring shows the others. */
+  const central = $derived(
+    idle && !figure && !side && !onLinks.length && !isAboutCrash ? (faults.at(-1) ?? null) : null,
+  );
   /** Peers that reach all others while some links are cut. */
   const bridges = $derived.by(() => {
-    const cut = onLinks.flatMap(({ does, links }) => (does === "cuts" ? links : []));
+    const cut = (idle && !side ? onLinks : []).flatMap(({ does, links }) => (does === "cuts" ? links : []));
     const apart = new Set(cut.flatMap(({ sources, targets }) => [...sources, ...targets]));
     return cut.length && cut.every(({ sources, targets }) => sources.length && targets.length)
       ? others.filter((peer) => !apart.has(peer))
@@ -237,6 +302,16 @@
       membership: gossip.filter((i) => i < membership).length,
     };
   });
+  /** In a lesson, the few messages that its peer has just sent, other than gossip and those of an open operation. */
+  const labelled = $derived.by(() => {
+    if (!isLesson || run.node?.ring_size || (operation && operation.ended === null)) return [];
+    const { kinds, sources, targets, fates } = shown.messages;
+    const isTelling = (kind: string) => (run.node ? run.node.messages.includes(kind) : /^(join-|goodbye)/.test(kind));
+    const sent = kinds.flatMap((text, i) =>
+      sources[i] === chosen && !fates[i] && isTelling(text) ? { source: chosen!, target: targets[i]!, text } : [],
+    );
+    return sent.length > MAX_LABELLED ? [] : sent;
+  });
 </script>
 
 <Ring
@@ -246,8 +321,9 @@
   messages={gossip}
   node={run.node}
   selected={chosen === null ? null : { type: "peer", peer: chosen }}
-  faults={onLinks}
-  highlighted={[...highlighted]}
+  faults={faults.filter((fault) => fault !== central)}
+  {labelled}
+  highlighted={detection && !key ? [] : [...highlighted]}
   {followed}
   path={operation?.path}
   {scale}
@@ -264,7 +340,7 @@
       {holders}
       {figure}
       {alive}
-      fault={onLinks.length || isAboutCrash ? null : (faults.at(-1) ?? null)}
+      fault={central}
       bare={onLinks.length > 0 || (chosen !== null && Boolean(appearances[chosen - 1]?.pointers))}
     />
   {/snippet}

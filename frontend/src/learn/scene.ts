@@ -17,6 +17,8 @@ export const NO_SCENE: LessonStep = {
   suggest: [],
   values: [],
   offers: [],
+  carrier: null,
+  warnings: [],
 };
 
 /** A longer first paragraph of a lesson was not written as a headline. In characters. */
@@ -39,7 +41,7 @@ export function outcomeOf(steps: readonly LessonStep[], index: number): LessonSt
   if (!step?.question || step.hunt) return null;
   const tick = step.question.decided ?? later[0]?.tick ?? step.tick;
   const telling = later.find((one) => one.tick >= tick && !one.hunt) ?? step;
-  return telling.tick === tick ? { ...telling } : { ...telling, tick, since: null, values: [] };
+  return telling.tick === tick ? { ...telling } : { ...telling, tick, since: null, values: [], carrier: null };
 }
 
 /** Select the scene's key and operation. */

@@ -79,7 +79,12 @@
       ...(place ? [boxAround(place, 0.6 * em)] : []),
       ...repairs.flatMap(({ line }) => boxesAlong(line, frame)),
     ];
-    return placeTags([...values, ...carried, ...name], [...obstacles, ...own], frame);
+    return placeTags(
+      [...values, ...carried, ...name],
+      [...obstacles, ...own],
+      frame,
+      nodes.filter(({ isDisc }) => isDisc),
+    );
   });
 </script>
 
@@ -91,24 +96,28 @@
 <g aria-hidden="true" data-followed={followed.key}>
   {#if place}
     {@const half = 0.6 * em}
-    <path class="place" d="M0 {-half}L{half} 0L0 {half}L{-half} 0Z" transform="translate({place.x} {place.y})" />
+    <path
+      class="place"
+      data-legend="place"
+      d="M0 {-half}L{half} 0L0 {half}L{-half} 0Z"
+      transform="translate({place.x} {place.y})"
+    />
   {/if}
   {#each repairs as { target, line } (target)}
-    <g class="newest" data-repair={target}>
+    <g class="newest" data-repair={target} data-legend="repair">
       <path class="repair" d={line.path} stroke-width={0.2 * em} />
       <path class="head" d={line.head(0.9 * em)} />
       {@render plate(tags.find(({ kind, peer }) => kind === "carried" && peer === target)!)}
     </g>
   {/each}
   {#each tags.filter(({ kind }) => kind !== "carried") as tag (`${tag.peer} ${tag.kind}`)}
-    <g class={tag.kind} data-copy={tag.peer || null} data-state={tag.kind}>{@render plate(tag)}</g>
+    <g class={tag.kind} data-copy={tag.peer || null} data-state={tag.kind} data-legend={tag.peer ? tag.kind : "place"}>
+      {@render plate(tag)}
+    </g>
   {/each}
 </g>
 
 <style>
-  g {
-    pointer-events: none;
-  }
   .place,
   .head {
     fill: var(--accent);

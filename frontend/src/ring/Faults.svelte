@@ -52,6 +52,7 @@
       class="fault {fault.does}"
       data-fault-number={numberOf(fault)}
       data-does={fault.does}
+      data-chord="{key.slice(key.indexOf(' ') + 1)}{arrow ? ' one-way' : ''}"
       style:--color={iconColor(fault.does)}
     >
       <path class="reach" d={path} />

@@ -1,6 +1,7 @@
 <script lang="ts">
   /** All keys as strokes inside the ring, and the range of one peer. */
   import type { FollowedKey } from "../run/followedKey";
+  import { lacksCopy } from "../run/peers";
   import { arrowStep } from "../ui/keyboard";
   import type { KeyView, Snapshot } from "../wire";
   import { arc, type RingGeometry, type RingNode, positionsAfter, positionsOf, polar, spoke, TURN } from "./ringLayout";
@@ -62,8 +63,7 @@
     return some.map(({ angle }) => polar(frame, shifted(angle), frame.rim));
   });
 
-  const lacks = ({ replicas, holders, stale }: KeyView) =>
-    copies && (replicas.some((peer) => !holders.includes(peer)) || stale.length > 0);
+  const lacks = (key: KeyView) => copies && lacksCopy(key);
   const strokes = (some: readonly KeyView[], inwards: number) =>
     some
       .map((key) => spoke(frame, shifted(key.position * TURN), frame.rim + width / 2, frame.rim - width / 2 - inwards))

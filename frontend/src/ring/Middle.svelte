@@ -42,14 +42,17 @@
 
 <g class={caption.tone} aria-hidden="true" data-caption={caption.tone} data-operation={operation?.transaction}>
   {#each lines as { peer, vote, line } (peer)}
-    <path class="line {vote}" d={line.path} />
+    <path class="line {vote}" d={line.path} data-reply={peer} data-state={vote} data-legend={vote} />
     {#if vote !== "waiting"}<path class="head {vote}" d={line.head(0.7 * em)} />{/if}
   {/each}
   <g transform="translate({frame.cx} {frame.cy})">
     {@render row(caption.subject, top + 0.65 * em, "subject", 1.1 * em)}
     {@render row(caption.main, belowMain - 0.65 * large, "main", large)}
     {#each seatRow ? caption.seats : [] as peer, i (i)}
-      <g transform="translate({(i - (caption.seats.length - 1) / 2) * 2.1 * em} {belowMain + 1.05 * em})">
+      <g
+        data-legend="seats"
+        transform="translate({(i - (caption.seats.length - 1) / 2) * 2.1 * em} {belowMain + 1.05 * em})"
+      >
         <circle class:taken={peer} r={0.85 * em} />
         {#if peer}<text class="voter" dy="0.35em">{peer < 100 ? peer : "✓"}</text>{/if}
       </g>
@@ -64,6 +67,9 @@
   g {
     pointer-events: none;
   }
+  [data-legend] {
+    pointer-events: auto;
+  }
   .line {
     fill: none;
     stroke: var(--ink);
@@ -73,11 +79,15 @@
   .head {
     fill: var(--ink);
   }
-  .yes {
+  .yes,
+  .replied {
     --ink: var(--alive);
   }
   .no {
     --ink: var(--failed);
+  }
+  .late {
+    --ink: var(--quiet);
   }
   .waiting {
     --ink: var(--quiet);

@@ -1,14 +1,3 @@
-<script lang="ts" module>
-  /** Small mark at a peer: a text or an icon. `filled`: it belongs to the selection. */
-  export interface PeerMark {
-    readonly name: string;
-    readonly text: string;
-    readonly sign?: string;
-    readonly color: string;
-    readonly filled?: boolean;
-  }
-</script>
-
 <script lang="ts">
   /** Peers as discs with labels and marks. In large clusters only highlighted peers are discs. */
   import { tick } from "svelte";
@@ -17,7 +6,9 @@
   import { arrowStep } from "../ui/keyboard";
   import type { PeerView } from "../wire";
   import { type RingGeometry, type PeerLabel, LINE, markPlace, type RingNode, polar, spoke } from "./ringLayout";
+  import MarkGlyph from "./MarkGlyph.svelte";
   import PeerGlyph from "./PeerGlyph.svelte";
+  import type { PeerMark } from "./peerMarks";
 
   let {
     frame,
@@ -29,6 +20,7 @@
     ranked,
     selected,
     isRemote,
+    isStill,
     onselect,
   }: {
     frame: RingGeometry;
@@ -42,6 +34,8 @@
     selected: number | null;
     /** Whether a peer is on another side of a split, which has its button. */
     isRemote: (peer: number) => boolean;
+    /** The peers cannot be selected. */
+    isStill: boolean;
     onselect: (peer: number) => void;
   } = $props();
 
@@ -106,8 +100,9 @@
     {/if}
     <g
       class="peer"
+      class:still={isStill}
       role="button"
-      tabindex={peer === tabStop ? 0 : -1}
+      tabindex={isStill ? undefined : peer === tabStop ? 0 : -1}
       data-peer={peer}
       data-status={look.status}
       data-pace={look.pace}
@@ -126,19 +121,13 @@
     {#each marks.get(peer) ?? [] as mark, i (i)}
       {@const at = markPlace(node, i, frame)}
       <g
-        class="mark"
-        class:filled={mark.filled}
         data-mark={mark.name}
         data-of={peer}
+        data-legend={mark.legend}
         aria-hidden="true"
-        style:--color={mark.color}
         transform="translate({at.x} {at.y})"
       >
-        <circle r={(mark.text.length > 2 ? 1 : 0.66) * em} />
-        {#if mark.text}<text dy="0.36em">{mark.text}</text>{:else}<path
-            d={mark.sign}
-            transform="scale({0.05 * em})"
-          />{/if}
+        <MarkGlyph {mark} {em} />
       </g>
     {/each}
   {/each}
@@ -171,10 +160,13 @@
     cursor: pointer;
     outline: none;
   }
+  .still {
+    cursor: default;
+  }
   .target {
     fill: transparent;
   }
-  .peer:hover .target,
+  .peer:not(.still):hover .target,
   .peer:focus-visible .target {
     fill: var(--accent-soft);
   }
@@ -186,31 +178,6 @@
     fill: none;
     stroke: var(--accent);
     stroke-width: 2;
-  }
-  .mark circle {
-    fill: var(--surface);
-    stroke: var(--color);
-    stroke-width: 1.25;
-  }
-  .mark path {
-    fill: none;
-    stroke: var(--color);
-    stroke-width: 2.75;
-    stroke-linecap: round;
-    stroke-linejoin: round;
-  }
-  .mark text {
-    fill: var(--color);
-    font-size: max(13px, 0.82em);
-    font-weight: 700;
-    text-anchor: middle;
-  }
-  .mark.filled circle {
-    fill: var(--color);
-    stroke: var(--surface);
-  }
-  .mark.filled text {
-    fill: var(--on-accent);
   }
   .labels {
     pointer-events: none;

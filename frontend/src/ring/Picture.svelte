@@ -17,12 +17,13 @@
   /** The picture of a moment: one ring, or during a split one for each side, with a tear between them. */
   import type { ComponentProps } from "svelte";
   import { lastTickOf } from "../routing/routes";
-  import { followKey, keyOfOperation, keyOnSide } from "../run/followedKey";
+  import { findDetection, recentlyCrashed } from "../run/detection";
+  import { type FollowedKey, followKey, keyOfOperation, keyOnSide } from "../run/followedKey";
   import { conceptsOf, withAttributes, withLooks } from "../run/node";
   import { peerAppearances, sideAppearances } from "../run/peers";
   import { capitalize, peerRanges } from "../run/phrasing";
   import { regroup, type Side, sidesOf, splitOf } from "../run/split";
-  import { keyCaption, operationCaption } from "./caption";
+  import { type Caption, detectionCaption, keyCaption, operationCaption } from "./caption";
   import { zigzag } from "./faultShapes";
   import Ring from "./Ring.svelte";
   import { LARGE } from "./ringLayout";
@@ -54,6 +55,13 @@
   const split = $derived(splitOf(faults, shown.peers.length));
   const followed = $derived(isActual && key !== null ? followKey(key, shown, operations) : null);
 
+  /** Without a key or an operation to show, the picture is about the member lists, unless the nodes label themselves. */
+  const detection = $derived(
+    isActual && has.lists && !followed && !operation && !split && !shown.looks.some(({ label }) => label)
+      ? findDetection(shown, recentlyCrashed(shown.peers), info)
+      : null,
+  );
+
   /** Where positions have no meaning, the sides move apart on one circle. */
   const regrouped = $derived(split && !has.positions ? regroup(shown.peers, split) : null);
   const sides = $derived(split && has.positions ? sidesOf(split, shown, shown.peers.length <= LARGE) : [null]);
@@ -68,6 +76,7 @@
     const states = isLocal ? sideAppearances(shown, [...side.peers], info) : peerAppearances(shown, observer, info);
     if (!isActual) return states;
     const all = withLooks(withAttributes(states, shown, moment.tracks, moment.ringAttributes), shown);
+    if (detection) return all.map((one, i) => ({ ...one, note: one.note || (detection.notes.get(i + 1) ?? "") }));
     return side ? all.map((one, i) => (side.peers.has(i + 1) ? one : states[i]!)) : all;
   }
 
@@ -78,6 +87,11 @@
     const isServed = (one: OperationView) =>
       one.key === key && one.started >= split!.fault.since && side.peers.has(one.coordinator);
     return (operation && operations.findLast(isServed)) ?? null;
+  }
+
+  function captionOf(served: OperationView | null, here: FollowedKey | null): Caption | null {
+    if (served) return operationCaption(served, moment, followed, lastTickOf(shown.tick));
+    return here ? keyCaption(here) : detection && detectionCaption(detection);
   }
 
   function describe({ peers, listed }: Side): string {
@@ -115,9 +129,10 @@
         followed={here && served ? keyOfOperation(here, served) : here}
         operation={served}
         path={served?.path}
-        caption={served ? operationCaption(served, moment, followed, lastTickOf(shown.tick)) : here && keyCaption(here)}
+        caption={captionOf(served, here)}
         tears={regrouped?.tears ?? []}
         {side}
+        isLocalView={!isActual}
         {...rest}
       />
       {#if side}<p class="small">{describe(side)}</p>{/if}

@@ -25,21 +25,30 @@
   import type { Snippet } from "svelte";
   import type { Selection } from "../routing/routes";
   import { describeCopy, type FollowedKey } from "../run/followedKey";
-  import { type PeerAppearance } from "../run/peers";
+  import { lacksCopy, type PeerAppearance } from "../run/peers";
   import type { Side } from "../run/split";
-  import { iconColor, iconPath } from "../ui/faultIcons";
   import Tooltip from "../ui/Tooltip.svelte";
-  import { type Vote, votes } from "../run/history";
+  import { votes } from "../run/history";
   import type { Hop, MessageView, NodeInfo, OperationView, PeerView, Snapshot } from "../wire";
   import Arrows from "./Arrows.svelte";
   import type { Caption } from "./caption";
-  import { links, numbered, replyLines } from "./connectors";
+  import { type Link, links, numbered, replyLines } from "./connectors";
   import Copies from "./Copies.svelte";
   import { layoutFaults, ON_DISCS } from "./faultShapes";
   import Faults from "./Faults.svelte";
   import { flightAt } from "./flights";
   import Flights from "./Flights.svelte";
   import Keys from "./Keys.svelte";
+  import {
+    entryNameOf,
+    faultEntries,
+    markEntries,
+    peerEntries,
+    RecentMessages,
+    shapeEntries,
+    shapesOfCopies,
+  } from "./legend/entries";
+  import { reportMarksInSight } from "./legend/inSight.svelte";
   import Links from "./Links.svelte";
   import Middle from "./Middle.svelte";
   import {
@@ -57,7 +66,8 @@
     spoke,
     TURN,
   } from "./ringLayout";
-  import Peers, { type PeerMark } from "./Peers.svelte";
+  import { CLIENT_MARK, DIFFERS_MARK, faultMark, initialMark, type PeerMark, rankMark, voteMark } from "./peerMarks";
+  import Peers from "./Peers.svelte";
   import { type Box, boxAround, boxesAlong, boxOfLabel } from "./tags";
 
   let {
@@ -73,11 +83,13 @@
     selected = null,
     operation = null,
     path = [],
+    labelled = [],
     caption = null,
     highlighted = [],
     side = null,
     tears = [],
     isStill = false,
+    isLocalView = false,
     differs = null,
     scale = 1,
     plain = false,
@@ -105,6 +117,8 @@
     operation?: OperationView | null;
     /** The messages of an operation so far. */
     path?: readonly Hop[] | undefined;
+    /** Single messages to draw as arrows with a text. */
+    labelled?: readonly Omit<Link, "line">[];
     /** The words in the middle. */
     caption?: Caption | null;
     /** Peers that do not fade, besides those of the followed key and the operation. */
@@ -115,6 +129,8 @@
     tears?: readonly number[];
     /** Only a picture: nothing in it can be selected. */
     isStill?: boolean;
+    /** `appearances` are what one observer lists. */
+    isLocalView?: boolean;
     differs?: RingDifferences | null;
     /** Scale factor of text and discs. */
     scale?: number;
@@ -132,7 +148,7 @@
   let width = $state(0);
   let height = $state(0);
   let pointer: Point = $state.raw({ x: 0, y: 0 });
-  let pointed: RingTarget | null = $state.raw(null);
+  let pointed: RingTarget | { legend: string } | null = $state.raw(null);
   let flights: readonly Flight[] = $state.raw([]);
 
   const peer = $derived(selected?.type === "peer" ? selected.peer : null);
@@ -141,11 +157,6 @@
   const votesByPeer = $derived(
     new Map(operation ? votes(operation).map((vote, i) => [operation.replicas[i]!, vote]) : []),
   );
-  const VOTES: Record<Vote, { text: string; color: string }> = {
-    yes: { text: "✓", color: "var(--alive)" },
-    no: { text: "✕", color: "var(--failed)" },
-    waiting: { text: "?", color: "var(--quiet)" },
-  };
   const isRemote = (peer: number) => side !== null && !side.peers.has(peer);
   /** The peers that the picture is about. The others fade, as long as all is well with them. */
   const involved = $derived(
@@ -211,28 +222,17 @@
   const marks = $derived.by(() => {
     const marks = new Map<number, PeerMark[]>();
     const add = (peer: number, mark: PeerMark) => marks.set(peer, [...(marks.get(peer) ?? []), mark]);
-    const accent = { color: "var(--accent)", filled: true };
-    ranked.forEach((peer, rank) => add(peer, { name: "rank", text: String(rank + 1), ...accent }));
-    if (operation)
-      add(operation.coordinator, {
-        name: "client",
-        text: "",
-        sign: "M0-8a3.5 3.5 0 1 0 .01 0M-7 8c0-7 14-7 14 0",
-        color: "var(--accent)",
-      });
+    ranked.forEach((peer, i) => add(peer, rankMark(i + 1)));
+    if (operation) add(operation.coordinator, CLIENT_MARK);
     // In a small ring, the arrow from a replica says that it has answered.
-    for (const [replica, vote] of votesByPeer)
-      if (vote !== "yes" || frame.hasLabels) add(replica, { name: "vote", ...VOTES[vote], filled: true });
-    for (const { peers, does, label } of faults)
-      for (const peer of ON_DISCS.includes(does) ? [] : peers)
-        add(peer, { name: does, text: label.length > 3 ? "" : label, sign: iconPath(does), color: iconColor(does) });
-    // Without labels, an initial repeats the colour.
+    for (const [replica, vote] of votesByPeer) if (vote !== "yes" || frame.hasLabels) add(replica, voteMark(vote));
+    for (const fault of faults)
+      for (const peer of ON_DISCS.includes(fault.does) ? [] : fault.peers) add(peer, faultMark(fault));
     for (const peer of frame.hasLabels ? [] : attributes.keys()) {
       const { tint } = appearances[peer - 1]!;
-      if (tint && !tint.isUsual)
-        add(peer, { name: "attribute", text: [...tint.word][0]!.toUpperCase(), color: tint.color });
+      if (tint && !tint.isUsual) add(peer, initialMark(tint.word, tint.color));
     }
-    for (const peer of differs?.peers ?? []) add(peer, { name: "differs", text: "≠", ...accent });
+    for (const peer of differs?.peers ?? []) add(peer, DIFFERS_MARK);
     return marks;
   });
 
@@ -285,7 +285,7 @@
     return arc(frame, place.angle, place.angle + reach, frame.radius);
   });
   const lines = $derived(operation && middle && !path.length ? replyLines(operation, nodes, frame) : []);
-  const hops = $derived(links(numbered(path), nodes, frame, 0.6));
+  const hops = $derived(links([...numbered(path), ...labelled], nodes, frame, 0.6));
   const obstacles = $derived.by((): Box[] => {
     const discs = nodes.filter(({ isDisc }) => isDisc);
     const signs = discs.flatMap((node) =>
@@ -301,13 +301,14 @@
   });
 
   /** Return what is under the pointer: an SVG element, else the nearest peer, key or message. */
-  function targetAt(event: MouseEvent): RingTarget | null {
+  function targetAt(event: MouseEvent): typeof pointed {
     const [element, box] = [event.target as Element, (event.currentTarget as Element).getBoundingClientRect()];
     pointer = { x: event.clientX - box.left, y: event.clientY - box.top };
     const button = element.closest<SVGElement>("[data-peer]");
     if (button) return { peer: Number(button.dataset["peer"]) };
     const fault = element.closest<SVGElement>("[data-fault-number]");
     if (fault) return { fault: faults[Number(fault.dataset["faultNumber"])]! };
+    const legend = element.closest<SVGElement>("[data-legend]")?.dataset["legend"];
     const { angle, distance } = fromMiddle(frame, pointer);
     if (distance > frame.radius - 1.4 * frame.em && distance < frame.radius + 1.4 * frame.em) {
       const node =
@@ -320,12 +321,18 @@
         );
       if (node) return { peer: node.peer };
     }
-    if (!plain && Math.abs(distance - frame.rim) < 0.8 * frame.em) {
+    if (legend) return { legend };
+    if (hasKeys && Math.abs(distance - frame.rim) < 0.8 * frame.em) {
       const key = nearest(keys, (key) => shifted(key.position * TURN), angle, 10 / frame.rim);
       if (key) return { key };
     }
     const flight = flights.length > 1500 ? null : flightAt(flights, pointer);
     return flight && { flight };
+  }
+
+  /** A finger leaves as soon as it is lifted. What it has touched keeps its tooltip, unless the touch selects it. */
+  function leave({ pointerType }: PointerEvent) {
+    if (pointerType !== "touch" || clickable) pointed = null;
   }
 
   function click(event: MouseEvent) {
@@ -335,10 +342,56 @@
     if (!target) onselect(null);
   }
 
-  const tip = $derived.by(() => pointed && tooltip(pointed));
-  const clickable = $derived.by(() => pointed !== null && ("peer" in pointed || "key" in pointed));
+  const recentMessages = new RecentMessages();
+  const hasKeys = $derived(!plain && !isStill && keys.length > 0);
+  const hasGossip = $derived(!(isStill && followed));
+  const lacksCopies = $derived(hasKeys && copies && keys.some(lacksCopy));
+  const entries = $derived.by(() => {
+    const allMarks = [...marks.values()].flat();
+    // A small ring has the arrow of an answer, but not its mark.
+    const answered = lines.filter(({ vote }) => vote === "yes").map(({ vote }) => voteMark(vote));
+    return [
+      ...peerEntries(side ? drawn.filter((_, i) => !nodes[i]!.isAbsent) : drawn, isLocalView),
+      ...markEntries([...allMarks, ...answered]),
+      ...shapeEntries({
+        ...(followed && shapesOfCopies(followed)),
+        place,
+        way,
+        seats: middle?.seats.length,
+        keys: hasKeys,
+        lacking: lacksCopies,
+        positions: hasKeys && places?.length && (focal !== null || followed),
+        path: hops.length,
+        pointers: appearances.some(({ pointers }) => pointers),
+        arrow: appearances.some(({ arrows }) => arrows?.length),
+        tear: side || tears.length,
+      }),
+      ...faultEntries(faults.map(({ does }) => does).filter((does) => !ON_DISCS.includes(does))),
+      ...(messages
+        ? recentMessages.entries(
+            flights.filter(({ role }) => hasGossip || role !== "gossip"),
+            tick,
+            node,
+          )
+        : []),
+    ];
+  });
+  reportMarksInSight(() => entries);
+
+  /** Return what the legend says about a target, for one that has no tooltip of its own. */
+  function explain(target: RingTarget | { legend: string }) {
+    if ("fault" in target) return { title: target.fault.says, text: target.fault.line };
+    const name =
+      "legend" in target ? target.legend : "peer" in target && isStill && entryNameOf(drawn[target.peer - 1]!);
+    const entry = entries.find((one) => one.name === name);
+    return entry ? { title: entry.label, text: entry.help } : null;
+  }
+
+  const tip = $derived.by(() => pointed && (("legend" in pointed ? null : tooltip(pointed)) ?? explain(pointed)));
+  const clickable = $derived.by(() => !isStill && pointed !== null && ("peer" in pointed || "key" in pointed));
 </script>
 
+<svelte:window onpointerdowncapture={() => (pointed = null)} />
 <div class="stage" bind:clientWidth={width} bind:clientHeight={height}>
   {#if width && height}
     <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_static_element_interactions (the peers and keys in it handle the keyboard) -->
@@ -346,21 +399,13 @@
       class="drawing"
       class:clickable
       class:has-links={hops.length || pointers.length}
-      inert={isStill}
+      aria-hidden={isStill || undefined}
       onpointermove={(event) => (pointed = targetAt(event))}
-      onpointerleave={() => (pointed = null)}
+      onpointerdown={(event) => (pointed = targetAt(event))}
+      onpointerleave={leave}
       onclick={click}
     >
-      {#if messages}<Flights
-          {frame}
-          {nodes}
-          {messages}
-          {node}
-          {tick}
-          {plain}
-          hasGossip={!(isStill && followed)}
-          bind:flights
-        />{/if}
+      {#if messages}<Flights {frame} {nodes} {messages} {node} {tick} {plain} {hasGossip} bind:flights />{/if}
       <svg
         {width}
         {height}
@@ -372,7 +417,7 @@
         {#if !frame.isCrowded}
           <circle class="track" cx={frame.cx} cy={frame.cy} r={frame.radius} stroke-width={0.4 * frame.em} />
         {/if}
-        <path class="way" d={way} stroke-width={0.5 * frame.em} />
+        <path class="way" data-legend="way" d={way} stroke-width={0.5 * frame.em} />
         {#if !plain && !isStill}
           <Keys
             {frame}
@@ -407,6 +452,7 @@
           {labels}
           appearances={drawn}
           {isRemote}
+          {isStill}
           {peers}
           {marks}
           {ranked}

@@ -1,4 +1,5 @@
-/** The words in the middle of the ring: how an operation stands, else how the followed key does. */
+/** The words in the middle of the ring: the state of an operation, of the followed key, or of a crash. */
+import type { Detection } from "../run/detection";
 import type { FollowedKey } from "../run/followedKey";
 import { failureReason, quorumSoFar, votes } from "../run/history";
 import { AFTERGLOW, answerOf, meaningOf, endingOf, OUTCOME_WORDS, requestOf } from "../run/operations";
@@ -16,7 +17,7 @@ export interface Caption {
   readonly seats: readonly (number | null)[];
 }
 
-/** `now`: the tick of the picture. An operation that has ended long before says when. */
+/** `now`: the tick of the picture. An operation that has ended long before, or ends later, says when. */
 export function operationCaption(
   operation: OperationView,
   judged: Judged,
@@ -32,11 +33,13 @@ export function operationCaption(
     outcome === "failure" || isUncounted
       ? []
       : Array.from({ length: quorum && Math.max(quorum, yes.length) }, (_, i) => yes[i] ?? null);
-  const when = ended !== null && now - ended > AFTERGLOW ? [`at tick ${ended}`] : [];
+  const isAnotherTick = ended !== null && (ended > now || now - ended > AFTERGLOW);
+  const when = isAnotherTick ? [`${ended > now ? "later, " : ""}at tick ${ended}`] : [];
   const path = operation.path?.length ? [describePath(operation.path)] : [];
   const common = { subject: requestOf(operation), seats };
   if (!outcome) {
-    const details = quorum ? [quorumSoFar(operation, yes.length)] : path;
+    const arriving = yes.length >= quorum ? ["until their answers arrive"] : [];
+    const details = quorum ? [quorumSoFar(operation, yes.length), ...arriving] : path;
     return { ...common, main: "waiting", details, tone: "plain" };
   }
   const { stores, deletes } = meaningOf(operation);
@@ -56,7 +59,23 @@ export function operationCaption(
   const isSilent = outcome === "timeout" && !quorum && cast.every((vote) => vote === "waiting");
   const reason = isSilent ? `within ${plural(ended! - operation.started, "tick")}` : failureReason(operation);
   const details = [reason, ...(isExpected ? ["as the test expects"] : []), ...when];
-  return { ...common, main: `✕ ${result}`, details, tone: isExpected || outcome === "failure" ? "doubtful" : "bad" };
+  // Without an answer, nothing wrong was said to the client. Only a check or a guarantee can make that a failure.
+  const tone = endingOf(operation) === "gave-up" && !isExpected ? "bad" : "doubtful";
+  return { ...common, main: `✕ ${result}`, details, tone };
+}
+
+export function detectionCaption({ crashed, observers, suspecting, removed }: Detection): Caption {
+  const them = crashed.length > 1 ? "them" : "it";
+  const [count, ...details] = removed
+    ? [removed, `have removed ${them}`, ...(suspecting ? [`${suspecting} still suspect ${them}`] : [])]
+    : [suspecting, suspecting ? `suspect ${them}` : "have noticed"];
+  return {
+    subject: `${namePeers(crashed, 2)} crashed`,
+    main: `${count} of ${observers}`,
+    details,
+    tone: removed === observers ? "plain" : "doubtful",
+    seats: [],
+  };
 }
 
 /** A repair is on its way for a tick or two only, so the caption goes on saying what it has changed. */

@@ -62,11 +62,12 @@ export interface ReplyLine {
   readonly line: Connector;
 }
 
-/** Return the lines between the coordinator of an operation and its other replicas. */
+/** Return a line from each replica to the peer that it has answered, or else to the coordinator, which waits for it. */
 export function replyLines(operation: OperationView, nodes: readonly RingNode[], frame: RingGeometry): ReplyLine[] {
-  const [from, cast] = [nodes[operation.coordinator - 1], votes(operation)];
+  const cast = votes(operation);
   return operation.replicas.flatMap((peer, i) => {
-    const to = nodes[peer - 1];
+    const target = operation.replies?.find(({ source }) => source === peer)?.target ?? operation.coordinator;
+    const [from, to] = [nodes[target - 1], nodes[peer - 1]];
     if (!from || !to || to === from || to.isAbsent) return [];
     return { peer, vote: cast[i]!, line: connectorPath(frame, from, to, (0.6 + 0.06 * (i % 3)) * frame.radius) };
   });

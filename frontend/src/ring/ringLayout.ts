@@ -324,7 +324,9 @@ export function placeLabels(
     const note = notes.get(node.peer);
     const wanted = note !== undefined || attributes.has(node.peer) || (!frame.isCrowded && node.peer % every === 0);
     const number = frame.hasNumbers || !wanted ? "" : String(node.peer);
-    const lines = frame.hasLabels ? [...(attributes.get(node.peer) ?? []), ...(note ? splitLine(note) : [])] : [];
+    const lines = frame.hasLabels
+      ? [...(attributes.get(node.peer) ?? []), ...(note ? splitLine(note, frame) : [])]
+      : [];
     return number || lines.length ? [boxFor(node, number, lines, attributes.has(node.peer), frame)] : [];
   });
   const right = resolveOverlaps(
@@ -340,7 +342,9 @@ export function placeLabels(
 }
 
 /** Split a long text into two lines of similar length. */
-function splitLine(note: string): string[] {
+function splitLine(note: string, frame: RingGeometry): string[] {
+  const room = (frame.width / 2 - frame.radius) / frame.em - TO_LABEL;
+  if (note.length <= 11 && textWidth(note) <= room) return [note];
   const blanks = [...note.matchAll(/ /g)].map(({ index }) => index);
   if (note.length <= 9 || !blanks.length) return [note];
   const off = (blank: number) => Math.abs(blank - note.length / 2 + 0.5);

@@ -40,16 +40,38 @@ export const sharedArea = (a: Box, b: Box): number =>
   Math.max(0, Math.min(a.width, b.width, (a.width + b.width) / 2 - Math.abs(a.x - b.x))) *
   Math.max(0, Math.min(a.height, b.height, (a.height + b.height) / 2 - Math.abs(a.y - b.y)));
 
-/** Return the tags at their places inside the picture. The first tags get the best ones. */
-export function placeTags<T extends Tag>(tags: readonly T[], obstacles: readonly Box[], frame: RingGeometry): T[] {
+/** Return the distance from a box to the edge of a circle. */
+const gapTo = (box: Box, { x, y, r }: Point & { readonly r: number }): number =>
+  Math.hypot(Math.max(0, Math.abs(x - box.x) - box.width / 2), Math.max(0, Math.abs(y - box.y) - box.height / 2)) - r;
+
+/**
+ * Return the tags at their places inside the picture. The first tags get the best ones.
+ *
+ * A tag avoids being closer to one of the `discs` than to its own circle, because it would seem to belong to that peer.
+ */
+export function placeTags<T extends Tag>(
+  tags: readonly T[],
+  obstacles: readonly Box[],
+  frame: RingGeometry,
+  discs: readonly (Point & { readonly r: number })[] = [],
+): T[] {
   const taken = [...obstacles];
   return tags.flatMap((tag) => {
+    const reach = tag.r + tag.width + 2 * frame.em;
+    const neighbours = discs.filter(
+      ({ x, y, r }) => (x !== tag.x || y !== tag.y) && Math.hypot(x - tag.x, y - tag.y) < reach + r,
+    );
     const places = (tag.isOptional ? [0] : SHIFTS).flatMap((shift) =>
       TURNS.map((turn) => {
         const box = beside({ ...tag, r: tag.r + shift * frame.em }, tag.angle + turn * TURN, frame);
         const padded = { ...box, width: box.width + GAP, height: box.height + GAP };
         const hidden = taken.reduce((sum, other) => sum + sharedArea(padded, other), 0);
-        return { box, hidden, cost: 4 * hidden + (Math.abs(turn) + shift / 2) * frame.em ** 2 };
+        const isAmbiguous = !tag.isOptional && neighbours.some((disc) => gapTo(box, disc) < gapTo(box, tag) + GAP);
+        return {
+          box,
+          hidden,
+          cost: 4 * hidden + (Math.abs(turn) + shift / 2 + 2 * Number(isAmbiguous)) * frame.em ** 2,
+        };
       }),
     );
     const { box, hidden } = places.reduce((best, one) => (one.cost < best.cost ? one : best));

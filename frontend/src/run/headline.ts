@@ -32,8 +32,8 @@ export interface HeadlineInput {
   readonly role: string | undefined;
   /** Transactions that the course's test wants to fail. */
   readonly expected?: ReadonlySet<number>;
-  /** The grade lags behind the frames: `expected` may lack the operations that started in this tick or later. */
-  readonly ungradedFrom?: number;
+  /** The course grades only the member lists of this run, so what happens to its keys is a note. */
+  readonly isMembershipTest?: boolean;
   /** The properties that the run has still to put to the test, as its grade names them. */
   readonly lacking?: readonly string[] | undefined;
 }
@@ -42,7 +42,7 @@ export interface Headline {
   readonly text: string;
   /** A shorter form, for little room or a page that has the whole text elsewhere; empty: there is none. */
   readonly brief?: string;
-  /** Red is for what went wrong. A fault is injected on purpose, and a client that waits may still be answered. */
+  /** `bad` is red, and only for a check or a guarantee that fails. A fault or a timeout alone is `doubtful`. */
   readonly tone: "bad" | "doubtful" | "good" | "plain";
   /** The tick, the key and the peer that a click opens. */
   readonly tick?: number | undefined;
@@ -64,6 +64,8 @@ const WAITING_TICKS = 2;
 const NODE_WAITING_TICKS = 10;
 /** Errors of a node, and roles, that are listed. */
 const MAX_LISTED = 5;
+/** The properties of the member lists. */
+const LIST_PROPERTIES = ["agreement", "completeness", "accuracy"];
 
 /** Return what is wrong now, the worst first, then what was wrong before; else one headline that all is well. */
 export function headlines(input: HeadlineInput): Headline[] {
@@ -74,15 +76,14 @@ export function headlines(input: HeadlineInput): Headline[] {
   const expected = unanswered(input.operations.filter(isExpected)).map((one): Headline => ({
     ...one,
     text: `${one.text} The course's test expects that.`,
-    tone: "doubtful",
+    tone: "plain",
   }));
   const moreTime = rows.get("progress")?.moreTime;
   const clients = [
     ...contradiction(wrong("consistency")),
-    ...unanswered(
-      input.operations.filter((one) => !isExpected(one)),
-      input.ungradedFrom,
-    ).map((one) => (moreTime ? { ...one, text: `${one.text} ${moreTime}` } : one)),
+    ...unanswered(input.operations.filter((one) => !isExpected(one))).map((one) =>
+      moreTime ? { ...one, text: `${one.text} ${moreTime}` } : one,
+    ),
   ];
   const isNews = ({ tick }: Headline) => now - tick! <= RECENT_TICKS;
   const roles = rolesOf(input);
@@ -92,14 +93,16 @@ export function headlines(input: HeadlineInput): Headline[] {
     [...rows.values()].some(({ standing }) => standing === "violated"),
   );
   const falseRemovals = takenForDead(wrong("accuracy"));
+  // A log may lack answers.
+  const waits = input.shown.unknown.length ? [] : waiting(input, now, input.node ? NODE_WAITING_TICKS : WAITING_TICKS);
+  const copies = missingCopies(input);
   const found = [
     ...errors(input.marks, now),
     ...falseInvariant(wrong("invariant")),
     ...missingWrite(rows.get("durability")),
-    // A log may lack answers.
-    ...(input.shown.unknown.length ? [] : waiting(input, now, input.node ? NODE_WAITING_TICKS : WAITING_TICKS)),
+    ...waits,
     ...clients.filter(isNews),
-    ...split(input.shown, rows.get("agreement")),
+    ...split(input.shown, rows.get("agreement"), LIST_PROPERTIES.some(wrong)),
     ...falseRemovals.filter(isNews),
     ...(roles?.tone === "doubtful" ? [roles] : []),
     ...expected.filter(isNews),
@@ -107,15 +110,13 @@ export function headlines(input: HeadlineInput): Headline[] {
     ...input.shown.faults
       .toSorted((a, b) => cutsLinks(b) - cutsLinks(a))
       .map(({ says, since }): Headline => ({ text: sentence(says), tone: "doubtful", tick: since })),
-    ...missingCopies(input),
+    ...copies,
     ...joining(input.shown.peers),
   ];
   const calm = roles?.tone === "good" ? ` ${roles.text}` : "";
   // A wrong answer cannot be taken back, but an old timeout must not hide what has happened since.
   const old = clients.filter((one) => !isNews(one));
-  const timeouts = [...old.filter(({ why }) => why), ...expected.filter((one) => !isNews(one))].map(
-    (one): Headline => ({ ...one, tone: "doubtful" }),
-  );
+  const timeouts = [...old.filter(({ why }) => why), ...expected.filter((one) => !isNews(one))];
   const before = [
     ...old.filter(({ why }) => !why),
     ...falseRemovals.filter((one) => !isNews(one)),
@@ -143,7 +144,12 @@ export function headlines(input: HeadlineInput): Headline[] {
     ...[...found, ...rest].sort((a, b) => Number(b.tone === "bad") - Number(a.tone === "bad")),
     ...before,
   ];
-  return all.length ? all : [allWell(input, [...rows.values()], calm)];
+  if (!all.length) return [allWell(input, [...rows.values()], calm)];
+  if (!input.isMembershipTest) return all;
+  const ofStore = new Set([...waits, ...clients, ...copies]);
+  const isNote = (line: Headline) => line.tone !== "bad" && (ofStore.has(line) || Boolean(line.key));
+  const leading = all.filter((line) => !isNote(line));
+  return [...(leading.length ? leading : [allListed(input)]), ...all.filter(isNote)];
 }
 
 /** 1 for a fault that cuts links, which is worse than all others. */
@@ -268,7 +274,7 @@ function waiting({ shown, operations }: HeadlineInput, now: number, usual: numbe
 }
 
 /** The last operation without an answer. */
-function unanswered(operations: readonly OperationView[], ungradedFrom = Infinity): Headline[] {
+function unanswered(operations: readonly OperationView[]): Headline[] {
   const some = operations.filter(isUnanswered);
   const last = some.toSorted((a, b) => a.ended! - b.ended!).at(-1);
   if (!last) return [];
@@ -277,7 +283,7 @@ function unanswered(operations: readonly OperationView[], ungradedFrom = Infinit
   return [
     {
       text: `The ${request ? `request “${request}”` : `${kind} of ${key}`} ${OUTCOME_WORDS[endingOf(last)].past} at tick ${ended}${more}.`,
-      tone: some.some(({ started }) => started < ungradedFrom) ? "bad" : "doubtful",
+      tone: "doubtful",
       tick: ended!,
       key,
       why: `operation=${transaction}`,
@@ -296,8 +302,14 @@ function missingCopies({ shown, keys }: HeadlineInput): Headline[] {
 
 // --- membership ---
 
+/** The headline of a membership test while only its keys have something to report. */
+function allListed({ shown }: HeadlineInput): Headline {
+  const members = shown.peers.filter(({ state }) => state === "member").length;
+  return { text: `${plural(members, "member")}; no peer is down.`, tone: "plain" };
+}
+
 /** Live members that are split into groups, each of which lists only itself. */
-function split(shown: Snapshot, agreement: PropertyRow | undefined): Headline[] {
+function split(shown: Snapshot, agreement: PropertyRow | undefined, isViolation: boolean): Headline[] {
   if (!agreement || agreement.standing === "holds" || agreement.isUntested || shown.ages === null || blockOf(shown) > 1)
     return [];
   const members = shown.peers.flatMap(({ peer, state }) => (state === "member" ? [peer] : []));
@@ -315,10 +327,10 @@ function split(shown: Snapshot, agreement: PropertyRow | undefined): Headline[] 
   return [
     {
       text: `Split into groups of ${joinWords([...sides.values()].map((side) => side.length))}; each lists only itself.`,
-      tone: "bad",
+      tone: isViolation ? "bad" : "doubtful",
       tick: agreement.changedAt - 1,
       why: `removed=${other[0]}&by=${one[0]}&tick=${shown.tick}`,
-      covers: ["agreement", "completeness", "accuracy"],
+      covers: LIST_PROPERTIES,
     },
   ];
 }

@@ -99,13 +99,15 @@ export function lossBands(start: number, sent: readonly number[], lost: readonly
 
 /** Return the operation as of snapshot `tick`, without later answers and without its end if that is later. */
 export function asOf(operation: OperationView, tick: number): OperationView {
-  if (operation.ended !== null && operation.ended < tick) return operation;
+  const { answers, replies, path, ended } = operation;
+  const hasEnded = ended !== null && ended < tick;
+  if (hasEnded && Math.max(answers.at(-1)?.tick ?? 0, replies?.at(-1)?.tick ?? 0) < tick) return operation;
   return {
     ...operation,
-    answers: operation.answers.filter((answer) => answer.tick < tick),
-    ...(operation.path && { path: operation.path.filter((hop) => hop.tick < tick) }),
-    ended: null,
-    outcome: null,
+    answers: answers.filter((answer) => answer.tick < tick),
+    ...(replies && { replies: replies.filter((reply) => reply.tick < tick) }),
+    ...(path && { path: path.filter((hop) => hop.tick < tick) }),
+    ...(!hasEnded && { ended: null, outcome: null }),
   };
 }
 
@@ -130,23 +132,52 @@ export function operationIn(question: string | null): number | null {
   return found && Number(found[1]);
 }
 
-export type Vote = "yes" | "no" | "waiting";
+/**
+ * What a replica has answered to an operation.
+ *
+ * - `yes`: it has answered, and has stored or read its copy.
+ * - `no`: it has answered that its copy does not allow the operation.
+ * - `replied`: it has answered, but has not changed its copy, as in the first round of a write.
+ * - `late`: it answered only after the operation had ended.
+ * - `waiting`: it has sent no answer, whatever it did with its copy.
+ */
+export type Vote = "yes" | "no" | "replied" | "late" | "waiting";
 
-/** Return one vote per replica, the primary's first. Answers after the end do not count. */
-export function votes({ replicas, answers, ended }: OperationView): Vote[] {
+/** Return one vote per replica, the primary's first. */
+export function votes({ replicas, answers, replies, coordinator, ended }: OperationView): Vote[] {
   return replicas.map((replica) => {
-    const counted = answers.filter(({ peer, tick }) => peer === replica && (ended === null || tick < ended));
-    return counted.length ? (counted.some(({ ok }) => ok) ? "yes" : "no") : "waiting";
+    const results = answers.filter(({ peer }) => peer === replica);
+    const reply = replies?.find(({ source }) => source === replica);
+    // A log has results but no messages, and a coordinator needs no message to use its own copy.
+    const sent = reply ?? (!replies || replica === coordinator ? results[0] : undefined);
+    if (!sent) return "waiting";
+    // A message takes at least one tick, but the client gets its answer at once.
+    const isImmediate = reply ? reply.target === 0 : Boolean(replies);
+    const isInTime = ({ tick }: { tick: number }) => ended === null || tick < ended + Number(isImmediate);
+    if (!isInTime(sent)) return "late";
+    const counted = results.filter(isInTime);
+    if (!counted.length) return "replied";
+    return counted.some(({ ok }) => ok) ? "yes" : "no";
   });
 }
 
-/** Return whether the votes would mislead: a quorum has answered too late, or a write has not got past its query round. */
+const countVotes = (operation: OperationView, ...wanted: Vote[]): number =>
+  votes(operation).filter((vote) => wanted.includes(vote)).length;
+
+/** Return whether the votes would mislead: the answers of a quorum did not arrive, or a log lacks some answers. */
 export function votesMislead(operation: OperationView): boolean {
-  const heard = votes(operation).filter((vote) => vote !== "waiting").length;
-  return operation.outcome === "timeout" && (heard ? heard >= operation.quorum : meaningOf(operation).writes);
+  const heard = countVotes(operation, "yes", "no");
+  if (operation.outcome !== "timeout") return false;
+  return heard ? heard >= operation.quorum : meaningOf(operation).writes && !operation.replies;
 }
 
-const VOTE_TEXTS: Readonly<Record<Vote, string>> = { yes: "yes", no: "no", waiting: "not known" };
+const VOTE_TEXTS: Readonly<Record<Vote, string>> = {
+  yes: "yes",
+  no: "no",
+  replied: "answered without changing its copy",
+  late: "answered too late",
+  waiting: "no answer",
+};
 
 /** What a replica that votes yes did for an operation. */
 const voteAction = (operation: OperationView): string => (meaningOf(operation).writes ? "stored it" : "had it");
@@ -158,18 +189,19 @@ export const quorumSoFar = (operation: OperationView, yes: number): string =>
 /** Say in a few words why an operation had no success. */
 export function failureReason(operation: OperationView): string {
   const { outcome, quorum, replicas } = operation;
-  const heard = votes(operation).filter((vote) => vote !== "waiting").length;
   if (outcome === "lost") return OUTCOME_WORDS.lost.because;
+  const [yes, no] = [countVotes(operation, "yes"), countVotes(operation, "no")];
+  const heard = yes + no + countVotes(operation, "replied");
   // The quorum of a user's node is not known.
   if (!quorum) {
-    const yes = votes(operation).filter((vote) => vote === "yes").length;
-    if (heard > yes && (outcome === "failure" || !yes)) return `${heard - yes} of ${replicas.length} refused it`;
-    return heard ? `${yes} of ${replicas.length} ${voteAction(operation)}` : OUTCOME_WORDS[endingOf(operation)].because;
+    if (no && (outcome === "failure" || !yes)) return `${no} of ${replicas.length} refused it`;
+    if (yes) return `${yes} of ${replicas.length} ${voteAction(operation)}`;
+    return heard ? `${heard} of ${replicas.length} answered` : OUTCOME_WORDS[endingOf(operation)].because;
   }
-  // The replies to a write's query round are no votes, so some replica may have answered.
-  if (!heard && meaningOf(operation).writes) return `no quorum of ${quorum}`;
+  // A log lacks the replies to a write's query round, so some replica may have answered.
+  if (!heard && meaningOf(operation).writes && !operation.replies) return `no quorum of ${quorum}`;
   if (heard < quorum) return `${heard || "none"} answered, ${quorum} needed`;
-  if (outcome === "timeout") return "too few replies arrived";
+  if (outcome === "timeout") return yes && yes < quorum ? quorumSoFar(operation, yes) : "too few replies arrived";
   const { compares, needs_key } = meaningOf(operation);
   return compares ? "its condition was not met" : needs_key ? "there is no such key" : "the key exists already";
 }
@@ -218,6 +250,8 @@ export interface PropertyRow {
   readonly unchanged: readonly string[];
   readonly kind: PropertyChange["kind"];
   readonly peers: readonly number[];
+  /** The last tick that recovery may take; null: it is not recovering, or has no time limit. */
+  readonly deadline: number | null;
 }
 
 const STATUS_TEXTS: Record<PropertyChange["standing"], string> = {
@@ -226,8 +260,11 @@ const STATUS_TEXTS: Record<PropertyChange["standing"], string> = {
   violated: "violated",
 };
 
-export const statusOf = ({ standing, isUntested, unchanged }: PropertyRow): string =>
-  isUntested ? (unchanged.length ? "never at stake" : "not checked") : STATUS_TEXTS[standing];
+export function statusOf({ name, standing, isUntested, unchanged }: PropertyRow): string {
+  if (isUntested) return unchanged.length ? "never at stake" : "not checked";
+  // This verdict exists only once the run has left the assumptions.
+  return name === "assumptions" ? "run is outside" : STATUS_TEXTS[standing];
+}
 
 const TITLES: Readonly<Record<string, string>> = {
   code: "No exceptions",
@@ -265,6 +302,7 @@ export function propertiesAt(changes: readonly PropertyChange[], tick: number, w
         unchanged: last.unchanged ?? [],
         kind: last.kind,
         peers: last.peers,
+        deadline: last.standing === "open" && last.kind !== "outside" ? (last.deadline ?? null) : null,
       },
     ];
   });

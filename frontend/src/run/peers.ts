@@ -183,6 +183,10 @@ export function peerAppearances(snapshot: Snapshot, observer: number | null, lim
   );
 }
 
+/** Whether a replica of a key has no copy, or some peer has an old one. */
+export const lacksCopy = ({ replicas, holders, stale }: KeyView): boolean =>
+  stale.length > 0 || replicas.some((peer) => !holders.includes(peer));
+
 /** A snapshot has the copies of running peers only, so these may well have one. */
 export const crashedReplicas = ({ replicas }: KeyView, { peers }: Pick<Snapshot, "peers">): number[] =>
   replicas.filter((peer) => peers[peer - 1]?.state === "failed");

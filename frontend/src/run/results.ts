@@ -45,6 +45,12 @@ export function propertiesResult(rows: readonly PropertyRow[]): Headline | null 
 
 export const checksOf = (grade: RunGrade | null): Check[] => (grade ? [...grade.mp1.checks, ...grade.mp2.checks] : []);
 
+/** Return the undecided check that is due first; undefined: all are decided. */
+export const nextCheck = (grade: RunGrade | null): Check | undefined =>
+  checksOf(grade)
+    .filter(({ passed }) => passed === null)
+    .toSorted((a, b) => (a.tick ?? Number.MAX_VALUE) - (b.tick ?? Number.MAX_VALUE))[0];
+
 /** Return the question of *Why?* about a check. `end`: the snapshot at which the graded part ended, if the run goes on. */
 export const whyCheck = ({ id }: Check, end: number | null = null): string =>
   `check=${id}${end === null ? "" : `&tick=${end}`}`;

@@ -76,6 +76,7 @@ const MAX_LABEL_LENGTH = 80;
 /** Ticks that a person gets to try things out, also past the end of a run. */
 const MORE_TICKS = 500;
 const HAS_TEST = /^\s*(CRUD_TEST|SINGLE_FAILURE)/m;
+const HAS_MEMBERSHIP_TEST = /^\s*SINGLE_FAILURE/m;
 /** Topics that are not available for the replay of a log. */
 const SIMULATED_ONLY: readonly Topic[] = ["messages", "why", "consistency"];
 
@@ -167,6 +168,10 @@ export class Run extends Cursor {
   readonly isGraded = $derived(scoreOf(this.grade) !== null);
   /** It has a grade, or a note on why not. */
   readonly hasTest = $derived(this.isReplay || this.isGraded || HAS_TEST.test(this.info?.scenario ?? ""));
+  /** The course grades only its member lists, even if the scenario also has a `CRUD_TEST`. */
+  readonly isMembershipTest = $derived(
+    Boolean(this.model.grade?.mp1.checks.length) || HAS_MEMBERSHIP_TEST.test(this.info?.scenario ?? ""),
+  );
   /** The verdicts of the properties at the cursor. */
   readonly verdicts = $derived(propertiesAt(this.properties, this.shown?.tick ?? 0, this.node?.workload?.rule));
   /** All operations and the grade of the whole run, whatever the cursor shows. */
@@ -198,10 +203,9 @@ export class Run extends Cursor {
   readonly headlines: readonly Headline[] = $derived.by(() => {
     const { shown, keys, operations, properties, marks, node, role, expected } = this;
     const lacking = this.grade?.lacking_evidence;
-    const isTesting = this.lastGrade?.mp2.checks.some(({ passed }) => passed === null) ?? !!this.info?.tested_key;
-    const ungradedFrom = isTesting && this.info?.state !== "paused" ? (this.lastGrade?.tick ?? 0) : Infinity;
+    const { isMembershipTest } = this;
     return shown
-      ? headlines({ shown, keys, operations, properties, marks, node, role, expected, ungradedFrom, lacking })
+      ? headlines({ shown, keys, operations, properties, marks, node, role, expected, isMembershipTest, lacking })
       : [];
   });
   /** The headlines with the verdict so far: at the end the final one, before it what the checks have decided. */
@@ -257,7 +261,9 @@ export class Run extends Cursor {
   /** The key that the ring follows. A node with a look of its own shows what matters, so none is followed unasked. */
   readonly followedKey: string | null = $derived(
     this.pickedKey ??
-      (this.hasLook && !this.has.positions ? null : usualKey(this.operations, this.info?.tested_key ?? null)),
+      (this.hasLook && !this.has.positions
+        ? null
+        : usualKey(this.operations, this.isMembershipTest ? null : (this.info?.tested_key ?? null))),
   );
   /** What the picture of the cursor needs, once there is a snapshot. */
   readonly moment = $derived.by(() => {
@@ -570,6 +576,14 @@ export class Run extends Cursor {
     await this.computing;
     this.follow(tick);
     await this.computing;
+  }
+
+  /** Show the end of a tick. If the run has not come that far, compute it, and pause there. */
+  goAheadTo(tick: number): void {
+    if (tick >= this.ticks - 1 && this.isSimulated) return this.skipToEnd();
+    if (snapshotAfter(tick) <= this.end || !this.isSimulated) return this.goToMark(tick);
+    // A run that is playing may be a few ticks further than the page knows, and so pause too late.
+    void this.pauseAt(snapshotAfter(tick)).then(() => this.goToMark(tick));
   }
 
   protected override follow(due: number): void {

@@ -13,6 +13,7 @@
     lines = state === "failed" ? 3 : 1,
     heading = false,
     compact = false,
+    isNext = false,
     row = {},
     children,
     ...rest
@@ -30,6 +31,8 @@
     heading?: boolean;
     /** Low, for a part of the dashboard. */
     compact?: boolean;
+    /** Of all undecided rows, this one is due first. */
+    isNext?: boolean;
     /** Data attributes of the row. */
     row?: Readonly<Record<`data-${string}`, string>>;
     /** Details, while the row is open. */
@@ -37,7 +40,7 @@
   } & Omit<HTMLButtonAttributes, "name"> = $props();
 </script>
 
-<li class={state} class:compact {...row}>
+<li class={state} class:compact aria-current={isNext ? "step" : undefined} {...row}>
   <svelte:element this={heading ? "h4" : "div"}>
     <button class="bare" {...rest}>
       <Verdict {state} {word} />
@@ -74,6 +77,19 @@
     border-block: 0;
     font-size: var(--small);
     line-height: 1.2;
+    gap: 0.125rem 0.375rem;
+    align-items: center;
+    border-radius: 0;
+  }
+  [aria-current] > * > button:first-child {
+    background: var(--accent-soft);
+    box-shadow: inset 3px 0 var(--accent);
+  }
+  .compact.passed .name {
+    color: var(--alive);
+  }
+  .compact.failed .name {
+    color: var(--failed);
   }
   .failed .name {
     font-weight: 600;

@@ -28,6 +28,8 @@
 
   /** A line is named if there are at most so many. */
   const MAX_LINES = 3;
+  /** Ticks within which nearly every operation has timed out. */
+  const LOOK_AHEAD = 100;
 
   const text = $derived(explanation.other_run!);
   const lines = $derived(explanation.without ?? []);
@@ -54,11 +56,22 @@
     };
   });
   /** Its number may differ, if the cause is another operation. */
-  const twin = $derived(
-    moment?.operations.find(
-      ({ started, kind, key }) => started === operation?.started && kind === operation.kind && key === operation.key,
-    ) ?? null,
+  const isTwin = ({ started, kind, key }: OperationView) =>
+    started === operation?.started && kind === operation.kind && key === operation.key;
+  const twinSoFar = $derived(moment?.operations.find(isTwin) ?? null);
+
+  // If the operation has ended but its twin still waits, the difference is how the twin ends, so we look ahead.
+  const isBehind = $derived(operation?.outcome != null && twinSoFar?.outcome === null);
+  const later = new LatestQuery((tick, signal) => run.source.preview(text, Number(tick), signal), { cacheSize: 20 });
+  // A saved run has no later snapshot, but each of its previews has the whole history.
+  $effect(() =>
+    later.request(isBehind && !run.source.offline ? `${Math.min(run.ticks, run.cursor + LOOK_AHEAD)}` : null),
   );
+  onDestroy(() => later.close());
+  const twin = $derived.by(() => {
+    const final = isBehind && (run.source.offline ? preview : later).answer?.history?.operations.find(isTwin);
+    return final && final.outcome ? { ...final, quorum: twinSoFar!.quorum } : twinSoFar;
+  });
   const cells = $derived(moment && cellTable(moment.shown, moment.tracks));
 
   function open() {

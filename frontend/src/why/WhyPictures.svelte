@@ -1,6 +1,8 @@
 <script lang="ts">
   /** The picture of the open step of an explanation, and beside it the same tick without the cause. */
   import Cells from "../ring/Cells.svelte";
+  import { collectMarksInSight } from "../ring/legend/inSight.svelte";
+  import Legend from "../ring/legend/Legend.svelte";
   import Picture from "../ring/Picture.svelte";
   import { lastTickOf } from "../routing/routes";
   import type { Run } from "../run/run.svelte";
@@ -18,23 +20,33 @@
     subjectsOf(explanation, step?.tick === tick ? step : undefined, run.operations, tick),
   );
   const hasOther = $derived(Boolean(explanation?.other_run));
+  const marksInSight = collectMarksInSight();
 </script>
 
-<div class="pictures" class:two={hasOther} class:tall={run.cells}>
-  <figure data-what-happened aria-busy={isBehind}>
-    <figcaption class="apart">
-      <h3>What happened <span class="quiet">· {isBehind ? `computing tick ${run.tick}…` : `tick ${tick}`}</span></h3>
-      {#if run.canAnswer("messages")}
-        <button class="link small" onclick={() => (run.focus.tab = "messages")}>Show the messages</button>
-      {/if}
-    </figcaption>
-    <div class="drawing"><Picture moment={run.moment} {key} {operation} highlighted={peers} isStill /></div>
-    {#if run.cells}<div class="cells"><Cells table={run.cells} appearances={run.appearances} /></div>{/if}
-  </figure>
-  {#if hasOther}{#key explanation}<OtherRun {run} explanation={explanation!} {key} {operation} />{/key}{/if}
+<div class="whole">
+  <div class="pictures" class:two={hasOther} class:tall={run.cells}>
+    <figure data-what-happened aria-busy={isBehind}>
+      <figcaption class="apart">
+        <h3>What happened <span class="quiet">· {isBehind ? `computing tick ${run.tick}…` : `tick ${tick}`}</span></h3>
+        {#if run.canAnswer("messages")}
+          <button class="link small" onclick={() => (run.focus.tab = "messages")}>Show the messages</button>
+        {/if}
+      </figcaption>
+      <div class="drawing"><Picture moment={run.moment} {key} {operation} highlighted={peers} isStill /></div>
+      {#if run.cells}<div class="cells"><Cells table={run.cells} appearances={run.appearances} /></div>{/if}
+    </figure>
+    {#if hasOther}{#key explanation}<OtherRun {run} explanation={explanation!} {key} {operation} />{/key}{/if}
+  </div>
+  <Legend entries={marksInSight()} />
 </div>
 
 <style>
+  .whole {
+    display: grid;
+    grid-template: minmax(0, 1fr) auto / minmax(0, 1fr);
+    gap: 0.25rem;
+    height: 100%;
+  }
   .pictures {
     display: grid;
     grid-template: minmax(0, 1fr) / minmax(0, 1fr);

@@ -21,20 +21,8 @@ export function subjectsOf(
   const explained = find(explanation?.transaction);
   // An operation that has ended before would distract from a step about something else.
   const isCurrent = explained && (explained.ended === null || explained.ended >= tick || tick === explanation!.tick);
-  const found = find(own) ?? (isCurrent ? explained : null);
-  const operation = found && withQueryReplies(found, explanation?.steps ?? []);
+  const operation = find(own) ?? (isCurrent ? explained : null);
   return { key: explanation?.key || key || operation?.key || null, operation, peers: step?.peers ?? [] };
-}
-
-/** A write that timed out in its query round has no answers of its own, but the steps know who replied. */
-function withQueryReplies(operation: OperationView, steps: readonly ExplanationStep[]): OperationView {
-  if (operation.outcome !== "timeout" || operation.answers.length) return operation;
-  const answers = steps.flatMap(({ fact }) =>
-    fact?.kind === "replicas-replied" && fact.transaction === operation.transaction
-      ? fact.peers.map((peer) => ({ tick: fact.tick, peer, ok: true }))
-      : [],
-  );
-  return answers.length < operation.quorum ? { ...operation, answers } : operation;
 }
 
 /** Return the deciding tick, and the last step up to it. An operation is shown with its end, which may be later. */

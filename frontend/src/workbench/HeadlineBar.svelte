@@ -183,14 +183,14 @@
     line-height: 1.2;
     overflow-wrap: anywhere;
   }
-  /* Two lines at most, but every part of an error is needed to mend the code. */
+  /* Four lines at most, but every part of an error is needed to mend the code. */
   @media (min-width: 761px) {
     .text:not(.error, li *) {
       display: -webkit-box;
       overflow: hidden;
       -webkit-box-orient: vertical;
-      -webkit-line-clamp: 2;
-      line-clamp: 2;
+      -webkit-line-clamp: 4;
+      line-clamp: 4;
     }
     .planned {
       max-width: 50%;

@@ -192,6 +192,13 @@
   .side > :global([data-part="members"].open) {
     height: 17rem;
   }
+  @media (min-width: 761px) {
+    /* Events takes the room that the other parts leave. */
+    .page .desk .sides .side > :global([data-part="events"].open) {
+      flex: 1 1 0;
+      min-height: 11.5rem;
+    }
+  }
   .status {
     min-height: 2.75rem;
   }

@@ -111,13 +111,13 @@
       height: 31rem;
     }
     .views:has(:global([data-picture="ring"])) {
-      height: min(33rem, 100vw + 2.5rem);
+      height: min(36rem, 100vw + 6rem);
     }
     .views:has(:global([data-picture="ring"])):has(:global([data-side])) {
-      height: 40rem;
+      height: 44rem;
     }
     .views:has(:global([data-picture="ring"])):has(:global([data-cells])) {
-      height: calc(min(24rem, 100vw - 8rem) + 21rem);
+      height: calc(min(24rem, 100vw - 8rem) + 24rem);
     }
   }
 </style>

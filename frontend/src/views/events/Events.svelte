@@ -1,12 +1,16 @@
 <script lang="ts">
   /** Events and operations up to the cursor. Each line leads to its tick, and to its explanation. */
-  import { describeVotes, failureReason, matches, votes, votesMislead } from "../../run/history";
+  import { untrack } from "svelte";
+  import { MediaQuery, SvelteMap } from "svelte/reactivity";
+  import { describeVotes, failureReason, matches, type Vote, votes, votesMislead } from "../../run/history";
   import { answerOf, endingOf, hasFailed, meaningOf, OUTCOME_WORDS } from "../../run/operations";
+  import { plural } from "../../run/phrasing";
   import type { Run } from "../../run/run.svelte";
   import Sentence from "../../ui/Sentence.svelte";
+  import { scale } from "../../ui/theme.svelte";
   import WhyButton from "../../why/WhyButton.svelte";
   import type { OperationView } from "../../wire";
-  import { type FeedLine, feedEvents, feedLines, newestLines, ofOperation } from "./feed";
+  import { chooseLines, type FeedLine, feedEvents, feedLines, ofOperation } from "./feed";
   import OperationField from "./OperationField.svelte";
 
   /** `onlyOperations`: for a lesson, which has no field to send one. */
@@ -16,26 +20,58 @@
     onlyOperations = false,
   }: { run: Run; compact?: boolean; onlyOperations?: boolean } = $props();
 
-  /** Lines that are shown beside the ring, lines among which they are chosen, and lines of the enlarged list. */
-  const [FEW, RECENT, MOST] = [6, 30, 500];
-  const VOTE_SYMBOLS = { yes: "●", no: "✕", waiting: "○" };
+  /** The most lines of the enlarged list. */
+  const MAX_LINES = 500;
+  /** In lines of text: the room of the list where the page scrolls, so that it has no height of its own. */
+  const SCROLLING_ROOM = 10;
+  const VOTE_SYMBOLS: Record<Vote, string> = { yes: "●", no: "✕", replied: "◐", late: "◌", waiting: "○" };
+  const isPhone = new MediaQuery("max-width: 760px");
+
+  let list: HTMLElement | undefined = $state();
+  let [width, height] = $state([0, 0]);
+  /** The heights of lines that have been drawn, by their text. A line wraps, so its height is not known before. */
+  const heights = new SvelteMap<string, number>();
+  const lineHeight = $derived(24 * scale.value);
 
   const words = $derived(compact ? "" : run.focus.words.trim());
+  // Values of their own, so that the events are collected again only when one of these changes.
+  const injected = $derived(run.info!.injected);
   const events = $derived(
     onlyOperations
       ? feedEvents([], run.allOperations, [], run)
-      : feedEvents(run.marks, run.allOperations, run.properties, run),
+      : feedEvents(run.marks, run.allOperations, run.properties, run, injected),
   );
-  const lines = $derived.by(() => {
+  const count = $derived(events.findLastIndex(({ tick }) => tick < run.shown!.tick) + 1);
+  const past = $derived(feedLines(events, count));
+  const all = $derived.by(() => {
     const chosen = (test: (one: OperationView) => boolean) =>
       run.operations.filter(test).map((one) => ofOperation(one, run));
-    const newestFirst = (all: FeedLine[]) => all.sort((a, b) => b.tick - a.tick);
-    if (words) return newestFirst(chosen((one) => matches(one, words)).reverse()).slice(0, MOST);
+    const newestFirst = (lines: FeedLine[]) => lines.sort((a, b) => b.tick - a.tick);
+    if (words) return newestFirst(chosen((one) => matches(one, words)).reverse());
     const waiting = chosen(({ ended }) => ended === null);
-    const count = events.findLastIndex(({ tick }) => tick < run.shown!.tick) + 1;
-    const most = compact ? RECENT : MOST;
-    const all = newestFirst([...feedLines(waiting, waiting.length, most), ...feedLines(events, count, most)]);
-    return newestLines(all, compact ? FEW : MOST);
+    return waiting.length ? newestFirst([...feedLines(waiting, waiting.length), ...past]) : past;
+  });
+  const lines = $derived.by(() => {
+    if (!compact) return chooseLines(all, MAX_LINES, () => 1);
+    const room = isPhone.current ? SCROLLING_ROOM * lineHeight : height;
+    const heightOf = ({ text }: FeedLine) => heights.get(text) ?? lineHeight;
+    const fitting = chooseLines(all, room, heightOf);
+    // The number of hidden lines needs a line of its own.
+    return fitting.length < all.length ? chooseLines(all, room - lineHeight, heightOf) : fitting;
+  });
+  const newestOwn = $derived(lines.find(({ isOwn }) => isOwn));
+  const hidden = $derived(all.length - lines.length);
+
+  $effect(() => {
+    void width;
+    untrack(() => heights.clear());
+  });
+  $effect(() => {
+    if (!compact) return;
+    for (const [i, { text }] of lines.entries()) {
+      const measured = heights.has(text) ? 0 : list!.children[i]!.getBoundingClientRect().height;
+      if (measured) heights.set(text, measured);
+    }
   });
 
   /** Such as "through peer 3: 1 answered, 2 needed". */
@@ -72,48 +108,60 @@
       bind:value={run.focus.words}
     />
   {/if}
-  <ol aria-label="Events, the newest first">
-    {#each lines as line, i (keys[i])}
-      {@const { tick, text, tone, why } = line}
-      {@const isQuiet = tone !== "bad" || (compact && run.status[0]?.why !== undefined)}
-      {@const operation = line.isCrowd ? undefined : line.operation}
-      <li
-        class="small"
-        class:chosen={operation && operation.transaction === run.operation?.transaction}
-        data-tone={tone}
-        data-transaction={line.operation?.transaction}
-      >
-        <button
-          class="link"
-          title="{text}{operation ? `; ${detailsOf(operation)}` : ''}. Go to tick {tick}."
-          onclick={() => show(tick, operation)}
+  <div class="room" bind:clientWidth={width} bind:clientHeight={height}>
+    <ol aria-label="Events, the newest first" bind:this={list}>
+      {#each lines as line, i (keys[i])}
+        {@const { tick, text, tone, why } = line}
+        {@const isQuiet = tone !== "bad" || (compact && run.status[0]?.why !== undefined)}
+        {@const operation = line.isCrowd ? undefined : line.operation}
+        <li
+          class="small"
+          class:chosen={operation && operation.transaction === run.operation?.transaction}
+          class:pinned={compact && line === newestOwn}
+          data-tone={tone}
+          data-transaction={line.operation?.transaction}
         >
-          <span class="tick">{tick}</span><i aria-hidden="true"></i>
-          <span class="wrap text">
-            <Sentence {text} />{#if operation && answerOf(operation)}: <span class="mono">{operation.value}</span>{/if}
-            {#if operation && !compact}<span class="quiet">· {detailsOf(operation)}</span>{/if}
-          </span>
-          {#if operation && run.has.ring && !votesMislead(operation)}
-            {@const said = describeVotes(run.node ? { ...operation, quorum: 0 } : operation)}
-            <span class="pips quiet" role="img" title={said} aria-label={said}>
-              {votes(operation)
-                .map((vote) => VOTE_SYMBOLS[vote])
-                .join("")}
+          <button
+            class="link"
+            title="{text}{operation ? `; ${detailsOf(operation)}` : ''}. Go to tick {tick}."
+            onclick={() => show(tick, operation)}
+          >
+            <span class="tick">{tick}</span><i aria-hidden="true"></i>
+            <span class="wrap text">
+              {#if line.isOwn && !text.startsWith("You ")}<b class="own">You:</b>{/if}
+              <Sentence {text} />{#if operation && answerOf(operation)}: <span class="mono">
+                  {operation.value}
+                </span>{/if}
+              {#if operation && !compact}<span class="quiet">· {detailsOf(operation)}</span>{/if}
             </span>
+            {#if operation && run.has.ring && !votesMislead(operation)}
+              {@const said = describeVotes(run.node ? { ...operation, quorum: 0 } : operation)}
+              <span class="pips quiet" role="img" title={said} aria-label={said}>
+                {votes(operation)
+                  .map((vote) => VOTE_SYMBOLS[vote])
+                  .join("")}
+              </span>
+            {/if}
+          </button>
+          {#if why && operation && hasFailed(operation)}
+            {@const label = `${OUTCOME_WORDS[endingOf(operation)].question} ${text}`}
+            <WhyButton {run} question={why} {label} quiet={compact && isQuiet} />
+          {:else if why}
+            <WhyButton {run} question={why} about={text} quiet={isQuiet} />
           {/if}
-        </button>
-        {#if why && operation && hasFailed(operation)}
-          {@const label = `${OUTCOME_WORDS[endingOf(operation)].question} ${text}`}
-          <WhyButton {run} question={why} {label} quiet={compact && isQuiet} />
-        {:else if why}
-          <WhyButton {run} question={why} about={text} quiet={isQuiet} />
-        {/if}
-      </li>
-    {:else}
-      <li class="quiet small">{words ? "No operation matches." : "Nothing has happened yet."}</li>
-    {/each}
-    {#if lines.length === MOST}<li class="quiet small">Go back in time for earlier events.</li>{/if}
-  </ol>
+        </li>
+      {:else}
+        <li class="quiet small">{words ? "No operation matches." : "Nothing has happened yet."}</li>
+      {/each}
+    </ol>
+    {#if hidden && compact}
+      <button class="link small more" title="Enlarge the list (e)" onclick={() => (run.focus.tab = "events")}>
+        {plural(hidden, "more event")}
+      </button>
+    {:else if hidden}
+      <p class="quiet small">{plural(hidden, "earlier event")} not shown. Go back in time to see them.</p>
+    {/if}
+  </div>
 </div>
 
 <style>
@@ -123,7 +171,49 @@
     align-items: start;
   }
   .compact {
-    --gap: 0.375rem;
+    display: flex;
+    flex-direction: column;
+    gap: 0.375rem;
+  }
+  /* The list gets its height from the column, and not from its lines, which depend on that height. */
+  @media (min-width: 761px) {
+    .compact {
+      height: 100%;
+    }
+    .compact .room {
+      flex: 1 1 0;
+      min-height: 0;
+      overflow: hidden auto;
+      scrollbar-width: thin;
+    }
+    /* If the faults alone are too many to fit, the list scrolls, and these two stay in sight. */
+    .more,
+    li.pinned {
+      position: sticky;
+      bottom: 0;
+      background-color: var(--surface);
+    }
+    li.pinned {
+      box-shadow: 0 -0.25rem 0.25rem var(--surface);
+    }
+    .room:has(.more) li.pinned {
+      bottom: 1.5rem;
+    }
+    li.pinned.chosen {
+      background-color: var(--accent-soft);
+    }
+  }
+  .more {
+    display: block;
+    width: 100%;
+    min-height: 1.5rem;
+    padding: 0;
+    border-radius: 0;
+    background: var(--surface);
+    text-align: left;
+  }
+  .own {
+    font-weight: 600;
   }
   .chosen {
     background: var(--accent-soft);
@@ -132,11 +222,11 @@
     letter-spacing: 0.1em;
     white-space: nowrap;
   }
-  div:not(.compact) li {
+  .stack:not(.compact) li {
     padding-block: 0.25rem;
     border-bottom: 1px solid var(--line);
   }
-  .link {
+  li > .link {
     display: grid;
     flex: 1;
     grid-template-columns: minmax(3ch, auto) 0.5rem minmax(0, 1fr) auto;

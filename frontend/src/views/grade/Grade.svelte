@@ -1,12 +1,12 @@
 <script lang="ts">
-  /** Points and guarantees of the run at the cursor. Each check leads to the tick that decided it, and to *Why?*. */
+  /** The test plan of the run: its checks and guarantees as of the cursor. Each leads to the tick that decides it. */
   import { ASSIGNMENTS, ASSIGNMENT_IDS } from "../../run/submissions";
-  import { checksOf, propertiesResult, scoreOf, whyCheck } from "../../run/results";
+  import { checksOf, nextCheck, propertiesResult, scoreOf, whyCheck } from "../../run/results";
   import type { Run } from "../../run/run.svelte";
   import LostPointsPanel from "../../ui/LostPointsPanel.svelte";
   import Prose from "../../ui/Prose.svelte";
   import VerdictRow from "../../ui/VerdictRow.svelte";
-  import { plural, verdict } from "../../run/phrasing";
+  import { verdict } from "../../run/phrasing";
   import WhyButton from "../../why/WhyButton.svelte";
   import type { Check } from "../../wire";
   import Properties from "./Properties.svelte";
@@ -17,8 +17,6 @@
     hasGuarantees = true,
   }: { run: Run; compact?: boolean; hasGuarantees?: boolean } = $props();
 
-  /** Beside the ring, only failed checks are listed until a person asks for the others. */
-  let isUnfolded = $state(false);
   /** Open checks, as they were when opened: they lead to an earlier tick, where they would be undecided. */
   let opened: Readonly<Record<string, Check>> = $state.raw({});
 
@@ -35,19 +33,22 @@
     return score?.open ? "So far" : "Final";
   });
   const isUndecided = $derived(checksOf(grade).every(({ passed }) => passed === null));
-  const folded = $derived.by(() => {
-    const [passed, open] = [true, null].map((state) => checksOf(grade).filter(({ passed }) => passed === state).length);
-    if (!passed) return open ? `${plural(open, "check")} to come` : "";
-    return `${plural(passed, "check")} passed${open ? `, ${open} to come` : ""}`;
-  });
-  const isListed = ({ id, passed }: Check) => !compact || isUnfolded || passed === false || id in opened;
   const guarantees = $derived(propertiesResult(run.verdicts));
-  const dueText = ({ tick }: Check) => (tick === null || tick >= run.info!.ticks - 1 ? "at the end" : `by ${tick}`);
+  const next = $derived(nextCheck(grade));
 
-  function toggle(check: Check) {
+  /** Return the tick that decides a check, or that has decided it, in a word or two. */
+  function whenText({ tick, passed }: Check): string {
+    if (passed !== null) return tick === null ? "" : `at ${tick}`;
+    return tick === null || tick >= run.info!.ticks - 1 ? "at end" : `by ${tick}`;
+  }
+
+  /** Move the cursor to a check. One that is decided also opens or closes its evidence. */
+  function select(check: Check) {
+    if (check.passed === null) return run.goAheadTo(check.tick ?? run.ticks - 1);
     const { [check.id]: shown, ...others } = opened;
-    opened = shown ? others : { ...opened, [check.id]: check };
-    if (!shown && check.tick !== null && check.passed !== null) run.goToMark(check.tick);
+    // Beside the ring, there is room for the evidence of one check.
+    opened = shown ? others : { ...(compact ? {} : opened), [check.id]: check };
+    if (!shown && check.tick !== null) run.goToMark(check.tick);
   }
 </script>
 
@@ -68,6 +69,7 @@
       {:else}
         <b class={score.lost ? "bad" : "good"}>{score.won}</b> of {score.max} points
       {/if}
+      <span class="columns small" aria-hidden="true"><span>tick</span><span class="points">points</span></span>
     </p>
     <div class="share" aria-hidden="true">
       {#each ["won", "lost", "open"] as const as name (name)}
@@ -76,30 +78,37 @@
     </div>
     {#if !compact}<p class="quiet small">Official rubric. {asOf}. <Prose plain text={grade.note} /></p>{/if}
     {#each sections as { kind, checks, total, max } (kind)}
-      {#if sections.length > 1 && checks.some(isListed)}<h3 class="small">
+      {#if sections.length > 1}<h3 class="small">
           {ASSIGNMENTS[kind]} <span class="quiet">{total} / {max}</span>
         </h3>{/if}
       <ul>
-        {#each checks.filter(isListed) as atCursor (atCursor.id)}
+        {#each checks as atCursor (atCursor.id)}
           {@const shown = opened[atCursor.id]}
           {@const check = shown && atCursor.passed === null ? shown : atCursor}
+          {@const isNext = check === next}
           <VerdictRow
+            {isNext}
             state={verdict(check)}
             name={check.title}
             text={compact && !shown ? "" : check.reason}
-            title={shown ? null : check.reason}
+            title={shown ? null : `${check.reason}${check.passed === null ? " Go there." : ""}`}
             {compact}
-            aria-expanded={shown !== undefined}
+            aria-expanded={check.passed === null ? undefined : shown !== undefined}
             data-check={check.id}
             row={{ "data-verdict": verdict(check) }}
-            onclick={() => toggle(check)}
+            onclick={() => select(check)}
           >
             {#snippet side()}
-              {#if check.passed === null}
-                <span class="small quiet side" title="The tick by which it is decided">{dueText(check)}</span>
-              {:else}
-                <span class="small side"><strong>{check.points}</strong><span class="quiet">/{check.max}</span></span>
-              {/if}
+              <span class="small side">
+                <span class="when" class:quiet={!isNext}>
+                  {#if isNext}<b>next</b>{/if}
+                  {whenText(check)}
+                </span>
+                <span class="points">
+                  {#if check.passed === null}{check.max}<span class="visually-hidden"> points</span>
+                  {:else}<strong>{check.points}</strong><span class="quiet">/{check.max}</span>{/if}
+                </span>
+              </span>
             {/snippet}
             {#if shown || (check.passed === false && !(compact && run.status[0]?.why === whyCheck(check)))}
               <div class="ask">
@@ -111,11 +120,6 @@
         {/each}
       </ul>
     {/each}
-    {#if compact && folded}
-      <button class="link small fold" aria-expanded={isUnfolded} onclick={() => (isUnfolded = !isUnfolded)}>
-        {folded}
-      </button>
-    {/if}
   {/if}
   {#if grade && hasGuarantees && !run.isReplay}
     {#if run.hasTest && guarantees}
@@ -127,9 +131,9 @@
   {/if}
 </div>
 
-{#snippet story({ tick, passed, explanation, evidence }: Check)}
+{#snippet story({ tick, explanation, evidence }: Check)}
   <div class="stack story small">
-    {#if tick !== null && passed !== null}<button class="link small" onclick={() => run.goToMark(tick)}>
+    {#if tick !== null}<button class="link small" onclick={() => run.goToMark(tick)}>
         Go to tick {tick}
       </button>{/if}
     {#if explanation}<LostPointsPanel {explanation} />{/if}
@@ -139,7 +143,7 @@
         <code class="wrap">{text}</code>
       </button>
     {:else}
-      <p class="quiet">No log line is relevant{passed === null ? " yet" : ""}.</p>
+      <p class="quiet">No log line is relevant.</p>
     {/each}
   </div>
 {/snippet}
@@ -149,6 +153,8 @@
     --gap: 0.25rem;
   }
   .total {
+    position: relative;
+    padding-right: 5rem;
     color: var(--quiet);
     line-height: 1.1;
   }
@@ -159,13 +165,31 @@
   .total b:not(.good, .bad, .quiet) {
     color: var(--text);
   }
-  .fold {
-    justify-self: start;
-    min-height: 1.5rem;
-    padding: 0;
-  }
   .side {
+    display: flex;
+    gap: 0.375rem;
     white-space: nowrap;
+  }
+  .columns {
+    position: absolute;
+    right: 0;
+    bottom: 0;
+    display: flex;
+    gap: 0.375rem;
+  }
+  .when {
+    text-align: right;
+  }
+  .when b {
+    color: var(--accent);
+    font-weight: 600;
+  }
+  .compact .when b {
+    display: block;
+  }
+  .points {
+    min-width: 2.625rem;
+    text-align: right;
   }
   .ask:has(> :global(*)) {
     padding: 0 0 0.25rem 1.75rem;

@@ -10,8 +10,40 @@
 
   const STYLES = { holds: ["passed", "good"], open: ["pending", "quiet"], violated: ["failed", "bad"] } as const;
 
-  /** Show the tick of a verdict, and its key. */
-  function show({ name, changedAt, key }: PropertyRow) {
+  /** What each guarantee promises, in a few words. Those that are missing have a title that says it. */
+  const PROMISES: Readonly<Record<string, string>> = {
+    replicas: "Each key is on its replicas",
+    durability: "No confirmed write is lost",
+    consistency: "Clients get right answers",
+    completeness: "Lists name just the live peers",
+    accuracy: "No live peer is removed",
+    agreement: "All peers have the same ring",
+    progress: "Clients get answers in time",
+    convergence: "All copies become equal",
+    detection: "Crashes are noticed in time",
+  };
+
+  /** Of the guarantees that are recovering, the one whose time runs out first. */
+  const next = $derived(
+    run.verdicts.filter(({ deadline }) => deadline !== null).toSorted((a, b) => a.deadline! - b.deadline!)[0],
+  );
+
+  /** Return the state of a guarantee, with the tick at which it is due or was violated. */
+  function sideText(row: PropertyRow): string {
+    if (row.standing === "violated" || row.before) return `${row.before ? "was " : ""}violated at ${row.changedAt - 1}`;
+    if (row.deadline !== null) return `due by ${row.deadline}`;
+    return row.standing === "holds" && !run.hasEnded ? "holds so far" : statusOf(row);
+  }
+
+  function textOf(row: PropertyRow): string {
+    if (compact && (row.standing !== "violated" || isInHeadline(row))) return PROMISES[row.name] ?? "";
+    const earlier = row.before ? ` It was violated before, first at tick ${row.changedAt - 1}.` : "";
+    return `${(compact && row.brief) || row.text}${earlier}`;
+  }
+
+  /** Show the tick of a verdict and its key, or else the tick at which it is due. */
+  function show({ name, changedAt, key, deadline, before }: PropertyRow) {
+    if (deadline !== null && !before) return run.goAheadTo(deadline);
     run.goTo(changedAt);
     if (key === null) return;
     run.selectKey(key);
@@ -20,10 +52,10 @@
 
   const isInHeadline = ({ text, brief }: PropertyRow) => [text, brief].includes(run.status[0]?.text ?? "");
 
-  const where = (row: PropertyRow) =>
-    row.standing === "violated" || row.before
-      ? `Go to its first violation, tick ${row.changedAt}`
-      : `Go to its last change, tick ${row.changedAt}`;
+  function where({ standing, before, changedAt, deadline }: PropertyRow): string {
+    if (standing === "violated" || before) return `Go to its first violation, tick ${changedAt - 1}`;
+    return deadline === null ? `Go to its last change, tick ${changedAt - 1}` : `Go to tick ${deadline}`;
+  }
 </script>
 
 <div data-panel="properties">
@@ -35,16 +67,15 @@
         state={ruling}
         word={status}
         name={row.title}
-        text={compact && (row.standing !== "violated" || isInHeadline(row))
-          ? ""
-          : `${(compact && row.brief) || row.text}${row.before ? ` It was violated before, first at tick ${row.changedAt}.` : ""}`}
+        text={textOf(row)}
+        isNext={row === next}
         lines={compact ? 4 : 9}
         title="{row.rule} {compact ? `${row.text} ` : ''}{where(row)}."
         {compact}
         row={{ "data-property": row.name }}
         onclick={() => show(row)}
       >
-        {#snippet side()}<span class="small {tone}" aria-hidden="true">{status}</span>{/snippet}
+        {#snippet side()}<span class="small {tone}" aria-hidden={row.deadline === null}>{sideText(row)}</span>{/snippet}
         {#if row.standing === "violated" && row.name !== "code"}
           <div class="ask"><WhyButton {run} question={whyViolated(row.name)} about={row.title} /></div>
         {/if}

@@ -6,6 +6,7 @@
   import Tooltip from "../../ui/Tooltip.svelte";
   import { explainAge, explainBlock } from "../../run/phrasing";
   import { NOT_LISTED } from "../../wire";
+  import MatrixMarks, { type MatrixHighlights } from "./MatrixMarks.svelte";
   import { parseColor, type MatrixColors, matrixPixels, mix, zoneOf } from "./matrixImage";
 
   let {
@@ -14,6 +15,8 @@
     block,
     cleanup,
     compact,
+    hasMarks = false,
+    highlights = null,
     onchoose,
   }: {
     run: Run;
@@ -24,6 +27,9 @@
     cleanup: number;
     /** Colours only, without the ages as numbers. */
     compact: boolean;
+    /** Mark crashed peers that are still listed, and `highlights`. */
+    hasMarks?: boolean;
+    highlights?: MatrixHighlights | null;
     onchoose: (observer: number, member: number) => void;
   } = $props();
 
@@ -90,6 +96,8 @@
   const zone = (row: number, column: number) =>
     zoneOf(ageOf(shown, order[row]!, order[column]!), row === column, run.info!.t_fail, cleanup);
 
+  const isHighlighted = (peer = 0) => Boolean(peer === highlights?.observer || highlights?.members.includes(peer));
+
   function move(event: PointerEvent) {
     isPointed = true;
     const box = (event.currentTarget as Element).getBoundingClientRect();
@@ -137,9 +145,10 @@
   {:else if width}
     <svg {width} {height} aria-hidden="true">
       {#each order as peer, i (peer)}
-        {#if i === 0 || (i + 1) % every === 0}
+        {#if isHighlighted(peer) || ((i === 0 || (i + 1) % every === 0) && (every === 1 || ![order[i - 1], order[i + 1]].some(isHighlighted)))}
           <text
             class="observer"
+            class:highlighted={peer === highlights?.observer}
             class:down={shown.peers[peer - 1]!.state !== "member"}
             x={left - 6}
             y={top + (i + 0.5) * size}
@@ -147,7 +156,14 @@
           >
             {label(i)}
           </text>
-          <text class="column" x={left + (i + 0.5) * size} y={top - 6}>{label(i)}</text>
+          <text
+            class="column"
+            class:highlighted={highlights?.members.includes(peer)}
+            x={left + (i + 0.5) * size}
+            y={top - 6}
+          >
+            {label(i)}
+          </text>
         {/if}
       {/each}
     </svg>
@@ -171,7 +187,7 @@
       <canvas bind:this={canvas}></canvas>
       {#if size >= 8}<div class="grid" style:--size="{size}px"></div>{/if}
       {#if !compact && size >= 17 * scale.value}
-        <svg width={side} height={side} aria-hidden="true">
+        <svg width={side} height={side} aria-hidden="true" style:--numbers="{Math.min(24, size / 3.5)}px">
           {#each order as observer, row (observer)}
             {#each order as member, column (member)}
               <text
@@ -187,6 +203,7 @@
           {/each}
         </svg>
       {/if}
+      {#if hasMarks}<MatrixMarks {shown} {order} {size} {highlights} />{/if}
       {#if cell}
         <div class="cross" style:top="{cell.row * size}px" style:height="{size}px" style:left="0" style:right="0"></div>
         <div
@@ -234,6 +251,10 @@
   .column {
     text-anchor: middle;
   }
+  .plot text.highlighted {
+    fill: var(--accent);
+    font-weight: 700;
+  }
   .down {
     text-decoration: line-through;
   }
@@ -261,7 +282,7 @@
   .cells text {
     text-anchor: middle;
     fill: var(--text);
-    font-size: var(--small);
+    font-size: max(var(--small), var(--numbers));
   }
   .cells text.suspected {
     fill: light-dark(#2b1a00, #2b1a00);

@@ -1,6 +1,6 @@
 <script lang="ts">
   /** The member lists of all peers, as a matrix or a table. */
-  import { ageOf, blockOf } from "../../run/peers";
+  import { ageOf, blockOf, others } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";
   import Table, { type Column } from "../../ui/Table.svelte";
   import { explainAge } from "../../run/phrasing";
@@ -9,10 +9,15 @@
   import { NOT_LISTED } from "../../wire";
   import { zoneOf } from "./matrixImage";
   import Matrix from "./Matrix.svelte";
+  import type { MatrixHighlights } from "./MatrixMarks.svelte";
 
-  let { run, compact = false }: { run: Run; compact?: boolean } = $props();
+  let {
+    run,
+    compact = false,
+    highlights = null,
+  }: { run: Run; compact?: boolean; highlights?: MatrixHighlights | null } = $props();
 
-  /** Maximum number of rows and columns in the table. */
+  /** Maximum number of rows and columns in the table, and in a matrix with marks. */
   const MAX_PEERS = 60;
   /** Observer and member of the selected cell, which is explained below the matrix. */
   let chosen: readonly [number, number] | null = $state.raw(null);
@@ -29,6 +34,17 @@
       ? shown.peers.toSorted((a, b) => a.position - b.position).map(({ peer }) => peer)
       : Array.from({ length: run.size }, (_, i) => i + 1),
   );
+  const hasMarks = $derived(run.size <= MAX_PEERS);
+  const hasGhosts = $derived(hasMarks && shown.peers.some(({ state, known_by }) => state === "failed" && known_by));
+
+  function describeListing(number: number): string {
+    const peer = shown.peers[number - 1];
+    if (!peer) return "";
+    const share = `${peer.known_by} of ${Math.max(peer.known_by, others(peer, shown.peers))} others`;
+    if (peer.state !== "failed") return `Peer ${number} is listed by ${share}.`;
+    return `Peer ${number} has crashed. It is ${peer.known_by ? "still " : ""}listed by ${share}.`;
+  }
+
   const question = $derived.by(() => {
     if (!chosen || chosen[0] === chosen[1]) return null;
     const age = ageOf(shown, ...chosen);
@@ -93,8 +109,9 @@
     {/if}
   </div>
 {:else}
-  <div class="members">
-    <Matrix {run} {order} {block} {cleanup} compact={false} onchoose={choose} />
+  <div class="members" class:titled={highlights?.members.length}>
+    {#if highlights?.members.length}<p class="title">{highlights.members.map(describeListing).join(" ")}</p>{/if}
+    <Matrix {run} {order} {block} {cleanup} compact={false} {hasMarks} {highlights} onchoose={choose} />
     {#if chosen && block === 1}
       <p class="row small">
         <span>{explainAge(...chosen, ageOf(shown, ...chosen), limits, run.unknown)}</span>
@@ -119,6 +136,7 @@
         <span><i class="overdue"></i>over T_cleanup = {limits.t_cleanup} removed</span>
       {/if}
       <span><i class="unlisted"></i>not listed</span>
+      {#if hasGhosts}<span><i class="ghost"></i>listed, but crashed</span>{/if}
       {#if block > 1}<span>Each cell shows the oldest heartbeat of {block} × {block} peers.</span>{/if}
     </div>
   </div>
@@ -130,6 +148,20 @@
     grid-template-rows: 1fr auto auto;
     height: 100%;
     padding: 0.5rem 1rem;
+  }
+  .titled {
+    grid-template-rows: auto 1fr auto auto;
+  }
+  .title {
+    padding-bottom: 0.25em;
+    color: var(--accent);
+    font-size: 1.35em;
+    font-weight: 600;
+    text-align: center;
+  }
+  .ghost {
+    border-color: var(--failed);
+    background: repeating-linear-gradient(135deg, var(--failed) 0 1px, transparent 0 4px);
   }
   .row {
     --gap: 0.25rem 1rem;

@@ -2,13 +2,14 @@
   /** The ring of a run, or its peers, faults and keys as tables. */
   import { tick } from "svelte";
   import Cells from "../../ring/Cells.svelte";
+  import { collectMarksInSight } from "../../ring/legend/inSight.svelte";
+  import Legend from "../../ring/legend/Legend.svelte";
   import type { Run } from "../../run/run.svelte";
   import { takeFocus } from "../../ui/focus";
   import AtPeer from "./AtPeer.svelte";
   import AttributePicker from "./AttributePicker.svelte";
   import KeyPicker from "./KeyPicker.svelte";
   import ObserverBanner from "./ObserverBanner.svelte";
-  import RingLegend from "./RingLegend.svelte";
   import RingTable from "./RingTable.svelte";
   import RunRing from "./RunRing.svelte";
 
@@ -17,6 +18,11 @@
   const cells = $derived(run.observer === null ? run.cells : null);
   const lookError = $derived(run.shown!.looks.find(({ error }) => error)?.error);
   const hasActions = $derived(run.selection?.type === "peer" && !run.focus.inspect);
+  const marksInSight = collectMarksInSight();
+  const notes = $derived([
+    ...(run.unknown.has("messages") && run.observer === null ? ["messages: not in the log"] : []),
+    ...(run.unknown.has("positions") ? ["positions: not in the log, spaced evenly"] : []),
+  ]);
 
   let ring: HTMLElement | undefined = $state();
   /** The peer from which the keyboard went to the actions, and to which it returns when they close. */
@@ -79,7 +85,7 @@
             selected={run.selection?.type === "peer" ? run.selection.peer : null}
           />
         </div>{/if}
-      <div class="below"><RingLegend {run} /></div>
+      <div class="below"><Legend entries={marksInSight()} {notes} /></div>
     </div>
   </div>
 {/if}
@@ -92,7 +98,7 @@
   }
   .parts {
     display: grid;
-    grid-template: "above" auto "ring" minmax(0, 1fr) "cells" auto "legend" minmax(2.25rem, auto) / minmax(0, 1fr);
+    grid-template: "above" auto "ring" minmax(0, 1fr) "cells" auto "legend" minmax(3.25rem, auto) / minmax(0, 1fr);
     height: 100%;
   }
   .above {
@@ -125,7 +131,7 @@
   .below {
     grid-area: legend;
     align-self: center;
-    padding: 0.125rem 0.75rem;
+    padding: 0.125rem 0.25rem;
   }
   .cells {
     display: grid;
@@ -141,7 +147,7 @@
   @container (min-width: 32rem) and (min-aspect-ratio: 9 / 8) {
     .with-cells {
       grid-template:
-        "above above" auto "ring cells" minmax(0, 1fr) "legend legend" minmax(2.25rem, auto) / minmax(21rem, 1fr)
+        "above above" auto "ring cells" minmax(0, 1fr) "legend legend" minmax(3.25rem, auto) / minmax(21rem, 1fr)
         fit-content(40%);
     }
     .cells {

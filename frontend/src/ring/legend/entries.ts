@@ -1,0 +1,220 @@
+/** What each mark of a ring means, and which marks a ring has in sight. */
+import type { FollowedKey } from "../../run/followedKey";
+import { HELD, isUnnamed, type MessageRole, roleNames } from "../../run/messages";
+import type { PeerAppearance, Status } from "../../run/peers";
+import { HUES } from "../../ui/hues";
+import { type FaultImpact, MAX_DETAILED, type NodeInfo } from "../../wire";
+import type { Flight } from "../flights";
+import type { PeerMark } from "../peerMarks";
+
+/** Marks that are neither a peer, nor a round mark beside one, nor a message or a fault. */
+export type Shape = keyof typeof SHAPES;
+
+export type LegendSymbol =
+  | { readonly peer: PeerAppearance }
+  | { readonly mark: PeerMark }
+  | { readonly shape: Shape }
+  | { readonly role: MessageRole }
+  | { readonly fault: FaultImpact };
+
+export interface LegendEntry {
+  /** Identifies the entry. An element of the ring refers to it by `data-legend`. */
+  readonly name: string;
+  readonly label: string;
+  /** The sentences of its tooltip. */
+  readonly help: string;
+  readonly symbol: LegendSymbol;
+}
+
+type Words = readonly [label: string, help: string];
+
+const STATUSES: Readonly<Record<Status, Words>> = {
+  alive: ["alive", "A running peer. The more keys it holds, the larger its disc."],
+  waiting: ["not started", "A peer that has not started yet."],
+  joining: ["joining", "It runs, and has asked to join the group. It is not a member yet."],
+  suspected: ["suspected", "The amber arc is as long as the share of members that suspect this peer."],
+  crashed: ["crashed", "It has stopped without telling any peer."],
+  removed: ["crashed and removed", "It has crashed, and no live member lists it any more."],
+  leaving: ["leaving", "It has begun to leave the group on purpose."],
+  left: ["left", "It has left the group on purpose."],
+  self: ["observer", "The ring shows the member list of this peer, which may be wrong."],
+  unlisted: ["on another side", "This peer is on another side of the split."],
+};
+/** In the local view of an observer, these discs mean something else. */
+const LOCAL_STATUSES: Readonly<Partial<Record<Status, Words>>> = {
+  alive: ["listed", "The observer lists this peer."],
+  suspected: ["suspected", "The observer still lists this peer, but suspects that it has crashed."],
+  unlisted: ["not listed", "The observer does not list this peer."],
+};
+
+const PEER_MARKS: Readonly<Record<string, Words>> = {
+  client: ["coordinator", "The client has sent its request to this peer, which asks the replicas."],
+  yes: ["answered", "This replica has stored or read its copy, and has sent an answer."],
+  no: ["refused", "This replica has answered that its copy does not allow the operation."],
+  replied: [
+    "answered, no change",
+    "This replica has sent an answer, but has not changed its copy. That happens in the first round of a write, or if it has a newer copy.",
+  ],
+  late: ["answered late", "This replica sent its answer only after the operation had ended."],
+  waiting: ["no answer", "This replica has not sent an answer."],
+  rank: ["replica 1, 2, 3", "The replicas of the selected key, in clockwise order. Replica 1 is the primary."],
+  differs: ["differs", "This peer is in another state in the other run."],
+  initial: ["attribute", "The first letter of the attribute that gives the peer its colour."],
+};
+
+const SHAPES = {
+  place: ["key", "The position of the followed key on the ring. It is a hash of the key's name."],
+  way: ["its replicas", "From the key clockwise to its last replica. The peers on this arc should hold the key."],
+  newest: ["value", "The value that this peer holds for the key. It is the newest one."],
+  stale: ["old value", "This peer holds an older value than another peer."],
+  missing: ["no copy", "This peer is a replica of the key, but has no copy of it."],
+  gone: ["value at a crashed peer", "The value that this peer held when it crashed."],
+  repair: ["repair", "A copy is on its way to a replica that lacks it."],
+  seats: [
+    "quorum",
+    "A filled circle is a replica that has answered yes. An empty one is an answer that is still needed.",
+  ],
+  keys: ["keys", "Each stroke is one key, at its position on the ring. Click one to follow it."],
+  lacking: ["key lacks a copy", "A replica of this key has no copy, or an old one."],
+  positions: ["virtual node", "One of the several positions that a peer has on the ring."],
+  path: ["message", "A message that belongs to this picture. Numbers give the order of the hops."],
+  pointers: ["pointer", "A peer that another one points to, such as a finger. Select a peer to see its pointers."],
+  arrow: ["the node's own arrow", "The node's code draws this arrow in its method _look_."],
+  lost: ["lost", "A message that does not arrive, because it was lost or its link is cut."],
+  held: ["held", "A message that is delayed on its way."],
+  tear: ["split", "No message crosses this line."],
+} as const satisfies Record<string, Words>;
+
+const ROLES: Readonly<Partial<Record<MessageRole, string>>> = {
+  gossip: "A message about the members, such as a list of heartbeats.",
+  query: "The coordinator asks a replica for its copy.",
+  write: "The coordinator sends a replica the new copy.",
+  reply: "A replica answers the coordinator.",
+  repair: "Replicas compare or move their copies. No client has asked for that.",
+};
+
+const FAULTS: Readonly<Partial<Record<FaultImpact, Words>>> = {
+  cuts: ["cut link", "No message passes this link. An arrow means that only one direction is cut."],
+  loses: ["message loss", "Some messages are lost."],
+  holds: ["delay", "Messages take longer than one tick."],
+  alters: ["duplicates or reordering", "Messages arrive twice, or in another order."],
+  skews: ["wrong clock", "The clock of this peer is wrong by this many ticks."],
+  crashes: ["crashes to come", "A fault is active that will crash peers."],
+};
+
+const entry = (name: string, [label, help]: Words, symbol: LegendSymbol): LegendEntry => ({
+  name,
+  label,
+  help,
+  symbol,
+});
+const shapeEntry = (shape: Shape): LegendEntry => entry(shape, SHAPES[shape], { shape });
+
+function peerEntry(name: string, words: Words, look: Partial<PeerAppearance>): LegendEntry {
+  return entry(name, words, { peer: { status: "alive", suspicion: 0, note: "", ...look } });
+}
+
+/** Return the name of the entry that explains the disc of a peer. */
+export function entryNameOf({ status, tint, isFaded }: PeerAppearance): string {
+  if (status !== "alive") return `peer ${status}`;
+  return isFaded ? "faded" : tint ? `tint ${tint.word}` : "peer alive";
+}
+
+/** `isLocalView`: the appearances are what one observer lists. */
+export function peerEntries(appearances: readonly PeerAppearance[], isLocalView: boolean): LegendEntry[] {
+  const statuses = new Set<Status>();
+  const tints = new Map<string, NonNullable<PeerAppearance["tint"]>>();
+  const timers = new Set<string>();
+  const paces = new Set<number>();
+  let hasFaded = false;
+  for (const { status, suspicion, tint, hasLook, arc, pace = 1, isFaded } of appearances) {
+    if (status !== "alive" || !tint) statuses.add(status);
+    if (suspicion) statuses.add("suspected");
+    // A look has its own label, unless the group is too large for labels.
+    if (tint && (!hasLook || appearances.length > MAX_DETAILED)) tints.set(tint.word, tint);
+    if (arc) timers.add(arc.call.split("(")[0]!);
+    if (pace !== 1) paces.add(pace && 3);
+    hasFaded ||= Boolean(isFaded) && status === "alive";
+  }
+  const timerTint = { word: "", color: "var(--left)", isUsual: true };
+  return [
+    ...[...tints.values()]
+      .slice(0, HUES.length)
+      .map((tint) => peerEntry(`tint ${tint.word}`, [tint.word, "A running peer in this state."], { tint })),
+    ...(Object.keys(STATUSES) as Status[])
+      .filter((status) => statuses.has(status))
+      .map((status) =>
+        peerEntry(`peer ${status}`, (isLocalView && LOCAL_STATUSES[status]) || STATUSES[status], {
+          status,
+          suspicion: status === "suspected" ? 0.4 : 0,
+        }),
+      ),
+    ...(hasFaded
+      ? [peerEntry("faded", ["not involved", "A running peer that has no part in what is shown."], { isFaded: true })]
+      : []),
+    ...[...timers].slice(0, 3).map((call) =>
+      peerEntry(
+        `timer ${call}`,
+        [`time until ${call}`, "The arc gets shorter until this timer of the node goes off."],
+        {
+          tint: timerTint,
+          arc: { call, ticks: 3, left: 2 },
+        },
+      ),
+    ),
+    ...[...paces].map((pace) =>
+      pace
+        ? peerEntry("slow", ["slow", "It takes a turn only every few ticks."], { pace })
+        : peerEntry("paused", ["paused", "It takes no turns, and its messages wait."], { pace }),
+    ),
+  ];
+}
+
+/** The marks of faults are left to `faultEntries`. */
+export const markEntries = (marks: readonly PeerMark[]): LegendEntry[] =>
+  Object.entries(PEER_MARKS).flatMap(([name, words]) => {
+    const mark = marks.find(({ legend }) => legend === name);
+    return mark ? entry(name, words, { mark }) : [];
+  });
+
+export const shapeEntries = (isDrawn: Readonly<Partial<Record<Shape, unknown>>>): LegendEntry[] =>
+  (Object.keys(SHAPES) as Shape[]).filter((shape) => isDrawn[shape]).map(shapeEntry);
+
+/** Return which of the shapes for copies a followed key has. */
+export const shapesOfCopies = ({ copies, repairs }: FollowedKey): Partial<Record<Shape, boolean>> => ({
+  ...Object.fromEntries(
+    copies.filter(({ state, value }) => state !== "gone" || value).map(({ state }) => [state, true]),
+  ),
+  repair: repairs.length > 0,
+});
+
+export const faultEntries = (effects: readonly FaultImpact[]): LegendEntry[] =>
+  [...new Set(effects)].map((does) => entry(does, FAULTS[does] ?? [does, "An active fault."], { fault: does }));
+
+/** A kind of message stays in the legend for this many ticks after it was drawn, so that the legend does not flicker. */
+const LINGER_TICKS = 12;
+
+/** Remembers which kinds of messages one ring has drawn lately. */
+export class RecentMessages {
+  private readonly lastDrawn = new Map<string, number>();
+
+  /** Note the messages that are drawn at `tick`, and return the entries of all recent ones. */
+  entries(flights: readonly Flight[], tick: number, node: NodeInfo | null): LegendEntry[] {
+    for (const { role, kind, fate } of flights) {
+      this.lastDrawn.set(node && role !== "gossip" ? `own ${kind}` : role, tick);
+      if (fate) this.lastDrawn.set(fate === HELD ? "held" : "lost", tick);
+    }
+    const isRecent = (name: string) => {
+      const age = tick - (this.lastDrawn.get(name) ?? -Infinity);
+      return age >= 0 && age <= LINGER_TICKS;
+    };
+    return [
+      ...roleNames(node)
+        .filter(([role, kind]) => (isRecent(role) || isRecent(`own ${kind}`)) && !isUnnamed(kind, node))
+        .map(([role, kind]) =>
+          entry(`message ${kind}`, [kind, ROLES[role] ?? "A message of this kind, sent by the node's code."], { role }),
+        ),
+      ...shapeEntries({ lost: isRecent("lost"), held: isRecent("held") }),
+    ];
+  }
+}

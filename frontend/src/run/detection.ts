@@ -1,0 +1,58 @@
+/** Who has noticed a crash: the live members that suspect the crashed peers, and those that have removed them. */
+import { NOT_LISTED, type PeerView, type Snapshot } from "../wire";
+import { ageOf, type DetectorLimits } from "./peers";
+import { plural } from "./phrasing";
+
+export interface Detection {
+  readonly crashed: readonly number[];
+  /** The number of live members. */
+  readonly observers: number;
+  /** Members that have removed all crashed peers. */
+  readonly removed: number;
+  /** Members that have noticed all crashes, but have not removed all of these peers yet. */
+  readonly suspecting: number;
+  /** By member, a few words such as "suspects 4". It is empty in a large group, and once all have removed them. */
+  readonly notes: ReadonlyMap<number, string>;
+}
+
+/** In a larger group, reading each member list in each frame would be slow, and the notes would be illegible. */
+const MAX_READ_LISTS = 50;
+
+/** Return the crashed peers that a member still lists, and those of the last crash. */
+export function recentlyCrashed(peers: readonly PeerView[]): PeerView[] {
+  const crashed = peers.filter(({ state }) => state === "failed");
+  const last = crashed.reduce((latest, { since }) => Math.max(latest, since), 0);
+  return crashed.filter(({ known_by, since }) => known_by > 0 || since === last);
+}
+
+const nameFew = (peers: readonly number[]): string =>
+  peers.length > 2 ? plural(peers.length, "peer") : peers.join(", ");
+
+/** Return how far the members have come with `crashed`; null if there is no crashed peer, or no member. */
+export function findDetection(shown: Snapshot, crashed: readonly PeerView[], limits: DetectorLimits): Detection | null {
+  const members = shown.peers.filter(({ state }) => state === "member");
+  if (!crashed.length || !members.length) return null;
+  const [numbers, observers] = [crashed.map(({ peer }) => peer), members.length];
+  const notes = new Map<number, string>();
+
+  if (shown.ages === null || shown.peers.length > MAX_READ_LISTS) {
+    // The crashed peer that the fewest have noticed stands for all.
+    const fewest = (count: (peer: PeerView) => number) => Math.max(0, Math.min(observers, ...crashed.map(count)));
+    const removed = fewest(({ known_by }) => observers - known_by);
+    const noticed = fewest(({ known_by, suspected_by }) => observers - known_by + suspected_by);
+    return { crashed: numbers, observers, removed, suspecting: noticed - removed, notes };
+  }
+
+  let [removed, suspecting] = [0, 0];
+  for (const { peer, since } of members) {
+    const unlisted = numbers.filter((other) => ageOf(shown, peer, other) === NOT_LISTED);
+    const suspected = numbers.filter((other) => !unlisted.includes(other) && ageOf(shown, peer, other) > limits.t_fail);
+    if (unlisted.length === numbers.length) removed++;
+    else if (unlisted.length + suspected.length === numbers.length) suspecting++;
+    // A member that started after a crash may never have listed that peer.
+    const gone = unlisted.filter((other) => shown.peers[other - 1]!.since >= since);
+    if (suspected.length) notes.set(peer, `suspects ${nameFew(suspected)}`);
+    else if (gone.length) notes.set(peer, `removed ${nameFew(gone)}`);
+  }
+  return { crashed: numbers, observers, removed, suspecting, notes: removed === observers ? new Map() : notes };
+}

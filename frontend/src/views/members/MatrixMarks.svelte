@@ -1,0 +1,133 @@
+<script lang="ts" module>
+  import type { Carrier } from "../../wire";
+
+  /** What a lesson points out in the matrix. */
+  export interface MatrixHighlights {
+    /** The row to outline; null: none. */
+    readonly observer: number | null;
+    /** The columns to outline. */
+    readonly members: readonly number[];
+    readonly carrier: Carrier | null;
+  }
+</script>
+
+<script lang="ts">
+  /** Drawn over the matrix: crashed peers that are still listed, and what a lesson points out. */
+  import { ageOf } from "../../run/peers";
+  import { NOT_LISTED, type Snapshot } from "../../wire";
+
+  let {
+    shown,
+    order,
+    size,
+    highlights,
+  }: {
+    shown: Snapshot;
+    /** The peers of the rows, and of the columns. */
+    order: readonly number[];
+    /** Of one cell, in pixels. */
+    size: number;
+    highlights: MatrixHighlights | null;
+  } = $props();
+  const id = $props.id();
+
+  const side = $derived(size * order.length);
+  const at = (peer: number) => order.indexOf(peer) * size;
+  const crashed = $derived(order.filter((peer) => shown.peers[peer - 1]!.state === "failed"));
+  const ghosts = $derived(
+    crashed.flatMap((member) =>
+      order
+        .filter((observer) => observer !== member && ageOf(shown, observer, member) !== NOT_LISTED)
+        .map((observer) => ({ observer, member })),
+    ),
+  );
+  /** From the sender's cell to the receiver's, in a bow beside the column, with its label on the side that has room. */
+  const bow = $derived.by(() => {
+    const { source, target, member, kind } = highlights?.carrier ?? {};
+    if (!source || !target || !member) return null;
+    const direction = at(member) < side / 3 ? 1 : -1;
+    const x = at(member) + size * (0.5 + 0.38 * direction);
+    const [from, to] = [at(source) + size / 2, at(target) + size / 2];
+    const out = x + direction * size * 0.9;
+    const path = `M${x} ${from}C${out} ${from} ${out} ${to} ${x} ${to}`;
+    return { path, direction, x, to, label: { x: out, y: (from + to) / 2 }, text: `${kind} from peer ${source}` };
+  });
+</script>
+
+<svg width={side} height={side} aria-hidden="true" font-size={Math.max(13, Math.min(20, size / 4))}>
+  <pattern {id} width="9" height="9" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
+    <path class="stripe" d="M1 0V9" />
+  </pattern>
+  {#each ghosts as { observer, member } (`${observer} ${member}`)}
+    <rect
+      class="ghost"
+      data-ghost="{observer} {member}"
+      x={at(member) + 2}
+      y={at(observer) + 2}
+      width={Math.max(1, size - 3)}
+      height={Math.max(1, size - 3)}
+      fill="url(#{id})"
+    />
+  {/each}
+  {#each size >= 17 ? crashed : [] as peer (peer)}
+    <text class="crashed" x="6" y={at(peer) + size / 2} dy="0.36em">peer {peer} has crashed</text>
+  {/each}
+  {#each highlights?.members.filter((peer) => order.includes(peer)) ?? [] as peer (peer)}
+    <rect class="outline" data-column={peer} x={at(peer)} width={size} height={side} />
+  {/each}
+  {#if highlights?.observer && order.includes(highlights.observer)}
+    <rect class="outline" data-row={highlights.observer} y={at(highlights.observer)} width={side} height={size} />
+  {/if}
+  {#if bow}
+    <g data-carrier>
+      <path class="bow edge" d={bow.path} />
+      <path class="bow" d={bow.path} />
+      <path class="head" d="M-4 0 14-9V9z" transform="translate({bow.x} {bow.to}) scale({bow.direction} 1)" />
+      <text class="carrier" {...bow.label} dy="0.36em" text-anchor={bow.direction > 0 ? "start" : "end"}>
+        {bow.text}
+      </text>
+    </g>
+  {/if}
+</svg>
+
+<style>
+  svg {
+    position: absolute;
+    inset: 0;
+    overflow: visible;
+    pointer-events: none;
+  }
+  .stripe {
+    stroke: var(--failed);
+    stroke-opacity: 0.45;
+    stroke-width: 2;
+  }
+  .ghost {
+    stroke: var(--failed);
+    stroke-width: 1.5;
+  }
+  text {
+    font-weight: 600;
+    paint-order: stroke;
+    stroke: var(--surface);
+    stroke-linejoin: round;
+    stroke-width: 0.35em;
+  }
+  .crashed {
+    fill: var(--failed);
+  }
+  .outline,
+  .bow {
+    fill: none;
+    stroke: var(--accent);
+    stroke-width: 3;
+  }
+  .edge {
+    stroke: var(--surface);
+    stroke-width: 8;
+  }
+  .head,
+  .carrier {
+    fill: var(--accent);
+  }
+</style>
