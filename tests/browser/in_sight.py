@@ -1,4 +1,8 @@
-"""A bound on what the workbench shows at once, on a laptop."""
+"""A bound on what the workbench shows at once, on a laptop.
+
+Grade and Events fill the room that they have, and the legend lists what is drawn, so they are not
+counted.
+"""
 
 from playwright.sync_api import Page
 
@@ -10,7 +14,7 @@ COUNT = r"""() => {
         const { width, top, bottom } = one.getBoundingClientRect();
         const isVisible = one.checkVisibility({ opacityProperty: true, visibilityProperty: true });
         return isVisible && width > 2 && bottom > 0 && top < innerHeight
-            && !one.closest(".visually-hidden");
+            && !one.closest(".visually-hidden, [data-part=grade], [data-part=events], .legend");
     };
     const controls = "a[href], button, input, select, summary, [role=button], [tabindex='0']";
     const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
@@ -25,5 +29,5 @@ COUNT = r"""() => {
 def expect_little_in_sight(page: Page) -> None:
     page.mouse.move(0, 0)
     controls, words = page.evaluate(COUNT)
-    assert 30 < controls <= MAX_CONTROLS
+    assert 20 < controls <= MAX_CONTROLS
     assert 30 < words <= MAX_WORDS

@@ -39,7 +39,7 @@ def drops_a_conf_and_sees_it_pass(page: Page, hurry: bool = True) -> None:
         page.get_by_role("region", name="Events").get_by_role("listitem").first,
         page.get_by_label("Operation to send"),
         page.locator("[data-transaction]").first,
-        page.get_by_role("button", name="6 checks passed"),
+        page.locator("[data-verdict=passed]").nth(5),
     )
     for part in in_sight:
         expect(part).to_be_in_viewport(ratio=0.99)

@@ -16,7 +16,6 @@ from tests.browser.workbench import (
     open_branches,
     option,
     status,
-    unfold_checks,
     view_field,
     visit,
 )
@@ -81,7 +80,6 @@ def serious_in_both_themes(page: Page, where: str = "html") -> list[str]:
 def test_axe_finds_nothing_serious(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(f"{run_at(240, TROUBLED, 'troubled')}?tick=191&peer=4")
     expect(action(page, "Crash")).to_be_visible()
-    unfold_checks(page)
     page.locator("[data-check]").first.click()
     assert serious_in_both_themes(page) == []
     option(page, "View", "Show as").click()

@@ -29,7 +29,9 @@ MAX_PEERS = 50
 
 READ_PICTURE = """() => {
     const all = (selector) => [...document.querySelectorAll(selector)];
-    const peersIn = (side) => [...side.querySelectorAll("[data-peer]")].map((p) => +p.dataset.peer);
+    const peersIn = (side) =>
+        [...side.querySelectorAll("[data-peer]:not([data-status=unlisted])")]
+            .map(({ dataset }) => +dataset.peer);
     return {
         marks: all("[data-mark=vote]").map(({ dataset }) => [+dataset.of, dataset.legend]),
         lines: all("[data-reply]").map((line) => [+line.dataset.reply, line.dataset.state]),

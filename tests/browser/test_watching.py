@@ -14,7 +14,6 @@ from tests.browser.workbench import (
     option,
     part,
     status,
-    unfold_checks,
     view_field,
     visit,
 )
@@ -54,7 +53,6 @@ def test_a_scenario_is_started_played_and_graded(open_page: OpenPage) -> None:
     expect_state(page, "finished")
     expect_snapshot(page, 699)
     expect(page.locator("[data-total]")).to_have_text("40 of 40 points")
-    unfold_checks(page)
     expect(part(page, "grade").get_by_text("Read a key that does not exist")).to_be_visible()
 
 
@@ -75,7 +73,6 @@ def test_a_finished_run_can_be_rewound_or_run_again(page: Page, run_at: RunAt) -
 def test_a_check_explains_itself_and_moves_the_cursor(page: Page, run_at: RunAt) -> None:
     run = run_at(300, READ, "read")
     visit(page, run)
-    unfold_checks(page)
     check = page.locator('[data-check="read.3.1"]')
     expect(check).to_contain_text("9/9")
     check.click()
@@ -97,9 +94,6 @@ def test_a_check_explains_itself_and_moves_the_cursor(page: Page, run_at: RunAt)
 def test_an_undecided_check_has_not_passed(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(120, READ, "read"))
     undecided = page.locator("li.pending", has=page.locator("[data-check]"))
-    expect(part(page, "grade")).to_contain_text("6 checks to come")
-    expect(undecided).to_have_count(0)
-    unfold_checks(page)
     expect(undecided).to_have_count(6)
     expect(page.locator("[data-total]")).to_have_text("40 points to be won")
     expect(page.locator("[data-score]")).to_have_count(0)

@@ -338,6 +338,7 @@ def test_links_to_every_published_version_still_work() -> None:
     published = {
         "abd@d6cd6d287971",
         "cassandra@b3a702ce4e5d",
+        "cassandra@8e710986f89e",
         "chord@2fee366fdd40",
         "counter@1189b09cc965",
         "counter@330599759be4",

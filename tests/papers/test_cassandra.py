@@ -148,10 +148,17 @@ def test_a_hint_outlives_a_crash_of_its_coordinator() -> None:
 
 
 @pytest.mark.slow
-def test_read_repair_heals_a_replica_on_a_read_at_all_but_not_at_one() -> None:
-    assert is_healed("80 READ tea ALL", HINTS=0)
-    assert not is_healed("80 READ tea ONE", HINTS=0)
+def test_read_repair_heals_a_replica_on_a_read_at_any_level() -> None:
+    for level in "ONE", "QUORUM", "ALL":
+        assert is_healed(f"80 READ tea {level}", HINTS=0)
+        assert not is_healed(f"80 READ tea {level}", HINTS=0, READ_REPAIR=0)
     assert not is_healed("80 READ tea ALL", HINTS=0, mistake="repairs go astray")
+
+
+def test_a_read_at_one_is_stale_once_and_does_not_wait_for_its_repair() -> None:
+    played = scenario(*MISSED, "60 READ tea ONE VIA 3", "80 READ tea ONE VIA 3", HINTS=0)
+    assert answers(played)[2:] == ['"old"', '"new"']
+    assert [one.ended for one in rs.run(played).history.operations[2:]] == [62, 82]
 
 
 @pytest.mark.slow

@@ -30,6 +30,7 @@
     figure,
     alive,
     fault,
+    hasMark,
     bare,
   }: {
     places: RingPositions;
@@ -49,6 +50,8 @@
     alive: SceneFigure;
     /** A fault that the ring does not show on links. */
     fault: FaultView | null;
+    /** The coordinator has the mark of a fault, which the tip of the bubble must not cover. */
+    hasMark: boolean;
     /** Leave the center empty: faults or pointers are drawn across the ring. */
     bare: boolean;
   } = $props();
@@ -176,7 +179,7 @@
     {#if operation}
       {@const place = places.placeOf(operation.coordinator)}
       <!-- The tip would cover the first hop, which tells as well where the request came in. -->
-      {#if place && !operation.path?.length}
+      {#if place && !operation.path?.length && !hasMark}
         {@const [a, b, tip] = [-0.28, 0.28, 0].map((by, i) =>
           polar({ cx: 0, cy: 0 }, place.shown + by, i < 2 ? hub * 0.95 : frame.radius - place.r - 0.9 * em),
         )}

@@ -7,7 +7,7 @@
   import { findDetection } from "../run/detection";
   import { votes } from "../run/history";
   import { groupsOf } from "../run/split";
-  import { followKey } from "../run/followedKey";
+  import { type Copy, followKey } from "../run/followedKey";
   import { ageOf, isUp, type PeerAppearance, peerAppearances, describePace, sideAppearances } from "../run/peers";
   import type { Run } from "../run/run.svelte";
   import { roleOf } from "../run/messages";
@@ -226,7 +226,10 @@
     );
     const hasSucceeded = operation?.outcome === "success" && copies.every(({ state }) => state === "newest");
     const areTelling = isLesson && run.has.ring && !hasSucceeded;
-    const replicas = side ? [] : (trace?.replicas ?? whole.replicas.filter((peer) => holders.includes(peer)));
+    // The arc reaches a crashed replica that is still asked, and a new one once the scene is about it.
+    const isOnArc = (copy: Copy) =>
+      copy.state === "gone" || (whole.replicas.includes(copy.peer) && copies.includes(copy));
+    const replicas = side ? [] : (trace?.replicas ?? whole.copies.filter(isOnArc).map(({ peer }) => peer));
     return {
       ...whole,
       replicas,
@@ -235,6 +238,8 @@
     };
   });
 
+  /** The scene is about what all members know of one peer, so none of them fades. */
+  const isAboutAll = $derived(newcomer !== null || (detection !== null && !key));
   const states = $derived(side ? sideAppearances(shown, side, run.info!) : peerAppearances(shown, null, run.info!));
   /** The middle has room for one operation only, so with several each coordinator is labelled with its request. */
   function requestAt(peer: number): Partial<PeerAppearance> {
@@ -249,8 +254,7 @@
       note: note(i + 1, appearance),
       ...requestAt(i + 1),
       isFaded:
-        appearance.isFaded ||
-        (highlighted.size > 0 && !(detection && !key) && !appearance.hasLook && !highlighted.has(i + 1)),
+        appearance.isFaded || (highlighted.size > 0 && !isAboutAll && !appearance.hasLook && !highlighted.has(i + 1)),
     })),
   );
   /** The scene is only about peers and links. */
@@ -323,7 +327,7 @@
   selected={chosen === null ? null : { type: "peer", peer: chosen }}
   faults={faults.filter((fault) => fault !== central)}
   {labelled}
-  highlighted={detection && !key ? [] : [...highlighted]}
+  highlighted={isAboutAll ? [] : [...highlighted]}
   {followed}
   path={operation?.path}
   {scale}
@@ -341,6 +345,7 @@
       {figure}
       {alive}
       fault={central}
+      hasMark={faults.some(({ peers }) => peers.includes(operation?.coordinator ?? 0))}
       bare={onLinks.length > 0 || (chosen !== null && Boolean(appearances[chosen - 1]?.pointers))}
     />
   {/snippet}

@@ -64,11 +64,13 @@ export function operationCaption(
   return { ...common, main: `✕ ${result}`, details, tone };
 }
 
-export function detectionCaption({ crashed, observers, suspecting, removed }: Detection): Caption {
-  const them = crashed.length > 1 ? "them" : "it";
+export function detectionCaption({ crashed, observers, suspecting, removed, isRemoving }: Detection): Caption {
+  const isOne = crashed.length === 1;
+  // Of several crashed peers, a member may have removed some and only suspect the others.
+  const noticed = isOne ? "suspect it" : isRemoving ? "have noticed all" : "suspect them";
   const [count, ...details] = removed
-    ? [removed, `have removed ${them}`, ...(suspecting ? [`${suspecting} still suspect ${them}`] : [])]
-    : [suspecting, suspecting ? `suspect ${them}` : "have noticed"];
+    ? [removed, `have removed ${isOne ? "it" : "them"}`, ...(suspecting ? [`${suspecting} more ${noticed}`] : [])]
+    : [suspecting, suspecting ? noticed : isOne ? "have noticed" : "have noticed all"];
   return {
     subject: `${namePeers(crashed, 2)} crashed`,
     main: `${count} of ${observers}`,

@@ -11,6 +11,8 @@ export interface Detection {
   readonly removed: number;
   /** Members that have noticed all crashes, but have not removed all of these peers yet. */
   readonly suspecting: number;
+  /** Some member has removed some of the crashed peers. */
+  readonly isRemoving: boolean;
   /** By member, a few words such as "suspects 4". It is empty in a large group, and once all have removed them. */
   readonly notes: ReadonlyMap<number, string>;
 }
@@ -34,13 +36,14 @@ export function findDetection(shown: Snapshot, crashed: readonly PeerView[], lim
   if (!crashed.length || !members.length) return null;
   const [numbers, observers] = [crashed.map(({ peer }) => peer), members.length];
   const notes = new Map<number, string>();
+  const isRemoving = crashed.some(({ known_by }) => known_by < observers);
 
   if (shown.ages === null || shown.peers.length > MAX_READ_LISTS) {
     // The crashed peer that the fewest have noticed stands for all.
     const fewest = (count: (peer: PeerView) => number) => Math.max(0, Math.min(observers, ...crashed.map(count)));
     const removed = fewest(({ known_by }) => observers - known_by);
     const noticed = fewest(({ known_by, suspected_by }) => observers - known_by + suspected_by);
-    return { crashed: numbers, observers, removed, suspecting: noticed - removed, notes };
+    return { crashed: numbers, observers, removed, suspecting: noticed - removed, isRemoving, notes };
   }
 
   let [removed, suspecting] = [0, 0];
@@ -51,8 +54,15 @@ export function findDetection(shown: Snapshot, crashed: readonly PeerView[], lim
     else if (unlisted.length + suspected.length === numbers.length) suspecting++;
     // A member that started after a crash may never have listed that peer.
     const gone = unlisted.filter((other) => shown.peers[other - 1]!.since >= since);
-    if (suspected.length) notes.set(peer, `suspects ${nameFew(suspected)}`);
-    else if (gone.length) notes.set(peer, `removed ${nameFew(gone)}`);
+    if (gone.length) notes.set(peer, `removed ${nameFew(gone)}`);
+    else if (suspected.length) notes.set(peer, `suspects ${nameFew(suspected)}`);
   }
-  return { crashed: numbers, observers, removed, suspecting, notes: removed === observers ? new Map() : notes };
+  return {
+    crashed: numbers,
+    observers,
+    removed,
+    suspecting,
+    isRemoving,
+    notes: removed === observers ? new Map() : notes,
+  };
 }

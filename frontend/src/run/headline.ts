@@ -106,7 +106,7 @@ export function headlines(input: HeadlineInput): Headline[] {
     ...falseRemovals.filter(isNews),
     ...(roles?.tone === "doubtful" ? [roles] : []),
     ...expected.filter(isNews),
-    ...down(input.shown.peers, wait.length ? undefined : stalledKey(input)),
+    ...down(input.shown.peers, whatWaits(input, wait.length > 0)),
     ...input.shown.faults
       .toSorted((a, b) => cutsLinks(b) - cutsLinks(a))
       .map(({ says, since }): Headline => ({ text: sentence(says), tone: "doubtful", tick: since })),
@@ -343,7 +343,14 @@ function takenForDead(accuracy: PropertyRow | null): Headline[] {
   return [{ text, tone: "bad", tick, why: `removed=${peer}&by=${by}&tick=${tick + 1}`, covers: ["accuracy"] }];
 }
 
-/** Crashed peers that live members still list. `stalled`: a key that waits for their removal. */
+/** Return the subject of a sentence on what waits for the removal of crashed peers; undefined: nothing does. */
+function whatWaits(input: HeadlineInput, isStoreWaiting: boolean): string | undefined {
+  if (input.isMembershipTest) return "The test";
+  const key = isStoreWaiting ? undefined : stalledKey(input);
+  return key && `The key ${key}`;
+}
+
+/** Crashed peers that live members still list. `stalled`: what waits for their removal. */
 function down(peers: readonly PeerView[], stalled: string | undefined): Headline[] {
   const some = peers.filter(({ state, known_by }) => state === "failed" && known_by > 0);
   if (!some.length) return [];
@@ -353,7 +360,7 @@ function down(peers: readonly PeerView[], stalled: string | undefined): Headline
   const noticed =
     Math.max(...aware) <= 0 ? "no peer has noticed" : Math.min(...aware) >= members ? "all have noticed" : part;
   const tick = Math.max(...some.map(({ since }) => since));
-  const waits = stalled ? ` The key ${stalled} waits until ${some.length > 1 ? "they are" : "it is"} removed.` : "";
+  const waits = stalled ? ` ${stalled} waits until ${some.length > 1 ? "they are" : "it is"} removed.` : "";
   return [
     { text: `${named(some)} down; ${noticed}.${waits}`, tone: "doubtful", tick, covers: ["completeness", "agreement"] },
   ];

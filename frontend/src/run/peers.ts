@@ -70,7 +70,7 @@ export function actualAppearance(
         : {
             status: "crashed",
             suspicion,
-            note: suspicion ? suspectedBy(peer, observers) : `crashed at ${peer.since}`,
+            note: suspicion ? describeDetection(peer, observers) : `crashed at ${peer.since}`,
             notesStatus: !suspicion,
           };
     case "member":
@@ -98,6 +98,10 @@ const FRACTIONS: Readonly<Record<number, string>> = { 2: "½", 3: "⅓", 4: "¼"
 const fraction = (parts: number): string => FRACTIONS[parts] ?? `1/${parts}`;
 
 const suspectedBy = (peer: PeerView, observers: number): string => `suspected by ${peer.suspected_by}/${observers}`;
+
+/** Once the first members have removed a peer, fewer suspect it, which would read like a recovery. */
+const describeDetection = (peer: PeerView, observers: number): string =>
+  peer.known_by < observers ? `listed by ${peer.known_by}/${observers}` : suspectedBy(peer, observers);
 
 /** Appearance of a member in the local view of an observer. `age`: ticks since its last heartbeat. */
 export function observedAppearance(

@@ -39,8 +39,12 @@
   /** Return the tick that decides a check, or that has decided it, in a word or two. */
   function whenText({ tick, passed }: Check): string {
     if (passed !== null) return tick === null ? "" : `at ${tick}`;
-    return tick === null || tick >= run.info!.ticks - 1 ? "at end" : `by ${tick}`;
+    return tick === null || tick >= run.info!.ticks - 1 ? "by end" : `by ${tick}`;
   }
+
+  /** The course counts the log lines of an operation until the next one begins, so a check waits after its answer. */
+  const reasonToWait = ({ id, tick }: Check): string =>
+    /^(read|update)\./.test(id) ? `Counts the log until tick ${tick}.` : "";
 
   /** Move the cursor to a check. One that is decided also opens or closes its evidence. */
   function select(check: Check) {
@@ -90,7 +94,7 @@
             {isNext}
             state={verdict(check)}
             name={check.title}
-            text={compact && !shown ? "" : check.reason}
+            text={compact && !shown ? (isNext ? reasonToWait(check) : "") : check.reason}
             title={shown ? null : `${check.reason}${check.passed === null ? " Go there." : ""}`}
             {compact}
             aria-expanded={check.passed === null ? undefined : shown !== undefined}

@@ -149,7 +149,7 @@
           <text
             class="observer"
             class:highlighted={peer === highlights?.observer}
-            class:down={shown.peers[peer - 1]!.state !== "member"}
+            class:down={["failed", "left"].includes(shown.peers[peer - 1]!.state)}
             x={left - 6}
             y={top + (i + 0.5) * size}
             dy="0.35em"

@@ -41,16 +41,16 @@
         .map((observer) => ({ observer, member })),
     ),
   );
-  /** From the sender's cell to the receiver's, in a bow beside the column, with its label on the side that has room. */
+  /** From the sender's cell to the receiver's, in a bow beside the column. */
   const bow = $derived.by(() => {
-    const { source, target, member, kind } = highlights?.carrier ?? {};
+    const { source, target, member } = highlights?.carrier ?? {};
     if (!source || !target || !member) return null;
     const direction = at(member) < side / 3 ? 1 : -1;
     const x = at(member) + size * (0.5 + 0.38 * direction);
     const [from, to] = [at(source) + size / 2, at(target) + size / 2];
-    const out = x + direction * size * 0.9;
+    const out = x + direction * size * 0.45;
     const path = `M${x} ${from}C${out} ${from} ${out} ${to} ${x} ${to}`;
-    return { path, direction, x, to, label: { x: out, y: (from + to) / 2 }, text: `${kind} from peer ${source}` };
+    return { path, direction, x, to };
   });
 </script>
 
@@ -79,13 +79,10 @@
     <rect class="outline" data-row={highlights.observer} y={at(highlights.observer)} width={side} height={size} />
   {/if}
   {#if bow}
-    <g data-carrier>
+    <g data-bow>
       <path class="bow edge" d={bow.path} />
       <path class="bow" d={bow.path} />
       <path class="head" d="M-4 0 14-9V9z" transform="translate({bow.x} {bow.to}) scale({bow.direction} 1)" />
-      <text class="carrier" {...bow.label} dy="0.36em" text-anchor={bow.direction > 0 ? "start" : "end"}>
-        {bow.text}
-      </text>
     </g>
   {/if}
 </svg>
@@ -99,7 +96,7 @@
   }
   .stripe {
     stroke: var(--failed);
-    stroke-opacity: 0.45;
+    stroke-opacity: 0.35;
     stroke-width: 2;
   }
   .ghost {
@@ -126,8 +123,7 @@
     stroke: var(--surface);
     stroke-width: 8;
   }
-  .head,
-  .carrier {
+  .head {
     fill: var(--accent);
   }
 </style>

@@ -1,6 +1,6 @@
 <script lang="ts">
   /** The member lists of all peers, as a matrix or a table. */
-  import { ageOf, blockOf, others } from "../../run/peers";
+  import { ageOf, agesOf, blockOf, others } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";
   import Table, { type Column } from "../../ui/Table.svelte";
   import { explainAge } from "../../run/phrasing";
@@ -35,6 +35,7 @@
       : Array.from({ length: run.size }, (_, i) => i + 1),
   );
   const hasMarks = $derived(run.size <= MAX_PEERS);
+  const hasOverdue = $derived(!compact && agesOf(shown)?.some((age) => age > cleanup && age !== NOT_LISTED));
   const hasGhosts = $derived(hasMarks && shown.peers.some(({ state, known_by }) => state === "failed" && known_by));
 
   function describeListing(number: number): string {
@@ -110,7 +111,13 @@
   </div>
 {:else}
   <div class="members" class:titled={highlights?.members.length}>
-    {#if highlights?.members.length}<p class="title">{highlights.members.map(describeListing).join(" ")}</p>{/if}
+    {#if highlights?.members.length}<p class="title">
+        {highlights.members.map(describeListing).join(" ")}
+        {#if highlights.carrier}
+          {@const { target, kind, source } = highlights.carrier}
+          <br /><span data-carrier>Peer {target} has just added it, after “{kind}” from peer {source}.</span>
+        {/if}
+      </p>{/if}
     <Matrix {run} {order} {block} {cleanup} compact={false} {hasMarks} {highlights} onchoose={choose} />
     {#if chosen && block === 1}
       <p class="row small">
@@ -133,9 +140,13 @@
         <span>Row observes column; ticks since the last heartbeat:</span>
         <span><i class="ramp"></i>0 to {limits.t_fail} trusted</span>
         <span><i class="suspected"></i>over T_fail = {limits.t_fail} suspected</span>
-        <span><i class="overdue"></i>over T_cleanup = {limits.t_cleanup} removed</span>
+        {#if hasOverdue}<span><i class="overdue"></i>about to be removed</span>{/if}
       {/if}
-      <span><i class="unlisted"></i>not listed</span>
+      <span>
+        <i class="unlisted"></i>not listed{run.has.gossip && !listedOnly
+          ? `, or removed after T_cleanup = ${cleanup}`
+          : ""}
+      </span>
       {#if hasGhosts}<span><i class="ghost"></i>listed, but crashed</span>{/if}
       {#if block > 1}<span>Each cell shows the oldest heartbeat of {block} × {block} peers.</span>{/if}
     </div>

@@ -1,0 +1,233 @@
+"""The dashboard shows what is tested, what has caused an event, and what each mark means."""
+
+import re
+
+import pytest
+from playwright.sync_api import expect
+from tests.browser.workbench import expect_tick, open_step, part, status, visit
+
+from ringscope.course.official import TESTS
+from ringscope.scenario import shipped
+
+pytestmark = pytest.mark.slow
+
+LAPTOP, PHONE = {"width": 1366, "height": 768}, {"width": 360, "height": 740}
+#: A write that loses against a newer timestamp: all replicas confirm it, and none stores it.
+CONFIRMED = """NODE: cassandra
+MAX_NNB: 5
+TICKS: 80
+SEED: 1
+AT 40 WRITE tea hot ALL VIA 1
+AT 55 SKEW 3 BY -50
+AT 60 WRITE tea mint ALL VIA 3
+"""
+
+
+def conf(name):
+    return shipped()[name].read_text("utf-8")
+
+
+def test_all_checks_are_listed_from_the_first_tick_and_the_page_does_not_scroll(page, run_at):
+    page.set_viewport_size(LAPTOP)
+    visit(page, run_at(1, conf("read")))
+    rows = part(page, "grade").locator("[data-verdict=pending]")
+    expect(rows).to_have_count(6)
+    expect(rows.last).to_be_in_viewport(ratio=0.99)
+    expect(rows.first).to_have_attribute("aria-current", "step")
+    expect(rows.first).to_contain_text(re.compile(r"Read a key\s+next\s+by 175\s+3"))
+    assert page.evaluate("document.documentElement.scrollHeight <= innerHeight")
+
+
+def test_a_click_on_an_undecided_check_plays_until_it_is_decided(page, run_at):
+    visit(page, run_at(1, conf("read")))
+    page.locator('[data-check="read.2"]').click()
+    expect_tick(page, 225)
+    expect(page.locator("[data-verdict=passed]")).to_have_count(2)
+    expect(part(page, "grade").locator("[aria-current]")).to_contain_text("must fail")
+
+
+def test_a_guarantee_that_is_recovering_says_when_it_is_due(page, run_at):
+    visit(page, run_at(56, "MAX_NNB: 6\nTICKS: 200\nSEED: 1\nAT 50 FAIL 3\n"))
+    row = page.locator("[data-property=completeness]")
+    expect(row).to_have_attribute("aria-current", "step")
+    expect(row).to_contain_text("due by 100")
+    row.get_by_role("button").click()
+    expect_tick(page, 100)
+    expect(row).to_contain_text("holds so far")
+
+
+@pytest.mark.parametrize("viewport", [LAPTOP, PHONE], ids=["laptop", "phone"])
+def test_events_keeps_the_faults_and_counts_what_it_hides(page, post, run_at, viewport):
+    page.set_viewport_size(viewport)
+    path = run_at(140, conf("singlefailure"))
+    post(f"{path}/actions", {"line": "PARTITION HALVES"})
+    post(f"{path}/step", {"ticks": 560})
+    visit(page, path)
+    events = part(page, "events")
+    more = events.get_by_role("button", name=re.compile(r"^\d+ more events?$"))
+    more.scroll_into_view_if_needed()
+    for cause in "You: From here on the network is split", "Peer 10 crashes":
+        expect(events.get_by_role("listitem").filter(has_text=cause)).to_be_in_viewport()
+    total = events.get_by_role("listitem").count() + int(more.inner_text().split()[0])
+    more.click()
+    expect(page.get_by_role("list", name="Events").get_by_role("listitem")).to_have_count(total)
+
+
+def test_events_shows_more_lines_in_a_higher_window(page, run_at):
+    page.set_viewport_size(LAPTOP)
+    visit(page, run_at(400, conf("read")))
+    more = part(page, "events").get_by_role("button", name="more events")
+    expect(more).to_be_in_viewport()
+    page.set_viewport_size({"width": 1366, "height": 1400})
+    expect(more).to_have_count(0)
+    expect(part(page, "events").get_by_text("All peers have joined")).to_be_in_viewport()
+
+
+#: Step back through the whole run, and return the ticks at which the page shows a failure.
+RED_TICKS = """async (ticks) => {
+    const red = [];
+    for (const tick of ticks) {
+        history.replaceState(null, "", `${location.pathname}?tick=${tick}`);
+        dispatchEvent(new PopStateEvent("popstate"));
+        do await new Promise(requestAnimationFrame);
+        while (!document.querySelector(`[aria-label="Ring at tick ${tick}"]`));
+        if (document.querySelector("[data-tone=bad], [data-caption=bad], [data-verdict=failed]"))
+            red.push(tick);
+    }
+    return red;
+}"""
+
+
+@pytest.mark.parametrize("name", [*TESTS["mp1"], *TESTS["mp2"]])
+def test_no_untouched_scenario_of_the_course_is_ever_red(page, run_at, name):
+    visit(page, run_at(700, conf(name)))
+    expect(status(page)).to_contain_text("Passed")
+    # A headline about an operation lasts ten ticks, and nothing happens after tick 320.
+    assert page.evaluate(RED_TICKS, [*range(0, 330, 4)]) == []
+
+
+def test_a_membership_test_shows_who_has_noticed_the_crash(page, run_at):
+    path = run_at(140, conf("singlefailure"))
+    visit(page, f"{path}?tick=106")
+    expect(status(page)).to_contain_text("Peer 10 is down; no peer has noticed.")
+    expect(page.locator("[data-followed]")).to_have_count(0)
+    caption = page.locator("[data-caption]")
+    expect(caption).to_contain_text(re.compile(r"0 of 9\s*have noticed"))
+    visit(page, f"{path}?tick=118")
+    expect(page.get_by_role("button", name="alive, suspects 10")).to_have_count(9)
+    visit(page, path)
+    expect(caption).to_contain_text(re.compile(r"9 of 9\s*have removed it"))
+
+
+def test_replicas_that_confirm_a_write_without_storing_it_have_answered(page, run_at):
+    visit(page, run_at(63, CONFIRMED))
+    expect(page.locator("[data-mark=vote][data-legend=replied]")).to_have_count(3)
+    expect(page.locator("[data-cells]").get_by_text("mint @10")).to_have_count(3)
+    expect(page.locator("[data-property=assumptions]")).to_contain_text("run is outside")
+
+
+def test_answers_that_are_sent_have_yet_to_arrive(page, run_at):
+    visit(page, run_at(152, conf("read")))
+    expect(page.locator("[data-caption]")).to_contain_text("until their answers arrive")
+
+
+def expect_all_marks_in_the_legend(page):
+    """Wait until each mark of a ring that names an entry of the legend has that entry."""
+    page.wait_for_function("""() => {
+        const marks = [...document.querySelectorAll("[data-legend]")];
+        const isDrawn = (mark) => mark.getBBox().width > 0;
+        const hasEntry = ({ dataset }) =>
+            document.querySelector(`[data-entry="${dataset.legend}"]`);
+        return marks.filter(isDrawn).length > 5 && marks.filter(isDrawn).every(hasEntry);
+    }""")
+
+
+def test_the_legend_is_read_by_keyboard(page, run_at):
+    visit(page, run_at(230, conf("read")))
+    expect_all_marks_in_the_legend(page)
+    page.locator("[data-entry]").first.focus()
+    expect(page.get_by_role("tooltip")).to_contain_text("A running peer.")
+    page.keyboard.press("ArrowRight")
+    expect(page.get_by_role("tooltip")).to_contain_text("It has stopped without telling")
+    expect_tick(page, 229)
+    page.keyboard.press("Escape")
+    expect(page.get_by_role("tooltip")).to_have_count(0)
+
+
+def test_marks_of_an_explanation_are_looked_up_by_touch(open_page, run_at):
+    path = f"{run_at(300, conf('read'))}?why=operation%3D103"
+    page = open_page(path, viewport=PHONE, has_touch=True)
+    expect(page.locator("[data-other-run] [data-caption]")).to_be_visible()
+    expect_all_marks_in_the_legend(page)
+    page.locator("[data-what-happened] [data-legend=client]").tap()
+    expect(page.get_by_text("The client has sent its request to this peer")).to_be_visible()
+    page.get_by_role("button", name="no answer").tap()
+    expect(page.get_by_role("tooltip")).to_contain_text("has not sent an answer")
+
+
+def test_the_run_without_the_cause_shows_how_its_operation_ends(page, post, run_at):
+    path = run_at(158, conf("read"))
+    post(f"{path}/actions", {"line": "PARTITION HALVES"})
+    post(f"{path}/step", {"ticks": 542})
+    visit(page, f"{path}?why=check%3Dread.3.1")
+    other = page.locator("[data-other-run] [data-caption]")
+    expect(other).to_contain_text(re.compile("timed out.*later, at tick 235", re.DOTALL))
+
+
+def test_a_wait_of_the_store_names_the_peers(page, run_at):
+    lines = "AT 30 CREATE a b\nAT 50 FAIL 2\nAT 50 FAIL 3\n"
+    visit(page, run_at(100, f"MAX_NNB: 3\nTICKS: 200\nSEED: 1\n{lines}"))
+    expect(part(page, "events")).to_contain_text("The store waits for peers 2 and 3")
+
+
+def test_fault_forms_can_be_injected_as_they_open(page, run_at):
+    warnings = []
+    page.on("console", lambda message: message.type == "warning" and warnings.append(message.text))
+    visit(page, f"{run_at(121, conf('read'))}?panel=faults")
+    page.get_by_role("button", name="more faults …").click()
+    for fault in "Crash of replicas", "Crash of a bystander":
+        page.get_by_role("button", name=fault).click()
+        expect(page.get_by_role("form", name=fault)).to_contain_text("banut")
+        expect(page.get_by_role("button", name="Inject")).to_be_enabled()
+    page.get_by_role("button", name="Join", exact=True).click()
+    page.get_by_role("button", name="Inject").click()
+    expect(status(page)).to_contain_text("You added peer 11 at tick 121")
+    assert warnings == []
+
+
+def test_the_ghost_is_listed_but_crashed_and_its_carrier_is_named(open_page):
+    page = open_page("/learn/paper-gossip", reduced_motion="reduce")
+    open_step(page, "paper-gossip", 3)
+    expect(page.locator('[data-ghost="1 4"]')).to_be_visible()
+    expect(page.locator('[data-ghost="2 4"]')).to_have_count(0)
+    expect(page.locator('[data-row="1"]')).to_be_visible()
+    expect(page.locator('[data-column="4"]')).to_be_visible()
+    expect(page.locator("[data-bow]")).to_be_visible()
+    expect(page.locator("[data-carrier]")).to_contain_text("“gossip” from peer 3")
+
+
+def test_the_cassandra_lesson_shows_the_stale_read_and_the_losing_timestamp(open_page):
+    page = open_page("/learn/paper-cassandra", reduced_motion="reduce")
+    picture = page.locator("section.picture")
+    open_step(page, "paper-cassandra", 4)
+    expect(picture).to_contain_text(re.compile(r'= "iced"\s*an old value'))
+    expect(picture.locator('[data-link="6 2"]')).to_be_visible()
+    open_step(page, "paper-cassandra", 7)
+    expect(page.get_by_role("button", name="alive, answered")).to_have_count(3)
+    expect(picture.get_by_text("mint @70")).to_have_count(3)
+    expect(picture.locator("[data-mark=skews]")).to_have_text("-50")
+
+
+def test_a_new_lecture_begins_a_finished_lesson_again_but_a_reload_does_not(open_page):
+    page = open_page("/learn/joining", reduced_motion="reduce")
+    open_step(page, "joining", 5)
+    heading = page.get_by_role("heading", level=1)
+    expect(heading).to_have_text("Gossip has told everybody.")
+    page.get_by_role("button", name="Invite the class").click()
+    page.get_by_role("button", name="Start", exact=True).click()
+    expect(heading).to_have_text("Peer 1 starts a group.")
+    page.keyboard.press("End")
+    expect(heading).to_have_text("Gossip has told everybody.")
+    page.reload()
+    expect(page.get_by_role("region", name="Class")).to_be_visible()
+    expect(heading).to_have_text("Gossip has told everybody.")
