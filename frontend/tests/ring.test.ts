@@ -188,7 +188,7 @@ describe("discs and labels", () => {
     const frame = ringGeometry(760, 600, 120);
     const labels = placeLabels(layoutNodes(scattered(120), frame, NO_PEERS), new Map([[7, "failed at 9"]]), frame);
     expect(labels.length).toBeLessThan(40);
-    expect(labels.find(({ peer }) => peer === 7)).toMatchObject({ number: "7", lines: ["failed", "at 9"] });
+    expect(labels.find(({ peer }) => peer === 7)).toMatchObject({ number: "7", lines: ["failed at 9"] });
   });
 
   it("are limited to highlighted peers in very large clusters", () => {

@@ -34,7 +34,7 @@ def test_all_checks_are_listed_from_the_first_tick_and_the_page_does_not_scroll(
     expect(rows).to_have_count(6)
     expect(rows.last).to_be_in_viewport(ratio=0.99)
     expect(rows.first).to_have_attribute("aria-current", "step")
-    expect(rows.first).to_contain_text(re.compile(r"Read a key\s+next\s+by 175\s+3"))
+    expect(rows.first).to_contain_text(re.compile(r"Read a key\s+by 175\s+3.*Next"))
     assert page.evaluate("document.documentElement.scrollHeight <= innerHeight")
 
 
@@ -209,10 +209,10 @@ def test_the_ghost_is_listed_but_crashed_and_its_carrier_is_named(open_page):
 def test_the_cassandra_lesson_shows_the_stale_read_and_the_losing_timestamp(open_page):
     page = open_page("/learn/paper-cassandra", reduced_motion="reduce")
     picture = page.locator("section.picture")
-    open_step(page, "paper-cassandra", 4)
+    open_step(page, "paper-cassandra", 3)
     expect(picture).to_contain_text(re.compile(r'= "iced"\s*an old value'))
     expect(picture.locator('[data-link="6 2"]')).to_be_visible()
-    open_step(page, "paper-cassandra", 7)
+    open_step(page, "paper-cassandra", 6)
     expect(page.get_by_role("button", name="alive, answered")).to_have_count(3)
     expect(picture.get_by_text("mint @70")).to_have_count(3)
     expect(picture.locator("[data-mark=skews]")).to_have_text("-50")

@@ -53,7 +53,7 @@ def test_a_scenario_is_started_played_and_graded(open_page: OpenPage) -> None:
     expect_state(page, "finished")
     expect_snapshot(page, 699)
     expect(page.locator("[data-total]")).to_have_text("40 of 40 points")
-    expect(part(page, "grade").get_by_text("Read a key that does not exist")).to_be_visible()
+    expect(part(page, "grade").get_by_text("Read a missing key")).to_be_visible()
 
 
 def test_a_finished_run_can_be_rewound_or_run_again(page: Page, run_at: RunAt) -> None:

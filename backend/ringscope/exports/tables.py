@@ -68,7 +68,7 @@ def _operations(rerun: Rerun, span: range) -> Iterator[list[TableRow]]:
         for event in tick.events:
             tracker.on_event(event)
             if isinstance(event, OperationEnded):
-                ended.append(tracker.operations.pop(event.transaction))
+                ended.append(tracker.take(event.transaction))
         if tick.number in span:
             yield [*map(_operation, ended)]
     yield [*map(_operation, tracker.operations.values())]

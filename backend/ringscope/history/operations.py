@@ -101,6 +101,12 @@ class OperationTracker:
         if handler := self.handlers.get(type(event)):
             handler(event)
 
+    def take(self, transaction: int) -> OperationView:
+        """Return an operation and forget it, so that a long run needs little memory."""
+        self.changed.pop(transaction, None)
+        self._requests.pop(transaction, None)
+        return self.operations.pop(transaction)
+
     def _started(self, event: OperationStarted) -> None:
         if event.tick != self._last_start:
             self._last_start = event.tick

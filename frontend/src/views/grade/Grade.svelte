@@ -10,6 +10,7 @@
   import WhyButton from "../../why/WhyButton.svelte";
   import type { Check } from "../../wire";
   import Properties from "./Properties.svelte";
+  import { shortNameOf } from "./shortNames";
 
   let {
     run,
@@ -43,8 +44,8 @@
   }
 
   /** The course counts the log lines of an operation until the next one begins, so a check waits after its answer. */
-  const reasonToWait = ({ id, tick }: Check): string =>
-    /^(read|update)\./.test(id) ? `Counts the log until tick ${tick}.` : "";
+  const describeNext = ({ id, tick }: Check): string =>
+    /^(read|update)\./.test(id) ? `Next: counts the log until ${tick}` : "Next";
 
   /** Move the cursor to a check. One that is decided also opens or closes its evidence. */
   function select(check: Check) {
@@ -93,9 +94,9 @@
           <VerdictRow
             {isNext}
             state={verdict(check)}
-            name={check.title}
-            text={compact && !shown ? (isNext ? reasonToWait(check) : "") : check.reason}
-            title={shown ? null : `${check.reason}${check.passed === null ? " Go there." : ""}`}
+            name={compact && !shown && sections.length === 1 ? shortNameOf(check) : check.title}
+            text={compact && !shown ? (isNext ? describeNext(check) : "") : check.reason}
+            title={shown ? null : `${check.title}. ${check.reason}${check.passed === null ? " Go there." : ""}`}
             {compact}
             aria-expanded={check.passed === null ? undefined : shown !== undefined}
             data-check={check.id}
@@ -104,10 +105,7 @@
           >
             {#snippet side()}
               <span class="small side">
-                <span class="when" class:quiet={!isNext}>
-                  {#if isNext}<b>next</b>{/if}
-                  {whenText(check)}
-                </span>
+                <span class:quiet={!isNext}>{whenText(check)}</span>
                 <span class="points">
                   {#if check.passed === null}{check.max}<span class="visually-hidden"> points</span>
                   {:else}<strong>{check.points}</strong><span class="quiet">/{check.max}</span>{/if}
@@ -180,16 +178,6 @@
     bottom: 0;
     display: flex;
     gap: 0.375rem;
-  }
-  .when {
-    text-align: right;
-  }
-  .when b {
-    color: var(--accent);
-    font-weight: 600;
-  }
-  .compact .when b {
-    display: block;
   }
   .points {
     min-width: 2.625rem;
