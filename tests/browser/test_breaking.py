@@ -154,7 +154,7 @@ def test_an_operation_is_sent(page: Page, run_at: RunAt) -> None:
     expect(field).to_have_value("")
     expect_state(page, "paused")
     assert injected(page) == ['AT 120 CREATE "my key" "my value" VIA 4']
-    row.get_by_role("button", name=re.compile(r"^\d+ Create")).click()
+    row.get_by_role("button", name=re.compile(r"^\d+ You: Create")).click()
     expect(selected(page)).to_contain_text("my value")
 
 

@@ -35,7 +35,7 @@ def test_a_lesson_to_its_end_then_a_branch_and_back(open_page: OpenPage) -> None
     assert serious(page) == []
     link.press("Enter")
     arrive(page, "Three peers keep milk.")
-    assert page.locator("button, a, input, select").count() <= 12
+    assert page.locator("button:not([data-entry]), a, input, select").count() <= 12
     go_on(page, "Two replicas crash.")
     go_on(page, "What will happen?")
     page.keyboard.press("1")
@@ -90,7 +90,7 @@ def test_a_split_ring_and_a_question_fit_a_dark_phone(open_page: OpenPage) -> No
     assert page.evaluate("document.documentElement.scrollWidth") <= 360
     assert serious(page) == []
     link.click()
-    arrive(page, "The network is about to split.")
+    arrive(page, "Three peers hold one key.")
     go_on(page, "Two sides, two readers.")
     go_on(page, "Which of the two reads")
     page.get_by_role("button", name="Both").click()

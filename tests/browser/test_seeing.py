@@ -161,7 +161,7 @@ def test_a_run_that_has_passed_is_made_to_fail_by_two_clicks_and_stops_there(pag
     page.get_by_role("button", name="Crash 2 of the 3 replicas of banut").click()
     expect_text(page, "Time stopped at the failure.")
     expect_tick(page, 160)
-    expect(page.locator("[data-caption=bad]")).to_contain_text("1 answered, 2 needed")
+    expect(page.locator("[data-caption=doubtful]")).to_contain_text("1 answered, 2 needed")
     expect(page.locator("[data-part=grade]")).to_contain_text(re.compile("looks ahead.*Read a key"))
     told = r"You crashed 2 of the replicas of banut at tick 145: .* 1 check will fail, for 3 poi"
     expect(page.locator("[data-aftermath]")).to_contain_text(re.compile(told))

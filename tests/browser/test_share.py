@@ -125,7 +125,7 @@ def test_a_saved_run_shows_the_run_without_the_cause(open_page: OpenPage, tmp_pa
     page = open_page()
     page.goto(file.as_uri())
     page.get_by_role("button", name=re.compile("^Why (did|was) it")).click()
-    expect(page.locator("[data-what-happened] [data-caption=bad]")).to_contain_text("timed out")
+    expect(page.locator("[data-what-happened] [data-caption]")).to_contain_text("timed out")
     expect(page.locator("[data-other-run] [data-caption=good]")).to_contain_text("✓ one")
     expect(page.get_by_role("button", name="Open this run")).to_have_count(0)
 

@@ -53,7 +53,7 @@ def test_a_guarantee_that_is_recovering_says_when_it_is_due(page, run_at):
     expect(row).to_contain_text("due by 100")
     row.get_by_role("button").click()
     expect_tick(page, 100)
-    expect(row).to_contain_text("holds so far")
+    expect(row).to_contain_text("holds")
 
 
 @pytest.mark.parametrize("viewport", [LAPTOP, PHONE], ids=["laptop", "phone"])

@@ -36,7 +36,7 @@ def test_a_finished_run_is_summed_up_zoomed_and_goes_on(open_page: OpenPage, pos
     )
     peer = page.locator('[data-peer="8"]')
     expect(status(page)).to_contain_text("well: Passed: 40 of 40 points.")
-    expect(part(page, "events")).to_contain_text("is refused, as expected")
+    expect(part(page, "events")).to_contain_text("Read of banut succeeds")
     for name in "members", "events", "grade":
         expect(part(page, name)).to_be_in_viewport(ratio=0.99)
 

@@ -100,7 +100,15 @@
         <div class="world">
           {#if side && isLesson}<p>side {"ABCD"[i]}</p>{/if}
           <div>
-            <StoryRing {run} {step} {side} {isLesson} time={player.moving ? player.time : run.shown!.tick} {scale} />
+            <StoryRing
+              {run}
+              {step}
+              {side}
+              {isLesson}
+              isNarrow={narrow.current}
+              time={player.moving ? player.time : run.shown!.tick}
+              {scale}
+            />
           </div>
         </div>
       {/each}
@@ -265,9 +273,18 @@
       height: 27rem;
       margin: 0.5rem 0;
     }
-    .property,
-    .remarks {
+    .property {
       font-size: 0.9em;
+    }
+    .remarks {
+      font-size: var(--small);
+      font-weight: 400;
+    }
+    /* The legend is one row that scrolls sideways, so that the headline stays in sight. */
+    .legend :global(ul.legend) {
+      flex-wrap: nowrap;
+      justify-content: safe center;
+      overflow-x: auto;
     }
     .aside {
       grid-area: auto;

@@ -31,6 +31,7 @@
     time,
     side = null,
     isLesson,
+    isNarrow,
     scale,
   }: {
     run: Run;
@@ -41,6 +42,8 @@
     side?: readonly number[] | null;
     /** false: a story, which says more in its caption and less in its picture. */
     isLesson: boolean;
+    /** On a phone, the ring leaves to the cells of a node what these show anyway. */
+    isNarrow: boolean;
     scale: number;
   } = $props();
 
@@ -225,7 +228,7 @@
         here(peer) && state !== "gone" && (state !== "missing" || named("peer").includes(String(peer))),
     );
     const hasSucceeded = operation?.outcome === "success" && copies.every(({ state }) => state === "newest");
-    const areTelling = isLesson && run.has.ring && !hasSucceeded;
+    const areTelling = isLesson && run.has.ring && !hasSucceeded && !(isNarrow && run.cells);
     // The arc reaches a crashed replica that is still asked, and a new one once the scene is about it.
     const isOnArc = (copy: Copy) =>
       copy.state === "gone" || (whole.replicas.includes(copy.peer) && copies.includes(copy));
@@ -308,7 +311,7 @@
   });
   /** In a lesson, the few messages that its peer has just sent, other than gossip and those of an open operation. */
   const labelled = $derived.by(() => {
-    if (!isLesson || run.node?.ring_size || (operation && operation.ended === null)) return [];
+    if (!isLesson || run.node?.ring_size || (operation && (operation.ended === null || isNarrow))) return [];
     const { kinds, sources, targets, fates } = shown.messages;
     const isTelling = (kind: string) => (run.node ? run.node.messages.includes(kind) : /^(join-|goodbye)/.test(kind));
     const sent = kinds.flatMap((text, i) =>

@@ -260,10 +260,11 @@ const STATUS_TEXTS: Record<PropertyChange["standing"], string> = {
   violated: "violated",
 };
 
-export function statusOf({ name, standing, isUntested, unchanged }: PropertyRow): string {
+export function statusOf({ name, standing, kind, isUntested, unchanged }: PropertyRow): string {
   if (isUntested) return unchanged.length ? "never at stake" : "not checked";
   // This verdict exists only once the run has left the assumptions.
-  return name === "assumptions" ? "run is outside" : STATUS_TEXTS[standing];
+  if (name === "assumptions") return "run is outside";
+  return kind === "outside" ? "not judged" : STATUS_TEXTS[standing];
 }
 
 const TITLES: Readonly<Record<string, string>> = {

@@ -195,8 +195,14 @@
   @media (min-width: 761px) {
     /* Events takes the room that the other parts leave. */
     .page .desk .sides .side > :global([data-part="events"].open) {
-      flex: 1 1 0;
-      min-height: 11.5rem;
+      flex: 1 1 14rem;
+      min-height: 7.5rem;
+    }
+    @container page (min-width: 68rem) {
+      .page .desk .sides .side > :global([data-part="events"].open) {
+        flex-basis: 0;
+        min-height: max(11.5rem, 38%);
+      }
     }
   }
   .status {

@@ -92,7 +92,7 @@
   button {
     gap: 0.125rem;
     min-height: 1.5rem;
-    padding: 0 0.25rem 0 0.125rem;
+    padding: 0 0.25rem 0 0;
     border: 0;
     cursor: help;
   }

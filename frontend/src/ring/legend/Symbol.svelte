@@ -50,8 +50,8 @@
 <style>
   svg {
     flex: none;
-    width: 1.25rem;
-    height: 1.25rem;
+    width: 1.375rem;
+    height: 1.375rem;
   }
   path {
     fill: var(--fill, none);

@@ -242,8 +242,8 @@ const MAX_RED = 4;
  * Choose the lines that fill `room`, and return them in their order. `sizeOf` returns the room that one line takes.
  *
  * Some lines are chosen even if they do not fit, so that the list has to scroll: the user's actions, the faults, and
- * the newest line. Then follow the newest operation, the red lines, the newest operation without an answer, and the
- * others from the newest on.
+ * the newest line. Then follow the newest wrong answer, the newest operation, the red lines, the newest operation
+ * without an answer, and the others from the newest on.
  */
 export function chooseLines(lines: readonly FeedLine[], room: number, sizeOf: (line: FeedLine) => number): FeedLine[] {
   const chosen = new Set([
@@ -252,10 +252,10 @@ export function chooseLines(lines: readonly FeedLine[], room: number, sizeOf: (l
     ...lines.slice(0, 1),
   ]);
   let free = [...chosen].reduce((rest, line) => rest - sizeOf(line), room);
-  const newestOperation = lines.find(({ operation }) => operation);
-  const newestTrouble = lines.find(({ operation, tone }) => operation && tone === "doubtful");
+  const newestOperation = (wanted?: FeedLine["tone"]) =>
+    lines.find(({ operation, tone }) => operation && tone === (wanted ?? tone));
   const red = lines.filter(({ tone }) => tone === "bad").slice(0, MAX_RED);
-  for (const line of [newestOperation, ...red, newestTrouble, ...lines]) {
+  for (const line of [newestOperation("bad"), newestOperation(), ...red, newestOperation("doubtful"), ...lines]) {
     if (!line || chosen.has(line)) continue;
     free -= sizeOf(line);
     if (free < 0) break;

@@ -66,16 +66,18 @@
         <Prose plain text={grade.note || "The official rubrics have no checks for this scenario."} />
       </p>{/if}
   {:else}
-    <p class="total" data-total>
-      {#if isUndecided}
-        <b class="quiet">{score.max}</b> points to be won
-      {:else if score.open}
-        <b>{score.won}</b> points so far{#if score.lost}, <span class="bad">{score.lost} lost</span>{/if}
-      {:else}
-        <b class={score.lost ? "bad" : "good"}>{score.won}</b> of {score.max} points
-      {/if}
-      <span class="columns small" aria-hidden="true"><span>tick</span><span class="points">points</span></span>
-    </p>
+    <div class="head">
+      <p class="total" data-total>
+        {#if isUndecided}
+          <b class="quiet">{score.max}</b> points to be won
+        {:else if score.open}
+          <b>{score.won}</b> points so far{#if score.lost}, <span class="bad">{score.lost} lost</span>{/if}
+        {:else}
+          <b class={score.lost ? "bad" : "good"}>{score.won}</b> of {score.max} points
+        {/if}
+      </p>
+      <span class="columns small quiet" aria-hidden="true"><span>tick</span><span class="points">points</span></span>
+    </div>
     <div class="share" aria-hidden="true">
       {#each ["won", "lost", "open"] as const as name (name)}
         {#if score[name]}<i class={name} style:flex-grow={score[name]}></i>{/if}
@@ -154,9 +156,13 @@
   .compact {
     --gap: 0.25rem;
   }
+  .head {
+    display: flex;
+    gap: 0.5rem;
+    align-items: baseline;
+    justify-content: space-between;
+  }
   .total {
-    position: relative;
-    padding-right: 5rem;
     color: var(--quiet);
     line-height: 1.1;
   }
@@ -173,9 +179,6 @@
     white-space: nowrap;
   }
   .columns {
-    position: absolute;
-    right: 0;
-    bottom: 0;
     display: flex;
     gap: 0.375rem;
   }

@@ -12,12 +12,12 @@
 
   /** What each guarantee promises, in a few words. Those that are missing have a title that says it. */
   const PROMISES: Readonly<Record<string, string>> = {
-    replicas: "Each key is on its replicas",
+    replicas: "Keys are on their replicas",
     durability: "No confirmed write is lost",
     consistency: "Clients get right answers",
-    completeness: "Lists name just the live peers",
+    completeness: "Lists match the live peers",
     accuracy: "No live peer is removed",
-    agreement: "All peers have the same ring",
+    agreement: "All have the same ring",
     progress: "Clients get answers in time",
     convergence: "All copies become equal",
     detection: "Crashes are noticed in time",
@@ -32,11 +32,15 @@
   function sideText(row: PropertyRow): string {
     if (row.standing === "violated" || row.before) return `${row.before ? "was " : ""}violated at ${row.changedAt - 1}`;
     if (row.deadline !== null) return `due by ${row.deadline}`;
-    return row.standing === "holds" && !run.hasEnded ? "holds so far" : statusOf(row);
+    return statusOf(row);
   }
 
+  /** A violation is called by its technical term, as in the events and in *Why?*. */
+  const nameOf = ({ name, title, standing, before }: PropertyRow): string =>
+    (compact && standing !== "violated" && !before && PROMISES[name]) || title;
+
   function textOf(row: PropertyRow): string {
-    if (compact && (row.standing !== "violated" || isInHeadline(row))) return PROMISES[row.name] ?? "";
+    if (compact && (row.standing !== "violated" || isInHeadline(row))) return "";
     const earlier = row.before ? ` It was violated before, first at tick ${row.changedAt - 1}.` : "";
     return `${(compact && row.brief) || row.text}${earlier}`;
   }
@@ -66,11 +70,11 @@
       <VerdictRow
         state={ruling}
         word={status}
-        name={row.title}
+        name={nameOf(row)}
         text={textOf(row)}
         isNext={row === next}
         lines={compact ? 4 : 9}
-        title="{row.rule} {compact ? `${row.text} ` : ''}{where(row)}."
+        title="{row.title}: {row.rule} {compact ? `${row.text} ` : ''}{where(row)}."
         {compact}
         row={{ "data-property": row.name }}
         onclick={() => show(row)}

@@ -166,7 +166,7 @@
   .title {
     padding-bottom: 0.25em;
     color: var(--accent);
-    font-size: 1.35em;
+    font-size: clamp(1em, 2vw, 1.35em);
     font-weight: 600;
     text-align: center;
   }
