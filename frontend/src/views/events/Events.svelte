@@ -108,7 +108,12 @@
       bind:value={run.focus.words}
     />
   {/if}
-  <div class="room" bind:clientWidth={width} bind:clientHeight={height}>
+  <!-- *Why?* hides the list. It keeps its last size then, so that the button that has opened *Why?* stays in it. -->
+  <div
+    class="room"
+    bind:clientWidth={null, (now) => (width = now || width)}
+    bind:clientHeight={null, (now) => (height = now || height)}
+  >
     <ol aria-label="Events, the newest first" bind:this={list}>
       {#each lines as line, i (keys[i])}
         {@const { tick, text, tone, why } = line}

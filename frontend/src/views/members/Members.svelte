@@ -35,7 +35,8 @@
       : Array.from({ length: run.size }, (_, i) => i + 1),
   );
   const hasMarks = $derived(run.size <= MAX_PEERS);
-  const hasOverdue = $derived(!compact && agesOf(shown)?.some((age) => age > cleanup && age !== NOT_LISTED));
+  // A large group has a million ages, which are not worth reading for one entry of the legend.
+  const hasOverdue = $derived(!hasMarks || agesOf(shown)?.some((age) => age > cleanup && age !== NOT_LISTED));
   const hasGhosts = $derived(hasMarks && shown.peers.some(({ state, known_by }) => state === "failed" && known_by));
 
   function describeListing(number: number): string {
