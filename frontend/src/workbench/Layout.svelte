@@ -61,6 +61,11 @@
 </script>
 
 {#snippet events()}<Part {run} name="events"><Events {run} compact /></Part>{/snippet}
+{#snippet output()}
+  <Part {run} name="output" summary={run.selection?.type === "peer" ? `of peer ${run.selection.peer}` : ""}>
+    <Output {run} compact />
+  </Part>
+{/snippet}
 
 <div class="page" translate="no">
   <div>
@@ -105,10 +110,8 @@
               <Grade {run} compact />
             </Part>
             <Part {run} name="guarantees"><Grade {run} compact /></Part>
-            {#if run.has.lists}{@render events()}{/if}
-            <Part {run} name="output" summary={run.selection?.type === "peer" ? `of peer ${run.selection.peer}` : ""}>
-              <Output {run} compact />
-            </Part>
+            <!-- Events and Output both want height, so they are in different columns. -->
+            {@render (run.has.lists ? events : output)()}
           {/if}
         </div>
         <div class="side left">
@@ -119,8 +122,7 @@
               </div>
             {/if}
             {#if run.isSimulated}<ActiveFaults {run} />{/if}
-            <!-- Without member lists, this column would be empty. -->
-            {#if !run.has.lists}{@render events()}{/if}
+            {@render (run.has.lists ? output : events)()}
             <Part {run} name="members" summary="who hears whom">
               <Members {run} compact />
             </Part>
