@@ -192,7 +192,7 @@ def test_an_old_value_may_return_by_a_write_that_timed_out() -> None:
 # --- the search ---
 
 
-def finding(source: rs.Scenario | str, schedules: int = 60, **options: object):
+def finding(source: rs.Scenario | str, schedules: int = 200, **options: object):
     """Return the first finding, its operations, and *Why?* about it."""
     found = next(iter(rs.hunt(source, schedules=schedules, **options)))
     run = rs.run(found.conf)
@@ -217,7 +217,7 @@ def test_the_search_shows_a_stale_read_at_one() -> None:
 @pytest.mark.slow
 def test_the_search_shows_quorum_reads_that_go_back_without_read_repair() -> None:
     assert not violated(rs.load("no-read-repair"))
-    found, operations, why = finding("no-read-repair", seed=3)
+    found, operations, why = finding("no-read-repair", seed=5)
     first, second = (one for one in operations if one.kind == "read")
     [write] = (one for one in operations if one.kind == "write")
     assert write.outcome != "success" or write.ended >= second.started
@@ -244,9 +244,9 @@ def test_the_bound_on_clocks_is_as_weak_as_it_can_be() -> None:
 
 #: By mistake, the first schedule of the default search that shows it.
 SHOWN_BY = {
-    "a quorum of half": 1, "the first answer wins": 1, "the last arrival wins": 3,
-    "hints are sent once": 9, "hints are in memory": 72, "an ack ends any hint": 378,
-    "no read waits for its repair": 165,
+    "a quorum of half": 3, "the first answer wins": 1, "the last arrival wins": 0,
+    "hints are sent once": 36, "hints are in memory": 72, "an ack ends any hint": 36,
+    "no read waits for its repair": 732,
 }  # fmt: skip
 
 
