@@ -19,7 +19,6 @@ from ringscope.history.properties import properties_of
 from ringscope.phrasing import join_words
 from ringscope.protocol.store.buggy_stores import BUGGY_STORES, BuggyStore
 from ringscope.scenario import Scenario, ScenarioError
-from ringscope.scenario.capabilities import features_under
 from ringscope.scenario.conf_syntax import with_value
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import Rerun
@@ -162,16 +161,14 @@ class ConditionTracker:
 
     def _facts(self, ticks: int) -> StepFacts:
         """Return what the page can show after the first `ticks`."""
-        scenario, code = self._scenario, self._scenario.code
+        scenario, offered = self._scenario, self._scenario.capabilities
         properties = {kind.name for kind in properties_of(scenario)} | {"assumptions", "faults"}
-        views = {"ring", "messages", "counts"}
-        if "consistency" in properties:
-            views.add("history")
-        if code and scenario.capabilities.shows_variables:
-            views.add("attributes")
-        keeps_members = code and features_under(code, scenario.rules).keeps_members
-        if scenario.membership != "NODE" or keeps_members:
-            views.add("members")
+        optional = {
+            "history": "consistency" in properties,
+            "attributes": offered.shows_variables,
+            "members": offered.has_member_lists,
+        }
+        views = {"ring", "messages", "counts", *(name for name in optional if optional[name])}
         started = [event for event in self._started if event.tick < ticks]
         return StepFacts(views, properties, {event.key for event in started}, len(started))
 
