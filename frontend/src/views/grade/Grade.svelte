@@ -9,8 +9,8 @@
   import { verdict } from "../../run/phrasing";
   import WhyButton from "../../why/WhyButton.svelte";
   import type { Check } from "../../wire";
+  import { describeNext, shortNameOf } from "./checkLabels";
   import Properties from "./Properties.svelte";
-  import { shortNameOf } from "./shortNames";
 
   let {
     run,
@@ -42,10 +42,6 @@
     if (passed !== null) return tick === null ? "" : `at ${tick}`;
     return tick === null || tick >= run.info!.ticks - 1 ? "by end" : `by ${tick}`;
   }
-
-  /** The course counts the log lines of an operation until the next one begins, so a check waits after its answer. */
-  const describeNext = ({ id, tick }: Check): string =>
-    /^(read|update)\./.test(id) ? `Next: counts the log until ${tick}` : "Next";
 
   /** Move the cursor to a check. One that is decided also opens or closes its evidence. */
   function select(check: Check) {

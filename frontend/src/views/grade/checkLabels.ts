@@ -1,4 +1,4 @@
-/** Names of the course's checks that fit on one line beside the ring, which leaves more room for the events. */
+/** Labels for the course's checks that fit on one line beside the ring. */
 import type { Check } from "../../wire";
 
 /** By the part of an id after its scenario, such as `join` in `single.join`. */
@@ -23,3 +23,7 @@ export function shortNameOf({ id, title }: Check): string {
   const verb = { read: "Read", update: "Update" }[test];
   return (verb && OF_STEPS[part] ? verb + OF_STEPS[part] : OF_MEMBERSHIP[part]) ?? title;
 }
+
+/** The course counts the log lines of an operation until the next one begins, so a check waits after its answer. */
+export const describeNext = ({ id, tick }: Check): string =>
+  /^(read|update)\./.test(id) ? `Next: counts the log until ${tick}` : "Next";
