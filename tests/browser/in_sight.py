@@ -1,12 +1,12 @@
 """A bound on what the workbench shows at once, on a laptop.
 
-Grade and Events fill the room that they have, and the legend lists what is drawn, so they are not
-counted.
+Grade and Events fill the room that they have, so they are not counted. The legend is one stop for
+the Tab key, and counts as one control.
 """
 
 from playwright.sync_api import Page
 
-MAX_CONTROLS, MAX_WORDS = 50, 140
+MAX_CONTROLS, MAX_WORDS = 45, 110
 
 #: Whatever is drawn in the window counts, even if a part has scrolled it away.
 COUNT = r"""() => {
@@ -14,9 +14,10 @@ COUNT = r"""() => {
         const { width, top, bottom } = one.getBoundingClientRect();
         const isVisible = one.checkVisibility({ opacityProperty: true, visibilityProperty: true });
         return isVisible && width > 2 && bottom > 0 && top < innerHeight
-            && !one.closest(".visually-hidden, [data-part=grade], [data-part=events], .legend");
+            && !one.closest(".visually-hidden, [data-part=grade], [data-part=events]");
     };
-    const controls = "a[href], button, input, select, summary, [role=button], [tabindex='0']";
+    const controls = "a[href], button:not([data-entry]), input, select, summary, [role=button], "
+        + "[tabindex='0']";
     const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
     let words = 0;
     while (texts.nextNode())
@@ -29,5 +30,5 @@ COUNT = r"""() => {
 def expect_little_in_sight(page: Page) -> None:
     page.mouse.move(0, 0)
     controls, words = page.evaluate(COUNT)
-    assert 20 < controls <= MAX_CONTROLS
+    assert 30 < controls <= MAX_CONTROLS
     assert 30 < words <= MAX_WORDS

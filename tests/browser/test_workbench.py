@@ -39,6 +39,8 @@ def test_a_finished_run_is_summed_up_zoomed_and_goes_on(open_page: OpenPage, pos
     expect(part(page, "events")).to_contain_text("Read of banut succeeds")
     for name in "members", "events", "grade":
         expect(part(page, name)).to_be_in_viewport(ratio=0.99)
+    page.keyboard.press("e")
+    expect(page.get_by_role("main")).to_contain_text("is refused, as expected")
 
     page.keyboard.press("c")
     timeline = page.get_by_role("slider", name="Tick")
