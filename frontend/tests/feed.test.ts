@@ -123,6 +123,18 @@ describe("a list that has no room for all lines", () => {
     expect(all.filter(({ isOwn }) => isOwn).map(({ tick }) => tick)).toEqual([30, 12]);
   });
 
+  it("does not take the scenario's operation on a similar key for the user's", () => {
+    const isOwn = (key: string, text: string) => {
+      const read = operation(1, { key, started: 10, ended: 12, outcome: "success" });
+      return feedEvents([], [read], [], NOT_JUDGED, [{ ...injected[0]!, text }])[0]!.isOwn;
+    };
+    expect([isOwn("a", "READ tea"), isOwn("tea", "READ tea VIA 3"), isOwn("a b", 'READ "a b"')]).toEqual([
+      false,
+      true,
+      true,
+    ]);
+  });
+
   it("keeps the faults, the user's actions and the newest line, even if they do not fit", () => {
     expect(ticks(0)).toEqual([80, 30, 12, 5]);
   });

@@ -119,6 +119,13 @@ def test_a_membership_test_shows_who_has_noticed_the_crash(page, run_at):
     expect(caption).to_contain_text(re.compile(r"9 of 9\s*have removed it"))
 
 
+@pytest.mark.parametrize(("crash", "captions"), [(1, 0), (30, 1)])
+def test_no_member_has_removed_a_peer_that_it_may_never_have_listed(page, run_at, crash, captions):
+    visit(page, run_at(80, f"MAX_NNB: 10\nTICKS: 100\nAT {crash} FAIL 3\n"))
+    expect(page.locator("[data-picture=ring]")).to_be_visible()
+    expect(page.locator("[data-caption]", has_text="have removed it")).to_have_count(captions)
+
+
 def test_replicas_that_confirm_a_write_without_storing_it_have_answered(page, run_at):
     visit(page, run_at(63, CONFIRMED))
     expect(page.locator("[data-mark=vote][data-legend=replied]")).to_have_count(3)

@@ -1,13 +1,14 @@
 <script lang="ts" module>
   import type { Track } from "../run/attributes";
   import type { Judged } from "../run/results";
-  import type { OperationView, RunInfo, Snapshot } from "../wire";
+  import type { OperationView, PropertyChange, RunInfo, Snapshot } from "../wire";
 
   /** A run at one snapshot: all that its picture needs. */
   export interface Moment extends Judged {
     readonly shown: Snapshot;
     readonly info: RunInfo;
     readonly operations: readonly OperationView[];
+    readonly properties: readonly PropertyChange[];
     readonly tracks: readonly Track[];
     readonly ringAttributes: readonly string[];
   }
@@ -17,7 +18,7 @@
   /** The picture of a moment: one ring, or during a split one for each side, with a tear between them. */
   import type { ComponentProps } from "svelte";
   import { lastTickOf } from "../routing/routes";
-  import { findDetection, recentlyCrashed } from "../run/detection";
+  import { crashedWhileJoining, findDetection, recentlyCrashed } from "../run/detection";
   import { type FollowedKey, followKey, keyOfOperation, keyOnSide } from "../run/followedKey";
   import { conceptsOf, withAttributes, withLooks } from "../run/node";
   import { peerAppearances, sideAppearances } from "../run/peers";
@@ -56,11 +57,12 @@
   const followed = $derived(isActual && key !== null ? followKey(key, shown, operations) : null);
 
   /** Without a key or an operation to show, the picture is about the member lists, unless the nodes label themselves. */
-  const detection = $derived(
-    isActual && has.lists && !followed && !operation && !split && !shown.looks.some(({ label }) => label)
-      ? findDetection(shown, recentlyCrashed(shown.peers), info)
-      : null,
-  );
+  const detection = $derived.by(() => {
+    if (!isActual || !has.lists || followed || operation || split || shown.looks.some(({ label }) => label))
+      return null;
+    const crashed = recentlyCrashed(shown.peers);
+    return crashedWhileJoining(crashed, moment.properties) ? null : findDetection(shown, crashed, info);
+  });
 
   /** Where positions have no meaning, the sides move apart on one circle. */
   const regrouped = $derived(split && !has.positions ? regroup(shown.peers, split) : null);

@@ -1,5 +1,5 @@
 /** Who has noticed a crash: the live members that suspect the crashed peers, and those that have removed them. */
-import { NOT_LISTED, type PeerView, type Snapshot } from "../wire";
+import { NOT_LISTED, type PeerView, type PropertyChange, type Snapshot } from "../wire";
 import { ageOf, type DetectorLimits } from "./peers";
 import { plural } from "./phrasing";
 
@@ -25,6 +25,17 @@ export function recentlyCrashed(peers: readonly PeerView[]): PeerView[] {
   const crashed = peers.filter(({ state }) => state === "failed");
   const last = crashed.reduce((latest, { since }) => Math.max(latest, since), 0);
   return crashed.filter(({ known_by, since }) => known_by > 0 || since === last);
+}
+
+/** Return the first verdict by which every member listed every other. */
+export const findAllJoined = (properties: readonly PropertyChange[]): PropertyChange | undefined =>
+  properties.find(({ name, standing }) => name === "completeness" && standing === "holds");
+
+/** Return whether a peer crashed before all had joined. A member that does not list it may then never have known it. */
+export function crashedWhileJoining(crashed: readonly PeerView[], properties: readonly PropertyChange[]): boolean {
+  const joined = findAllJoined(properties);
+  if (joined) return crashed.some(({ since }) => since < joined.tick);
+  return properties.some(({ name }) => name === "completeness");
 }
 
 const nameFew = (peers: readonly number[]): string =>

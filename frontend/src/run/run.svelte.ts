@@ -267,8 +267,8 @@ export class Run extends Cursor {
   );
   /** What the picture of the cursor needs, once there is a snapshot. */
   readonly moment = $derived.by(() => {
-    const { shown, info, operations, expected, wrong, tracks, ringAttributes } = this;
-    return { shown: shown!, info: info!, operations, expected, wrong, tracks, ringAttributes };
+    const { shown, info, operations, properties, expected, wrong, tracks, ringAttributes } = this;
+    return { shown: shown!, info: info!, operations, properties, expected, wrong, tracks, ringAttributes };
   });
   /** Opens a new branch; `focus`: what is to differ there. */
   onBranch: (branch: RunInfo, focus?: Partial<Focus>) => void = () => {};

@@ -47,6 +47,7 @@
       shown: restrictTo(run.has, snapshot),
       info: run.info!,
       operations: run.node ? operations.map((one) => ({ ...one, quorum: 0 })) : operations,
+      properties: history.properties,
       expected: new Set(),
       wrong: new Set(
         history.properties.flatMap(({ kind, transaction }) => (kind === "wrong-answer" && transaction) || []),

@@ -1,5 +1,6 @@
 /** The events of a run in plain words, the newest first. Many of one kind are one line. */
 import { groupBy } from "../../run/attributes";
+import { findAllJoined } from "../../run/detection";
 import { type Ending, endingOf, OUTCOME_WORDS } from "../../run/operations";
 import { capitalize, namePeers } from "../../run/phrasing";
 import type { Judged } from "../../run/results";
@@ -67,7 +68,10 @@ function isOwnMark({ tick, kind, detail, injected }: Mark, own: OwnActions): boo
 }
 
 function isOwnOperation({ started, kind, key }: OperationView, own: OwnActions): boolean {
-  const isIt = ({ is_fault, verb, text }: ActionInfo) => !is_fault && verb.toLowerCase() === kind && text.includes(key);
+  // The key must be a whole word: the scenario may use a similar key in the same tick.
+  const namesKey = (text: string) =>
+    !key || [key, JSON.stringify(key)].some((word) => `${text} `.includes(` ${word} `));
+  const isIt = ({ is_fault, verb, text }: ActionInfo) => !is_fault && verb.toLowerCase() === kind && namesKey(text);
   return own.get(started)?.some(isIt) ?? false;
 }
 
@@ -170,7 +174,7 @@ function* ofRecoveries(properties: readonly PropertyChange[]): Iterable<FeedEven
     least: 2,
     many: () => text,
   });
-  const formed = properties.find(({ name, standing }) => name === "completeness" && standing === "holds");
+  const formed = findAllJoined(properties);
   if (formed) yield event(formed.tick, "All peers have joined");
   const lostAt =
     properties.find(({ name, standing }) => name === "durability" && standing === "violated")?.tick ?? Infinity;
