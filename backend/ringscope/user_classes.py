@@ -4,6 +4,7 @@ from collections.abc import Hashable, Mapping
 from contextlib import suppress
 from copy import deepcopy
 from inspect import isasyncgenfunction, iscoroutinefunction, isgeneratorfunction
+from types import FunctionType
 from typing import Any
 
 
@@ -43,3 +44,12 @@ def is_deferred(function: object) -> bool:
 def never_runs(name: str) -> str:
     """Return what to tell the author of a function that `is_deferred`."""
     return f"{name} must return at once, without async or yield"
+
+
+def closure_values(function: FunctionType) -> list[Any]:
+    """Return the values that `function` closes over, without variables that have no value yet."""
+    values = []
+    for cell in function.__closure__ or ():
+        with suppress(ValueError):
+            values.append(cell.cell_contents)
+    return values

@@ -108,6 +108,29 @@ def test_an_invariant_at_stake_does_not_hide_one_that_never_was():
     assert (found.standing, found.unchanged) == ("holds", ("invariant_b",))
 
 
+ALLOWED = [0, 1]
+still = {}  # It has the name of an attribute, and the invariant never uses it.
+
+
+def test_a_constant_global_container_does_not_put_an_invariant_at_stake():
+    node = claiming(invariant=lambda nodes: all(node.still in ALLOWED for node in nodes))
+    assert verdicts("", node, ticks=45)["invariant"].status == "never at stake"
+
+
+def test_an_invariant_that_keeps_a_history_is_at_stake():
+    def invariant(nodes, history=[]):  # noqa: B006
+        history.append(nodes[0].still)
+        return not any(history)
+
+    assert verdicts("", claiming(invariant=invariant), ticks=45)["invariant"].status == "holds"
+
+
+def test_an_invariant_may_close_over_a_variable_that_has_no_value_yet():
+    node = claiming(invariant=lambda nodes: nodes[0].moving < 2 or later)
+    assert verdicts("", node, ticks=45)["invariant"].status == "holds"
+    later = False
+
+
 def test_watching_prints_nothing_and_adds_no_event_to_a_recording(capsys):
     run = rs.run("MAX_NNB: 1\nTICKS: 5", node=of_each(lambda node: print("asked") or node.still))
     capsys.readouterr()

@@ -11,11 +11,12 @@ from collections import Counter, OrderedDict, defaultdict, deque
 from collections.abc import Callable, Collection, Iterable, Sequence, Sized
 from contextlib import nullcontext, redirect_stdout
 from copy import deepcopy
+from dis import get_instructions
 from enum import Enum
 from functools import lru_cache
 from inspect import getattr_static, unwrap
 from numbers import Number
-from types import FunctionType, SimpleNamespace
+from types import CodeType, FunctionType, SimpleNamespace
 from typing import Any, TypeAlias, cast
 
 from ringscope.nodes.claims import Claim
@@ -24,6 +25,7 @@ from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.loading.loop_guard import nested_code
 from ringscope.nodes.node import Node
 from ringscope.nodes.runner import NodeRunner
+from ringscope.user_classes import closure_values
 from ringscope.workloads.model_states import identity_of
 
 #: The way from a node to a value: functions like `getattr`, each with its second argument.
@@ -45,9 +47,10 @@ class Stakes:
 
     def __init__(self, code: NodeCode, at_stake: set[int]) -> None:
         self._code, self._at_stake = code, at_stake
-        at_stake.update(n for n, one in enumerate(code.invariants) if _has_memory(one.function))
-        numbers = (number for number in range(len(code.invariants)) if number not in at_stake)
-        self.unchanged: dict[int, _Reads | None] = dict.fromkeys(numbers)
+        numbers = [number for number in range(len(code.invariants)) if number not in at_stake]
+        self._external = {n: _external_state(code.invariants[n].function) for n in numbers}
+        at_stake.update(number for number in numbers if self._external[number] is None)
+        self.unchanged: dict[int, _Reads | None] = {n: None for n in numbers if n not in at_stake}
         self._firsts: dict[int, Node] = {}  # by peer
         self._running: list[NodeRunner] = []
         self._crashes = 0
@@ -67,6 +70,11 @@ class Stakes:
                     self._firsts[node.id] = _copy_of(node, self._code.class_state)
         changed = []
         for number, reads in self.unchanged.items():
+            # This comes first, since an invariant that keeps a history must not be called again.
+            first = self._external[number]
+            if first and _external_state(self._code.invariants[number].function) != first:
+                changed.append(number)
+                continue
             if (
                 reads is None
                 or not reads.lasts
@@ -257,14 +265,30 @@ def _copy_of(node: Node, class_state: Iterable[str]) -> Node:
     return twin
 
 
-@lru_cache(maxsize=64)
-def _has_memory(function: Any) -> bool:
-    """Return whether a claim names a container outside the nodes, which may change as well."""
+def _external_state(function: Any) -> list[object] | None:
+    """Return the contents of the containers outside the nodes that an invariant uses.
+
+    An invariant may keep a history in one, but most are constants.  The result can be compared with
+    a later one.  It is None if the containers cannot be found or compared.
+    """
     if not isinstance(function := unwrap(getattr(function, "__func__", function)), FunctionType):
-        return True
-    names = {name for code in nested_code(function.__code__) for name in code.co_names}
-    named = [function.__globals__.get(name) for name in names]
-    named += (cell.cell_contents for cell in function.__closure__ or ())
-    named += [vars(one).get(name) for one in named if isinstance(one, type) for name in names]
-    named += function.__defaults__ or ()
-    return any(isinstance(one, list | dict | set | deque) for one in named)
+        return None
+    global_names, all_names = _names_in(function.__code__)
+    values = [function.__globals__.get(name) for name in global_names]
+    values += closure_values(function)
+    values += [vars(cls).get(name) for cls in values if isinstance(cls, type) for name in all_names]
+    values += function.__defaults__ or ()
+    containers = [value for value in values if isinstance(value, list | dict | set | deque)]
+    try:
+        return [identity_of(container) for container in containers]
+    except Exception:  # A container may hold anything.
+        return None
+
+
+@lru_cache(maxsize=64)
+def _names_in(function: CodeType) -> tuple[list[str], list[str]]:
+    """Return the global names that a function reads, and all its names, including attributes."""
+    codes = [*nested_code(function)]
+    instructions = (instruction for code in codes for instruction in get_instructions(code))
+    global_names = {step.argval for step in instructions if step.opname == "LOAD_GLOBAL"}
+    return sorted(global_names), sorted({name for code in codes for name in code.co_names})

@@ -11,6 +11,7 @@ from types import CodeType, FunctionType, ModuleType
 from typing import Any
 
 from ringscope.history.measures import REVISIONS, Measure
+from ringscope.user_classes import closure_values
 
 #: Attributes of a class that do not change what it computes.
 _IGNORED = ("__doc__", "__firstlineno__", "__module__", "__slotnames__")
@@ -66,7 +67,7 @@ class _Describer:
                 own = [item for item in vars(value).items() if item[0] not in _IGNORED]
                 return [*value.__bases__, *own]
             case FunctionType():
-                cells = [cell.cell_contents for cell in value.__closure__ or ()]
+                cells = closure_values(value)
                 named = self._globals(value.__code__, value.__globals__)
                 return [value.__code__, value.__defaults__, value.__kwdefaults__, *cells, *named]
             case CodeType():

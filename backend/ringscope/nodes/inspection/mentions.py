@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 
 from ringscope.nodes.loading.loop_guard import nested_code
 from ringscope.nodes.node import Node
+from ringscope.user_classes import closure_values
 
 _NAMES = frozenset({"members", "replicas", "disk"})
 _JUMPS = frozenset({*hasjrel, *hasjabs})
@@ -85,7 +86,7 @@ def _reachable_code(value: Any, seen: set[int]) -> Iterator[CodeType]:
         codes = list(nested_code(value.__code__))
         yield from codes
         used = [value.__globals__.get(name) for code in codes for name in code.co_names]
-        used += [cell.cell_contents for cell in value.__closure__ or ()]  # as under a decorator
+        used += closure_values(value)  # as under a decorator
         inner = [one for one in used if isfunction(one) and one.__module__ == value.__module__]
     for one in inner:
         yield from _reachable_code(one, seen)

@@ -17,7 +17,7 @@ from ringscope.nodes.layout import RingLayout
 from ringscope.nodes.loading.loop_guard import compile_guarded, nested_code
 from ringscope.nodes.node import Node
 from ringscope.nodes.values import describe, is_plain_container
-from ringscope.user_classes import own_copies, own_members
+from ringscope.user_classes import closure_values, own_copies, own_members
 
 
 def freeze(cls: type[Node]) -> tuple[type[Node], str, str]:
@@ -91,7 +91,7 @@ class _Freezer:
                         names[name] = self.copy(name, value)
                     else:
                         self._note(name, value)
-        cells = [cell.cell_contents for cell in function.__closure__ or ()]
+        cells = closure_values(function)
         self.fingerprint.append(describe((function.__defaults__, function.__kwdefaults__, cells)))
         for one in cells:
             if (
