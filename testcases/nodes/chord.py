@@ -188,7 +188,7 @@ class Chord(Node):
     # --- what it promises ---
 
     @staticmethod
-    def eventually(nodes):
+    def eventually_always(nodes):
         """All successors, predecessors and fingers are right, and each key is at its owner."""
         count, places = len(nodes), sorted((node.position, node.id) for node in nodes)
 

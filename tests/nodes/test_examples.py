@@ -340,6 +340,7 @@ def test_links_to_every_published_version_still_work() -> None:
         "cassandra@b3a702ce4e5d",
         "cassandra@8e710986f89e",
         "chord@2fee366fdd40",
+        "chord@acb2c2072f73",
         "counter@1189b09cc965",
         "counter@330599759be4",
         "gossip@2e06d1b960da",

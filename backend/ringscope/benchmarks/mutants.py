@@ -13,7 +13,7 @@ _FLIPS: Mapping[type[ast.cmpop], Sequence[str]] = {
     ast.Eq: ("!=", ">=", "<="), ast.NotEq: ("==",), ast.In: ("not in",), ast.NotIn: ("in",),
 }  # fmt: skip
 #: Methods that judge or draw a protocol, and are no part of it.
-_SPARED = "invariant", "eventually", "_look_"
+_SPARED = "invariant", "eventually", "always_eventually", "_look_"
 
 
 class Mutant(NamedTuple):

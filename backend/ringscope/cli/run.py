@@ -164,6 +164,10 @@ def run(
         for remark in checks.summarize_properties(monitor.changes) if monitor else ():
             if not properties and remark.name in ("assumptions", "faults"):
                 click.secho(remark.text, fg="yellow", err=True)
+        for change in monitor.changes if monitor else ():
+            if change.name == "eventually" and change.advice:
+                click.secho(f"Warning: {change.advice}", fg="yellow", err=True)
+                break
         short = [one for one in monitor.changes if one.needed_timeout] if monitor else []
         if short and not properties:
             click.secho(short[-1].advice, fg="yellow", err=True)

@@ -81,6 +81,8 @@ class BreachTracker:
                 if event.within and not assumed.partial_steps:
                     self._breach("partial_steps", now, f"peer {event.peer} crashes within a step")
             case PeerLeaving():
+                if event.peer in assumed.reliable:
+                    self._breach("reliable", now, f"peer {event.peer} leaves")
                 self._group.discard(event.peer)
                 self._check_size(now)
             case PeerStarted():
@@ -96,6 +98,8 @@ class BreachTracker:
     def _crash(self, now: int, peer: int) -> None:
         crashed = self._crashed
         crashed.add(peer)
+        if peer in self.assumed.reliable:
+            self._breach("reliable", now, f"peer {peer} crashes")
         self.most_crashed = max(self.most_crashed, len(crashed))
         if self.assumed.crashes is not None and len(crashed) > self.assumed.most_crashed(
             len(self._group)

@@ -4,7 +4,7 @@ from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, fields, replace
 from typing import Any, Literal, NamedTuple
 
-from ringscope.phrasing import pluralize
+from ringscope.phrasing import peer_set, pluralize, verb
 
 
 @dataclass(frozen=True, kw_only=True, repr=False)
@@ -25,6 +25,8 @@ class Assumptions:
         partial_steps: False: steps are atomic, so no peer crashes in the middle of a handler.
         skew: The most ticks by which a clock is wrong.
         peers: The size of the group, or its least and most size; the most may be None.
+        reliable: The numbers of the peers that never crash or leave, such as `[1]`.  They may
+            still be slow or cut off.
     """
 
     loss: bool = True
@@ -37,20 +39,24 @@ class Assumptions:
     partial_steps: bool = True
     skew: int | None = None
     peers: int | tuple[int, int | None] | None = None
+    reliable: Collection[int] = ()
 
     def __post_init__(self) -> None:
         for name, value in vars(self).items():
             if expected := _expected(name, value):
                 raise ValueError(f"the assumption {name} must be {expected}, not {value!r}")
+        # Assumptions are keys of caches, so they cannot hold the author's list.
+        object.__setattr__(self, "reliable", tuple(sorted({*self.reliable})))
 
     def __repr__(self) -> str:
-        values = (f"{name}={getattr(self, name)!r}" for name in self.declared)
+        shown = vars(self) | {"reliable": [*self.reliable]}
+        values = (f"{name}={shown[name]!r}" for name in self.declared)
         return f"rs.Assumptions({', '.join(values)})".replace("'", '"')
 
     @property
     def declared(self) -> list[str]:
         """The names of the assumptions that rule something out."""
-        return [one.name for one in fields(self) if getattr(self, one.name) is not one.default]
+        return [one.name for one in fields(self) if getattr(self, one.name) != one.default]
 
     def without(self, names: Collection[str]) -> "Assumptions":
         """Return the same without the assumptions of these names."""
@@ -82,6 +88,9 @@ class Assumptions:
                 return f"at most {self.crashes} {are} down at a time"
             case "skew" if self.skew:
                 return f"no clock is wrong by more than {pluralize(self.skew, 'tick')}"
+            case "reliable":
+                crash = verb(len(self.reliable), "crashes or leaves", "crash or leave")
+                return f"{peer_set(self.reliable)} never {crash}"
             case "peers":
                 least, most = self._sizes
                 if most in (None, least):
@@ -112,6 +121,12 @@ _NEVER = {
 }
 
 
+def choose_crash(assumed: Assumptions, peers: int) -> int | None:
+    """Return the peer that crashes in a default scenario; None if no peer may crash."""
+    mortal = [peer for peer in range(1, peers + 1) if peer not in assumed.reliable]
+    return mortal[:4][-1] if mortal and assumed.most_crashed(peers) else None
+
+
 def _expected(name: str, value: Any) -> str:
     """Return what an assumption has to be; empty if `value` is that."""
 
@@ -120,6 +135,11 @@ def _expected(name: str, value: Any) -> str:
 
     if name in ("loss", "duplication", "reordering", "power_cuts", "restarts", "partial_steps"):
         return "" if type(value) is bool else "False, or True if that may happen"
+    if name == "reliable":
+        is_list = type(value) in (list, tuple, set, frozenset, range)
+        if is_list and all(is_from(peer, 1) for peer in value):
+            return ""
+        return "a list of peers that never crash, such as [1] (for channels, write loss=False)"
     if value is None or is_from(value, 1 if name == "peers" else 0):
         return ""
     if name == "crashes":
@@ -162,10 +182,25 @@ def assumptions_of(
 
 
 class Recovery(NamedTuple):
-    """When the nodes have to recover; see `Node.tolerates` and `Node.recovers_within`."""
+    """When the nodes have to recover; see `Node.tolerates` and `Node.recovers_within`.
+
+    Attributes:
+        tolerates: How many peers may be down meanwhile: a number, or `"minority"`.
+        ticks: The time to recover; None for the default.
+        is_measured: Whether `ticks` comes from a trial run, and not from the author.
+        is_strict: Whether the nodes also have to stay recovered.  This is false for C++, and in
+            runs with rules before `STRICT_RECOVERY`.
+    """
 
     tolerates: int | str = 0
     ticks: int | None = None
+    is_measured: bool = False
+    is_strict: bool = False
+
+    @property
+    def has_hard_deadline(self) -> bool:
+        """Whether a missed deadline stays a violation, because the author has declared it."""
+        return self.is_strict and self.ticks is not None and not self.is_measured
 
     @property
     def is_for_one_size(self) -> bool:

@@ -6,13 +6,18 @@ from collections.abc import Callable, Iterable, Mapping
 from difflib import get_close_matches
 from functools import lru_cache
 from inspect import Parameter, getdoc, isfunction, isroutine, signature
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple, TypeAlias
 
 from ringscope.nodes.assumptions import Recovery
 from ringscope.nodes.inspection.mentions import Mentions
 from ringscope.nodes.node import Node
 from ringscope.workloads.always_true import ClassSource
 from ringscope.workloads.vacuous import can_fail, returns_only
+
+#: The forms of a liveness condition, which are also the prefixes of the methods' names.
+#: `eventually_always` becomes true and stays true, and `always_eventually` is true again and
+#: again.  Plain `eventually` does not say which of the two is meant.
+LivenessForm: TypeAlias = Literal["eventually", "eventually_always", "always_eventually"]
 
 #: The results with which an invariant holds.
 _TRUE = (True, None)
@@ -55,11 +60,19 @@ def _asked_for(function: Callable[..., object]) -> tuple[str, ...]:
 
 
 class Claims(NamedTuple):
-    """What a class claims.  flawed: by property, the cure for each claim that is nearly right."""
+    """The invariants and liveness conditions of a class.
+
+    Attributes:
+        flawed: By property, how to fix each function that is nearly a claim.
+        forms: The form of each of the `eventualities`.
+        helpers: The functions that look like conditions, but are called by the node's own code.
+    """
 
     invariants: list[Claim]
     eventualities: list[Claim]
     flawed: dict[str, str]
+    forms: list[LivenessForm]
+    helpers: list[str]
 
 
 def claims_of(
@@ -72,16 +85,21 @@ def claims_of(
     """Return the claims of a class with these `members`; `beside`: the globals of its file."""
     found: dict[str, list[Claim]] = {"invariant": [], "eventually": []}
     cures: dict[str, list[str]] = defaultdict(list)
-    codes = mentions.codes
+    codes, forms, helpers = mentions.codes, list[LivenessForm](), list[str]()
     for name, member in members.items():
         function = getattr(cls, name, None)
         is_helper = mentions.has_name(name)  # the node's own code uses it
         if not (isroutine(function) or isinstance(member, property)):
-            kind = next((one for one in found if name.startswith(one)), "")
+            kind = _kind_by_prefix(name)
             if kind and member is not None and not is_helper:
                 cures[kind].append(f"{name} is not checked; {_form(kind)}")
             continue
         if not (kind := _meant_as(name, member)):
+            continue
+        if is_helper and _liveness_form(name) != "eventually":
+            # These prefixes had no meaning before release 0.12, so a helper may have one.
+            if _is_static(member) and _first(function) == "nodes":
+                helpers.append(name)
             continue
         cure, can_be_false = _cure(kind, name, member, function), can_fail(function, codes, _TRUE)
         if cure:
@@ -93,18 +111,33 @@ def claims_of(
                 cures[kind].append(f"{name} {flaw or 'returns nothing; return whether it is true'}")
                 continue
             found[kind].append(claim)
+            if kind == "eventually":
+                forms.append(_liveness_form(name))
             if flaw:
                 cures[kind].append(f"{name} {flaw}")
             elif not can_fail(function, codes, _TRUE if kind == "invariant" else (True,)):
                 cures[kind].append(f"{name} can never be false; return whether it is true")
     for name, function in beside.items():
-        kind = next((one for one in found if name.startswith(one)), "")
+        kind = _kind_by_prefix(name)
         is_ignored = kind and not found[kind] and not mentions.has_name(name)
         if is_ignored and isfunction(function) and function.__module__ == cls.__module__:
             cure = f"move it into the class {cls.__name__}, under @staticmethod"
             cures[kind].append(f"{name} is not checked; {cure}")
     flawed = {kind: f"The function {'. The function '.join(some)}." for kind, some in cures.items()}
-    return Claims(found["invariant"], found["eventually"], flawed)
+    return Claims(found["invariant"], found["eventually"], flawed, forms, helpers)
+
+
+def _kind_by_prefix(name: str) -> str:
+    """Return the property that checks a function with this name; empty if there is none."""
+    if name.startswith(("eventually", "always_eventually")):
+        return "eventually"
+    return "invariant" if name.startswith("invariant") else ""
+
+
+def _liveness_form(name: str) -> LivenessForm:
+    if name.startswith("eventually_always"):
+        return "eventually_always"
+    return "always_eventually" if name.startswith("always_eventually") else "eventually"
 
 
 def _meant_as(name: str, member: Any) -> str:
@@ -113,6 +146,8 @@ def _meant_as(name: str, member: Any) -> str:
         return "invariant" if _is_static(member) else ""
     if name.startswith(("on_", "__")):
         return ""
+    if _liveness_form(name) != "eventually":  # Otherwise "always" would suggest an invariant.
+        return "eventually"
     words = re.findall("[a-z]+", re.sub("(?<=[a-z])(?=[A-Z])", "_", name).lower())
     for kind in ("invariant", "eventually"):
         if name.startswith(kind) or get_close_matches(kind, words, cutoff=0.85):
@@ -128,7 +163,7 @@ def _form(name: str) -> str:
 
 def _cure(kind: str, name: str, member: object, function: Any) -> str:
     """Return what to change so that a function is checked as a claim; empty: nothing."""
-    is_named = name.startswith(kind) or name == "promise"
+    is_named = _kind_by_prefix(name) == kind or name == "promise"
     form = _form(name if is_named else kind)
     if isinstance(member, property) or (_first(function) == "self" and not _is_static(member)):
         return form

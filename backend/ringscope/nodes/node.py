@@ -18,11 +18,15 @@ class Node:
     - `_look_(self)`: the page draws the peer, as the returned `Look` says.
 
     A static method whose name begins with `invariant` gets all running nodes after each tick, and
-    returns whether what its docstring says is true.  One whose name begins with `eventually` has to
-    become true when faults and operations are over.  With a further parameter `paused`, either gets
-    the numbers of the peers that are paused; with `crashed`, the nodes as they were at each crash.
+    returns whether what its docstring says is true.  Two more prefixes state what has to happen
+    when faults and operations are over: `eventually_always` becomes true and stays true, and
+    `always_eventually` is true again and again.  Plain `eventually` is checked like the second,
+    but gets a warning if it becomes false again.
 
-    Either may `assert` and return nothing.  A result that is no truth value, such as a sentence,
+    With a further parameter `paused`, such a method gets the numbers of the peers that are paused;
+    with `crashed`, the nodes as they were at each crash.
+
+    It may `assert` and return nothing.  A result that is no truth value, such as a sentence,
     violates it.  A claim that changes a node gets a warning, and is refused if that matters.
 
     A number, flag or word that the class names in capitals is a setting, which a scenario may set.

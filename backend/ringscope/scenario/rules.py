@@ -24,6 +24,10 @@ RULES: dict[int, str] = {
     "machine of one that has ended or left still answers.  A scenario sets the constants of a "
     "node's class.  A `Literal` in a workload takes its words in any case, and the ring of a node "
     "without member lists keeps the peers that are down.",
+    11: "Users' nodes and programs are checked more strictly.  Member lists and copies have to "
+    "stay right, a missed `recovers_within` stays a violation, and reads can show that a write is "
+    "lost.  Refusing every write is no progress, and a relapse of a plain `eventually` gets a "
+    "warning.",
 }
 OLDEST_RULES, NEWEST_RULES = min(RULES), max(RULES)
 #: From these rules on it is observed what a user's node does, and one that shares state is refused.
@@ -48,6 +52,8 @@ NODE_SETTINGS = 10
 CHOICES = 10
 #: From these rules on a node can have a ring without member lists by `uses_members = False`.
 FIXED_RING = 10
+#: From these rules on a user's node has to stay recovered; see `Recovery.is_strict`.
+STRICT_RECOVERY = 11
 
 
 def engine_name(rules: int) -> str:

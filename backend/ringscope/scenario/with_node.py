@@ -7,6 +7,7 @@ from typing import TypeAlias
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.faults.peers import Join
+from ringscope.nodes.assumptions import choose_crash
 from ringscope.nodes.loading.code import NodeCode, from_class
 from ringscope.nodes.loading.files import find_node, load_node
 from ringscope.nodes.runaway import scale_of
@@ -124,9 +125,8 @@ def _default_text(code: NodeCode) -> str:
         asked.append(workload.final_read(180, key, None) or draws.draw(180, None))
         lines = [f"{one.tick} {one.text}" for one in asked]
     peers = code.assumptions.nearest_size(10)
-    if code.assumptions.most_crashed(peers):
-        lines.append(
-            f"100 FAIL REPLICAS 1 {key}" if code.uses_ring else f"100 FAIL {min(4, peers)}"
-        )
+    if victim := choose_crash(code.assumptions, peers):
+        is_any_replica = code.uses_ring and not code.assumptions.reliable
+        lines.append(f"100 FAIL REPLICAS 1 {key}" if is_any_replica else f"100 FAIL {victim}")
     lines.sort(key=lambda line: int(line.split()[0]))
     return f"MAX_NNB: {peers}\nTICKS: 200\n\n" + "".join(f"AT {line}\n" for line in lines)

@@ -239,7 +239,8 @@ class _Function:
     def _is_all_nodes(self, node: ast.expr) -> bool:
         """Return whether an expression is the running nodes of a claim, which are never none."""
         parameters = [one.arg for one in self._tree.args.args]
-        is_claim = self.function.__name__.startswith(("invariant", "eventually"))
+        prefixes = "invariant", "eventually", "always_eventually"
+        is_claim = self.function.__name__.startswith(prefixes)
         if not (is_claim and parameters) or "crashed" in parameters:
             return False
         names = (one for one in ast.walk(self._tree) if isinstance(one, ast.Name))

@@ -18,6 +18,8 @@ AT 250 READ coffee VIA 1
 
 
 class Raft(Node):
+    tolerates = "minority"  # The others have to elect a leader while these peers are down.
+
     def start(self):
         self.disk.setdefault("term", 0)
         self.disk.setdefault("voted_for", None)
@@ -45,6 +47,13 @@ class Raft(Node):
         """No term has two leaders."""
         terms = [node.disk["term"] for node in nodes if node.role == "leader"]
         return len(terms) == len(set(terms))
+
+    @staticmethod
+    def eventually_always(nodes):
+        """Once elections have begun, all peers follow one running leader."""
+        if all(node.disk["term"] == 0 for node in nodes):
+            return True
+        return any(all(node.leader == leader.id for node in nodes) for leader in nodes)
 
     # --- clients ---
 

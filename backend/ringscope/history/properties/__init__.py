@@ -27,7 +27,7 @@ from ringscope.faults.peers import cuts_power
 from ringscope.history.copies import CopyTracker
 from ringscope.history.marks import Mark, new_mark, why_removed
 from ringscope.history.membership_matrix import MembershipMatrix
-from ringscope.history.properties import assumptions, faults, node_progress
+from ringscope.history.properties import assumptions, faults, node_progress, read_back, relapses
 from ringscope.history.properties.activity import ActivityWatcher
 from ringscope.history.properties.answers import WorkloadConsistency
 from ringscope.history.properties.convergence import Convergence
@@ -37,6 +37,7 @@ from ringscope.history.properties.nodes import Code, Eventually, Invariant
 from ringscope.history.properties.progress import Progress
 from ringscope.history.properties.property import (
     DISTURBANCES,
+    DueRecord,
     Property,
     PropertyContext,
     PropertyStatus,
@@ -70,6 +71,10 @@ PROPERTIES: tuple[type[Property], ...] = (
 NODE_PROPERTIES: tuple[type[Property], ...] = (Code, Invariant, Eventually, Detection)
 #: Those that a node can choose besides `PROPERTIES`, or gets instead of one with the same name.
 NODE_LIVENESS: tuple[type[Property], ...] = (node_progress.Progress, Convergence)
+#: Those that a node gets instead of one with the same name, if its `Recovery.is_strict`.
+_STAYING_TRUE = (relapses.Replicas, relapses.Completeness, relapses.Agreement)
+#: Likewise, but only without a workload, since only its model knows what an answer means.
+_READ_BACK = (read_back.Durability, read_back.Convergence)
 _UNITS = {one.name: one.unit for one in PROPERTIES + NODE_PROPERTIES + NODE_LIVENESS}
 
 
@@ -83,6 +88,10 @@ def properties_of(scenario: Scenario) -> tuple[type[Property], ...]:
         known |= {one.name: one for one in NODE_LIVENESS}
     if offered.workload:
         known["consistency"] = WorkloadConsistency
+    elif offered.recovery.is_strict:
+        known |= {one.name: one for one in _READ_BACK}
+    if offered.recovery.is_strict:
+        known |= {one.name: one for one in _STAYING_TRUE}
     names = known if offered.properties is None else offered.properties
     if unknown := [name for name in names if name not in known]:
         raise ScenarioError(
@@ -251,6 +260,11 @@ class PropertyMonitor:
         """
         last = self._last.get(name)
         return None if last is None else "holds" if last.unchanged else last.standing
+
+    def due_records(self) -> dict[str, DueRecord]:
+        """Return by name whether each liveness property of a user's node has been due so far."""
+        records = {one.name: one.due_record(self._now) for one in self._properties}
+        return {name: record for name, record in records.items() if record is not None}
 
     def record_counts(self) -> None:
         """Add the changes that say how much has been checked by now, and those postponed."""
@@ -492,7 +506,12 @@ def judge_events(scenario: Scenario, events: Iterable[AnyEvent]) -> list[Propert
 
     An open verdict may count the cases up to the end, and not up to the tick in which it arose.
     """
+    return summarize_properties(monitor_events(scenario, events).changes)
+
+
+def monitor_events(scenario: Scenario, events: Iterable[AnyEvent]) -> PropertyMonitor:
+    """Return the monitor behind `judge_events`, after it has processed all `events`."""
     monitor, needed = new_monitor(scenario, postpones=True)
     EventDispatcher(needed).dispatch(events)
     monitor.record_counts()
-    return summarize_properties(monitor.changes)
+    return monitor

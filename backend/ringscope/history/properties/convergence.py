@@ -9,12 +9,13 @@ from ringscope.events import (
     CopyDropped,
     CopyStored,
     MembersJoined,
+    MembersRemoved,
     OperationEnded,
     OperationStarted,
     PeerFailed,
     PeerLeft,
 )
-from ringscope.history.properties.calm import CalmProperty
+from ringscope.history.properties.calm import QuietProperty
 from ringscope.history.properties.property import (
     DISTURBANCES,
     PropertyContext,
@@ -22,19 +23,24 @@ from ringscope.history.properties.property import (
     holds,
     unchecked,
 )
+from ringscope.history.properties.relapses import KeyChanges, describe_relapse
 from ringscope.nodes.values import shorten
 from ringscope.phrasing import join_words, peer_set, verb, were_checked
 
 
-class Convergence(CalmProperty):
+class Convergence(QuietProperty):
     """When faults and writes have been over for long enough, all copies of a key are equal.
 
     On a ring, the replica set has to hold the key.  Otherwise no one can know where it belongs: it
     is missed only at a peer that had it once, or that has answered a client about it by itself.
+
+    With `Recovery.is_strict`, the copies also have to stay equal.  A node may write or delete a key
+    without a client, so a value that the key has never had counts as a write.
     """
 
     events = (
-        OperationStarted, OperationEnded, CopyStored, CopyDropped, MembersJoined, *DISTURBANCES,
+        OperationStarted, OperationEnded, CopyStored, CopyDropped, MembersJoined, MembersRemoved,
+        *DISTURBANCES,
     )  # fmt: skip
     unit = "key"
 
@@ -49,11 +55,18 @@ class Convergence(CalmProperty):
         self._partial: dict[str, None] = {}  # keys with equal copies, but not at all peers
         self._equal: set[str] = set()  # keys with two copies or more, all equal
         self._violation: Verdict | None = None
+        self._is_final = False  # The violation stays, even if the copies become equal.
+        self._changes = KeyChanges()
 
     def on_event(self, event: AnyEvent) -> None:
+        self._changes.on_event(event)
         match event:
+            case MembersRemoved():
+                pass
             case OperationStarted():
                 self._pending[event.transaction] = event
+                if event.writes:
+                    self.restart_time(event.tick)
             case OperationEnded():
                 started = self._pending.pop(event.transaction)
                 if started.tick == event.tick:
@@ -76,9 +89,12 @@ class Convergence(CalmProperty):
 
     def judge(self, now: int) -> Verdict:
         for key in self._changed:
+            was_equal = key not in self._differing
             self._compare(now, key)
+            if was_equal and key in self._differing:
+                self._check_relapse(now, key)
         self._changed = {}
-        if self._violation and self._violation.key in self._differing:
+        if self._violation and (self._is_final or self._violation.key in self._differing):
             return self._violation
         self._violation = None
         if self._differing:
@@ -90,6 +106,7 @@ class Convergence(CalmProperty):
             if verdict.standing == "violated":
                 problem = problem._replace(text=self._describe(key))
                 verdict = self._violation = self.verdict_on(now, problem, since)
+                self._is_final = self.recovery.has_hard_deadline
             return verdict
         self.open_until = self.context.scenario.ticks
         if (partial := next(iter(self._partial), None)) is not None:
@@ -104,6 +121,13 @@ class Convergence(CalmProperty):
 
     def cases(self, now: int) -> int:
         return len(self._equal) + len(self._differing)
+
+    def _check_relapse(self, now: int, key: str) -> None:
+        """Record a violation if the copies of `key` have begun to differ for no reason."""
+        since = max(self._changes.last_change(key), self.calm_since())
+        if self.recovery.is_strict and not self._is_final and now >= self.due_from(since):
+            text = f"{self._describe(key)} {describe_relapse(now, since)}"
+            self._violation, self._is_final = Verdict("violated", text, key, "copies-differ"), True
 
     def _serves(self, peer: int, key: str) -> None:
         self._serving[key].add(peer)

@@ -125,6 +125,11 @@ class MissingWriteTracker:
         """Whether no write is missing, and `update` would not have to look for one."""
         return not (self._changed or self.on_disks or self.in_doubt or self.lost)
 
+    @property
+    def has_unread_disks(self) -> bool:
+        """Whether a crashed peer has a disk, from which it may bring back a write."""
+        return self._has_disks and bool(self._faults.presence.crashed)
+
     def update(self, now: int) -> None:
         """Sort the missing writes as of the end of tick `now`."""
         for key in self._changed:

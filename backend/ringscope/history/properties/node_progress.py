@@ -4,9 +4,12 @@ One timeout proves little: writers may abort each other, and one kind of request
 as for a lock.  So it is violated only if a whole key, a whole peer or all writers are starved, or
 if a kind of operation that need not wait has never been answered.  A request that may wait
 is due only while the model can grant it; see `waiters`.
+
+A refusal is an answer, and consistency checks whether it is right.  For a node that is not checked
+for consistency, progress is also violated if every peer refuses a write that cannot be wrong.
 """
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 from itertools import chain, filterfalse, islice
@@ -46,6 +49,38 @@ class _Silence(NamedTuple):
     alone: list[OperationStarted]
 
 
+class _Refusals:
+    """Finds peers that refuse a write to an unused key, although the same was accepted before.
+
+    Attributes:
+        peers: The peers that have done so when an answer was due, since the last successful write.
+    """
+
+    def __init__(self) -> None:
+        self.peers: set[int] = set()
+        self._writes = Counter[str]()  # by key, the writes that were not refused
+        self._first_writes: set[int] = set()  # transactions
+        self._accepted: set[tuple[str, tuple[str, ...]]] = set()  # their kinds and operands
+
+    def on_started(self, write: OperationStarted) -> None:
+        if not self._writes[write.key]:
+            self._first_writes.add(write.transaction)
+        self._writes[write.key] += 1
+
+    def on_answered(self, write: OperationStarted, is_success: bool, is_due: bool) -> None:
+        is_first = write.transaction in self._first_writes
+        self._first_writes.discard(write.transaction)
+        if is_success:
+            self.peers.clear()
+            if is_first:
+                self._accepted.add((write.kind, write.operands))
+            return
+        self._writes[write.key] -= 1
+        is_unused = is_first and not self._writes[write.key]
+        if is_due and is_unused and (write.kind, write.operands) in self._accepted:
+            self.peers.add(write.coordinator)
+
+
 class Progress(CalmProperty):
     """When faults have been over for long enough, clients get answers."""
 
@@ -71,11 +106,16 @@ class Progress(CalmProperty):
         self._late: dict[int, OperationStarted] = {}  # by transaction, those that have timed out
         self._grantable: dict[int, int] = {}  # by transaction of some of these, since which tick
         self._unserved: Verdict | None = None  # the violation by one of them, which lasts
+        self._final: Verdict | None = None  # a violation that no later answer ends
+        is_consistent = "consistency" in (context.scenario.capabilities.properties or ())
+        self._refusals = _Refusals() if self.recovery.is_strict and not is_consistent else None
 
     def on_event(self, event: AnyEvent) -> None:
         if isinstance(event, OperationStarted):
             self._pending[event.transaction] = event
             self._writers[event.key] += event.writes
+            if self._refusals and event.writes:
+                self._refusals.on_started(event)
             if self._waiting:
                 if event.key not in self._waiters:
                     self._waiters[event.key] = Waiters(self.context.scenario, self._may_wait)
@@ -84,9 +124,13 @@ class Progress(CalmProperty):
             self._answered_late(event)
         elif not isinstance(event, OperationEnded):
             super().on_event(event)
+            if self._refusals:
+                self._refusals.peers.clear()
         elif one := self._pending.pop(event.transaction, None):
             writes = one.writes
             self._writers[one.key] -= writes
+            if event.outcome != "lost" and self._is_due(one.tick):
+                self.mark_due(bool(self.context.presence.down))
             if event.outcome == "timeout":
                 self._timed_out(event, one)
             elif event.outcome != "lost":
@@ -95,17 +139,21 @@ class Progress(CalmProperty):
                     self._waiters[one.key].answer(event)
                 self._answers += 1
                 self._has_succeeded |= event.outcome == "success"
+                if self._refusals and writes:
+                    self._check_refusals(self._refusals, one, event)
             if writes:
                 self._written[one.key] = event.tick
 
     def can_wait(self) -> bool:
-        return not (self._starved or self._grantable or self._unserved)
+        return not (self._starved or self._grantable or self._unserved or self._final)
 
     def judge(self, now: int) -> Verdict:
         last = self.context.scenario.ticks - 1
         self.open_until, self.looks_again = max(now, last - 1), now < last  # who waits in the end?
         unserved = self._judge_grantable(now)
-        if violation := self._unserved or next(iter(self._starved.values()), None):
+        if violation := self._final or self._unserved or next(iter(self._starved.values()), None):
+            if self.recovery.has_hard_deadline:
+                self._final = violation
             return violation
         if unserved:
             return unserved
@@ -181,7 +229,19 @@ class Progress(CalmProperty):
                     self._starved[group] = self._violation(now, group, evidence)
 
     def _is_due(self, started: int) -> bool:
-        return started >= self.calm_since() + self.patience and not self.unrest()
+        return started >= self.due_from()
+
+    def _check_refusals(
+        self, refusals: _Refusals, write: OperationStarted, end: OperationEnded
+    ) -> None:
+        refusals.on_answered(write, end.outcome == "success", self._is_due(write.tick))
+        if refusals.peers and refusals.peers >= self.context.presence.running and not self._final:
+            text = (
+                f"The {_name(write)} was refused at tick {end.tick}, although its key was unused. "
+                "Every running peer has refused such a write since the last change of faults or "
+                f"peers, at tick {self.calm_since()}."
+            )
+            self._final = _about(write, "violated", "wrong-answer", text)
 
     # --- requests that may wait -----------------------------------------------------------------
 

@@ -11,18 +11,26 @@ from ringscope.events import (
     OperationEnded,
     OperationStarted,
 )
-from ringscope.history.properties.calm import CalmProperty
+from ringscope.history.properties.calm import QuietProperty
 from ringscope.history.properties.property import (
     DISTURBANCES,
     EMPTY_ANSWERS,
     IDLE,
+    DueRecord,
     Property,
     PropertyContext,
     Verdict,
+    VerdictKind,
     holds,
     unchecked,
 )
 from ringscope.phrasing import quoted, verb, were_checked
+
+#: What to do about a plain `eventually` condition that becomes false again without a fault.
+FORMS_ADVICE = (
+    "If it has to stay true, name the method eventually_always. If it may come and go, name it "
+    "always_eventually."
+)
 
 
 class _EachTick(Property):
@@ -112,8 +120,13 @@ def describe_unchanged(claims: Sequence[str], where: str = "") -> str:
     )
 
 
-class Eventually(CalmProperty):
-    """What the author of a node expects becomes true when faults and operations are over."""
+class Eventually(QuietProperty):
+    """What the author of a node expects becomes true when faults and operations are over.
+
+    The forms of a condition differ in what happens when it becomes false again (a *relapse*) after
+    the time to recover is over.  That violates `eventually_always`.  It gives `always_eventually`
+    and plain `eventually` a new time to recover, and the plain form also gets a warning.
+    """
 
     events = (EventuallyChanged, OperationStarted, OperationEnded, *DISTURBANCES)
     unit = "claim"
@@ -121,41 +134,91 @@ class Eventually(CalmProperty):
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
         self._claims = context.scenario.capabilities.eventualities
+        self._forms = context.scenario.capabilities.liveness_forms
         self._false: dict[int, EventuallyChanged] = {}  # by number, the oldest first
         self._true_since: int | None = None  # None: no claim was ever false
-        self._last_operation = 0  # the tick in which one began or ended
-        self._violations: dict[int, Verdict] = {}  # each lasts until its claim is true
+        self._recovered: dict[int, int] = {}  # by number, when it last became true
+        self._violations: dict[int, Verdict] = {}  # by number
+        self._warning = ""  # about the first relapse of a plain condition
 
     def on_event(self, event: AnyEvent) -> None:
         if isinstance(event, OperationStarted | OperationEnded):
-            self._last_operation = event.tick
+            self.restart_time(event.tick)
         elif not isinstance(event, EventuallyChanged):
             super().on_event(event)
         elif event.is_true:
             if self._false.pop(event.number, None):
-                self._true_since = event.tick
-            self._violations.pop(event.number, None)
+                self._true_since = self._recovered[event.number] = event.tick
+            if self._forms[event.number] == "eventually" and not self.recovery.has_hard_deadline:
+                self._violations.pop(event.number, None)
         else:
             self._false[event.number] = event
 
     def can_wait(self) -> bool:
-        return not self._false
+        return not (self._false or self._violations)
+
+    def due_record(self, now: int) -> DueRecord:
+        return super().due_record(now)._replace(has_relapsed=bool(self._warning))
 
     def judge(self, now: int) -> Verdict:
         self.looks_again = False
         if self._violations:
             return next(iter(self._violations.values()))
-        if not self._false:
-            return self._judge_true(now)
-        one = next(iter(self._false.values()))
-        claim = self._claims[one.number]
-        text = f"“{claim.removesuffix('.')}” has been false since tick "
-        text += f"{one.tick} ({one.error})." if one.error else f"{one.tick}."
-        problem = Verdict("open", text, kind="false-claim", claim=claim)
-        verdict = self.verdict_on(now, problem, max(one.tick, self._last_operation))
-        if verdict.standing == "violated":
-            self._violations[one.number] = verdict
+        verdict = self._judge_false(now) if self._false else self._judge_true(now)
+        if self._warning and verdict.standing != "violated":
+            text = f"{verdict.text} {self._warning}"
+            return verdict._replace(text=text, advice=self._warning)
         return verdict
+
+    def _judge_false(self, now: int) -> Verdict:
+        """Return the verdict on the false condition that has the earliest deadline."""
+        for relapse in self._false.values():
+            is_plain = self.recovery.is_strict and self._forms[relapse.number] == "eventually"
+            if is_plain and relapse.tick == now and self.is_due(now) and not self._warning:
+                self._warning = f"{self._describe_relapse(relapse)} {FORMS_ADVICE}"
+        change = min(self._false.values(), key=self._time_runs_from)
+        claim = self._claims[change.number]
+        kind: VerdictKind = "false-claim"
+        if self._forms[change.number] == "eventually_always" and self._is_relapse(change):
+            text, kind = self._describe_relapse(change), "relapse"
+        else:
+            text = f"“{claim.removesuffix('.')}” has been false since tick "
+            text += f"{change.tick} ({change.error})." if change.error else f"{change.tick}."
+        problem = Verdict("open", text, kind=kind, claim=claim)
+        verdict = self.verdict_on(now, problem, self._time_runs_from(change))
+        if verdict.standing == "violated":
+            self._violations[change.number] = verdict
+        elif all(map(self._is_between_turns, self._false.values())):
+            self.looks_again = True  # at the deadline
+            text = f"{_sentences(self._claims)} That has been true again and again."
+            return holds(len(self._claims), text)
+        return verdict
+
+    def _is_between_turns(self, change: EventuallyChanged) -> bool:
+        """Return whether an `always_eventually` condition is false in the way that it may be.
+
+        A run can end at any moment, and two such conditions may never be true together.
+        """
+        return self._forms[change.number] == "always_eventually" and self._is_relapse(change)
+
+    def _is_relapse(self, change: EventuallyChanged) -> bool:
+        """Return whether a condition had recovered since the last fault or operation."""
+        quiet_since = max(self.calm_since(), self.last_operation)
+        has_recovered = self._recovered.get(change.number, -1) >= quiet_since
+        return self.is_due(change.tick) or (has_recovered and not self.unrest())
+
+    def _time_runs_from(self, change: EventuallyChanged) -> int:
+        if self._forms[change.number] == "eventually_always":
+            return self.last_operation
+        return max(change.tick, self.last_operation)
+
+    def _describe_relapse(self, change: EventuallyChanged) -> str:
+        claim = self._claims[change.number].removesuffix(".")
+        error = f" ({change.error})" if change.error else ""
+        return (
+            f"“{claim}” became false again at tick {change.tick}{error}, without a fault or an "
+            f"operation since tick {max(self.calm_since(), self.last_operation)}."
+        )
 
     def cases(self, now: int) -> int:
         return len(self._claims)

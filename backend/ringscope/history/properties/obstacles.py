@@ -1,6 +1,6 @@
 """Obstacles: what the faults of a run do to messages, as far as deadlines depend on it."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from math import inf
 from typing import NamedTuple
@@ -96,6 +96,18 @@ def last_arrival(faults: Sequence[Incident], sent: float) -> float:
         if began <= due < ended:
             due = ended if wait == inf else due + wait
     return due
+
+
+def last_duplicate_arrival(faults: Iterable[Incident]) -> int:
+    """Return the tick by which the duplicates of the faults that have ended have all arrived."""
+    arrivals = (
+        incident.ended + effect.late[1]
+        for incident in faults
+        if incident.ended is not None
+        and isinstance(incident.fault, NetworkFault)
+        and (effect := _effect(incident.fault, incident.live)).copies
+    )
+    return max(arrivals, default=0)
 
 
 @lru_cache(maxsize=1024)

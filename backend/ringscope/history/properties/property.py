@@ -62,6 +62,7 @@ VerdictKind: TypeAlias = Literal[
     "wait",  # for whom the store waits
     "exception",  # who raised it
     "false-claim",
+    "relapse",  # a condition `eventually_always` was true, and has become false again
     "copies-differ",
 ]
 
@@ -77,6 +78,7 @@ class Verdict(NamedTuple):
     place: the `file:line` of an exception.
     brief: a shorter sentence, if `text` quotes an exception or gives `advice`; else empty.
     advice: what ends a wait of the store for peers, or else the `needed_timeout`, in a sentence.
+    For *eventually*, the warning about a plain condition that has become false again.
     checked: how many cases, such as answers or lists, it rests on; 0 if it is `unchecked`.
     None: the monitor asks `Property.cases`.
     needed_timeout: the `OPERATION_TIMEOUT` that leaves time for the rounds of operations which
@@ -107,6 +109,21 @@ class Verdict(NamedTuple):
             return self._replace(standing="open", text=text, deadline=deadline)
         text = f"{self.text} Recovery had time until tick {deadline}."
         return self._replace(standing="violated", text=text)
+
+
+class DueRecord(NamedTuple):
+    """Whether a run has reached the deadline of a liveness property, so that it could have failed.
+
+    Attributes:
+        was_due: The run has reached the deadline.
+        had_peer_down: It has done so while a peer was down.  None if the property is due however
+            many peers are down, so that `tolerates` does not matter.
+        has_relapsed: A plain `eventually` condition became false again after the deadline.
+    """
+
+    was_due: bool
+    had_peer_down: bool | None = None
+    has_relapsed: bool = False
 
 
 def holds(checked: int, text: str) -> Verdict:
@@ -297,6 +314,10 @@ class Property:
 
     def cases(self, now: int) -> int | None:
         """Return how many cases it has looked at up to tick `now`, right or wrong, if it counts."""
+        return None
+
+    def due_record(self, now: int) -> DueRecord | None:
+        """Return whether the property was due up to tick `now`; None if it does not track that."""
         return None
 
     def on_event(self, event: AnyEvent) -> None:

@@ -112,7 +112,13 @@ class NodeCode:
         module = sys.modules.get(cls.__module__) if sources else None
         beside = vars(module) if module else {}
         claims = claims_of(cls, self.members, self._mentions, beside, self._source_of(self.members))
-        self.invariants, self.eventualities, self.flawed_claims = claims
+        self.invariants, self.eventualities = claims.invariants, claims.eventualities
+        self.flawed_claims, self.liveness_forms = claims.flawed, claims.forms
+        notes += (
+            f"{self.name}: the function {helper} is not checked, because other code of the class "
+            "calls it; move the shared part into a function with another name"
+            for helper in claims.helpers
+        )
         notes += (f"{self.name}: t{cure[1:-1]}" for cure in claims.flawed.values())
         self.recovery, self.notes = recovery_of(self.name, self.members, notes), notes
         is_used = self._mentions.has_name

@@ -14,7 +14,7 @@ import msgspec
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.actions.request import Request
-from ringscope.nodes.assumptions import Assumptions
+from ringscope.nodes.assumptions import Assumptions, choose_crash
 from ringscope.nodes.inspection.feature_use import FeatureUse
 from ringscope.nodes.loading.code import LOADED, NodeCode
 from ringscope.nodes.loading.folder import NodeFolder
@@ -93,7 +93,8 @@ class ProgramCode(NodeCode):
         if not any(type(one) is Assumptions for one in declared.values()):
             is_detector = has_lists and not self.operations
             self.assumptions = _OF_A_DETECTOR if is_detector else Assumptions(restarts=uses_disk)
-        self.recovery = self.recovery._replace(ticks=self.recovery.ticks or self._recovery_ticks)
+        if self.recovery.ticks is None:
+            self.recovery = self.recovery._replace(ticks=self._recovery_ticks, is_measured=True)
         self.notes = [*self.notes, *self._remarks()]
         self.scenario = scenario or self._usual_scenario()
         LOADED[reference] = self
@@ -253,9 +254,9 @@ class ProgramCode(NodeCode):
         first, gap = self.settle_ticks, dict(self.defaults)["OPERATION_TIMEOUT"]
         ticks = [first + n * gap for n in range(3)] + [first + 400 + n * 10 for n in range(5)]
         lines = [(tick, one.text) for tick, one in zip(ticks, self._requests(), strict=False)]
-        if self.assumptions.most_crashed(self.size) and self.size > 2:
+        if (victim := choose_crash(self.assumptions, self.size)) and self.size > 2:
             verb = "FAIL" if self.assumptions.power_cuts else "KILL"
-            lines.append((first + 3 * gap * bool(lines), f"{verb} {min(4, self.size)}"))
+            lines.append((first + 3 * gap * bool(lines), f"{verb} {victim}"))
         timeline = "".join(f"AT {tick} {line}\n" for tick, line in sorted(lines))
         return f"MAX_NNB: {self.size}\n\n{timeline}"
 

@@ -38,6 +38,7 @@ def cpp_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilit
         kind="C++",
         words=words,
         properties=[*of_store, "completeness", "accuracy", "agreement"],
+        recovery=code.recovery,  # The assignment asks only for the state at the end of a run.
         interprets_values=False,
         fixed_settings=[("REPLICAS", 3), ("VIRTUAL_NODES", 1)],
         store_delay=_STORE_DELAY,

@@ -9,6 +9,7 @@ from ringscope.nodes.constants import NodeConstants
 from ringscope.protocol.ring import OWN_POSITIONS, Positions
 
 if TYPE_CHECKING:
+    from ringscope.nodes.claims import LivenessForm
     from ringscope.workloads.declared import DeclaredWorkload
 
 #: The built-in store, or the `language` of a user's code.
@@ -72,6 +73,7 @@ class Capabilities(NamedTuple):
     can_be_copied: a pickled copy continues exactly as they do, so checkpoints work.
     messages: the kinds of their messages; None: not known before a run.
     eventualities: what their author expects to become true.
+    liveness_forms: the form of each of the `eventualities`.
     detects_within: the ticks in which one list, and all, have to drop a crashed peer, if stated.
     flawed_claims: by the name of its property, the cure for a claim that cannot be checked.
     recovery: when that, and answers to clients, are due.
@@ -151,6 +153,7 @@ class Capabilities(NamedTuple):
     has_steps: bool = False
     constants: NodeConstants = NodeConstants()
     check_choices: Callable[[Action], None] = accept_any_words
+    liveness_forms: Sequence["LivenessForm"] = ()
 
     @property
     def has_clients(self) -> bool:

@@ -5,7 +5,13 @@ from typing import TYPE_CHECKING
 
 from ringscope.nodes.constants import NodeConstants
 from ringscope.scenario.capabilities.declaration import Capabilities, PeerWords, accept_any_words
-from ringscope.scenario.rules import CHOICES, FIXED_RING, NODE_SETTINGS, SEPARATE_PEERS
+from ringscope.scenario.rules import (
+    CHOICES,
+    FIXED_RING,
+    NODE_SETTINGS,
+    SEPARATE_PEERS,
+    STRICT_RECOVERY,
+)
 from ringscope.scenario.settings import is_free_name
 
 if TYPE_CHECKING:
@@ -61,7 +67,8 @@ def python_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabi
         messages=messages,
         eventualities=[text for text, _ in code.eventualities],
         flawed_claims=code.flawed_claims,
-        recovery=code.recovery,
+        liveness_forms=code.liveness_forms,
+        recovery=code.recovery._replace(is_strict=rules >= STRICT_RECOVERY),
         assumptions=code.assumptions,
         workload=workload,
         gossip=gossip,

@@ -274,6 +274,10 @@ class Host(ABC, Generic[NodeT]):
     def record_stakes(self, at_stake: set[int]) -> None:
         """Begin to add the numbers of the invariants that are at stake; see `nodes.stakes`."""
 
+    def has_exempted_pause(self) -> bool:
+        """Return whether an invariant has been true only without a paused peer."""
+        return False
+
     def taken_branches(self) -> Mapping[int, set[int]]:
         """Return by peer the branches of the user's code that it has taken in its turns so far.
 

@@ -20,6 +20,7 @@ class ClaimChecker:
     """The claims of one run; it is true while any is left to check.
 
     crashed: the nodes as they were at each crash so far, if a claim asks for them.
+    has_exempted_pause: an invariant was true only without a paused peer.
     """
 
     def __init__(self, code: NodeCode) -> None:
@@ -31,6 +32,7 @@ class ClaimChecker:
         self._with_extras = {one for one in claims if one.extras((), ())}
         self._see_crashes = any(one.sees_crashes for one in claims)
         self.crashed: list[Node] = []
+        self.has_exempted_pause = False
 
     def __bool__(self) -> bool:
         return bool(self._invariants or self._eventualities)
@@ -54,7 +56,11 @@ class ClaimChecker:
             if not (nodes or claim.sees_crashes):
                 continue
             error = self._refute(claim, nodes, paused, True)
-            if error is not None and not self._is_due_to_pause(now, claim, running, paused):
+            if error is None:
+                continue
+            if self._is_due_to_pause(now, claim, running, paused):
+                self.has_exempted_pause = True
+            else:
                 self._invariants = [one for one in self._invariants if one is not claim]
                 news.append(InvariantViolated(now, claim.text, error))
         for number, (claim, was_true) in enumerate(self._eventualities.items() if nodes else ()):

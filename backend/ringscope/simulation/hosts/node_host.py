@@ -178,6 +178,10 @@ class NodeHost(LocalHost[NodeRunner]):
         """See `Host.record_stakes`."""
         self._stakes, self._records_stakes = Stakes(self.code, at_stake), True
 
+    def has_exempted_pause(self) -> bool:
+        """See `Host.has_exempted_pause`."""
+        return self.claims.has_exempted_pause
+
     def taken_branches(self) -> Mapping[int, set[int]]:
         """See `Host.taken_branches`."""
         return self._branches or {}

@@ -1,0 +1,197 @@
+"""Check durability and convergence by what clients read, wherever a user's node keeps its data.
+
+The copies in `store` do not decide every case.  A node may keep its values in another attribute,
+and a write that is in no `store` may still be on a disk.  But if every peer answers a read without
+the write, long after the last fault, then the write is lost.  And if two peers then give different
+answers, their copies differ.
+"""
+
+from collections import defaultdict
+from dataclasses import dataclass, field
+from math import inf
+
+from ringscope.actions.operations import OPERATIONS
+from ringscope.events import (
+    AnyEvent,
+    CopyStored,
+    OperationEnded,
+    OperationStarted,
+    PeerFailed,
+    PeerLeft,
+)
+from ringscope.history.properties import convergence, store
+from ringscope.history.properties.calm import CalmProperty
+from ringscope.history.properties.property import PropertyContext, Verdict, holds
+from ringscope.phrasing import were_checked
+
+
+@dataclass
+class _Write:
+    """A write of `value`, which is None for a delete; `ended` is infinite without an answer."""
+
+    value: str | None
+    started: int
+    ended: float = inf
+
+
+@dataclass
+class _Key:
+    """What clients have seen of one key.
+
+    Attributes:
+        writes: By transaction, the writes that were not refused.
+        newest: The acknowledged write that began last.
+        read_at: The last tick in which a read began that showed `newest` or a later write.
+        lacking: The peers that have answered a read without it since then, in this calm period.
+    """
+
+    writes: dict[int, _Write] = field(default_factory=dict)
+    newest: _Write | None = None
+    read_at: int = -1
+    lacking: set[int] = field(default_factory=set)
+
+
+class Durability(store.Durability, CalmProperty):
+    """No acknowledged write is ever lost."""
+
+    def __init__(self, context: PropertyContext) -> None:
+        super().__init__(context)
+        self._keys: dict[str, _Key] = defaultdict(_Key)
+        self._started: dict[int, int] = {}  # by transaction, the tick
+        self._last_stop = 0  # the last tick in which a peer crashed or left
+        self._calm_of_reads = -1  # the calm period that each `_Key.lacking` belongs to
+        self._lost: Verdict | None = None
+
+    def on_event(self, event: AnyEvent) -> None:
+        super().on_event(event)
+        CalmProperty.on_event(self, event)
+        if isinstance(event, PeerFailed | PeerLeft):
+            self._last_stop = event.tick
+        elif isinstance(event, OperationStarted):
+            self._on_started(event)
+        elif isinstance(event, OperationEnded) and event.transaction in self._started:
+            self._on_ended(event, self._started.pop(event.transaction))
+
+    def can_wait(self) -> bool:
+        return self._lost is None and super().can_wait()
+
+    def due_record(self, now: int) -> None:  # type: ignore[override]
+        """Return None, since durability is checked in every tick."""
+
+    def judge(self, now: int) -> Verdict:
+        verdict = super().judge(now)
+        if self._lost:
+            self.cures = ()
+            return self._lost
+        written = [key for key in self._keys.values() if key.newest]
+        were_all_read = written and all(key.read_at >= self._last_stop for key in written)
+        if verdict.kind == "unchecked" and were_all_read:
+            text = "A client has read the last acknowledged write of each key."
+            return holds(len(written), f"{text} {were_checked(len(written), 'write')}")
+        return verdict
+
+    def _on_started(self, event: OperationStarted) -> None:
+        self._started[event.transaction] = event.tick
+        if event.writes:
+            value = event.value if OPERATIONS[event.kind].stores else None
+            self._keys[event.key].writes[event.transaction] = _Write(value, event.tick)
+
+    def _on_ended(self, event: OperationEnded, started: int) -> None:
+        key = self._keys[event.key]
+        if event.outcome not in ("success", "failure"):
+            return
+        if (write := key.writes.get(event.transaction)) is None:
+            self._on_read(event, started, key)
+        elif event.outcome == "failure":
+            del key.writes[event.transaction]
+        else:
+            write.ended = event.tick
+            if key.newest is None or started >= key.newest.started:
+                key.newest, key.read_at, key.lacking = write, -1, set()
+
+    def _on_read(self, event: OperationEnded, started: int, key: _Key) -> None:
+        if (newest := key.newest) is None or started < newest.ended:
+            return
+        value = event.value if event.outcome == "success" else None
+        ends = [write.ended for write in key.writes.values() if write.value == value]
+        if any(ended >= newest.started for ended in ends):
+            key.read_at, key.lacking = started, set()
+        # A value that nobody has written may have been computed, so it shows nothing.
+        elif (ends or value is None) and started >= self.due_from(int(newest.ended)):
+            self._on_missing(event, key, newest)
+
+    def _on_missing(self, event: OperationEnded, key: _Key, newest: _Write) -> None:
+        if self._calm_of_reads != self.calm_since():
+            self._calm_of_reads = self.calm_since()
+            for other in self._keys.values():
+                other.lacking.clear()
+        key.lacking.add(event.coordinator)
+        if key.lacking >= {*self.context.presence.up} and not self._writes.has_unread_disks:
+            text = (
+                f"The write to key {event.key} that was acknowledged at tick {newest.ended} is "
+                "lost: every running peer has answered a read without it, although there has been "
+                f"no fault since tick {self.calm_since()}."
+            )
+            self._lost = self._lost or Verdict(
+                "violated", text, event.key, "wrong-answer", (event.coordinator,), event.transaction
+            )
+
+
+class Convergence(convergence.Convergence):
+    """When faults and writes have been over for long enough, all copies of a key are equal.
+
+    Reads decide only for a node that has never put a key into its `store`.
+    """
+
+    def __init__(self, context: PropertyContext) -> None:
+        super().__init__(context)
+        self._has_copies = False
+        self._reads: dict[int, int] = {}  # by transaction, the tick in which it began
+        self._written: dict[str, int] = {}  # by key, the last tick in which a write began or ended
+        self._last_answers: dict[str, tuple[int, OperationEnded]] = {}  # with the read's start
+        self._agreed: set[str] = set()  # the keys for which two peers have given the same answer
+        self._disagreement: Verdict | None = None
+
+    def on_event(self, event: AnyEvent) -> None:
+        super().on_event(event)
+        self._has_copies |= isinstance(event, CopyStored)
+        if isinstance(event, OperationStarted) and not event.writes:
+            self._reads[event.transaction] = event.tick
+        elif isinstance(event, OperationEnded) and event.transaction in self._reads:
+            self._on_read(event, self._reads.pop(event.transaction))
+        elif isinstance(event, OperationStarted | OperationEnded):
+            self._written[event.key] = event.tick
+
+    def judge(self, now: int) -> Verdict:
+        verdict = super().judge(now)
+        if self._has_copies or not (self._agreed or self._disagreement):
+            return verdict
+        text = f"Different peers gave the same answer. {were_checked(len(self._agreed), 'key')}"
+        return self._disagreement or holds(len(self._agreed), text)
+
+    def _on_read(self, read: OperationEnded, started: int) -> None:
+        if read.outcome not in ("success", "failure") or read.key not in self._written:
+            return
+        due_from = self.due_from(self._written[read.key])
+        if started < due_from:
+            return
+        other_started, other = self._last_answers.get(read.key, (-1, read))
+        self._last_answers[read.key] = started, read
+        if other_started < due_from or other.coordinator == read.coordinator:
+            return
+        self.mark_due(bool(self.context.presence.down))
+        if _answer(other) != _answer(read):
+            text = (
+                f"The copies of key {read.key} differ: peer {other.coordinator} read "
+                f"{_answer(other)} at tick {other.tick}, and peer {read.coordinator} read "
+                f"{_answer(read)} at tick {read.tick}."
+            )
+            self._disagreement = self._disagreement or Verdict(
+                "violated", text, read.key, "wrong-answer", (read.coordinator,), read.transaction
+            )
+        elif read.outcome == "success":
+            self._agreed.add(read.key)
+
+
+def _answer(read: OperationEnded) -> str:
+    return f"'{read.value}'" if read.outcome == "success" else "no value"

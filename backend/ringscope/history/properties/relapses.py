@@ -1,0 +1,202 @@
+"""Member lists and copies of users' nodes have to become right, and then stay right.
+
+If every new mistake got a new time to recover, a node that lists a crashed peer again every 40
+ticks would pass for ever.  So only faults, changes of peers and operations restart that time, and a
+mistake after it is over (a *relapse*) is a violation that stays.
+
+No protocol can keep its lists right across a cut, so they are not due while one is in the way.
+Loss and delay only extend the deadline.
+"""
+
+from collections.abc import Collection
+
+from ringscope.events import (
+    AnyEvent,
+    CopyDropped,
+    CopyStored,
+    MembersJoined,
+    MembersRemoved,
+    OperationEnded,
+    OperationStarted,
+)
+from ringscope.faults.peers import Churn, Skew
+from ringscope.history.incidents import Incident
+from ringscope.history.properties import membership, store
+from ringscope.history.properties.calm import find_calm_start, recovery_ticks
+from ringscope.history.properties.obstacles import Obstacle
+from ringscope.history.properties.property import (
+    DueRecord,
+    LivenessProperty,
+    PropertyContext,
+    Verdict,
+)
+
+
+def describe_relapse(now: int, since: int) -> str:
+    """Return the sentence for a relapse in tick `now`, after a quiet time from tick `since`."""
+    return (
+        f"This went wrong again at tick {now}, although there has been no fault or other cause "
+        f"since tick {since}."
+    )
+
+
+class KeyChanges:
+    """Tracks when the copies of each key last had a good reason to change.
+
+    The reasons are an operation on the key, a value that the key has never had, and a change of a
+    member list, which may move the key.
+    """
+
+    def __init__(self) -> None:
+        self._last_by_key: dict[str, int] = {}
+        self._last_list_change = 0
+        self._seen: set[tuple[str, str | None]] = set()  # keys and values; None is no copy
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Process `event`."""
+        match event:
+            case OperationStarted() | OperationEnded():
+                self._last_by_key[event.key] = event.tick
+                self._seen.discard((event.key, None))  # A copy may expire after each use.
+            case CopyStored() | CopyDropped():
+                copy = event.key, event.value if isinstance(event, CopyStored) else None
+                if copy not in self._seen:
+                    self._seen.add(copy)
+                    self._last_by_key[event.key] = event.tick
+            case MembersJoined() | MembersRemoved():
+                self._last_list_change = event.tick
+            case _:
+                pass
+
+    def last_change(self, key: str) -> int:
+        """Return the tick of the last reason for `key`."""
+        return max(self._last_by_key.get(key, 0), self._last_list_change)
+
+
+class _StaysTrue(LivenessProperty):
+    """Adds the rules of this module to a property of the built-in store."""
+
+    def __init__(self, context: PropertyContext) -> None:
+        super().__init__(context)
+        self._patience = recovery_ticks(context.scenario)
+        self._settled_at = -1  # the last tick in which everything was found to be right
+        self._subject: object = None  # what the last problem was about
+        self._relapse: Verdict | None = None
+
+    def is_settled(self) -> bool:
+        """Return whether the nodes have recovered; it is called only if there is no problem."""
+        return True
+
+    def quiet_since(self, problem: Verdict) -> int:
+        """Return the tick of the last event that can explain `problem`."""
+        return find_calm_start(self.context)
+
+    def peers_of(self, problem: Verdict) -> Collection[int]:
+        """Return the peers that have to communicate to fix `problem`; empty if any may have to."""
+        return problem.peers if problem.kind in ("unlisted", "still-listed") else ()
+
+    def due_record(self, now: int) -> DueRecord:
+        context = self.context
+        is_blocked = self._find_blocking_fault(Verdict("open", "")) is not None
+        deadline = context.deadline(context.last_disturbance, context.limits.members)
+        return DueRecord(now > deadline and not is_blocked)
+
+    def judge(self, now: int) -> Verdict:
+        if self._relapse:
+            return self._relapse
+        problem = self.find_problem(now)
+        if problem is None:
+            self.since = None
+            if self.is_settled():
+                self._settled_at = now
+            return self.judge_sound()
+        subject = problem.kind, problem.key, problem.peers
+        # Under a fault, one brief mistake may follow another, so each gets its own time.
+        if self.since is None or (subject != self._subject and self._active_obstacles()):
+            self.since = now
+        self._subject = subject
+        if fault := self._find_blocking_fault(problem):
+            self.open_until = self.context.scenario.ticks
+            text = f"{problem.text} That is not due while {fault.action} is active."
+            return problem._replace(text=text)
+        if self._is_relapse(now, problem):
+            text = f"{problem.text} {describe_relapse(now, self.quiet_since(problem))}"
+            self._relapse = problem._replace(standing="violated", text=text)
+            return self._relapse
+        self.open_until = self.deadline(self.since)
+        return problem.with_deadline(now, self.open_until)
+
+    def _is_relapse(self, now: int, problem: Verdict) -> bool:
+        context = self.context
+        if self.since != now or self._settled_at < context.last_disturbance:
+            return False
+        if self._active_obstacles() and not self._lists_stopped_peer(problem):
+            return False  # A lost or late message can make any live peer seem dead.
+        ticks = max(self._patience, context.limits.members)
+        return now > context.deadline(self.quiet_since(problem), ticks)
+
+    def _active_obstacles(self) -> list[Obstacle]:
+        return [one for one in self.context.obstacles if one.incident.ended is None]
+
+    def _lists_stopped_peer(self, problem: Verdict) -> bool:
+        return problem.kind == "still-listed" and problem.peers[1] in self.context.presence.down
+
+    def _find_blocking_fault(self, problem: Verdict) -> Incident | None:
+        """Return an active fault under which no protocol can be expected to fix `problem`."""
+        context, assumed = self.context, self.context.scenario.assumptions
+        for incident in context.incidents.faults:
+            is_active = incident.ended is None and incident.action not in context.unstruck
+            is_unbounded_skew = isinstance(incident.fault, Skew) and assumed.skew is None
+            if is_active and (is_unbounded_skew or isinstance(incident.fault, Churn)):
+                return incident
+        # An unbounded delay may exceed any timeout, but it cannot make a crashed peer seem alive.
+        may_be_late = assumed.delay is not None or self._lists_stopped_peer(problem)
+        for obstacle in self._active_obstacles():
+            lets_messages_pass = may_be_late if obstacle.delay else obstacle.loss
+            if not lets_messages_pass and self._is_in_the_way(obstacle, problem):
+                return obstacle.incident
+        return None
+
+    def _is_in_the_way(self, obstacle: Obstacle, problem: Verdict) -> bool:
+        peers, running = self.peers_of(problem), self.context.presence.up
+        return not peers or any(obstacle.is_between(a, b) for a in peers for b in running)
+
+
+class _ListsStayTrue(_StaysTrue):
+    def is_settled(self) -> bool:
+        # The built-in gossip is random, and its mistakes are not those of the node.  And lists that
+        # agree on a crashed peer have not recovered yet: they will differ while they remove it.
+        rings = self.context.membership.rings()
+        are_complete = all(number == rings.expected for number in rings.numbers)
+        return are_complete and self.context.scenario.membership == "NODE"
+
+
+class Completeness(membership.Completeness, _ListsStayTrue):
+    """Running peers form one group, in which each lists all others and no other peer."""
+
+
+class Agreement(membership.Agreement, _ListsStayTrue):
+    """All live members have the same ring."""
+
+
+class Replicas(store.Replicas, _StaysTrue):
+    """Every key has its newest version at exactly its replica set."""
+
+    events = (OperationStarted, MembersRemoved, *store.Replicas.events)
+
+    def __init__(self, context: PropertyContext) -> None:
+        super().__init__(context)
+        self._changes = KeyChanges()
+
+    def on_event(self, event: AnyEvent) -> None:
+        super().on_event(event)
+        self._changes.on_event(event)
+
+    def quiet_since(self, problem: Verdict) -> int:
+        return max(super().quiet_since(problem), self._changes.last_change(problem.key or ""))
+
+    def peers_of(self, problem: Verdict) -> Collection[int]:
+        if problem.key is None:
+            return ()
+        copies = self.context.copies
+        return {*copies.held.get(problem.key, ()), *copies.replica_set(problem.key)}
